@@ -9,7 +9,7 @@ OUT = .
 CC = arm-none-eabi-gcc
 CFLAGS = -std=gnu11 -Os -fno-inline-functions-called-once -fno-partial-inlining -flto -mcpu=cortex-m4 -mthumb -ffunction-sections -fdata-sections -DNDEBUG $(LIMITS) \
 	-I$(TOP)/src/firmware -I$(TOP)/include -I$(TOP)/src
-NO_ROSTER = away drain image index places publish roster steady wishes
+NO_ROSTER = away drain image index places predecessor publish roster steady wishes
 CORE = $(filter-out $(NO_ROSTER:%=$(TOP)/src/core/%.c),$(wildcard $(TOP)/src/core/*.c)) \
 	$(wildcard $(TOP)/src/wire/*.c $(TOP)/src/firmware/*.c)
 OBJECTS = $(patsubst $(TOP)/%.c,$(OUT)/%.o,$(CORE))

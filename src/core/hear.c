@@ -56,6 +56,7 @@ static void hear_vers(struct engine *e, const struct message *m, struct effects 
         join_python_heard(e); // with the cycle that it tells
         return;
     }
+    roster_word_heard(e, m);
     turn_followed(e, m);
     if (name_equal(m->follows, e->config.name)) {
         hold_followed(e, fx);
@@ -91,7 +92,7 @@ static void hear_on_channel(struct engine *e, const struct message *m, struct ef
     case MESSAGE_INIT:
         turn_begins_anew(e, nodes_find(&e->nodes, m->node), fx);
         join_init_heard(e);
-        roster_init_heard(e, nodes_find(&e->nodes, m->node));
+        roster_word_heard(e, m);
         break;
     case MESSAGE_VERS:
         hear_vers(e, m, fx);

@@ -88,6 +88,7 @@ struct message {
     bool unready;           // vers of one of ours: it cannot lead now
     bool asks;              // the same: whether there are Python nodes (J1); the version is 0 then
     bool left;              // the same: its last word
+    bool resigns;           // the same: S7, it has ended its role, since another node is named
     struct name heir;       // the same: H2, the turn goes to this one; or none
     struct name follows;    // the same: W2, whose turn its sender takes for over; or none
     struct wish wish;       // the same

@@ -5,23 +5,18 @@
 #include "facts.h"
 #include "index.h"
 #include "places.h"
+#include "predecessor.h"
+#include "say.h"
 #include "wishes.h"
 
 void steady_init(struct engine *e)
 {
     e->steady.who = NODE_ABSENT;
     e->steady.stands_ns = e->steady.end_ns = NEVER;
-    e->steady.told_ns = e->steady.other_ns = LONG_AGO_NS;
+    e->steady.named_ns = e->steady.told_ns = e->steady.other_ns = LONG_AGO_NS;
 }
 
 // --- Who is appointed ----------------------------------------------------------------------------
-
-// How long a confirmation counts: one turn may bring none, since its holder dies or its view is
-// lost, and the next view comes a gap late.
-static int64_t lapse_ns(const struct engine *e)
-{
-    return 2 * (e->params.cycle_ns + e->params.gap_ns);
-}
 
 // Where no transport tells that it is there the steady leader answers each turn. A node that hears
 // nobody is no judge of that.
@@ -30,7 +25,8 @@ static bool is_silent(const struct engine *e, node_id id)
     const struct node *node = nodes_get(&e->nodes, id);
     int64_t since_ns = later(node->word_ns, e->steady.since_ns);
     bool hears_others = e->index.heard_ns - since_ns > e->params.cycle_ns + e->params.gap_ns;
-    bool is_due = id == e->steady.who && hears_others && e->now_ns - since_ns > lapse_ns(e);
+    bool is_due =
+        id == e->steady.who && hears_others && e->now_ns - since_ns > predecessor_lapse_ns(e);
     bool was_silent = node->silent_ns != 0 && node->word_ns <= node->silent_ns;
     return !node->present && (is_due || was_silent);
 }
@@ -56,17 +52,19 @@ static bool may_be_elsewhere(const struct engine *e)
         node_id id = e->places.ids[i];
         const struct node *node = id != NODE_ABSENT ? nodes_get(&e->nodes, id) : NULL;
         may_be |= node != NULL && node->ready != READY_NO && node->viewless > 0 &&
-                  e->now_ns - node->word_ns <= lapse_ns(e) + e->params.cycle_ns + e->params.gap_ns;
+                  e->now_ns - node->word_ns <=
+                      predecessor_lapse_ns(e) + e->params.cycle_ns + e->params.gap_ns;
     }
     return may_be;
 }
 
 // The present one stays until a member with a place before it can lead that has spoken since:
-// others may know better why it was passed over.
+// others may know better why it was passed over. A newcomer first has to read whom it follows.
 static bool is_before(const struct engine *e, node_id id)
 {
+    const struct node *node = nodes_get(&e->nodes, id);
     return e->steady.who == NODE_ABSENT || !may_lead(e, e->steady.who) || id == SELF ||
-           nodes_get(&e->nodes, id)->word_ns > e->steady.since_ns;
+           (node->word_ns > e->steady.since_ns && node->came_ns <= e->steady.told_ns);
 }
 
 // Appoints nobody anew while there may be one elsewhere.
@@ -103,27 +101,25 @@ bool steady_is_outdated(const struct engine *e)
 
 // --- For how long --------------------------------------------------------------------------------
 
-// When the role of the present steady leader has ended by its own clock, if it hears nobody: its
-// last confirmation may have reached it a gap later than this node.
-static int64_t lapsed_ns(const struct engine *e)
+// Returns the time from which the last name counts. A name that may have waited (J4) has come after
+// the last beacon that was read in time. Without hints the others count from this node's last word.
+static int64_t named_ns(const struct engine *e)
 {
-    return e->steady.told_ns + lapse_ns(e) + e->params.gap_ns;
-}
-
-// A steady leader that lives hears that another is named, and gives way within a gap. If a
-// transport takes it for gone it may live, and hear nobody: `takeover` says for how long.
-static int64_t predecessor_ends_ns(const struct engine *e)
-{
-    const struct node *node = nodes_get(&e->nodes, e->steady.who);
-    if (!node->gone || node->has_left || e->config.takeover == TAKEOVER_AT_ONCE) {
-        return e->now_ns;
-    }
-    return e->config.takeover == TAKEOVER_SLOT ? lapsed_ns(e) : node->gone_ns + e->config.lease_ns;
+    int64_t word_ns = later(e->own.last.at_ns, e->say.last_vers_ns);
+    int64_t awake_ns = later(word_ns, e->turn.head.in_time ? e->turn.head.heard_ns : LONG_AGO_NS);
+    int64_t at_ns = earlier(e->steady.told_ns, index_may_be_stale(e) ? awake_ns : NEVER);
+    return predecessor_has_hints(e) ? at_ns : earlier(at_ns, word_ns + e->params.gap_ns);
 }
 
 static void set_end(struct engine *e)
 {
-    e->steady.end_ns = e->steady.told_ns + lapse_ns(e) - params_slack_ns(&e->params);
+    e->steady.end_ns = e->steady.named_ns + predecessor_lapse_ns(e) - params_slack_ns(&e->params);
+}
+
+static void prolong(struct engine *e)
+{
+    e->steady.named_ns = later(e->steady.named_ns, named_ns(e));
+    set_end(e);
 }
 
 // --- The role ------------------------------------------------------------------------------------
@@ -158,7 +154,7 @@ static void confirm_role(struct engine *e, struct effects *fx)
         steady_give_up(e, UNTAG_LINK, fx); // others may have another one
         return;
     }
-    set_end(e);
+    prolong(e);
     if (e->steady.leads && e->steady.end_ns - e->steady.said_end_ns >= e->params.cycle_ns / 2) {
         report_role(e, fx);
     }
@@ -167,7 +163,6 @@ static void confirm_role(struct engine *e, struct effects *fx)
 static void appoint(struct engine *e, node_id who, struct effects *fx)
 {
     bool is_followed = e->steady.who != NODE_ABSENT && e->steady.who != SELF;
-    int64_t free_ns = is_followed ? predecessor_ends_ns(e) : e->now_ns;
     if (is_followed && is_silent(e, e->steady.who)) {
         nodes_get(&e->nodes, e->steady.who)->silent_ns = e->now_ns;
     }
@@ -176,7 +171,6 @@ static void appoint(struct engine *e, node_id who, struct effects *fx)
     e->steady.is_sure = false;
     e->steady.since_ns = e->now_ns;
     e->steady.other_ns = e->steady.told_ns;
-    e->steady.free_ns = free_ns;
     e->steady.stands_ns = NEVER;
 }
 
@@ -184,6 +178,15 @@ static void appoint(struct engine *e, node_id who, struct effects *fx)
 static bool may_be_older(const struct engine *e)
 {
     return e->now_ns - e->steady.other_ns < e->params.gap_ns || index_may_be_stale(e);
+}
+
+// A node that cannot lead has said so already.
+static void resign(struct engine *e)
+{
+    if (nodes_get(&e->nodes, SELF)->steady_ns > e->now_ns && is_ready(e)) {
+        say_resigns(e);
+    }
+    predecessor_ended(e, SELF);
 }
 
 void steady_told(struct engine *e, node_id who, struct effects *fx)
@@ -198,10 +201,12 @@ void steady_told(struct engine *e, node_id who, struct effects *fx)
     bool may_count = who != NODE_ABSENT && (who != SELF || !may_be_older(e));
     if (may_count && !e->steady.is_sure) {
         e->steady.is_sure = true;
-        e->steady.stands_ns = later(e->steady.free_ns, e->now_ns) + e->params.gap_ns;
+        e->steady.stands_ns = e->now_ns + e->params.gap_ns;
     }
     if (who == SELF) {
         confirm_role(e, fx);
+    } else {
+        resign(e);
     }
 }
 
@@ -223,15 +228,16 @@ void steady_link_up(struct engine *e)
 void steady_given(struct engine *e)
 {
     bool is_followed = e->steady.who != NODE_ABSENT && e->steady.who != SELF;
-    int64_t named_ns = later(e->steady.since_ns, e->steady.other_ns);
-    bool was_alone = e->now_ns - named_ns >= 2 * e->params.gap_ns;
+    int64_t changed_ns = later(e->steady.since_ns, e->steady.other_ns);
+    bool was_alone = e->now_ns - changed_ns >= 2 * e->params.gap_ns;
     if (is_followed && was_alone && may_lead(e, SELF) && !index_may_be_stale(e)) {
+        predecessor_ended(e, e->steady.who);
         e->steady.who = SELF;
         e->steady.is_sure = true;
         e->steady.since_ns = e->now_ns;
         e->steady.stands_ns = e->now_ns + 1; // A2: what waits is read first
         e->steady.other_ns = e->steady.told_ns;
-        set_end(e);
+        prolong(e);
     }
 }
 
@@ -251,11 +257,16 @@ int64_t steady_again_ns(const struct engine *e)
     return e->now_ns < soon_ns ? soon_ns : last_ns;
 }
 
+static int64_t stands_ns(const struct engine *e)
+{
+    return e->now_ns < e->steady.stands_ns ? e->steady.stands_ns : predecessors_end_ns(e);
+}
+
 // J4: what waits is read first. J3: an appointed node that nobody hears has no role. S2: nor
 // has one where others may hear other views.
 void steady_due(struct engine *e, struct effects *fx)
 {
-    if (e->now_ns < e->steady.stands_ns) {
+    if (e->now_ns < stands_ns(e)) {
         return;
     }
     if (e->now_ns < e->wake.quiet_until_ns) {
@@ -292,5 +303,5 @@ void steady_fit(struct engine *e)
 
 int64_t steady_due_ns(const struct engine *e)
 {
-    return earlier(e->steady.stands_ns, e->steady.end_ns);
+    return later(earlier(stands_ns(e), e->steady.end_ns), e->now_ns);
 }

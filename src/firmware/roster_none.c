@@ -229,10 +229,10 @@ void roster_due(struct engine *e, struct effects *fx)
     (void)fx;
 }
 
-void roster_init_heard(struct engine *e, node_id id)
+void roster_word_heard(struct engine *e, const struct message *m)
 {
     (void)e;
-    (void)id;
+    (void)m;
 }
 
 void roster_spoke(struct engine *e, struct effects *fx)

@@ -111,6 +111,7 @@ static void put_message(struct out *out, const struct message *m)
         put_format(out, " %" PRId64, m->params.version);
     }
     if (m->type == MESSAGE_VERS) {
+        put(out, m->resigns ? " resigns" : "");
         put_wish(out, &m->wish);
         put_number(out, " away", m->away_s);
     }

@@ -96,7 +96,7 @@ static uint64_t message_bytes(const struct message *m)
         return bytes + node + 8 + head_bytes((uint64_t)m->params.version) + 6 +
                (uint64_t)params_float_bytes((double)m->params.cycle_ns / 1e9) + 1 + 4 +
                (uint64_t)params_float_bytes((double)m->params.gap_ns / 1e9) + 1 + 7 + 8 + 8 + 2 +
-               10 + 15 + (m->unready ? 7 : 0) + (m->left ? 6 : 0) +
+               10 + 15 + (m->unready ? 7 : 0) + (m->left ? 6 : 0) + (m->resigns ? 8 : 0) +
                (m->heir.len > 0 ? 5 + text_bytes(m->heir.len) : 0) +
                (m->follows.len > 0 ? 8 + text_bytes(m->follows.len) : 0) + wish_bytes(&m->wish) +
                (m->away_s > 0 ? 5 + head_bytes(m->away_s) : 0);

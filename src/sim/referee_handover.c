@@ -100,6 +100,9 @@ void see_word(struct referee *r, int node, const struct message *vers)
 
 void see_told(struct referee *r, int node, int about)
 {
+    if (about != NOBODY) {
+        r->seats[about].gone_ns = r->now_ns;
+    }
     if (about >= 0 && island_of(r, about)->handover.holder == about &&
         r->seats[node].told_ns == NEVER) {
         r->seats[node].told_ns = r->now_ns;

@@ -33,6 +33,7 @@ struct seat {
     int at, side;             // its island, and the one before
     bool recovered;           // since it came there
     int64_t steady_ns;        // S7: until when it is the steady leader; 0: it is not
+    int64_t named_ns[2];      // S7: when a view named it last, and over a gap before that
     uint32_t index;           // S2; 0: it has none
     bool settling;            // as it has said last
     uint64_t shares;          // S4: in which it had its last index, hashed
@@ -41,6 +42,7 @@ struct seat {
     int64_t linked_ns;        // when its link came back
     int64_t frozen_ns, thawed_ns;
     int64_t left_ns;    // when somebody last said that it has
+    int64_t gone_ns;    // when a transport last told somebody that it is gone; 0: never
     int64_t touched_ns; // when something was done to it last
     int64_t owes_ns;    // since when it has to stop what that gave it to do; NEVER: it need not
 };
@@ -150,6 +152,7 @@ void see_settling(struct referee *r, int node);
 
 // --- referee_steady.c ---
 void see_steady(struct referee *r, int node, int64_t until_ns); // 0: it is not, any longer
+void see_named(struct referee *r, const struct message *view);
 void check_steady_leaders(struct referee *r);
 
 #endif

@@ -327,11 +327,11 @@ static enum drop read_version(struct reader *r, struct message *m)
     return drop;
 }
 
-static enum drop read_ready(struct reader *r, bool *unready)
+static enum drop read_denial(struct reader *r, bool *is_false)
 {
-    bool ready = true;
-    enum drop drop = read_bool(r, &ready);
-    *unready = !ready;
+    bool is_true = true;
+    enum drop drop = read_bool(r, &is_true);
+    *is_false = !is_true;
     return drop;
 }
 
@@ -448,12 +448,12 @@ static enum drop read_place(struct reader *r, uint32_t *place)
     return drop;
 }
 
-// Outside of the channel of views its keys are strange ones.
+// Outside of the channel of views its keys are strange ones, but for `steady`.
 static enum drop read_beside(struct reader *r, enum key key, struct members_room *room,
                              struct message *m)
 {
     if (room == NULL) {
-        return skip_item(r, 1);
+        return key == KEY_STEADY ? read_denial(r, &m->resigns) : skip_item(r, 1);
     }
     if (key == KEY_VIEW) {
         return read_view(r, &m->view);
@@ -533,7 +533,7 @@ static enum drop read_member(struct reader *r, enum key key, struct members_room
     case KEY_NONCE:
         return read_nonce(r, &m->nonce);
     case KEY_READY:
-        return read_ready(r, &m->unready);
+        return read_denial(r, &m->unready);
     case KEY_LEFT:
         return read_bool(r, &m->left);
     case KEY_HEIR:
@@ -682,7 +682,7 @@ static enum drop decode(const uint8_t *bytes, size_t len, struct members_room *r
     }
     message->node = NAME_NONE;
     message->nonce = 0;
-    message->unready = message->asks = message->left = false;
+    message->unready = message->asks = message->left = message->resigns = false;
     message->heir = message->follows = NAME_NONE;
     message->wish = (struct wish){0};
     message->away_s = message->rules = 0;
@@ -850,7 +850,6 @@ static int64_t number_of(enum key key, const struct message *m)
 {
     return key == KEY_PREFER    ? m->wish.prefer
            : key == KEY_TURN    ? m->turn
-           : key == KEY_STEADY  ? m->steady
            : key == KEY_RULES   ? m->rules
            : m->use == USE_NONE ? 0
                                 : 1; // KEY_USED
@@ -890,9 +889,11 @@ static void write_member(struct writer *w, enum key key, const struct message *m
     case KEY_FOLLOWS:
         write_text(w, key == KEY_HEIR ? m->heir : m->follows);
         break;
+    case KEY_STEADY:
+        m->type == MESSAGE_VERS ? write_bool(w, false) : write_int(w, m->steady);
+        break;
     case KEY_PREFER:
     case KEY_TURN:
-    case KEY_STEADY:
     case KEY_RULES:
     case KEY_USED:
         write_int(w, number_of(key, m));
@@ -959,7 +960,7 @@ static void find_more_keys(const struct message *m, enum key more[MORE_KEYS_MAX 
         {KEY_WAITS, is_view && m->members.waits != NULL},
         {KEY_SHARED, is_view && m->shared},
         {KEY_TURN, is_view && m->turn > 0},
-        {KEY_STEADY, is_view && m->steady > 0},
+        {KEY_STEADY, is_vers ? m->resigns : is_view && m->steady > 0},
         {KEY_AWAY, is_vers ? m->away_s > 0 : is_view && m->members.away_s != NULL},
         {KEY_RULES, is_vers && m->rules > 0},
         {KEY_USED, is_vers && m->use != USE_GROUP},

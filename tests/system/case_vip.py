@@ -4,6 +4,7 @@ import os
 import pathlib
 import subprocess
 import threading
+import time
 from typing import Optional
 
 from case_udp import start_lan
@@ -15,7 +16,7 @@ from world import NAMED, World
 
 VIP = pathlib.Path(__file__).resolve().parents[2] / "examples" / "vip"
 ADDRESS = "10.77.0.99"
-NAMES = "abcd"
+NAMES = "abc"
 
 
 def host_of(lan: Lan, name: str) -> Host:
@@ -59,8 +60,7 @@ class Watcher:
 
 @case(seconds=25)
 def floating_address(world: World) -> None:
-    """It is on one host, and never on two: the holder's host is killed, frozen, ended in order.
-    No host comes back: doc/vip.md names the overlap when one does so beside a frozen holder."""
+    """It is on one host, and never on two: the holder's host is killed, frozen, ended in order."""
     require_ctl()
     if os.geteuid() != 0:
         raise Skip("addresses are given by root")
@@ -69,7 +69,7 @@ def floating_address(world: World) -> None:
     agents, runners = {}, {}
 
     def start(name: str) -> None:
-        socket = world.dir / f"{name}.sock"
+        socket = world.dir / f"{name}{time.monotonic_ns()}.sock"
         agents[name] = world.node(name, "--listen", str(socket))
         await_socket(world, socket)
         runners[name] = subprocess.Popen(
@@ -99,6 +99,7 @@ def floating_address(world: World) -> None:
             agents[holder].kill()
         runners[holder].terminate()
         runners[holder].wait(10)
+        start(holder)
         begin = now()
     watcher.check_never_two()
 
