@@ -161,6 +161,7 @@ static void on_packet(struct peer *peer, unsigned char type, const unsigned char
     struct fake_broker *broker = peer->broker;
     bool v5 = peer->version == 5;
     unsigned char suback = (unsigned char)broker->suback;
+    peer->broker->requests += type >> 4 == 8 || type >> 4 == 10;
     switch (type >> 4) {
     case 1:
         on_connect(peer, body);

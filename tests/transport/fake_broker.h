@@ -45,6 +45,7 @@ struct fake_broker {
     bool disconnected;               // in order
     int published;                   // to groups
     int retained, qos1;              // publishes of that kind
+    int requests;                    // to subscribe, and to unsubscribe
     size_t largest;                  // packet
     uv_tcp_t *last;                  // the connection
 };

@@ -60,6 +60,7 @@ struct mqtt_item {
     struct mqtt_limits limits; // and what the broker allows
     bool unanswered;           // connect: somebody took it, and gave no answer; else: given up
     bool retain;               // publish, message
+    bool is_qos0;              // publish
     bool no_local;        // subscribe: without what this node publishes, where MQTT 5 is spoken
     unsigned expiry_s;    // publish: the broker forgets it then; 0: never
     char *text;           // the topic; of a connect: the broker's address, or why it failed, or ""

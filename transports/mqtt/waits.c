@@ -7,8 +7,9 @@
 #include <stdbool.h>
 #include <sys/socket.h>
 
+// --- The thread that receives --------------------------------------------------------------------
+
 static _Thread_local int waited_ms; // in vain, by this thread's last poll
-static atomic_bool is_signalled;
 static atomic_uint batch_us;
 
 void mqtt_waits_batch(useconds_t us)
@@ -57,15 +58,66 @@ int mqtt_waits_sleep(useconds_t us)
     return has_waited ? 0 : usleep(us);
 }
 
+// --- The thread that sends -----------------------------------------------------------------------
+
+static atomic_bool is_signalled;
+static pthread_mutex_t *_Atomic sender_lock; // NULL: the sender has never waited
+static _Thread_local bool is_sender, holds_signals;
+static _Thread_local pthread_cond_t *held; // is to be signalled
+static _Thread_local int corked_fd = -1;   // has bytes that wait for more
+
+void mqtt_waits_hold(void)
+{
+    holds_signals = sender_lock != NULL;
+}
+
+void mqtt_waits_release(void)
+{
+    holds_signals = false;
+    if (held != NULL) {
+        pthread_mutex_lock(sender_lock);
+        is_signalled = true;
+        pthread_mutex_unlock(sender_lock);
+        pthread_cond_signal(held);
+        held = NULL;
+    }
+}
+
 int mqtt_waits_signal(pthread_cond_t *condition)
 {
+    if (holds_signals) {
+        held = condition;
+        return 0;
+    }
     is_signalled = true;
     return pthread_cond_signal(condition);
+}
+
+static void uncork(void)
+{
+    const int off = 0;
+    if (corked_fd >= 0) {
+        setsockopt(corked_fd, IPPROTO_TCP, TCP_CORK, &off, sizeof off);
+        corked_fd = -1;
+    }
+}
+
+ssize_t mqtt_waits_write(int fd, const struct iovec *parts, int count)
+{
+    const struct msghdr message = {.msg_iov = (struct iovec *)parts, .msg_iovlen = (size_t)count};
+    if (is_sender && fd != corked_fd) {
+        uncork();
+        corked_fd = fd;
+    }
+    return sendmsg(fd, &message, is_sender ? MSG_MORE : 0);
 }
 
 int mqtt_waits_await_signal(pthread_cond_t *condition, pthread_mutex_t *lock,
                             const struct timespec *until)
 {
+    is_sender = true;
+    sender_lock = lock;
+    uncork();
     int error = is_signalled ? 0 : pthread_cond_timedwait(condition, lock, until);
     is_signalled = false;
     return error;

@@ -6,6 +6,7 @@
 
 #include <poll.h>
 #include <pthread.h>
+#include <sys/uio.h>
 #include <unistd.h>
 
 // --- The thread that receives ---
@@ -23,6 +24,15 @@ void mqtt_waits_batch(useconds_t us);
 int mqtt_waits_sleep(useconds_t us);
 
 // --- The thread that sends; the library has one condition variable ---
+
+// Keep the calling thread's signals back, and give them as one. The sender wakes once for all the
+// requests between the two calls.
+void mqtt_waits_hold(void);
+void mqtt_waits_release(void);
+
+// writev(): the sender's packets leave in one segment, when it waits again or turns to another
+// socket. TLS does not come here.
+ssize_t mqtt_waits_write(int fd, const struct iovec *parts, int count);
 
 // pthread_cond_signal(): remembers the signal.
 int mqtt_waits_signal(pthread_cond_t *condition);

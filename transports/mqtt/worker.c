@@ -9,6 +9,7 @@
 #include "paho.h"
 #include "transports/common/clock.h"
 #include "transports/common/thread.h"
+#include "waits.h"
 
 #include <errno.h>
 #include <limits.h>
@@ -25,6 +26,7 @@ enum {
     MESSAGES_MAX = 4096,             // that wait for the loop
     MESSAGE_BYTES_MAX = 4096 * 1024, // and their bytes
     WINDOW = 16,                     // unconfirmed requests; of publishes the broker may allow less
+    WINDOW_QOS0 = 128,               // requests that are done as soon as they are written
     UNANSWERED_MAX = 256,            // requests that a connection may leave unanswered
 };
 
@@ -60,7 +62,7 @@ struct mqtt_worker {
     int64_t answered_ns; // when the last request was sent that has been answered
     size_t unconfirmed;  // in in_flight, and not given up
     size_t unanswered;   // in in_flight, and given up
-    size_t published;    // in in_flight: publishes, also those that are given up
+    size_t published;    // in in_flight: publishes of QoS 1, also those that are given up
     size_t publishes;    // in requests,
     size_t publishes_max;
     size_t messages; // in news
@@ -140,13 +142,14 @@ static bool is_loop_late(const struct mqtt_worker *worker)
 // News that come are what shows that a loop hangs: so nobody is woken to look after it.
 static void post(struct mqtt_worker *worker, struct mqtt_item *item)
 {
+    bool is_first = worker->news_since_ns == 0;
     TAILQ_INSERT_TAIL(&worker->news, item, entry);
-    if (worker->news_since_ns == 0) {
+    if (is_first) {
         worker->news_since_ns = monotonic_ns();
     } else if (is_loop_late(worker)) {
         pthread_cond_signal(&worker->changed);
     }
-    if (!worker->abandoned) {
+    if (is_first && !worker->abandoned) {
         uv_async_send(worker->wake);
     }
 }
@@ -223,7 +226,7 @@ static void on_completed(void *context, struct mqtt_item *item, int code)
     pthread_mutex_lock(&worker->lock);
     TAILQ_REMOVE(&worker->in_flight, item, entry);
     *(item->unanswered ? &worker->unanswered : &worker->unconfirmed) -= 1;
-    worker->published -= item->kind == MQTT_PUBLISH;
+    worker->published -= item->kind == MQTT_PUBLISH && !item->is_qos0;
     item->code = code;
     if (item->sent_ns > worker->answered_ns) {
         worker->answered_ns = item->sent_ns;
@@ -297,14 +300,15 @@ static void give_up_old(struct mqtt_worker *worker)
 // Whether the connection takes another request now. Where the broker's limit is reached, the
 // library stops sending, and goes on after up to a second only. Nothing helps a connection that has
 // left too much unanswered but a new one.
-static bool has_room(struct mqtt_worker *worker)
+static bool has_room(struct mqtt_worker *worker, const struct mqtt_item *next)
 {
     give_up_old(worker);
     bool is_full = worker->published >= (size_t)worker->limits.receive_max;
     if (worker->unanswered >= UNANSWERED_MAX || (is_full && worker->unconfirmed == 0)) {
         lose(worker, MQTT_SILENT);
     }
-    return worker->phase == CONNECTED && worker->unconfirmed < WINDOW && !is_full;
+    return worker->phase == CONNECTED &&
+           worker->unconfirmed < (next->is_qos0 ? WINDOW_QOS0 : WINDOW) && !is_full;
 }
 
 // The next request whose turn it is. The requests of a connection that has ended stand before the
@@ -314,7 +318,7 @@ static struct mqtt_item *next_request(struct mqtt_worker *worker)
     struct mqtt_item *item;
     while ((item = TAILQ_FIRST(&worker->requests)) != NULL) {
         bool connected = worker->phase == CONNECTED;
-        if (connected && !has_room(worker)) {
+        if (connected && !has_room(worker, item)) {
             return NULL;
         }
         TAILQ_REMOVE(&worker->requests, item, entry);
@@ -350,15 +354,23 @@ static void run_connect(struct mqtt_worker *worker, struct mqtt_item *item)
 
 static void run(struct mqtt_worker *worker, struct mqtt_item *item)
 {
-    if (item->kind == MQTT_CONNECT) {
-        run_connect(worker, item);
-        return;
-    }
     TAILQ_INSERT_TAIL(&worker->in_flight, item, entry);
     worker->unconfirmed++;
-    worker->published += item->kind == MQTT_PUBLISH;
+    worker->published += item->kind == MQTT_PUBLISH && !item->is_qos0;
     pthread_mutex_unlock(&worker->lock);
     mqtt_paho_submit(&worker->paho, item);
+    pthread_mutex_lock(&worker->lock);
+}
+
+// Submits the requests that have room, and wakes the library once for all of them.
+static void run_all(struct mqtt_worker *worker, struct mqtt_item *item)
+{
+    mqtt_waits_hold();
+    do {
+        run(worker, item);
+    } while (worker->phase == CONNECTED && (item = next_request(worker)) != NULL);
+    pthread_mutex_unlock(&worker->lock);
+    mqtt_waits_release();
     pthread_mutex_lock(&worker->lock);
 }
 
@@ -478,7 +490,7 @@ static void *work(void *context)
         } else if (is_loop_late(worker) && !comes_after_all(worker)) {
             part(worker);
         } else if ((item = next_request(worker)) != NULL) {
-            run(worker, item);
+            (item->kind == MQTT_CONNECT ? run_connect : run_all)(worker, item);
         } else if (worker->phase != BROKEN) {
             wait_for_change(worker);
         }
@@ -636,15 +648,16 @@ void mqtt_worker_expect(struct mqtt_worker *worker, unsigned topics)
 }
 
 int mqtt_worker_publish(struct mqtt_worker *worker, const char *topic, const void *bytes,
-                        size_t len, bool retain, unsigned expiry_s)
+                        size_t len, struct mqtt_manner manner)
 {
     struct mqtt_item *dropped = NULL;
     struct mqtt_item *item = item_new(MQTT_PUBLISH, topic, bytes, len);
     if (item == NULL) {
         return -ENOMEM;
     }
-    item->retain = retain;
-    item->expiry_s = expiry_s;
+    item->retain = manner.retain;
+    item->expiry_s = manner.expiry_s;
+    item->is_qos0 = manner.is_qos0;
     pthread_mutex_lock(&worker->lock);
     if (worker->publishes >= worker->publishes_max) {
         dropped = remove_oldest(&worker->requests, MQTT_PUBLISH);

@@ -10,6 +10,13 @@
 struct mqtt_worker;
 struct uv_async_s;
 
+// How a message is published.
+struct mqtt_manner {
+    bool retain;
+    bool is_qos0;      // the broker does not confirm it
+    unsigned expiry_s; // the broker forgets it then; 0: never
+};
+
 // Starts the thread, which wakes the loop through `wake`. The strings are copied. NULL: no memory,
 // or no thread.
 struct mqtt_worker *mqtt_worker_start(const struct mqtt_broker *broker, struct uv_async_s *wake);
@@ -28,7 +35,7 @@ int mqtt_worker_unsubscribe(struct mqtt_worker *worker, const char *filter);
 // many topics, since all of them have something to say when the link is up.
 void mqtt_worker_expect(struct mqtt_worker *worker, unsigned topics);
 int mqtt_worker_publish(struct mqtt_worker *worker, const char *topic, const void *bytes,
-                        size_t len, bool retain, unsigned expiry_s);
+                        size_t len, struct mqtt_manner manner);
 
 // Wakes the thread for what has been asked: once for all of it, since a wake-up is what costs most.
 void mqtt_worker_go(struct mqtt_worker *worker);
