@@ -190,11 +190,21 @@ static void carry_effect(struct actor *actor, const struct effect *effect)
     }
 }
 
+// Chance keeps the nodes of a group apart, and need not keep the groups of a node apart. Very many
+// groups that draw in one second share all bits but the highest. They speak in 8 batches then.
+static uint32_t draw_in_step(struct actor_link *link)
+{
+    enum { SEATS_IN_STEP = 100 };
+    const uint32_t own_bits = link->seats.count < SEATS_IN_STEP ? UINT32_MAX : UINT32_C(7) << 29;
+    uint64_t shared = hash_mix(link->nonce + (uint64_t)(link_now_ns() / NS_PER_S));
+    return (link_draw(link) & own_bits) | ((uint32_t)shared & ~own_bits);
+}
+
 // The engine's chance.
 static uint32_t draw(void *context)
 {
     const struct actor *actor = context;
-    uint32_t number = link_draw(actor->link);
+    uint32_t number = draw_in_step(actor->link);
     if (actor->recorder != NULL) {
         recorder_draw(actor->recorder, number);
     }

@@ -49,33 +49,33 @@ struct link_seat *seats_find(const struct seats *seats, const char *channel)
 
 // --- By time -------------------------------------------------------------------------------------
 
-static bool is_before(const struct link_seat *a, const struct link_seat *b)
+static bool is_before(struct seat_due a, struct seat_due b)
 {
-    return a->due_ns != b->due_ns ? a->due_ns < b->due_ns : a->number < b->number;
+    return a.at_ns != b.at_ns ? a.at_ns < b.at_ns : a.number < b.number;
 }
 
-static void put(const struct seats *seats, uint32_t place, struct link_seat *seat)
+static void put(const struct seats *seats, uint32_t place, struct seat_due due)
 {
-    seats->due[place] = seat;
-    seat->due_place = place;
+    seats->due[place] = due;
+    due.seat->due_place = place;
 }
 
-static uint32_t rise(const struct seats *seats, uint32_t place, const struct link_seat *seat)
+static uint32_t rise(const struct seats *seats, uint32_t place, struct seat_due due)
 {
-    while (place > 0 && is_before(seat, seats->due[(place - 1) / 2])) {
+    while (place > 0 && is_before(due, seats->due[(place - 1) / 2])) {
         put(seats, place, seats->due[(place - 1) / 2]);
         place = (place - 1) / 2;
     }
     return place;
 }
 
-static uint32_t sink(const struct seats *seats, uint32_t place, const struct link_seat *seat)
+static uint32_t sink(const struct seats *seats, uint32_t place, struct seat_due due)
 {
     for (uint32_t below = 2 * place + 1; below < seats->count; below = 2 * place + 1) {
         if (below + 1 < seats->count && is_before(seats->due[below + 1], seats->due[below])) {
             below++;
         }
-        if (!is_before(seats->due[below], seat)) {
+        if (!is_before(seats->due[below], due)) {
             break;
         }
         put(seats, place, seats->due[below]);
@@ -86,7 +86,8 @@ static uint32_t sink(const struct seats *seats, uint32_t place, const struct lin
 
 static void put_in_order(const struct seats *seats, uint32_t place, struct link_seat *seat)
 {
-    put(seats, sink(seats, rise(seats, place, seat), seat), seat);
+    const struct seat_due due = {seat->due_ns, seat->number, seat};
+    put(seats, sink(seats, rise(seats, place, due), due), due);
 }
 
 void seats_set_due(struct seats *seats, struct link_seat *seat, int64_t at_ns)
@@ -99,7 +100,7 @@ void seats_set_due(struct seats *seats, struct link_seat *seat, int64_t at_ns)
 
 struct link_seat *seats_next_due(const struct seats *seats)
 {
-    return seats->count > 0 ? seats->due[0] : NULL;
+    return seats->count > 0 ? seats->due[0].seat : NULL;
 }
 
 // --- All of them ---------------------------------------------------------------------------------
@@ -108,16 +109,16 @@ struct link_seat *seats_next_due(const struct seats *seats)
 static bool make_room(struct seats *seats)
 {
     uint32_t room = seats->room > 0 ? 2 * seats->room : ROOM_FIRST;
-    struct link_seat **tables = calloc(2 * (size_t)room, sizeof(struct link_seat *));
+    struct link_seat **tables = calloc(room, sizeof(struct link_seat *) + sizeof *seats->due);
     if (tables == NULL) {
         return false;
     }
     if (seats->count > 0) {
-        memcpy(tables + room, seats->due, seats->count * sizeof(struct link_seat *));
+        memcpy(tables + room, seats->due, seats->count * sizeof *seats->due);
     }
     free(seats->by_group);
     seats->by_group = tables;
-    seats->due = tables + room;
+    seats->due = (void *)(tables + room);
     seats->room = room;
     for (struct link_seat *seat = seats->first; seat != NULL; seat = seat->next) {
         list_by_group(seats, seat);
@@ -146,7 +147,7 @@ void seats_remove(struct seats *seats, struct link_seat *seat)
     *seat->at = seat->next;
     *(seat->next != NULL ? &seat->next->at : &seats->last) = seat->at;
     unlist(seats, seat);
-    struct link_seat *last = seats->due[--seats->count];
+    struct link_seat *last = seats->due[--seats->count].seat;
     if (last != seat) {
         put_in_order(seats, seat->due_place, last);
     }

@@ -28,11 +28,18 @@ struct link_seat {
 };
 TAILQ_HEAD(link_seat_list, link_seat);
 
+// An entry of the heap. It repeats the seat's keys, which spares a cache miss for each comparison.
+struct seat_due {
+    int64_t at_ns;
+    uint64_t number;
+    struct link_seat *seat;
+};
+
 // All zero at first, but for `last`, which points at `first`.
 struct seats {
     struct link_seat *first, **last;
     struct link_seat **by_group; // `room` lists
-    struct link_seat **due;      // a heap: none is due before the one at 0
+    struct seat_due *due;        // a heap: none is due before the one at 0
     uint32_t count, room;        // a power of two, or 0
     uint64_t taken;              // ever
 };

@@ -107,7 +107,7 @@ static bool measure(const char *url, unsigned count, double seconds)
     for (int i = 0; i < 60 && leads < count; i++) {
         run_for(1);
     }
-    run_for(12); // a turn of each
+    run_for(20); // until each has settled, which costs one more view
     double start_s = cpu_s();
     run_for(seconds);
     double share = (cpu_s() - start_s) / seconds;

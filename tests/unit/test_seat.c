@@ -696,6 +696,34 @@ START_TEST(a_greeting_changes_nothing)
 }
 END_TEST
 
+// The times are counted in steps of 17 ms. A batch may lie across two steps.
+START_TEST(very_many_groups_begin_in_eight_batches)
+{
+    enum { MANY = 100 };
+    struct actor *actors[MANY] = {0};
+    char group[16];
+    int count = MANY - _i, times = 0;
+    stopped_at = (struct timespec){.tv_sec = stopped_at.tv_sec + 2}; // all draw in one second
+    for (int i = 0; i < count; i++) {
+        snprintf(group, sizeof group, "g%d", i);
+        actor_config_set_group(config, group);
+        ck_assert_int_eq(actor_new(&actors[i], node, config, on_event, NULL), ACTOR_OK);
+    }
+    opened.host_ops->up(opened.host);
+    for (const struct link_seat *seat = node->seats.first; seat != NULL; seat = seat->next) {
+        const struct link_seat *first = node->seats.first;
+        while (first->due_ns != seat->due_ns) {
+            first = first->next;
+        }
+        times += first == seat;
+    }
+    ck_assert_msg((times <= 2 * 8) == (count == MANY), "%d groups have %d times", count, times);
+    for (int i = 0; i < count; i++) {
+        actor_free(actors[i]);
+    }
+}
+END_TEST
+
 START_TEST(no_two_greetings_are_equal)
 {
     uint8_t one[MESSAGE_MAX_BYTES], two[MESSAGE_MAX_BYTES];
@@ -801,6 +829,7 @@ static TCase *instant_tests(void)
     tcase_add_test(tests, a_turn_goes_to_one_that_was_heard);
     tcase_add_test(tests, a_turn_goes_to_nobody_that_cannot_lead);
     tcase_add_test(tests, a_greeting_changes_nothing);
+    tcase_add_loop_test(tests, very_many_groups_begin_in_eight_batches, 0, 2);
     tcase_add_test(tests, no_two_greetings_are_equal);
     tcase_add_test(tests, a_batch_waits_for_a_tenth_of_the_shortest_gap);
     tcase_add_test(tests, one_that_only_listens_greets_nobody);
