@@ -180,13 +180,17 @@ static bool may_be_older(const struct engine *e)
     return e->now_ns - e->steady.other_ns < e->params.gap_ns || index_may_be_stale(e);
 }
 
-// A node that cannot lead has said so already.
+// A node that cannot lead has said so already. A resignation within a gap of the name may overtake
+// that name, and is said again at the next view.
 static void resign(struct engine *e)
 {
-    if (nodes_get(&e->nodes, SELF)->steady_ns > e->now_ns && is_ready(e)) {
+    int64_t left_ns = nodes_get(&e->nodes, SELF)->steady_ns - e->now_ns;
+    if (left_ns > 0 && is_ready(e)) {
         say_resigns(e);
     }
-    predecessor_ended(e, SELF);
+    if (left_ns <= predecessor_lapse_ns(e)) {
+        predecessor_ended(e, SELF);
+    }
 }
 
 void steady_told(struct engine *e, node_id who, struct effects *fx)
@@ -231,7 +235,6 @@ void steady_given(struct engine *e)
     int64_t changed_ns = later(e->steady.since_ns, e->steady.other_ns);
     bool was_alone = e->now_ns - changed_ns >= 2 * e->params.gap_ns;
     if (is_followed && was_alone && may_lead(e, SELF) && !index_may_be_stale(e)) {
-        predecessor_ended(e, e->steady.who);
         e->steady.who = SELF;
         e->steady.is_sure = true;
         e->steady.since_ns = e->now_ns;

@@ -152,7 +152,7 @@ void see_settling(struct referee *r, int node);
 
 // --- referee_steady.c ---
 void see_steady(struct referee *r, int node, int64_t until_ns); // 0: it is not, any longer
-void see_named(struct referee *r, const struct message *view);
+void see_named(struct referee *r, int node, const struct message *view);
 void check_steady_leaders(struct referee *r);
 
 #endif

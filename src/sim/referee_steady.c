@@ -50,9 +50,9 @@ void see_steady(struct referee *r, int node, int64_t until_ns)
     r->seats[node].steady_ns = until_ns;
 }
 
-void see_named(struct referee *r, const struct message *view)
+void see_named(struct referee *r, int node, const struct message *view)
 {
-    for (int i = 0; i < r->seat_count && view->steady > 0; i++) {
+    for (int i = 0; i < r->seat_count && view->steady > 0 && !is_apart(r, node); i++) {
         int64_t *named_ns = r->seats[i].named_ns;
         if (name_equal(name_of(name_at(r, i)), view->members.names[view->steady - 1]) &&
             r->now_ns - named_ns[0] > gaps_ns(r, 10)) {
