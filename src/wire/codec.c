@@ -828,8 +828,20 @@ static void write_of_view(struct writer *w, enum key key, const struct message *
         write_numbers(w, members->wishes, members->count);
     } else if (key == KEY_WAITS) {
         write_numbers(w, members->waits, members->count + 1);
+    } else if (key == KEY_STEADY) {
+        write_int(w, m->steady);
     } else {
         write_numbers(w, members->away_s, members->count);
+    }
+}
+
+// Writes a key that a view has too, with another meaning.
+static void write_of_vers(struct writer *w, enum key key, const struct message *m)
+{
+    if (key == KEY_STEADY) {
+        write_bool(w, false); // S7: a resignation
+    } else {
+        write_int(w, m->away_s);
     }
 }
 
@@ -889,9 +901,6 @@ static void write_member(struct writer *w, enum key key, const struct message *m
     case KEY_FOLLOWS:
         write_text(w, key == KEY_HEIR ? m->heir : m->follows);
         break;
-    case KEY_STEADY:
-        m->type == MESSAGE_VERS ? write_bool(w, false) : write_int(w, m->steady);
-        break;
     case KEY_PREFER:
     case KEY_TURN:
     case KEY_RULES:
@@ -906,12 +915,9 @@ static void write_member(struct writer *w, enum key key, const struct message *m
     case KEY_SHARED:
         write_bool(w, key != KEY_READY);
         break;
+    case KEY_STEADY:
     case KEY_AWAY:
-        if (m->type == MESSAGE_VERS) {
-            write_int(w, m->away_s);
-        } else {
-            write_of_view(w, key, m);
-        }
+        (m->type == MESSAGE_VERS ? write_of_vers : write_of_view)(w, key, m);
         break;
     case KEY_VIEW:
     case KEY_SETTLED:
