@@ -150,7 +150,8 @@ bool mqtt_calls_lead(void)
     lead(&object, "poll", (function_fn *)mqtt_waits_poll);
     lead(&object, "usleep", (function_fn *)mqtt_waits_sleep);
     lead(&object, "pthread_cond_signal", (function_fn *)mqtt_waits_signal);
-    if (lead(&object, "pthread_cond_timedwait", (function_fn *)mqtt_waits_await_signal)) {
+    if (lead(&object, "pthread_cond_timedwait", (function_fn *)mqtt_waits_await_signal) &&
+        lead(&object, "close", (function_fn *)mqtt_waits_close)) {
         lead(&object, "writev", (function_fn *)mqtt_waits_write);
     }
     return lead(&object, "getenv", (function_fn *)find_variable);

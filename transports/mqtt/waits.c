@@ -63,8 +63,9 @@ int mqtt_waits_sleep(useconds_t us)
 static atomic_bool is_signalled;
 static pthread_mutex_t *_Atomic sender_lock; // NULL: the sender has never waited
 static _Thread_local bool is_sender, holds_signals;
-static _Thread_local pthread_cond_t *held; // is to be signalled
-static _Thread_local int corked_fd = -1;   // has bytes that wait for more
+static _Thread_local pthread_cond_t *held;                    // is to be signalled
+static atomic_int corked_fd = -1;                             // has bytes that wait for more
+static pthread_mutex_t cork_lock = PTHREAD_MUTEX_INITIALIZER; // keeps that socket open
 
 void mqtt_waits_hold(void)
 {
@@ -96,10 +97,21 @@ int mqtt_waits_signal(pthread_cond_t *condition)
 static void uncork(void)
 {
     const int off = 0;
+    pthread_mutex_lock(&cork_lock);
     if (corked_fd >= 0) {
         setsockopt(corked_fd, IPPROTO_TCP, TCP_CORK, &off, sizeof off);
         corked_fd = -1;
     }
+    pthread_mutex_unlock(&cork_lock);
+}
+
+int mqtt_waits_close(int fd)
+{
+    int expected = fd;
+    pthread_mutex_lock(&cork_lock);
+    atomic_compare_exchange_strong(&corked_fd, &expected, -1);
+    pthread_mutex_unlock(&cork_lock);
+    return close(fd);
 }
 
 ssize_t mqtt_waits_write(int fd, const struct iovec *parts, int count)

@@ -34,6 +34,9 @@ void mqtt_waits_release(void);
 // socket. TLS does not come here.
 ssize_t mqtt_waits_write(int fd, const struct iovec *parts, int count);
 
+// close(), by any thread: the sender leaves this descriptor alone from now on.
+int mqtt_waits_close(int fd);
+
 // pthread_cond_signal(): remembers the signal.
 int mqtt_waits_signal(pthread_cond_t *condition);
 

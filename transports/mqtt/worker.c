@@ -17,6 +17,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/timerfd.h>
 #include <time.h>
 #include <uv.h>
 
@@ -36,6 +37,8 @@ enum {
 #define PASSED_OVER_NS INT64_C(1000000000)
 // Gives the loop time after the whole process was stopped, before it is taken to hang.
 #define MOMENT_NS INT64_C(500000000)
+// News that are gathered wait so long for more.
+#define GATHER_NS 3000000
 // Others are told within this time that this node has gone.
 #define PARTING_NS INT64_C(1000000000)
 
@@ -55,6 +58,7 @@ struct mqtt_worker {
     pthread_mutex_t lock; // guards the rest
     pthread_cond_t changed;
     struct uv_async_s *wake;
+    int gather_fd; // a timerfd that wakes the loop for news instead; -1: none
     enum phase phase;
     unsigned asked;      // the generation that the loop is at,
     unsigned generation; // and the thread
@@ -139,6 +143,14 @@ static bool is_loop_late(const struct mqtt_worker *worker)
            monotonic_ns() - worker->news_since_ns > worker->patience_ns;
 }
 
+static void wake_loop(const struct mqtt_worker *worker)
+{
+    const struct itimerspec soon = {.it_value.tv_nsec = GATHER_NS};
+    if (worker->gather_fd < 0 || timerfd_settime(worker->gather_fd, 0, &soon, NULL) != 0) {
+        uv_async_send(worker->wake);
+    }
+}
+
 // News that come are what shows that a loop hangs: so nobody is woken to look after it.
 static void post(struct mqtt_worker *worker, struct mqtt_item *item)
 {
@@ -150,7 +162,7 @@ static void post(struct mqtt_worker *worker, struct mqtt_item *item)
         pthread_cond_signal(&worker->changed);
     }
     if (is_first && !worker->abandoned) {
-        uv_async_send(worker->wake);
+        wake_loop(worker);
     }
 }
 
@@ -565,6 +577,7 @@ struct mqtt_worker *mqtt_worker_start(const struct mqtt_broker *broker, struct u
     TAILQ_INIT(&worker->in_flight);
     TAILQ_INIT(&worker->news);
     worker->wake = wake;
+    worker->gather_fd = -1;
     worker->publishes_max = PUBLISHES_LEAST;
     worker->paho.ops = &paho_ops;
     worker->paho.context = worker;
@@ -667,6 +680,13 @@ int mqtt_worker_publish(struct mqtt_worker *worker, const char *topic, const voi
     pthread_mutex_unlock(&worker->lock);
     free(dropped);
     return dropped != NULL;
+}
+
+void mqtt_worker_gather(struct mqtt_worker *worker, int timer_fd)
+{
+    pthread_mutex_lock(&worker->lock);
+    worker->gather_fd = timer_fd;
+    pthread_mutex_unlock(&worker->lock);
 }
 
 void mqtt_worker_go(struct mqtt_worker *worker)

@@ -40,6 +40,10 @@ int mqtt_worker_publish(struct mqtt_worker *worker, const char *topic, const voi
 // Wakes the thread for what has been asked: once for all of it, since a wake-up is what costs most.
 void mqtt_worker_go(struct mqtt_worker *worker);
 
+// From now on the first news set this timerfd to 3 ms, instead of waking the loop; -1: no longer.
+// The descriptor stays the caller's, and must be open until mqtt_worker_free().
+void mqtt_worker_gather(struct mqtt_worker *worker, int timer_fd);
+
 // Ends the connection at once. All that was asked on it is forgotten.
 void mqtt_worker_hang_up(struct mqtt_worker *worker);
 
