@@ -2,12 +2,14 @@
 #include "presence.h"
 #include "terms.h"
 #include "transports/common/clock.h"
+#include "transports/common/groups.h"
 #include "transports/common/host.h"
 #include "transports/common/retry.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/queue.h>
 #include <uv.h>
 
 enum {
@@ -30,7 +32,8 @@ enum {
 };
 
 struct doubt {
-    struct doubt *next;
+    struct group key; // by which the index finds it
+    LIST_ENTRY(doubt) entry;
     bool is_asked; // the last question has named it
     char name[];
 };
@@ -63,11 +66,11 @@ struct mqtt_presence {
     bool is_up;
     enum delivery delivery;
     enum stage stage;
-    int64_t prove_ns;     // when that began
-    struct doubt *doubts; // kept presences that nobody has confirmed
-    int doubt_count;
-    int arrivals;        // presences that were heard
-    uint64_t counted_ms; // since this time of the loop
+    int64_t prove_ns;            // when that began
+    LIST_HEAD(, doubt) doubts;   // kept presences that nobody has confirmed
+    struct groups_index doubted; // the same by their names
+    int arrivals;                // presences that were heard
+    uint64_t counted_ms;         // since this time of the loop
     uint64_t rush_end_ms;
     char *about;              // NULL: nothing yet
     size_t prefix_len;        // of the topic, up to the name
@@ -124,35 +127,28 @@ void mqtt_presence_take_back(struct mqtt_presence *p)
 
 // --- The others ----------------------------------------------------------------------------------
 
-static struct doubt **find_doubt(struct mqtt_presence *p, const char *name)
+// Takes a doubt out of the list; the caller frees it.
+static struct doubt *take_doubt(struct mqtt_presence *p, struct doubt *doubt)
 {
-    struct doubt **place = &p->doubts;
-    while (*place != NULL && strcmp((*place)->name, name) != 0) {
-        place = &(*place)->next;
-    }
-    return place;
-}
-
-static void drop_doubt(struct mqtt_presence *p, struct doubt **place)
-{
-    struct doubt *doubt = *place;
     if (doubt != NULL) {
-        *place = doubt->next;
-        p->doubt_count--;
-        free(doubt);
+        LIST_REMOVE(doubt, entry);
+        groups_index_remove(&p->doubted, &doubt->key);
     }
+    return doubt;
 }
 
 static void add_doubt(struct mqtt_presence *p, const char *name)
 {
     size_t size = strlen(name) + 1;
-    struct doubt *doubt = p->doubt_count < DOUBTS_MAX ? malloc(sizeof *doubt + size) : NULL;
-    if (doubt != NULL) {
-        memcpy(doubt->name, name, size);
-        doubt->is_asked = false;
-        doubt->next = p->doubts;
-        p->doubts = doubt;
-        p->doubt_count++;
+    struct doubt *doubt = p->doubted.count < DOUBTS_MAX ? calloc(1, sizeof *doubt + size) : NULL;
+    if (doubt == NULL) {
+        return;
+    }
+    doubt->key.name = memcpy(doubt->name, name, size);
+    if (groups_index_add(&p->doubted, &doubt->key)) {
+        LIST_INSERT_HEAD(&p->doubts, doubt, entry);
+    } else {
+        free(doubt);
     }
 }
 
@@ -172,23 +168,20 @@ static void forget_kept(struct mqtt_presence *p, const char *name)
 
 static void on_doubt(uv_timer_t *timer);
 
-static struct doubt **find_asked(struct mqtt_presence *p)
+static struct doubt *find_asked(const struct mqtt_presence *p)
 {
-    struct doubt **place = &p->doubts;
-    while (*place != NULL && !(*place)->is_asked) {
-        place = &(*place)->next;
+    struct doubt *doubt = LIST_FIRST(&p->doubts);
+    while (doubt != NULL && !doubt->is_asked) {
+        doubt = LIST_NEXT(doubt, entry);
     }
-    return place;
+    return doubt;
 }
 
 static void give_verdict(struct mqtt_presence *p)
 {
-    struct doubt **place;
-    while (p->is_up && *(place = find_asked(p)) != NULL) { // the host may close in there
-        struct doubt *doubt = *place;
-        *place = doubt->next;
-        p->doubt_count--;
-        forget_kept(p, doubt->name);
+    struct doubt *doubt;
+    while (p->is_up && (doubt = take_doubt(p, find_asked(p))) != NULL) {
+        forget_kept(p, doubt->name); // the host may close in there
         free(doubt);
     }
 }
@@ -215,7 +208,8 @@ static void ask(struct mqtt_presence *p)
     char names[ASKED_MAX * (1 + QUOTED_MAX) + 1];
     size_t len = 0;
     int count = 0;
-    for (struct doubt *doubt = p->doubts; doubt != NULL; doubt = doubt->next) {
+    for (struct doubt *doubt = LIST_FIRST(&p->doubts); doubt != NULL;
+         doubt = LIST_NEXT(doubt, entry)) {
         doubt->is_asked = count++ < ASKED_MAX;
         if (doubt->is_asked) {
             names[len] = len == 0 ? '[' : ',';
@@ -231,7 +225,7 @@ static void ask(struct mqtt_presence *p)
 // come at once an answer takes longer.
 static uint64_t crowd_times(const struct mqtt_presence *p)
 {
-    return 1 + (uint64_t)p->doubt_count / CROWD;
+    return 1 + (uint64_t)p->doubted.count / CROWD;
 }
 
 static void ask_after(struct mqtt_presence *p, uint64_t least_ms)
@@ -244,7 +238,7 @@ static void ask_after(struct mqtt_presence *p, uint64_t least_ms)
 static void on_doubt(uv_timer_t *timer)
 {
     struct mqtt_presence *p = timer->data;
-    if (p->doubts == NULL) {
+    if (LIST_EMPTY(&p->doubts)) {
         return;
     }
     if (p->stage == WAITING) {
@@ -272,7 +266,7 @@ void mqtt_presence_proved(struct mqtt_presence *p, int64_t sent_ns)
     if (p->stage != PROVING || sent_ns < p->prove_ns) {
         return;
     }
-    if (p->doubts == NULL || clock_now_ns() - p->prove_ns < PROMPT_MS * INT64_C(1000000)) {
+    if (LIST_EMPTY(&p->doubts) || clock_now_ns() - p->prove_ns < PROMPT_MS * INT64_C(1000000)) {
         ask_after(p, 0); // the next ones, if there are any
         give_verdict(p);
     } else {
@@ -333,7 +327,7 @@ static void hear_peer(struct mqtt_presence *p, const char *name, const void *byt
         len = 0;
     }
     count_arrival(p);
-    drop_doubt(p, find_doubt(p, name));
+    free(take_doubt(p, (struct doubt *)groups_index_find(&p->doubted, name)));
     if (kept && len > 0) {
         add_doubt(p, name);
     } else if (crowd_times(p) > 1) {
@@ -421,6 +415,7 @@ static void on_closed(uv_handle_t *timer)
     if (--p->handles == 0) {
         void (*closed)(void *) = p->closed;
         void *context = p->context;
+        groups_index_free(&p->doubted);
         free(p->about);
         free(p);
         closed(context);
@@ -467,7 +462,7 @@ void mqtt_presence_down(struct mqtt_presence *p)
     uv_timer_stop(&p->doubt);
     uv_timer_stop(&p->answer);
     uv_timer_stop(&p->echo);
-    while (p->doubts != NULL) {
-        drop_doubt(p, &p->doubts);
+    while (!LIST_EMPTY(&p->doubts)) {
+        free(take_doubt(p, LIST_FIRST(&p->doubts)));
     }
 }
