@@ -66,6 +66,7 @@ static const struct member of_engine[] = {
     FLAG(config.lingers),
     NUMBER(config.takeover, TAKEOVER_SLOT),
     FLAG(config.has_roster),
+    NUMBER(config.crowd, ENGINE_NODES_MAX),
     TIME(config.settle_ns),
     NUMBER(config.wish.prefer, PREFER_MAX),
     FLAG(config.wish.never),

@@ -388,6 +388,23 @@ void peers_introduce(struct peers *peers, const char *group)
     }
 }
 
+// Searching the text spares a crowd the parsing of all announcements. A tag that has the group's
+// name counts too.
+uint32_t peers_count(const struct peers *peers, const char *group)
+{
+    char quoted[NAME_MAX_BYTES + 3];
+    const char *name;
+    json_t *known;
+    uint32_t count = 0;
+    snprintf(quoted, sizeof quoted, "\"%s\"", group);
+    json_object_foreach(peers->ghosts ? NULL : peers->known, name, known)
+    {
+        const char *text = json_string_value(json_object_get(known, TEXT_KEY));
+        count += was_told(peers, known) && text != NULL && strstr(text, quoted) != NULL;
+    }
+    return count;
+}
+
 json_t *peers_read(const struct peers *peers, const char *node)
 {
     return about_of(json_object_get(peers->known, node));

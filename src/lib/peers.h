@@ -79,6 +79,10 @@ void peers_heard(struct peers *peers, struct name name);
 // Gives hints of all known agents that take part in a group, for an actor that is new there.
 void peers_introduce(struct peers *peers, const char *group);
 
+// Estimates how many agents of a group the transport has told of since the link was last down,
+// heard or not (M5).
+uint32_t peers_count(const struct peers *peers, const char *group);
+
 // The link has come up: the transport tells of all that are there, and all_told() comes soon.
 void peers_link_up(struct peers *peers);
 // The link has gone down: whoever is known has to be told of again after the next up.

@@ -8,7 +8,8 @@
 static const struct taken_words words[TAKEN_TYPES] = {
     [INPUT_TIMER] = {.input = "timer"},
     [INPUT_MESSAGE] = {.input = "message", .numbers = {"is_view"}, .bytes = "packet"},
-    [INPUT_LINK_UP] = {.input = "link-up", .numbers = {"lease_ns", "packet_max", "view_max"}},
+    [INPUT_LINK_UP] = {.input = "link-up",
+                       .numbers = {"lease_ns", "packet_max", "view_max", "crowd"}},
     [INPUT_LINK_DOWN] = {.input = "link-down"},
     [INPUT_PROOF] = {.input = "proof", .numbers = {"sent_ns"}},
     [INPUT_VALUE] = {.input = "value", .bytes = "value"},
@@ -59,6 +60,7 @@ struct taken taken_from(const struct input *input, const struct heard *heard)
         taken.numbers[0] = input->limits.lease_ns;
         taken.numbers[1] = (int64_t)input->limits.packet_max;
         taken.numbers[2] = (int64_t)input->limits.view_max;
+        taken.numbers[3] = input->limits.crowd;
         break;
     case INPUT_PROOF:
         taken.numbers[0] = input->sent_ns;
@@ -127,7 +129,11 @@ static const char *read_params(const struct taken *taken, struct taken_room *roo
 static const char *read_limits(const struct taken *taken, struct input *input)
 {
     const int64_t *numbers = taken->numbers;
-    input->limits = (struct link_limits){numbers[0], (size_t)numbers[1], (size_t)numbers[2]};
+    if (numbers[3] < 0 || numbers[3] > ENGINE_NODES_MAX) {
+        return "a crowd has at most 65536 nodes";
+    }
+    input->limits = (struct link_limits){numbers[0], (size_t)numbers[1], (size_t)numbers[2],
+                                         (uint32_t)numbers[3]};
     bool is_allowed = input->limits.packet_max <= MESSAGE_MAX_BYTES &&
                       input->limits.view_max <= MESSAGE_MAX_BYTES;
     return is_allowed ? NULL : "a packet has at most 4096 bytes";

@@ -114,7 +114,7 @@ static void live(int turns)
 {
     struct params params = params_default;
     const struct name names[] = {name_of("a"), name_of("m")};
-    step((struct input){.type = INPUT_LINK_UP, .limits = {.packet_max = 2000}}, NULL);
+    step((struct input){.type = INPUT_LINK_UP, .limits = {.packet_max = 2000, .crowd = 3}}, NULL);
     step((struct input){.type = INPUT_HERE, .peer = {name_of("b"), 9}}, NULL);
     hear_vers("a");
     hear_vers("b");

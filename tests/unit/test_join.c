@@ -658,6 +658,35 @@ START_TEST(m5_words_are_spread_over_as_many_as_there_are)
 }
 END_TEST
 
+START_TEST(m5_a_newcomer_takes_the_number_that_the_transport_tells)
+{
+    static const double halves[] = {0.5, 0.5, 0.5};
+    at(s, 1);
+    script_draws(s, halves, 3);
+    link_up_in_crowd(s, (uint32_t)crowds[_i].others);
+    at(s, crowds[_i].others < 64 ? 2.8 : 3.3);
+    ck_assert_str_eq(strchr(transcript(s), '\n') + 1, crowds[_i].says);
+}
+END_TEST
+
+// The number may be of nodes that have died.
+START_TEST(m5_that_number_ends_with_the_listening)
+{
+    static const double at_once[] = {0, 0, 0}, half[] = {0.5};
+    script_value(s, -1); // a node without a value answers an `init` at a time of its own
+    at(s, 1);
+    script_draws(s, at_once, 3);
+    link_up_in_crowd(s, 1000);
+    at(s, 2);
+    hear_ping(s, 0, "a m");
+    forget(s);
+    script_draws(s, half, 1);
+    hear_init(s, "x07");
+    at(s, 3);
+    expect(s, "2.750 > vers\n");
+}
+END_TEST
+
 START_TEST(m5_one_init_is_enough)
 {
     among(32);
@@ -1041,6 +1070,9 @@ static void add_m5_in_a_crowd(Suite *suite)
     TCase *tcase = add_case(suite, "M5: in a crowd");
     tcase_add_loop_test(tcase, m5_words_are_spread_over_as_many_as_there_are, 0,
                         sizeof crowds / sizeof *crowds);
+    tcase_add_loop_test(tcase, m5_a_newcomer_takes_the_number_that_the_transport_tells, 0,
+                        sizeof crowds / sizeof *crowds);
+    tcase_add_test(tcase, m5_that_number_ends_with_the_listening);
     tcase_add_test(tcase, m5_one_init_is_enough);
     tcase_add_test(tcase, m5_who_listens_introduces_itself_once);
 }
