@@ -2,6 +2,7 @@
 // The library calls what is in other shared objects through a table of its own, as all of them do.
 // Some of its entries are led here.
 #include "calls.h"
+#include "rest.h"
 #include "waits.h"
 
 #include <MQTTAsync.h>
@@ -32,6 +33,7 @@ static int open_prompt_socket(int domain, int type, int protocol)
     int fd = socket(domain, type, protocol);
     if (fd >= 0) { // else errno says why
         setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &on, sizeof on);
+        mqtt_rest_count_socket(1);
     }
     return fd;
 }
@@ -146,12 +148,15 @@ bool mqtt_calls_lead(void)
         return false;
     }
     const struct object object = read_object(library);
-    lead(&object, "socket", (function_fn *)open_prompt_socket);
+    bool sees_close = lead(&object, "close", (function_fn *)mqtt_waits_close);
+    if (sees_close) {
+        lead(&object, "socket", (function_fn *)open_prompt_socket);
+    }
     lead(&object, "poll", (function_fn *)mqtt_waits_poll);
     lead(&object, "usleep", (function_fn *)mqtt_waits_sleep);
     lead(&object, "pthread_cond_signal", (function_fn *)mqtt_waits_signal);
     if (lead(&object, "pthread_cond_timedwait", (function_fn *)mqtt_waits_await_signal) &&
-        lead(&object, "close", (function_fn *)mqtt_waits_close)) {
+        sees_close) {
         lead(&object, "writev", (function_fn *)mqtt_waits_write);
     }
     return lead(&object, "getenv", (function_fn *)find_variable);

@@ -1,11 +1,13 @@
 // SPDX-License-Identifier: MIT
 #include "waits.h"
+#include "rest.h"
 
 #include <netinet/in.h>
 #include <netinet/tcp.h>
 #include <stdatomic.h>
 #include <stdbool.h>
 #include <sys/socket.h>
+#include <time.h>
 
 // --- The thread that receives --------------------------------------------------------------------
 
@@ -17,10 +19,10 @@ void mqtt_waits_batch(useconds_t us)
     batch_us = us;
 }
 
-static int poll_and_confirm(struct pollfd *polls, nfds_t count, int timeout_ms)
+// Takes the result of a poll, and returns it.
+static int confirm_ready(const struct pollfd *polls, nfds_t count, int ready)
 {
     const int on = 1;
-    int ready = poll(polls, count, timeout_ms);
     for (nfds_t i = 0; i < count && ready > 0; i++) {
         if ((polls[i].revents & POLLIN) != 0) { // the option does not last
             setsockopt(polls[i].fd, IPPROTO_TCP, TCP_QUICKACK, &on, sizeof on);
@@ -37,15 +39,16 @@ static int poll_for_batch(struct pollfd *one, int timeout_ms, useconds_t pause_u
         return ready;
     }
     usleep(pause_us);
-    return poll_and_confirm(one, 1, timeout_ms - (int)(pause_us / 1000));
+    return confirm_ready(one, 1, poll(one, 1, timeout_ms - (int)(pause_us / 1000)));
 }
 
 int mqtt_waits_poll(struct pollfd *polls, nfds_t count, int timeout_ms)
 {
     useconds_t pause_us = batch_us;
     bool gathers = pause_us > 0 && count == 1 && timeout_ms > (int)(pause_us / 1000);
-    int ready = gathers ? poll_for_batch(polls, timeout_ms, pause_us)
-                        : poll_and_confirm(polls, count, timeout_ms);
+    int ready = gathers      ? poll_for_batch(polls, timeout_ms, pause_us)
+                : count == 1 ? confirm_ready(polls, 1, mqtt_rest_poll(polls, timeout_ms))
+                             : confirm_ready(polls, count, poll(polls, count, timeout_ms));
     waited_ms = ready == 0 ? timeout_ms : 0;
     return ready;
 }
@@ -111,6 +114,7 @@ int mqtt_waits_close(int fd)
     pthread_mutex_lock(&cork_lock);
     atomic_compare_exchange_strong(&corked_fd, &expected, -1);
     pthread_mutex_unlock(&cork_lock);
+    mqtt_rest_count_socket(-1);
     return close(fd);
 }
 
@@ -127,10 +131,12 @@ ssize_t mqtt_waits_write(int fd, const struct iovec *parts, int count)
 int mqtt_waits_await_signal(pthread_cond_t *condition, pthread_mutex_t *lock,
                             const struct timespec *until)
 {
+    enum { REST_S = 60 };
+    const struct timespec end = {until->tv_sec + (mqtt_rest_is_on() ? REST_S : 0), until->tv_nsec};
     is_sender = true;
     sender_lock = lock;
     uncork();
-    int error = is_signalled ? 0 : pthread_cond_timedwait(condition, lock, until);
+    int error = is_signalled ? 0 : pthread_cond_timedwait(condition, lock, &end);
     is_signalled = false;
     return error;
 }

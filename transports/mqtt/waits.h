@@ -12,7 +12,8 @@
 // --- The thread that receives ---
 
 // poll(): confirms at once the bytes that have come. Most brokers keep a small packet back until
-// the packet before is confirmed, and the system would confirm 40 ms later.
+// the packet before is confirmed, and the system would confirm 40 ms later. A lone
+// connection may be waited for longer than the timeout (rest.h).
 int mqtt_waits_poll(struct pollfd *polls, nfds_t count, int timeout_ms);
 
 // Lets that poll pause for so long whenever all is read; 0: no longer. Several packets then share
@@ -34,14 +35,15 @@ void mqtt_waits_release(void);
 // socket. TLS does not come here.
 ssize_t mqtt_waits_write(int fd, const struct iovec *parts, int count);
 
-// close(), by any thread: the sender leaves this descriptor alone from now on.
+// close() of a socket, by any thread: both threads leave this descriptor alone from now on.
 int mqtt_waits_close(int fd);
 
 // pthread_cond_signal(): remembers the signal.
 int mqtt_waits_signal(pthread_cond_t *condition);
 
 // pthread_cond_timedwait(): returns at once after a signal that came before the wait. The library
-// looks at its queue without this lock, and a request would lie there for a second.
+// looks at its queue without this lock, and a request would lie there for a second. At rest
+// (rest.h) it waits a minute longer.
 int mqtt_waits_await_signal(pthread_cond_t *condition, pthread_mutex_t *lock,
                             const struct timespec *until);
 

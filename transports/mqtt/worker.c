@@ -7,6 +7,7 @@
 // the loop's, with its outcome; so an outcome never needs memory.
 #include "worker.h"
 #include "paho.h"
+#include "rest.h"
 #include "transports/common/clock.h"
 #include "transports/common/thread.h"
 #include "waits.h"
@@ -29,6 +30,7 @@ enum {
     WINDOW = 16,                     // unconfirmed requests; of publishes the broker may allow less
     WINDOW_QOS0 = 128,               // requests that are done as soon as they are written
     UNANSWERED_MAX = 256,            // requests that a connection may leave unanswered
+    SOCKET_ROOM = 8 * 1024,          // bytes that a socket takes at once: half of Linux's default
 };
 
 // A request that is not answered within this time gives its place to the next one,
@@ -193,6 +195,7 @@ static void on_connected(void *context, const struct mqtt_limits *limits)
         worker->connect->limits = *limits;
         mqtt_paho_limit(&worker->paho, limits);
         mqtt_paho_print_address(&worker->paho, worker->connect);
+        mqtt_rest_begin(worker->connect->terms.keepalive_s);
         post(worker, worker->connect);
         worker->connect = NULL;
         pthread_cond_signal(&worker->changed);
@@ -364,9 +367,24 @@ static void run_connect(struct mqtt_worker *worker, struct mqtt_item *item)
     pthread_mutex_lock(&worker->lock);
 }
 
+// Whether the socket may be too full for the newest request. Only the library's timers finish such
+// a write. Nothing bounds the bytes of QoS 0 that wait there.
+static bool may_fill_socket(const struct mqtt_worker *worker, const struct mqtt_item *newest)
+{
+    size_t bytes = 0;
+    for (const struct mqtt_item *item = TAILQ_FIRST(&worker->in_flight); item != NULL;
+         item = TAILQ_NEXT(item, entry)) {
+        bytes += strlen(item->text) + item->len;
+    }
+    return bytes > SOCKET_ROOM || newest->is_qos0 || worker->limits.qos == 0;
+}
+
 static void run(struct mqtt_worker *worker, struct mqtt_item *item)
 {
     TAILQ_INSERT_TAIL(&worker->in_flight, item, entry);
+    if (mqtt_rest_is_on() && may_fill_socket(worker, item)) {
+        mqtt_rest_end();
+    }
     worker->unconfirmed++;
     worker->published += item->kind == MQTT_PUBLISH && !item->is_qos0;
     pthread_mutex_unlock(&worker->lock);
