@@ -1,0 +1,226 @@
+// SPDX-License-Identifier: MIT
+#include "connection.h"
+#include "asyncactor/actor.h"
+#include "requests.h"
+#include "transports/common/clock.h"
+#include "words.h"
+
+#include <stdio.h>
+#include <string.h>
+
+static void on_timer(uv_timer_t *timer);
+
+void mqtt_connection_set_state(struct actor_transport *transport, enum state state,
+                               uint64_t timeout_ms)
+{
+    transport->state = state;
+    uv_timer_stop(&transport->timer);
+    if (timeout_ms > 0) {
+        uv_update_time(transport->config.loop);
+        uv_timer_start(&transport->timer, on_timer, timeout_ms, 0);
+    }
+}
+
+void mqtt_connection_start(struct actor_transport *transport)
+{
+    mqtt_offer_begin(&transport->offer, clock_now_ns());
+    transport->generation = mqtt_worker_connect(transport->worker, &transport->offer.terms);
+    if (transport->generation == 0) {
+        mqtt_connection_set_state(transport, WAITING, RETRY_LAST_MS);
+    } else {
+        mqtt_requests_flush_soon(transport);
+        mqtt_connection_set_state(transport, CONNECTING, 0);
+    }
+}
+
+void mqtt_connection_set_hears(struct actor_transport *transport, struct topic *topic, bool hears)
+{
+    transport->unheard += topic->hears && !hears;
+    transport->unheard -= !topic->hears && hears;
+    topic->hears = hears;
+}
+
+static void forget_echoes(struct actor_transport *transport)
+{
+    struct topic *topic;
+    GROUPS_EACH(topic, transport->groups)
+    {
+        mqtt_connection_set_hears(transport, topic, false);
+        topic->is_greeted_later = false;
+        mqtt_echoes_forget(&topic->echoes);
+    }
+    transport->doubt_ns = 0;
+    uv_timer_stop(&transport->hearing);
+}
+
+void mqtt_connection_go_waiting(struct actor_transport *transport, uint64_t delay_ms,
+                                const char *reason)
+{
+    mqtt_worker_hang_up(transport->worker);
+    transport->generation = 0; // what else it has told does not count
+    mqtt_presence_down(transport->presence);
+    forget_echoes(transport);
+    mqtt_connection_set_state(transport, WAITING, jitter_around_ms(delay_ms));
+    host_tell_down(&transport->config, &transport->told, reason);
+}
+
+// The connection stays: so the others can be told that this node has gone, and it costs less than
+// a new one each time.
+void mqtt_connection_go_deaf(struct actor_transport *transport, const struct topic *topic)
+{
+    char reason[HOST_REASON_MAX];
+    // 3.1.1 confirms also what may not be written.
+    const char *rights = transport->offer.terms.version == MQTT_5 ? "write there, but not read"
+                                                                  : "not read there, or not write";
+    snprintf(reason, sizeof reason,
+             "the broker takes what is published to %s and does not send it back: this user may %s",
+             topic->text, rights);
+    mqtt_presence_take_back(transport->presence);
+    mqtt_presence_down(transport->presence);
+    mqtt_requests_flush_soon(transport);
+    forget_echoes(transport);
+    mqtt_connection_set_state(transport, DEAF, jitter_around_ms(RETRY_REFUSED_MS));
+    host_tell_down(&transport->config, &transport->told, reason);
+}
+
+void mqtt_connection_go_up_when_heard(struct actor_transport *transport)
+{
+    if (transport->state == SUBSCRIBING && transport->unheard == 0) {
+        mqtt_connection_set_state(transport, UP, 0);
+        mqtt_presence_up(transport->presence, transport->limits.retains);
+        host_tell_up(&transport->config, &transport->told);
+    }
+}
+
+bool mqtt_is_connected(const struct actor_transport *transport)
+{
+    return transport->state == SUBSCRIBING || transport->state == UP;
+}
+
+static void subscribe_all(struct actor_transport *transport)
+{
+    mqtt_connection_set_state(transport, SUBSCRIBING, SUBSCRIBE_MS);
+    mqtt_requests_prove(transport, PROOF_UNSUBSCRIBE); // to see whether the broker answers that
+    // A broker may refuse that.
+    mqtt_worker_subscribe(transport->worker, mqtt_presence_filter(transport->presence), false);
+    const struct topic *topic;
+    GROUPS_EACH(topic, transport->groups)
+    {
+        mqtt_worker_subscribe(transport->worker, topic->text, false); // else it times out
+    }
+    mqtt_requests_flush_soon(transport);
+    mqtt_connection_go_up_when_heard(transport);
+}
+
+void mqtt_connection_accepted(struct actor_transport *transport, const struct mqtt_item *item)
+{
+    char found[HOST_REASON_MAX];
+    transport->limits = item->limits;
+    mqtt_offer_limit(&transport->offer, &transport->limits);
+    transport->proof = PROOF_SUBSCRIBE; // without an answer to that there is no link
+    transport->proof_ns = 0;
+    transport->connected_ms = uv_now(transport->config.loop);
+    snprintf(transport->broker_address, sizeof transport->broker_address, "%s", item->text);
+    if (mqtt_offer_shorten(&transport->offer, item->limits.keepalive_s)) {
+        // The library keeps to what it was told, and the broker would drop us.
+        host_log(&transport->config, ACTOR_LOG_INFO,
+                 "the broker wants a keepalive of %d s -> reconnecting", item->limits.keepalive_s);
+        mqtt_worker_hang_up(transport->worker);
+        mqtt_connection_start(transport);
+        return;
+    }
+    mqtt_offer_taken(&transport->offer, clock_now_ns() - item->sent_ns, found, sizeof found);
+    if (found[0] != '\0') {
+        host_log(&transport->config, ACTOR_LOG_NOTICE, "%s", found);
+    }
+    subscribe_all(transport);
+}
+
+// A broker that does not answer may as well be none: then the host is told while this goes on.
+void mqtt_connection_failed(struct actor_transport *transport, const struct mqtt_item *item)
+{
+    char reason[HOST_REASON_MAX];
+    bool was_reached = item->code > 0 || item->unanswered;
+    int refusal = item->code > 0 ? item->code : 0;
+    bool took_long = clock_now_ns() - item->sent_ns > 2 * SECOND_NS;
+    const char *next = was_reached ? mqtt_offer_refused(&transport->offer, refusal) : NULL;
+    if (!was_reached) {
+        mqtt_offer_unreached(&transport->offer);
+    }
+    if (next != NULL && next[0] != '\0') {
+        host_log(&transport->config, ACTOR_LOG_INFO, "%s", next);
+    }
+    if (next != NULL && !took_long) {
+        mqtt_connection_set_state(transport, WAITING, jitter_around_ms(RETRY_FIRST_MS));
+    } else if (item->code > 0) {
+        mqtt_describe_refusal(item->code, transport->config.user, reason, sizeof reason);
+        mqtt_connection_go_waiting(transport, next != NULL ? RETRY_FIRST_MS : RETRY_REFUSED_MS,
+                                   reason);
+    } else {
+        mqtt_connection_go_waiting(transport, retry_take_ms(&transport->retry), item->text);
+    }
+}
+
+static void warn_of_throws(struct actor_transport *transport, int code)
+{
+    char cause[HOST_REASON_MAX];
+    mqtt_describe_cause(code, transport->client_id, cause, sizeof cause);
+    host_log(&transport->config, ACTOR_LOG_WARNING,
+             "the last %d connections to the broker were ended within seconds -> waiting longer "
+             "each time. The likely cause: %s",
+             transport->throws, cause);
+}
+
+// Two that throw each other off would do so for ever. How long a connection has to last to be a
+// good one grows with the delay: else the two would take turns.
+static uint64_t delay_after_loss(struct actor_transport *transport, int code)
+{
+    uint64_t lasted_ms = uv_now(transport->config.loop) - transport->connected_ms;
+    bool was_good = lasted_ms >= STEADY_MS && lasted_ms >= 2 * transport->thrown.next_ms;
+    if (was_good || code == MQTT_NOT_READ) {
+        retry_reset(&transport->retry);
+        retry_reset(&transport->thrown);
+        transport->throws = 0;
+        return retry_take_ms(&transport->retry);
+    }
+    if (++transport->throws == THROWN_TOLD) {
+        warn_of_throws(transport, code);
+    }
+    return retry_take_ms(transport->throws == 1 ? &transport->retry : &transport->thrown);
+}
+
+void mqtt_connection_lost(struct actor_transport *transport, const struct mqtt_item *item)
+{
+    char reason[HOST_REASON_MAX];
+    mqtt_offer_learn(&transport->offer, item->code, 0);
+    mqtt_describe_loss(item->code, reason, sizeof reason);
+    mqtt_connection_go_waiting(transport, delay_after_loss(transport, item->code), reason);
+}
+
+struct topic *mqtt_find_topic(const struct actor_transport *transport, const char *text)
+{
+    const char *prefix = transport->config.prefix;
+    size_t len = strlen(prefix);
+    bool is_below = strncmp(text, prefix, len) == 0 && text[len] == '/';
+    return is_below ? (struct topic *)groups_index_find(&transport->topics, text + len + 1) : NULL;
+}
+
+static void on_timer(uv_timer_t *timer)
+{
+    struct actor_transport *transport = timer->data;
+    switch (transport->state) {
+    case WAITING:
+        mqtt_connection_start(transport);
+        break;
+    case SUBSCRIBING:
+        mqtt_connection_go_waiting(transport, retry_take_ms(&transport->retry), UNCONFIRMED);
+        break;
+    case DEAF:
+        subscribe_all(transport);
+        break;
+    case CONNECTING:
+    case UP:
+    case CLOSING:
+        break;
+    }
+}
