@@ -63,8 +63,7 @@ static enum status send_to(const struct agent *agent, const struct wishes *wishe
     return STATUS_OK;
 }
 
-// --- One row for each command
-// ---------------------------------------------------------------------
+// --- One row for each command --------------------------------------------------------------------
 
 static json_t *argument_text(const struct wishes *wishes, enum status *status)
 {

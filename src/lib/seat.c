@@ -491,8 +491,7 @@ static void step_first(struct actor *actor)
     }
 }
 
-// --- What the program asks
-// ------------------------------------------------------------------------
+// --- What the program asks -----------------------------------------------------------------------
 
 struct orders *seat_orders(struct actor *actor)
 {

@@ -13,8 +13,7 @@
 
 enum { PROPOSED_MAX = OBJECTS_CALLS_MAX, WAITERS = 5 };
 
-// --- The member
-// ------------------------------------------------------------------------------------
+// --- The member ----------------------------------------------------------------------------------
 
 static struct {
     struct objects *objects;
@@ -29,6 +28,12 @@ static struct {
 } member;
 static struct caller caller;
 static struct locks locks;
+// What on_lock() was told last. Both outlive a test, since tear_down() ends the locks that are
+// held.
+static struct said {
+    int64_t until_ns;
+    int count;
+} said, second;
 
 int64_t member_now_ns(void)
 {
@@ -148,6 +153,7 @@ static void set_up(void)
     const struct objects_config config = {
         .bytes_max = 1 << 24, .resize = resize, .on_answer = on_answer};
     memset(&member, 0, sizeof member);
+    said = second = (struct said){0};
     member.objects = objects_new(&config);
     member.now_ns = 1000 * NS_PER_S;
     caller_init(&caller, NULL, "a", NS_PER_S);
@@ -161,8 +167,7 @@ static void tear_down(void)
     objects_free(member.objects);
 }
 
-// --- Calls
-// -----------------------------------------------------------------------------------------
+// --- Calls --------------------------------------------------------------------------------------
 
 static void count_done(void *context, const struct caller_answer *answer)
 {
@@ -247,22 +252,16 @@ START_TEST(nobody_stands_in_line_who_has_given_up)
 }
 END_TEST
 
-// --- Locks
-// -----------------------------------------------------------------------------------------
-
-struct said {
-    int64_t until_ns;
-    int count;
-};
+// --- Locks --------------------------------------------------------------------------------------
 
 static void on_lock(void *context, const char *name, int64_t until_ns, uint64_t token,
                     const char *reason)
 {
-    struct said *said = context;
+    struct said *last = context;
     ck_assert_str_eq(name, "x");
     ck_assert((until_ns == 0) == (reason != NULL) && token != 0);
-    said->until_ns = until_ns;
-    said->count++;
+    last->until_ns = until_ns;
+    last->count++;
 }
 
 static void confirm_sign(void)
@@ -281,7 +280,6 @@ static int held(void)
 // sent.
 START_TEST(a_lock_comes_while_a_sign_is_under_way)
 {
-    struct said said = {0};
     ck_assert(locks_take(&locks, "x", 10 * NS_PER_S, false, on_lock, &said));
     run();
     ck_assert_int_eq(said.count, 0);
@@ -291,7 +289,6 @@ START_TEST(a_lock_comes_while_a_sign_is_under_way)
     ck_assert_int_eq(said.count, 1);
     ck_assert_int_eq(said.until_ns, 1009 * NS_PER_S);
 
-    struct said second = {0};
     ck_assert(locks_release(&locks, "x"));
     run();
     member.now_ns += NS_PER_S * 5;
@@ -308,7 +305,6 @@ END_TEST
 // leader has begun all leases anew, and later signs would hold it for ever.
 START_TEST(a_lock_that_is_lost_is_given_up)
 {
-    struct said said = {0};
     ck_assert(locks_take(&locks, "x", 10 * NS_PER_S, false, on_lock, &said));
     run();
     locks_round(&locks, member.now_ns);
@@ -327,7 +323,6 @@ END_TEST
 START_TEST(a_lock_that_came_too_late_is_lost)
 {
     uint8_t command[OBJECTS_COMMAND_MAX];
-    struct said said = {0};
     ck_assert(locks_take(&locks, "x", 10 * NS_PER_S, false, on_lock, &said));
     run();
     locks_round(&locks, member.now_ns);
@@ -374,7 +369,6 @@ static void hold(struct said *said)
 
 START_TEST(what_is_held_is_told_from_its_begin_to_its_end)
 {
-    struct said said = {0};
     struct news news = {0};
     locks_tell(&locks, on_news, &news);
     hold(&said);
@@ -396,7 +390,6 @@ END_TEST
 
 START_TEST(whoever_hears_of_a_lock_may_give_it_up)
 {
-    struct said said = {0};
     struct news news = {.gives_up = true};
     locks_tell(&locks, on_news, &news);
     hold(&said);

@@ -123,8 +123,7 @@ void stream_end(struct stream *stream)
     go_on(stream);
 }
 
-// --- The library asks for more
-// ---------------------------------------------------------------------
+// --- The library asks for more -------------------------------------------------------------------
 
 static ssize_t on_read(void *context, uint64_t position, char *to, size_t most)
 {
