@@ -7,7 +7,8 @@ LIMITS = -DCORE_RING_MAX=$(NODES) -DCORE_NODES_MIN=$(NODES) -DCORE_NAME_MAX=32 -
 TOP = ../..
 OUT = .
 CC = arm-none-eabi-gcc
-CFLAGS = -std=gnu11 -Os -fno-inline-functions-called-once -fno-partial-inlining -flto -mcpu=cortex-m4 -mthumb -ffunction-sections -fdata-sections -DNDEBUG $(LIMITS) \
+CFLAGS = -std=gnu11 -Os -fno-inline-functions-called-once -fno-partial-inlining -fno-tree-dominator-opts -flto \
+	-mcpu=cortex-m4 -mthumb -ffunction-sections -fdata-sections -DNDEBUG $(LIMITS) \
 	-I$(TOP)/src/firmware -I$(TOP)/include -I$(TOP)/src
 NO_ROSTER = away drain image index places predecessor publish roster steady wishes
 CORE = $(filter-out $(NO_ROSTER:%=$(TOP)/src/core/%.c),$(wildcard $(TOP)/src/core/*.c)) \

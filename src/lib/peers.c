@@ -388,8 +388,16 @@ void peers_introduce(struct peers *peers, const char *group)
     }
 }
 
-// Searching the text spares a crowd the parsing of all announcements. A tag that has the group's
-// name counts too.
+// Searches the text as peers_announce() writes it, which spares a crowd the parsing of all
+// announcements. A name that JSON escapes is missed.
+static bool seems_to_take_part(const json_t *known, const char *quoted_group)
+{
+    const char *text = json_string_value(json_object_get(known, TEXT_KEY));
+    const char *key = text != NULL ? strstr(text, "\"groups\":[") : NULL;
+    const char *list = key != NULL ? strchr(key, '[') : "";
+    return memmem(list, strcspn(list, "]"), quoted_group, strlen(quoted_group)) != NULL;
+}
+
 uint32_t peers_count(const struct peers *peers, const char *group)
 {
     char quoted[NAME_MAX_BYTES + 3];
@@ -399,8 +407,8 @@ uint32_t peers_count(const struct peers *peers, const char *group)
     snprintf(quoted, sizeof quoted, "\"%s\"", group);
     json_object_foreach(peers->ghosts ? NULL : peers->known, name, known)
     {
-        const char *text = json_string_value(json_object_get(known, TEXT_KEY));
-        count += was_told(peers, known) && text != NULL && strstr(text, quoted) != NULL;
+        json_int_t link = json_integer_value(json_object_get(known, LINK_KEY));
+        count += link == (json_int_t)peers->downs && seems_to_take_part(known, quoted);
     }
     return count;
 }

@@ -687,6 +687,18 @@ START_TEST(m5_that_number_ends_with_the_listening)
 }
 END_TEST
 
+START_TEST(m5_that_number_is_not_for_a_later_enable)
+{
+    script_config(s)->enabled = false;
+    at(s, 1);
+    link_up_in_crowd(s, 1000);
+    at(s, 500);
+    forget(s);
+    enable(s, true);
+    expect(s, "500.000 > init\n500.000 > vers\n500.000   J1\n");
+}
+END_TEST
+
 START_TEST(m5_one_init_is_enough)
 {
     among(32);
@@ -1073,6 +1085,7 @@ static void add_m5_in_a_crowd(Suite *suite)
     tcase_add_loop_test(tcase, m5_a_newcomer_takes_the_number_that_the_transport_tells, 0,
                         sizeof crowds / sizeof *crowds);
     tcase_add_test(tcase, m5_that_number_ends_with_the_listening);
+    tcase_add_test(tcase, m5_that_number_is_not_for_a_later_enable);
     tcase_add_test(tcase, m5_one_init_is_enough);
     tcase_add_test(tcase, m5_who_listens_introduces_itself_once);
 }
