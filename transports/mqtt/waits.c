@@ -131,7 +131,7 @@ ssize_t mqtt_waits_write(int fd, const struct iovec *parts, int count)
 int mqtt_waits_await_signal(pthread_cond_t *condition, pthread_mutex_t *lock,
                             const struct timespec *until)
 {
-    enum { REST_S = 60 };
+    enum { REST_S = 10 }; // a client of the program's own may be waiting to reconnect
     const struct timespec end = {until->tv_sec + (mqtt_rest_is_on() ? REST_S : 0), until->tv_nsec};
     is_sender = true;
     sender_lock = lock;

@@ -43,7 +43,7 @@ int mqtt_waits_signal(pthread_cond_t *condition);
 
 // pthread_cond_timedwait(): returns at once after a signal that came before the wait. The library
 // looks at its queue without this lock, and a request would lie there for a second. At rest
-// (rest.h) it waits a minute longer.
+// (rest.h) it waits 10 s longer.
 int mqtt_waits_await_signal(pthread_cond_t *condition, pthread_mutex_t *lock,
                             const struct timespec *until);
 

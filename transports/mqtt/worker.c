@@ -195,7 +195,9 @@ static void on_connected(void *context, const struct mqtt_limits *limits)
         worker->connect->limits = *limits;
         mqtt_paho_limit(&worker->paho, limits);
         mqtt_paho_print_address(&worker->paho, worker->connect);
-        mqtt_rest_begin(worker->connect->terms.keepalive_s);
+        if (worker->broker.path == NULL) { // a websocket's own pings hide when MQTT's are due
+            mqtt_rest_begin(worker->connect->terms.keepalive_s);
+        }
         post(worker, worker->connect);
         worker->connect = NULL;
         pthread_cond_signal(&worker->changed);
