@@ -11,7 +11,7 @@ from typing import Iterable
 from cases import case
 from clock import Skip, allowance, check, late, now
 from mqtt import Tap
-from processes import ACTORD, Broker, Event, Node
+from processes import ACTORD, Broker, Event, Node, copy_program
 from world import NAMED, TURN, World
 
 OPTIONS = """-n -g -t -p --cycle --gap --nodes --splits --hosts --locked --value --keepalive --takeover
@@ -132,7 +132,7 @@ def unusable_bus(world: World) -> None:
 def unwritable_bus(world: World) -> None:
     """A bus directory that this user may not write: a sentence and a retry."""
     user = 65534 if os.geteuid() == 0 else None
-    program = shutil.copy(ACTORD, world.dir / "actord")
+    program = copy_program(ACTORD, world.dir / "actord")
     place = world.dir / "theirs"
     place.mkdir()
     place.chmod(0o555)

@@ -17,7 +17,7 @@ from typing import Iterator
 from cases import case
 from clock import check, deadline
 from ctl import ACTORCTL, await_socket, require_ctl
-from processes import ACTORD, ROOT, Process
+from processes import ACTORD, ROOT, Process, copy_program
 from world import World
 
 PROMPT = re.compile(r"(\w+)\$ (.*)")
@@ -64,8 +64,10 @@ class Hosts:
         self.world = world
         self.programs = world.dir / "bin"
         self.programs.mkdir()
-        (self.programs / "actord").write_text(f'#!/bin/sh\nexec {ACTORD} -n "$HOST" "$@"\n')
-        (self.programs / "actord").chmod(0o755)
+        script = world.dir / "actord.sh"
+        script.write_text(f'#!/bin/sh\nexec {ACTORD} -n "$HOST" "$@"\n')
+        script.chmod(0o755)
+        copy_program(script, self.programs / "actord")
         (world.dir / "actord").mkdir()
 
     def directory(self, host: str) -> pathlib.Path:

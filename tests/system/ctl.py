@@ -3,14 +3,13 @@
 import json
 import os
 import pathlib
-import shutil
 import subprocess
 import uuid
 from socket import AF_UNIX, socket as Socket
 from typing import Any
 
 from clock import Skip, deadline
-from processes import ACTORD, Node
+from processes import ACTORD, Node, copy_program
 from world import World
 
 ACTORCTL = ACTORD.with_name("actorctl")
@@ -61,7 +60,7 @@ class Runner:
         self.mark = f"ACTOR_TEST={uuid.uuid4()}"
         program, user = ACTORCTL, None
         if is_nobody and os.geteuid() == 0:
-            program, user = shutil.copy(ACTORCTL, world.dir / f"ctl-{node.name}"), NOBODY
+            program, user = copy_program(ACTORCTL, world.dir / f"ctl-{node.name}"), NOBODY
             node.socket.chmod(0o666)
         self.process = subprocess.Popen(
             [program, "--socket", node.socket, *options, "run", *arguments], text=True, user=user,

@@ -78,6 +78,13 @@ class Process:
 # --- mosquitto ---------------------------------------------------------------------------------
 
 
+def copy_program(program: pathlib.Path, to: pathlib.Path) -> str:
+    """Returns the path of the copy. Another process writes it: a child that a thread of this process forks
+    meanwhile would keep the copy open, and nobody could run it ("Text file busy")."""
+    subprocess.run(["cp", "--preserve=mode", program, to], check=True)
+    return str(to)
+
+
 CLAIMS: list[socket.socket] = []  # as long as this process lives: one for each port it was given
 
 
