@@ -4,7 +4,7 @@ import signal
 from typing import Any
 
 from cases import case
-from clock import check, late, now
+from clock import check, check_time, late, now
 from mixed import Mixed, python_ring
 from processes import Event, Node
 from world import TURN, World
@@ -26,7 +26,7 @@ def await_following(world: World, mixed: Mixed, holder: Node, at: float) -> Even
     following = world.await_event("tag", world.timing.rescue_max, after=at, but=holder)
     took = following.mono - at
     world.note(f"{following.node.name} leads {took:.2f} s later")
-    check(took <= world.timing.rescue_max, f"the next tag came {took:.2f} s later")
+    check_time(took <= world.timing.rescue_max, f"the next tag came {took:.2f} s later")
     mixed.await_all_tagged([node for node in mixed.nodes if node is not holder], after=at)
     mixed.check_wire()
     return following

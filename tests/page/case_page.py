@@ -12,7 +12,7 @@ from typing import Any, Callable
 from api import Reader, ask
 from browser import Browser
 from cases import case
-from clock import allowance, check, deadline, now
+from clock import allowance, check, check_time, deadline, now
 from lan import Lan
 from mqtt import Tap
 from processes import ACTORD, ROOT, Node, free_port
@@ -112,7 +112,7 @@ def page_takeover(world: World) -> None:
     killed_at = shown.nodes[leader].kill()
     world.wait("loss on the page", SIGHT, lambda: shown.state(leader).startswith("lost"))
     seen = now() - killed_at
-    check(seen < SIGHT + allowance(), f"{leader} was shown lost only after {seen:.2f} s")
+    check_time(seen < SIGHT + allowance(), f"{leader} was shown lost only after {seen:.2f} s")
     lost = world.await_event("leave", 1, after=killed_at, node=viewer)
     heir = world.await_event(("tag", "ping"), 3, after=lost.mono, node=viewer)
     took = heir.mono - lost.mono
@@ -149,7 +149,7 @@ def page_troubles(world: World) -> None:
     shown.put("b", "handover", "c")
     world.wait("heir", 2, lambda: browser.text("leader") == "c")
     browser.picture("hand-over")
-    check(now() < tag["until"] + world.timing.cycle, "the heir leads by a turn of its own")
+    check_time(now() < tag["until"] + world.timing.cycle, "the heir leads by a turn of its own")
 
     shown.nodes["d"].freeze()
     world.wait("loss of who is frozen", 5, lambda: shown.state("d").startswith("lost"))

@@ -14,7 +14,7 @@ from typing import Optional, Sequence
 from bloc import HEADER, Balancer, Client, are_right, ask, check_exclusive
 from case_roster import place, settled_max
 from cases import case
-from clock import ALLOWANCE, Skip, allowance, check, late, now, wait_until
+from clock import ALLOWANCE, Skip, allowance, check, check_time, late, now, wait_until
 from processes import Node, free_port
 from proxy import Proxy
 from serf import Cluster
@@ -89,7 +89,7 @@ class Service:
         allowed += self.world.excuse(since, now())
         if self.world.was_held_up(since, now()):
             allowed += SETTLE  # an actord that has lost its index begins that time anew
-        check(took <= allowed, f"{what}: right {took:.2f} s later; allowed are {allowed:.2f}")
+        check_time(took <= allowed, f"{what}: right {took:.2f} s later; allowed are {allowed:.2f}")
 
     def doubts(self) -> list[int]:
         return [client.doubts for client in self.clients]
@@ -362,7 +362,7 @@ def bloc_crowd(world: World) -> None:
             thread.join()
     world.note(f"all after {took:.1f} s, {service.nodes[0].resident_kb()} KB")
     allowed = TIMEOUT + SETTLE + 3 * max(rounds) + allowance()
-    check(took <= allowed, f"it took {took:.2f} s; allowed are {allowed:.2f}")
+    check_time(took <= allowed, f"it took {took:.2f} s; allowed are {allowed:.2f}")
 
 
 @case(seconds=4)
@@ -427,7 +427,7 @@ def bloc_slow(world: World) -> None:
     for one in slow:
         one.close()
     check(not left, f"{len(left)} slow ones are still there after {now() - begun:.0f} s")
-    check(longest <= 0.5 + ALLOWANCE + late(world.start), f"another was answered after {longest:.2f} s")
+    check_time(longest <= 0.5 + ALLOWANCE + late(world.start), f"another was answered after {longest:.2f} s")
 
 
 BALANCER = """

@@ -9,7 +9,7 @@ from typing import Sequence
 import referee
 from case_udp import start_lan
 from cases import case
-from clock import Skip, check, late, now
+from clock import Skip, check_time, late, now
 from processes import Event, Node
 from world import NAMED, Timing, World
 
@@ -64,7 +64,7 @@ def check_steady(world: World, nodes: Sequence[Node], turns: Sequence[Event]) ->
     world.check_uncut(ends)
     waited = sum(late(one.mono - world.timing.gap, one.mono + world.timing.gap) for one in ends)
     allowed = LEADERLESS_MAX + waited / (end - start)
-    check(share <= allowed, f"nobody led for {share:.2%}; allowed are {allowed:.2%}")
+    check_time(share <= allowed, f"nobody led for {share:.2%}; allowed are {allowed:.2%}")
 
 
 def take_turns(world: World, skews: Sequence[float], cycles: int) -> None:

@@ -9,7 +9,7 @@ import subprocess
 from typing import Iterable
 
 from cases import case
-from clock import Skip, allowance, check, late, now
+from clock import Skip, allowance, check, check_time, late, now
 from mqtt import Tap
 from processes import ACTORD, Broker, Event, Node, copy_program
 from world import NAMED, TURN, World
@@ -97,8 +97,8 @@ def no_broker(world: World) -> None:
     check(len(node.log) - lines < 5, f"it complains over and over: {node.log}")
     returned = broker.start()
     up = world.await_event("link-up", 2, node=node)
-    check(up.mono - returned < 2 + late(returned, up.mono),
-          f"link-up {up.mono - returned:.2f} s after the broker's start")
+    check_time(up.mono - returned < 2 + late(returned, up.mono),
+               f"link-up {up.mono - returned:.2f} s after the broker's start")
     check(up["url"] == broker.url, f"not its URL: {up.data}")
     world.await_event("tag", world.timing.rescue_max, node=node)
 
@@ -192,7 +192,7 @@ def check_stop(node: Node, number: int) -> None:
     status = node.wait(2)
     took = now() - asked
     check(status == 0, f"{node.name} ended with status {status}")
-    check(took < 2 + allowance(), f"{node.name} took {took:.2f} s to end")
+    check_time(took < 2 + allowance(), f"{node.name} took {took:.2f} s to end")
     last = [event for event in node.events if event.kind in ("tag", "renew", "untag", "detag")][-1]
     check(last.kind in ("untag", "detag"), f"{node.name} ended without a word: {last.data}")
 
@@ -234,8 +234,8 @@ def stop_offline(world: World) -> None:
     world.await_event("link-down", 5, node=node)
     asked = node.terminate()
     status = node.wait(2)
-    check(status == 0 and now() - asked < 2 + allowance(),
-          f"status {status} after {now() - asked:.2f} s")
+    check(status == 0, f"status {status}")
+    check_time(now() - asked < 2 + allowance(), f"it ended after {now() - asked:.2f} s")
 
 
 @case(seconds=15)

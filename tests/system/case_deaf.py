@@ -6,7 +6,7 @@ import math
 import referee
 from cases import case
 from case_udp import IPV4, start_lan
-from clock import allowance, check, now
+from clock import allowance, check, check_time, now
 from lan import Lan
 from processes import Event, Node
 from world import World
@@ -42,8 +42,8 @@ def check_found_out(world: World, good: list[Node], deaf: Node, since: float) ->
     found = [world.await_event("deaf", 8 * timing.turn_max, since, node) for node in good]
     check(all(event["member"] == deaf.name for event in found), f"not about {deaf.name}: {found}")
     tag = world.await_event("tag", timing.turn_max, min(event.mono for event in found), but=deaf)
-    check(tag.mono - since <= 3 * timing.cycle + 6 * timing.gap + allowance(),
-          f"they lead only {tag.mono - since:.2f} s after the deaf one")
+    check_time(tag.mono - since <= 3 * timing.cycle + 6 * timing.gap + allowance(),
+               f"they lead only {tag.mono - since:.2f} s after the deaf one")
     shares = [await_settled(world, node, len(good), min(event.mono for event in found))
               for node in good]
     world.note(f"lead after {tag.mono - since:.2f} s, settled {len(good)} of {len(good)} after "
@@ -54,8 +54,8 @@ def check_found_out(world: World, good: list[Node], deaf: Node, since: float) ->
     for node in good:
         words = [line for line in list(node.log) if "deaf" in line]
         check(len(words) == 1, f"{node.name} says it {len(words)} times: {words}")
-        check(not world.events("settling", since, node) or world.was_held_up(since, now()),
-              f"{node.name} has lost its index")
+        check_time(not world.events("settling", since, node) or world.was_held_up(since, now()),
+                   f"{node.name} has lost its index")
     referee.check_one_holder(good, 0.0)
     check_indexes(good)
 

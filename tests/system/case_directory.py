@@ -17,7 +17,7 @@ from typing import Any, Callable, Optional
 import cbor
 from api import ask
 from cases import case
-from clock import Failure, Skip, allowance, check, deadline, now, wait_until
+from clock import Failure, Skip, allowance, check, check_time, deadline, now, wait_until
 from lan import Host, Lan
 from processes import Node, Process, free_port
 from redis_server import Connection, Redis, read_peers
@@ -91,9 +91,9 @@ def await_all(world: World, what: str, scribes: list[Scribe], name: str,
     try:
         world.wait(what, within, lambda: not lacking())
     except Failure as failure:
-        raise Failure(f"{failure}: {', '.join(lacking())} have not heard of it") from None
+        raise type(failure)(f"{failure}: {', '.join(lacking())} have not heard of it") from None
     took = now() - since
-    check(took <= within + allowance(), f"{what} took {took:.2f} s; allowed are {within}")
+    check_time(took <= within + allowance(), f"{what} took {took:.2f} s; allowed are {within}")
     return took
 
 

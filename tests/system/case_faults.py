@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: MIT
 """What breaks in the field: holders that die or freeze, brokers that do, two nodes of one name."""
 from cases import case
-from clock import allowance, check, late, now, wait_until
+from clock import allowance, check, check_time, late, now, wait_until
 from processes import Node
 from world import NAMED, TURN, Timing, World
 
@@ -19,8 +19,8 @@ def kill_one_holder(world: World) -> float:
     heir = world.await_event("tag", world.timing.rescue_max, after=at, but=holder)
     took = heir.mono - at
     allowed = world.timing.cycle + 2.6 * world.timing.gap + world.excuse(at, heir.mono)
-    check(took <= allowed, f"{took:.3f} s until {heir.node.name} was tagged; "
-                           f"allowed are {allowed:.3f}")
+    check_time(took <= allowed, f"{took:.3f} s until {heir.node.name} was tagged; "
+                                f"allowed are {allowed:.3f}")
     back = world.node(holder.name)
     world.await_event("slot", 5 * world.timing.turn_max, node=back)
     return took
@@ -76,7 +76,7 @@ def freeze_holder_on(world: World) -> None:
     world.note(f"first event {1000 * (first.mono - thawed):.1f} ms after the thaw")
     check(first.kind == "untag" and first["reason"] == "suspend",
           f"the first event after the thaw is {first.data}")
-    check(first.mono - thawed < allowance(), "that took too long")
+    check_time(first.mono - thawed < allowance(), "that took too long")
     world.await_event("tag", 10 * world.timing.turn_max, after=thawed, node=holder)
 
 
@@ -110,17 +110,17 @@ def broker_restart(world: World) -> None:
     killed = broker.kill()
     for node in nodes:
         down = world.await_event("link-down", 2, after=killed, node=node)
-        check(down.mono - killed < 2 + late(killed, down.mono),
-              f"{node.name} says so after {down.mono - killed:.2f} s")
+        check_time(down.mono - killed < 2 + late(killed, down.mono),
+                   f"{node.name} says so after {down.mono - killed:.2f} s")
     wait_until(killed + 3)
     returned = broker.start()
     tap = world.tap("actor/g")
     ups = [world.await_event("link-up", 2, after=returned - 1, node=node) for node in nodes]
     first, last = min(up.mono for up in ups), max(up.mono for up in ups)
-    check(last - returned < 2 + late(returned, last), f"{last - returned:.2f} s until all are back")
+    check_time(last - returned < 2 + late(returned, last), f"{last - returned:.2f} s until all are back")
     tag = world.await_event("tag", 2 * world.timing.cycle, after=first)
-    check(tag.mono - last <= 2 * world.timing.cycle + world.excuse(first, tag.mono),
-          f"one leads only {tag.mono - last:.2f} s later")
+    check_time(tag.mono - last <= 2 * world.timing.cycle + world.excuse(first, tag.mono),
+               f"one leads only {tag.mono - last:.2f} s later")
     world.await_all_tagged(nodes, after=first)
     ping = tap.pings("actor/g")[0]
     listened = ping.at - first
@@ -142,7 +142,7 @@ def broker_frozen(world: World) -> None:
     took = end.mono - frozen
     world.note(f"untag after {took:.2f} s of keepalive {keepalive:.0f}")
     check(end.kind == "untag" and end["reason"] in ("lease", "link"), f"it ended by {end.data}")
-    check(took < keepalive + allowance(), f"the tag was held for {took:.2f} s more")
+    check_time(took < keepalive + allowance(), f"the tag was held for {took:.2f} s more")
     thawed = broker.thaw()
     world.await_event("tag", 2 * world.timing.rescue_max, after=thawed)
 

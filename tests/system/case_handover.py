@@ -7,7 +7,7 @@ from typing import Callable, Optional, Sequence
 
 import referee
 from cases import case
-from clock import check, late, now, wait_until
+from clock import check, check_time, late, now, wait_until
 from processes import Event, Node
 from proxy import Proxy
 from world import NAMED, TURN, Timing, Took, World, side_by_side
@@ -76,8 +76,8 @@ def check_times(world: World, took: Sequence[Took], median_max: float, longest_m
                f"of {len(took)}")
     judged = [one.seconds - one.excuse for one in took]
     median, longest = statistics.median(judged), max(judged)
-    check(median <= median_max * gap, f"{median:.3f} s is more than {median_max} gap")
-    check(longest <= longest_max * gap, f"{longest:.3f} s is more than {longest_max} gap")
+    check_time(median <= median_max * gap, f"{median:.3f} s is more than {median_max} gap")
+    check_time(longest <= longest_max * gap, f"{longest:.3f} s is more than {longest_max} gap")
 
 
 @case(seconds=20)
@@ -109,7 +109,7 @@ def handover_default(world: World) -> None:
     side_by_side(world, max(1, TRIALS // 4), one_group)
     longest = max(took)
     world.note(f"next tag after at most {longest.seconds:.2f} s, of {len(took)}")
-    check(longest.seconds - longest.excuse < 2, f"{longest.seconds:.3f} s until the next tag")
+    check_time(longest.seconds - longest.excuse < 2, f"{longest.seconds:.3f} s until the next tag")
 
 
 @case(seconds=12)
@@ -200,7 +200,7 @@ def follow_silent(group: Group, silence: Silence, wake: Wake) -> Optional[float]
     at = silence(group, tag.node)
     heir = world.await_event("tag", MISSED_MAX + 3, after=at)
     took = group.await_told("leave", tag.node, "lost", at) - at
-    check(took <= MISSED_MAX + late(at, at + took), f"only after {took:.2f} s it was missed")
+    check_time(took <= MISSED_MAX + late(at, at + took), f"only after {took:.2f} s it was missed")
     wake(group, tag.node)
     # It leads until then, and tells who is there, or hears who the steady leader is; or it was stopped in the
     # midst of that.
@@ -211,7 +211,7 @@ def follow_silent(group: Group, silence: Silence, wake: Wake) -> Optional[float]
     group.await_told("join", tag.node, "returned", at)
     term = next(term for term in referee.terms([tag.node]) if term.start == tag.mono)
     if heir.node is tag.node:
-        check(world.was_held_up(at, heir.mono), "nobody took over")
+        check_time(world.was_held_up(at, heir.mono), "nobody took over")
         return None
     return heir.mono - term.end
 

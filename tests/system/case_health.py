@@ -3,7 +3,7 @@
 import json
 
 from cases import case
-from clock import allowance, check, now
+from clock import allowance, check, check_time, now
 from http_servers import Server
 from world import NAMED, TURN, World
 
@@ -30,7 +30,8 @@ def health_fails(world: World) -> None:
     ends = [world.await_event(kind, 2, after=at, node=sick) for kind in ("untag", "unsteady")]
     for end in ends:
         took = end.mono - at
-        check(took <= 2 * OFTEN + allowance() and end["reason"] == "disabled", f"{end.data} after {took:.3f} s")
+        check(end["reason"] == "disabled", f"{end.data} after {took:.3f} s")
+        check_time(took <= 2 * OFTEN + allowance(), f"{end.data} after {took:.3f} s")
     heir = world.await_event("steady", 2, after=at, node=other)
     world.note(f"both given up after {(ends[-1].mono - at) * 1000:.0f} ms")
     check(heir.mono >= ends[-1].mono, "two were steady leaders")

@@ -5,7 +5,7 @@ import pathlib
 import signal
 
 from cases import case
-from clock import allowance, check, deadline, now
+from clock import allowance, check, check_time, deadline, now
 from http_servers import Mute, Server
 from processes import ACTORD, Event, Node
 from world import World
@@ -54,7 +54,7 @@ def hooks_in_order(world: World) -> None:
     at = hooked.terminate()
     check(hooked.wait(2) == 0, "it ended badly")
     took = now() - at
-    check(took <= 2 + allowance(), f"it took {took:.3f} s to end")
+    check_time(took <= 2 + allowance(), f"it took {took:.3f} s to end")
     events = told(path)
     check([event["event"] for event in events[:2]] == ["untag", "unsteady"], f"the start: {events[:2]}")
     check(all(event["reason"] == "reassert" for event in events[:2]), f"the start: {events[:2]}")
@@ -91,7 +91,7 @@ def hooks_at_the_end(world: World) -> None:
         process = pathlib.Path("/proc") / pid.read_text().strip()
         at = node.terminate(end)
         node.wait(2)
-        check(now() - at <= 2 + allowance(), f"it took {now() - at:.3f} s to end")
+        check_time(now() - at <= 2 + allowance(), f"it took {now() - at:.3f} s to end")
         world.wait("end of the hook", 2, lambda place=process: not place.exists())
         if end == signal.SIGTERM:
             check(told(path)[-1]["reason"] == "stop", f"told {told(path)}")
@@ -154,13 +154,13 @@ def receivers_beside_mute_ones(world: World) -> None:
 
         took = max(world.wait("word at all that answer", 5, all_told))
         world.note(f"{event.kind} told after {took * 1000:.0f} ms")
-        check(took <= 1 + allowance(), f"the last was told of {event.kind} after {took:.3f} s")
+        check_time(took <= 1 + allowance(), f"the last was told of {event.kind} after {took:.3f} s")
 
     await_told(world.await_event("tag", world.timing.rescue_max))
     at = node.terminate()
     await_told(world.await_event("untag", 2, after=at))
     node.wait(2)
-    check(now() - at <= 2 + allowance(), f"it took {now() - at:.3f} s to end")
+    check_time(now() - at <= 2 + allowance(), f"it took {now() - at:.3f} s to end")
 
 
 @case(seconds=10)

@@ -10,7 +10,7 @@ from typing import Any, Callable
 
 import cbor
 from cases import case
-from clock import check, now
+from clock import check, check_time, now
 from mqtt import Tap
 from processes import Event, Node
 from world import World
@@ -165,8 +165,8 @@ def check_recovers(world: World, what: str, say: Callable[[], None]) -> float:
     said = now()
     tag = world.await_event("tag", world.timing.rescue_max, after=said)
     took = tag.mono - said
-    check(took <= world.timing.rescue_max,
-          f"{what}: one leads only after {took:.3f} s; allowed are {world.timing.rescue_max:.3f}")
+    check_time(took <= world.timing.rescue_max,
+               f"{what}: one leads only after {took:.3f} s; allowed are {world.timing.rescue_max:.3f}")
     turns = world.await_turns(5, after=said)
     world.check_turns(turns[0].mono - 0.001, turns[-1].mono + 0.001)
     return took
@@ -256,7 +256,7 @@ def odd_parameters(world: World) -> None:
             check(setup["by"] == "boss", f"it is not said who asked: {setup.data}")
             check(setup["version"] == version, f"not what was asked for: {setup.data}")
     tag = world.await_event("tag", world.timing.rescue_max, after=asked)
-    check(tag.mono - asked <= world.timing.rescue_max, "nobody leads in time")
+    check_time(tag.mono - asked <= world.timing.rescue_max, "nobody leads in time")
     turns = world.await_turns(4, after=asked)
     world.check_turns(turns[0].mono - 0.001, turns[-1].mono + 0.001)
 

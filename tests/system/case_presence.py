@@ -6,7 +6,7 @@ import os
 from typing import Any, Optional, Sequence
 
 from cases import case
-from clock import check, late, now, wait_until
+from clock import check, check_time, late, now, wait_until
 from mqtt import Tap
 from processes import Broker, Node
 from proxy import Proxy
@@ -59,7 +59,7 @@ def restart(world: World, node: Node, others: list[Node], reason: str, within: f
     node.wait(2)
     back = world.node(node.name)
     told = await_said(world, others, "leave", reason, node.name, at)
-    check(told - at < within + late(at, told), f"{told - at:.2f} s until all said that it is {reason}")
+    check_time(told - at < within + late(at, told), f"{told - at:.2f} s until all said that it is {reason}")
     await_said(world, others, "join", "returned", node.name, at)
     for other in others:
         await_said(world, [back], "join", "new", other.name, at)
@@ -108,7 +108,7 @@ def restarted_beside_frozen(world: World) -> None:
     check_said(world, nodes[1:], "a", frozen)
     killed = again.kill()
     told = await_said(world, nodes[1:], "leave", "lost", "a", killed)
-    check(told - killed < 0.5 + late(killed, told), f"{told - killed:.2f} s until it was lost")
+    check_time(told - killed < 0.5 + late(killed, told), f"{told - killed:.2f} s until it was lost")
 
 
 # --- What the broker keeps ---------------------------------------------------------------------
@@ -196,7 +196,7 @@ def lose_two(world: World, broker: Broker, nodes: list[Node]) -> None:
     told = max(await_said(world, living, "leave", None, node.name, killed, FORGOTTEN_MAX)
                for node in dead)
     world.note(f"missed {told - up:.1f} s after the link's return")
-    check(told - up <= FORGOTTEN_MAX + late(up, told), f"only {told - up:.1f} s after the link's return")
+    check_time(told - up <= FORGOTTEN_MAX + late(up, told), f"only {told - up:.1f} s after the link's return")
     found = world.wait("end of their presences", 2, lambda: len(left := kept(world)) == 3 and left)
     check(sorted(found) == sorted(node.name for node in living), f"kept: {found}")
     wait_until(up + FORGOTTEN_MAX)

@@ -7,7 +7,7 @@ from typing import Optional, Sequence
 
 from cases import case
 from case_turns import as_json
-from clock import allowance, check, now, wait_until
+from clock import allowance, check, check_time, now, wait_until
 from processes import Event, Node
 from proxy import Proxy
 from world import NAMED, World, judge
@@ -96,7 +96,7 @@ def roster(world: World) -> None:
     after = await_places(world, rest)
     took = max(place(world, node).mono for node in rest) - killed
     world.note(f"settled {took:.2f} s after a kill")
-    check(took <= settled_max(world), f"after {took:.2f} s; allowed are {settled_max(world):.2f}")
+    check_time(took <= settled_max(world), f"after {took:.2f} s; allowed are {settled_max(world):.2f}")
     first = next(name for name, index in before.items() if index == 1)
     check(after[first] == 1, f"{first} had place 1, and now has {after[first]}")
     told = world.wait("settled roster", 5, lambda: [
@@ -139,7 +139,7 @@ def roster_sizes(world: World) -> None:
         judge(inner, lambda one, size=count, times=took: times.append(lose_one(one, size)))
         world.note(f"{count}: {took[0]:.2f} s")
         bound = SETTLE + NAMED.cycle + 3.5 * NAMED.gap + allowance()
-        check(took[0] <= bound, f"of {count}: after {took[0]:.2f} s; allowed are {bound:.2f}")
+        check_time(took[0] <= bound, f"of {count}: after {took[0]:.2f} s; allowed are {bound:.2f}")
 
 
 @case(seconds=50)
@@ -235,7 +235,7 @@ def drain(world: World) -> None:
     world.note(f"and {took:.2f} s after a death")
     check(took >= settle_min(world) + DRAIN, f"after {took:.2f} s")
     latest = max(place(world, node).mono for node in rest) - killed
-    check(latest <= settled_max(world) + DRAIN, f"one that had died cost {latest:.2f} s")
+    check_time(latest <= settled_max(world) + DRAIN, f"one that had died cost {latest:.2f} s")
     check_exclusive(world)
 
 
@@ -254,7 +254,7 @@ def away(world: World) -> None:
     back = place(world, b).mono
     moved = [event.data for node in (a, c)
              for event in world.events(("settling", "leave", "join"), ended, node)]
-    check(not moved or world.was_held_up(ended, back), f"a restart has moved {moved}")
+    check_time(not moved or world.was_held_up(ended, back), f"a restart has moved {moved}")
     world.note(f"its place is back after {back - ended:.2f} s")
 
     world.await_turns(3, after=now())

@@ -8,7 +8,7 @@ import referee
 from case_presence import await_said, check_said
 from case_udp import await_own_turns, check_one_rotation
 from cases import case
-from clock import allowance, check, late, now, wait_until
+from clock import allowance, check, check_time, late, now, wait_until
 from lan import Host, Lan
 from processes import Node
 from serf import Cluster, SerfTap
@@ -159,7 +159,7 @@ def lost_agent_serf(world: World) -> None:
     taken = world.await_event("tag", 2 * world.timing.gap + allowance(), after=killed, but=holder)
     world.note(f"lost {lost - killed:.1f} s after the kill, the next tag {taken.mono - lost:.2f} s "
                "after that")
-    check(taken.mono - lost < 2 * world.timing.gap + allowance(), "too late")
+    check_time(taken.mono - lost < 2 * world.timing.gap + allowance(), "too late")
     back = now()
     cluster.start(holder.name)
     await_said(world, others, "join", "returned", holder.name, back, TOLD)
@@ -181,7 +181,7 @@ def check_others_go_on(world: World, lost: Node, at: float) -> None:
 
 def check_returns(world: World, node: Node, at: float) -> None:
     up = world.await_event("link-up", BACK, after=at, node=node)
-    check(up.mono - at < BACK + late(at, up.mono), f"link-up only {up.mono - at:.2f} s after the agent")
+    check_time(up.mono - at < BACK + late(at, up.mono), f"link-up only {up.mono - at:.2f} s after the agent")
     world.await_event("tag", 10 * world.timing.turn_max, after=at, node=node)
     world.note(f"link-up {max(0.0, up.mono - at):.2f} s after the agent")
 
@@ -197,7 +197,7 @@ def kill_agent_serf(world: World) -> None:
     agent = cluster.agents[holder.name]
     killed = agent.kill()
     down = world.await_event("link-down", DOWN, after=killed, node=holder)
-    check(down.mono - killed < DOWN + late(killed, down.mono), f"it says so after {down.mono - killed:.2f} s")
+    check_time(down.mono - killed < DOWN + late(killed, down.mono), f"it says so after {down.mono - killed:.2f} s")
     end = world.await_event("untag", DOWN, after=killed, node=holder)
     check(end["reason"] == "link", f"the tag ended by {end.data}")
     world.note(f"link-down after {1000 * (down.mono - killed):.0f} ms")
@@ -219,9 +219,9 @@ def freeze_agent_serf(world: World) -> None:
     frozen = agent.freeze()
     end = world.await_event("untag", 1.0, after=frozen, node=holder)
     check(end["reason"] in ("lease", "link"), f"the tag ended by {end.data}")
-    check(end.mono - frozen < 1.0 + allowance(), f"it led for {end.mono - frozen:.2f} s more")
+    check_time(end.mono - frozen < 1.0 + allowance(), f"it led for {end.mono - frozen:.2f} s more")
     down = world.await_event("link-down", 1.5, after=frozen, node=holder)
-    check(down.mono - frozen < 1.5 + allowance(), f"it says so after {down.mono - frozen:.2f} s")
+    check_time(down.mono - frozen < 1.5 + allowance(), f"it says so after {down.mono - frozen:.2f} s")
     world.note(f"untag after {end.mono - frozen:.2f} s, link-down after {down.mono - frozen:.2f} s")
     world.await_event("tag", world.timing.rescue_max, after=frozen, but=holder)
     thawed = agent.thaw()

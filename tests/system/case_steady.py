@@ -7,7 +7,7 @@ import referee
 from case_handover import FIVE, GROUPS, Group, MISSED_MAX, SLOW, trials_of_one
 from case_turns import as_json
 from cases import case
-from clock import allowance, check, deadline, now
+from clock import allowance, check, check_time, deadline, now
 from processes import Event, Node
 from world import NAMED, Timing, World, side_by_side
 
@@ -52,7 +52,7 @@ def check_followed(world: World, end: Callable[[Node], float]) -> None:
     gap, median = world.timing.gap, statistics.median(took)
     world.note(f"the next one after {median / gap:.2f} gap, at most {max(took) / gap:.2f}, "
                f"of {len(took)}")
-    check(median <= 1.3 * gap + allowance(), f"{median:.3f} s is more than 1.3 gap")
+    check_time(median <= 1.3 * gap + allowance(), f"{median:.3f} s is more than 1.3 gap")
 
 
 @case(seconds=20)
@@ -77,7 +77,7 @@ def steady_default(world: World) -> None:
     world.group(FIVE)
     took = follow(world, Node.kill)
     world.note(f"the next one after {took:.2f} s")
-    check(took <= 2 * world.timing.gap + allowance(), f"{took:.3f} s until the next one")
+    check_time(took <= 2 * world.timing.gap + allowance(), f"{took:.3f} s until the next one")
 
 
 @case(seconds=15)
@@ -98,7 +98,7 @@ def steady_first(world: World) -> None:
     side_by_side(world, GROUPS, one_group)
     median = statistics.median(took)
     world.note(f"after {median / world.timing.gap:.1f} gap")
-    check(median <= 6 * world.timing.gap + allowance(), f"only after {median:.3f} s")
+    check_time(median <= 6 * world.timing.gap + allowance(), f"only after {median:.3f} s")
 
 
 def check_topic(world: World, tap: object, first: Event) -> None:
@@ -122,8 +122,8 @@ def outlast(world: World, silence: Callable[[Group, Node], float],
             old = await_leader(inner)
             at = silence(group, old)
             heir = inner.await_event("steady", MISSED_MAX + SLOW.cycle, after=at, but=old)
-            check(heir.mono - at <= deadline(MISSED_MAX + 3) or inner.was_held_up(inner.start, heir.mono),
-                  f"the next one leads after {heir.mono - at:.1f} s")  # a dropped turn costs two cycles
+            check_time(heir.mono - at <= deadline(MISSED_MAX + 3) or inner.was_held_up(inner.start, heir.mono),
+                       f"the next one leads after {heir.mono - at:.1f} s")  # a dropped turn costs two cycles
             wake(group, old)
             inner.await_event("unsteady", 3, after=at, node=old)
             term = [term for term in referee.terms([old], referee.steady_terms_of)

@@ -4,7 +4,7 @@ import json
 from typing import Any, Sequence, Union
 
 from cases import case
-from clock import check, wait_until
+from clock import check, check_time, wait_until
 from mqtt import Heard, Tap
 from processes import Event, Node
 from serf import SerfTap
@@ -18,7 +18,7 @@ BEACONS_A_SLOT = 1.02
 def check_first_turns(turns: Sequence[Event], nodes: Sequence[Node]) -> None:
     first = {turn.node.name for turn in turns[:FIRST_SLOTS]}
     late = [node.name for node in nodes if node.name not in first]
-    check(not late, f"{' '.join(late)} had no turn within {FIRST_SLOTS} slots")
+    check_time(not late, f"{' '.join(late)} had no turn within {FIRST_SLOTS} slots")
 
 
 def count_beacons(world: World, tap: Union[Tap, SerfTap], turns: Sequence[Event],

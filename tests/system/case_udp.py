@@ -4,7 +4,7 @@ import case_faults
 import case_turns
 import referee
 from cases import case
-from clock import allowance, check, late, now
+from clock import allowance, check, check_time, late, now
 from lan import Lan
 from processes import Event, Node
 from world import TURN, World
@@ -110,19 +110,19 @@ def check_off(world: World, holder: Node, at: float, within: float, words: str) 
     """It says so, and leads no longer; the others go on."""
     down = world.await_event("link-down", within, after=at, node=holder)
     check(words in down["reason"], f'"{words}" is not in the reason: {down.data}')
-    check(down.mono - at < within + late(at, down.mono), f"it says so after {down.mono - at:.2f} s")
+    check_time(down.mono - at < within + late(at, down.mono), f"it says so after {down.mono - at:.2f} s")
     end = world.await_event("untag", within, after=at, node=holder)
     check(end["reason"] == "link", f"the tag ended by {end.data}")
     heir = world.await_event("tag", world.timing.rescue_max, after=at, but=holder)
     allowed = world.timing.cycle + 2.6 * world.timing.gap
-    check(heir.mono - at < allowed + world.excuse(at, heir.mono),
-          f"the next one is tagged after {heir.mono - at:.2f} s")
+    check_time(heir.mono - at < allowed + world.excuse(at, heir.mono),
+               f"the next one is tagged after {heir.mono - at:.2f} s")
     world.note(f"{words}: told after {1000 * (down.mono - at):.0f} ms")
 
 
 def check_back(world: World, node: Node, at: float) -> None:
     up = world.await_event("link-up", CARRIER, after=at, node=node)
-    check(up.mono - at < CARRIER + late(at, up.mono), f"link-up {up.mono - at:.2f} s after its interface")
+    check_time(up.mono - at < CARRIER + late(at, up.mono), f"link-up {up.mono - at:.2f} s after its interface")
     world.await_event("tag", 10 * world.timing.turn_max, after=at, node=node)
 
 

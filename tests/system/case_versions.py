@@ -7,7 +7,7 @@ import older
 import referee
 from case_roster import await_places, check_exclusive
 from cases import case
-from clock import check, now
+from clock import check, check_time, now
 from processes import Node
 from world import NAMED, World
 
@@ -50,8 +50,8 @@ class Versions:
         at = holder.kill()
         heir = self.world.await_event("tag", timing.rescue_max, after=at, but=holder)
         took, allowed = heir.mono - at, timing.cycle + 2.6 * timing.gap
-        check(took <= allowed + self.world.excuse(at, heir.mono),
-              f"{took:.2f} s after {holder.name} died; allowed are {allowed:.2f}")
+        check_time(took <= allowed + self.world.excuse(at, heir.mono),
+                   f"{took:.2f} s after {holder.name} died; allowed are {allowed:.2f}")
         self.world.note(f"{heir.node.name} follows {holder.name} after {took:.2f} s")
         nodes.remove(holder)
 

@@ -6,7 +6,7 @@ import signal
 import referee
 from case_deaf import await_settled, check_indexes
 from cases import case
-from clock import allowance, check, now
+from clock import allowance, check, check_time, now
 from processes import Broker, Node
 from world import NAMED, TURN, World
 
@@ -120,8 +120,8 @@ def withhold(world: World, in_turn_of: str) -> None:
     late = world.events(TURN, since + RELOAD_MAX + timing.gap, deaf)
     check(not late, f"the deaf one leads: {late}")
     pause = longest_pause(world, since, turns[-1].mono)
-    check(pause <= timing.cycle + FOUND_MAX + timing.gap + allowance(),
-          f"{pause:.2f} s from tag to tag")
+    check_time(pause <= timing.cycle + FOUND_MAX + timing.gap + allowance(),
+               f"{pause:.2f} s from tag to tag")
     shares = [await_settled(world, node, 2, since).mono for node in good]
     world.note(f"down after {down.mono - since:.2f} s, at most {pause:.2f} s from tag to tag, "
                f"settled {max(shares) - down.mono:.2f} s later")

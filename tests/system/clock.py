@@ -19,6 +19,11 @@ class Failure(Exception):
     """A case has failed; its text says why."""
 
 
+class Late(Failure):
+    """A case has missed a time bound, which a busy machine can cause. The runner repeats such a case once,
+    alone. It repeats no other failure."""
+
+
 class Skip(Exception):
     """A case cannot or should not run here; its text says why."""
 
@@ -41,6 +46,13 @@ def wait_until(moment: float) -> None:
 def check(holds: object, why: str) -> None:
     if not holds:
         raise Failure(why)
+
+
+def check_time(holds: object, why: str) -> None:
+    """For an upper bound on a delay. A safety property (one leader, no lost data, a lease that lasts) uses
+    check(), even if it compares times."""
+    if not holds:
+        raise Late(why)
 
 
 class Lateness:

@@ -8,7 +8,7 @@ import shutil
 import subprocess
 import tarfile
 
-from clock import Failure, Skip, deadline
+from clock import Failure, Late, Skip, deadline
 from processes import ROOT
 
 # The last commit of the rules without W1 and Y1: "Fuzzing: a view that says who is away is read as
@@ -34,7 +34,7 @@ def run(directory: pathlib.Path, *command: str) -> None:
                               stdin=subprocess.DEVNULL, capture_output=True, text=True, check=False,
                               timeout=deadline(BUILD_SECONDS))
     except subprocess.TimeoutExpired:
-        raise Failure(f"the older build: {' '.join(command)} does not end") from None
+        raise Late(f"the older build: {' '.join(command)} does not end") from None
     if done.returncode != 0:
         raise Failure(f"the older build: {' '.join(command)}: {done.stderr[-1000:]}")
 

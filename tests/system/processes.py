@@ -15,7 +15,7 @@ import threading
 import time
 from typing import IO, Any, Callable, Optional, Sequence
 
-from clock import Failure, Skip, deadline, note_delay, now
+from clock import Failure, Late, Skip, deadline, note_delay, now
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 ACTORD = ROOT / os.environ.get("BUILD", "build") / "actord"
@@ -63,7 +63,7 @@ class Process:
         try:
             return self.process.wait(deadline(seconds))
         except subprocess.TimeoutExpired:
-            raise Failure(f"{self.name} has not ended within {deadline(seconds):.1f} s") from None
+            raise Late(f"{self.name} has not ended within {deadline(seconds):.1f} s") from None
 
     def queued(self) -> float:
         """Seconds for which its main thread has waited for a core so far."""

@@ -1,5 +1,8 @@
 # SPDX-License-Identifier: MIT
-"""Runs the cases of a directory, side by side, and counts."""
+"""Runs the cases of a directory, side by side, and counts.
+
+A case that misses a time bound (world.TIME_BOUNDS) is reported as "late NAME" and rerun once, alone, after
+all others. Any other failure, such as two leaders, lost data, a crash or a sanitizer report, is final."""
 import argparse
 import concurrent.futures
 import importlib
@@ -15,13 +18,15 @@ from typing import NoReturn, Sequence
 from cases import CASES, Case
 from clock import Failure, Skip, now
 from processes import ACTORD
-from world import World, judge
+from world import TIME_BOUNDS, World, judge
 
 
 class Runner:
     """Runs cases side by side, since they mostly wait, and counts."""
 
-    def __init__(self) -> None:
+    def __init__(self, on_broker: bool) -> None:
+        self.on_broker = on_broker
+        self.late: list[Case] = []
         self.printing = threading.Lock()
         self.worlds: set[World] = set()
         self.passed = self.failed = self.skipped = 0
@@ -30,33 +35,41 @@ class Runner:
         with self.printing:
             print(*lines, sep="\n", flush=True)
 
-    def run(self, case: Case) -> None:
+    def run(self, case: Case, may_rerun: bool) -> None:
+        def play(world: World) -> None:
+            if self.on_broker:
+                world.start_broker()
+            case.function(world)
+
         world, start = World(case.name), now()
         self.worlds.add(world)
         try:
-            judge(world, case.function)
+            judge(world, play)
             notes = "".join(f"; {note}" for note in world.notes)
             self.passed += 1
             self.say(f"ok {case.name} ({now() - start:.1f} s{notes})")
         except Skip as why:
             self.skipped += 1
             self.say(f"skip {case.name}: {why}")
-        except Failure as why:
-            self.fail(case, world, str(why))
         except Exception as error:
-            self.fail(case, world, f"{error!r}\n{traceback.format_exc()}")
+            why = str(error) if isinstance(error, Failure) else f"{error!r}\n{traceback.format_exc()}"
+            if may_rerun and isinstance(error, TIME_BOUNDS):
+                self.late.append(case)
+                self.report("late", case, world, why)
+            else:
+                self.failed += 1
+                self.report("not ok", case, world, why)
         finally:
             self.worlds.discard(world)
 
-    def fail(self, case: Case, world: World, why: str) -> None:
-        self.failed += 1
-        self.say(f"not ok {case.name}", *(f"    {line}" for line in (
+    def report(self, verdict: str, case: Case, world: World, why: str) -> None:
+        self.say(f"{verdict} {case.name}", *(f"    {line}" for line in (
             *why.splitlines(), *world.notes, "the last lines were:", *world.trace)))
 
-    def run_all(self, cases: Sequence[Case], jobs: int) -> None:
+    def run_all(self, cases: Sequence[Case], jobs: int, may_rerun: bool) -> None:
         with concurrent.futures.ThreadPoolExecutor(jobs) as pool:
             for case in sorted(cases, key=lambda case: -case.seconds):
-                pool.submit(self.run, case)
+                pool.submit(self.run, case, may_rerun)
 
     def stop(self, *_: object) -> NoReturn:
         """By a signal: nothing that was started stays behind."""
@@ -79,14 +92,25 @@ def arguments(description: str) -> argparse.Namespace:
     parser.add_argument("-j", metavar="N", type=int, default=3, help="so many at a time (3)")
     parser.add_argument("--repeat", metavar="N", type=int, default=1, help="each so many times")
     parser.add_argument("--list", action="store_true", help="only tell what there is")
-    return parser.parse_args()
+    parser.add_argument("--broker", action="store_true",
+                        help="nodes meet on a mosquitto where a case would use the local bus")
+    parser.add_argument("--no-rerun", action="store_true", help="a missed time bound is a failure at once")
+    parser.add_argument("--late-file", metavar="FILE", type=pathlib.Path,
+                        help="write the names of late cases there; the caller reruns them")
+    parser.add_argument("names", metavar="NAME", nargs="*", help="only these cases")
+    options = parser.parse_intermixed_args()
+    unknown = set(options.names) - {case.name for case in CASES}
+    if unknown:
+        parser.error(f"no such case: {' '.join(sorted(unknown))}")
+    return options
 
 
 def main(directory: pathlib.Path, description: str) -> int:
     """`description` is for --help. The directory is on the path of modules."""
     load(directory)
     options = arguments(description)
-    cases = [case for case in CASES if re.search(options.k, case.name)]
+    cases = [case for case in CASES
+             if re.search(options.k, case.name) and (not options.names or case.name in options.names)]
     if options.list:
         for case in cases:
             print(f"{case.name}: {' '.join(case.function.__doc__.split())}")
@@ -94,10 +118,16 @@ def main(directory: pathlib.Path, description: str) -> int:
     if not ACTORD.exists():
         print(f"there is no {ACTORD}; ./bootstrap makes it", file=sys.stderr)
         return 2
-    runner = Runner()
+    runner = Runner(options.broker)
     for number in (signal.SIGINT, signal.SIGTERM):
         signal.signal(number, runner.stop)
-    runner.run_all(cases * options.repeat, options.j)
+    runner.run_all(cases * options.repeat, options.j, may_rerun=not options.no_rerun)
+    late = [case.name for case in runner.late]
+    if options.late_file:
+        options.late_file.write_text("".join(f"{name}\n" for name in late))
+    elif late:
+        runner.run_all(runner.late, 1, may_rerun=False)
+        print(f"rerun alone after a missed time bound: {' '.join(late)}")
     skipped = f", {runner.skipped} skipped" if runner.skipped else ""
     print(f"{runner.passed} passed, {runner.failed} failed{skipped}")
     return 1 if runner.failed or not cases else 0

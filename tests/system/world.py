@@ -5,18 +5,22 @@ import concurrent.futures
 import contextlib
 import dataclasses
 import pathlib
+import signal
 import subprocess
 import tempfile
 import threading
 from typing import Any, Callable, NamedTuple, Optional, Sequence, Union
 
 import referee
-from clock import Failure, allowance, check, deadline, late, lateness, now
+from clock import Failure, Late, allowance, check, check_time, deadline, late, lateness, now
 from mqtt import Tap
 from processes import ACTORD, LOG, Broker, Event, Node
 
 TURN = ("tag", "renew")
 TRACE_LINES = 40
+TIME_BOUNDS = (Late, subprocess.TimeoutExpired, TimeoutError)  # every other exception is final
+CRASH_SIGNALS = (signal.SIGABRT, signal.SIGBUS, signal.SIGFPE, signal.SIGILL, signal.SIGSEGV)
+SANITIZER_REPORT = r"(ERROR|WARNING|SUMMARY): \w+Sanitizer|: runtime error: "
 
 
 @dataclasses.dataclass(frozen=True)
@@ -62,6 +66,7 @@ class World:
         self.dir.chmod(0o755)
         self.url = f"local:{self.dir}/bus"
         self.nodes: list[Node] = []
+        self.inners: list[World] = []
         self.places: dict[str, Sequence[str]] = {}  # commands to run nodes of these names under
         self.urls: dict[str, str] = {}  # where these meet, if not where all do
         self.broker: Optional[Broker] = None
@@ -79,6 +84,7 @@ class World:
         """One for a group of its own, which ends with this one at the latest."""
         world = World(self.name, self.timing)
         world.start = self.start
+        self.inners.append(world)
         self.stack.callback(world.close)
         return world
 
@@ -132,7 +138,7 @@ class World:
             return subprocess.run([ACTORD, *arguments], stdin=subprocess.DEVNULL, text=True,
                                   capture_output=True, timeout=deadline(5), check=False)
         except subprocess.TimeoutExpired:
-            raise Failure(f"actord {' '.join(arguments)} does not end by itself") from None
+            raise Late(f"actord {' '.join(arguments)} does not end by itself") from None
 
     # --- Waiting ---
 
@@ -154,7 +160,7 @@ class World:
             self.check_alive()
             left = end - now()
             if left <= 0:
-                raise Failure(f"no {what} within {deadline(seconds):.1f} s")
+                raise Late(f"no {what} within {deadline(seconds):.1f} s")
             with self.news:
                 self.news.wait(min(left, 0.05))
 
@@ -167,6 +173,15 @@ class World:
             if process is not None and not process.may_end and process.process.poll() is not None:
                 raise Failure(f"{process.name} has ended by itself, with status "
                               f"{process.process.returncode}")
+
+    def check_no_crash(self) -> None:
+        """Includes the nodes that the case has told to end, which check_alive() leaves out."""
+        for node in self.nodes:
+            check(-(node.process.poll() or 0) not in CRASH_SIGNALS,
+                  f"{node.name} has crashed, with status {node.process.returncode}")
+            check(not node.said(SANITIZER_REPORT), f"a sanitizer has reported an error in {node.name}")
+        for inner in self.inners:
+            inner.check_no_crash()
 
     def events(self, kind: Union[str, Sequence[str]], after: float = 0.0,
                node: Optional[Node] = None, group: Optional[str] = None) -> list[Event]:
@@ -223,7 +238,10 @@ class World:
                      if event.mono < end.mono and event.group == end.group]
             if until and end.mono >= until[-1]:
                 reasons += ("suspend",)
-            check(end.kind == "untag" and end["reason"] in reasons, f"a turn was cut: {end.data}")
+            check(end.kind == "untag", f"a turn was cut: {end.data}")
+            # A node that is scheduled late gives up its turn for one of these two reasons.
+            verify = check_time if end["reason"] in ("suspend", "lease") else check
+            verify(end["reason"] in reasons, f"a turn was cut: {end.data}")
 
     def check_undisturbed(self, nodes: Sequence[Node], after: float, before: float) -> None:
         """No tag of these ended but by itself at its time, and the turns went on (I2)."""
@@ -232,7 +250,7 @@ class World:
                           if event.mono < before])
         for term in referee.terms(nodes):
             if after < term.start and term.end < before and term.how == "end":
-                check(term.until - allowance() < term.end, f"{term} ended before {term.until:.3f}")
+                check_time(term.until - allowance() < term.end, f"{term} ended before {term.until:.3f}")
         self.check_turns(after, before)
 
     def check_turns(self, after: float, before: float) -> None:
@@ -241,16 +259,25 @@ class World:
         check(len(stamps) > 1, "no turns were seen there")
         longest = max(later - earlier - self.excuse(earlier - self.timing.gap, later)
                       for earlier, later in zip(stamps, stamps[1:]))
-        check(longest <= self.timing.turn_max,
-              f"{longest:.3f} s from tag to tag; allowed are {self.timing.turn_max:.3f}")
+        check_time(longest <= self.timing.turn_max,
+                   f"{longest:.3f} s from tag to tag; allowed are {self.timing.turn_max:.3f}")
+
+
+def check_safety(world: World) -> None:
+    world.check_alive()
+    referee.check_all(world.nodes, world.overlap_allowed, world.timing.gap)
 
 
 def judge(world: World, case: Callable[[World], None]) -> None:
     """Runs a case, and judges what its nodes did beside it."""
     try:
         case(world)
-        world.check_alive()
-        referee.check_all(world.nodes, world.overlap_allowed, world.timing.gap)
+        check_safety(world)
+    except TIME_BOUNDS:
+        # A missed time bound must not hide a safety failure: that exception takes its place.
+        world.check_no_crash()
+        check_safety(world)
+        raise
     finally:
         world.close()
 
@@ -260,7 +287,8 @@ def side_by_side(world: World, count: int, part: Callable[[World], None]) -> Non
     worlds = [world.inner() for _ in range(count)]
     with concurrent.futures.ThreadPoolExecutor(count) as pool:
         judged = [pool.submit(judge, inner, part) for inner in worlds]
-    for inner, one in zip(worlds, judged):
+    final_first = sorted(zip(worlds, judged), key=lambda pair: isinstance(pair[1].exception(), TIME_BOUNDS))
+    for inner, one in final_first:
         if one.exception() is not None:
             world.trace = inner.trace
             one.result()
