@@ -29,8 +29,10 @@ static const struct command commands[COMMANDS] = {
     [COMMAND_WHY] = {"why", "", "what has led to the present role", 0, 0},
     [COMMAND_RECORD] = {"record", "", "the last inputs of this node, for actor-sim --replay", 0, 0},
     [COMMAND_DECODE] = {"decode", "HEX|-", "what a packet says", 1, 1},
-    [COMMAND_RUN] = {"run", "[--turn] [--grace S] -- COMMAND...",
+    [COMMAND_RUN] = {"run", "[--turn] [--no-wait] -- COMMAND...",
                      "run a command only while this node is the steady leader", 1, MANY},
+    [COMMAND_IS_LEADER] = {"is-leader", "[--turn]",
+                           "exit with 0 if this node is the steady leader, else with 1", 0, 0},
     [COMMAND_CALL] = {"call", "KIND/NAME OPERATION [JSON...]",
                       "change something that a strict group shares", 2, MANY},
     [COMMAND_READ] = {"read", "KIND/NAME OPERATION [JSON...]", "read it", 2, MANY},
@@ -91,9 +93,12 @@ static const struct option_row options[] = {
     {"version", NULL, "print the version", PLACE(wants_version), NULL, ALL, 'V'},
     {"drain", NULL, "give up the index too", PLACE(drains), NULL, COMMAND_DISABLE, 0},
     {"turn", NULL, "while this node has the turn instead", PLACE(is_turn), NULL, COMMAND_RUN, 0},
+    {"no-wait", NULL, "run the command once if this node leads now, else exit with 75",
+     PLACE(never_waits), NULL, COMMAND_RUN, 0},
     {"read", "LEVEL", "how sure: sure, lease or here; default: sure", PLACE(level), NULL,
      COMMAND_READ, 0},
-    {"timeout", "S", "seconds to wait for an answer; default: 10", 0, set_timeout, ALL, 0},
+    {"timeout", "S", "seconds to wait for an answer (10), or for the role or lock (no limit)", 0,
+     set_timeout, ALL, 0},
     {"ttl", "S", "how long the others wait for a sign of life, 1 to 3600; default: 10", 0, set_ttl,
      COMMAND_LOCK, 0},
     {"wait", NULL, "stand in line for it", PLACE(waits), NULL, COMMAND_LOCK, 0},
@@ -101,8 +106,8 @@ static const struct option_row options[] = {
      COMMAND_STRICT, 0},
     {"delete", NULL, "reset: all that this member has is lost", PLACE(deletes), NULL,
      COMMAND_STRICT, 0},
-    {"grace", "S", "seconds between TERM and KILL, 0 to 86400; default: a gap", 0, set_grace,
-     COMMAND_RUN, 0},
+    {"grace", "S", "seconds from TERM to KILL at an orderly end, 0 to 86400; default: a gap", 0,
+     set_grace, COMMAND_RUN, 0},
 };
 
 enum { OPTIONS = sizeof options / sizeof *options, FIRST = 256 };
@@ -163,11 +168,19 @@ static bool is_next_number(char **argv)
     return word != NULL && word[0] == '-' && word[1] >= '0' && word[1] <= '9';
 }
 
-// `lock` runs a command as `run` does.
+// Returns the second command that takes an option, or ALL if there is none.
+static int second_command(const struct option_row *option)
+{
+    if (option->set == set_grace) {
+        return COMMAND_LOCK;
+    }
+    return option->place == PLACE(is_turn) ? COMMAND_IS_LEADER : ALL;
+}
+
 static bool belongs_to(const struct option_row *option, int command)
 {
     return option->command == ALL || option->command == command ||
-           (option->set == set_grace && command == COMMAND_LOCK);
+           (command != ALL && second_command(option) == command);
 }
 
 // Reads options. `command` is ALL before there is one.
@@ -189,8 +202,10 @@ static bool read_options(struct wishes *wishes, int argc, char **argv, int comma
             return false;
         }
         if (!belongs_to(option, command)) {
-            snprintf(why, why_size, "--%s belongs behind the command %s%s", option->name,
-                     commands[option->command].name, option->set == set_grace ? " or lock" : "");
+            int other = second_command(option);
+            snprintf(why, why_size, "--%s belongs behind the command %s%s%s", option->name,
+                     commands[option->command].name, other != ALL ? " or " : "",
+                     other != ALL ? commands[other].name : "");
             return false;
         }
         if (!set_option(option, wishes, optarg)) {
@@ -342,7 +357,7 @@ void commands_complete(FILE *out, int count, char *const *words)
         print_if(out, "", commands[i].name, begun);
     }
     for (int i = 0; i < OPTIONS && *begun == '-'; i++) {
-        if (options[i].command == ALL || options[i].command == (int)command) {
+        if (belongs_to(&options[i], (int)command)) {
             print_if(out, "--", options[i].name, begun);
         }
     }

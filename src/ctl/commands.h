@@ -24,6 +24,7 @@ enum command_id {
     COMMAND_RECORD,
     COMMAND_DECODE,
     COMMAND_RUN,
+    COMMAND_IS_LEADER,
     COMMAND_CALL,
     COMMAND_READ,
     COMMAND_LOCK,
@@ -34,7 +35,7 @@ enum command_id {
 // The contents of a command line.
 struct wishes {
     const char *socket, *group, *token_file; // NULL: not given
-    bool is_json, is_turn, drains, wants_help, wants_version;
+    bool is_json, is_turn, never_waits, drains, wants_help, wants_version;
     bool waits, gives_up_others, deletes; // strict groups
     const char *level;                    // of a read; NULL: not given
     const char *lock;                     // its name

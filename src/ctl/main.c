@@ -1,42 +1,13 @@
 // SPDX-License-Identifier: MIT
 // actorctl: asks a running agent, tells it, and runs commands only while its node leads.
 #include "agent/place.h"
+#include "cmd_run.h"
 #include "inspect.h"
-#include "run/runner.h"
 #include "share.h"
 #include "show.h"
 #include "tell.h"
 
 #include <string.h>
-
-static int run(const struct agent *agent, const struct wishes *wishes)
-{
-    const struct run_settings settings = {.group = wishes->group,
-                                          .rotates = wishes->is_turn,
-                                          .grace_ns = wishes->grace_ns,
-                                          .command = wishes->arguments};
-    if (!place_is_here(agent)) {
-        return (int)fail(STATUS_USAGE,
-                         "run needs an agent on this host, since the clocks of others differ");
-    }
-    return run_command(agent, &settings);
-}
-
-static int lock(const struct agent *agent, const struct wishes *wishes)
-{
-    enum status status = STATUS_REFUSED;
-    char path[1024];
-    const struct run_settings settings = {.lock = path,
-                                          .grace_ns = wishes->grace_ns >= 0 ? wishes->grace_ns : 0,
-                                          .command = wishes->arguments};
-    if (!place_is_here(agent)) {
-        return (int)fail(STATUS_USAGE,
-                         "lock needs an agent on this host, since the clocks of others differ");
-    }
-    return share_lock_path(agent, wishes, path, sizeof path, &status)
-               ? run_command(agent, &settings)
-               : (int)status;
-}
 
 static int carry_out(const struct agent *agent, const struct wishes *wishes)
 {
@@ -63,18 +34,26 @@ static int carry_out(const struct agent *agent, const struct wishes *wishes)
     case COMMAND_DECODE:
         return (int)inspect_packet(agent, wishes);
     case COMMAND_RUN:
-        return run(agent, wishes);
+        return cmd_run(agent, wishes);
+    case COMMAND_IS_LEADER:
+        return cmd_is_leader(agent, wishes);
     case COMMAND_CALL:
     case COMMAND_READ:
         return (int)share_call(agent, wishes);
     case COMMAND_LOCK:
-        return lock(agent, wishes);
+        return cmd_lock(agent, wishes);
     case COMMAND_STRICT:
         return (int)share_strict(agent, wishes);
     case COMMANDS:
         break;
     }
     return STATUS_USAGE;
+}
+
+// A runner may start before its agent has made a socket.
+static bool waits_for_agent(const struct wishes *wishes)
+{
+    return wishes->command == COMMAND_RUN && !wishes->never_waits;
 }
 
 int main(int argc, char **argv)
@@ -98,7 +77,8 @@ int main(int argc, char **argv)
         return STATUS_OK;
     }
     agent.token_file = wishes.token_file;
-    if (!place_find(&agent, wishes.socket, why)) {
+    if (!place_find(&agent, wishes.socket, why) &&
+        (agent.place[0] != '\0' || !waits_for_agent(&wishes))) {
         return (int)fail(STATUS_NOBODY, why);
     }
     return carry_out(&agent, &wishes);

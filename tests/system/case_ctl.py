@@ -195,7 +195,7 @@ def ctl_words(world: World) -> None:
     """Help, completion and the manual know the same commands and options."""
     require_ctl()
     text = subprocess.run([ACTORCTL, "--help"], text=True, capture_output=True, check=True).stdout
-    commands = re.findall(r"^  ([a-z]+) ", text, re.MULTILINE)
+    commands = re.findall(r"^  ([a-z][a-z-]*) ", text, re.MULTILINE)
     options = re.findall(r"^  .*?(--[a-z-]+)", text.split("Options:")[1], re.MULTILINE)
     check(len(commands) >= 12 and len(options) >= 9, text)
 

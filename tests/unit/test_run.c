@@ -7,8 +7,7 @@
 #include <check.h>
 #include <jansson.h>
 
-enum { EARLY = (int)(KILL_EARLY_NS / 1000000) }; // ms, as all times here
-
+static int64_t now_ms; // all times here are in ms
 static struct role role;
 static struct duty duty;
 
@@ -19,7 +18,8 @@ static int64_t ns(int64_t ms)
 
 static void set_up(void)
 {
-    role = (struct role){0};
+    now_ms = 0;
+    role = (struct role){.gap_ns = ns(1500)};
     duty = (struct duty){.grace_ns = ns(300)};
 }
 
@@ -27,7 +27,7 @@ static void tell(const char *json)
 {
     json_t *event = json_loads(json, 0, NULL);
     ck_assert_ptr_nonnull(event);
-    role_event(&role, event);
+    role_event(&role, event, ns(now_ms));
     json_decref(event);
 }
 
@@ -35,7 +35,7 @@ static void tell_state(const char *group)
 {
     json_t *state =
         json_pack("{s:s, s:[o]}", "event", "state", "groups", json_loads(group, 0, NULL));
-    role_event(&role, state);
+    role_event(&role, state, ns(now_ms));
     json_decref(state);
 }
 
@@ -56,20 +56,21 @@ START_TEST(the_steady_role_lasts_until_the_last_word_of_it)
     tell("{\"event\": \"untag\", \"group\": \"g\", \"reason\": \"end\"}");
     ck_assert_int_eq(role.until_ns, ns(14500));
     tell("{\"event\": \"unsteady\", \"group\": \"g\", \"reason\": \"handover\"}");
-    ck_assert_int_eq(role.until_ns, 0);
+    ck_assert(!role.is_held);
+    ck_assert_int_eq(role.until_ns, ns(14500));
 }
 END_TEST
 
 START_TEST(the_turn_is_another_role)
 {
-    role.rotates = true;
+    role.kind = ROLE_TURN;
     tell_state("{\"group\": \"g\", \"until\": 7, \"steady_until\": 9, \"parameters\": {}}");
     ck_assert_int_eq(role.until_ns, ns(7000));
     tell("{\"event\": \"renew\", \"group\": \"g\", \"until\": 8.5, \"slot\": 6}");
     ck_assert_int_eq(role.until_ns, ns(8500));
     ck_assert_int_eq(role.slot, 6);
     tell("{\"event\": \"detag\", \"group\": \"g\", \"by\": \"b\"}");
-    ck_assert_int_eq(role.until_ns, 0);
+    ck_assert(!role.is_held);
 }
 END_TEST
 
@@ -88,6 +89,52 @@ START_TEST(another_group_and_what_has_no_form_change_nothing)
 }
 END_TEST
 
+START_TEST(a_lost_connection_leaves_half_a_gap)
+{
+    tell_state("{\"group\": \"g\", \"steady_until\": 3}");
+    role_disconnect(&role, ns(100));
+    ck_assert_int_eq(role.until_ns, ns(850));
+    tell_state("{\"group\": \"g\", \"steady_until\": 3}"); // only the stream was dropped
+    ck_assert_int_eq(role.until_ns, ns(3000));
+    role_disconnect(&role, ns(2900));
+    ck_assert_int_eq(role.until_ns, ns(3000));
+    tell("{\"event\": \"link-down\", \"group\": \"g\"}");
+    ck_assert_int_eq(role.until_ns, ns(750));
+}
+END_TEST
+
+START_TEST(a_strict_role_outlasts_the_link_and_has_smaller_margins)
+{
+    tell_state("{\"group\": \"g\", \"strict\": {\"term\": 4}}");
+    tell("{\"event\": \"steady\", \"group\": \"g\", \"until\": 0.9}");
+    tell("{\"event\": \"link-down\", \"group\": \"g\"}");
+    ck_assert_int_eq(role.until_ns, ns(900));
+    ck_assert_int_eq(role.fence, 4);
+    ck_assert_int_eq(role_gap_ns(&role), ns(540));
+}
+END_TEST
+
+START_TEST(a_lock_ends_with_its_connection)
+{
+    role.kind = ROLE_LOCK;
+    tell("{\"event\": \"lock\", \"group\": \"g\", \"until\": 10, \"token\": 7}");
+    ck_assert(role.is_held);
+    role_disconnect(&role, ns(100));
+    ck_assert(!role.is_held);
+    ck_assert_int_eq(role.until_ns, ns(100));
+}
+END_TEST
+
+START_TEST(another_clock_is_detected_in_both_directions)
+{
+    json_t *answer = json_pack("{s:f}", "mono", 50.0);
+    ck_assert(role_shares_clock(answer, ns(49000), ns(51000)));
+    ck_assert(!role_shares_clock(answer, ns(49000), ns(49990)));
+    ck_assert(!role_shares_clock(answer, ns(50010), ns(51000)));
+    json_decref(answer);
+}
+END_TEST
+
 // --- The deadline --------------------------------------------------------------------------------
 
 static void ck_deed(const struct deadline *deadline, int64_t at_ms, enum deed deed, int64_t next_ms)
@@ -97,25 +144,35 @@ static void ck_deed(const struct deadline *deadline, int64_t at_ms, enum deed de
     ck_assert_int_eq(next_ns, ns(next_ms));
 }
 
-START_TEST(a_command_is_asked_so_early_that_its_grace_fits)
+START_TEST(a_lapsing_lease_stops_the_command_whatever_its_grace)
 {
-    struct deadline deadline = {.until_ns = ns(10000), .grace_ns = ns(3000)};
-    ck_deed(&deadline, 1000, DEED_NONE, 7000 - EARLY);
-    ck_deed(&deadline, 6999 - EARLY, DEED_NONE, 7000 - EARLY);
-    ck_deed(&deadline, 7000 - EARLY, DEED_ASK, 10000 - EARLY);
-    deadline.asked_ns = ns(7000 - EARLY);
-    ck_deed(&deadline, 9999 - EARLY, DEED_NONE, 10000 - EARLY);
-    ck_deed(&deadline, 10000 - EARLY, DEED_KILL, 10000 - EARLY + 5);
+    struct deadline deadline = {.until_ns = ns(3000), .gap_ns = ns(1500), .grace_ns = ns(86400000)};
+    ck_deed(&deadline, 2624, DEED_NONE, 2625);
+    ck_deed(&deadline, 2625, DEED_ASK, 2950);
+    deadline.asked_ns = ns(2625);
+    ck_deed(&deadline, 2949, DEED_NONE, 2950);
+    ck_deed(&deadline, 2950, DEED_KILL, 2952);
+    ck_deed(&deadline, 9000, DEED_KILL, 9250);
 }
 END_TEST
 
-START_TEST(one_that_was_asked_before_is_killed_after_its_grace)
+START_TEST(a_short_gap_has_shorter_margins)
 {
-    struct deadline deadline = {.until_ns = ns(10000), .grace_ns = ns(3000), .asked_ns = ns(2000)};
+    struct deadline deadline = {.until_ns = ns(1000), .gap_ns = ns(120), .grace_ns = ns(120)};
+    ck_deed(&deadline, 954, DEED_NONE, 955);
+    ck_deed(&deadline, 955, DEED_ASK, 970);
+    ck_deed(&deadline, 970, DEED_KILL, 972);
+}
+END_TEST
+
+START_TEST(an_orderly_end_gives_the_grace_but_not_beyond_until)
+{
+    struct deadline deadline = {
+        .until_ns = ns(10000), .gap_ns = ns(1500), .grace_ns = ns(3000), .asked_ns = ns(2000)};
     ck_deed(&deadline, 4999, DEED_NONE, 5000);
-    ck_deed(&deadline, 5000, DEED_KILL, 5005);
-    deadline.asked_ns = ns(9000); // not more than is left
-    ck_deed(&deadline, 9500, DEED_NONE, 10000 - EARLY);
+    ck_deed(&deadline, 5000, DEED_KILL, 5002);
+    deadline.asked_ns = ns(9000);
+    ck_deed(&deadline, 9500, DEED_NONE, 9950);
 }
 END_TEST
 
@@ -128,18 +185,25 @@ static struct order ck_order(int64_t at_ms, enum order_kind kind)
     return order;
 }
 
+static void hold_until(int64_t ms)
+{
+    role.is_held = true;
+    role.until_ns = ns(ms);
+}
+
 START_TEST(a_command_runs_while_the_role_lasts)
 {
     ck_order(0, ORDER_NONE);
-    role.until_ns = ns(2000);
-    ck_assert_int_eq(ck_order(1000, ORDER_START).until_ns, ns(2000));
+    hold_until(2000);
+    ck_assert_int_eq(ck_order(1000, ORDER_START).deadline.until_ns, ns(2000));
     ck_order(1000, ORDER_NONE);
-    role.until_ns = ns(3000);
-    ck_assert_int_eq(ck_order(1500, ORDER_EXTEND).until_ns, ns(3000));
-    role.until_ns = 0;
-    ck_assert_int_eq(ck_order(2500, ORDER_END).until_ns, ns(3000));
+    hold_until(3000);
+    ck_assert_int_eq(ck_order(1500, ORDER_RENEW).deadline.until_ns, ns(3000));
+    role.is_held = false;
+    ck_assert_int_eq(ck_order(2500, ORDER_END).deadline.until_ns, ns(3000));
     ck_order(2500, ORDER_NONE);
-    role.until_ns = ns(5000); // again, before it has ended
+    hold_until(5000); // again, before the command has ended
+    ck_order(2600, ORDER_RENEW);
     ck_order(2600, ORDER_NONE);
     duty_ended(&duty);
     ck_order(2700, ORDER_START);
@@ -150,27 +214,47 @@ START_TEST(a_command_runs_while_the_role_lasts)
 }
 END_TEST
 
-START_TEST(none_begins_in_a_time_that_its_grace_needs)
+START_TEST(any_grace_starts_a_command_but_a_lapsing_lease_does_not)
 {
-    role.until_ns = ns(1000);
-    ck_order(700 - EARLY, ORDER_NONE);
-    ck_order(701, ORDER_NONE);
-    ck_assert_int_eq(duty.passed, 1);
-    role.until_ns = ns(2000);
-    ck_order(1999, ORDER_NONE);
-    ck_assert_int_eq(duty.passed, 2);
-    role.until_ns = ns(3000);
-    ck_order(2699 - EARLY, ORDER_START);
-    ck_assert_int_eq(duty.passed, 0);
+    duty.grace_ns = ns(86400000);
+    hold_until(1000);
+    ck_order(625, ORDER_NONE);
+    hold_until(2000);
+    ck_order(1624, ORDER_START);
 }
 END_TEST
 
 START_TEST(the_grace_is_a_gap_unless_it_is_given)
 {
     duty.grace_ns = -1;
-    role.gap_ns = ns(150);
-    role.until_ns = ns(2000);
-    ck_assert_int_eq(ck_order(1000, ORDER_START).grace_ns, ns(150));
+    hold_until(2000);
+    ck_assert_int_eq(ck_order(1000, ORDER_START).deadline.grace_ns, ns(1500));
+}
+END_TEST
+
+START_TEST(the_grace_of_a_turn_comes_before_its_end)
+{
+    role.kind = ROLE_TURN;
+    duty.grace_ns = ns(6000);
+    tell("{\"event\": \"tag\", \"until\": 8}");
+    struct order order = ck_order(0, ORDER_START);
+    ck_assert_int_eq(deadline_ask_ns(&order.deadline), ns(1950));
+    duty = (struct duty){.grace_ns = ns(60000)}; // longer than the turn
+    order = ck_order(0, ORDER_START);
+    ck_assert_int_eq(deadline_ask_ns(&order.deadline), ns(3950));
+}
+END_TEST
+
+START_TEST(a_new_epoch_restarts_the_command)
+{
+    tell_state("{\"group\": \"g\", \"steady_until\": 3, \"epoch\": 9007199254740991}");
+    ck_assert_int_eq(ck_order(0, ORDER_START).epoch, 9007199254740991);
+    tell("{\"event\": \"steady\", \"until\": 4, \"epoch\": 9007199254740991}");
+    ck_order(0, ORDER_RENEW);
+    tell("{\"event\": \"steady\", \"until\": 4, \"epoch\": 9007199254740992}");
+    ck_order(0, ORDER_END);
+    duty_ended(&duty);
+    ck_assert_int_eq(ck_order(0, ORDER_START).epoch, 9007199254740992);
 }
 END_TEST
 
@@ -182,11 +266,18 @@ int main(void)
     tcase_add_test(tests, the_steady_role_lasts_until_the_last_word_of_it);
     tcase_add_test(tests, the_turn_is_another_role);
     tcase_add_test(tests, another_group_and_what_has_no_form_change_nothing);
-    tcase_add_test(tests, a_command_is_asked_so_early_that_its_grace_fits);
-    tcase_add_test(tests, one_that_was_asked_before_is_killed_after_its_grace);
+    tcase_add_test(tests, a_lost_connection_leaves_half_a_gap);
+    tcase_add_test(tests, a_strict_role_outlasts_the_link_and_has_smaller_margins);
+    tcase_add_test(tests, a_lock_ends_with_its_connection);
+    tcase_add_test(tests, another_clock_is_detected_in_both_directions);
+    tcase_add_test(tests, a_lapsing_lease_stops_the_command_whatever_its_grace);
+    tcase_add_test(tests, a_short_gap_has_shorter_margins);
+    tcase_add_test(tests, an_orderly_end_gives_the_grace_but_not_beyond_until);
     tcase_add_test(tests, a_command_runs_while_the_role_lasts);
-    tcase_add_test(tests, none_begins_in_a_time_that_its_grace_needs);
+    tcase_add_test(tests, any_grace_starts_a_command_but_a_lapsing_lease_does_not);
     tcase_add_test(tests, the_grace_is_a_gap_unless_it_is_given);
+    tcase_add_test(tests, the_grace_of_a_turn_comes_before_its_end);
+    tcase_add_test(tests, a_new_epoch_restarts_the_command);
     suite_add_tcase(suite, tests);
     SRunner *runner = srunner_create(suite);
     srunner_run_all(runner, CK_NORMAL);

@@ -6,15 +6,17 @@
 #include <string.h>
 #include <time.h>
 
-enum { AGAIN_MIN_MS = 5, AGAIN_MAX_MS = 320, OK = 200 };
+enum { AGAIN_MIN_MS = 5, AGAIN_MAX_MS = 320, MISSING_MS = 2000, READS_MAX = 64 };
+enum { OK = 200, NOT_FOUND = 404 };
 
 // --- What comes ----------------------------------------------------------------------------------
 
 static void on_data(void *context, const char *data)
 {
-    const struct news *news = context;
+    struct news *news = context;
     json_t *event = json_loads(data, 0, NULL);
     if (event != NULL) {
+        news->events++;
         news->on_event(news->context, event);
     }
     json_decref(event);
@@ -44,6 +46,14 @@ static size_t on_bytes(char *bytes, size_t unit, size_t count, void *context)
 
 // --- Asking --------------------------------------------------------------------------------------
 
+static int on_socket(void *context, curl_socket_t fd, curlsocktype purpose)
+{
+    struct news *news = context;
+    (void)purpose;
+    news->fd = fd;
+    return CURL_SOCKOPT_OK;
+}
+
 static bool ask(struct news *news)
 {
     char path[512] = "/v1/events";
@@ -67,6 +77,9 @@ static bool ask(struct news *news)
     sse_restart(&news->sse);
     curl_easy_setopt(news->request.handle, CURLOPT_WRITEFUNCTION, on_bytes);
     curl_easy_setopt(news->request.handle, CURLOPT_WRITEDATA, news);
+    curl_easy_setopt(news->request.handle, CURLOPT_SOCKOPTFUNCTION, on_socket);
+    curl_easy_setopt(news->request.handle, CURLOPT_SOCKOPTDATA, news);
+    curl_easy_setopt(news->request.handle, CURLOPT_FORBID_REUSE, 1L);
     curl_multi_add_handle(news->multi, news->request.handle);
     return true;
 }
@@ -95,6 +108,17 @@ static void read_refusal(struct news *news)
     json_decref(refusal);
 }
 
+// An agent that stops or reloads has no groups for a while. A missing group is an error only if it
+// has never been seen and stays missing.
+static enum news_state judge_missing(struct news *news)
+{
+    news->missing_ms = news->missing_ms != 0 ? news->missing_ms : now_ms();
+    if (now_ms() - news->missing_ms < MISSING_MS) {
+        return NEWS_FINE;
+    }
+    return news->events > 0 ? NEWS_TROUBLE : NEWS_REFUSED;
+}
+
 // A stream that was there is asked for at once: either its agent has ended, which shows then, or it
 // has dropped a slow reader. While an agent ends it may still take a connection, and answer
 // nothing.
@@ -102,6 +126,7 @@ static enum news_state judge_end(struct news *news, CURLcode result)
 {
     long status = 0;
     curl_easy_getinfo(news->request.handle, CURLINFO_RESPONSE_CODE, &status);
+    news->missing_ms = status == NOT_FOUND ? news->missing_ms : 0;
     if (status == OK) {
         news->pause_ms = 0;
         return NEWS_FINE;
@@ -112,7 +137,9 @@ static enum news_state judge_end(struct news *news, CURLcode result)
     news->next_ms = now_ms() + news->pause_ms;
     if (status >= 400) {
         read_refusal(news);
-        return status < 500 ? NEWS_REFUSED : NEWS_TROUBLE;
+        return status == NOT_FOUND ? judge_missing(news)
+               : status < 500      ? NEWS_REFUSED
+                                   : NEWS_TROUBLE;
     }
     request_explain(&news->request, news->agent, result, news->why);
     if (request_found_nobody(&news->request, result)) {
@@ -133,18 +160,30 @@ static enum news_state look_for_end(struct news *news)
     return state;
 }
 
+// Returns whether there were events.
+static bool read_pending(struct news *news)
+{
+    unsigned first = news->events, before = 0;
+    int running = 0, reads = 0;
+    do {
+        before = news->events;
+        curl_multi_perform(news->multi, &running);
+    } while (news->events != before && ++reads < READS_MAX);
+    return news->events != first;
+}
+
 enum news_state news_wait(struct news *news, struct curl_waitfd *others, unsigned count,
                           int timeout_ms)
 {
-    int running = 0, patience_ms = timeout_ms;
+    int patience_ms = timeout_ms;
     int64_t pause_ms = news->next_ms - now_ms();
     if (news->request.handle == NULL && pause_ms <= 0 && !ask(news)) {
         return NEWS_REFUSED;
     }
     if (news->request.handle != NULL) {
-        curl_multi_perform(news->multi, &running);
+        bool has_events = read_pending(news);
         enum news_state state = look_for_end(news);
-        if (news->request.handle == NULL) {
+        if (has_events || news->request.handle == NULL) {
             return state;
         }
     } else if (pause_ms < timeout_ms) {
@@ -152,6 +191,11 @@ enum news_state news_wait(struct news *news, struct curl_waitfd *others, unsigne
     }
     curl_multi_poll(news->multi, others, count, patience_ms, NULL);
     return NEWS_FINE;
+}
+
+bool news_is_open(const struct news *news)
+{
+    return news->request.handle != NULL;
 }
 
 void news_close(struct news *news)

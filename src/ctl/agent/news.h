@@ -30,17 +30,23 @@ struct news {
     CURLM *multi;
     struct request request;
     struct sse sse;
-    int64_t next_ms;  // CLOCK_MONOTONIC: it is not asked again before
-    int64_t pause_ms; // from one attempt to the next one
+    int fd;             // the socket of the open stream
+    unsigned events;    // counts the events that were delivered
+    int64_t missing_ms; // since when the agent has denied having the group; 0: it has not
+    int64_t next_ms;    // CLOCK_MONOTONIC: it is not asked again before
+    int64_t pause_ms;   // from one attempt to the next one
     char refusal[WHY_MAX_BYTES];
     size_t refusal_len;
     char why[WHY_MAX_BYTES]; // what is wrong, unless it is fine
 };
 
-// Waits for events, at most so long, or until one of the other descriptors is ready; on_event hears
-// of each event.
+// Waits for events, at most so long, or until one of the other descriptors is ready. Passes all
+// pending events to on_event, and then returns at once.
 enum news_state news_wait(struct news *news, struct curl_waitfd *others, unsigned count,
                           int timeout_ms);
+
+// Whether a stream is open, or has been requested.
+bool news_is_open(const struct news *news);
 
 void news_close(struct news *news);
 

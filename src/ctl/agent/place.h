@@ -6,7 +6,8 @@
 #include "request.h"
 
 // Takes what is given, else ACTORCTL_SOCKET of the environment, else the only socket in the runtime
-// directory. False, with a sentence in `why`: there is none, or more than one, which are named.
+// directory. False, with a sentence in `why`: there is none, or more than one, which are named. The
+// place is then empty only if there is none.
 bool place_find(struct agent *agent, const char *given, char why[WHY_MAX_BYTES]);
 
 // Whether the agent is on this host, as far as its place tells.

@@ -1,29 +1,48 @@
 // SPDX-License-Identifier: MIT
 #include "deadline.h"
 
-// Processes that are still there are killed again after this time: they may have had children.
-enum { AGAIN_NS = 5000000 };
+#include <stdbool.h>
+#include <sys/param.h>
+
+enum {
+    // A busy machine fires timers late, and the kernel needs time to end many processes.
+    KILL_EARLY_NS = 50000000,
+    // SIGKILL is repeated, because a process may have forked. The pause grows with the time spent.
+    AGAIN_MIN_NS = 2000000,
+    AGAIN_MAX_NS = 250000000
+};
+
+static int64_t kill_margin_ns(const struct deadline *deadline)
+{
+    return MIN(KILL_EARLY_NS, deadline->gap_ns / 4);
+}
 
 int64_t deadline_ask_ns(const struct deadline *deadline)
 {
-    return deadline->until_ns - KILL_EARLY_NS - deadline->grace_ns;
+    int64_t margin_ns = kill_margin_ns(deadline);
+    int64_t notice_ns = MAX(deadline->notice_ns, margin_ns / 2);
+    return deadline->until_ns - MAX(deadline->gap_ns / 4, margin_ns + notice_ns);
 }
 
 int64_t deadline_kill_ns(const struct deadline *deadline)
 {
-    int64_t latest_ns = deadline->until_ns - KILL_EARLY_NS;
-    int64_t patience_ns = deadline->asked_ns + deadline->grace_ns;
-    return deadline->asked_ns != 0 && patience_ns < latest_ns ? patience_ns : latest_ns;
+    int64_t latest_ns = deadline->until_ns - kill_margin_ns(deadline);
+    return deadline->asked_ns != 0 ? MIN(deadline->asked_ns + deadline->grace_ns, latest_ns)
+                                   : latest_ns;
 }
 
 enum deed deadline_deed(const struct deadline *deadline, int64_t now_ns, int64_t *next_ns)
 {
     int64_t kill_ns = deadline_kill_ns(deadline), ask_ns = deadline_ask_ns(deadline);
     if (now_ns >= kill_ns) {
-        *next_ns = now_ns + AGAIN_NS;
+        int64_t pause_ns = MAX((now_ns - kill_ns) / 4, AGAIN_MIN_NS);
+        *next_ns = now_ns + MIN(pause_ns, AGAIN_MAX_NS);
         return DEED_KILL;
     }
-    bool is_due = deadline->asked_ns == 0 && now_ns >= ask_ns;
-    *next_ns = deadline->asked_ns != 0 || is_due ? kill_ns : ask_ns;
-    return is_due ? DEED_ASK : DEED_NONE;
+    if (deadline->asked_ns == 0 && now_ns >= ask_ns) {
+        *next_ns = MIN(now_ns + deadline->grace_ns, kill_ns);
+        return DEED_ASK;
+    }
+    *next_ns = deadline->asked_ns != 0 ? kill_ns : ask_ns;
+    return DEED_NONE;
 }

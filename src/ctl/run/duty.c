@@ -1,47 +1,46 @@
 // SPDX-License-Identifier: MIT
 #include "duty.h"
 
-#include "deadline.h"
-
-static struct order make_order(struct duty *duty, enum order_kind kind, const struct role *role)
+static struct deadline deadline_of(const struct duty *duty, const struct role *role)
 {
-    duty->until_ns = role->until_ns != 0 ? role->until_ns : duty->until_ns;
-    return (struct order){.kind = kind,
-                          .until_ns = duty->until_ns,
-                          .grace_ns = duty->grace_ns >= 0 ? duty->grace_ns : role->gap_ns,
-                          .slot = role->slot,
-                          .view = role->view,
-                          .fence = role->fence};
-}
-
-static struct order begin(struct duty *duty, const struct role *role, int64_t now_ns)
-{
-    struct order order = make_order(duty, ORDER_START, role);
-    const struct deadline deadline = {.until_ns = order.until_ns, .grace_ns = order.grace_ns};
-    if (now_ns >= deadline_ask_ns(&deadline)) {
-        duty->passed += duty->passed_ns != role->until_ns;
-        duty->passed_ns = role->until_ns;
-        return (struct order){.kind = ORDER_NONE};
+    struct deadline deadline = {.until_ns = role->until_ns,
+                                .gap_ns = role_gap_ns(role),
+                                .grace_ns = duty->grace_ns >= 0 ? duty->grace_ns : role->gap_ns};
+    // A turn regularly ends at `until`, so the grace comes before that, as far as the turn has
+    // room.
+    if (role->kind == ROLE_TURN && !role->is_strict) {
+        bool fits = role->span_ns == 0 || deadline.grace_ns < role->span_ns - deadline.gap_ns / 4;
+        deadline.notice_ns = fits ? deadline.grace_ns : role->span_ns / 2;
     }
-    duty->passed = 0;
-    duty->is_running = true;
-    return order;
+    return deadline;
 }
 
 struct order duty_next(struct duty *duty, const struct role *role, int64_t now_ns)
 {
-    bool has_role = role->until_ns != 0 && !duty->is_leaving;
-    if (!duty->is_running && has_role) {
-        return begin(duty, role, now_ns);
-    }
-    if (duty->is_running && !duty->is_ending && !has_role) {
+    struct order order = {.deadline = deadline_of(duty, role),
+                          .slot = role->slot,
+                          .view = role->view,
+                          .fence = role->fence,
+                          .epoch = role->epoch};
+    bool may_run = role->is_held && !duty->is_leaving;
+    // A command that keeps an old epoch would be fenced off, so it is restarted with the new one.
+    bool is_stale = duty->epoch != 0 && role->epoch != 0 && role->epoch != duty->epoch;
+    if (!duty->is_running) {
+        if (may_run && now_ns < deadline_ask_ns(&order.deadline)) {
+            order.kind = ORDER_START;
+            duty->is_running = true;
+            duty->epoch = role->epoch;
+        }
+    } else if (!duty->is_ending && (!may_run || is_stale)) {
+        order.kind = ORDER_END;
         duty->is_ending = true;
-        return make_order(duty, ORDER_END, role);
+    } else if (role->until_ns != duty->deadline.until_ns) {
+        order.kind = ORDER_RENEW;
     }
-    if (duty->is_running && !duty->is_ending && role->until_ns != duty->until_ns) {
-        return make_order(duty, ORDER_EXTEND, role);
+    if (order.kind != ORDER_NONE) {
+        duty->deadline = order.deadline;
     }
-    return (struct order){.kind = ORDER_NONE};
+    return order;
 }
 
 void duty_ended(struct duty *duty)

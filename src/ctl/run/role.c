@@ -5,112 +5,152 @@
 #include <math.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/param.h>
 
-// Returns 0 for what is no time.
+enum { ROUNDING_NS = 1000000 }; // of times in JSON
+
+// Returns 0 for anything but a time.
 static int64_t time_of(const json_t *object, const char *key)
 {
     double seconds = json_number_value(json_object_get(object, key));
     return seconds > 0 && seconds < 9e9 ? (int64_t)llround(seconds * 1e9) : 0;
 }
 
-static void take_number(const json_t *object, const char *key, int64_t *number)
+static int64_t number_of(const json_t *object, const char *key)
 {
-    const json_t *value = json_object_get(object, key);
-    if (json_is_integer(value)) {
-        *number = json_integer_value(value);
+    return json_integer_value(json_object_get(object, key));
+}
+
+static void shorten(struct role *role, int64_t now_ns)
+{
+    role->until_ns = MIN(role->until_ns, now_ns + role_gap_ns(role) / 2);
+}
+
+// The first event of a stream describes the whole group.
+static void take_state(struct role *role, const json_t *event, int64_t now_ns)
+{
+    const json_t *group = json_array_get(json_object_get(event, "groups"), 0);
+    const char *name = json_string_value(json_object_get(group, "group"));
+    int64_t until_ns = time_of(group, role->kind == ROLE_TURN ? "until" : "steady_until");
+    int64_t gap_ns = time_of(json_object_get(group, "parameters"), "gap");
+    (void)now_ns;
+    snprintf(role->group, sizeof role->group, "%s", name != NULL ? name : "");
+    role->is_strict = json_is_object(json_object_get(group, "strict"));
+    role->is_held = until_ns != 0;
+    role->until_ns = role->is_held ? until_ns : role->until_ns;
+    role->gap_ns = gap_ns != 0 ? gap_ns : role->gap_ns;
+    role->span_ns = 0;
+    role->slot = number_of(group, "slot");
+    role->view = number_of(group, "view");
+    role->fence = number_of(json_object_get(group, "strict"), "term");
+    role->epoch = role->kind == ROLE_STEADY ? number_of(group, "epoch") : 0;
+}
+
+static void take_slot(struct role *role, const json_t *event, int64_t now_ns)
+{
+    (void)now_ns;
+    role->slot = MAX(role->slot, number_of(event, "slot"));
+}
+
+static void begin(struct role *role, const json_t *event, int64_t now_ns)
+{
+    int64_t until_ns = time_of(event, "until");
+    int64_t fence = number_of(event, role->kind == ROLE_LOCK ? "token" : "term");
+    if (until_ns == 0) {
+        return;
+    }
+    role->is_held = true;
+    role->until_ns = until_ns;
+    role->span_ns = MAX(role->span_ns, until_ns - now_ns);
+    role->fence = fence != 0 ? fence : role->fence;
+    role->epoch = role->kind == ROLE_STEADY ? number_of(event, "epoch") : 0;
+    take_slot(role, event, now_ns);
+}
+
+static void end(struct role *role, const json_t *event, int64_t now_ns)
+{
+    (void)event;
+    role->is_held = false;
+    if (role->kind == ROLE_LOCK) { // the next holder does not wait
+        role->until_ns = MIN(role->until_ns, now_ns);
     }
 }
 
-// The first event of a stream has the whole group.
-static void take_state(struct role *role, const json_t *event)
-{
-    const json_t *group = json_array_get(json_object_get(event, "groups"), 0);
-    const json_t *parameters = json_object_get(group, "parameters");
-    const char *name = json_string_value(json_object_get(group, "group"));
-    snprintf(role->group, sizeof role->group, "%s", name != NULL ? name : "");
-    role->until_ns = time_of(group, role->rotates ? "until" : "steady_until");
-    role->gap_ns = time_of(parameters, "gap");
-    role->view = role->slot = 0;
-    take_number(group, "slot", &role->slot);
-    take_number(group, "view", &role->view);
-}
-
-struct change {
-    const char *event;
-    void (*apply)(struct role *role, const json_t *event);
-};
-
-static void begin(struct role *role, const json_t *event)
-{
-    role->until_ns = time_of(event, "until");
-    take_number(event, "slot", &role->slot);
-    take_number(event, role->is_lock ? "token" : "term", &role->fence);
-}
-
-static void end(struct role *role, const json_t *event)
+// The others may be told that this node is gone, as if its agent had died.
+static void take_link_down(struct role *role, const json_t *event, int64_t now_ns)
 {
     (void)event;
-    role->until_ns = 0;
+    if (!role->is_strict) {
+        shorten(role, now_ns);
+    }
 }
 
-static void take_slot(struct role *role, const json_t *event)
+static void take_view(struct role *role, const json_t *event, int64_t now_ns)
 {
-    take_number(event, "slot", &role->slot);
+    (void)now_ns;
+    role->view = number_of(event, "view");
 }
 
-static void take_view(struct role *role, const json_t *event)
+static void take_setup(struct role *role, const json_t *event, int64_t now_ns)
 {
-    role->view = 0;
-    take_number(event, "view", &role->view);
+    int64_t gap_ns = time_of(event, "gap");
+    (void)now_ns;
+    role->gap_ns = gap_ns != 0 ? gap_ns : role->gap_ns;
 }
 
-static void take_setup(struct role *role, const json_t *event)
+enum {
+    STEADY = 1 << ROLE_STEADY,
+    TURN = 1 << ROLE_TURN,
+    LOCK = 1 << ROLE_LOCK,
+    GROUP = STEADY | TURN
+};
+
+static const struct {
+    const char *event;
+    int kinds;
+    void (*apply)(struct role *role, const json_t *event, int64_t now_ns);
+} changes[] = {
+    {"state", GROUP, take_state},  {"slot", GROUP, take_slot},
+    {"settled", GROUP, take_view}, {"settling", GROUP, take_view},
+    {"setup", GROUP, take_setup},  {"link-down", GROUP, take_link_down},
+    {"tag", TURN, begin},          {"renew", TURN, begin},
+    {"untag", TURN, end},          {"detag", TURN, end},
+    {"steady", STEADY, begin},     {"unsteady", STEADY, end},
+    {"lock", LOCK, begin},         {"unlock", LOCK, end},
+};
+
+void role_event(struct role *role, const json_t *event, int64_t now_ns)
 {
-    role->gap_ns = time_of(event, "gap");
-}
-
-static const struct change of_both[] = {
-    {"state", take_state},   {"slot", take_slot},   {"settled", take_view},
-    {"settling", take_view}, {"setup", take_setup}, {NULL, NULL},
-};
-static const struct change of_turn[] = {
-    {"tag", begin}, {"renew", begin}, {"untag", end}, {"detag", end}, {NULL, NULL},
-};
-static const struct change of_steady[] = {
-    {"steady", begin},
-    {"unsteady", end},
-    {NULL, NULL},
-};
-
-static const struct change of_lock[] = {
-    {"lock", begin},
-    {"unlock", end},
-    {NULL, NULL},
-};
-
-static void apply(struct role *role, const struct change *changes, const char *name,
-                  const json_t *event)
-{
-    for (; changes->event != NULL; changes++) {
-        if (strcmp(changes->event, name) == 0) {
-            changes->apply(role, event);
+    const char *name = json_string_value(json_object_get(event, "event"));
+    const char *group = json_string_value(json_object_get(event, "group"));
+    bool is_foreign = role->kind != ROLE_LOCK && group != NULL && strcmp(group, role->group) != 0;
+    if (name == NULL || is_foreign) {
+        return;
+    }
+    for (size_t i = 0; i < sizeof changes / sizeof *changes; i++) {
+        if ((changes[i].kinds & 1 << role->kind) != 0 && strcmp(changes[i].event, name) == 0) {
+            changes[i].apply(role, event, now_ns);
         }
     }
 }
 
-void role_event(struct role *role, const json_t *event)
+void role_disconnect(struct role *role, int64_t now_ns)
 {
-    const char *name = json_string_value(json_object_get(event, "event"));
-    const char *group = json_string_value(json_object_get(event, "group"));
-    if (name != NULL && role->is_lock) {
-        apply(role, of_lock, name, event);
-    } else if (name != NULL && (group == NULL || strcmp(group, role->group) == 0)) {
-        apply(role, of_both, name, event);
-        apply(role, role->rotates ? of_turn : of_steady, name, event);
+    if (role->kind == ROLE_LOCK) {
+        end(role, NULL, now_ns);
+    } else {
+        shorten(role, now_ns);
     }
 }
 
-void role_lose(struct role *role)
+int64_t role_gap_ns(const struct role *role)
 {
-    role->until_ns = 0;
+    // The shortest lease is 2 gap, so this leaves the gap of such a group as it is.
+    return role->span_ns > 0 ? MIN(role->gap_ns, role->span_ns / 5 * 3) : role->gap_ns;
+}
+
+bool role_shares_clock(const json_t *answer, int64_t asked_ns, int64_t now_ns)
+{
+    int64_t mono_ns = time_of(answer, "mono");
+    return mono_ns >= asked_ns - ROUNDING_NS && mono_ns <= now_ns + ROUNDING_NS;
 }

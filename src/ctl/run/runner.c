@@ -4,8 +4,8 @@
 #include "alarm.h"
 #include "cage.h"
 #include "ctl/agent/news.h"
+#include "ctl/agent/place.h"
 #include "duty.h"
-#include "role.h"
 #include "supervisor.h"
 #include "tree.h"
 
@@ -21,23 +21,35 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-// The supervisor kills in time. If it does not, since somebody has frozen it, this process does so
-// before the role ends, and gives it up that much later.
-#define BACKUP_EARLY_NS INT64_C(20000000)
-#define GIVE_UP_NS INT64_C(2000000000)
+enum {
+    KILL_AGAIN_MS = 5,
+    KILLS_BEFORE_WARNING = 100,
+    SEARCH_MS = 100,
+    PART_MS = 200,
+    IDLE_MS = 60000,
+    SIGNALED = 128
+};
 
-enum { LOOK_AGAIN_MS = 5, PART_MS = 200, PASSED_MAX = 3, SIGNALED = 128 };
+const char run_other_clock[] =
+    "the agent's CLOCK_BOOTTIME differs from this process's, so its deadlines cannot be kept: run "
+    "actorctl on the agent's host and in its time namespace";
 
 struct runner {
+    const struct run_settings *settings;
+    struct agent agent;
     struct cage cage;
     struct supervisor supervisor;
     struct news news;
     struct role role;
     struct duty duty;
     int signals, alarm;
-    enum news_state told; // the last trouble with the agent that was told
-    bool is_refused;      // the agent will never tell of the role
-    bool is_unlocked;     // the lock was lost, or not to be had
+    int64_t asked_ns;     // no later than the request for the current stream
+    int64_t idle_ns;      // since when the runner has waited for the role
+    enum news_state told; // the last trouble with the agent that was logged
+    bool has_answer;      // the current stream has delivered an event
+    bool has_started;     // the current ORDER_START has led to a process
+    pid_t group;          // the command's process group; 0: none
+    int failure;          // the exit status whatever the command's is; 0: none
     bool has_ended;
     int status;
 };
@@ -50,100 +62,221 @@ static void say(const char *sentence)
 static void finish(struct runner *runner, int status)
 {
     runner->has_ended = true;
-    runner->status = runner->is_refused ? RUN_TROUBLE : runner->is_unlocked ? RUN_HELD : status;
+    runner->status = runner->failure != 0 ? runner->failure : status;
+}
+
+// Stops the command, and then exits with this status. `why` may be NULL.
+static void give_up(struct runner *runner, int status, const char *why)
+{
+    if (runner->failure == 0) {
+        runner->failure = status;
+        if (why != NULL) {
+            say(why);
+        }
+    }
+    runner->duty.is_leaving = true;
 }
 
 // --- Orders --------------------------------------------------------------------------------------
 
-static void tell_of_short_roles(struct runner *runner)
+// An order is lost only when the supervisor has stopped reading. The command is then killed here.
+static void send_orders(struct runner *runner)
 {
-    if (runner->duty.passed == PASSED_MAX) {
-        runner->duty.passed++;
-        say("the role lasts for less than --grace at a time, so the command never begins");
+    struct order order;
+    while ((order = duty_next(&runner->duty, &runner->role, alarm_now_ns())).kind != ORDER_NONE) {
+        // The agent releases a lock when its connection closes, so the supervisor holds that open.
+        bool holds = order.kind == ORDER_START && runner->role.kind == ROLE_LOCK;
+        bool is_sent = supervisor_order(&runner->supervisor, &order, holds ? runner->news.fd : -1);
+        if (!is_sent && order.kind != ORDER_RENEW) {
+            kill(runner->supervisor.pid, SIGKILL);
+        }
     }
 }
 
-// Does the work of a supervisor that is late. Sets when to look again.
-static void back_up(struct runner *runner)
+// The second timer, in case the supervisor is late or frozen.
+static void enforce_deadline(struct runner *runner)
 {
-    int64_t now_ns = alarm_now_ns(), due_ns = runner->duty.until_ns - BACKUP_EARLY_NS;
-    alarm_clear(runner->alarm);
-    if (!runner->duty.is_running) {
-        return;
+    int64_t next_ns = deadline_kill_ns(&runner->duty.deadline), now_ns = alarm_now_ns();
+    if (now_ns >= next_ns) {
+        runner->duty.is_ending = true;
+        cage_kill(&runner->cage);
+        tree_signal(runner->supervisor.pid, runner->group, SIGKILL);
+        task_clean_up(&runner->settings->task);
+        supervisor_order(&runner->supervisor, &(struct order){.kind = ORDER_KILL}, -1);
+        deadline_deed(&runner->duty.deadline, now_ns, &next_ns);
     }
-    if (now_ns < due_ns) {
-        alarm_set(runner->alarm, due_ns);
+    alarm_set(runner->alarm, next_ns);
+}
+
+static void limit_waiting(struct runner *runner)
+{
+    const struct run_settings *settings = runner->settings;
+    int64_t end_ns = runner->idle_ns + settings->timeout_ns;
+    if (settings->never_waits && runner->has_answer && !runner->role.is_held) {
+        give_up(runner, RUN_NOT_LEADER, NULL); // silently, or cron would send mail
+    } else if (settings->timeout_ns == 0) {
         return;
-    }
-    cage_kill(&runner->cage);
-    tree_signal(runner->supervisor.pid, SIGKILL);
-    alarm_set(runner->alarm, now_ns + LOOK_AGAIN_MS * INT64_C(1000000));
-    if (now_ns > due_ns + GIVE_UP_NS) {
-        kill(runner->supervisor.pid, SIGKILL);
+    } else if (alarm_now_ns() < end_ns) {
+        alarm_set(runner->alarm, end_ns);
+    } else if (!runner->has_answer) {
+        give_up(runner, RUN_NO_AGENT, "timeout: the agent has not answered");
+    } else if (settings->kind == ROLE_LOCK) {
+        give_up(runner, RUN_HELD, "timeout: the lock was not granted");
+    } else {
+        give_up(runner, RUN_NOT_LEADER, "timeout: this node does not have the role");
     }
 }
 
 static void do_duty(struct runner *runner)
 {
-    struct order order = duty_next(&runner->duty, &runner->role, alarm_now_ns());
-    if (order.kind != ORDER_NONE) {
-        supervisor_order(&runner->supervisor, &order);
+    send_orders(runner);
+    alarm_clear(runner->alarm);
+    if (runner->duty.is_running) {
+        enforce_deadline(runner);
+        return;
     }
-    tell_of_short_roles(runner);
-    back_up(runner);
-    if (runner->duty.is_leaving && !runner->duty.is_running) {
+    if (!runner->duty.is_leaving) {
+        limit_waiting(runner);
+    }
+    if (runner->duty.is_leaving) {
         finish(runner, 0);
     }
 }
 
-// A lock that is lost is not asked for again: somebody else may have done the work.
-static void note_unlock(struct runner *runner, const json_t *event)
+// --- The agent -----------------------------------------------------------------------------------
+
+static bool is_event(const json_t *event, const char *wanted)
 {
     const char *name = json_string_value(json_object_get(event, "event"));
-    const char *reason = json_string_value(json_object_get(event, "reason"));
-    if (runner->role.is_lock && name != NULL && strcmp(name, "unlock") == 0) {
-        say(reason != NULL ? reason : "the lock is lost");
-        runner->is_unlocked = runner->duty.is_leaving = true;
-    }
+    return name != NULL && strcmp(name, wanted) == 0;
 }
 
+// A start waits until all pending events are read, because the next one may end the role.
 static void on_event(void *context, const json_t *event)
 {
     struct runner *runner = context;
+    int64_t now_ns = alarm_now_ns();
     runner->told = NEWS_FINE;
-    role_event(&runner->role, event);
-    note_unlock(runner, event);
-    do_duty(runner);
+    runner->has_answer = true;
+    if (is_event(event, "state") && !role_shares_clock(event, runner->asked_ns, now_ns)) {
+        give_up(runner, RUN_TROUBLE, run_other_clock);
+    }
+    if (runner->failure == RUN_TROUBLE) {
+        return;
+    }
+    role_event(&runner->role, event, now_ns);
+    // A lost lock is not requested again: another node may have done the work.
+    if (runner->role.kind == ROLE_LOCK && is_event(event, "unlock")) {
+        const char *reason = json_string_value(json_object_get(event, "reason"));
+        give_up(runner, RUN_HELD, reason != NULL ? reason : "the lock is lost");
+    }
+    if (!runner->role.is_held) {
+        send_orders(runner);
+    }
+}
+
+// An agent that has only dropped the stream still holds the role, and says so on the next stream.
+static void note_disconnect(struct runner *runner)
+{
+    if (runner->role.kind == ROLE_LOCK && runner->role.is_held) {
+        give_up(runner, RUN_HELD, "the lock is lost: the agent has closed the connection");
+    }
+    runner->has_answer = false;
+    role_disconnect(&runner->role, alarm_now_ns());
+    runner->role.is_held &= runner->duty.is_running;
+}
+
+static void note_state(struct runner *runner, enum news_state state)
+{
+    if (runner->has_answer && !news_is_open(&runner->news)) {
+        note_disconnect(runner);
+    }
+    if (state == NEWS_NOBODY || state == NEWS_REFUSED) {
+        runner->role.is_held = false;
+    }
+    if (state == NEWS_REFUSED) {
+        give_up(runner, RUN_TROUBLE, NULL);
+    } else if (state == NEWS_NOBODY && runner->settings->never_waits && !runner->duty.is_running) {
+        give_up(runner, RUN_NO_AGENT, NULL);
+    }
+    if (state != NEWS_FINE && state != runner->told) {
+        say(runner->news.why);
+        runner->told = state;
+    }
+}
+
+static enum news_state wait_for_news(struct runner *runner)
+{
+    struct curl_waitfd others[] = {{.fd = runner->supervisor.fd, .events = CURL_WAIT_POLLIN},
+                                   {.fd = runner->signals, .events = CURL_WAIT_POLLIN},
+                                   {.fd = runner->alarm, .events = CURL_WAIT_POLLIN}};
+    if (runner->agent.place[0] == '\0' && !place_find(&runner->agent, NULL, runner->news.why)) {
+        poll(NULL, 0, SEARCH_MS);
+        return runner->agent.place[0] == '\0' ? NEWS_NOBODY : NEWS_REFUSED;
+    }
+    if (!news_is_open(&runner->news)) {
+        runner->asked_ns = alarm_now_ns();
+    }
+    return news_wait(&runner->news, others, sizeof others / sizeof *others, IDLE_MS);
 }
 
 // --- The supervisor ------------------------------------------------------------------------------
 
-// The processes that the supervisor had started are children of this process now.
+// The supervisor's processes have become children of this process.
 static void replace_supervisor(struct runner *runner)
 {
-    say("the supervisor of the command was killed, so the command is ended too");
-    while (waitpid(-1, NULL, WNOHANG) >= 0) {
+    struct survivor survivor;
+    pid_t pid = 0;
+    for (int kills = 1; pid >= 0; kills++) {
         cage_kill(&runner->cage);
-        tree_signal(getpid(), SIGKILL);
-        poll(NULL, 0, LOOK_AGAIN_MS);
+        survivor = tree_signal(getpid(), runner->group, SIGKILL);
+        runner->group = 0;
+        if (kills == KILLS_BEFORE_WARNING) {
+            tree_warn(survivor);
+        }
+        poll(NULL, 0, KILL_AGAIN_MS);
+        while ((pid = waitpid(-1, NULL, WNOHANG)) > 0) {
+        }
     }
+    if (runner->duty.is_running) {
+        task_clean_up(&runner->settings->task);
+    }
+    say("the supervisor of the command was killed, so the command is ended too");
     finish(runner, RUN_TROUBLE);
 }
 
-static void take_report(struct runner *runner)
+static void note_end(struct runner *runner, const struct report *report)
+{
+    bool was_stopped = report->was_asked || runner->duty.is_ending;
+    bool has_started = runner->has_started, is_lock = runner->role.kind == ROLE_LOCK;
+    duty_ended(&runner->duty);
+    runner->has_started = false;
+    if (!has_started) {
+        return;
+    }
+    runner->idle_ns = alarm_now_ns();
+    if (is_lock && was_stopped && !runner->duty.is_leaving) {
+        give_up(runner, RUN_HELD, "the lock was not renewed in time, so the command was stopped");
+    }
+    if (!was_stopped || runner->duty.is_leaving || runner->settings->never_waits) {
+        finish(runner, WIFEXITED(report->status) ? WEXITSTATUS(report->status)
+                                                 : SIGNALED + WTERMSIG(report->status));
+    }
+}
+
+static void take_reports(struct runner *runner)
 {
     struct report report;
     bool has_ended = false;
-    if (!supervisor_report(&runner->supervisor, &report, &has_ended)) {
-        if (has_ended) {
-            replace_supervisor(runner);
+    while (supervisor_report(&runner->supervisor, &report, &has_ended)) {
+        runner->group = report.pid;
+        runner->has_started |= report.kind == REPORT_STARTED;
+        if (report.kind == REPORT_ENDED) {
+            note_end(runner, &report);
         }
-        return;
     }
-    duty_ended(&runner->duty);
-    if (!report.was_asked || runner->duty.is_leaving) {
-        finish(runner, WIFEXITED(report.status) ? WEXITSTATUS(report.status)
-                                                : SIGNALED + WTERMSIG(report.status));
+    if (has_ended) {
+        replace_supervisor(runner);
     }
 }
 
@@ -156,34 +289,17 @@ static void take_signal(struct runner *runner)
         return;
     }
     if (runner->duty.is_leaving) {
-        supervisor_order(&runner->supervisor, &(struct order){.kind = ORDER_KILL});
+        supervisor_order(&runner->supervisor, &(struct order){.kind = ORDER_KILL}, -1);
     }
     runner->duty.is_leaving = true;
 }
 
-// An agent that cannot be asked may still hold the role; one that has ended does not.
-static void note_state(struct runner *runner, enum news_state state)
+static void follow_role(struct runner *runner)
 {
-    if (state == NEWS_NOBODY || state == NEWS_REFUSED) {
-        role_lose(&runner->role);
-    }
-    if (state == NEWS_REFUSED) {
-        runner->is_refused = runner->duty.is_leaving = true;
-    }
-    if (state != NEWS_FINE && state != runner->told) {
-        say(runner->news.why);
-        runner->told = state;
-    }
-}
-
-static void run(struct runner *runner)
-{
+    do_duty(runner);
     while (!runner->has_ended) {
-        struct curl_waitfd others[] = {{.fd = runner->supervisor.fd, .events = CURL_WAIT_POLLIN},
-                                       {.fd = runner->signals, .events = CURL_WAIT_POLLIN},
-                                       {.fd = runner->alarm, .events = CURL_WAIT_POLLIN}};
-        note_state(runner, news_wait(&runner->news, others, 3, 60000));
-        take_report(runner);
+        note_state(runner, wait_for_news(runner));
+        take_reports(runner);
         take_signal(runner);
         if (!runner->has_ended) {
             do_duty(runner);
@@ -191,22 +307,22 @@ static void run(struct runner *runner)
     }
 }
 
-// --- Beginning and end ---------------------------------------------------------------------------
-
+// SIGPIPE is blocked so that a closed standard error cannot end the runner.
 static int watch_signals(void)
 {
-    sigset_t ends;
+    sigset_t ends, blocked;
     sigemptyset(&ends);
     sigaddset(&ends, SIGTERM);
     sigaddset(&ends, SIGINT);
     sigaddset(&ends, SIGHUP);
     sigaddset(&ends, SIGQUIT);
-    sigprocmask(SIG_BLOCK, &ends, NULL);
+    blocked = ends;
+    sigaddset(&blocked, SIGPIPE);
+    sigprocmask(SIG_BLOCK, &blocked, NULL);
     return signalfd(-1, &ends, SFD_CLOEXEC | SFD_NONBLOCK);
 }
 
-// The supervisor, which has nothing to do, ends when it has no runner, and is waited for a little:
-// service managers complain of processes that are left.
+// Waits briefly for the idle supervisor to exit: service managers complain of leftover processes.
 static void part(struct runner *runner)
 {
     struct pollfd end = {.fd = runner->supervisor.fd, .events = POLLIN};
@@ -217,26 +333,31 @@ static void part(struct runner *runner)
     news_close(&runner->news);
 }
 
-int run_command(const struct agent *agent, const struct run_settings *settings)
+int run_task(const struct agent *agent, const struct run_settings *settings)
 {
     struct runner runner = {
-        .role = {.rotates = settings->rotates, .is_lock = settings->lock != NULL},
+        .settings = settings,
+        .agent = *agent,
+        .role = {.kind = settings->kind, .gap_ns = settings->gap_ns},
         .duty = {.grace_ns = settings->grace_ns},
-        .news = {.agent = agent,
-                 .path = settings->lock,
-                 .group = settings->group,
-                 .on_event = on_event}};
+        .news = {.path = settings->lock, .group = settings->group, .on_event = on_event},
+        .idle_ns = alarm_now_ns()};
+    runner.news.agent = &runner.agent;
     runner.news.context = &runner;
     prctl(PR_SET_CHILD_SUBREAPER, 1);
     cage_make(&runner.cage);
-    if (!supervisor_start(&runner.supervisor, settings->command, &runner.cage)) {
-        say(strerror(errno));
+    if (!supervisor_start(&runner.supervisor, &settings->task, &runner.cage)) {
+        fprintf(stderr, "actorctl: cannot start the supervisor: %s\n", strerror(errno));
         cage_remove(&runner.cage);
         return RUN_TROUBLE;
     }
     runner.signals = watch_signals();
     runner.alarm = alarm_new();
-    run(&runner);
+    if (runner.signals < 0 || runner.alarm < 0) {
+        fprintf(stderr, "actorctl: cannot watch signals and the time: %s\n", strerror(errno));
+        give_up(&runner, RUN_TROUBLE, NULL);
+    }
+    follow_role(&runner);
     part(&runner);
     return runner.status;
 }

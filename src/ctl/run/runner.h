@@ -1,25 +1,38 @@
 // SPDX-License-Identifier: MIT
-// Runs a command only while this node has a role.
+// The loop behind `run`, `lock` and `vip`: runs a task only while this node has a role.
 #ifndef CTL_RUNNER_H
 #define CTL_RUNNER_H
 
 #include "ctl/agent/request.h"
+#include "role.h"
+#include "task.h"
 
 #include <stdbool.h>
 #include <stdint.h>
 
 struct run_settings {
-    const char *group;    // NULL: the first one of the agent
-    const char *lock;     // the path of a lock's stream, which is the role; NULL: none
-    bool rotates;         // the turn is meant, else the steady leader
-    int64_t grace_ns;     // less than 0: a gap of the group
-    char *const *command; // ends in NULL
+    enum role_kind kind;
+    const char *group;  // NULL: the agent's first
+    const char *lock;   // ROLE_LOCK: the path of the lock's stream
+    int64_t gap_ns;     // ROLE_LOCK: the group's gap, which that stream does not report
+    int64_t grace_ns;   // less than 0: a gap of the group
+    int64_t timeout_ns; // the longest wait for the role; 0: unlimited
+    bool never_waits;   // run the task once if the node has the role now, else exit
+    struct task task;
 };
 
-// RUN_HELD: there was no lock to be had, or it was lost.
-enum { RUN_HELD = 1, RUN_TROUBLE = 125 }; // as env, timeout and others have it
+enum {
+    RUN_HELD = 1,        // the lock was not to be had, or was lost
+    RUN_NO_AGENT = 3,    // as for the other commands
+    RUN_NOT_LEADER = 75, // EX_TEMPFAIL
+    RUN_TROUBLE = 125    // as in env and timeout
+};
 
-// Returns the status to end with: that of the command, when it has ended by itself.
-int run_command(const struct agent *agent, const struct run_settings *settings);
+// Why a runner refuses an agent that fails role_shares_clock().
+extern const char run_other_clock[];
+
+// Returns the exit status: the task's, if the task has ended by itself. An agent without a place is
+// looked for until its socket appears.
+int run_task(const struct agent *agent, const struct run_settings *settings);
 
 #endif

@@ -2,10 +2,10 @@
 #include "supervisor.h"
 
 #include "alarm.h"
-#include "deadline.h"
 #include "tree.h"
 
 #include <errno.h>
+#include <inttypes.h>
 #include <poll.h>
 #include <signal.h>
 #include <stdio.h>
@@ -17,95 +17,116 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-enum { NOT_STARTED = 126, NOT_FOUND = 127 }; // statuses, as shells have them
+enum { SURVIVAL_NS = 500000000 }; // a process that outlives SIGKILL for so long is reported
 
 struct watch {
-    char *const *command;
+    const struct task *task;
     const struct cage *cage;
-    sigset_t signals;            // that were blocked before: the command inherits them
-    int runner, children, alarm; // descriptors: of orders, of SIGCHLD, of the time
+    sigset_t signals;            // the mask that the command inherits
+    int runner, children, alarm; // descriptors for orders, SIGCHLD and the timer
+    int held;                    // a descriptor that stays open while the command runs, or -1
     bool has_runner;
-    bool has_company; // processes that are to end before the runner is told
-    pid_t pid;        // of the command; 0: it has ended
+    bool is_busy;       // an ORDER_START has not been answered by REPORT_ENDED
+    struct order start; // ORDER_START while the start is pending
+    pid_t pid;          // of the command; 0: it has ended
     struct deadline deadline;
+    int64_t killed_ns; // the first SIGKILL; 0: none yet
+    bool has_warned;
     struct report report;
 };
 
-// --- The command ---------------------------------------------------------------------------------
+union control {
+    struct cmsghdr header;
+    char bytes[CMSG_SPACE(sizeof(int))];
+};
 
-static void set_number(const char *name, const char *format, double number)
+static void send_report(const struct watch *watch, struct report report)
 {
-    char text[40];
-    snprintf(text, sizeof text, format, number);
+    send(watch->runner, &report, sizeof report, MSG_NOSIGNAL);
+}
+
+// --- Starting ------------------------------------------------------------------------------------
+
+static void set_number(const char *name, int64_t number)
+{
+    char text[24];
+    snprintf(text, sizeof text, "%" PRId64, number);
     setenv(name, text, 1);
 }
 
-// Becomes the command. The signal at the death of the supervisor would not come if that had died
-// before it was asked for.
-static _Noreturn void become_command(const struct watch *watch, const struct order *order,
-                                     pid_t supervisor)
+static void set_environment(const struct watch *watch)
+{
+    char until[40];
+    snprintf(until, sizeof until, "%.3f", (double)watch->deadline.until_ns / 1e9);
+    setenv("ACTOR_UNTIL", until, 1);
+    set_number("ACTOR_SLOT", watch->start.slot);
+    set_number("ACTOR_VIEW", watch->start.view);
+    if (watch->start.fence != 0) {
+        set_number("ACTOR_TERM", watch->start.fence);
+    }
+    if (watch->start.epoch != 0) {
+        set_number("ACTOR_EPOCH", watch->start.epoch);
+    }
+}
+
+// The child reports its own pid, so the runner knows it even if the supervisor stops right now.
+static _Noreturn void become_command(const struct watch *watch, pid_t supervisor)
 {
     setsid();
     prctl(PR_SET_PDEATHSIG, SIGKILL);
-    if (getppid() != supervisor) {
-        _exit(NOT_STARTED);
-    }
     cage_enter(watch->cage);
-    set_number("ACTOR_UNTIL", "%.3f", (double)order->until_ns / 1e9);
-    set_number("ACTOR_SLOT", "%.0f", (double)order->slot);
-    set_number("ACTOR_VIEW", "%.0f", (double)order->view);
-    if (order->fence != 0) {
-        set_number("ACTOR_TERM", "%.0f", (double)order->fence);
+    set_environment(watch);
+    if (getppid() != supervisor || alarm_now_ns() >= deadline_ask_ns(&watch->deadline)) {
+        _exit(TASK_NOT_STARTED);
     }
+    send_report(watch, (struct report){.kind = REPORT_STARTED, .pid = getpid()});
+    close(watch->runner);
     sigprocmask(SIG_SETMASK, &watch->signals, NULL);
-    execvp(watch->command[0], watch->command);
-    int error = errno;
-    dprintf(STDERR_FILENO, "actorctl: cannot run %s: %s\n", watch->command[0], strerror(error));
-    _exit(error == ENOENT ? NOT_FOUND : NOT_STARTED);
+    _exit(watch->task->run(watch->task->context));
 }
 
-static void start_command(struct watch *watch, const struct order *order)
+static void start_command(struct watch *watch)
 {
     pid_t self = getpid();
-    watch->deadline = (struct deadline){.until_ns = order->until_ns, .grace_ns = order->grace_ns};
-    watch->report = (struct report){.status = NOT_STARTED << 8};
-    watch->has_company = true;
     watch->pid = fork();
     if (watch->pid == 0) {
-        become_command(watch, order, self);
+        become_command(watch, self);
     }
     if (watch->pid < 0) {
-        dprintf(STDERR_FILENO, "actorctl: cannot run %s: %s\n", watch->command[0], strerror(errno));
+        dprintf(STDERR_FILENO, "actorctl: cannot start the command: %s\n", strerror(errno));
         watch->pid = 0;
+        send_report(watch, (struct report){.kind = REPORT_STARTED});
     }
+    watch->start.kind = ORDER_NONE;
 }
 
-// --- Its end -------------------------------------------------------------------------------------
+// --- Stopping ------------------------------------------------------------------------------------
 
 static void ask_to_end(struct watch *watch)
 {
+    watch->start.kind = ORDER_NONE;
     if (watch->deadline.asked_ns != 0) {
         return;
     }
     watch->deadline.asked_ns = alarm_now_ns();
-    watch->report.was_asked = watch->pid != 0;
-    if (tree_signal(getpid(), SIGTERM) < 0 && watch->pid != 0) {
-        kill(-watch->pid, SIGTERM);
-    }
-    tree_signal(getpid(), SIGCONT); // what was stopped is to hear it
+    watch->report.was_asked |= watch->pid != 0;
+    tree_signal(getpid(), watch->pid, SIGTERM);
+    tree_signal(getpid(), watch->pid, SIGCONT); // a stopped process must get the SIGTERM too
 }
 
-static void kill_all(const struct watch *watch)
+static void kill_all(struct watch *watch, int64_t now_ns)
 {
-    if (watch->pid != 0) {
-        kill(-watch->pid, SIGKILL);
-    }
+    watch->report.was_asked |= watch->pid != 0;
+    watch->killed_ns = watch->killed_ns != 0 ? watch->killed_ns : now_ns;
     cage_kill(watch->cage);
-    tree_signal(getpid(), SIGKILL);
+    struct survivor survivor = tree_signal(getpid(), watch->pid, SIGKILL);
+    if (!watch->has_warned && now_ns - watch->killed_ns >= SURVIVAL_NS) {
+        watch->has_warned = true;
+        tree_warn(survivor);
+    }
 }
 
-// A process that loses its parent becomes a child of this one. When this one has no child nobody is
-// left.
+// Orphans become children of this process, so no process is left when it has no child.
 static void reap(struct watch *watch)
 {
     int status = 0;
@@ -114,40 +135,81 @@ static void reap(struct watch *watch)
         if (pid == watch->pid) {
             watch->pid = 0;
             watch->report.status = status;
+            send_report(watch, (struct report){.kind = REPORT_REAPED});
         }
     }
     if (pid == 0 && watch->pid == 0) {
-        ask_to_end(watch); // what the command has left behind
-    } else if (pid < 0 && watch->has_company) {
-        watch->has_company = false;
-        send(watch->runner, &watch->report, sizeof watch->report, MSG_NOSIGNAL);
+        ask_to_end(watch); // the processes that the command has left behind
+    } else if (pid < 0) {
+        watch->is_busy = false;
+        task_clean_up(watch->task);
+        if (watch->held >= 0) {
+            close(watch->held);
+            watch->held = -1;
+        }
+        send_report(watch, watch->report);
     }
 }
+
+// --- Orders --------------------------------------------------------------------------------------
 
 static void carry_out(struct watch *watch, const struct order *order)
 {
     if (order->kind == ORDER_START) {
-        start_command(watch, order);
-    } else if (order->kind == ORDER_EXTEND) {
-        watch->deadline.until_ns = order->until_ns;
-    } else if (order->kind == ORDER_END && watch->has_company) {
+        watch->start = *order;
+        watch->deadline = order->deadline;
+        watch->report = (struct report){.kind = REPORT_ENDED, .status = TASK_NOT_STARTED << 8};
+        watch->is_busy = true;
+        watch->has_warned = false;
+        watch->killed_ns = 0;
+        return;
+    }
+    if (order->kind == ORDER_KILL) {
+        watch->deadline.grace_ns = 0;
+    } else {
+        watch->deadline.until_ns = order->deadline.until_ns;
+        watch->deadline.gap_ns = order->deadline.gap_ns;
+        watch->deadline.notice_ns = order->deadline.notice_ns;
+    }
+    if (order->kind != ORDER_RENEW && watch->is_busy) {
         ask_to_end(watch);
-    } else if (order->kind == ORDER_KILL) {
-        watch->deadline.until_ns = 0;
     }
 }
 
-// All that wait: after a while in which this process was frozen the last one counts.
+static ssize_t receive_order(struct watch *watch, struct order *order)
+{
+    union control control;
+    struct iovec data = {.iov_base = order, .iov_len = sizeof *order};
+    struct msghdr message = {.msg_iov = &data,
+                             .msg_iovlen = 1,
+                             .msg_control = &control,
+                             .msg_controllen = sizeof control};
+    ssize_t len = recvmsg(watch->runner, &message, MSG_DONTWAIT | MSG_CMSG_CLOEXEC);
+    if (len > 0 && CMSG_FIRSTHDR(&message) != NULL) {
+        memcpy(&watch->held, CMSG_DATA(&control.header), sizeof watch->held);
+    }
+    return len;
+}
+
+// Reads all waiting orders before it starts the command: a later order may cancel the start.
 static void take_orders(struct watch *watch)
 {
     struct order order;
     ssize_t len = 0;
-    while ((len = recv(watch->runner, &order, sizeof order, MSG_DONTWAIT)) > 0) {
+    while ((len = receive_order(watch, &order)) > 0) {
         carry_out(watch, &order);
     }
-    if (len == 0) {
+    if (len == 0 || errno != EAGAIN) {
         watch->has_runner = false;
-        carry_out(watch, &(struct order){.kind = ORDER_END});
+        // No runner is left to notice the death of the agent, so the command gets the same time.
+        int64_t latest_ns = alarm_now_ns() + watch->deadline.gap_ns / 2;
+        if (watch->held < 0 && latest_ns < watch->deadline.until_ns) {
+            watch->deadline.until_ns = latest_ns;
+        }
+        carry_out(watch, &(struct order){.kind = ORDER_END, .deadline = watch->deadline});
+    }
+    if (watch->start.kind == ORDER_START) {
+        start_command(watch);
     }
 }
 
@@ -155,48 +217,48 @@ static void take_orders(struct watch *watch)
 
 static void keep_time(struct watch *watch)
 {
-    int64_t next_ns = 0;
-    enum deed deed = deadline_deed(&watch->deadline, alarm_now_ns(), &next_ns);
+    int64_t now_ns = alarm_now_ns(), next_ns = 0;
+    enum deed deed = deadline_deed(&watch->deadline, now_ns, &next_ns);
     if (deed == DEED_ASK) {
         ask_to_end(watch);
     } else if (deed == DEED_KILL) {
-        kill_all(watch);
+        kill_all(watch, now_ns);
     }
     alarm_set(watch->alarm, next_ns);
 }
 
-// Lives for as long as the runner does, and then until the command has ended.
+// Runs for as long as the runner does, and then until the command has ended.
 static void keep_watch(struct watch *watch)
 {
-    while (watch->has_runner || watch->has_company) {
+    while (watch->has_runner || watch->is_busy) {
         struct pollfd ready[] = {{.fd = watch->children, .events = POLLIN},
                                  {.fd = watch->alarm, .events = POLLIN},
                                  {.fd = watch->has_runner ? watch->runner : -1, .events = POLLIN}};
         struct signalfd_siginfo unused;
         poll(ready, sizeof ready / sizeof *ready, -1);
         alarm_clear(watch->alarm);
-        if (ready[2].revents != 0) {
+        (void)!read(watch->children, &unused, sizeof unused);
+        if (watch->has_runner) {
             take_orders(watch);
         }
-        if (ready[0].revents != 0 && read(watch->children, &unused, sizeof unused) < 0) {
-            continue;
-        }
-        if (watch->has_company) {
+        if (watch->is_busy) {
             reap(watch);
         }
-        if (watch->has_company) {
+        if (watch->is_busy) {
             keep_time(watch);
         }
     }
 }
 
-static _Noreturn void supervise(int runner, char *const *command, struct cage *cage)
+static _Noreturn void supervise(int runner, const struct task *task, struct cage *cage)
 {
     sigset_t all, child;
-    struct watch watch = {.command = command, .cage = cage, .runner = runner, .has_runner = true};
+    struct watch watch = {
+        .task = task, .cage = cage, .runner = runner, .held = -1, .has_runner = true};
     setsid();
     prctl(PR_SET_NAME, "actorctl-watch");
     prctl(PR_SET_CHILD_SUBREAPER, 1);
+    signal(SIGCHLD, SIG_DFL); // an inherited SIG_IGN would discard the command's status
     sigfillset(&all);
     sigprocmask(SIG_SETMASK, &all, &watch.signals);
     sigemptyset(&child);
@@ -210,9 +272,9 @@ static _Noreturn void supervise(int runner, char *const *command, struct cage *c
     _exit(0);
 }
 
-// --- The face ------------------------------------------------------------------------------------
+// --- The runner's side ---------------------------------------------------------------------------
 
-bool supervisor_start(struct supervisor *supervisor, char *const *command, struct cage *cage)
+bool supervisor_start(struct supervisor *supervisor, const struct task *task, struct cage *cage)
 {
     int ends[2];
     if (socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, ends) != 0) {
@@ -222,15 +284,30 @@ bool supervisor_start(struct supervisor *supervisor, char *const *command, struc
     supervisor->pid = fork();
     if (supervisor->pid == 0) {
         close(ends[0]);
-        supervise(ends[1], command, cage);
+        supervise(ends[1], task, cage);
     }
     close(ends[1]);
     return supervisor->pid > 0;
 }
 
-void supervisor_order(const struct supervisor *supervisor, const struct order *order)
+bool supervisor_order(const struct supervisor *supervisor, const struct order *order, int held_fd)
 {
-    send(supervisor->fd, order, sizeof *order, MSG_NOSIGNAL | MSG_DONTWAIT);
+    union control control = {0};
+    struct iovec data = {.iov_base = (void *)order, .iov_len = sizeof *order};
+    struct msghdr message = {.msg_iov = &data, .msg_iovlen = 1};
+    if (held_fd >= 0) {
+        control.header = (struct cmsghdr){.cmsg_len = CMSG_LEN(sizeof held_fd),
+                                          .cmsg_level = SOL_SOCKET,
+                                          .cmsg_type = SCM_RIGHTS};
+        memcpy(CMSG_DATA(&control.header), &held_fd, sizeof held_fd);
+        message.msg_control = &control;
+        message.msg_controllen = sizeof control;
+    }
+    bool is_sent = sendmsg(supervisor->fd, &message, MSG_NOSIGNAL | MSG_DONTWAIT) > 0;
+    if (!is_sent || order->kind != ORDER_RENEW) {
+        kill(supervisor->pid, SIGCONT); // in case somebody has stopped the supervisor
+    }
+    return is_sent;
 }
 
 bool supervisor_report(const struct supervisor *supervisor, struct report *report, bool *has_ended)

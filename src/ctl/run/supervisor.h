@@ -1,10 +1,12 @@
 // SPDX-License-Identifier: MIT
-// A process between the runner and its command, which ends the command in time whatever becomes of
-// the runner. It has a session of its own, so that nothing that is meant for the runner's ends it.
+// A process between the runner and its command, which ends the command in time whatever happens to
+// the runner. It has a session of its own, so signals for the runner's session do not reach it.
 #ifndef CTL_SUPERVISOR_H
 #define CTL_SUPERVISOR_H
 
 #include "cage.h"
+#include "deadline.h"
+#include "task.h"
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -12,38 +14,45 @@
 
 enum order_kind {
     ORDER_NONE,
-    ORDER_START,  // the command, which does not run; all members count
-    ORDER_EXTEND, // until_ns: the role lasts until then
-    ORDER_END,    // tell the command to end, and kill it when its time is over
-    ORDER_KILL    // kill it
+    ORDER_START, // start the command, which is not running
+    ORDER_RENEW, // the deadline has moved, in either direction
+    ORDER_END,   // send SIGTERM, and SIGKILL after the grace
+    ORDER_KILL   // send SIGKILL now; the only order without a deadline
 };
 
-// An order of the runner. Times are readings of CLOCK_BOOTTIME.
 struct order {
     enum order_kind kind;
-    int64_t until_ns, grace_ns;
-    int64_t slot, view, fence; // for the command's environment
+    struct deadline deadline;
+    int64_t slot, view, fence, epoch; // for the command's environment
 };
 
-// What the runner is told when the command, and all that it has started, has ended.
+enum report_kind {
+    REPORT_STARTED, // missing if the role had ended before the command could start
+    REPORT_REAPED,  // the command's own process has ended, so its pid may be reused
+    REPORT_ENDED    // all its processes have ended; answers every ORDER_START
+};
+
 struct report {
-    int status;     // of the command, as wait() has it
-    bool was_asked; // it had been told to end
+    enum report_kind kind;
+    pid_t pid;      // STARTED: of the command and of its process group; 0: fork() failed
+    int status;     // ENDED: of the command, as from wait()
+    bool was_asked; // ENDED: the command did not end by itself
 };
 
 struct supervisor {
     pid_t pid;
-    int fd; // a socket for orders and reports; its end means that the supervisor has ended
+    int fd; // a socket for orders and reports; end of file means that the supervisor has ended
 };
 
-// Starts it. It needs no more than this process has now, so nothing else should have been opened.
-// False, with errno: the system has no room for it.
-bool supervisor_start(struct supervisor *supervisor, char *const *command, struct cage *cage);
+// Forks the supervisor, which inherits all descriptors: call this before opening others. Returns
+// false, with errno, on failure.
+bool supervisor_start(struct supervisor *supervisor, const struct task *task, struct cage *cage);
 
-// Gives an order.
-void supervisor_order(const struct supervisor *supervisor, const struct order *order);
+// Sends an order. The supervisor keeps a copy of `held_fd`, unless that is -1, until the command
+// has ended. Returns false if the order was not sent.
+bool supervisor_order(const struct supervisor *supervisor, const struct order *order, int held_fd);
 
-// Reads a report. False: there is none; then `has_ended` says whether the supervisor has.
+// Reads a report. False: there is none, and `has_ended` says whether the supervisor has ended.
 bool supervisor_report(const struct supervisor *supervisor, struct report *report, bool *has_ended);
 
 #endif

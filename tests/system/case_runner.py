@@ -1,0 +1,249 @@
+# SPDX-License-Identifier: MIT
+"""The runner's deadlines, its patience with the agent, locks, and the guards for cron."""
+
+import dataclasses
+import os
+import pathlib
+import shutil
+import signal
+import subprocess
+import sys
+
+from case_strict import leader, members
+from cases import case
+from clock import Skip, check, deadline, late, now, wait_until
+from ctl import ACTORCTL, NOBODY, Runner, ctl, require_ctl, start_agent
+from processes import Node, copy_program
+from world import Timing, World
+
+NOT_LEADER = 75
+
+# Logs its start, each SIGTERM and its signs of life. "hidden" does so from the second thread
+# of a child in a session of its own, whose first thread has exited.
+WITNESS = """
+import ctypes, os, signal, sys, threading, time
+fd = os.open(sys.argv[1], os.O_WRONLY | os.O_APPEND)
+def note(what):
+    os.write(fd, f"{what} {time.clock_gettime(time.CLOCK_BOOTTIME)}\\n".encode())
+def live():
+    note("start")
+    for _ in range(12000):
+        note("term" if signal.sigtimedwait([signal.SIGTERM], 0.005) else "alive")
+signal.pthread_sigmask(signal.SIG_BLOCK, [signal.SIGTERM])
+if sys.argv[2:] != ["hidden"]:
+    live()
+elif os.fork():
+    os.wait()
+else:
+    os.setsid()
+    threading.Thread(target=live).start()
+    ctypes.CDLL(None).pthread_exit(None)
+"""
+
+
+@dataclasses.dataclass
+class Witness:
+    """A command that ignores SIGTERM."""
+
+    world: World
+    name: str = "witness"
+
+    def __post_init__(self) -> None:
+        self.log = self.world.dir / f"{self.name}.log"
+        self.log.touch()
+        self.log.chmod(0o666)
+        python = shutil.which("python3", path="/usr/bin") or sys.executable
+        self.command = ["--", python, "-S", "-c", WITNESS, str(self.log)]
+
+    def times(self, what: str) -> list[float]:
+        lines = [line.split() for line in self.log.read_text().split("\n")[:-1]]
+        return [float(at) for kind, at in lines if kind == what]
+
+    def await_start(self, count: int = 1) -> None:
+        self.world.wait("command", 10, lambda: len(self.times("start")) >= count)
+
+    def check_dead_by(self, moment: float) -> None:
+        wait_until(moment + 0.5)
+        after = self.times("alive")[-1] - moment
+        check(after <= late(moment - 0.5), f"alive {after:.3f} s after its deadline")
+
+
+def background(world: World, *words: object, **how: object) -> subprocess.Popen:
+    process = subprocess.Popen([ACTORCTL, *words], stdin=subprocess.DEVNULL, **how)
+    world.stack.callback(process.wait)
+    world.stack.callback(process.kill)
+    return process
+
+
+def freeze(world: World, node: Node) -> float:
+    """Returns the end of the role. A renewal may have reached the runner but not stdout."""
+    told = len(world.events("steady", node=node))
+    world.wait("renewal", 10, lambda: len(world.events("steady", node=node)) > told)
+    wait_until(now() + world.timing.gap / 4)
+    wait_until(node.freeze() + 0.05)
+    return world.events("steady", node=node)[-1]["until"]
+
+
+@case(seconds=10)
+def runner_lease_lapses(world: World) -> None:
+    """With the longest grace the command starts, gets one SIGTERM shortly before `until`, and is
+    dead by then."""
+    world.timing = Timing(3.0, 0.8)
+    node, witness = start_agent(world, "a"), Witness(world)
+    Runner(world, node, "--grace", "86400", *witness.command)
+    witness.await_start()
+    until = freeze(world, node)
+    witness.check_dead_by(until)
+    notices = [until - at for at in witness.times("term")]
+    check(len(notices) == 1, f"SIGTERM came {notices} s before the end")
+    check(0 < notices[0] <= world.timing.gap / 4 + 0.001, notices)
+
+
+@case(seconds=5)
+def runner_without_cgroup(world: World) -> None:
+    """An ordinary user's runner, whose supervisor is frozen, finds a hidden child at gap 0.12."""
+    world.timing = Timing(1.0, 0.12)
+    node, witness = start_agent(world, "a"), Witness(world)
+    runner = Runner(world, node, *witness.command, "hidden", is_nobody=True)
+    witness.await_start()
+    os.kill(runner.supervisor(), signal.SIGSTOP)
+    witness.check_dead_by(freeze(world, node))
+
+
+@case(seconds=6)
+def runner_agent_dies(world: World) -> None:
+    """The command is dead within half a gap of its agent, whatever its grace."""
+    world.timing = Timing(3.0, 0.8)
+    node, witness = start_agent(world, "a"), Witness(world)
+    Runner(world, node, "--grace", "60", *witness.command)
+    witness.await_start()
+    node.kill()
+    witness.check_dead_by(now() + world.timing.gap / 2)
+    check(witness.times("term"), "the command got no SIGTERM")
+
+
+@case(seconds=5)
+def runner_cannot_kill(world: World) -> None:
+    """A command that has become another user is reported."""
+    if os.geteuid() != 0 or os.statvfs(world.dir).f_flag & os.ST_NOSUID:
+        raise Skip("only root can make a set-user-ID program")
+    other = copy_program(pathlib.Path(shutil.which("setpriv")), world.dir / "setpriv")
+    os.chown(other, NOBODY - 1, NOBODY - 1)
+    os.chmod(other, 0o4755)
+    node, witness = start_agent(world, "a"), Witness(world)
+    become = ["--", other, f"--reuid={NOBODY - 1}"]
+    runner = Runner(world, node, *become, *witness.command, is_nobody=True)
+    witness.await_start()
+    os.set_blocking(runner.process.stderr.fileno(), False)
+    ctl(node, "disable")
+    said = world.wait("warning", 5, runner.process.stderr.buffer.read)
+    os.set_blocking(runner.process.stderr.fileno(), True)
+    check(b"CANNOT KILL process" in said, said)
+
+
+@case(seconds=3)
+def runner_other_clock(world: World) -> None:
+    """An agent in another time namespace is refused."""
+    shift = ["unshare", "--time", "--boottime", "1000"]
+    if subprocess.run([*shift, "true"], capture_output=True, check=False).returncode:
+        raise Skip("time namespaces are not allowed here")
+    node = start_agent(world, "a", prefix=shift, true_time=lambda stamp: stamp - 1000)
+    done = ctl(node, "run", "--", "true")
+    check(done.returncode == 125 and "CLOCK_BOOTTIME" in done.stderr, done)
+
+
+@case(seconds=8)
+def runner_strict(world: World) -> None:
+    """In a strict group with the default gap the command starts once, and ends by `until`."""
+    world.timing = Timing(10.0, 1.5)
+    members(world, "abc", election=1.0)
+    node, witness = leader(world).node, Witness(world)
+    Runner(world, node, *witness.command)
+    witness.await_start()
+    wait_until(now() + 3)
+    check(len(witness.times("start")) == 1 and not witness.times("term"), "it was stopped")
+    witness.check_dead_by(freeze(world, node))
+
+
+@case(seconds=12)
+def runner_waits_for_agent(world: World) -> None:
+    """A runner that starts before any socket exists outlives its agent's re-executions."""
+    require_ctl()
+    witness, config = Witness(world), world.dir / "a.conf"
+    environment = {**os.environ, "XDG_RUNTIME_DIR": str(world.dir), "ACTORCTL_SOCKET": ""}
+    words = ["-g", "g", "run", "--grace", "0", *witness.command]
+    runner = background(world, *words, env=environment, stderr=subprocess.PIPE)
+    check(b"no agent's socket" in runner.stderr.readline(), "it does not say why it waits")
+    (world.dir / "actord").mkdir()
+    config.write_text('tag = {"n=0"}\n')
+    socket = str(world.dir / "actord" / "a.sock")
+    node = world.node("a", "--listen", socket, "-c", str(config), url=world.start_broker().url)
+    witness.await_start()
+    for number in range(1, 5):
+        starts = len(witness.times("start"))
+        config.write_text(f'tag = {{"n={number}"}}\n')
+        node.send(signal.SIGHUP)
+        witness.await_start(starts + 1)
+    check(runner.poll() is None, f"the runner has exited with {runner.returncode}")
+
+
+@case(seconds=8)
+def lock_runs_once(world: World) -> None:
+    """A grace longer than the ttl does not restart the command, and a wait can time out."""
+    one, other, _ = members(world, "abc")
+    lock = ["lock", "l", "--ttl", "2"]
+    words = [*lock, "--grace", "8", "--", "sh", "-c", "echo begin; sleep 3; echo end"]
+    holder = background(world, "-s", one.socket, *words, stdout=subprocess.PIPE)
+    check(holder.stdout.readline() == b"begin\n", "the command has not begun")
+    waited = ctl(other, *lock, "--wait", "--timeout", "0.3", "--", "true")
+    check(waited.returncode == 1 and "timeout" in waited.stderr, waited)
+    rest = holder.communicate(timeout=deadline(5))[0]
+    check((holder.returncode, rest) == (0, b"end\n"), f"{holder.returncode}: {rest}")
+
+
+@case(seconds=8)
+def lock_outlives_actorctl(world: World) -> None:
+    """The lock of a killed actorctl passes on only when its command is dead."""
+    one, other, _ = members(world, "abc")
+    first, second = Witness(world, "first"), Witness(world, "second")
+    lock = ["lock", "l", "--wait", "--grace"]
+    holder = background(world, "-s", one.socket, *lock, "2", *first.command)
+    first.await_start()
+    background(world, "-s", other.socket, *lock, "0", *second.command)
+    killed = now()
+    holder.kill()
+    second.await_start()
+    wait_until(now() + 0.2)
+    ended, began = first.times("alive")[-1], second.times("start")[0]
+    check(ended < began, f"both ran for {ended - began:.3f} s")
+    check(began > killed + 2, f"the grace was only {began - killed:.3f} s")
+
+
+@case(seconds=6)
+def cron_guards(world: World) -> None:
+    """is-leader, run --no-wait and run --timeout on the leader, on a follower and without agent."""
+    world.timing = Timing(3.0, 0.5)
+    first = start_agent(world, "a")
+    world.await_event("steady", 10, node=first)
+    second = start_agent(world, "b", "--never")
+    echo = ("--", "sh", "-c", "echo ran; exit 4")
+
+    def expect(node: Node, words: tuple[str, ...], status: int, output: str = "") -> str:
+        done = ctl(node, *words)
+        check((done.returncode, done.stdout) == (status, output), done)
+        return done.stderr
+
+    expect(first, ("is-leader",), 0)
+    expect(second, ("is-leader",), 1)
+    expect(first, ("-g", "other", "is-leader"), 2)
+    expect(first, ("run", "--no-wait", *echo), 4, "ran\n")
+    check(not expect(second, ("run", "--no-wait", *echo), NOT_LEADER), "cron would mail")
+    expect(first, ("run", "--timeout", "5", *echo), 4, "ran\n")
+    start = now()
+    expect(second, ("run", "--timeout", "0.5", *echo), NOT_LEADER)
+    check(now() - start >= 0.5, "the runner has not waited")
+    second.freeze()
+    expect(second, ("run", "--no-wait", "--timeout", "0.2", *echo), 3)
+    second.kill()
+    expect(second, ("is-leader",), 3)
+    expect(second, ("run", "--no-wait", *echo), 3)
