@@ -1,0 +1,343 @@
+# SPDX-License-Identifier: MIT
+"""A fleet: hosts in network namespaces, each with an agent and a runner of the job."""
+
+import contextlib
+import dataclasses
+import json
+import os
+import pathlib
+import re
+import shutil
+import signal
+import subprocess
+import time
+from collections.abc import Callable
+from typing import Any, TypeVar
+
+import serf
+import timeline
+from clock import Failure, Skip, now
+from lan import PATH, Host, Lan
+from processes import copy_program
+
+T = TypeVar("T")
+
+POLL = 0.1
+FORMING = 90.0  # seconds for a fleet to settle and start its job
+NOBODY = 65534
+AS_NOBODY = (
+    "setpriv",
+    f"--reuid={NOBODY}",
+    f"--regid={NOBODY}",
+    "--clear-groups",
+    "--pdeathsig=KILL",
+)
+
+
+@dataclasses.dataclass(frozen=True)
+class Row:
+    """A kind of deployment."""
+
+    name: str
+    transport: str  # udp, mqtt, serf or vrrp
+    sizes: tuple[int, ...] = (2, 3, 5)
+    options: tuple[str, ...] = ()  # of actord; {dir} and {name} are filled in
+    advert: float = 0.0  # keepalived's interval
+
+
+@dataclasses.dataclass(frozen=True)
+class Setup:
+    """What all fleets of a run share."""
+
+    build: pathlib.Path
+    job: pathlib.Path
+    directory: pathlib.Path
+    unprivileged: bool = False
+
+
+@dataclasses.dataclass(frozen=True)
+class Promise:
+    """The group's timing and failover bounds, in seconds."""
+
+    cycle: float
+    gap: float
+    lease: float
+    bounds: dict[str, float]  # by label: process killed, host silent, orderly stop
+
+
+def read_promise(text: str, row: Row) -> Promise:
+    """From the output of actord --check."""
+
+    def number(pattern: str) -> float | None:
+        found = re.search(pattern.replace("#", r"([\d.]+)"), text)
+        return float(found.group(1)) if found else None
+
+    cycle, gap = number("cycle # s") or 10.0, number("gap # s") or 1.5
+    lines = re.findall(r"failover, ([a-z ]+): at most ([\d.]+) s", text)
+    bounds = {label: float(seconds) for label, seconds in lines}
+    if not bounds:  # release 0.2.0
+        old = re.search(r"steady leader within ([\d.]+) s, and within ([\d.]+) s", text)
+        if old is None:
+            raise Failure(f"actord --check prints no failover bounds: {text}")
+        told, silent = map(float, old.groups())
+        has_hints = row.transport != "udp" and "--key-file" not in row.options
+        bounds = {"process killed": told if has_hints else silent, "host silent": silent, "orderly stop": told}
+    return Promise(cycle, gap, number("lease # s") or 2 * gap, bounds)
+
+
+def program(name: str) -> str:
+    path = shutil.which(name, path=PATH)
+    if path is None:
+        raise Skip(f"{name} is not installed")
+    return path
+
+
+class Member:
+    """One host, and the processes that decide whether the job runs there."""
+
+    def __init__(self, host: Host, directory: pathlib.Path) -> None:
+        self.host = host
+        self.name = f"h{host.number}"
+        self.socket = directory / f"{self.name}.sock"
+        self.log = directory / f"{self.name}.log"
+        self.event_file = directory / f"{self.name}.events"
+        self.event_file.touch()
+        self.agent: subprocess.Popen[bytes]
+        self.runner: subprocess.Popen[bytes]
+        self.serf: serf.Agent | None = None
+        self.started = 0.0
+        self.offset = 0
+        self.parsed: list[dict[str, Any]] = []
+
+    def events(self, *kinds: str, since: float = 0.0) -> list[dict[str, Any]]:
+        with open(self.event_file, "rb") as file:
+            file.seek(self.offset)
+            for line in file:
+                if line.endswith(b"\n"):
+                    self.offset += len(line)
+                    self.parsed.append(json.loads(line))
+        return [e for e in self.parsed if e["event"] in kinds and e["mono"] >= since]
+
+    def last(self, *kinds: str) -> dict[str, Any]:
+        """The latest such event of the current agent, or an empty one."""
+        events = self.events(*kinds, since=self.started)
+        return events[-1] if events else {}
+
+
+class Fleet:
+    """Hosts with actord and actorctl run. The broker has a host of its own."""
+
+    def __init__(self, setup: Setup, row: Row, size: int, directory: pathlib.Path):
+        self.setup, self.row, self.directory = setup, row, directory
+        self.stop_seconds = 0.0  # that the job needs after SIGTERM
+        self.processes: list[subprocess.Popen[bytes]] = []
+        self.lan = Lan(size + (row.transport == "mqtt"))
+        self.members = [Member(host, directory) for host in self.lan.hosts[:size]]
+        self.broker: subprocess.Popen[bytes]
+        self.promise: Promise
+
+    def close(self) -> None:
+        for member in self.members:
+            if member.serf is not None:
+                member.serf.remove()
+        for process in reversed(self.processes):
+            self.signal(process, signal.SIGKILL)
+            process.wait()
+        for member in self.members:
+            self.kill_job(member)
+        self.lan.close()
+
+    # --- Processes ---
+
+    def spawn(
+        self,
+        host: Host,
+        command: list[str],
+        log: pathlib.Path,
+        out: pathlib.Path | None = None,
+    ) -> subprocess.Popen[bytes]:
+        with open(log, "ab") as errors, open(out or log, "ab") as output:
+            process = subprocess.Popen(
+                [*host.prefix, *command],
+                stdin=subprocess.DEVNULL,
+                stdout=output,
+                stderr=errors,
+                start_new_session=True,
+            )
+        self.processes.append(process)
+        return process
+
+    @staticmethod
+    def signal(process: subprocess.Popen[bytes], number: int) -> None:
+        """Signals the process and its group."""
+        if process.returncode is None:
+            with contextlib.suppress(ProcessLookupError):
+                os.killpg(process.pid, number)
+
+    def job_command(self, member: Member) -> list[str]:
+        prefix = self.directory / f"job.{member.name}"
+        return [str(self.setup.job), str(prefix), str(self.stop_seconds)]
+
+    def kill_job(self, member: Member) -> None:
+        prefix = self.job_command(member)[1].encode()
+        for run in self.runs():
+            with contextlib.suppress(OSError):  # the pid may be another's by now
+                if prefix in pathlib.Path(f"/proc/{run.pid}/cmdline").read_bytes():
+                    os.kill(run.pid, signal.SIGKILL)
+
+    def agent_command(self, member: Member, build: pathlib.Path) -> list[str]:
+        if member.serf is not None:
+            url = member.serf.url
+        elif self.row.transport == "mqtt":
+            url = f"mqtt://{self.lan.hosts[-1].address}"
+        else:
+            url = "udp://239.255.77.77?iface=eth0"
+        fields = {"dir": self.directory, "name": member.name, "size": len(self.members)}
+        return [
+            str(build / "actord"),
+            *("-c", str(self.directory / "empty.conf"), "-n", member.name),
+            *("-g", "g", "-t", url, "--listen", str(member.socket)),
+            *("--events", "--raw", "--log", "info"),
+            *(option.format(**fields) for option in self.row.options),
+        ]
+
+    def start_agent(self, member: Member, build: pathlib.Path) -> None:
+        member.started = now()
+        command = self.agent_command(member, build)
+        member.agent = self.spawn(member.host, command, member.log, member.event_file)
+
+    def start_runner(self, member: Member, build: pathlib.Path) -> None:
+        command = [str(build / "actorctl")]
+        if self.setup.unprivileged:
+            self.expect(f"the socket of {member.name}", FORMING, member.socket.exists)
+            member.socket.chmod(0o666)
+            copy = self.directory / f"actorctl-{len(self.processes)}"
+            command = [*AS_NOBODY, copy_program(build / "actorctl", copy)]
+        command += ["-s", str(member.socket), "run", "--", *self.job_command(member)]
+        member.runner = self.spawn(member.host, command, member.log)
+
+    def start_broker(self) -> None:
+        config = self.directory / "mosquitto.conf"
+        config.write_text("user root\nlistener 1883\nallow_anonymous true\n")
+        command = [program("mosquitto"), "-c", str(config)]
+        log = self.directory / "mosquitto.log"
+        self.broker = self.spawn(self.lan.hosts[-1], command, log)
+
+    def start_transport(self) -> None:
+        if self.row.transport == "mqtt":
+            self.start_broker()
+        if self.row.transport == "serf":
+            agents: list[serf.Agent] = []
+            for member in self.members:
+                member.serf = serf.Agent(member.name, self.directory, member.host)
+                member.serf.start(agents)
+                agents.append(member.serf)
+            self.expect(
+                "a Serf cluster",
+                FORMING,
+                lambda: all(agent.known() == len(agents) for agent in agents),
+                poll=1.0,
+            )
+
+    def start(self, build: pathlib.Path | None = None) -> None:
+        """Returns when the group has settled and the job runs."""
+        build = build or self.setup.build
+        (self.directory / "empty.conf").touch()
+        (self.directory / "key").touch(0o600)
+        (self.directory / "key").write_text(os.urandom(32).hex() + "\n")
+        self.start_transport()
+        check = [*self.agent_command(self.members[0], build), "--check"]
+        self.promise = read_promise(self.members[0].host.run(*check), self.row)
+        for member in self.members:
+            self.start_agent(member, build)
+            self.start_runner(member, build)
+        self.await_formed()
+
+    # --- Observations ---
+
+    def runs(self) -> list[timeline.Run]:
+        return timeline.read_runs(self.directory)
+
+    def running(self) -> list[Member]:
+        """The hosts on which the job has just given a sign of life."""
+        recent = now() - POLL
+        names = {run.host for run in self.runs() if run.last > recent}
+        return [member for member in self.members if member.name in names]
+
+    def wait(self, seconds: float, test: Callable[[], T], poll: float = POLL) -> T:
+        """Returns the first true result of the test, or its last result."""
+        end = now() + seconds
+        while not (result := test()) and now() < end:
+            time.sleep(poll)
+        return result
+
+    def expect(self, what: str, seconds: float, test: Callable[[], T], poll: float = POLL) -> T:
+        result = self.wait(seconds, test, poll)
+        if not result:
+            raise Failure(f"not within {seconds:.1f} s: {what}")
+        return result
+
+    def leader(self) -> Member:
+        return self.expect("a running job", FORMING, self.running)[0]
+
+    def is_formed(self, member: Member) -> bool:
+        if "--strict" in self.row.options:
+            return bool(member.last("strict-ready"))
+        return member.last("settled", "settling").get("total") == len(self.members)
+
+    def await_formed(self) -> None:
+        self.expect(
+            "a settled group with the job on one host",
+            FORMING,
+            lambda: all(map(self.is_formed, self.members)) and len(self.running()) == 1,
+            poll=0.5,
+        )
+
+    def packets(self) -> int:
+        """The frames that all hosts have sent, the broker's host included."""
+        total = 0
+        for host in self.lan.hosts:
+            devices = pathlib.Path(f"/proc/{host.process.pid}/net/dev").read_text()
+            total += int(devices.split("eth0:")[1].split()[9])
+        return total
+
+
+# Starts and kills the job as keepalived reports its state.
+FOLLOW_VRRP = """fifo=$1; shift
+while read -r _ _ state _; do
+    case $state in
+    MASTER) setpriv --pdeathsig KILL "$@" & job=$! ;;
+    BACKUP | FAULT | STOP) [ -z "$job" ] || kill -9 "$job"; job= ;;
+    esac
+done <>"$fifo"
+"""
+
+
+class KeepalivedFleet(Fleet):
+    """The same hosts and job under keepalived, for comparison."""
+
+    def start(self, build: pathlib.Path | None = None) -> None:
+        keepalived, advert = program("keepalived"), self.row.advert
+        self.promise = Promise(advert, advert, 3 * advert, {"host silent": 4 * advert + 1})
+        for member in self.members:
+            base = self.directory / member.name
+            os.mkfifo(f"{base}.fifo")
+            pathlib.Path(f"{base}.conf").write_text(
+                f"global_defs {{\nvrrp_version 3\nvrrp_notify_fifo {base}.fifo\n}}\n"
+                f"vrrp_instance job {{\nstate BACKUP\ninterface eth0\n"
+                f"virtual_router_id 7\npriority {101 - member.host.number}\n"
+                f"advert_int {advert}\nvirtual_ipaddress {{\n10.77.0.99/24\n}}\n}}\n"
+            )
+            follow = ["sh", "-c", FOLLOW_VRRP, "sh", f"{base}.fifo"]
+            follow += self.job_command(member)
+            member.runner = self.spawn(member.host, follow, member.log)
+            command = [keepalived, "--dont-fork", "--log-console", "--no-syslog"]
+            command += ["--vrrp", "-f", f"{base}.conf"]
+            command += ["-p", f"{base}.pid", "-r", f"{base}.vrrp.pid"]
+            member.agent = self.spawn(member.host, command, member.log)
+        self.expect(
+            "the job on the first host",
+            FORMING,
+            lambda: self.running() == self.members[:1],
+        )
+        time.sleep(7)  # keepalived repeats its gratuitous ARP after 5 s

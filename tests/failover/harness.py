@@ -1,0 +1,173 @@
+# SPDX-License-Identifier: MIT
+"""Chooses the cells, runs their trials side by side, and prints the verdicts."""
+
+import argparse
+import concurrent.futures
+import dataclasses
+import os
+import pathlib
+import re
+import shutil
+import statistics
+import tempfile
+import threading
+import time
+
+import builds
+import targets
+import trials
+from clock import Failure, Skip
+from faults import Outcome
+from fleet import Setup
+from processes import ACTORD
+from trials import Cell, Figure, Result
+
+SAMPLE = (
+    "udp/2/silent",
+    "udp/3/cut",
+    "mqtt/2/frozen",
+    "mqtt/3/killed",
+    "mqtt/3/broker",
+    "mqtt-key/3/silent",
+    "serf/3/silent",
+    "strict/3/frozen",
+)
+SAMPLE_PHASES = 4  # the sample stays in the first quarter of a turn, to end sooner
+STAGGER = 0.3  # seconds between the starts of two fleets; only the start needs the CPU
+RERUNS_MAX = 8  # more misses than this are not caused by a busy machine
+
+
+def run_side_by_side(setup: Setup, cells: list[Cell], count: int, phases: int, width: int) -> list[Result]:
+    gate = threading.Lock()
+
+    def run(cell: Cell, number: int) -> Result:
+        with gate:
+            time.sleep(STAGGER)
+        return trials.run_trial(setup, cell, number, phases)
+
+    pool = concurrent.futures.ThreadPoolExecutor(width)
+    try:
+        futures = [
+            pool.submit(run, cell, number) for number in range(count) for cell in cells if cell.repeats or number == 0
+        ]
+        return [future.result() for future in futures]
+    finally:
+        pool.shutdown(cancel_futures=True)
+
+
+def rerun_misses(setup: Setup, results: list[Result], phases: int) -> None:
+    """A busy machine can cause a missed bound, so that trial gets one run alone. An overlap never does."""
+    misses = [i for i, r in enumerate(results) if r.problem and r.overlap == 0]
+    if len(misses) > RERUNS_MAX:
+        print(f"# {len(misses)} misses: too many to rerun")
+        return
+    for index in misses:
+        miss = results[index]
+        print(f"# rerun alone: {miss.cell.name}: {miss.problem}", flush=True)
+        results[index] = trials.run_trial(setup, miss.cell, miss.number, phases)
+
+
+def describe(results: list[Result]) -> str:
+    outcomes = [r.outcome for r in results if isinstance(r.outcome, Outcome)]
+    parts = [f"{r.outcome.value:.3g} {r.outcome.unit}" for r in results if isinstance(r.outcome, Figure)]
+    if outcomes:
+        outages = [outcome.outage for outcome in outcomes]
+        parts.append(
+            f"overlap {max(outcome.overlap for outcome in outcomes):.3f} s, "
+            f"outage median {statistics.median(outages):.3f} s, worst {max(outages):.3f} s, "
+            f"bound {outcomes[0].bound:g} s, trials {len(outcomes)}"
+        )
+        parts += [outcome.note.strip() for outcome in outcomes if outcome.note][:1]
+    return "; ".join(parts + [r.problem for r in results if r.problem])
+
+
+def verdict(name: str, passed: bool, figures: str) -> bool:
+    print(f"{'ok' if passed else 'not ok'} {name} # {figures}", flush=True)
+    return passed
+
+
+def report(cells: list[Cell], results: list[Result]) -> bool:
+    passed = True
+    for cell in cells:
+        own = [result for result in results if result.cell is cell]
+        if own[0].skipped:
+            print(f"skip {cell.name} # {own[0].skipped}")
+        else:
+            passed &= verdict(cell.name, not any(r.problem for r in own), describe(own))
+    return passed
+
+
+def run_cells(setup: Setup, options: argparse.Namespace) -> bool:
+    cells = trials.matrix()
+    if options.mode == "sample":
+        cells = [cell for cell in cells if cell.name in SAMPLE]
+    else:  # the slow cells start first
+        slow = trials.comparisons() if options.mode == "long" else []
+        cells = slow + trials.upgrades() + cells
+    cells = [cell for cell in cells if re.search(options.k, cell.name)]
+    if not cells:
+        raise Failure(f"no cell of the mode {options.mode} matches {options.k}")
+    if any(cell.kind == "upgrade" for cell in cells):
+        try:
+            builds.release()  # now, so that the compiler does not disturb the fleets
+        except Skip:
+            pass  # the cells report it
+    count = options.trials or (12 if options.mode == "long" else 1)
+    phases = max(count, SAMPLE_PHASES) if options.mode == "sample" else count
+    results = run_side_by_side(setup, cells, count, phases, options.jobs)
+    rerun_misses(setup, results, phases)
+    passed = report(cells, results)
+    if options.mode == "long":
+        for target in targets.judge(results):
+            passed &= verdict(*target)
+    return passed
+
+
+def run_mutants(setup: Setup, options: argparse.Namespace) -> bool:
+    """A planted fault is caught when a trial shows an overlap or misses its bound."""
+    passed = True
+    for mutant in builds.MUTANTS:
+        if re.search(options.k, mutant.name):
+            build = builds.mutated(mutant, setup.directory / mutant.name)
+            cells = [c for c in trials.matrix() if re.search(mutant.cells, c.name)]
+            count = options.trials or 3
+            results = run_side_by_side(dataclasses.replace(setup, build=build), cells, count, count, options.jobs)
+            caught = [
+                f"{r.cell.name}: {r.problem.partition(' (files')[0]}"
+                for r in results
+                if r.problem and (r.outcome is not None or r.overlap > 0)
+            ]
+            if results and all(r.skipped for r in results):
+                print(f"skip mutant/{mutant.name} # {results[0].skipped}")
+            else:
+                figures = f"{len(caught)} of {len(results)} trials fail"
+                figures = "; ".join([figures, *caught[:1]])
+                passed &= verdict(f"mutant/{mutant.name}", bool(caught), figures)
+    return passed
+
+
+def main(description: str) -> int:
+    parser = argparse.ArgumentParser(description=description, formatter_class=argparse.RawDescriptionHelpFormatter)
+    modes = ("sample", "all", "long", "mutants")
+    parser.add_argument("mode", nargs="?", default="sample", choices=modes)
+    parser.add_argument("-k", default="", metavar="REGEX", help="only these names")
+    parser.add_argument("--trials", type=int, metavar="N", help="trials for each cell")
+    parser.add_argument("-j", "--jobs", type=int, default=36, metavar="N", help="fleets at a time (36)")
+    parser.add_argument("--unprivileged", action="store_true", help="as root: run the runners as nobody")
+    options = parser.parse_args()
+    if options.unprivileged and os.geteuid() != 0:
+        parser.error("--unprivileged needs root")
+    if not ACTORD.with_name("actorctl").exists():
+        print(f"skip failover # {ACTORD.parent} has no actorctl")
+        return 0
+    directory = pathlib.Path(tempfile.mkdtemp(prefix="failover-"))
+    directory.chmod(0o755)
+    try:
+        job = builds.job(directory)
+        setup = Setup(ACTORD.parent, job, directory, options.unprivileged)
+        passed = (run_mutants if options.mode == "mutants" else run_cells)(setup, options)
+    except Failure as failure:
+        passed = verdict("failover", False, str(failure))
+    if passed:
+        shutil.rmtree(directory)
+    return 0 if passed else 1

@@ -1,0 +1,44 @@
+# SPDX-License-Identifier: MIT
+"""The targets of a long run, mostly beside keepalived. Times count from the fault to the successor's start."""
+
+import re
+import statistics
+from collections.abc import Callable, Iterator
+
+from faults import Outcome
+from trials import Result
+
+GAP = 1.5  # the default
+
+
+def judge(results: list[Result]) -> Iterator[tuple[str, bool, str]]:
+    """Yields the name, verdict and figures of each target whose cells have run."""
+
+    def of(cells: str, summary: Callable[[list[float]], float]) -> float | None:
+        values = [
+            r.outcome.delay if isinstance(r.outcome, Outcome) else r.outcome.value
+            for r in results
+            if r.outcome is not None and re.fullmatch(cells, r.cell.name)
+        ]
+        return summary(values) if values else None
+
+    median = statistics.median
+    vrrp = of("keepalived/3/silent", median)
+    vrrp_fast = of("keepalived-fast/3/silent", median)
+    # Name, value, factor and reference: the value may be factor * reference at most.
+    targets = [
+        ("lan-median", of("udp-lan/3/silent", median), 0.9, vrrp_fast),
+        ("mqtt-killed-median", of(r"mqtt/\d/killed", median), 1.1, GAP),
+        ("udp-packets", of("udp/5/idle", max), 1, of("keepalived/5/idle", max)),
+        ("udp-metered-packets", of("udp-metered/5/idle", max), 1, 0.35),
+        ("udp-false-failovers", of("udp/3/loss", max), 1, 0),
+        ("mqtt-false-failovers", of("mqtt/3/loss", max), 1, 0),
+    ]
+    for row in ("udp", "mqtt", "mqtt-key"):
+        cells = rf"{row}/\d/silent"
+        targets.append((f"{row}-silent-median", of(cells, median), 0.95, vrrp))
+        targets.append((f"{row}-silent-worst", of(cells, max), 1, 3.2))
+    for name, value, factor, reference in targets:
+        if value is not None and reference is not None:
+            figures = f"{value:.3f}, at most {factor} x {reference:.3f}"
+            yield f"target/{name}", value <= factor * reference, figures

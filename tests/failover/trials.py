@@ -1,0 +1,184 @@
+# SPDX-License-Identifier: MIT
+"""The cells of the harness, and one trial of a cell on a fleet of its own."""
+
+import dataclasses
+import math
+import pathlib
+import shutil
+import tempfile
+import time
+import zlib
+from collections.abc import Callable
+
+import builds
+import timeline
+from clock import Failure, Skip, now
+from faults import FAULTS, Fault, Outcome, measure
+from fleet import FORMING, Fleet, KeepalivedFleet, Row, Setup
+
+STRICT = ("--strict", "{dir}/{name}.db", "--strict-expect", "{size}")
+STRICT += ("--strict-voters", "{size}", "--strict-key", "{dir}/key")
+
+UDP = Row("udp", "udp")
+MQTT = Row("mqtt", "mqtt")
+ROWS = (
+    UDP,
+    MQTT,
+    Row("serf", "serf"),
+    Row("mqtt-key", "mqtt", options=("--key-file", "{dir}/key")),
+    Row("strict", "mqtt", (3, 5), STRICT),
+)
+LAN = Row("udp-lan", "udp", options=("--profile", "lan"))
+KEEPALIVED = Row("keepalived", "vrrp", advert=1.0)
+KEEPALIVED_FAST = Row("keepalived-fast", "vrrp", advert=0.1)
+METERED = (
+    Row("udp-metered", "udp", options=("--profile", "metered")),
+    Row("mqtt-metered", "mqtt", options=("--profile", "metered")),
+)
+
+IDLE_SECONDS = 60.0
+LOSS_SECONDS = 600.0
+LOSS_PERCENT = 5.0
+
+
+@dataclasses.dataclass(frozen=True)
+class Cell:
+    row: Row
+    size: int
+    kind: str
+    play: Callable[[Fleet, int, int], "Outcome | Figure"]  # fleet, trial, of how many
+    repeats: bool = False
+
+    @property
+    def name(self) -> str:
+        return f"{self.row.name}/{self.size}/{self.kind}"
+
+
+@dataclasses.dataclass
+class Figure:
+    """A measurement that is judged only against a target."""
+
+    value: float
+    unit: str
+
+
+@dataclasses.dataclass
+class Result:
+    cell: Cell
+    number: int
+    outcome: Outcome | Figure | None = None
+    overlap: float = 0.0
+    problem: str = ""
+    skipped: str = ""
+
+
+def fault_cell(row: Row, size: int, fault: Fault) -> Cell:
+    def play(fleet: Fleet, number: int, count: int) -> Outcome:
+        fleet.stop_seconds = fault.stop_seconds
+        fleet.start()
+        leader = fleet.leader()
+        if size == 2 and number % 2 == 0:  # the hard case: the leader has the turn too
+            fleet.wait(
+                2 * fleet.promise.cycle,
+                lambda: leader.last("tag", "untag", "detag").get("event") == "tag",
+            )
+        # The trials of a cell are evenly spread over a turn, and the cells are offset.
+        offset = zlib.crc32(cell.name.encode()) / 2**32
+        turn = fleet.promise.cycle - (fleet.promise.gap if row.advert == 0 else 0)
+        time.sleep((number + offset) / count * turn)
+        return fault.apply(fleet, fleet.leader())
+
+    cell = Cell(row, size, fault.name, play, repeats=True)
+    return cell
+
+
+def play_upgrade(fleet: Fleet, _number: int, _count: int) -> Outcome:
+    """Replaces 0.2.0 host by host, the job's host first, and then goes back."""
+    old = builds.release()
+    fleet.start(old)
+    start, steps = now(), 2 * len(fleet.members)
+    for build in (fleet.setup.build, old):
+        waiting = list(fleet.members)
+        while waiting:
+            leader = fleet.leader()
+            member = leader if leader in waiting else waiting[0]
+            waiting.remove(member)
+            for process in (member.runner, member.agent):
+                process.terminate()
+                fleet.expect("an orderly stop", FORMING, lambda p=process: p.poll() is not None)
+            fleet.start_agent(member, build)
+            fleet.start_runner(member, build)
+            fleet.await_formed()
+    return measure(fleet, start, steps * fleet.promise.bounds["orderly stop"])
+
+
+def play_idle(fleet: Fleet, _number: int, _count: int) -> Figure:
+    for host in fleet.lan.hosts:  # router solicitations are not the group's packets
+        host.run("sh", "-c", "echo 1 >/proc/sys/net/ipv6/conf/eth0/disable_ipv6")
+    fleet.start()
+    start, before = now(), fleet.packets()
+    time.sleep(IDLE_SECONDS)
+    return Figure((fleet.packets() - before) / (now() - start), "packets/s")
+
+
+def play_loss(fleet: Fleet, _number: int, _count: int) -> Figure:
+    """Every new start of the job is a false failover."""
+    fleet.start()
+    before = len(fleet.runs())
+    fleet.lan.loss(LOSS_PERCENT)
+    time.sleep(LOSS_SECONDS)
+    if fleet.lan.lost() == 0:
+        raise Failure("the bridge has dropped no packet")
+    fleet.leader()
+    return Figure(len(fleet.runs()) - before, "false failovers")
+
+
+def matrix() -> list[Cell]:
+    return [
+        fault_cell(row, size, fault) for row in ROWS for size in row.sizes for fault in FAULTS if fault.applies_to(row)
+    ]
+
+
+def upgrades() -> list[Cell]:
+    return [Cell(row, 3, "upgrade", play_upgrade) for row in (UDP, MQTT)]
+
+
+def comparisons() -> list[Cell]:
+    silent = next(fault for fault in FAULTS if fault.name == "silent")
+    fast = (LAN, KEEPALIVED, KEEPALIVED_FAST)
+    return [
+        *(Cell(row, 3, "loss", play_loss) for row in (UDP, MQTT, KEEPALIVED)),
+        *(Cell(row, 5, "idle", play_idle) for row in (UDP, MQTT, *fast, *METERED)),
+        *(fault_cell(row, 3, silent) for row in fast),
+    ]
+
+
+def run_trial(setup: Setup, cell: Cell, number: int, count: int) -> Result:
+    """The files of a trial that fails are kept."""
+    result = Result(cell, number)
+    prefix = cell.name.replace("/", "-") + "."
+    directory = pathlib.Path(tempfile.mkdtemp(prefix=prefix, dir=setup.directory))
+    directory.chmod(0o1777 if setup.unprivileged else 0o700)
+    kind = KeepalivedFleet if cell.row.transport == "vrrp" else Fleet
+    try:
+        fleet = kind(setup, cell.row, cell.size, directory)
+        try:
+            result.outcome = cell.play(fleet, number, count)
+        finally:
+            fleet.close()
+    except Skip as skip:
+        result.skipped = str(skip)
+    except Failure as failure:
+        result.problem = str(failure)
+        result.overlap = timeline.overlap(timeline.read_runs(directory), 0, math.inf)
+    if isinstance(outcome := result.outcome, Outcome):
+        result.overlap = outcome.overlap if kind is Fleet else 0.0
+        if outcome.outage > outcome.bound:
+            result.problem = f"outage {outcome.outage:.2f} s, bound {outcome.bound:g} s"
+    if result.overlap > 0:
+        result.problem = f"overlap {result.overlap:.3f} s {result.problem}".strip()
+    if result.problem:
+        result.problem += f" (files: {directory})"
+    else:
+        shutil.rmtree(directory)
+    return result
