@@ -300,7 +300,7 @@ static size_t choose_entries(struct member *m, uint64_t first)
 // What a snapshot stands for is not written any more.
 static void write_file(struct member *m)
 {
-    static struct store_snapshot snapshot;
+    struct store_snapshot snapshot; // store_write() copies it
     bool has_snapshot = m->shots.stage == SHOTS_PREPARED;
     uint64_t done = has_snapshot ? m->shots.about.index : m->stored_snapshot;
     struct store_batch batch = {.me = &m->me, .entries = m->to_store};
@@ -626,7 +626,7 @@ static int read_store(struct member *m, const struct store_snapshot *snapshot, c
 static int open_store(struct member *m, char *why, size_t why_size)
 {
     static const struct raft_snapshot nothing;
-    static struct store_snapshot snapshot;
+    struct store_snapshot snapshot = {0};
     if (m->config.file == NULL) {
         randombytes_buf(&m->me.id, sizeof m->me.id);
         begin_raft(m, &nothing, false);
