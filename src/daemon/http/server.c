@@ -44,6 +44,7 @@ struct server {
     int open_handles;
     struct connection *connections;
     unsigned connection_count;
+    bool has_closed_one; // during the present MHD_run()
     const struct site *site;
     char place[108];
 };
@@ -366,6 +367,7 @@ static void remember(struct server *server, struct MHD_Connection *connection,
 static void forget(struct server *server, struct connection *ours)
 {
     struct connection **at = &server->connections;
+    server->has_closed_one = true;
     while (*at != NULL && *at != ours) {
         at = &(*at)->next;
     }
@@ -407,8 +409,11 @@ static void on_readable(uv_poll_t *poll, int status, int events)
 static void run(struct server *server)
 {
     MHD_UNSIGNED_LONG_LONG wait_ms = 0;
+    server->has_closed_one = false;
     MHD_run(server->daemon);
-    if (MHD_get_timeout(server->daemon, &wait_ms) == MHD_YES) {
+    // At its connection limit libmicrohttpd stops polling the listening socket, and resumes only at
+    // the start of a later run. With all clients gone, no event would cause that run.
+    if (server->has_closed_one || MHD_get_timeout(server->daemon, &wait_ms) == MHD_YES) {
         uv_timer_start(&server->timer, on_timer, wait_ms, 0);
     } else {
         uv_timer_stop(&server->timer);
