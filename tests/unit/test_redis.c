@@ -160,8 +160,11 @@ END_TEST
 
 #define DEEP "*1\r\n*1\r\n*1\r\n"
 
-static const char *const no_answers[] = {"HTTP/1.1 200 OK\r\n", "*1000000000\r\n", "*8193\r\n",
-                                         DEEP DEEP DEEP DEEP};
+static const char *const no_answers[] = {
+    "HTTP/1.1 200 OK\r\n", "*1000000000\r\n", "*8193\r\n", (DEEP DEEP DEEP DEEP),
+    // RESP3, which hiredis 1.x parses
+    "#t\r\n", ",1.5\r\n", "*2\r\n:1\r\n#f\r\n", "%1\r\n:1\r\n:2\r\n", "~0\r\n", ">1\r\n:1\r\n",
+    "(1\r\n", "=5\r\ntxt:a\r\n"};
 
 START_TEST(who_is_no_redis_is_told_from_one)
 {
