@@ -13,6 +13,14 @@ LT_INIT
 AC_CHECK_TOOL([OBJCOPY], [objcopy])
 PKG_PROG_PKG_CONFIG
 
+# 64-bit file sizes and inode numbers on 32-bit systems. The width of time_t stays the system's own
+# (64 bits on Debian 13 and musl), because it is part of the ABI of the libraries below.
+AC_SYS_LARGEFILE
+AC_CHECK_HEADER([sys/queue.h], [],
+    [AC_MSG_ERROR([sys/queue.h is missing: musl does not include it; on Alpine, install bsd-compat-headers.])])
+# Two manual pages are written by a program of this build, which a cross build cannot run.
+AM_CONDITIONAL([CROSS_COMPILING], [test "x$cross_compiling" = xyes])
+
 # ACTOR_LIBRARY(VARIABLE, MODULE, DEBIAN-PACKAGE, WAY-OUT)
 AC_DEFUN([ACTOR_LIBRARY],
     [PKG_CHECK_MODULES([$1], [$2], [],
@@ -47,10 +55,12 @@ AC_ARG_WITH([serf],
     [AS_HELP_STRING([--without-serf], [leave out the Serf transport (msgpack-c)])],
     [], [with_serf=yes])
 AS_IF([test "x$with_serf" != xno], [
-    ACTOR_LIBRARY([MSGPACK], [msgpack >= 4.0], [libmsgpack-dev],
+    # Version 6 renamed the pkg-config module.
+    PKG_CHECK_EXISTS([msgpack-c], [msgpack_module=msgpack-c], [msgpack_module=msgpack])
+    ACTOR_LIBRARY([MSGPACK], [$msgpack_module >= 4.0], [libmsgpack-dev],
         [, or leave the Serf transport out with --without-serf])
     AC_DEFINE([HAVE_SERF], [1], [The Serf transport is built, and with it MessagePack.])
-    PC_REQUIRES="$PC_REQUIRES msgpack"
+    PC_REQUIRES="$PC_REQUIRES $msgpack_module"
 ])
 AM_CONDITIONAL([HAVE_SERF], [test "x$with_serf" != xno])
 

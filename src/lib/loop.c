@@ -133,7 +133,7 @@ static bool goes_on(const struct actor_link *link)
     return !link->stops && link->state != LINK_CLOSED;
 }
 
-static void *run_alone(void *context)
+static void run_alone(void *context)
 {
     struct actor_link *link = context;
     hold(link);
@@ -146,16 +146,15 @@ static void *run_alone(void *context)
     link->is_over = true;
     mailbox_end(&link->mailbox);
     let_go(link);
-    return NULL;
 }
 
-// Signals are the program's.
+// Signals are the program's. libuv sizes the stack by RLIMIT_STACK; musl's default is only 128 KiB.
 static int start_thread(struct actor_link *link)
 {
     sigset_t all, before;
     sigfillset(&all);
     pthread_sigmask(SIG_SETMASK, &all, &before);
-    int error = pthread_create(&link->thread, NULL, run_alone, link);
+    int error = uv_thread_create(&link->thread, run_alone, link);
     pthread_sigmask(SIG_SETMASK, &before, NULL);
     return error == 0 ? ACTOR_OK : ACTOR_ESTATE;
 }

@@ -96,6 +96,13 @@ static bool is_finite(double real)
 
 // --- What the decoder calls --------------------------------------------------------------------
 
+// The type of a length in the decoder's callbacks. The two differ on 32-bit systems.
+#if CBOR_MAJOR_VERSION > 0 || CBOR_MINOR_VERSION >= 9
+typedef uint64_t decoded_length;
+#else
+typedef size_t decoded_length;
+#endif
+
 static void on_number(struct item *item, enum item_kind kind, uint64_t number)
 {
     item->kind = kind;
@@ -154,22 +161,22 @@ static void on_content(struct item *item, enum item_kind kind, const uint8_t *by
     item->content = (struct span){bytes, len};
 }
 
-static void on_bytes(void *item, cbor_data bytes, size_t len)
+static void on_bytes(void *item, cbor_data bytes, decoded_length len)
 {
-    on_content(item, ITEM_BYTES, bytes, len);
+    on_content(item, ITEM_BYTES, bytes, (size_t)len);
 }
 
-static void on_text(void *item, cbor_data bytes, size_t len)
+static void on_text(void *item, cbor_data bytes, decoded_length len)
 {
-    on_content(item, ITEM_TEXT, bytes, len);
+    on_content(item, ITEM_TEXT, bytes, (size_t)len);
 }
 
-static void on_array(void *item, size_t count)
+static void on_array(void *item, decoded_length count)
 {
     on_number(item, ITEM_ARRAY, count);
 }
 
-static void on_map(void *item, size_t count)
+static void on_map(void *item, decoded_length count)
 {
     on_number(item, ITEM_MAP, count);
 }

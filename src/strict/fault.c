@@ -32,11 +32,10 @@ static const char *meaning_of(int code)
 
 void fault_print(sqlite3 *handle, int code, char *why, size_t why_size)
 {
-    char text[128];
     int kind = code & 0xff; // the rest tells which call of the system it was
     bool is_told = (sqlite3_errcode(handle) & 0xff) == kind; // else it was found here
     int error = kind == SQLITE_CANTOPEN || kind == SQLITE_IOERR ? sqlite3_system_errno(handle) : 0;
     snprintf(why, why_size, "%s (SQLite: %s%s%s)", meaning_of(kind),
              is_told ? sqlite3_errmsg(handle) : sqlite3_errstr(kind), error != 0 ? ", " : "",
-             error != 0 ? strerror_r(error, text, sizeof text) : "");
+             error != 0 ? strerror(error) : "");
 }

@@ -3,6 +3,13 @@
 
 #include <cbor.h>
 
+// The type of a length in the decoder's callbacks. The two differ on 32-bit systems.
+#if CBOR_MAJOR_VERSION > 0 || CBOR_MINOR_VERSION >= 9
+typedef uint64_t decoded_length;
+#else
+typedef size_t decoded_length;
+#endif
+
 static void on_uint(struct item *item, uint64_t number)
 {
     item->kind = KIND_UINT;
@@ -62,23 +69,23 @@ static void on_string(struct item *item, enum kind kind, const uint8_t *bytes, s
     item->len = len;
 }
 
-static void on_bytes(void *item, cbor_data bytes, size_t len)
+static void on_bytes(void *item, cbor_data bytes, decoded_length len)
 {
-    on_string(item, KIND_BYTES, bytes, len);
+    on_string(item, KIND_BYTES, bytes, (size_t)len);
 }
 
-static void on_text(void *item, cbor_data bytes, size_t len)
+static void on_text(void *item, cbor_data bytes, decoded_length len)
 {
-    on_string(item, KIND_TEXT, bytes, len);
+    on_string(item, KIND_TEXT, bytes, (size_t)len);
 }
 
-static void on_array(void *item, size_t count)
+static void on_array(void *item, decoded_length count)
 {
     on_uint(item, count);
     ((struct item *)item)->kind = KIND_ARRAY;
 }
 
-static void on_map(void *item, size_t count)
+static void on_map(void *item, decoded_length count)
 {
     on_uint(item, count);
     ((struct item *)item)->kind = KIND_MAP;

@@ -305,12 +305,12 @@ END_TEST
 
 START_TEST(a_string_without_end_is_refused)
 {
-    enum { HUGE = 1 << 20 };
-    char *text = malloc(HUGE);
+    enum { OVERSIZE = 1 << 20 };
+    char *text = malloc(OVERSIZE);
     struct actor_link_config *to = actor_link_config_new();
     struct actor_config *config = actor_config_new();
-    memset(text, 'a', HUGE - 1);
-    text[HUGE - 1] = '\0';
+    memset(text, 'a', OVERSIZE - 1);
+    text[OVERSIZE - 1] = '\0';
     int (*const of_link[])(struct actor_link_config *, const char *) = {
         actor_link_config_set_name, actor_link_config_set_url,       actor_link_config_set_prefix,
         actor_link_config_set_ca,   actor_link_config_set_client_id, actor_link_config_set_keys};
@@ -322,7 +322,7 @@ START_TEST(a_string_without_end_is_refused)
     ck_assert_int_eq(actor_link_config_set_tag(to, text, text), ACTOR_EINVAL);
     ck_assert_int_eq(actor_config_set_group(config, text), ACTOR_EINVAL);
     ck_assert_int_eq(actor_config_set_value(config, text), ACTOR_EINVAL);
-    text[0] = text[HUGE - 2] = '"';
+    text[0] = text[OVERSIZE - 2] = '"';
     ck_assert_int_eq(actor_config_set_value(config, text), ACTOR_EINVAL);
     actor_config_free(config);
     actor_link_config_free(to);

@@ -202,12 +202,16 @@ START_TEST(a_thousand_role_changes_are_told_in_order_and_none_is_lost)
                          i % 2 == 0 ? "tag" : "untag", i);
     }
     change_roles(programs);
+#ifdef __GLIBC__ // musl has no heap statistics
     size_t most = mallinfo2().uordblks;
+#endif
     uv_run(&loop, UV_RUN_DEFAULT);
     ck_assert_str_eq(written(), expected);
     change_roles(programs);
     // One may have begun, with a copy of the environment. A thousand that are kept take more.
+#ifdef __GLIBC__
     ck_assert_uint_le(mallinfo2().uordblks, most + 16 * (size_t)CHANGES);
+#endif
     programs_end(programs, 1000);
     uv_run(&loop, UV_RUN_DEFAULT);
     free(expected);

@@ -381,7 +381,9 @@ START_TEST(memory_goes_back_when_little_is_said)
 {
     uint64_t sent = 0;
     meet();
+#ifdef __GLIBC__ // musl has no heap statistics
     size_t before = mallinfo2().uordblks;
+#endif
     for (; sent < 40; sent++) {
         ck_assert(post(&a, &b, sent, 100000));
     }
@@ -390,7 +392,9 @@ START_TEST(memory_goes_back_when_little_is_said)
         ck_assert(post(&a, &b, sent++, 10));
         UNTIL(b.frames == sent)
     }
+#ifdef __GLIBC__
     ck_assert_uint_lt(mallinfo2().uordblks, before + 20000);
+#endif
 }
 END_TEST
 
@@ -740,14 +744,18 @@ START_TEST(a_thousand_strangers_leave_room_for_members)
     getrlimit(RLIMIT_NOFILE, &limit);
     limit.rlim_cur = limit.rlim_max;
     setrlimit(RLIMIT_NOFILE, &limit);
+#ifdef __GLIBC__ // musl has no heap statistics
     size_t before = mallinfo2().uordblks;
+#endif
     for (int i = 0; i < MANY; i++) {
         fds[i] = call(port_of(&b));
         if (i % 100 == 99) { // fewer than the kernel queues
             UNTIL(wire_dropped(b.wire, WIRE_DROP_MANY) + 64 == (uint64_t)i + 1)
         }
     }
+#ifdef __GLIBC__
     ck_assert_uint_lt(mallinfo2().uordblks, before + 200000);
+#endif
     meet();
     ck_assert_int_eq(b.lines, 1);
     for (int i = 0; i < MANY; i++) {

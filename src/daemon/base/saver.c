@@ -89,7 +89,7 @@ static void save(struct saver *saver, const char *text)
         trouble_say(&saver->trouble, "%s is no regular file -> it is not written", saver->path);
     } else if (error != 0) {
         trouble_say(&saver->trouble, "%s cannot be written: %s -> it stays as it was", saver->path,
-                    strerrordesc_np(error));
+                    strerror(error));
     } else {
         trouble_end(&saver->trouble, "%s is written again", saver->path);
     }
