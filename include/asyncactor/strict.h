@@ -147,7 +147,8 @@ int actor_call_wait(struct actor_strict *strict, const char *object, const char 
                     const void *arguments, size_t len, int64_t timeout_ns, void *answer,
                     size_t *answer_len, uint64_t *index);
 
-// Write JSON as CBOR, and back. Return the length, or ACTOR_EINVAL: no JSON, or no room.
+// Convert JSON to CBOR and back; numbers stay exact. Return the length, or ACTOR_EINVAL if the
+// input is malformed, the other format cannot hold it (NaN, say), or `size` is too small.
 int actor_json_to_cbor(const char *json, void *bytes, size_t size);
 int actor_cbor_to_json(const void *bytes, size_t len, char *json, size_t size);
 

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: MIT
 #include "exchange.h"
 
+#include "json/exact_json.h"
+
 #include <stdlib.h>
 #include <string.h>
 
@@ -14,9 +16,16 @@ enum status fail(enum status status, const char *why)
 
 void print_json(const json_t *json)
 {
-    json_dumpf(json, stdout, JSON_ENCODE_ANY | JSON_REAL_PRECISION(15));
-    putchar('\n');
+    char *text = exact_json_dumps(json, 0);
+    puts(text != NULL ? text : "");
+    free(text);
     fflush(stdout);
+}
+
+bool exceeds_parser(const json_error_t *error)
+{
+    return json_error_code(error) == json_error_numeric_overflow ||
+           json_error_code(error) == json_error_null_byte_in_key;
 }
 
 json_t *exchange(const struct agent *agent, const char *method, const char *path, json_t *body,
@@ -24,7 +33,7 @@ json_t *exchange(const struct agent *agent, const char *method, const char *path
 {
     long code = 0;
     char why[WHY_MAX_BYTES];
-    char *text = body != NULL ? json_dumps(body, JSON_ENCODE_ANY) : NULL;
+    char *text = body != NULL ? exact_json_dumps(body, 0) : NULL;
     char *answer = request_send(agent, method, path, text, &code, why);
     free(text);
     json_decref(body);
@@ -32,7 +41,16 @@ json_t *exchange(const struct agent *agent, const char *method, const char *path
         *status = fail(STATUS_NOBODY, why);
         return NULL;
     }
-    json_t *json = json_loads(answer, JSON_DECODE_ANY, NULL);
+    json_error_t error;
+    json_t *json = json_loads(answer, JSON_DECODE_ANY | JSON_ALLOW_NUL, &error);
+    if (json == NULL && exceeds_parser(&error)) {
+        // Only the library can store such a value. The answer is shown, since the call was made.
+        fprintf(stderr, "actorctl: cannot parse the answer (%s); the agent sent: %s\n", error.text,
+                answer);
+        free(answer);
+        *status = STATUS_REFUSED;
+        return NULL;
+    }
     free(answer);
     if (json == NULL || code != OK) {
         const char *sentence = json_string_value(json_object_get(json, "error"));

@@ -30,4 +30,8 @@ bool find_group_path(const struct agent *agent, const struct wishes *wishes, con
 
 void print_json(const json_t *json);
 
+// Whether Jansson stopped at valid JSON that it cannot hold: a number out of range, or U+0000 in a
+// key.
+bool exceeds_parser(const json_error_t *error);
+
 #endif

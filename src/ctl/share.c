@@ -7,11 +7,28 @@ enum { ANSWER_S = 5 }; // the agent answers so long after its own timeout, at th
 
 // --- Calls ---------------------------------------------------------------------------------------
 
-// What is no JSON is meant as a text: most keys and values are.
+// An argument that is not JSON is a string, as most keys and values are. JSON beyond the parser's
+// limits is refused, because it would silently change its type. Prints the cause and returns NULL.
 static json_t *read_argument(const char *text)
 {
-    json_t *json = json_loads(text, JSON_DECODE_ANY, NULL);
-    return json != NULL ? json : json_string(text);
+    char why[WHY_MAX_BYTES];
+    json_error_t error;
+    json_t *json = json_loads(text, JSON_DECODE_ANY | JSON_ALLOW_NUL, &error);
+    if (json != NULL) {
+        return json;
+    }
+    if (exceeds_parser(&error) &&
+        (text[0] == '[' || text[0] == '{' || (size_t)error.position == strlen(text))) {
+        snprintf(why, sizeof why, "cannot store %.100s: %s; for a string, add quotes: '\"text\"'",
+                 text, error.text);
+        fail(STATUS_USAGE, why);
+        return NULL;
+    }
+    json = json_string(text);
+    if (json == NULL) {
+        fail(STATUS_USAGE, "texts must be UTF-8");
+    }
+    return json;
 }
 
 static json_t *read_arguments(char *const *arguments, int count)
@@ -76,7 +93,7 @@ enum status share_call(const struct agent *agent, const struct wishes *wishes)
     bool reads = wishes->command == COMMAND_READ;
     json_t *arguments = read_arguments(wishes->arguments + 2, wishes->count - 2);
     if (arguments == NULL) {
-        return fail(STATUS_USAGE, "texts must be UTF-8");
+        return STATUS_USAGE;
     }
     json_t *body = json_pack("{s:s, s:s, s:o}", "object", wishes->arguments[0], "operation",
                              wishes->arguments[1], "arguments", arguments);
@@ -166,8 +183,9 @@ enum status share_strict(const struct agent *agent, const struct wishes *wishes)
         return change_nodes(agent, wishes, word);
     }
     json_t *body = json_pack("{s:s}", "do", word);
-    if (more != NULL) {
-        json_object_set_new(body, "what", read_argument(more));
+    if (more != NULL && json_object_set_new(body, "what", read_argument(more)) != 0) {
+        json_decref(body);
+        return STATUS_USAGE;
     }
     return ask(agent, wishes, "/strict", body);
 }

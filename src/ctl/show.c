@@ -3,6 +3,7 @@
 
 #include "agent/news.h"
 #include "table.h"
+#include "json/exact_json.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -185,10 +186,9 @@ static void print_line(const json_t *event)
     printf("%s %s %s", time != NULL ? time : "-", word(event, "group"), word(event, "event"));
     json_object_foreach((json_t *)event, key, value)
     {
-        char *text =
-            is_told_before(key) || json_is_null(value)
-                ? NULL
-                : json_dumps(value, JSON_ENCODE_ANY | JSON_COMPACT | JSON_REAL_PRECISION(13));
+        char *text = is_told_before(key) || json_is_null(value)
+                         ? NULL
+                         : exact_json_dumps(value, JSON_COMPACT);
         if (text != NULL) {
             printf(" %s=%s", key, text);
         }

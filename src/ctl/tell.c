@@ -8,7 +8,7 @@
 // Returns what is written as JSON, or NULL, and tells so.
 static json_t *read_json(const char *text, enum status *status)
 {
-    json_t *json = json_loads(text, JSON_DECODE_ANY, NULL);
+    json_t *json = json_loads(text, JSON_DECODE_ANY | JSON_ALLOW_NUL, NULL);
     if (json == NULL) {
         char why[WHY_MAX_BYTES];
         snprintf(why, sizeof why, "%.200s is no JSON (a text needs quotes: '\"text\"')", text);

@@ -4,11 +4,12 @@
 #include "asyncactor/actor.h"
 #include "core/value.h"
 #include "record/decimal.h"
+#include "wire/item.h"
+#include "json/exact_json.h"
 
 #include <cbor.h>
 #include <inttypes.h>
 #include <jansson.h>
-#include <math.h>
 #include <stdarg.h>
 #include <stdbool.h>
 #include <stdio.h>
@@ -123,87 +124,16 @@ int json_value_to_cbor(const char *json, uint8_t *buffer, size_t size, size_t *l
 
 // --- CBOR to JSON ------------------------------------------------------------------------------
 
-// Where the items that are read go: the innermost array that is not complete, or the whole.
-struct builder {
-    json_t *whole;
-    int depth;
-    struct {
-        json_t *array;
-        size_t missing;
-    } open[VALUE_MAX_DEPTH + 1];
-};
-
-static void close_complete(struct builder *b)
+// Jansson's integers are signed, so a larger one from another kind of node becomes a double.
+static json_t *build_integer(uint64_t number, bool is_negative)
 {
-    while (b->depth > 0 && b->open[b->depth - 1].missing == 0) {
-        b->depth--;
+    if (number > INT64_MAX) {
+        return json_real(is_negative ? -1 - (double)number : (double)number);
     }
+    return json_integer(is_negative ? -1 - (json_int_t)number : (json_int_t)number);
 }
 
-static void add(struct builder *b, json_t *item)
-{
-    if (b->depth == 0) {
-        b->whole = item;
-    } else {
-        b->open[b->depth - 1].missing--;
-        json_array_append_new(b->open[b->depth - 1].array, item);
-    }
-}
-
-static void add_scalar(void *builder, json_t *item)
-{
-    add(builder, item);
-    close_complete(builder);
-}
-
-static void add_uint(void *b, uint64_t number)
-{
-    add_scalar(b,
-               number <= INT64_MAX ? json_integer((json_int_t)number) : json_real((double)number));
-}
-
-static void add_nint(void *b, uint64_t number)
-{
-    add_scalar(b, number <= INT64_MAX ? json_integer(-1 - (json_int_t)number)
-                                      : json_real(-1 - (double)number));
-}
-
-static void add_uint8(void *b, uint8_t number)
-{
-    add_uint(b, number);
-}
-
-static void add_uint16(void *b, uint16_t number)
-{
-    add_uint(b, number);
-}
-
-static void add_uint32(void *b, uint32_t number)
-{
-    add_uint(b, number);
-}
-
-static void add_nint8(void *b, uint8_t number)
-{
-    add_nint(b, number);
-}
-
-static void add_nint16(void *b, uint16_t number)
-{
-    add_nint(b, number);
-}
-
-static void add_nint32(void *b, uint32_t number)
-{
-    add_nint(b, number);
-}
-
-static void add_text(void *b, cbor_data text, size_t len)
-{
-    add_scalar(b, json_stringn((const char *)text, len));
-}
-
-static void add_bytes(void *b, cbor_data bytes, size_t len)
+static json_t *build_bytes(const uint8_t *bytes, size_t len)
 {
     char text[2 * VALUE_MAX_BYTES + 4] = "h'";
     size_t used = 2;
@@ -211,92 +141,64 @@ static void add_bytes(void *b, cbor_data bytes, size_t len)
         used += (size_t)snprintf(text + used, sizeof text - used, "%02x", bytes[i]);
     }
     text[used++] = '\'';
-    add_scalar(b, json_stringn(text, used));
+    return json_stringn(text, used);
 }
 
-// The largest number that is shown: 15 digits would round a larger one to more than a double holds.
-#define REAL_MAX 1.79769313486231e308
+static json_t *build(struct reader *reader);
 
-static void add_double(void *b, double real)
+// codec_check_value() has limited the depth.
+static json_t *build_array(struct reader *reader, uint64_t count)
 {
-    add_scalar(b, json_real(fmin(fmax(real, -REAL_MAX), REAL_MAX)));
-}
-
-static void add_float(void *b, float real)
-{
-    add_double(b, (double)real);
-}
-
-static void add_null(void *b)
-{
-    add_scalar(b, json_null());
-}
-
-static void add_bool(void *b, bool truth)
-{
-    add_scalar(b, json_boolean(truth));
-}
-
-static void add_array(void *context, size_t count)
-{
-    struct builder *b = context;
     json_t *array = json_array();
-    add(b, array);
-    if (b->depth <= VALUE_MAX_DEPTH) {
-        b->open[b->depth].array = array;
-        b->open[b->depth].missing = count;
-        b->depth++;
-    }
-    close_complete(b);
-}
-
-static json_t *build(const uint8_t *cbor, size_t len)
-{
-    struct cbor_callbacks callbacks = cbor_empty_callbacks;
-    struct builder b = {0};
-    callbacks.uint8 = add_uint8;
-    callbacks.uint16 = add_uint16;
-    callbacks.uint32 = add_uint32;
-    callbacks.uint64 = add_uint;
-    callbacks.negint8 = add_nint8;
-    callbacks.negint16 = add_nint16;
-    callbacks.negint32 = add_nint32;
-    callbacks.negint64 = add_nint;
-    callbacks.string = add_text;
-    callbacks.byte_string = add_bytes;
-    callbacks.float2 = callbacks.float4 = add_float;
-    callbacks.float8 = add_double;
-    callbacks.null = add_null;
-    callbacks.boolean = add_bool;
-    callbacks.array_start = add_array;
-    while (len > 0) {
-        struct cbor_decoder_result result = cbor_stream_decode(cbor, len, &callbacks, &b);
-        if (result.status != CBOR_DECODER_FINISHED) {
-            break;
+    for (uint64_t i = 0; i < count; i++) {
+        if (json_array_append_new(array, build(reader)) != 0) {
+            json_decref(array);
+            return NULL;
         }
-        cbor += result.read;
-        len -= result.read;
     }
-    return b.whole;
+    return array;
 }
 
-// Real numbers with 15 digits: what was written as 0.1 is shown as 0.1.
+static json_t *build(struct reader *reader)
+{
+    const struct item *item = &reader->item;
+    if (read_item(reader) != DROP_NONE) {
+        return NULL;
+    }
+    switch (item->kind) {
+    case KIND_UINT:
+    case KIND_NINT:
+        return build_integer(item->number, item->kind == KIND_NINT);
+    case KIND_FLOAT:
+        return json_real(item->real);
+    case KIND_BYTES:
+        return build_bytes(item->bytes, item->len);
+    case KIND_TEXT:
+        return json_stringn((const char *)item->bytes, item->len);
+    case KIND_ARRAY:
+        return build_array(reader, item->number);
+    case KIND_BOOL:
+        return json_boolean(item->truth);
+    case KIND_NULL:
+        return json_null();
+    case KIND_MAP:
+        break;
+    }
+    return NULL;
+}
+
+// Consumes `item`.
 static int dump(json_t *item, char *buffer, size_t size)
 {
-    size_t flags = JSON_ENCODE_ANY | JSON_COMPACT | JSON_REAL_PRECISION(15);
-    size_t len = json_dumpb(item, buffer, size, flags);
+    int len = exact_json_write(item, JSON_COMPACT, buffer, size);
     json_decref(item);
-    if (len == 0 || len >= size) {
-        return -1;
-    }
-    buffer[len] = '\0';
-    return (int)len;
+    return len;
 }
 
 int json_value_from_cbor(const uint8_t *cbor, size_t len, char *buffer, size_t size)
 {
-    json_t *item = build(cbor, len);
-    return item != NULL && dump(item, buffer, size) >= 0 ? 0 : -1;
+    struct reader reader = {.at = cbor, .end = cbor + len};
+    return dump(build(&reader), buffer, size) >= 0 ? 0 : -1;
 }
 
 // --- Events ------------------------------------------------------------------------------------

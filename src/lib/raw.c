@@ -2,6 +2,7 @@
 #include "raw.h"
 
 #include "wire/item.h"
+#include "json/exact_json.h"
 
 #include <jansson.h>
 #include <stdio.h>
@@ -87,11 +88,7 @@ bool raw_json(const uint8_t *cbor, size_t len, char *json, size_t size)
 {
     struct reader reader = {.at = cbor, .end = cbor + len};
     json_t *whole = read_any(&reader, DEPTH_MAX);
-    size_t used = json_dumpb(whole, json, size, JSON_ENCODE_ANY | JSON_REAL_PRECISION(15));
+    int used = exact_json_write(whole, 0, json, size);
     json_decref(whole);
-    if (whole == NULL || used == 0 || used >= size) {
-        return false;
-    }
-    json[used] = '\0';
-    return true;
+    return used >= 0;
 }

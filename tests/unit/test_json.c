@@ -34,6 +34,8 @@ static const struct {
     {"-9223372036854775808", BYTES("\x3b\x7f\xff\xff\xff\xff\xff\xff\xff"), "-9223372036854775808"},
     {"1.5", BYTES("\xfb\x3f\xf8\x00\x00\x00\x00\x00\x00"), "1.5"},
     {"0.1", BYTES("\xfb\x3f\xb9\x99\x99\x99\x99\x99\x9a"), "0.1"},
+    {"1.0", BYTES("\xfb\x3f\xf0\x00\x00\x00\x00\x00\x00"), "1.0"},
+    {"0.30000000000000004", BYTES("\xfb\x3f\xd3\x33\x33\x33\x33\x33\x34"), "0.30000000000000004"},
     {"\"\"", BYTES("\x60"), "\"\""},
     {"\"\\u00e4\\u0000b\"",
      BYTES("\x64\xc3\xa4\x00"
@@ -70,9 +72,9 @@ static const struct {
     const char *shown;
 } foreign[] = {
     {BYTES("\xf9\x3e\x00"), "1.5"},
-    {BYTES("\xfb\xff\xef\xff\xff\xff\xff\xff\xff"), "-1.79769313486231e308"}, // -DBL_MAX
-    {BYTES("\x1b\xff\xff\xff\xff\xff\xff\xff\xff"), "1.84467440737096e19"},
-    {BYTES("\x3b\xff\xff\xff\xff\xff\xff\xff\xff"), "-1.84467440737096e19"},
+    {BYTES("\xfb\xff\xef\xff\xff\xff\xff\xff\xff"), "-1.7976931348623157e308"}, // -DBL_MAX
+    {BYTES("\x1b\xff\xff\xff\xff\xff\xff\xff\xff"), "1.8446744073709552e19"},
+    {BYTES("\x3b\xff\xff\xff\xff\xff\xff\xff\xff"), "-1.8446744073709552e19"},
     {BYTES("\x43\x00\x0a\xff"), "\"h'000aff'\""},
     {BYTES("\x82\x40\x40"), "[\"h''\",\"h''\"]"},
 };
@@ -292,6 +294,7 @@ START_TEST(the_longest_event_fits)
 }
 END_TEST
 
+#ifdef __GLIBC__ // musl writes a point in every locale
 // As they do in Germany, where "1,5" is a number. The locale is made for the test.
 START_TEST(numbers_have_a_point_in_every_locale)
 {
@@ -308,6 +311,9 @@ START_TEST(numbers_have_a_point_in_every_locale)
         ck_assert_int_gt(actor_event_json(&event, json, sizeof json), 0);
         ck_assert_str_eq(json, events[i].json);
     }
+    const uint8_t tenth[] = {0xfb, 0x3f, 0xb9, 0x99, 0x99, 0x99, 0x99, 0x99, 0x9a};
+    ck_assert_int_eq(json_value_from_cbor(tenth, sizeof tenth, text, sizeof text), 0);
+    ck_assert_str_eq(text, "0.1");
     ck_assert_str_eq(decimal_fixed(-1234.56, 1).text, "-1234.6");
     ck_assert_str_eq(decimal_short(1.5e-7, 3).text, "1.5e-07");
     ck_assert_str_eq(decimal_short(10, 3).text, "10");
@@ -315,6 +321,7 @@ START_TEST(numbers_have_a_point_in_every_locale)
     ck_assert_int_eq(system(command), 0); // NOLINT(cert-env33-c): of this test's own words
 }
 END_TEST
+#endif
 
 int main(void)
 {
@@ -334,7 +341,9 @@ int main(void)
     tcase_add_test(tests, a_long_reason_is_not_lost);
     tcase_add_test(tests, an_event_that_does_not_fit_is_refused);
     tcase_add_test(tests, the_longest_event_fits);
+#ifdef __GLIBC__
     tcase_add_test(tests, numbers_have_a_point_in_every_locale);
+#endif
     suite_add_tcase(suite, tests);
     SRunner *runner = srunner_create(suite);
     srunner_run_all(runner, CK_NORMAL);

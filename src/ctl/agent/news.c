@@ -14,7 +14,7 @@ enum { OK = 200, NOT_FOUND = 404 };
 static void on_data(void *context, const char *data)
 {
     struct news *news = context;
-    json_t *event = json_loads(data, 0, NULL);
+    json_t *event = json_loads(data, JSON_ALLOW_NUL, NULL);
     if (event != NULL) {
         news->events++;
         news->on_event(news->context, event);

@@ -15,6 +15,7 @@
 #include "daemon/http/stream.h"
 #include "daemon/seat.h"
 #include "page/page.h"
+#include "json/exact_json.h"
 
 #include <errno.h>
 #include <jansson.h>
@@ -44,7 +45,7 @@ struct api {
 
 static void send_json(struct answer *answer, json_t *json)
 {
-    answer->body = json_dumps(json, JSON_REAL_PRECISION(15));
+    answer->body = exact_json_dumps(json, 0);
     json_decref(json);
 }
 
@@ -177,7 +178,7 @@ static void get_events(void *context, const struct request *request, struct answ
     if (has_missed) {
         json_t *state = agent_json(api, seat);
         json_object_set_new(state, "event", json_string("state"));
-        char *text = json_dumps(state, JSON_REAL_PRECISION(15));
+        char *text = exact_json_dumps(state, 0);
         feed_tell(stream, text != NULL ? text : "{}");
         free(text);
         json_decref(state);
@@ -283,7 +284,11 @@ static void control(struct api *api, const struct request *request, control_fn *
         answer_refuse(answer, 409, "this node has left the group: enable it first");
         return;
     }
-    json_t *body = json_loadb(request->body, request->body_len, JSON_DECODE_ANY, &error);
+    // Values may contain U+0000. The other bodies hold names, which are used as C strings.
+    bool has_value =
+        carry_out == control_value || carry_out == control_tell || carry_out == shared_call;
+    json_t *body = json_loadb(request->body, request->body_len,
+                              JSON_DECODE_ANY | (has_value ? JSON_ALLOW_NUL : 0), &error);
     if (body == NULL) {
         answer_refuse(answer, 400, "the body must be JSON: %s", error.text);
         return;
@@ -423,7 +428,7 @@ static void on_told(void *self, struct seat *seat, const char *who, const void *
                               seat->settings->name, "node", actor_link_name(api->agent->link),
                               "time", utc_text(now_utc_ms()).text, "mono", (double)now_ns() / 1e9,
                               "member", who, "data", told);
-    char *text = json_dumps(event, JSON_REAL_PRECISION(15));
+    char *text = exact_json_dumps(event, 0);
     if (text != NULL) {
         feed_event(api->feed, seat->settings->name, text);
     }

@@ -192,5 +192,6 @@ json_t *control_told(const void *payload, size_t len)
     if (len <= mark || memcmp(payload, told_mark, mark) != 0) {
         return NULL;
     }
-    return json_loadb((const char *)payload + mark, len - mark, JSON_DECODE_ANY, NULL);
+    return json_loadb((const char *)payload + mark, len - mark, JSON_DECODE_ANY | JSON_ALLOW_NUL,
+                      NULL);
 }

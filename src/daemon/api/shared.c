@@ -3,13 +3,15 @@
 
 #include "daemon/base/now.h"
 #include "daemon/http/stream.h"
+#include "json/exact_json.h"
 
+#include <inttypes.h>
 #include <jansson.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-enum { BAD = 400, CONFLICT = 409, UNAVAILABLE = 503, VALUE_MAX = 256 * 1024, STATUS_MAX = 65536 };
+enum { BAD = 400, CONFLICT = 409, UNAVAILABLE = 503, STATUS_MAX = 65536 };
 
 #define TIMEOUT_S 10.0
 #define TTL_S 10.0
@@ -69,22 +71,40 @@ static struct later *answer_later(const struct seat *seat, struct answer *answer
     return later;
 }
 
+// Returns the JSON text of an answer, or NULL. No value grows more than eightfold (a half float of
+// 3 bytes takes up to 24 characters), unless it has maps within the keys of maps.
+static char *answer_text(const void *value, size_t len)
+{
+    size_t size = 8 * len + sizeof "null";
+    char *text = malloc(size);
+    if (text != NULL && actor_cbor_to_json(value, len, text, size) < 0) {
+        free(text);
+        return NULL;
+    }
+    return text;
+}
+
+// The answer is copied as text: Jansson cannot hold every integer and key that a value can.
+static void write_result(struct stream *stream, int result, const void *value, size_t len,
+                         uint64_t index)
+{
+    char *text = answer_text(value, len), *line;
+    int used = asprintf(&line, "{\"result\": \"%s\", \"answer\": %s, \"index\": %" PRIu64 "}",
+                        actor_result_name(text != NULL ? result : ACTOR_FULL),
+                        text != NULL ? text : "null", index);
+    if (used >= 0) {
+        stream_write(stream, line, (size_t)used);
+        free(line);
+    }
+    free(text);
+}
+
 static void on_result(void *context, int result, const void *value, size_t len, uint64_t index)
 {
     struct later *later = context;
-    char *text = malloc(VALUE_MAX);
-    if (later->stream != NULL && text != NULL) {
-        bool has_value = len > 0 && actor_cbor_to_json(value, len, text, VALUE_MAX) > 0;
-        json_t *answer =
-            json_pack("{s:s, s:o, s:I}", "result", actor_result_name(result), "answer",
-                      has_value ? json_loads(text, JSON_DECODE_ANY, NULL) : json_null(), "index",
-                      (json_int_t)index);
-        char *line = json_dumps(answer, JSON_REAL_PRECISION(15));
-        stream_write(later->stream, line, strlen(line));
-        free(line);
-        json_decref(answer);
+    if (later->stream != NULL) {
+        write_result(later->stream, result, value, len, index);
     }
-    free(text);
     later->is_answered = true;
     if (later->stream != NULL) {
         stream_end(later->stream); // its end is told
@@ -115,26 +135,35 @@ static int read_arguments(const json_t *body, uint8_t *bytes, size_t size)
     return len;
 }
 
+// The body may contain U+0000 for the sake of the arguments. A name would be cut short there, so
+// this returns NULL for such a name, as for a missing one.
+static const char *name_of(const json_t *body, const char *key)
+{
+    const json_t *value = json_object_get(body, key);
+    const char *name = json_string_value(value);
+    return name != NULL && strlen(name) == json_string_length(value) ? name : NULL;
+}
+
 // False: there is no such level.
 static bool read_level(const json_t *body, bool *reads, enum actor_read *level)
 {
     static const char *const levels[] = {"sure", "lease", "here"};
-    const char *word = json_string_value(json_object_get(body, "read"));
-    *reads = word != NULL;
+    const char *word = name_of(body, "read");
+    *reads = json_is_string(json_object_get(body, "read"));
     for (int i = 0; i < 3; i++) {
         if (word != NULL && strcmp(word, levels[i]) == 0) {
             *level = (enum actor_read)i;
             return true;
         }
     }
-    return word == NULL;
+    return !*reads;
 }
 
 void shared_call(struct seat *seat, const json_t *body, struct answer *answer)
 {
-    static uint8_t arguments[65536];
-    const char *object = json_string_value(json_object_get(body, "object"));
-    const char *operation = json_string_value(json_object_get(body, "operation"));
+    uint8_t arguments[65536];
+    const char *object = name_of(body, "object");
+    const char *operation = name_of(body, "operation");
     int len = read_arguments(body, arguments, sizeof arguments), error;
     enum actor_read level = ACTOR_READ_SURE;
     bool reads;
@@ -312,7 +341,7 @@ static void tell(const struct holding *holding, const char *event, int64_t until
     json_t *json = json_pack("{s:s, s:s, s:s, s:f, s:I, s:s?}", "event", event, "group",
                              holding->seat->settings->name, "lock", holding->name, "until",
                              (double)until_ns / 1e9, "token", (json_int_t)token, "reason", reason);
-    char *text = json_dumps(json, JSON_REAL_PRECISION(16));
+    char *text = exact_json_dumps(json, 0);
     if (text != NULL && holding->stream != NULL) {
         stream_write(holding->stream, "data: ", 6);
         stream_write(holding->stream, text, strlen(text));

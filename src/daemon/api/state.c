@@ -127,7 +127,7 @@ const char *state_steady(const struct state *state)
 // Moves some keys of an event, which may be missing, to an object.
 static void take_keys(json_t *to, const char *event, const char *const *keys)
 {
-    json_t *from = event != NULL ? json_loads(event, 0, NULL) : NULL;
+    json_t *from = event != NULL ? json_loads(event, JSON_ALLOW_NUL, NULL) : NULL;
     for (; *keys != NULL; keys++) {
         json_t *item = json_object_get(from, *keys);
         json_object_set(to, *keys, item != NULL ? item : json_null());
@@ -180,7 +180,7 @@ static json_t *value_of(const struct actor *actor)
 {
     char text[VALUE_MAX];
     bool has_value = actor != NULL && actor_value(actor, text, sizeof text) > 0;
-    json_t *value = has_value ? json_loads(text, JSON_DECODE_ANY, NULL) : NULL;
+    json_t *value = has_value ? json_loads(text, JSON_DECODE_ANY | JSON_ALLOW_NUL, NULL) : NULL;
     return value != NULL ? value : json_null();
 }
 

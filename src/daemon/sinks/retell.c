@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: MIT
 #include "retell.h"
 
+#include "json/exact_json.h"
+
 #include <ctype.h>
 #include <jansson.h>
 #include <stdio.h>
@@ -9,9 +11,6 @@
 #include <unistd.h>
 
 #define PREFIX "ACTOR_"
-
-// Times in seconds keep their nanoseconds for the first 115 days after the host has started.
-static const size_t as_events = JSON_REAL_PRECISION(16);
 
 static bool has_event(uint64_t events, enum actor_event_type type)
 {
@@ -32,15 +31,18 @@ char *retell_event(uint64_t events, enum actor_event_type type, const char *json
     json_t *event = json_loads(json, JSON_ALLOW_NUL, NULL);
     json_object_set_new(event, "event", json_string(actor_event_name(ACTOR_EVENT_UNTAG)));
     json_object_set_new(event, "reason", json_string(actor_event_name(type)));
-    char *text = json_dumps(event, as_events);
+    char *text = exact_json_dumps(event, 0);
     json_decref(event);
     return text;
 }
 
 static char *make_variable(const char *key, const json_t *value)
 {
-    char *text = json_is_string(value) ? NULL : json_dumps(value, as_events | JSON_ENCODE_ANY);
-    const char *shown = json_is_string(value) ? json_string_value(value) : text;
+    // A variable cannot hold U+0000, so a string with that character is passed as JSON.
+    const char *string = json_string_value(value);
+    bool is_plain = string != NULL && strlen(string) == json_string_length(value);
+    char *text = is_plain ? NULL : exact_json_dumps(value, 0);
+    const char *shown = is_plain ? string : text;
     char *variable = NULL;
     if (shown == NULL || asprintf(&variable, PREFIX "%s=%s", key, shown) < 0) {
         variable = NULL;

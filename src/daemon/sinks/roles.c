@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: MIT
 #include "roles.h"
 
+#include "json/exact_json.h"
+
 #include <jansson.h>
 #include <string.h>
 
@@ -128,7 +130,7 @@ char *roles_reassert(const struct roles *roles, enum subject role, struct roles_
     json_object_set_new(event, "time", json_string(now.time));
     json_object_set_new(event, "mono", json_real((double)now.mono_ns / 1e9));
     json_object_set_new(event, "reason", json_string("reassert"));
-    char *text = json_dumps(event, JSON_REAL_PRECISION(16));
+    char *text = exact_json_dumps(event, 0);
     json_decref(event);
     return text;
 }
