@@ -399,7 +399,7 @@ static void put_members(struct out *out, const void *from, const struct member *
         const char *at = (const char *)from + m->offset;
         uint64_t there = m->room > 1 ? before : 1;
         if (m->form == FORM_TEXT) {
-            put_text(out, at, there);
+            put_text(out, at, (size_t)there);
             continue;
         }
         for (uint64_t i = 0; i < there; i++) {
@@ -433,9 +433,9 @@ static void take_members(struct in *in, void *to, const struct member *members, 
     for (const struct member *m = members; m < members + count && !in->is_bad; m++) {
         char *at = (char *)to + m->offset;
         uint64_t there = m->room > 1 ? before : 1;
-        const char *text = m->form == FORM_TEXT ? take_text(in, there) : NULL;
+        const char *text = m->form == FORM_TEXT ? take_text(in, (size_t)there) : NULL;
         if (text != NULL) {
-            memcpy(at, text, there);
+            memcpy(at, text, (size_t)there);
         }
         for (uint64_t i = 0; m->form != FORM_TEXT && i < there && !in->is_bad; i++) {
             in->is_bad |= !take_one(in, at + i * m->size, m, used);
@@ -464,7 +464,7 @@ static void put_nodes(struct out *out, const struct nodes *nodes)
 static void take_node(struct in *in, struct nodes *nodes)
 {
     uint64_t id = take_number(in), len = take_number(in);
-    struct name name = {NULL, len <= NAME_MAX_BYTES ? len : 0};
+    struct name name = {NULL, len <= NAME_MAX_BYTES ? (size_t)len : 0};
     name.text = take_text(in, name.len);
     if (in->is_bad || !name_is_valid(name) || id >= nodes->used ||
         !nodes_put_back(nodes, (node_id)id, name)) {

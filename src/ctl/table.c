@@ -62,7 +62,7 @@ static void print_row(FILE *out, const char *const *cells, size_t columns, const
 
 void table_print(const struct table *table, FILE *out, bool is_for_people)
 {
-    size_t columns = count_columns(table), widths[TABLE_COLUMNS];
+    size_t columns = count_columns(table), widths[TABLE_COLUMNS] = {0};
     find_widths(table, columns, widths);
     if (is_for_people) {
         print_row(out, table->headings, columns, widths);

@@ -105,8 +105,8 @@ static void set_timer(struct actor_link *link, int64_t at_ns)
     if (at_ns != NEVER) {
         // Zero would disarm it.
         int64_t set_ns = at_ns > 0 ? at_ns : 1;
-        spec.it_value.tv_sec = set_ns / NS_PER_S;
-        spec.it_value.tv_nsec = set_ns % NS_PER_S;
+        spec.it_value.tv_sec = (time_t)(set_ns / NS_PER_S);
+        spec.it_value.tv_nsec = (long)(set_ns % NS_PER_S);
     }
     timerfd_settime(link->timer_fd, TFD_TIMER_ABSTIME, &spec, NULL);
 }

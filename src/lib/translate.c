@@ -152,9 +152,9 @@ static int pack_item(msgpack_packer *packer, const struct item *item)
     case KIND_TEXT:
         return msgpack_pack_str_with_body(packer, item->bytes, item->len);
     case KIND_ARRAY:
-        return msgpack_pack_array(packer, item->number);
+        return msgpack_pack_array(packer, (size_t)item->number);
     case KIND_MAP:
-        return msgpack_pack_map(packer, item->number);
+        return msgpack_pack_map(packer, (size_t)item->number);
     case KIND_BOOL:
         return item->truth ? msgpack_pack_true(packer) : msgpack_pack_false(packer);
     case KIND_NULL:

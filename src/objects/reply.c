@@ -25,7 +25,8 @@ void reply_number(struct call *call, int64_t number)
 
 void reply_truth(struct call *call, bool truth)
 {
-    cbor_encode_bool(truth, bytes_more(&call->objects->reply, 1), 1);
+    enum { CBOR_FALSE_BYTE = 0xf4, CBOR_TRUE_BYTE = 0xf5 };
+    *bytes_more(&call->objects->reply, 1) = truth ? CBOR_TRUE_BYTE : CBOR_FALSE_BYTE;
 }
 
 void reply_text(struct call *call, struct span text)

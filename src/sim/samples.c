@@ -10,7 +10,7 @@ void samples_add(struct samples *samples, double sample)
 {
     if (samples->count == samples->room) {
         samples->room = samples->room * 2 + 16;
-        samples->items = grow(samples->items, samples->room, sizeof sample);
+        samples->items = grow(samples->items, (size_t)samples->room, sizeof sample);
     }
     samples->items[samples->count++] = sample;
 }
@@ -34,7 +34,7 @@ struct spread samples_spread(const struct samples *samples)
     if (count == 0) {
         return (struct spread){0};
     }
-    qsort(items, count, sizeof *items, by_size);
+    qsort(items, (size_t)count, sizeof *items, by_size);
     return (struct spread){count, items[0], rank(items, count, 0.5), rank(items, count, 0.99),
                            items[count - 1]};
 }

@@ -600,7 +600,7 @@ static bool has_slept(const struct world *w, const struct member *member)
 void world_thaw(struct world *w, int index)
 {
     struct member *member = &w->nodes[index];
-    size_t count = member->waiting_count, timer_at = chance_below(&w->chance, 2) * count;
+    size_t count = member->waiting_count, timer_at = (size_t)chance_below(&w->chance, 2) * count;
     timer_at = has_slept(w, member) ? timer_at : count;
     member->frozen = false;
     member->waiting_count = 0;

@@ -111,7 +111,7 @@ bool letter_read(struct raft_message *message, struct raft_entry **entries, uint
                                             .len = (uint32_t)data,
                                             .data = bytes + LETTER_ENTRY_BYTES};
         bytes += LETTER_ENTRY_BYTES + data;
-        len -= LETTER_ENTRY_BYTES + data;
+        len -= LETTER_ENTRY_BYTES + (size_t)data;
     }
     message->count = (uint32_t)count;
     message->entries = *entries;

@@ -197,7 +197,7 @@ static bool send_part(struct shots *s, struct shots_receiver *to)
 {
     uint8_t head[PART_HEAD_BYTES + ABOUT_BYTES + 9 * RAFT_MEMBERS_MAX];
     size_t total = buffer_len(&s->bytes), head_len = PART_HEAD_BYTES;
-    size_t len = total - to->sent < PART_BYTES ? total - to->sent : PART_BYTES;
+    size_t len = total - to->sent < PART_BYTES ? (size_t)(total - to->sent) : PART_BYTES;
     number_put(head, to->sent, 8);
     number_put(head + 8, total, 8);
     if (to->sent == 0) {
@@ -240,7 +240,7 @@ static size_t read_about(struct shots_arrival *a, const uint8_t *bytes, size_t l
     if (len < ABOUT_BYTES || number_get(bytes + 40, 2) > len - ABOUT_BYTES) {
         return 0;
     }
-    size_t members = number_get(bytes + 40, 2);
+    size_t members = (size_t)number_get(bytes + 40, 2);
     a->about.index = number_get(bytes + 8, 8);
     a->about.term = number_get(bytes + 16, 8);
     a->message = (struct raft_message){.type = RAFT_APPEND,

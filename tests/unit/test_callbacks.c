@@ -28,7 +28,7 @@ int clock_gettime(clockid_t clock, struct timespec *now)
 {
     if (clock == CLOCK_BOOTTIME && clock_ns > 0) {
         clock_ns += 1000; // else nothing would come after anything
-        *now = (struct timespec){clock_ns / S, clock_ns % S};
+        *now = (struct timespec){.tv_sec = (time_t)(clock_ns / S), .tv_nsec = (long)(clock_ns % S)};
         return 0;
     }
     return (int)syscall(SYS_clock_gettime, clock, now);

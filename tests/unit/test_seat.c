@@ -103,7 +103,7 @@ int clock_gettime(clockid_t clock, struct timespec *now)
     }
     int64_t ns = now->tv_nsec + ahead_ns;
     now->tv_sec += ns / S;
-    now->tv_nsec = ns % S;
+    now->tv_nsec = (long)(ns % S);
     return (int)status;
 }
 

@@ -125,7 +125,7 @@ static void fill(uint8_t *bytes, size_t len, uint64_t seed)
 
 static size_t len_of(uint64_t index, uint64_t term)
 {
-    return (index * 37 + term * 101) % 900;
+    return (size_t)((index * 37 + term * 101) % 900);
 }
 
 // Transaction `term` adds up to five entries; each fifth one replaces two that were there, each
@@ -141,8 +141,8 @@ static void live(struct content *c, uint64_t term, struct store_batch *batch)
     if (term % 5 == 0 && c->last > c->snapshot + 2) {
         from -= 2;
     }
-    *batch =
-        (struct store_batch){.me = &self, .from = from, .entries = entries, .count = 1 + term % 5};
+    *batch = (struct store_batch){
+        .me = &self, .from = from, .entries = entries, .count = (size_t)(1 + term % 5)};
     for (size_t i = 0; i < batch->count; i++) {
         uint64_t index = from + i;
         size_t len = len_of(index, term);
