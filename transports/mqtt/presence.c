@@ -26,7 +26,6 @@ enum {
     DOUBTS_MAX = 4096,
     ASKED_MAX = 16, // nodes that one question names: each answer is heard by all
     CROWD = 32,     // for each so many in doubt a node takes that time once more before it asks
-    RUSH_MS = 5000, // so many presences within this time begin a rush, which lasts as long again
     QUOTED_MAX = 2 * NAME_MAX_BYTES + 2,
     TOPIC_MAX = 512,
 };
@@ -69,14 +68,11 @@ struct mqtt_presence {
     int64_t prove_ns;            // when that began
     LIST_HEAD(, doubt) doubts;   // kept presences that nobody has confirmed
     struct groups_index doubted; // the same by their names
-    int arrivals;                // presences that were heard
-    uint64_t counted_ms;         // since this time of the loop
-    uint64_t rush_end_ms;
-    char *about;              // NULL: nothing yet
-    size_t prefix_len;        // of the topic, up to the name
-    char topic[TOPIC_MAX];    // this node's
-    char all[TOPIC_MAX];      // PREFIX/@/+
-    char question[TOPIC_MAX]; // PREFIX/@/, as of no node: asks those that it names, or all
+    char *about;                 // NULL: nothing yet
+    size_t prefix_len;           // of the topic, up to the name
+    char topic[TOPIC_MAX];       // this node's
+    char all[TOPIC_MAX];         // PREFIX/@/+
+    char question[TOPIC_MAX];    // PREFIX/@/, as of no node: asks those that it names, or all
 };
 
 // --- This node -----------------------------------------------------------------------------------
@@ -294,24 +290,6 @@ static void put_question_off(struct mqtt_presence *p)
     }
 }
 
-static void count_arrival(struct mqtt_presence *p)
-{
-    uint64_t now_ms = uv_now(p->config->loop);
-    if (p->arrivals == 0 || now_ms - p->counted_ms > RUSH_MS) {
-        p->counted_ms = now_ms;
-        p->arrivals = 0;
-    }
-    if (++p->arrivals == CROWD) {
-        p->rush_end_ms = now_ms + RUSH_MS;
-        p->arrivals = 0;
-    }
-}
-
-bool mqtt_presence_is_rush(const struct mqtt_presence *p)
-{
-    return uv_now(p->config->loop) < p->rush_end_ms;
-}
-
 static void hear_peer(struct mqtt_presence *p, const char *name, const void *bytes, size_t len,
                       bool kept)
 {
@@ -326,7 +304,6 @@ static void hear_peer(struct mqtt_presence *p, const char *name, const void *byt
         }
         len = 0;
     }
-    count_arrival(p);
     free(take_doubt(p, (struct doubt *)groups_index_find(&p->doubted, name)));
     if (kept && len > 0) {
         add_doubt(p, name);

@@ -48,9 +48,6 @@ bool mqtt_presence_is_withheld(const struct mqtt_presence *presence);
 // Whether the broker keeps the presences of many that may all be about to say the same.
 bool mqtt_presence_is_crowded(const struct mqtt_presence *presence);
 
-// Whether many nodes have come or gone within the last seconds (M5).
-bool mqtt_presence_is_rush(const struct mqtt_presence *presence);
-
 // Whether the topic is one of these; then that has been dealt with. `kept`: by the broker.
 bool mqtt_presence_heard(struct mqtt_presence *presence, const char *topic, const void *bytes,
                          size_t len, bool kept);

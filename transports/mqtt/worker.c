@@ -7,10 +7,8 @@
 // the loop's, with its outcome; so an outcome never needs memory.
 #include "worker.h"
 #include "paho.h"
-#include "rest.h"
 #include "transports/common/clock.h"
 #include "transports/common/thread.h"
-#include "waits.h"
 
 #include <errno.h>
 #include <limits.h>
@@ -30,7 +28,6 @@ enum {
     WINDOW = 16,                     // unconfirmed requests; of publishes the broker may allow less
     WINDOW_QOS0 = 128,               // requests that are done as soon as they are written
     UNANSWERED_MAX = 256,            // requests that a connection may leave unanswered
-    SOCKET_ROOM = 8 * 1024,          // bytes that a socket takes at once: half of Linux's default
 };
 
 // A request that is not answered within this time gives its place to the next one,
@@ -41,6 +38,10 @@ enum {
 #define MOMENT_NS INT64_C(500000000)
 // News that are gathered wait so long for more.
 #define GATHER_NS 3000000
+// Paho's sender is woken this long after the last request, and then at doubling intervals while
+// a request is unanswered (see mqtt_paho_wake_sender()).
+#define WAKE_FIRST_NS INT64_C(5000000)
+#define WAKE_LAST_NS INT64_C(500000000)
 // Others are told within this time that this node has gone.
 #define PARTING_NS INT64_C(1000000000)
 
@@ -66,10 +67,12 @@ struct mqtt_worker {
     unsigned generation; // and the thread
     struct mqtt_limits limits;
     int64_t answered_ns; // when the last request was sent that has been answered
-    size_t unconfirmed;  // in in_flight, and not given up
-    size_t unanswered;   // in in_flight, and given up
-    size_t published;    // in in_flight: publishes of QoS 1, also those that are given up
-    size_t publishes;    // in requests,
+    int64_t wake_ns;     // CLOCK_MONOTONIC, when the sender is woken next; 0: never
+    int64_t wake_interval_ns;
+    size_t unconfirmed; // in in_flight, and not given up
+    size_t unanswered;  // in in_flight, and given up
+    size_t published;   // in in_flight: publishes of QoS 1, also those that are given up
+    size_t publishes;   // in requests,
     size_t publishes_max;
     size_t messages; // in news
     size_t message_bytes;
@@ -195,9 +198,6 @@ static void on_connected(void *context, const struct mqtt_limits *limits)
         worker->connect->limits = *limits;
         mqtt_paho_limit(&worker->paho, limits);
         mqtt_paho_print_address(&worker->paho, worker->connect);
-        if (worker->broker.path == NULL) { // a websocket's own pings hide when MQTT's are due
-            mqtt_rest_begin(worker->connect->terms.keepalive_s);
-        }
         post(worker, worker->connect);
         worker->connect = NULL;
         pthread_cond_signal(&worker->changed);
@@ -369,40 +369,30 @@ static void run_connect(struct mqtt_worker *worker, struct mqtt_item *item)
     pthread_mutex_lock(&worker->lock);
 }
 
-// Whether the socket may be too full for the newest request. Only the library's timers finish such
-// a write. Nothing bounds the bytes of QoS 0 that wait there.
-static bool may_fill_socket(const struct mqtt_worker *worker, const struct mqtt_item *newest)
-{
-    size_t bytes = 0;
-    for (const struct mqtt_item *item = TAILQ_FIRST(&worker->in_flight); item != NULL;
-         item = TAILQ_NEXT(item, entry)) {
-        bytes += strlen(item->text) + item->len;
-    }
-    return bytes > SOCKET_ROOM || newest->is_qos0 || worker->limits.qos == 0;
-}
-
 static void run(struct mqtt_worker *worker, struct mqtt_item *item)
 {
     TAILQ_INSERT_TAIL(&worker->in_flight, item, entry);
-    if (mqtt_rest_is_on() && may_fill_socket(worker, item)) {
-        mqtt_rest_end();
-    }
     worker->unconfirmed++;
     worker->published += item->kind == MQTT_PUBLISH && !item->is_qos0;
     pthread_mutex_unlock(&worker->lock);
     mqtt_paho_submit(&worker->paho, item);
     pthread_mutex_lock(&worker->lock);
+    worker->wake_interval_ns = WAKE_FIRST_NS;
+    worker->wake_ns = monotonic_ns() + WAKE_FIRST_NS;
 }
 
-// Submits the requests that have room, and wakes the library once for all of them.
-static void run_all(struct mqtt_worker *worker, struct mqtt_item *item)
+static bool may_sender_sleep(const struct mqtt_worker *worker)
 {
-    mqtt_waits_hold();
-    do {
-        run(worker, item);
-    } while (worker->phase == CONNECTED && (item = next_request(worker)) != NULL);
+    return worker->phase == CONNECTED && worker->unconfirmed > 0 && worker->wake_ns != 0;
+}
+
+static void wake_sender(struct mqtt_worker *worker)
+{
+    worker->wake_interval_ns *= 2;
+    worker->wake_ns =
+        worker->wake_interval_ns < WAKE_LAST_NS ? monotonic_ns() + worker->wake_interval_ns : 0;
     pthread_mutex_unlock(&worker->lock);
-    mqtt_waits_release();
+    mqtt_paho_wake_sender();
     pthread_mutex_lock(&worker->lock);
 }
 
@@ -434,14 +424,17 @@ static bool is_over(const struct mqtt_worker *worker)
 
 static void wait_until(struct mqtt_worker *worker, int64_t monotonic_ns)
 {
-    const struct timespec until = {.tv_sec = monotonic_ns / 1000000000,
-                                   .tv_nsec = monotonic_ns % 1000000000};
+    const struct timespec until = {.tv_sec = (time_t)(monotonic_ns / 1000000000),
+                                   .tv_nsec = (long)(monotonic_ns % 1000000000)};
     pthread_cond_timedwait(&worker->changed, &worker->lock, &until);
 }
 
 static void wait_for_change(struct mqtt_worker *worker)
 {
-    if (worker->end_by_ns != 0) {
+    if (may_sender_sleep(worker) &&
+        (worker->end_by_ns == 0 || worker->wake_ns < worker->end_by_ns)) {
+        wait_until(worker, worker->wake_ns);
+    } else if (worker->end_by_ns != 0) {
         wait_until(worker, worker->end_by_ns);
     } else if (!TAILQ_EMPTY(&worker->requests)) { // there is no room, and perhaps never will be
         wait_until(worker, monotonic_ns() + PASSED_OVER_NS);
@@ -522,7 +515,9 @@ static void *work(void *context)
         } else if (is_loop_late(worker) && !comes_after_all(worker)) {
             part(worker);
         } else if ((item = next_request(worker)) != NULL) {
-            (item->kind == MQTT_CONNECT ? run_connect : run_all)(worker, item);
+            (item->kind == MQTT_CONNECT ? run_connect : run)(worker, item);
+        } else if (may_sender_sleep(worker) && monotonic_ns() >= worker->wake_ns) {
+            wake_sender(worker);
         } else if (worker->phase != BROKEN) {
             wait_for_change(worker);
         }
@@ -586,12 +581,10 @@ static void init_lock(struct mqtt_worker *worker)
 
 struct mqtt_worker *mqtt_worker_start(const struct mqtt_broker *broker, struct uv_async_s *wake)
 {
-    static pthread_once_t once = PTHREAD_ONCE_INIT;
     struct mqtt_worker *worker = calloc(1, sizeof *worker);
     if (worker == NULL) {
         return NULL;
     }
-    pthread_once(&once, mqtt_paho_prepare);
     init_lock(worker);
     TAILQ_INIT(&worker->requests);
     TAILQ_INIT(&worker->in_flight);

@@ -2,6 +2,7 @@
 #include "child.h"
 
 #include "descriptors.h"
+#include "proxy_variables.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -51,7 +52,7 @@ static _Noreturn void become(const struct child_plan *plan, int input_fd, int fa
         dup2(input_fd, STDERR_FILENO); // /dev/null
     }
     dup2(STDERR_FILENO, STDOUT_FILENO);
-    close_range(STDERR_FILENO + 1, ~0U, CLOSE_RANGE_CLOEXEC);
+    descriptors_close_on_exec();
     descriptors_restore();
     sigemptyset(&none);
     sigprocmask(SIG_SETMASK, &none, NULL);
@@ -170,13 +171,19 @@ static pid_t fork_program(const struct child_plan *plan, int input_fd, int fault
 {
     sigset_t all, before;
     pid_t parent = getpid();
+    struct child_plan completed = *plan;
+    completed.environment = proxy_variables_add_to(plan->environment);
+    if (completed.environment == NULL) {
+        return -1;
+    }
     sigfillset(&all);
     pthread_sigmask(SIG_SETMASK, &all, &before);
     pid_t pid = fork();
     if (pid == 0) {
-        become(plan, input_fd, fault_fd, parent);
+        become(&completed, input_fd, fault_fd, parent);
     }
     int error = errno;
+    free(completed.environment);
     pthread_sigmask(SIG_SETMASK, &before, NULL);
     if (pid > 0) {
         setpgid(pid, pid); // whoever of the two is first

@@ -3,7 +3,11 @@
 
 #include <fcntl.h>
 #include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <string.h>
 #include <sys/resource.h>
+#include <sys/syscall.h>
 #include <unistd.h>
 
 static struct rlimit before;
@@ -64,4 +68,68 @@ int descriptors_count_free(int enough)
         close(held[i]);
     }
     return count;
+}
+
+// --- Close-on-exec -------------------------------------------------------------------------------
+
+// Needs Linux 5.11. musl has no wrapper for the call.
+static bool mark_range(void)
+{
+#ifdef SYS_close_range
+    enum { RANGE_CLOEXEC = 1 << 2 }; // CLOSE_RANGE_CLOEXEC
+    return syscall(SYS_close_range, STDERR_FILENO + 1, ~0U, RANGE_CLOEXEC) == 0;
+#else
+    return false;
+#endif
+}
+
+static void mark_named(const char *name)
+{
+    int fd = 0;
+    for (; *name >= '0' && *name <= '9'; name++) {
+        fd = 10 * fd + (*name - '0');
+    }
+    if (fd > STDERR_FILENO) {
+        fcntl(fd, F_SETFD, FD_CLOEXEC);
+    }
+}
+
+// Needs /proc. opendir() would allocate memory, which is not safe after a fork.
+static bool mark_listed(void)
+{
+    enum { LENGTH_OFFSET = 16, NAME_OFFSET = 19 }; // in the kernel's struct linux_dirent64
+    char entries[4096];
+    long size;
+    int directory = open("/proc/self/fd", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    if (directory < 0) {
+        return false;
+    }
+    while ((size = syscall(SYS_getdents64, directory, entries, sizeof entries)) > 0) {
+        uint16_t length;
+        for (long at = 0; at < size; at += length) {
+            memcpy(&length, entries + at + LENGTH_OFFSET, sizeof length);
+            mark_named(entries + at + NAME_OFFSET);
+        }
+    }
+    close(directory);
+    return size == 0;
+}
+
+// The limit may be 2^30 in a container. The kernel assigns the lowest free number, and the agent
+// never has as many descriptors as the cap.
+static void mark_all_possible(void)
+{
+    enum { CAP = 1 << 20 };
+    struct rlimit limit = {.rlim_cur = CAP};
+    getrlimit(RLIMIT_NOFILE, &limit);
+    for (int fd = STDERR_FILENO + 1; fd < CAP && (rlim_t)fd < limit.rlim_cur; fd++) {
+        fcntl(fd, F_SETFD, FD_CLOEXEC);
+    }
+}
+
+void descriptors_close_on_exec(void)
+{
+    if (!mark_range() && !mark_listed()) {
+        mark_all_possible();
+    }
 }

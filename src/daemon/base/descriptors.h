@@ -18,4 +18,7 @@ int descriptors_count_free(int enough);
 int descriptors_raise(int wanted);
 void descriptors_restore(void); // in a new process; calls the kernel alone
 
+// Marks every descriptor above standard error close-on-exec. Safe between fork() and exec().
+void descriptors_close_on_exec(void);
+
 #endif

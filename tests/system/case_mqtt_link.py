@@ -1,0 +1,71 @@
+# SPDX-License-Identifier: MIT
+"""The agent's connection to its broker: proxy variables and inherited sockets."""
+
+import os
+import pathlib
+import signal
+import sys
+
+from cases import case
+from clock import check
+from processes import free_port
+from world import World
+
+# Runs a command under a seccomp filter that answers close_range (436) with ENOSYS.
+WITHOUT_CLOSE_RANGE = """
+import ctypes, os, struct, sys
+LOAD, JUMP_IF_EQUAL, RETURN = 0x20, 0x15, 0x06
+rules = [(LOAD, 0, 0, 0), (JUMP_IF_EQUAL, 0, 1, 436), (RETURN, 0, 0, 0x50026), (RETURN, 0, 0, 0x7FFF0000)]
+code = ctypes.create_string_buffer(b"".join(struct.pack("HBBI", *rule) for rule in rules))
+prctl, long = ctypes.CDLL(None).prctl, ctypes.c_ulong
+assert prctl(38, long(1), long(0), long(0), long(0)) == 0  # PR_SET_NO_NEW_PRIVS
+assert prctl(22, long(2), struct.pack("HP", len(rules), ctypes.addressof(code))) == 0  # PR_SET_SECCOMP
+os.dup2(os.open("/dev/zero", os.O_RDONLY), 200)  # inherited, and not close-on-exec
+os.execv(sys.argv[1], sys.argv[1:])
+"""
+
+
+def lines(path: pathlib.Path) -> list[str]:
+    return path.read_text().splitlines() if path.exists() else []
+
+
+@case(seconds=4)
+def hook_inherits_no_descriptor(world: World) -> None:
+    """On a kernel without close_range a hook gets only the three standard descriptors."""
+    world.start_broker()
+    path = world.dir / "pid"
+    world.node("a", "--on", f"tag=echo $$ >>{path}; exec sleep 30",
+               prefix=[sys.executable, "-c", WITHOUT_CLOSE_RANGE])
+    hook = pathlib.Path("/proc") / world.wait("hook", 10, lambda: lines(path))[0]
+    world.wait("sleeping hook", 5, lambda: "(sleep) S" in (hook / "stat").read_text())
+    descriptors = {name: os.readlink(hook / "fd" / name) for name in os.listdir(hook / "fd")}
+    check(sorted(descriptors) == ["0", "1", "2"], f"the hook has {descriptors}")
+
+
+@case(seconds=8)
+def proxy_variables(world: World) -> None:
+    """The agent connects directly despite http_proxy. Its hooks and its file of settings still see the
+    variables, also after a reload and after a reload that restarts the process."""
+    world.start_broker()
+    proxy = f"http://127.0.0.1:{free_port()}"
+    path, file = world.dir / "seen", world.dir / "a.conf"
+    script = world.dir / "hook"
+    script.write_text(f'echo "$1 $2 $http_proxy $https_proxy" >>{path}\n')
+
+    def write(stage: str, keepalive: int) -> None:
+        file.write_text(
+            f"keepalive = {keepalive}\n"
+            f'group g {{ on {{ event = "tag,untag" exec = {{"/bin/sh", "{script}", "{stage}", '
+            '"${http_proxy}"} } }\n')
+
+    write("start", 5)
+    node = world.node("a", "-c", str(file), groups=[],
+                      prefix=["env", f"http_proxy={proxy}", f"https_proxy={proxy}/s"])
+    world.await_event("link-up", 10)
+    for stage, keepalive in (("start", 5), ("reload", 5), ("restart", 6)):
+        if stage != "start":
+            write(stage, keepalive)
+            node.send(signal.SIGHUP)
+        expected = f"{stage} {proxy} {proxy} {proxy}/s"
+        world.wait(f"line '{expected}'", 10, lambda line=expected: line in lines(path))
+    world.wait("second connection", 10, lambda: len(world.events("link-up")) == 2)

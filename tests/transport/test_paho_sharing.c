@@ -1,0 +1,274 @@
+// SPDX-License-Identifier: MIT
+// Tests how the MQTT transport uses Paho: the options of its socket, a missed wake-up of Paho's
+// sender thread, and a program that has a Paho client of its own.
+#include "host.h"
+#include "mosquitto.h"
+#include "transports/transports.h"
+
+#include <MQTTAsync.h>
+#include <fcntl.h>
+#include <netinet/tcp.h>
+#include <stdatomic.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/prctl.h>
+#include <sys/syscall.h>
+#include <unistd.h>
+
+static struct mosquitto broker;
+
+static void setup(void)
+{
+    mosquitto_init(&broker);
+    mosquitto_run(&broker, "allow_anonymous true\n");
+}
+
+static void teardown(void)
+{
+    mosquitto_remove(&broker);
+}
+
+static void start_link(struct host *host)
+{
+    host_prepare(host, &transport_mqtt, "a");
+    host->config.address = "127.0.0.1";
+    host->config.port = broker.port;
+    host->config.keepalive_ns = 600 * INT64_C(1000000000);
+    host_open(host);
+    host_join(host, "g");
+    RUN_UNTIL(host->is_up, SOON_MS);
+}
+
+// --- Sockets -------------------------------------------------------------------------------------
+
+// Returns a socket connected to the broker other than `except`, or -1.
+static int find_socket(int except)
+{
+    for (int fd = 0; fd < 256; fd++) {
+        struct sockaddr_in peer = {0};
+        socklen_t len = sizeof peer;
+        if (fd != except && getpeername(fd, (struct sockaddr *)&peer, &len) == 0 &&
+            peer.sin_family == AF_INET && ntohs(peer.sin_port) == broker.port) {
+            return fd;
+        }
+    }
+    return -1;
+}
+
+static bool has_no_delay(int fd)
+{
+    int on = 0;
+    socklen_t len = sizeof on;
+    ck_assert_int_eq(getsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &on, &len), 0);
+    return on != 0;
+}
+
+static bool closes_on_exec(int fd)
+{
+    return (fcntl(fd, F_GETFD) & FD_CLOEXEC) != 0;
+}
+
+START_TEST(the_socket_has_no_delay_and_closes_on_exec)
+{
+    struct host a;
+    start_link(&a);
+    ck_assert(has_no_delay(find_socket(-1)));
+    ck_assert(closes_on_exec(find_socket(-1)));
+    host_stop(&a);
+}
+END_TEST
+
+// --- The program's own client --------------------------------------------------------------------
+
+struct client {
+    MQTTAsync handle;
+    atomic_int successes, failures, messages;
+};
+
+static atomic_int traces;
+
+static void on_trace(enum MQTTASYNC_TRACE_LEVELS level, char *text)
+{
+    traces += level == MQTTASYNC_TRACE_PROTOCOL && contains(text, "own-client");
+}
+
+static void on_success(void *context, MQTTAsync_successData *data)
+{
+    (void)data;
+    ((struct client *)context)->successes++;
+}
+
+static void on_failure(void *context, MQTTAsync_failureData *data)
+{
+    (void)data;
+    ((struct client *)context)->failures++;
+}
+
+static int on_message(void *context, char *topic, int topic_len, MQTTAsync_message *message)
+{
+    (void)topic_len;
+    ((struct client *)context)->messages++;
+    MQTTAsync_freeMessage(&message);
+    MQTTAsync_free(topic);
+    return 1;
+}
+
+// Returns whether the broker has accepted the client. The caller destroys the handle.
+static bool connect_client(struct client *client)
+{
+    char uri[64];
+    MQTTAsync_connectOptions options = MQTTAsync_connectOptions_initializer;
+    *client = (struct client){0};
+    options.MQTTVersion = MQTTVERSION_3_1_1;
+    options.context = client;
+    options.onSuccess = on_success;
+    options.onFailure = on_failure;
+    snprintf(uri, sizeof uri, "tcp://127.0.0.1:%d", broker.port);
+    ck_assert_int_eq(
+        MQTTAsync_create(&client->handle, uri, "own-client", MQTTCLIENT_PERSISTENCE_NONE, NULL), 0);
+    ck_assert_int_eq(MQTTAsync_setCallbacks(client->handle, client, NULL, on_message, NULL), 0);
+    ck_assert_int_eq(MQTTAsync_connect(client->handle, &options), 0);
+    RUN_UNTIL(client->successes + client->failures > 0, SOON_MS);
+    return client->successes > 0;
+}
+
+// What the program can observe of its client.
+struct behaviour {
+    bool has_no_delay, closes_on_exec, is_traced;
+};
+
+static struct behaviour observe(struct client *client, int fd)
+{
+    int messages = client->messages;
+    traces = 0;
+    ck_assert_int_eq(MQTTAsync_subscribe(client->handle, "own", 0, NULL), 0);
+    ck_assert_int_eq(MQTTAsync_send(client->handle, "own", 1, "x", 1, 0, NULL), 0);
+    RUN_UNTIL(client->messages == messages + 1, SOON_MS);
+    return (struct behaviour){has_no_delay(fd), closes_on_exec(fd), traces > 0};
+}
+
+static void assert_same(struct behaviour seen, struct behaviour alone)
+{
+    ck_assert_int_eq(seen.has_no_delay, alone.has_no_delay);
+    ck_assert_int_eq(seen.closes_on_exec, alone.closes_on_exec);
+    ck_assert_int_eq(seen.is_traced, alone.is_traced);
+}
+
+START_TEST(an_own_client_behaves_the_same_beside_a_link)
+{
+    struct host a;
+    struct client client;
+    MQTTAsync_setTraceCallback(on_trace);
+    MQTTAsync_setTraceLevel(MQTTASYNC_TRACE_PROTOCOL);
+    ck_assert(connect_client(&client));
+    int fd = find_socket(-1);
+    const struct behaviour alone = observe(&client, fd);
+    ck_assert(alone.is_traced);
+
+    start_link(&a); // after the client
+    int link_fd = find_socket(fd);
+    ck_assert(closes_on_exec(link_fd));
+    assert_same(observe(&client, fd), alone);
+
+    MQTTAsync_destroy(&client.handle);
+    ck_assert(connect_client(&client)); // after the link
+    fd = find_socket(link_fd);
+    assert_same(observe(&client, fd), alone);
+
+    host_stop(&a);
+    assert_same(observe(&client, fd), alone);
+    MQTTAsync_setTraceLevel(MQTTASYNC_TRACE_ERROR);
+    MQTTAsync_destroy(&client.handle);
+}
+END_TEST
+
+static bool connects_despite_a_dead_proxy(void)
+{
+    struct client client;
+    char proxy[64];
+    snprintf(proxy, sizeof proxy, "http://127.0.0.1:%d", free_port(SOCK_STREAM));
+    setenv("http_proxy", proxy, 1);
+    setenv("PAHO_C_CLIENT_USE_HTTP_PROXY", "TRUE", 1);
+    bool connects = connect_client(&client);
+    MQTTAsync_destroy(&client.handle);
+    unsetenv("http_proxy");
+    return connects;
+}
+
+START_TEST(an_own_client_keeps_its_proxy_beside_a_link)
+{
+    struct host a;
+    ck_assert(!connects_despite_a_dead_proxy());
+    start_link(&a);
+    ck_assert(!connects_despite_a_dead_proxy());
+    host_stop(&a);
+}
+END_TEST
+
+// --- A missed wake-up ----------------------------------------------------------------------------
+
+enum { TRAP_OFF, TRAP_ARMED, TRAP_HOLDING };
+static atomic_int trap;
+
+static bool is_paho_sender(void)
+{
+    char name[16] = "";
+    prctl(PR_GET_NAME, name);
+    return strcmp(name, "MQTTAsync_send") == 0;
+}
+
+// The sender reads the wall clock after it has found its queue empty and before it waits for a
+// signal. An armed trap holds it there, and lengthens its sleep from a second to a minute.
+// NOLINTNEXTLINE(readability-inconsistent-declaration-parameter-name)
+int clock_gettime(clockid_t clock, struct timespec *time)
+{
+#ifdef SYS_clock_gettime64
+    long number = sizeof(time_t) > sizeof(long) ? SYS_clock_gettime64 : SYS_clock_gettime;
+#else
+    long number = SYS_clock_gettime;
+#endif
+    int status = (int)syscall(number, clock, time);
+    if (clock == CLOCK_REALTIME && trap == TRAP_ARMED && is_paho_sender()) {
+        trap = TRAP_HOLDING;
+        while (trap == TRAP_HOLDING) {
+            usleep(1000);
+        }
+        time->tv_sec += 60;
+    }
+    return status;
+}
+
+START_TEST(a_request_is_sent_though_the_sender_missed_its_signal)
+{
+    struct host a;
+    start_link(&a);
+    hosts_run_for(200);
+    trap = TRAP_ARMED;
+    RUN_UNTIL(trap == TRAP_HOLDING, SOON_MS);
+    int64_t sent_ns = now_ns();
+    host_say(&a, "g", "beacon");
+    hosts_run_for(30);
+    trap = TRAP_OFF;
+    RUN_UNTIL(a.proved_ns >= sent_ns, SOON_MS);
+    host_stop(&a);
+}
+END_TEST
+
+int main(void)
+{
+    Suite *suite = suite_create("paho");
+    TCase *tests = tcase_create("paho");
+    tcase_set_timeout(tests, 120);
+    tcase_add_checked_fixture(tests, setup, teardown);
+    suite_add_tcase(suite, tests);
+    tcase_add_test(tests, the_socket_has_no_delay_and_closes_on_exec);
+    tcase_add_test(tests, an_own_client_behaves_the_same_beside_a_link);
+    tcase_add_test(tests, an_own_client_keeps_its_proxy_beside_a_link);
+    tcase_add_test(tests, a_request_is_sent_though_the_sender_missed_its_signal);
+
+    SRunner *runner = srunner_create(suite);
+    srunner_run_all(runner, CK_NORMAL);
+    int failed = srunner_ntests_failed(runner);
+    srunner_free(runner);
+    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
+}

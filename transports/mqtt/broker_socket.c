@@ -1,0 +1,101 @@
+// SPDX-License-Identifier: MIT
+#include "broker_socket.h"
+
+#include <dirent.h>
+#include <fcntl.h>
+#include <netinet/in.h>
+#include <netinet/tcp.h>
+#include <stdlib.h>
+#include <string.h>
+
+// Returns 0 for anything but a bound IP socket.
+static unsigned local_port(int fd)
+{
+    union {
+        struct sockaddr any;
+        struct sockaddr_in ipv4;
+        struct sockaddr_in6 ipv6;
+    } address = {.ipv6 = {0}};
+    socklen_t len = sizeof address;
+    if (getsockname(fd, &address.any, &len) != 0) {
+        return 0;
+    }
+    return address.any.sa_family == AF_INET    ? ntohs(address.ipv4.sin_port)
+           : address.any.sa_family == AF_INET6 ? ntohs(address.ipv6.sin6_port)
+                                               : 0;
+}
+
+// Returns the next IP socket of the process and its local port, or -1 at the end.
+static int next_socket(DIR *descriptors, unsigned *port)
+{
+    const struct dirent *entry;
+    while ((entry = readdir(descriptors)) != NULL) {
+        int fd = (int)strtol(entry->d_name, NULL, 10);
+        if (entry->d_name[0] != '.' && (*port = local_port(fd)) != 0) {
+            return fd;
+        }
+    }
+    return -1;
+}
+
+static bool is_connected_to(int fd, const struct mqtt_addresses *broker)
+{
+    struct sockaddr_storage peer = {0};
+    socklen_t len = sizeof peer;
+    if (getpeername(fd, (struct sockaddr *)&peer, &len) != 0) {
+        return false;
+    }
+    for (size_t i = 0; i < broker->count; i++) {
+        if (broker->list[i].len == len && memcmp(&broker->list[i].socket, &peer, len) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static void enable(int fd, int tcp_option)
+{
+    const int on = 1;
+    setsockopt(fd, IPPROTO_TCP, tcp_option, &on, sizeof on);
+}
+
+void mqtt_socket_prepare(struct mqtt_socket *socket)
+{
+    unsigned port;
+    socket->fd = -1;
+    memset(socket->old_ports, 0, sizeof socket->old_ports);
+    DIR *descriptors = opendir("/proc/self/fd");
+    if (descriptors == NULL) {
+        return;
+    }
+    while (next_socket(descriptors, &port) >= 0) {
+        socket->old_ports[port / 8] |= (uint8_t)(1U << port % 8);
+    }
+    closedir(descriptors);
+}
+
+void mqtt_socket_configure(struct mqtt_socket *socket, const struct mqtt_addresses *broker)
+{
+    unsigned port;
+    int fd, found = 0;
+    DIR *descriptors = opendir("/proc/self/fd");
+    if (descriptors == NULL) {
+        return;
+    }
+    while ((fd = next_socket(descriptors, &port)) >= 0) {
+        bool is_old = (socket->old_ports[port / 8] & 1U << port % 8) != 0;
+        if (!is_old && is_connected_to(fd, broker)) {
+            fcntl(fd, F_SETFD, FD_CLOEXEC);
+            enable(fd, TCP_NODELAY);
+            socket->fd = ++found == 1 ? fd : -1;
+        }
+    }
+    closedir(descriptors);
+}
+
+void mqtt_socket_acknowledge(const struct mqtt_socket *socket)
+{
+    if (socket->fd >= 0) {
+        enable(socket->fd, TCP_QUICKACK); // the kernel resets this option by itself
+    }
+}
