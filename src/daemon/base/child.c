@@ -172,10 +172,11 @@ static pid_t fork_program(const struct child_plan *plan, int input_fd, int fault
     sigset_t all, before;
     pid_t parent = getpid();
     struct child_plan completed = *plan;
-    completed.environment = proxy_variables_add_to(plan->environment);
-    if (completed.environment == NULL) {
+    char **environment = proxy_variables_add_to(plan->environment);
+    if (environment == NULL) {
         return -1;
     }
+    completed.environment = environment;
     sigfillset(&all);
     pthread_sigmask(SIG_SETMASK, &all, &before);
     pid_t pid = fork();
@@ -183,7 +184,7 @@ static pid_t fork_program(const struct child_plan *plan, int input_fd, int fault
         become(&completed, input_fd, fault_fd, parent);
     }
     int error = errno;
-    free(completed.environment);
+    free(environment);
     pthread_sigmask(SIG_SETMASK, &before, NULL);
     if (pid > 0) {
         setpgid(pid, pid); // whoever of the two is first
