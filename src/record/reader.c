@@ -27,15 +27,6 @@ static bool next_line(struct reader *reader)
 
 // --- The first line ------------------------------------------------------------------------------
 
-static int refuse_form(struct reader *reader, const char *version)
-{
-    snprintf(reader->why, sizeof reader->why,
-             "actord %.40s has written it, whose state has other members than that of this "
-             "actor-sim, %s: play it with actor-sim %.40s",
-             version, PACKAGE_VERSION, version);
-    return -1;
-}
-
 static int take_image(struct reader *reader, const char *hex, uint32_t (*draw)(void *context),
                       void *draw_context)
 {
@@ -64,13 +55,14 @@ static int read_head(struct reader *reader, const json_t *head, uint32_t (*draw)
         return refuse(reader, "not the beginning of a record, as `actorctl record` writes it");
     }
     snprintf(present, sizeof present, "%016" PRIx64, image_form());
-    if (strcmp(form, present) != 0) {
-        return refuse_form(reader, version);
-    }
+    snprintf(reader->version, sizeof reader->version, "%s", version);
     snprintf(reader->node, sizeof reader->node, "%s", node);
     snprintf(reader->group, sizeof reader->group, "%s", group);
     reader->steps = json_integer_value(json_object_get(head, "steps"));
-    return take_image(reader, image, draw, draw_context);
+    bool has_same_form = strcmp(form, present) == 0;
+    reader->is_foreign = !has_same_form || strcmp(version, PACKAGE_VERSION) != 0;
+    int status = has_same_form ? take_image(reader, image, draw, draw_context) : 0;
+    return reader->is_foreign ? 0 : status;
 }
 
 int reader_open(struct reader *reader, FILE *file, uint32_t (*draw)(void *context),
@@ -80,7 +72,7 @@ int reader_open(struct reader *reader, FILE *file, uint32_t (*draw)(void *contex
     json_t *head = next_line(reader) ? json_loads(reader->line, 0, NULL) : NULL;
     int status = read_head(reader, head, draw, draw_context);
     json_decref(head);
-    reader->now_ns = status == 0 ? image_time_ns(reader->engine) : 0;
+    reader->now_ns = reader->engine != NULL ? image_time_ns(reader->engine) : 0;
     return status;
 }
 
@@ -92,16 +84,21 @@ void reader_close(struct reader *reader)
 
 // --- The steps -----------------------------------------------------------------------------------
 
+static int check_end(struct reader *reader)
+{
+    return reader->steps_read == reader->steps
+               ? 0
+               : refuse(reader,
+                        "the record ends here, and has not as many steps as its first line says");
+}
+
 int reader_next(struct reader *reader, struct step *step, struct input *input)
 {
     char why[STEP_WHY_MAX];
     if (!next_line(reader)) {
-        return reader->steps_read == reader->steps
-                   ? 0
-                   : refuse(
-                         reader,
-                         "the record ends here, and has not as many steps as its first line says");
+        return check_end(reader);
     }
+    reader->has_refused_line = true;
     if (step_from_line(reader->line, &reader->room, step, input, why) != 0) {
         return refuse(reader, why);
     }
@@ -109,6 +106,72 @@ int reader_next(struct reader *reader, struct step *step, struct input *input)
         return refuse(reader, "at_ns goes back, or is no time at all");
     }
     reader->now_ns = input->now_ns;
+    reader->has_refused_line = false;
     reader->steps_read++;
     return 1;
+}
+
+// --- Printing without an engine ------------------------------------------------------------------
+
+// This part relies only on the keys that every release writes: at_ns, input, hears and did. It must
+// not use the tables of input and message types, which change between releases.
+
+static void print_arguments(json_t *line, FILE *out)
+{
+    const char *key;
+    json_t *value;
+    json_object_foreach(line, key, value)
+    {
+        if (strcmp(key, "at_ns") == 0 || strcmp(key, "input") == 0 || strcmp(key, "next_ns") == 0) {
+            continue;
+        }
+        if (json_is_integer(value)) {
+            fprintf(out, " %s=%" JSON_INTEGER_FORMAT, key, json_integer_value(value));
+        } else if (json_is_string(value) && strcmp(key, "node") == 0) {
+            fprintf(out, " %s", json_string_value(value));
+        } else if (json_is_string(value)) {
+            fprintf(out, " %s=%s", key, json_string_value(value));
+        }
+    }
+}
+
+static bool print_step(json_t *line, FILE *out)
+{
+    json_int_t at_ns;
+    const char *input, *hears = NULL;
+    json_t *did;
+    if (json_unpack(line, "{s:I, s:s, s?s, s:o}", "at_ns", &at_ns, "input", &input, "hears", &hears,
+                    "did", &did) != 0 ||
+        !json_is_array(did)) {
+        return false;
+    }
+    double time_s = (double)at_ns / 1e9;
+    fprintf(out, "%.6f < %s", time_s, hears != NULL ? hears : input);
+    if (hears == NULL) {
+        print_arguments(line, out);
+    }
+    fputc('\n', out);
+    for (size_t i = 0; i < json_array_size(did); i++) {
+        const char *decision = json_string_value(json_array_get(did, i));
+        if (decision == NULL) {
+            return false;
+        }
+        fprintf(out, "%.6f %s\n", time_s, decision);
+    }
+    return true;
+}
+
+int reader_print_rest(struct reader *reader, FILE *out)
+{
+    while (reader->has_refused_line || next_line(reader)) {
+        json_t *line = json_loads(reader->line, 0, NULL);
+        bool is_step = print_step(line, out);
+        json_decref(line);
+        if (!is_step) {
+            return refuse(reader, "not a step: expected a JSON object with at_ns, input and did");
+        }
+        reader->has_refused_line = false;
+        reader->steps_read++;
+    }
+    return check_end(reader);
 }

@@ -16,13 +16,17 @@ struct reader {
     int64_t steps, steps_read;
     int64_t now_ns;
     void *memory;
-    struct engine *engine; // of the reader; it draws from where reader_open() was told
+    struct engine *engine; // owned by the reader; NULL if this build cannot load the recorded state
+    char version[41];      // of the actord that wrote the record
+    bool is_foreign;       // that version, or the layout of its state, differs from this build's
+    bool has_refused_line; // reader_next() has refused `line`
     char node[NAME_MAX_BYTES + 1], group[NAME_MAX_BYTES + 1];
     struct step_room room;
     char why[STEP_WHY_MAX + 128];
 };
 
 // Reads the first line. 0, or -1 with a sentence in `why`; reader_close() is due in both cases.
+// A record of another version opens even if its state cannot be loaded.
 int reader_open(struct reader *reader, FILE *file, uint32_t (*draw)(void *context),
                 void *draw_context);
 void reader_close(struct reader *reader);
@@ -30,5 +34,9 @@ void reader_close(struct reader *reader);
 // Reads the next step, which lasts until the one after it. 1; 0: that was all; -1: a sentence is in
 // `why`.
 int reader_next(struct reader *reader, struct step *step, struct input *input);
+
+// Prints the inputs and decisions of all steps that reader_next() has not returned, from the text
+// of the file alone. Works for a record of any version. Returns 0, or -1 with a message in `why`.
+int reader_print_rest(struct reader *reader, FILE *out);
 
 #endif

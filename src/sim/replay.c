@@ -74,25 +74,52 @@ static bool play_step(struct player *player, FILE *out)
     player->drawn = 0;
     engine_step(player->reader.engine, &player->input, &player->effects);
     size_t len = text_effects(player->did, &player->effects);
+    snprintf(time, sizeof time, "%.6f", (double)player->input.now_ns / 1e9);
     print_input(player, out);
+    print_did(time, step->did, step->did_len, out);
     if (len != step->did_len || memcmp(player->did, step->did, len) != 0 ||
         player->drawn != step->draw_count ||
         engine_deadline_ns(player->reader.engine) != step->next_ns) {
         print_difference(player, len, out);
         return false;
     }
-    snprintf(time, sizeof time, "%.6f", (double)player->input.now_ns / 1e9);
-    print_did(time, player->did, len, out);
     return true;
+}
+
+// Prints the steps that cannot be re-executed, and the reason.
+static enum replay print_rest(struct reader *reader, FILE *out)
+{
+    int line = reader->number;
+    if (reader_print_rest(reader, out) != 0) {
+        return REPLAY_UNREADABLE;
+    }
+    fprintf(out, "%s in group %s: %" PRId64 " inputs, printed as recorded. ", reader->node,
+            reader->group, reader->steps_read);
+    if (reader->is_foreign) {
+        fprintf(out,
+                "The record cannot be re-executed from line %d on: actord %s wrote it under other "
+                "rules than those of this build. Use the actor-sim that came with that actord.\n",
+                line, reader->version);
+    } else {
+        fprintf(out, "Re-execution stopped at the difference in line %d.\n", line);
+    }
+    return REPLAY_DIFFERS;
 }
 
 static enum replay play_all(struct player *player, FILE *out)
 {
+    struct reader *reader = &player->reader;
     int more;
-    while ((more = reader_next(&player->reader, &player->step, &player->input)) > 0) {
+    if (reader->engine == NULL) {
+        return print_rest(reader, out);
+    }
+    while ((more = reader_next(reader, &player->step, &player->input)) > 0) {
         if (!play_step(player, out)) {
-            return REPLAY_DIFFERS;
+            return print_rest(reader, out);
         }
+    }
+    if (reader->has_refused_line && reader->is_foreign) {
+        return print_rest(reader, out);
     }
     return more == 0 ? REPLAY_SAME : REPLAY_UNREADABLE;
 }

@@ -7,8 +7,9 @@
 
 enum replay { REPLAY_SAME, REPLAY_DIFFERS, REPLAY_UNREADABLE };
 
-// Prints each input and what was decided, up to the first difference, and what it comes to. What
-// cannot be read is said in a sentence on `complaints`; `path` names the file there.
+// Prints each input and the recorded decisions, and re-executes them up to the first difference. A
+// record that was written under other rules is printed in full and gives REPLAY_DIFFERS. An error
+// message goes to `complaints`; `path` names the file there.
 enum replay replay(FILE *file, const char *path, FILE *out, FILE *complaints);
 
 #endif

@@ -227,6 +227,45 @@ START_TEST(a_difference_is_found)
     ck_assert(tell());
     ck_assert_int_eq(play(changes[_i][0], changes[_i][1]), REPLAY_DIFFERS);
     ck_assert_ptr_nonnull(strstr(said, "DIFFERENCE at line "));
+    ck_assert_ptr_nonnull(strstr(said, " < stop\n")); // the last input
+}
+END_TEST
+
+// Changes the recorded text in place; `to` is as long as `from`.
+static void overwrite(const char *from, const char *to)
+{
+    char *at = strstr(text, from);
+    ck_assert_ptr_nonnull(at);
+    memcpy(at, to, strlen(from)); // NOLINT(bugprone-not-null-terminated-result): within a string
+}
+
+// How the record of another version may differ: state layout, state, input type, key, decision.
+static const char *const foreign[][2] = {
+    {"\"form\": \"", "\"form\": \"0"},
+    {"\"image\": \"", "\"image\": \"ff"},
+    {"\"input\": \"enable\"", "\"input\": \"retired\""},
+    {"\"packet_max\": ", "\"packet_limit\": "},
+    {"\"did\": [", "\"did\": [\"another\", "},
+};
+
+START_TEST(a_record_of_other_rules_is_printed_in_full)
+{
+    live(3);
+    ck_assert(tell());
+    overwrite("{\"record\": \"0", "{\"record\": \"X");
+    ck_assert_int_eq(play(NULL, NULL), REPLAY_SAME);
+    ck_assert_int_eq(play(foreign[_i][0], foreign[_i][1]), REPLAY_DIFFERS);
+    int inputs = 0;
+    for (const char *at = said; (at = strstr(at, " < ")) != NULL; at++) {
+        inputs++;
+    }
+    ck_assert_int_eq(inputs, count_lines() - 1);
+    ck_assert_ptr_nonnull(strstr(said, " < b ping b a\n"));
+    ck_assert_ptr_nonnull(strstr(said, " < here incarnation=9 b\n"));
+    ck_assert_ptr_nonnull(strstr(said, " tag slot="));
+    ck_assert_ptr_nonnull(strstr(said, "cannot be re-executed"));
+    text[text_len - 9] = '\0';
+    ck_assert_int_eq(play(foreign[_i][0], foreign[_i][1]), REPLAY_UNREADABLE);
 }
 END_TEST
 
@@ -235,7 +274,6 @@ static const struct {
     const char *from, *to, *sentence;
 } forged[] = {
     {"{\"record\"", "{\"recorded\"", "line 1: not the beginning of a record"},
-    {"\"form\": \"", "\"form\": \"0", "whose state has other members"},
     {"\"image\": \"", "\"image\": \"0", "line 1: image is not the state of a node"},
     {"\"image\": \"", "\"image\": \"ff", "line 1: image is not the state of a node"},
     {"\"image\": \"", "\"image\": \"x", "line 1: image is not the state of a node"},
@@ -324,6 +362,7 @@ int main(void)
     tcase_add_loop_test(tests, the_last_thousand_are_always_there, 0, 4);
     tcase_add_loop_test(tests, a_difference_is_found, 0, COUNT(changes));
     tcase_add_loop_test(tests, what_is_forged_is_refused_in_a_sentence, 0, COUNT(forged));
+    tcase_add_loop_test(tests, a_record_of_other_rules_is_printed_in_full, 0, COUNT(foreign));
     tcase_add_test(tests, a_record_that_was_cut_is_refused);
     tcase_add_loop_test(tests, a_state_with_any_byte_changed_ends_in_order, 0, 64);
     tcase_add_test(tests, of_too_many_nodes_there_is_no_record);
