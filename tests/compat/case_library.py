@@ -1,0 +1,96 @@
+# SPDX-License-Identifier: MIT
+"""Programs that were built against 0.2.0 run with this library."""
+import json
+import platform
+import re
+from xml.etree import ElementTree
+
+from cases import case
+from clock import Skip, check
+from processes import ROOT
+from release import LIBRARY, RELEASE, check_present, compile_c, execute, rows
+from world import World
+
+DUMP = RELEASE / "libasyncactor.abi"
+ABI_ERROR, ABI_CHANGE, ABI_INCOMPATIBLE = 3, 4, 8  # bits of abidiff's status
+JSON_TYPES = {bool: "boolean", int: "number", float: "number", str: "string", list: "array", dict: "object"}
+
+
+def require_dumped_platform() -> None:
+    if platform.machine() != "x86_64" or platform.libc_ver()[0] != "glibc":
+        raise Skip("the ABI dump describes x86-64 with glibc")
+
+
+def assert_in_c(world: World, conditions: list[str]) -> None:
+    source = world.dir / "assertions.c"
+    headers = ["stddef.h", *(f"asyncactor/{name}.h" for name in ("actor", "core", "strict", "transport"))]
+    source.write_text("".join([*(f"#include <{header}>\n" for header in headers),
+                               *(f'_Static_assert({holds}, "in 0.2.0, {holds}");\n' for holds in conditions)]))
+    compile_c("-fsyntax-only", source)
+
+
+def library_events(world: World) -> dict[str, set[str]]:
+    """Each event's fields, as KEY:TYPE."""
+    compile_c(RELEASE.parent / "print_events.c", LIBRARY, f"-Wl,-rpath,{LIBRARY.parent}", "-o", world.dir / "print")
+    events = map(json.loads, execute(world.dir / "print").stdout.splitlines())
+    return {event["event"]: {f"{key}:{JSON_TYPES.get(type(value))}" for key, value in event.items()}
+            for event in events}
+
+
+@case(seconds=3)
+def abi_functions(world: World) -> None:
+    """No function has gone or changed its types. New functions and new enumerators at the end pass."""
+    require_dumped_platform()
+
+    def compare(dump: object) -> tuple[int, str]:
+        done = execute("abidiff", "--no-added-syms", "--suppressions", RELEASE.parent / "abi.suppress",
+                       "--headers-dir2", ROOT / "include", dump, LIBRARY)
+        check(not done.returncode & ABI_ERROR, f"abidiff has failed: {done.stderr}")
+        return done.returncode, done.stdout
+
+    status, report = compare(DUMP)
+    check(not status & (ABI_CHANGE | ABI_INCOMPATIBLE), report)
+    planted = world.dir / "planted.abi"
+    planted.write_text(DUMP.read_text().replace("actor_hand_over", "actor_removed"))
+    check(compare(planted)[0] & ABI_INCOMPATIBLE, "abidiff does not report a removed function")
+
+
+@case(seconds=1)
+def abi_constants(world: World) -> None:
+    """Every enumerator keeps its value, including those that no function's signature mentions."""
+    assert_in_c(world, [" == ".join(row.split()) for row in rows("constants.txt")])
+
+
+@case(seconds=1)
+def abi_offsets(world: World) -> None:
+    """Every member keeps its offset. abidiff overlooks a change in a structure that has also grown."""
+    require_dumped_platform()
+    offsets = {f"offsetof(struct {struct.get('name')}, {member[0].get('name')}) == "
+               f"{int(member.get('layout-offset-in-bits')) // 8}"
+               for struct in ElementTree.parse(DUMP).iter("class-decl") if struct.get("name").startswith("actor_")
+               for member in struct.iter("data-member")}
+    check(offsets, "the dump has no structure")
+    assert_in_c(world, sorted(offsets))
+
+
+@case(seconds=8)
+def abi_shorter_event(world: World) -> None:
+    """A program that knows only the first members of an event leads with this library."""
+    header = (ROOT / "include/asyncactor/actor.h").read_text()
+    shorter, cuts = re.subn(r"^    bool again;.*?^};", "};", header, count=1, flags=re.DOTALL | re.MULTILINE)
+    check(cuts == 1, "struct actor_event has no member `again`")
+    (world.dir / "asyncactor").mkdir()
+    (world.dir / "asyncactor/actor.h").write_text(shorter)
+    program, output = world.dir / "leader", world.dir / "output"
+    compile_c(f"-I{world.dir}", ROOT / "examples/leader.c", LIBRARY, f"-Wl,-rpath,{LIBRARY.parent}", "-o", program)
+    with open(output, "wb") as file:
+        world.spawn("old", ["env", f"XDG_RUNTIME_DIR={world.dir}", str(program), "old"], stdout=file)
+    world.wait("turn of the program", 12, lambda: "it is me" in output.read_text())
+
+
+@case(seconds=1)
+def event_fields(world: World) -> None:
+    """Every event keeps its name, its fields and their JSON types."""
+    events = library_events(world)
+    for name, *expected in map(str.split, rows("events.txt")):
+        check_present(f"the event {name}", expected, events.get(name, ()))

@@ -1,0 +1,153 @@
+# SPDX-License-Identifier: MIT
+"""The files that 0.2.0 stored open in this build, with the same contents. The cases work on copies."""
+import datetime
+import json
+import shlex
+import shutil
+from typing import Any
+
+import api
+from cases import case
+from clock import check
+from ctl import ask, ctl, start_agent
+from processes import ACTORD, Node
+from release import RELEASE, execute, rows
+from world import World
+
+STORED = RELEASE / "stored"
+CLUSTER = "9844697a83479059"
+MEMBERS = {"a": "a49e5531f95f7084", "b": "5ce2fe5be6711155", "c": "f6b48d44f9a7bc9f"}
+LOCK_TOKEN = 34
+
+
+def copy_stored(world: World) -> None:
+    for path in STORED.iterdir():
+        shutil.copyfile(path, world.dir / path.name)
+
+
+def start_member(world: World, name: str, *options: str) -> Node:
+    return start_agent(world, name, "--strict", str(world.dir / f"{name}.db"), *options, groups=["released"])
+
+
+def await_ready(world: World, *nodes: Node) -> None:
+    for node in nodes:
+        world.await_event("strict-ready", 10, node=node)
+
+
+def administer(node: Node, *words: str) -> None:
+    done = ctl(node, "strict", *words)
+    check(done.returncode == 0, f"strict {' '.join(words)}: {done.stderr}")
+
+
+def check_same(what: str, found: Any, expected: Any) -> None:
+    """The order of a map's keys does not matter; 1, 1.0 and true differ."""
+    check(json.dumps(found, sort_keys=True) == json.dumps(expected, sort_keys=True),
+          f"{what}: {found!r:.300}; 0.2.0 stored {expected!r:.300}")
+
+
+def check_values(node: Node) -> None:
+    expected = {query: json.loads(value) for query, value in (row.split(" -> ") for row in rows("values.txt"))}
+    expected["dict/long get text"] = "0123456789" * 500
+    for query, value in expected.items():
+        check_same(query, ask(node, "read", *shlex.split(query)).get("answer"), value)
+    holder = ask(node, "read", "lock/nightly", "held")["answer"]
+    check_same("lock/nightly held", [holder["node"], holder["token"]], ["c", LOCK_TOKEN])
+
+
+def check_calls(node: Node) -> None:
+    """Limits, holders and priorities were stored too."""
+    check_same("a fourth job", ask(node, "call", "queue/jobs", "put", '"a fourth"')["result"], "full")
+    held = ask(node, "call", "lock/nightly", "take")
+    check_same("lock/nightly take", [held["result"], held["answer"]], ["held", "c"])
+    ask(node, "call", "pqueue/alarms", "put", "4", "between")
+    check_same("pqueue/alarms", ask(node, "read", "pqueue/alarms", "all")["answer"],
+               ["first", "between", "second", "third", "last"])
+    check_same("counter/orders", ask(node, "call", "counter/orders", "add", "1")["answer"], 1043)
+    taken = ask(node, "call", "lock/new", "take")
+    check(taken["result"] == "done" and taken["index"] > LOCK_TOKEN, f"lock/new take: {taken}")
+
+
+@case(seconds=15)
+def stores_together(world: World) -> None:
+    """The three members resume their cluster. A new member gets all values, and they outlast a new snapshot."""
+    copy_stored(world)
+    nodes = [start_member(world, name, "--strict-expect", "3") for name in MEMBERS]
+    await_ready(world, *nodes)
+    status = ask(nodes[0], "strict", "status")
+    check_same("the cluster", status["cluster"], CLUSTER)
+    check_same("the members", {member["name"]: [member["id"], member["role"]] for member in status["members"]},
+               {name: [identifier, "voter"] for name, identifier in MEMBERS.items()})
+    check_values(nodes[0])
+    nodes.append(start_member(world, "d"))
+    await_ready(world, nodes[-1])
+    check_values(nodes[-1])
+    for node in nodes:
+        administer(node, "snapshot")
+    for node in nodes:
+        node.terminate()
+    for node in nodes:
+        check(node.wait(10) == 0, f"{node.name} has ended with status {node.process.returncode}")
+    nodes = [start_member(world, name, "--strict-expect", "3") for name in MEMBERS]
+    await_ready(world, *nodes)
+    check_values(nodes[1])
+    check_calls(nodes[1])
+
+
+@case(seconds=10)
+def stores_alone(world: World) -> None:
+    """Each member continues alone; c needs its write-ahead log for that."""
+    copy_stored(world)
+    for name in MEMBERS:
+        world.url = f"local:{world.dir}/bus-{name}"
+        node = start_member(world, name, "--strict-expect", "3")
+        administer(node, "solo", "--lose-quorum")
+        await_ready(world, node)
+        check_values(node)
+        check_calls(node)
+        node.kill()
+
+
+@case(seconds=4)
+def store_backup(world: World) -> None:
+    """A new member restores the backup."""
+    copy_stored(world)
+    node = start_member(world, "new")
+    administer(node, "restore", str(world.dir / "backup.db"))
+    await_ready(world, node)
+    check_values(node)
+    check_calls(node)
+
+
+@case(seconds=2)
+def peers_file(world: World) -> None:
+    """The directory keeps its entries. Their dates become yesterday's, since an agent forgets old entries."""
+    yesterday = (datetime.datetime.now(datetime.timezone.utc) - datetime.timedelta(days=1)).date().isoformat()
+    path = world.dir / "peers.json"
+    stored = (STORED / "peers.json").read_text().replace("2026-12-25", yesterday)
+    path.write_text(stored)
+    node = start_agent(world, "gw-01", "--peers", str(path), groups=["released"])
+    world.wait("new peers.json", 10, lambda: path.read_text() != stored)
+    expected = {
+        "gw-02": {"uuid": "0b6f2d1c", "ip": "192.0.2.2", "addresses": [], "tags": {"site": "south", "rack": "7"}},
+        "gw-03": {"uuid": "gw-03", "ip": "2001:db8::3", "addresses": [], "tags": {}, "available": False,
+                  "since": f"{yesterday}T21:56:49.057Z"},
+    }
+    for directory in (api.ask(node.socket, "/v1/groups/released/peers")[1], json.loads(path.read_text())):
+        peers = {peer["name"]: peer for peer in directory["peers"]}
+        for name, entry in expected.items():
+            check_same(name, {key: peers.get(name, {}).get(key) for key in entry}, entry)
+
+
+@case(seconds=1)
+def record(world: World) -> None:
+    """The record prints every input and decision as 0.2.0 did, also if its state has another layout."""
+    original = STORED / "gw-01.record"
+    other_layout = world.dir / "other.record"
+    other_layout.write_text(original.read_text().replace('"form": "', '"form": "0', 1))
+    for path, statuses in ((original, (0, 1)), (other_layout, (1,))):
+        done = execute(ACTORD.with_name("actor-sim"), "--replay", path)
+        check(done.returncode in statuses, f"{path.name}: status {done.returncode}: {done.stderr}")
+        steps = [line for line in done.stdout.splitlines() if line[:1].isdigit()]
+        check_same(path.name, steps, (STORED / "gw-01.trace").read_text().splitlines())
+        verdict = "cannot be re-executed" if done.returncode else "the same decisions"
+        check("50 inputs" in done.stdout and verdict in done.stdout, done.stdout[-300:])
