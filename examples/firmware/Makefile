@@ -3,14 +3,16 @@
 # nodes, whose names have at most 32 bytes:
 NODES = 5
 LIMITS = -DCORE_RING_MAX=$(NODES) -DCORE_NODES_MIN=$(NODES) -DCORE_NAME_MAX=32 -DCORE_VALUE_MAX=8 \
-	-DCORE_PACKET_MAX=512 -DCORE_MEMBERS_MAX=1 -DCORE_EFFECTS_MAX=8 -DCORE_HAS_NOTES=false
+	-DCORE_PACKET_MAX=512 -DCORE_MEMBERS_MAX=1 -DCORE_EFFECTS_MAX=8 -DCORE_HAS_NOTES=false \
+	-DCORE_HAS_LEASE=0
 TOP = ../..
 OUT = .
 CC = arm-none-eabi-gcc
 CFLAGS = -std=gnu11 -Os -fno-inline-functions-called-once -fno-partial-inlining -fno-tree-dominator-opts -flto \
 	-mcpu=cortex-m4 -mthumb -ffunction-sections -fdata-sections -DNDEBUG $(LIMITS) \
 	-I$(TOP)/src/firmware -I$(TOP)/include -I$(TOP)/src
-NO_ROSTER = away drain image index places predecessor publish roster steady wishes
+NO_ROSTER = away candidates drain epoch image index lease lease_facts lease_waits older places publish \
+	roster standby steady wishes
 CORE = $(filter-out $(NO_ROSTER:%=$(TOP)/src/core/%.c),$(wildcard $(TOP)/src/core/*.c)) \
 	$(wildcard $(TOP)/src/wire/*.c $(TOP)/src/firmware/*.c)
 OBJECTS = $(patsubst $(TOP)/%.c,$(OUT)/%.o,$(CORE))

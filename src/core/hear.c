@@ -104,6 +104,10 @@ static void hear_on_channel(struct engine *e, const struct message *m, struct ef
     case MESSAGE_VIEW:
     case MESSAGE_DRAINED:
     case MESSAGE_TELL:
+    case MESSAGE_CLAIM:
+    case MESSAGE_BEAT:
+    case MESSAGE_RELEASE:
+    case MESSAGE_WAIT:
         break;
     }
 }
@@ -117,7 +121,8 @@ void hear_message(struct engine *e, const struct message *m, struct effects *fx)
         if (drain_heard(e, m)) {
             roster_drained(e);
         }
-    } else {
+    } else if (!message_is_of_lease(m->type)) {
         hear_on_channel(e, m, fx);
     }
+    steady_heard(e, m, fx);
 }

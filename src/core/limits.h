@@ -23,7 +23,10 @@
 #define CORE_NAME_MAX 64 // bytes of a node's name
 #endif
 #ifndef CORE_EFFECTS_MAX
-#define CORE_EFFECTS_MAX 20 // more than one step can cause; without views and notes 8 are
+#define CORE_EFFECTS_MAX 26 // more than one step can cause; without views and notes 8 are
+#endif
+#ifndef CORE_HAS_LEASE
+#define CORE_HAS_LEASE 1 // 0 leaves the steady leader's state and messages out
 #endif
 #ifndef CORE_HAS_NOTES
 #define CORE_HAS_NOTES true // decisions are told, for a log

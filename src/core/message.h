@@ -31,6 +31,38 @@ enum message_type {
     MESSAGE_VIEW,    // S1
     MESSAGE_DRAINED, // S4
     MESSAGE_TELL,    // S6: of programs to each other, and not for the engine
+    MESSAGE_CLAIM,   // L2: the sender wants to lead
+    MESSAGE_BEAT,    // L3: the leader's heartbeat
+    MESSAGE_RELEASE, // the sender neither leads nor claims
+    MESSAGE_WAIT,    // L1: the rest of a member's wait for `node`, for newcomers
+};
+
+// Whether the type travels in the views' channel, GROUP/@.
+static inline bool message_is_beside(enum message_type type)
+{
+    return type >= MESSAGE_VIEW;
+}
+
+static inline bool message_is_of_lease(enum message_type type)
+{
+    return CORE_HAS_LEASE && type >= MESSAGE_CLAIM;
+}
+
+// The highest epoch and sequence number: a double holds all integers up to it.
+#define EPOCH_MAX (INT64_C(1) << 53)
+
+// The longest `for`: 2 cycle + 3 gap at their upper bounds, rounded up.
+enum { LEASE_MAX_MS = 200000000 };
+
+// What only a claim, beat, release or wait has.
+struct lease_fields {
+    int64_t seq;        // grows with each such message of one process
+    int64_t heard;      // release: the `seq` of the message that it answers; 0: none
+    uint32_t for_ms;    // the lease; in a release only beside `heir`
+    bool forced;        // claim: L6, the leader is reported as gone
+    bool confirm;       // beat: the deputy is to answer
+    bool offer;         // release: the sender asks for the role (L5)
+    struct name deputy; // beat; or none
 };
 
 struct history {
@@ -59,9 +91,9 @@ struct members {
 
 enum { AWAY_MAX_S = 604800 }; // a week
 
-// The rules that a node of ours follows: 3 are those of this text; what says nothing follows the
-// oldest.
-enum { RULES_PRESENT = 3, RULES_MAX = 1000000 };
+// The rules that a node of ours follows: 3 prove the turn safe, 4 add the lease. A node that names
+// none follows the oldest.
+enum { RULES_SAFE_TURN = 3, RULES_LEASE = 4, RULES_PRESENT = RULES_LEASE, RULES_MAX = 1000000 };
 
 // V1: who runs by a set of parameters. A `vers` that does not tell counts as a group's, as those of
 // earlier nodes of ours do.
@@ -84,26 +116,28 @@ struct message {
     struct name node;       // but of hist; view: who has published it, whoever repeats it
     struct params params;   // vers
     enum use use;           // vers of one of ours: who runs by them
-    uint64_t nonce;         // vers of one of ours, tell: 1 to NONCE_MAX; 0: none
+    uint64_t nonce;         // vers of one of ours, tell, lease messages: 1 to NONCE_MAX; 0: none
     bool unready;           // vers of one of ours: it cannot lead now
     bool asks;              // the same: whether there are Python nodes (J1); the version is 0 then
     bool left;              // the same: its last word
-    bool resigns;           // the same: S7, it has ended its role, since another node is named
-    struct name heir;       // the same: H2, the turn goes to this one; or none
+    bool resigns;           // the same: O2, it has ended its role, since another node is named
+    struct name heir;       // the same: H2, the turn goes to this one; release: L5, the role does
     struct name follows;    // the same: W2, whose turn its sender takes for over; or none
     struct wish wish;       // the same
     uint32_t away_s;        // the same: S5, it may be away for so long; 0: not
-    uint32_t rules;         // the same: which rules it follows; 0: it does not say
+    uint32_t rules;         // the same: which rules it follows, or 0; view: O1
     struct value value;     // ping, hist
     struct history history; // ping, hist: at least one
     int64_t view;           // view: its number, 1 to VIEW_MAX; drained: up to this one
     bool settled;           // view
     bool shared;            // view: S4, it was settled before
     uint32_t turn;          // view: the place of the holder that tells it; 0: another tells it
-    uint32_t steady;        // the same: the place of the steady leader (S7); 0: none
+    uint32_t steady;        // the same: the place of the steady leader (O1); 0: none
     struct members members; // view: at least one
     const uint8_t *data;    // tell: what it says
     size_t data_len;
+    int64_t epoch; // L8. Lease messages: the sender's; vers, view: the highest known; 0: none
+    struct lease_fields lease; // unset in other types
 };
 
 // M2: why a packet changed nothing.

@@ -55,9 +55,23 @@ const char *note_text(enum note note)
     case NOTE_VIEW_OTHER:
         return "S1: a lower view -> mine stays, and no index";
     case NOTE_VIEW_TOO_LONG:
-        return "S1: more members than a message can name -> no view";
+        return "S1: the member list exceeds the limit of 512 members or one packet -> no index and "
+               "no steady leader; split the group or shorten the node names";
     case NOTE_VIEW_HEADLESS:
         return "S3: nobody may be index 1 -> no view";
+    case NOTE_CLAIM:
+        return "L2: no heartbeat from a steady leader -> claim the role";
+    case NOTE_INHERIT:
+        return "L5: the steady leader hands over to this node -> take the role";
+    case NOTE_LEASE_EXPIRED:
+        return "L1: the steady leader's lease has timed out -> treat it as gone";
+    case NOTE_OTHER_LEADER:
+        return "L4: a partition has healed, and the other steady leader has the higher epoch -> "
+               "release the role";
+    case NOTE_FORCED_OUT:
+        return "L6: another node was notified that this one is gone -> release the role";
+    case NOTE_NO_SUCCESSOR:
+        return "L5: the successor does not answer -> keep the role";
     }
     return "?";
 }

@@ -98,3 +98,17 @@ int64_t params_slack_ns(const struct params *p)
 {
     return p->gap_ns / 20 + p->cycle_ns / 1000;
 }
+
+int64_t params_lease_ns(const struct params *params, int64_t wanted_ns)
+{
+    int64_t least_ns = 2 * params->gap_ns, most_ns = least_ns + 2 * params->cycle_ns;
+    return wanted_ns == 0 || wanted_ns > most_ns ? most_ns
+           : wanted_ns < least_ns                ? least_ns
+                                                 : wanted_ns;
+}
+
+int64_t params_beat_ns(const struct params *params, int64_t lease_ns)
+{
+    int64_t share_ns = lease_ns / 20 * 9, turn_ns = params->cycle_ns - params->gap_ns;
+    return share_ns < turn_ns ? share_ns : turn_ns;
+}

@@ -9,6 +9,7 @@
 #include <stdint.h>
 
 #define NS_PER_S INT64_C(1000000000)
+#define NS_PER_MS INT64_C(1000000)
 
 enum { RING_MAX = CORE_RING_MAX }; // the most that `nodes` and `splits` may be
 
@@ -38,5 +39,11 @@ int params_ring_size(const struct params *params); // 2 to RING_MAX
 
 // For late timers and clocks that drift: a tag ends this long before the cycle does.
 int64_t params_slack_ns(const struct params *params);
+
+// L1: a lease of `wanted_ns`, kept within 2 gap and 2 cycle + 2 gap. 0 asks for the longest.
+int64_t params_lease_ns(const struct params *params, int64_t wanted_ns);
+
+// L3: the time between two beats of a leader with this lease.
+int64_t params_beat_ns(const struct params *params, int64_t lease_ns);
 
 #endif

@@ -12,15 +12,17 @@ int64_t promise_told_turn_ns(const struct params *params)
     return 3 * params->gap_ns + params_slack_ns(params);
 }
 
-// By the next view: whoever leads then has to be found first, and names another a gap later.
-int64_t promise_told_steady_ns(const struct params *params)
+// The next candidate in order claims when the notification arrives. A rival that claimed before it
+// read that claim costs one round trip more.
+int64_t promise_killed_ns(const struct params *params, int64_t latency_ns)
 {
-    return promise_told_turn_ns(params) + 2 * params->gap_ns;
+    int64_t claim_ns = latency_ns + params->gap_ns / 4;
+    int64_t settle_ns = 3 * latency_ns > params->gap_ns ? 3 * latency_ns : params->gap_ns;
+    return claim_ns + settle_ns + latency_ns + params_slack_ns(params);
 }
 
-// The role lapses after two cycles and two gaps; the view of the second turn after that names
-// another.
-int64_t promise_steady_ns(const struct params *params)
+// Without a deputy the candidates claim one lease after they read the last beat.
+int64_t promise_silent_ns(const struct params *params, int64_t lease_ns, int64_t latency_ns)
 {
-    return 2 * (params->cycle_ns + params->gap_ns) + 2 * promise_turn_ns(params, params->gap_ns);
+    return lease_ns + promise_killed_ns(params, latency_ns);
 }

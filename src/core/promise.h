@@ -12,9 +12,9 @@ int64_t promise_turn_ns(const struct params *params, int64_t latency_ns);
 // I15: from the death of a holder that the others are told of at once.
 int64_t promise_told_turn_ns(const struct params *params);
 
-// S7: from the death of a steady leader until another is: the others are told of it at once, or
-// nobody tells them.
-int64_t promise_told_steady_ns(const struct params *params);
-int64_t promise_steady_ns(const struct params *params);
+// I19: from the end of a steady leader until the next one. The first holds when the others are
+// notified at once, or the leader releases the role; the second when it only falls silent.
+int64_t promise_killed_ns(const struct params *params, int64_t latency_ns);
+int64_t promise_silent_ns(const struct params *params, int64_t lease_ns, int64_t latency_ns);
 
 #endif

@@ -4,6 +4,8 @@
 #include "handover.h"
 #include "hold.h"
 #include "known.h"
+#include "lease_facts.h"
+#include "steady.h"
 
 // --- Roles, times and members --------------------------------------------------------------------
 
@@ -19,7 +21,7 @@ int64_t engine_tagged_until_ns(const struct engine *e)
 
 int64_t engine_steady_until_ns(const struct engine *e)
 {
-    return e->steady.leads ? earlier(e->steady.end_ns, hold_lease_end_ns(e)) : 0;
+    return steady_until_ns(e);
 }
 
 int64_t engine_settled_until_ns(const struct engine *e)
@@ -30,6 +32,16 @@ int64_t engine_settled_until_ns(const struct engine *e)
 bool engine_may_give(const struct engine *e, struct name heir)
 {
     return handover_may_go_to(e, heir);
+}
+
+bool engine_may_move(const struct engine *e, struct name successor)
+{
+    return steady_may_move(e, successor);
+}
+
+int64_t engine_epoch(const struct engine *e)
+{
+    return highest_epoch(e);
 }
 
 const struct params *engine_params(const struct engine *e)

@@ -13,7 +13,7 @@ void say_heir(struct engine *e, struct name heir, struct effects *fx); // H2
 // W2: with a beacon that follows the head before its time.
 void say_follows(struct engine *e, struct effects *fx);
 
-// S7: says as soon as possible that this node is the steady leader no longer.
+// O2: says as soon as possible that this node is the steady leader no longer.
 void say_resigns(struct engine *e);
 void say_ask(struct engine *e, struct effects *fx); // J1: whether there are Python nodes
 

@@ -6,6 +6,7 @@
 #include "handover.h"
 #include "hold.h"
 #include "join.h"
+#include "lease_facts.h"
 #include "line.h"
 #include "roster.h"
 #include "say.h"
@@ -30,7 +31,8 @@ void speak_not(struct engine *e)
 
 void speak_plan(struct engine *e)
 {
-    if (e->join.phase != PHASE_RUNNING || !e->self.enabled) {
+    if (e->join.phase != PHASE_RUNNING || !e->self.enabled ||
+        (!is_ready(e) && lease_hides_unready(e))) {
         e->own.due_ns = NEVER;
         return;
     }

@@ -89,6 +89,7 @@ static void tell_event(const struct actor_core *core, const struct event *event)
     case EVENT_STEADY:
     case EVENT_UNSTEADY:
     case EVENT_STEADY_PING:
+    case EVENT_STOPPING:
         break;
     }
 }

@@ -5,6 +5,7 @@
 #include "core/away.h"
 #include "core/drain.h"
 #include "core/index.h"
+#include "core/lease_facts.h"
 #include "core/places.h"
 #include "core/publish.h"
 #include "core/roster.h"
@@ -211,13 +212,6 @@ void roster_heard(struct engine *e, const struct message *m, struct effects *fx)
     (void)fx;
 }
 
-void roster_give_steady(struct engine *e, uint32_t heir_place, struct effects *fx)
-{
-    (void)e;
-    (void)heir_place;
-    (void)fx;
-}
-
 void roster_drained(struct engine *e)
 {
     (void)e;
@@ -249,29 +243,6 @@ void roster_answer_due(struct engine *e, struct effects *fx)
 
 void steady_init(struct engine *e)
 {
-    e->steady.who = NODE_ABSENT;
-}
-
-uint32_t steady_heir_place(const struct engine *e)
-{
-    (void)e;
-    return 0;
-}
-
-void steady_forget(struct engine *e)
-{
-    (void)e;
-}
-
-void steady_give_up(struct engine *e, enum untag_reason reason, struct effects *fx)
-{
-    (void)e;
-    (void)reason;
-    (void)fx;
-}
-
-void steady_gave(struct engine *e)
-{
     (void)e;
 }
 
@@ -280,15 +251,31 @@ void steady_link_up(struct engine *e)
     (void)e;
 }
 
-void steady_due(struct engine *e, struct effects *fx)
+void steady_link_down(struct engine *e, enum untag_reason reason, struct effects *fx)
 {
     (void)e;
+    (void)reason;
     (void)fx;
 }
 
-void steady_expire(struct engine *e, struct effects *fx)
+void steady_step_down(struct engine *e, enum untag_reason reason, struct effects *fx)
 {
     (void)e;
+    (void)reason;
+    (void)fx;
+}
+
+void steady_heard(struct engine *e, const struct message *m, struct effects *fx)
+{
+    (void)e;
+    (void)m;
+    (void)fx;
+}
+
+void steady_input(struct engine *e, const struct input *input, struct effects *fx)
+{
+    (void)e;
+    (void)input;
     (void)fx;
 }
 
@@ -297,10 +284,61 @@ void steady_fit(struct engine *e)
     (void)e;
 }
 
+void steady_expire(struct engine *e, struct effects *fx)
+{
+    (void)e;
+    (void)fx;
+}
+
+void steady_due(struct engine *e, bool is_timer, struct effects *fx)
+{
+    (void)e;
+    (void)is_timer;
+    (void)fx;
+}
+
 int64_t steady_due_ns(const struct engine *e)
 {
     (void)e;
     return NEVER;
+}
+
+bool steady_may_move(const struct engine *e, struct name successor)
+{
+    (void)e;
+    (void)successor;
+    return false;
+}
+
+int64_t steady_until_ns(const struct engine *e)
+{
+    (void)e;
+    return 0;
+}
+
+bool holds_lease(const struct engine *e)
+{
+    (void)e;
+    return false;
+}
+
+bool lease_hides_unready(const struct engine *e)
+{
+    (void)e;
+    return false;
+}
+
+bool lease_refers_to(const struct engine *e, node_id id)
+{
+    (void)e;
+    (void)id;
+    return false;
+}
+
+int64_t highest_epoch(const struct engine *e)
+{
+    (void)e;
+    return 0;
 }
 
 struct wish wish_normal(struct wish wish)

@@ -9,6 +9,8 @@
 
 #define SETTLE_MAX_NS (604800 * NS_PER_S) // a week: more than any cycle needs
 
+#define LEASE_BOUNDS "lease must be 2 gap to 2 cycle + 2 gap"
+
 #define DRAIN_MAX_NS (86400 * NS_PER_S)
 
 struct actor_config *actor_config_new(void)
@@ -159,6 +161,18 @@ int actor_config_set_drain(struct actor_config *config, int64_t drain_ns)
     return accept_setting(&config->refusals, __func__);
 }
 
+int actor_config_set_lease(struct actor_config *config, int64_t lease_ns)
+{
+    if (config == NULL) {
+        return refuse_null(REFUSALS_OF(config), __func__);
+    }
+    if (lease_ns < ACTOR_LEASE_SHORTEST) {
+        return refuse(&config->refusals, __func__, LEASE_BOUNDS);
+    }
+    config->lease_ns = lease_ns;
+    return accept_setting(&config->refusals, __func__);
+}
+
 int actor_config_set_prefer(struct actor_config *config, int prefer)
 {
     if (config == NULL) {
@@ -275,7 +289,7 @@ void actor_config_times(const struct actor_config *config, struct actor_times *t
         return;
     }
     const struct params *params = &config->params;
-    int64_t slack_ns = params_slack_ns(params);
+    int64_t slack_ns = params_slack_ns(params), lease_ns = params_lease_ns(params, config->lease_ns);
     *times = (struct actor_times){
         .cycle_ns = params->cycle_ns,
         .gap_ns = params->gap_ns,
@@ -285,10 +299,37 @@ void actor_config_times(const struct actor_config *config, struct actor_times *t
         .drain_ns = config->drain_ns,
         .told_turn_ns = promise_told_turn_ns(params),
         .turn_ns = promise_turn_ns(params, params->gap_ns),
-        .told_steady_ns = promise_told_steady_ns(params),
-        .steady_ns = promise_steady_ns(params),
+        .told_steady_ns = promise_killed_ns(params, params->gap_ns),
+        .steady_ns = promise_silent_ns(params, lease_ns, params->gap_ns),
         .turns_a_day = 86400e9 / (double)(params->cycle_ns - params->gap_ns),
     };
+}
+
+int64_t actor_config_steady_time(const struct actor_config *config, enum actor_steady_time which)
+{
+    if (config == NULL) {
+        return 0;
+    }
+    const struct params *params = &config->params;
+    int64_t lease_ns = params_lease_ns(params, config->lease_ns);
+    switch (which) {
+    case ACTOR_TIME_LEASE:
+        return lease_ns;
+    case ACTOR_TIME_HEARTBEAT:
+        return params_beat_ns(params, lease_ns);
+    case ACTOR_TIME_FAILOVER_PROMPT:
+        return promise_killed_ns(params, params->gap_ns / 4);
+    case ACTOR_TIME_FAILOVER_SILENT:
+        return promise_silent_ns(params, lease_ns, params->gap_ns / 4);
+    }
+    return 0;
+}
+
+static const char *lease_fault(const struct actor_config *config)
+{
+    bool is_allowed = config->lease_ns <= 0 ||
+                      params_lease_ns(&config->params, config->lease_ns) == config->lease_ns;
+    return is_allowed ? NULL : LEASE_BOUNDS;
 }
 
 static const char *settle_fault(const struct actor_config *config)
@@ -303,6 +344,7 @@ static const char *settle_fault(const struct actor_config *config)
 static const char *config_fault(const struct actor_config *config)
 {
     const char *fault = params_fault(&config->params);
+    fault = fault != NULL ? fault : lease_fault(config);
     return fault != NULL ? fault : settle_fault(config);
 }
 

@@ -13,6 +13,7 @@ struct actor_config {
     struct params params;
     bool locked, enabled, raw, recorded;
     int64_t settle_ns; // 0: as the parameters have it
+    int64_t lease_ns;  // or ACTOR_LEASE_LONGEST, ACTOR_LEASE_SHORTEST
     struct wish wish;
     int64_t drain_ns;
     enum takeover takeover;

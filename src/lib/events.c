@@ -134,6 +134,8 @@ static enum actor_event_type public_type(enum event_type type)
         return ACTOR_EVENT_UNSTEADY;
     case EVENT_STEADY_PING:
         return ACTOR_EVENT_STEADY_PING;
+    case EVENT_STOPPING:
+        return ACTOR_EVENT_STOPPING;
     case EVENT_NAME_TAKEN:
         break;
     }
@@ -158,12 +160,14 @@ void events_tell(const struct listener *to, const struct event *from, uint32_t m
     strings.used = 0;
     struct actor_event event = new_event(to, public_type(from->type));
     event.slot = from->slot;
+    event.epoch = (uint64_t)from->epoch;
     event.value = value_text(&strings, from->value);
     event.ring = keep_all(&strings, strings.ring, &from->ring);
     event.remote = keep_all(&strings, strings.remote, &from->remote);
     event.roster = keep_members(&strings, &from->roster);
     event.by = event.leader = event.member = keep(&strings, from->who);
-    if (from->type == EVENT_TAG || from->type == EVENT_RENEW || from->type == EVENT_STEADY) {
+    if (from->type == EVENT_TAG || from->type == EVENT_RENEW || from->type == EVENT_STEADY ||
+        from->type == EVENT_STOPPING) {
         event.until_ns = from->until_ns;
         event.again = from->type == EVENT_RENEW || (from->type == EVENT_STEADY && was_steady);
     } else if (from->type == EVENT_UNTAG || from->type == EVENT_UNSTEADY) {
@@ -243,7 +247,12 @@ enum actor_log_level events_level(enum note note)
     case NOTE_VIEW_MISSED:
     case NOTE_OLDER_RULES:
     case NOTE_PARAMS_LOCKED:
+    case NOTE_NO_SUCCESSOR:
         return ACTOR_LOG_WARNING;
+    case NOTE_LEASE_EXPIRED:
+    case NOTE_OTHER_LEADER:
+    case NOTE_FORCED_OUT:
+        return ACTOR_LOG_NOTICE;
     case NOTE_MET:
         return ACTOR_LOG_INFO;
     case NOTE_OWN_NAME: // its drop is logged
@@ -263,6 +272,8 @@ enum actor_log_level events_level(enum note note)
     case NOTE_VIEW_DEAF:
     case NOTE_VIEW_NEW:
     case NOTE_VIEW_OTHER:
+    case NOTE_CLAIM:
+    case NOTE_INHERIT:
         break;
     }
     return ACTOR_LOG_DEBUG;

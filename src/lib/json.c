@@ -464,6 +464,7 @@ static const struct {
     [ACTOR_EVENT_LOCK] = {"lock", put_shared},
     [ACTOR_EVENT_UNLOCK] = {"unlock", put_shared},
     [ACTOR_EVENT_CHANGE] = {"change", put_shared},
+    [ACTOR_EVENT_STOPPING] = {"stopping", put_until},
 };
 
 static bool is_known(enum actor_event_type type)
@@ -480,6 +481,9 @@ static void put_details(struct out *out, const struct actor_event *event)
 {
     if (is_known(event->type) && kinds[event->type].put != NULL) {
         kinds[event->type].put(out, event);
+    }
+    if (event->epoch != 0) {
+        put_int(out, "epoch", (int64_t)event->epoch);
     }
     if (event->term != 0) {
         put_int(out, "term", (int64_t)event->term);

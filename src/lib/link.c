@@ -379,7 +379,9 @@ static void on_overrun(void *host, uint64_t count)
     struct actor_link *link = host;
     for (struct link_seat *seat = link->seats.first; seat != NULL; seat = seat->next) {
         seat->ops->overrun(seat, count);
+        step(link, seat, &(struct input){.type = INPUT_OVERRUN, .now_ns = link_now_ns()});
     }
+    link_settle(link);
 }
 
 static void on_closed(void *host)

@@ -143,6 +143,7 @@ static struct news news_of(const struct letter *letter)
     case ACTOR_EVENT_STRICT_FOREIGN:
     case ACTOR_EVENT_STRICT_LOST:
     case ACTOR_EVENT_CHANGE:
+    case ACTOR_EVENT_STOPPING:
         break;
     }
     return (struct news){NO_ROLE, GOES_ON};
@@ -191,6 +192,7 @@ static bool shorten(struct mailbox *mailbox, struct letter *letter)
     }
     if (news.word == BEGINS && then == GOES_ON) {
         letter->event.until_ns = next->event.until_ns;
+        letter->event.epoch = next->event.epoch;
         drop(mailbox, next);
         return true;
     }

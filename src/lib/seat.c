@@ -110,6 +110,9 @@ static void note_event(struct actor *actor, const struct event *event)
         if (name_equal(event->who, name_of(actor->leader))) {
             actor->leader[0] = '\0';
         }
+        if (name_equal(event->who, name_of(actor->steady_leader))) {
+            actor->steady_leader[0] = '\0';
+        }
         break;
     case EVENT_NAME_TAKEN:
         actor->silent = true;
@@ -122,6 +125,7 @@ static void note_event(struct actor *actor, const struct event *event)
     case EVENT_RECOVER:
     case EVENT_DEAF:
     case EVENT_ROSTER:
+    case EVENT_STOPPING:
         break;
     }
 }
@@ -149,9 +153,7 @@ static void carry_send(struct actor *actor, const struct message *message)
         link_log(link, ACTOR_LOG_ERROR, "%s: a message is too long to send", actor->group);
         return;
     }
-    bool is_beside = message->type == MESSAGE_VIEW || message->type == MESSAGE_DRAINED ||
-                     message->type == MESSAGE_TELL;
-    const char *channel = is_beside ? actor->views : actor->group;
+    const char *channel = message_is_beside(message->type) ? actor->views : actor->group;
     len = packet_seal(link, channel, packet, len);
     actor->beacons_sent += message->type == MESSAGE_PING;
     int error = link->ops->send(link->transport, channel, packet, len);
@@ -299,9 +301,22 @@ static void tell_proof(struct actor *actor, int64_t now_ns)
     }
 }
 
+// L8: the two clocks drift apart only when the wall clock is set, so this input is rare.
+static void update_wall_clock(struct actor *actor, int64_t now_ns)
+{
+    enum { TOLERANCE_US = 100000 };
+    int64_t offset_us = events_time_ms() * 1000 - link_now_ns() / 1000;
+    if (llabs(offset_us - actor->clock_offset_us) > TOLERANCE_US) {
+        actor->clock_offset_us = offset_us;
+        step_with(actor, &(struct input){.type = INPUT_CLOCK, .now_ns = now_ns, .number = offset_us},
+                  NULL);
+    }
+}
+
 static void step_engine(struct actor *actor, const struct input *input)
 {
     tell_proof(actor, input->now_ns);
+    update_wall_clock(actor, input->now_ns);
     step_with(actor, input, NULL);
 }
 
@@ -372,7 +387,7 @@ static void hear_tell(struct actor *actor, const struct message *tell)
 static void meet_those(struct peers *peers, const struct message *m)
 {
     bool is_its_own = m->type == MESSAGE_INIT || m->type == MESSAGE_PING ||
-                      (m->type == MESSAGE_VERS && m->nonce != 0 && !m->left);
+                      m->type == MESSAGE_BEAT || (m->type == MESSAGE_VERS && m->nonce != 0 && !m->left);
     if (is_its_own) {
         peers_heard(peers, m->node);
     }
@@ -570,6 +585,22 @@ static void run_request(struct actor *actor, enum request request)
     case REQUEST_DRAINED:
         input.type = INPUT_DRAINED;
         break;
+    case REQUEST_MOVE:
+        input.type = INPUT_MOVE;
+        input.name = name_of(orders->successor);
+        break;
+    case REQUEST_EPOCH:
+        input.type = INPUT_EPOCH;
+        input.number = orders->epoch;
+        break;
+    case REQUEST_RETAIN:
+    case REQUEST_RELEASE:
+        input.type = INPUT_RETAIN;
+        if (request == REQUEST_RELEASE) {
+            step_engine(actor, &input);
+        }
+        input.number = actor->retains_lease;
+        break;
     case REQUEST_LEAVE:
     case REQUESTS:
         return;
@@ -662,6 +693,7 @@ static struct engine *new_engine(struct actor *actor, const struct actor_config 
         .lingers = link->ops->lingers,
         // Whoever may write to the channel could say that a leader has gone.
         .takeover = link->seal != NULL ? TAKEOVER_SLOT : config->takeover,
+        .steady_lease_ns = config->lease_ns,
         .has_roster = has_roster,
         .settle_ns = config->settle_ns,
         .wish = config->wish,
@@ -757,6 +789,11 @@ static void keep_text(char to[NAME_MAX_BYTES + 1], const char *name)
 void seat_tell(struct actor *actor, struct actor_event *event)
 {
     const char *mine = actor->link->config.name;
+    actor->term = event->term > actor->term ? event->term : actor->term;
+    if (event->type == ACTOR_EVENT_STEADY || event->type == ACTOR_EVENT_UNSTEADY ||
+        event->type == ACTOR_EVENT_STEADY_PING) {
+        event->epoch = event->term;
+    }
     if (event->type == ACTOR_EVENT_TAG || event->type == ACTOR_EVENT_PING) {
         keep_text(actor->leader, event->type == ACTOR_EVENT_TAG ? mine : event->leader);
     } else if (event->type == ACTOR_EVENT_STEADY || event->type == ACTOR_EVENT_STEADY_PING) {

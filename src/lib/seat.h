@@ -28,6 +28,10 @@ enum request {
     REQUEST_GIVE,
     REQUEST_AWAY,
     REQUEST_DRAINED,
+    REQUEST_MOVE,
+    REQUEST_EPOCH,
+    REQUEST_RETAIN,
+    REQUEST_RELEASE,
     REQUEST_LEAVE, // for good: nothing comes after it
     REQUESTS
 };
@@ -40,6 +44,8 @@ struct orders {
     struct params params;
     char heir[NAME_MAX_BYTES + 1];
     int64_t away_ns;
+    char successor[NAME_MAX_BYTES + 1];
+    int64_t epoch;
 };
 
 struct drops {
@@ -77,6 +83,9 @@ struct actor {
     bool silent;                          // for good (J5)
     bool tells_raw;                       // the program wants each message
     bool is_unproven;                     // J3: the last turn did not stand, and the log knows
+    bool retains_lease; // L7
+    int64_t clock_offset_us; // L8: the wall clock, as the engine knows it
+    uint64_t term; // of a strict group, as last reported
     uint32_t others;                      // that are members
     int64_t proof_ns;                     // J3: the last proof that the engine was told of,
     int64_t said_ns;                      // and when it last did something that has one

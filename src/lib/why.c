@@ -111,7 +111,7 @@ static void say_gone(const struct story *story, const struct event *event)
         had_turn ? free_turn(takeover) : "it is no member any longer");
 }
 
-// It is told again with each turn.
+// The event is repeated with each heartbeat.
 static void say_steady(const struct story *story, struct name who, bool is_me)
 {
     char *steady = story->why->steady;
@@ -119,7 +119,7 @@ static void say_steady(const struct story *story, struct name who, bool is_me)
     if (!name_equal(present, name_of(steady))) {
         keep_name(steady, present);
         who = is_me ? name_of("this node") : who;
-        say(story, WHY_STEADY, "%.*s was appointed -> it is the steady leader", NAME(who));
+        say(story, WHY_STEADY, "%.*s holds the lease -> it is the steady leader", NAME(who));
     }
 }
 
@@ -184,6 +184,7 @@ static void take_event(const struct story *story, const struct event *event)
     case EVENT_RECOVER:
     case EVENT_DEAF: // its note says more
     case EVENT_ROSTER:
+    case EVENT_STOPPING:
         break;
     }
 }
@@ -227,6 +228,12 @@ static const struct {
                             "there are more members than a message can name -> no index"},
     [NOTE_VIEW_HEADLESS] = {WHY_INDEX, false,
                             "nobody may be index 1 -> no index, and no steady leader"},
+    [NOTE_CLAIM] = {WHY_STEADY, false, "no heartbeat from a steady leader -> this node claims the role"},
+    [NOTE_INHERIT] = {WHY_STEADY, false, "the steady leader hands over -> this node takes the role"},
+    [NOTE_LEASE_EXPIRED] = {WHY_STEADY, true, "sent no heartbeat for a whole lease -> it is gone"},
+    [NOTE_OTHER_LEADER] = {WHY_STEADY, true, "leads too, with a higher epoch -> this node yields"},
+    [NOTE_FORCED_OUT] = {WHY_STEADY, true, "was notified that this node is gone -> this node yields"},
+    [NOTE_NO_SUCCESSOR] = {WHY_STEADY, true, "did not answer the hand-over -> this node keeps the role"},
 };
 
 // Whether the turn is that of the node which the note names; it is told as an event a gap later.

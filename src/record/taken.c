@@ -23,6 +23,11 @@ static const struct taken_words words[TAKEN_TYPES] = {
     [INPUT_GIVE] = {.input = "give", .bytes = "node", .is_name = true},
     [INPUT_AWAY] = {.input = "away", .numbers = {"span_ns"}},
     [INPUT_DRAINED] = {.input = "drained"},
+    [INPUT_OVERRUN] = {.input = "overrun"},
+    [INPUT_CLOCK] = {.input = "clock", .numbers = {"offset_us"}},
+    [INPUT_EPOCH] = {.input = "epoch", .numbers = {"epoch"}},
+    [INPUT_MOVE] = {.input = "move", .bytes = "node", .is_name = true},
+    [INPUT_RETAIN] = {.input = "retain", .numbers = {"retains"}},
     [INPUT_STOP] = {.input = "stop"},
 };
 
@@ -78,11 +83,18 @@ struct taken taken_from(const struct input *input, const struct heard *heard)
         keep_name(&taken, input->peer.name);
         break;
     case INPUT_GIVE:
+    case INPUT_MOVE:
         keep_name(&taken, input->name);
         break;
     case INPUT_AWAY:
         taken.numbers[0] = input->span_ns;
         break;
+    case INPUT_CLOCK:
+    case INPUT_EPOCH:
+    case INPUT_RETAIN:
+        taken.numbers[0] = input->number;
+        break;
+    case INPUT_OVERRUN:
     case INPUT_TIMER:
     case INPUT_LINK_DOWN:
     case INPUT_ENABLE:
@@ -153,6 +165,13 @@ static const char *read_name(const struct taken *taken, struct name *name)
     return name_is_valid(*name) ? NULL : "not a node's name";
 }
 
+static const char *read_number(const struct taken *taken, int64_t least, int64_t most,
+                               struct input *input)
+{
+    input->number = taken->numbers[0];
+    return input->number >= least && input->number <= most ? NULL : "a number is out of range";
+}
+
 const char *taken_to_input(const struct taken *taken, struct taken_room *room, struct input *input)
 {
     *input = (struct input){.type = taken->type, .now_ns = taken->now_ns};
@@ -179,6 +198,15 @@ const char *taken_to_input(const struct taken *taken, struct taken_room *room, s
         return input->span_ns >= 0 && input->span_ns <= AWAY_MAX_S * NS_PER_S
                    ? NULL
                    : "a node may be away for 0 to 604800 s";
+    case INPUT_MOVE:
+        return taken->len > 0 ? read_name(taken, &input->name) : NULL;
+    case INPUT_CLOCK:
+        return read_number(taken, -EPOCH_MAX, EPOCH_MAX, input);
+    case INPUT_EPOCH:
+        return read_number(taken, 0, EPOCH_MAX, input);
+    case INPUT_RETAIN:
+        return read_number(taken, 0, 1, input);
+    case INPUT_OVERRUN:
     case INPUT_TIMER:
     case INPUT_LINK_DOWN:
     case INPUT_ENABLE:

@@ -85,9 +85,20 @@ static void put_wish(struct out *out, const struct wish *wish)
     put(out, wish->preempt ? " preempt" : "");
 }
 
+// Epochs and sequence numbers follow the clocks, and would only clutter a trace.
+static void put_lease(struct out *out, const struct message *m)
+{
+    put_name(out, m->type == MESSAGE_WAIT ? " for " : "", m->type == MESSAGE_WAIT ? m->node : NAME_NONE);
+    put_name(out, m->lease.deputy.len > 0 ? " deputy " : "", m->lease.deputy);
+    put_name(out, m->heir.len > 0 ? " heir " : "", m->heir);
+    put(out, m->lease.forced ? " forced" : "");
+    put(out, m->lease.confirm ? " late" : "");
+    put(out, m->lease.offer ? " offer" : m->lease.heard > 0 ? " heard" : "");
+}
+
 static void put_message(struct out *out, const struct message *m)
 {
-    static const char *const types[] = {"init", "vers", "ping", "hist", "view", "drained", "tell"};
+    static const char *const types[] = {"init", "vers", "ping", "hist", "view", "drained", "tell", "claim", "beat", "release", "wait"};
     put(out, types[m->type]);
     put_history(out, &m->history);
     if (m->type == MESSAGE_VIEW) {
@@ -96,6 +107,8 @@ static void put_message(struct out *out, const struct message *m)
         put_numbers(out, " waits", m->members.waits, m->members.count + 1);
         put_numbers(out, " away", m->members.away_s, m->members.count);
         put(out, m->shared ? " shared" : "");
+    } else if (message_is_of_lease(m->type)) {
+        put_lease(out, m);
     } else if (m->type == MESSAGE_DRAINED) {
         put_format(out, " %" PRId64, m->view);
     } else if (m->type == MESSAGE_VERS && m->asks) {
@@ -208,6 +221,9 @@ static void put_event(struct out *out, const struct event *event)
         break;
     case EVENT_STEADY_PING:
         put_name(out, "steady-ping ", event->who);
+        break;
+    case EVENT_STOPPING:
+        put(out, event->until_ns > 0 ? "stopping" : "stopped");
         break;
     case EVENT_NAME_TAKEN:
         put(out, "name-taken");

@@ -68,6 +68,7 @@ static uint64_t view_bytes(const struct message *m)
         bytes += text_bytes(m->members.names[i].len);
     }
     const struct members *members = &m->members;
+    bytes += (m->rules > 0 ? 7U : 0) + (m->epoch > 0 ? 15U : 0);
     return bytes + list_bytes("wishes", members->wishes, members->count) +
            list_bytes("waits", members->waits, members->count + 1) + (m->shared ? 8 : 0) +
            (m->turn > 0 ? 5 + head_bytes(m->turn) : 0) +
@@ -79,6 +80,18 @@ static uint64_t wish_bytes(const struct wish *wish)
 {
     return (wish->prefer > 0 ? 7 + head_bytes(wish->prefer) : 0) + (wish->never ? 7 : 0) +
            (wish->preempt ? 9 : 0);
+}
+
+// Counts nonce and epoch at their usual nine bytes.
+static uint64_t lease_bytes(const struct message *m)
+{
+    const struct lease_fields *lease = &m->lease;
+    return (m->type == MESSAGE_RELEASE ? 3U : m->type == MESSAGE_CLAIM ? 1U : 0) + 15 + 15 + 4 +
+           head_bytes((uint64_t)lease->seq) + (lease->for_ms > 0 ? 4 + head_bytes(lease->for_ms) : 0) +
+           (lease->deputy.len > 0 ? 7 + text_bytes(lease->deputy.len) : 0) +
+           (m->heir.len > 0 ? 5 + text_bytes(m->heir.len) : 0) +
+           (lease->heard > 0 ? 6 + head_bytes((uint64_t)lease->heard) : 0) + (lease->forced ? 8 : 0) +
+           (lease->confirm ? 6 : 0) + (lease->offer ? 7 : 0);
 }
 
 // Counts a message's bytes as CBOR: keys as PROTOCOL.md has them, `t` and its type in 7 bytes.
@@ -96,7 +109,7 @@ static uint64_t message_bytes(const struct message *m)
         return bytes + node + 8 + head_bytes((uint64_t)m->params.version) + 6 +
                (uint64_t)params_float_bytes((double)m->params.cycle_ns / 1e9) + 1 + 4 +
                (uint64_t)params_float_bytes((double)m->params.gap_ns / 1e9) + 1 + 7 + 8 + 8 + 2 +
-               10 + 15 + (m->unready ? 7 : 0) + (m->left ? 6 : 0) + (m->resigns ? 8 : 0) +
+               10 + 15 + (m->epoch > 0 ? 15 : 0) + (m->unready ? 7 : 0) + (m->left ? 6 : 0) + (m->resigns ? 8 : 0) +
                (m->heir.len > 0 ? 5 + text_bytes(m->heir.len) : 0) +
                (m->follows.len > 0 ? 8 + text_bytes(m->follows.len) : 0) + wish_bytes(&m->wish) +
                (m->away_s > 0 ? 5 + head_bytes(m->away_s) : 0);
@@ -108,6 +121,11 @@ static uint64_t message_bytes(const struct message *m)
         return bytes + node + view_bytes(m);
     case MESSAGE_DRAINED:
         return bytes + 3 + node + 5 + head_bytes((uint64_t)m->view);
+    case MESSAGE_CLAIM:
+    case MESSAGE_BEAT:
+    case MESSAGE_RELEASE:
+    case MESSAGE_WAIT:
+        return bytes + node + lease_bytes(m);
     case MESSAGE_TELL:
         break; // never of an engine
     }
@@ -263,6 +281,7 @@ static void see_event(struct measure *m, const struct news *news)
     case EVENT_DEAF:
     case EVENT_ROSTER:
     case EVENT_STEADY_PING:
+    case EVENT_STOPPING:
     case EVENT_NAME_TAKEN:
         break;
     }

@@ -30,7 +30,7 @@ static struct name keep(char **at, struct name name)
 
 static size_t names_len(const struct message *m)
 {
-    size_t len = m->node.len + m->heir.len + m->follows.len;
+    size_t len = m->node.len + m->heir.len + m->follows.len + m->lease.deputy.len;
     for (size_t i = 0; i < m->history.count; i++) {
         len += m->history.names[i].len;
     }
@@ -72,6 +72,7 @@ struct packet *packet_new(const struct message *m)
     packet->message.node = keep(&at, m->node);
     packet->message.heir = keep(&at, m->heir);
     packet->message.follows = keep(&at, m->follows);
+    packet->message.lease.deputy = keep(&at, m->lease.deputy);
     for (size_t i = 0; i < m->history.count; i++) {
         packet->message.history.names[i] = keep(&at, m->history.names[i]);
     }

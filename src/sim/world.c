@@ -116,21 +116,15 @@ static void deliver(struct world *w, struct chance *chance, int from, int to, st
                                         .life = w->nodes[to].life});
 }
 
-// Not in the group's own channel.
-static bool is_beside(enum message_type type)
-{
-    return type == MESSAGE_VIEW || type == MESSAGE_DRAINED;
-}
-
 static bool is_parted(const struct world *w, int from, int to, enum message_type type)
 {
-    return is_beside(type) && from >= 0 && w->nodes[from].part != w->nodes[to].part;
+    return message_is_beside(type) && from >= 0 && w->nodes[from].part != w->nodes[to].part;
 }
 
 static void pass_on(struct world *w, int from, int island, struct packet *packet)
 {
     enum message_type type = packet_input(packet).message->type;
-    struct chance *chance = is_beside(type) ? &w->view_chance : &w->chance;
+    struct chance *chance = message_is_beside(type) ? &w->view_chance : &w->chance;
     for (int to = 0; to < w->count; to++) {
         const struct member *member = &w->nodes[to];
         bool hears = member->engine != NULL && member->up && !member->cut &&
@@ -547,6 +541,7 @@ void world_start(struct world *w, int index)
         .lease_ns = w->config.lease_ns,
         .echoes = w->config.echoes,
         .takeover = w->config.takeover,
+        .steady_lease_ns = w->config.steady_lease_ns > 0 ? w->config.steady_lease_ns : 1,
         .has_roster = w->config.has_roster,
         .settle_ns = w->config.settle_ns,
         .wish = member->wish,
@@ -690,6 +685,15 @@ void world_give(struct world *w, int index, int heir)
         tell(w, NEWS_GIVES, index, NULL);
     }
     step(w, index, (struct input){.type = INPUT_GIVE, .name = name});
+}
+
+void world_move_role(struct world *w, int index, int successor)
+{
+    const struct name name = name_of(w->nodes[successor].name);
+    if (engine_may_move(w->nodes[index].engine, name)) {
+        tell(w, NEWS_GIVES, index, NULL);
+        step(w, index, (struct input){.type = INPUT_MOVE, .name = name});
+    }
 }
 
 void world_set_params(struct world *w, int index, const struct params *params)

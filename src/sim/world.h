@@ -76,6 +76,7 @@ struct world_config {
     int skew_ppm;      // clocks run up to this much fast or slow
     int64_t late_ns;   // timers come up to this late
     int64_t lease_ns;  // 0: the channel proves nothing (J3)
+    int64_t steady_lease_ns; // L1; 0: the shortest, as actord has it
     bool echoes;       // senders hear themselves
     struct hints hints;
     bool hints_by_hand;     // world_hint() may be called
@@ -122,6 +123,7 @@ void world_enable(struct world *world, int node, bool enabled);
 void world_away(struct world *world, int node, int64_t span_ns); // S5
 void world_drained(struct world *world, int node);               // S4: its program says so
 void world_give(struct world *world, int node, int heir);        // H2
+void world_move_role(struct world *world, int node, int successor); // L5
 // A hint, true or false, to one node.
 void world_hint(struct world *world, int about, int to, bool here);
 void world_set_params(struct world *world, int node, const struct params *params);
@@ -145,7 +147,7 @@ bool world_is_ready(const struct world *world, int node);
 struct wish world_wish(const struct world *world, int node);
 // Until when a node holds the tag, by the world's clock; 0: it does not.
 int64_t world_tagged_until_ns(const struct world *world, int node);
-int64_t world_steady_until_ns(const struct world *world, int node); // S7: the same of that role
+int64_t world_steady_until_ns(const struct world *world, int node); // the same of that role
 // The world's time at which a node's clock shows `local_ns`.
 int64_t world_time_of(const struct world *world, int node, int64_t local_ns);
 uint64_t world_deliveries(const struct world *world); // messages times those who were to hear them

@@ -107,10 +107,18 @@ enum key {
     KEY_TURN,
     KEY_STEADY,
     KEY_DATA,
+    KEY_EPOCH,
+    KEY_SEQ,
+    KEY_FOR,
+    KEY_DEPUTY,
+    KEY_FORCED,
+    KEY_LATE,
+    KEY_HEARD,
+    KEY_OFFER,
     KEY_COUNT
 };
 
-static const struct name key_names[KEY_COUNT] = {
+static const struct name key_names[] = {
     [KEY_TYPE] = {"t", 1},
     [KEY_NODE] = {"node", 4},
     [KEY_VALUE] = {"value", 5},
@@ -143,15 +151,31 @@ static const struct name key_names[KEY_COUNT] = {
     [KEY_TURN] = {"turn", 4},
     [KEY_STEADY] = {"steady", 6},
     [KEY_DATA] = {"data", 4},
+#if CORE_HAS_LEASE
+    [KEY_EPOCH] = {"epoch", 5},
+    [KEY_SEQ] = {"seq", 3},
+    [KEY_FOR] = {"for", 3},
+    [KEY_DEPUTY] = {"deputy", 6},
+    [KEY_FORCED] = {"forced", 6},
+    [KEY_LATE] = {"late", 4},
+    [KEY_HEARD] = {"heard", 5},
+    [KEY_OFFER] = {"offer", 5},
+#endif
 };
 
 static const struct name type_names[] = {
     [MESSAGE_INIT] = {"init", 4}, [MESSAGE_VERS] = {"vers", 4}, [MESSAGE_PING] = {"ping", 4},
     [MESSAGE_HIST] = {"hist", 4}, [MESSAGE_VIEW] = {"view", 4}, [MESSAGE_DRAINED] = {"drained", 7},
     [MESSAGE_TELL] = {"tell", 4},
+#if CORE_HAS_LEASE
+    [MESSAGE_CLAIM] = {"claim", 5}, [MESSAGE_BEAT] = {"beat", 4}, [MESSAGE_RELEASE] = {"release", 7}, [MESSAGE_WAIT] = {"wait", 4},
+#endif
 };
 
-enum { TYPES = sizeof type_names / sizeof *type_names };
+enum {
+    TYPES = sizeof type_names / sizeof *type_names,
+    KEYS_NAMED = sizeof key_names / sizeof *key_names,
+};
 
 // More keys than this are no message; it bounds the search for one that stands twice.
 enum { KEYS_MAX = 64 };
@@ -159,7 +183,13 @@ enum { KEYS_MAX = 64 };
 // S3: of a number that stands for a wish.
 enum { WISH_MAX = UINT8_MAX };
 
-#define BIT(key) (1u << (key))
+#if CORE_HAS_LEASE
+typedef uint64_t key_set;
+#else
+typedef uint32_t key_set;
+#endif
+
+#define BIT(key) ((key_set)1 << (key))
 
 // The keys that each type needs, in the order in which they are written before `t` (M1).
 static const enum key init_keys[] = {KEY_NODE, KEY_COUNT};
@@ -170,10 +200,17 @@ static const enum key hist_keys[] = {KEY_VALUE, KEY_HISTORY, KEY_COUNT};
 static const enum key view_keys[] = {KEY_NODE, KEY_VIEW, KEY_SETTLED, KEY_MEMBERS, KEY_COUNT};
 static const enum key drained_keys[] = {KEY_NODE, KEY_VIEW, KEY_COUNT};
 static const enum key tell_keys[] = {KEY_NODE, KEY_NONCE, KEY_DATA, KEY_COUNT};
+#if CORE_HAS_LEASE
+static const enum key lease_keys[] = {KEY_NODE, KEY_NONCE, KEY_SEQ, KEY_EPOCH, KEY_FOR, KEY_COUNT};
+static const enum key release_keys[] = {KEY_NODE, KEY_NONCE, KEY_SEQ, KEY_EPOCH, KEY_COUNT};
+#endif
 static const enum key *const keys_of[TYPES] = {
     [MESSAGE_INIT] = init_keys, [MESSAGE_VERS] = vers_keys, [MESSAGE_PING] = ping_keys,
     [MESSAGE_HIST] = hist_keys, [MESSAGE_VIEW] = view_keys, [MESSAGE_DRAINED] = drained_keys,
     [MESSAGE_TELL] = tell_keys,
+#if CORE_HAS_LEASE
+    [MESSAGE_CLAIM] = lease_keys, [MESSAGE_BEAT] = lease_keys, [MESSAGE_RELEASE] = release_keys, [MESSAGE_WAIT] = lease_keys,
+#endif
 };
 
 static struct name item_text(const struct item *item)
@@ -504,6 +541,31 @@ static enum drop read_used(struct reader *r, enum use *use)
     return drop;
 }
 
+// In the group's own channel only `epoch` is a known key.
+static enum drop read_of_lease(struct reader *r, enum key key, bool is_beside, struct message *m)
+{
+    struct lease_fields *lease = &m->lease;
+    if (!CORE_HAS_LEASE || (!is_beside && key != KEY_EPOCH)) {
+        return skip_item(r, 1);
+    }
+    if (key == KEY_EPOCH || key == KEY_SEQ || key == KEY_HEARD) {
+        int64_t *to = key == KEY_EPOCH ? &m->epoch : key == KEY_SEQ ? &lease->seq : &lease->heard;
+        return read_whole(r, key == KEY_EPOCH ? 0 : 1, EPOCH_MAX, to);
+    }
+    if (key == KEY_FOR) {
+        int64_t for_ms = 0;
+        enum drop drop = read_whole(r, 1, LEASE_MAX_MS, &for_ms);
+        lease->for_ms = (uint32_t)for_ms;
+        return drop;
+    }
+    if (key == KEY_DEPUTY) {
+        return read_name(r, &lease->deputy);
+    }
+    return read_bool(r, key == KEY_FORCED ? &lease->forced
+                        : key == KEY_LATE ? &lease->confirm
+                                          : &lease->offer);
+}
+
 static enum drop read_member(struct reader *r, enum key key, struct members_room *room,
                              struct message *m)
 {
@@ -562,6 +624,15 @@ static enum drop read_member(struct reader *r, enum key key, struct members_room
     case KEY_STEADY:
     case KEY_DATA:
         return read_beside(r, key, room, m);
+    case KEY_EPOCH:
+    case KEY_SEQ:
+    case KEY_FOR:
+    case KEY_DEPUTY:
+    case KEY_FORCED:
+    case KEY_LATE:
+    case KEY_HEARD:
+    case KEY_OFFER:
+        return read_of_lease(r, key, room != NULL, m);
     case KEY_OVERRIDE:
     case KEY_COUNT:
         break;
@@ -586,7 +657,7 @@ static bool stood_before(const uint8_t *map, const uint8_t *key_at, struct name 
 }
 
 static enum drop read_map(struct reader *r, struct members_room *room, struct message *m,
-                          unsigned *seen)
+                          key_set *seen)
 {
     enum drop drop = read_item(r);
     if (drop != DROP_NONE) {
@@ -609,12 +680,13 @@ static enum drop read_map(struct reader *r, struct members_room *room, struct me
             return DROP_KEY;
         }
         struct name name = item_text(&r->item);
-        enum key key = (enum key)find_name(key_names, KEY_COUNT, name);
-        if (key < KEY_COUNT ? (*seen & BIT(key)) != 0 : stood_before(map, key_at, name)) {
+        enum key key = (enum key)find_name(key_names, KEYS_NAMED, name);
+        bool is_known = (unsigned)key < KEYS_NAMED;
+        if (is_known ? (*seen & BIT(key)) != 0 : stood_before(map, key_at, name)) {
             return DROP_KEY;
         }
-        *seen |= key < KEY_COUNT ? BIT(key) : 0;
-        drop = read_member(r, key, room, m);
+        *seen |= is_known ? BIT(key) : 0;
+        drop = read_member(r, is_known ? key : KEY_COUNT, room, m);
         if (drop != DROP_NONE) {
             return drop;
         }
@@ -644,7 +716,7 @@ static bool has_stray_number(const struct message *m)
            count_numbers(members->away_s, MEMBERS_MAX) > members->count;
 }
 
-static enum drop check_message(const struct message *m, unsigned seen)
+static enum drop check_message(const struct message *m, key_set seen)
 {
     if ((seen & BIT(KEY_TYPE)) == 0) {
         return DROP_TYPE;
@@ -657,8 +729,11 @@ static enum drop check_message(const struct message *m, unsigned seen)
     if (m->type == MESSAGE_VERS && params_fault(&m->params) != NULL) {
         return DROP_BOUNDS;
     }
-    if (m->type == MESSAGE_TELL && m->nonce == 0) {
+    if (m->type >= MESSAGE_TELL && m->nonce == 0) {
         return DROP_BOUNDS;
+    }
+    if (message_is_of_lease(m->type) && !name_is_none(m->heir) && m->lease.for_ms == 0) {
+        return DROP_MISSING;
     }
     if (m->type == MESSAGE_PING && !name_equal(m->node, m->history.names[0])) {
         return DROP_HISTORY;
@@ -666,17 +741,12 @@ static enum drop check_message(const struct message *m, unsigned seen)
     return has_stray_number(m) ? DROP_MEMBERS : DROP_NONE;
 }
 
-static bool is_beside(enum message_type type)
-{
-    return type == MESSAGE_VIEW || type == MESSAGE_DRAINED || type == MESSAGE_TELL;
-}
-
 // With `room` for members: what travels beside the group's channel. Without: anything else.
 static enum drop decode(const uint8_t *bytes, size_t len, struct members_room *room,
                         struct message *message)
 {
     struct reader r = {.at = bytes, .end = bytes + len};
-    unsigned seen = 0;
+    key_set seen = 0;
     if (len > MESSAGE_MAX_BYTES) {
         return DROP_TOO_LONG;
     }
@@ -693,6 +763,10 @@ static enum drop decode(const uint8_t *bytes, size_t len, struct members_room *r
     message->history.count = 0;
     message->members = (struct members){0};
     message->data_len = 0;
+    if (CORE_HAS_LEASE) {
+        message->epoch = 0;
+        message->lease = (struct lease_fields){0};
+    }
     enum drop drop = read_map(&r, room, message, &seen);
     if (drop != DROP_NONE) {
         return drop;
@@ -701,7 +775,7 @@ static enum drop decode(const uint8_t *bytes, size_t len, struct members_room *r
         return DROP_TRAILING;
     }
     drop = check_message(message, seen);
-    return drop == DROP_NONE && is_beside(message->type) != (room != NULL) ? DROP_TYPE : drop;
+    return drop == DROP_NONE && message_is_beside(message->type) != (room != NULL) ? DROP_TYPE : drop;
 }
 
 enum drop codec_decode(const uint8_t *bytes, size_t len, struct message *message)
@@ -839,7 +913,7 @@ static void write_of_view(struct writer *w, enum key key, const struct message *
 static void write_of_vers(struct writer *w, enum key key, const struct message *m)
 {
     if (key == KEY_STEADY) {
-        write_bool(w, false); // S7: a resignation
+        write_bool(w, false); // O2: a resignation
     } else {
         write_int(w, m->away_s);
     }
@@ -865,6 +939,22 @@ static int64_t number_of(enum key key, const struct message *m)
            : key == KEY_RULES   ? m->rules
            : m->use == USE_NONE ? 0
                                 : 1; // KEY_USED
+}
+
+static void write_of_lease(struct writer *w, enum key key, const struct message *m)
+{
+    if (!CORE_HAS_LEASE) {
+        return;
+    }
+    if (key == KEY_DEPUTY) {
+        write_text(w, m->lease.deputy);
+    } else if (key == KEY_EPOCH || key == KEY_SEQ) {
+        write_int(w, key == KEY_EPOCH ? m->epoch : m->lease.seq);
+    } else if (key == KEY_FOR || key == KEY_HEARD) {
+        write_int(w, key == KEY_FOR ? m->lease.for_ms : m->lease.heard);
+    } else {
+        write_bool(w, true);
+    }
 }
 
 static void write_member(struct writer *w, enum key key, const struct message *m)
@@ -930,6 +1020,16 @@ static void write_member(struct writer *w, enum key key, const struct message *m
         advance(w, cbor_encode_bytestring_start(m->data_len, w->at, room(w)));
         write_bytes(w, m->data, m->data_len);
         break;
+    case KEY_EPOCH:
+    case KEY_SEQ:
+    case KEY_FOR:
+    case KEY_DEPUTY:
+    case KEY_FORCED:
+    case KEY_LATE:
+    case KEY_HEARD:
+    case KEY_OFFER:
+        write_of_lease(w, key, m);
+        break;
     case KEY_COUNT:
         break;
     }
@@ -942,13 +1042,14 @@ static bool needs_override(const struct params *p)
     return p->cycle_ns < NS_PER_S || p->gap_ns < NS_PER_S / 10;
 }
 
-enum { MORE_KEYS_MAX = 17 };
+enum { MORE_KEYS_MAX = CORE_HAS_LEASE ? 24 : 17 };
 
 // Finds the keys that a message has beside those that its type needs, in this order; KEY_COUNT ends
 // the list.
 static void find_more_keys(const struct message *m, enum key more[MORE_KEYS_MAX + 1])
 {
     bool is_vers = m->type == MESSAGE_VERS, is_view = m->type == MESSAGE_VIEW;
+    bool of_lease = message_is_of_lease(m->type);
     const struct {
         enum key key;
         bool is_there;
@@ -957,7 +1058,7 @@ static void find_more_keys(const struct message *m, enum key more[MORE_KEYS_MAX 
         {KEY_NONCE, is_vers && m->nonce != 0},
         {KEY_READY, is_vers && m->unready},
         {KEY_LEFT, is_vers && m->left},
-        {KEY_HEIR, is_vers && !name_is_none(m->heir)},
+        {KEY_HEIR, (is_vers || of_lease) && !name_is_none(m->heir)},
         {KEY_FOLLOWS, is_vers && !name_is_none(m->follows)},
         {KEY_PREFER, is_vers && m->wish.prefer > 0},
         {KEY_NEVER, is_vers && m->wish.never},
@@ -968,8 +1069,17 @@ static void find_more_keys(const struct message *m, enum key more[MORE_KEYS_MAX 
         {KEY_TURN, is_view && m->turn > 0},
         {KEY_STEADY, is_vers ? m->resigns : is_view && m->steady > 0},
         {KEY_AWAY, is_vers ? m->away_s > 0 : is_view && m->members.away_s != NULL},
-        {KEY_RULES, is_vers && m->rules > 0},
+        {KEY_RULES, (is_vers || is_view) && m->rules > 0},
         {KEY_USED, is_vers && m->use != USE_GROUP},
+#if CORE_HAS_LEASE
+        {KEY_EPOCH, !of_lease && m->epoch > 0},
+        {KEY_FOR, m->type == MESSAGE_RELEASE && m->lease.for_ms > 0},
+        {KEY_DEPUTY, of_lease && !name_is_none(m->lease.deputy)},
+        {KEY_FORCED, of_lease && m->lease.forced},
+        {KEY_LATE, of_lease && m->lease.confirm},
+        {KEY_HEARD, of_lease && m->lease.heard > 0},
+        {KEY_OFFER, of_lease && m->lease.offer},
+#endif
     };
     for (int i = 0; i < MORE_KEYS_MAX; i++) {
         if (keys[i].is_there) {
@@ -1000,7 +1110,7 @@ size_t codec_encode(const struct message *m, uint8_t *buffer, size_t size)
     struct writer w = {buffer, buffer + size, false};
     const enum key *keys = keys_of[m->type];
     enum key more[MORE_KEYS_MAX + 1] = {KEY_COUNT};
-    if (m->type == MESSAGE_VERS || m->type == MESSAGE_VIEW) {
+    if (m->type == MESSAGE_VERS || m->type == MESSAGE_VIEW || message_is_of_lease(m->type)) {
         find_more_keys(m, more);
     }
     size_t count = count_keys(keys) + count_keys(more) + 1;

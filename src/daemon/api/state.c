@@ -107,6 +107,7 @@ void state_event(struct state *state, const struct actor_event *event, const cha
     case ACTOR_EVENT_LOCK:
     case ACTOR_EVENT_UNLOCK:
     case ACTOR_EVENT_CHANGE:
+    case ACTOR_EVENT_STOPPING:
         break;
     }
 }

@@ -53,6 +53,7 @@ enum subject subject_of(enum actor_event_type type)
     case ACTOR_EVENT_LOCK:
     case ACTOR_EVENT_UNLOCK:
     case ACTOR_EVENT_CHANGE:
+    case ACTOR_EVENT_STOPPING:
         break;
     }
     return ABOUT_NOTHING;

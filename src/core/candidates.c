@@ -1,0 +1,84 @@
+// SPDX-License-Identifier: MIT
+#include "candidates.h"
+
+#include "facts.h"
+
+// A node that starts disabled sends nothing (J1), so only a presence notification reports it.
+bool is_lease_candidate(const struct engine *e, node_id id)
+{
+    if (id == SELF) {
+        return is_ready(e) && !e->config.wish.never;
+    }
+    if (id == NODE_ABSENT) {
+        return false;
+    }
+    const struct node *node = nodes_get(&e->nodes, id);
+    bool only_listens = node->present && !node->heard && id != e->older.named;
+    return node->seen && !only_listens && !node->gone && node->deaf_ns == 0 &&
+           node->ready != READY_NO && !node->wish.never;
+}
+
+static bool precedes(const struct engine *e, node_id a, node_id b)
+{
+    const struct node *first = nodes_get(&e->nodes, a), *second = nodes_get(&e->nodes, b);
+    if (first->wish.prefer != second->wish.prefer) {
+        return first->wish.prefer > second->wish.prefer;
+    }
+    return first->place < second->place;
+}
+
+node_id best_other_candidate(const struct engine *e)
+{
+    node_id best = NODE_ABSENT;
+    for (uint32_t i = 0; i < e->places.count; i++) {
+        node_id id = e->places.ids[i];
+        if (id != SELF && is_lease_candidate(e, id) &&
+            (best == NODE_ABSENT || precedes(e, id, best))) {
+            best = id;
+        }
+    }
+    return best;
+}
+
+uint32_t candidate_rank(const struct engine *e)
+{
+    const struct lease_waits *waits = &e->lease_waits;
+    uint32_t rank = 0;
+    if (waits->deputy == SELF || waits->resumer == SELF) {
+        return 0;
+    }
+    for (uint32_t i = 0; i < e->places.count; i++) {
+        node_id id = e->places.ids[i];
+        bool competes = id != SELF && id != waits->leader && id != waits->resumer &&
+                        is_lease_candidate(e, id);
+        rank += competes && (id == waits->deputy || precedes(e, id, SELF));
+    }
+    return rank;
+}
+
+// Whether a live member's last `turns` turns brought no view. One turn is enough for a leader
+// whose lease timed out here: its beacons arrive and its beats do not.
+static bool has_missed_views(const struct engine *e, int turns)
+{
+    bool has_missed = false;
+    for (uint32_t i = 0; i < e->places.count; i++) {
+        node_id id = e->places.ids[i];
+        const struct node *node = id != NODE_ABSENT ? nodes_get(&e->nodes, id) : NULL;
+        has_missed |= node != NULL && !node->gone && node->ready != READY_NO &&
+                      node->viewless >= (node->timed_out ? 1 : turns);
+    }
+    return has_missed;
+}
+
+// One missed view may come from a holder that died, and must not delay a failover. Before the first
+// leader nothing shows that the channel works, so one is enough then.
+bool partition_is_likely(const struct engine *e)
+{
+    return has_missed_views(e, e->epoch.of_beats == 0 ? 1 : 2);
+}
+
+// At 5 % packet loss two missed views in a row occur about once an hour, too often to end the role.
+bool partition_is_certain(const struct engine *e)
+{
+    return has_missed_views(e, VIEWLESS_MAX);
+}

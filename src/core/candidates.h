@@ -1,0 +1,23 @@
+// SPDX-License-Identifier: MIT
+// Which members may become the steady leader, and in which order (L2).
+#ifndef CORE_CANDIDATES_H
+#define CORE_CANDIDATES_H
+
+#include "state.h"
+
+// Whether the member can lead, as far as this node knows. `id` may be NODE_ABSENT.
+bool is_lease_candidate(const struct engine *e, node_id id);
+
+// The best candidate other than this node: the highest `prefer`, then the lowest position in the
+// view. NODE_ABSENT if there is none.
+node_id best_other_candidate(const struct engine *e);
+
+// How many candidates claim before this node. The deputy is first; the last leader does not count.
+uint32_t candidate_rank(const struct engine *e);
+
+// S2: whether the views' channel, which also carries the lease, may be partitioned while beacons
+// still pass. The first function forbids a claim, the second ends the role.
+bool partition_is_likely(const struct engine *e);
+bool partition_is_certain(const struct engine *e);
+
+#endif
