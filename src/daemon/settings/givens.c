@@ -143,6 +143,12 @@ static struct given *find_best(const struct givens *givens, const struct setting
     return best;
 }
 
+const char *givens_text(const struct givens *givens, const char *name)
+{
+    const struct given *best = find_best(givens, setting_named(name), NULL);
+    return best != NULL ? best->text : NULL;
+}
+
 static void apply(const struct givens *givens, const struct setting *setting,
                   struct settings *settings, struct group_settings *group, struct faults *faults)
 {

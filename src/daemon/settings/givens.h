@@ -6,7 +6,7 @@
 #include "table.h"
 
 // The later one beats the earlier.
-enum rank { BY_CREDENTIALS, BY_FILE, BY_SECTION, BY_COMMAND_LINE };
+enum rank { BY_PROFILE, BY_CREDENTIALS, BY_FILE, BY_SECTION, BY_COMMAND_LINE };
 
 struct given {
     const struct setting *setting;
@@ -30,6 +30,9 @@ bool givens_add(struct givens *givens, const struct setting *setting, enum rank 
 // Names a group that a file has a section for.
 bool givens_add_group(struct givens *givens, const char *group);
 void givens_free(struct givens *givens);
+
+// The effective value of a setting of the agent, by its name; NULL if it was not given.
+const char *givens_text(const struct givens *givens, const char *name);
 
 // Makes the settings out of what was given, which they need for as long as they live.
 void givens_apply(struct givens *givens, struct settings *settings, struct faults *faults);

@@ -4,6 +4,7 @@
 #include "command_line.h"
 #include "file.h"
 #include "givens.h"
+#include "profile.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -57,6 +58,9 @@ bool settings_read(struct settings *settings, int argc, char **argv, struct faul
     const char *path = find_file(settings->givens);
     if (path != NULL) {
         file_read(settings->givens, path, faults);
+    }
+    if (!profile_expand(settings->givens)) {
+        faults_add(faults, "settings", "no memory");
     }
     givens_apply(settings->givens, settings, faults);
     return faults->count == 0;

@@ -34,9 +34,27 @@ static const char *take_group(struct settings *settings, struct group_settings *
     }
     group = &settings->groups[settings->group_count++];
     *group = (struct group_settings){.name = value->text, .config = actor_config_new()};
-    return group->config == NULL
-               ? "no memory"
-               : group_fault(group, actor_config_set_group(group->config, value->text));
+    if (group->config == NULL) {
+        return "no memory";
+    }
+    actor_config_set_lease(group->config, ACTOR_LEASE_SHORTEST);
+    return group_fault(group, actor_config_set_group(group->config, value->text));
+}
+
+static const char *read_seconds(const char *text, int64_t *ns);
+
+static const char *take_lease(struct settings *settings, struct group_settings *group,
+                              const struct value *value)
+{
+    int64_t ns = ACTOR_LEASE_LONGEST;
+    (void)settings;
+    if (strcmp(value->text, "shortest") == 0) {
+        ns = ACTOR_LEASE_SHORTEST;
+    } else if (strcmp(value->text, "longest") != 0 &&
+               (read_seconds(value->text, &ns) != NULL || ns <= 0)) {
+        return "must be a number of seconds from 2 gap to 2 cycle + 2 gap, shortest or longest";
+    }
+    return group_fault(group, actor_config_set_lease(group->config, ns));
 }
 
 static const char *take_params_version(struct settings *settings, struct group_settings *group,
@@ -425,6 +443,8 @@ static const char *take_help(struct settings *settings, struct group_settings *g
     return NULL;
 }
 
+static const char *const profiles[] = {"lan", "metered", NULL};
+
 static const char *const hook_keys[] = {"event", "exec", "http", "timeout", NULL};
 static const char *const check_keys[] = {"exec", "http", "interval", "timeout",
                                          "rise", "fall", NULL};
@@ -496,6 +516,12 @@ const struct setting settings_table[] = {
      .help = "what topics start with",
      .standard = "actor",
      .link_text = actor_link_config_set_prefix},
+    {.name = "profile",
+     .type = WORD,
+     .argument = "NAME",
+     .words = profiles,
+     .help = "defaults for a kind of network: lan for fast failover, metered for few packets",
+     .take = take_nothing},
     {.name = "cycle",
      .type = SECONDS,
      .of_group = true,
@@ -515,6 +541,14 @@ const struct setting settings_table[] = {
      .help = "longest time under way of a message",
      .standard = "1.5",
      .group_time = actor_config_set_gap},
+    {.name = "lease",
+     .type = TEXT,
+     .of_group = true,
+     .argument = "S",
+     .help = "how long the steady role outlasts this node's last heartbeat",
+     .more = "from 2 gap (or the word shortest) to 2 cycle + 2 gap (longest)",
+     .standard = "2 gap",
+     .take = take_lease},
     {.name = "nodes",
      .type = NUMBER,
      .of_group = true,
