@@ -56,18 +56,22 @@ uint32_t candidate_rank(const struct engine *e)
     return rank;
 }
 
-// Whether a live member's last `turns` turns brought no view. One turn is enough for a leader
-// whose lease timed out here: its beacons arrive and its beats do not.
+// Whether a live member's last `turns` turns brought no view, or all members' together one more
+// than VIEWLESS_MAX. One turn is enough for a leader whose lease timed out here: its beacons arrive
+// and its beats do not.
 static bool has_missed_views(const struct engine *e, int turns)
 {
     bool has_missed = false;
+    int total = 0;
     for (uint32_t i = 0; i < e->places.count; i++) {
         node_id id = e->places.ids[i];
         const struct node *node = id != NODE_ABSENT ? nodes_get(&e->nodes, id) : NULL;
-        has_missed |= node != NULL && !node->gone && node->ready != READY_NO &&
-                      node->viewless >= (node->timed_out ? 1 : turns);
+        if (node != NULL && !node->gone && node->ready != READY_NO) {
+            has_missed |= node->viewless >= (node->timed_out ? 1 : turns);
+            total += node->viewless;
+        }
     }
-    return has_missed;
+    return has_missed || total > VIEWLESS_MAX;
 }
 
 // One missed view may come from a holder that died, and must not delay a failover. Before the first

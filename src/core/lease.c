@@ -276,33 +276,21 @@ void lease_retain(struct engine *e, bool retains, struct effects *fx)
     }
 }
 
-static bool has_asked_in_vain(const struct engine *e)
-{
-    const struct renewal *oldest = &e->lease.oldest;
-    bool was_delivered = e->config.lease_ns == 0 || e->hold.proof_ns >= oldest->sent_ns;
-    return oldest->is_late && was_delivered && e->now_ns - oldest->sent_ns >= e->params.gap_ns / 2;
-}
-
-node_id lease_expire(struct engine *e, struct effects *fx)
+void lease_expire(struct engine *e, struct effects *fx)
 {
     struct lease *lease = &e->lease;
     if (lease->state == LEASE_IDLE) {
-        return NODE_ABSENT;
+        return;
     }
     int64_t until_ns = holds_lease(e) ? lease_until_ns(e) : lease->counted.end_ns;
     if (e->now_ns >= until_ns) {
         bool has_slept = e->now_ns - until_ns > params_slack_ns(&e->params);
-        node_id silent = !has_slept && has_asked_in_vain(e) ? lease->oldest.deputy : NODE_ABSENT;
         lease_abandon(e, has_slept ? UNTAG_SUSPEND : UNTAG_LEASE, fx);
-        return silent;
+    } else if (e->now_ns >= lease->confirm_by_ns) {
+        emit_note(fx, NOTE_NO_SUCCESSOR, nodes_name(&e->nodes, lease->successor));
+        lease->successor = NODE_ABSENT;
+        lease->confirm_by_ns = NEVER;
     }
-    if (e->now_ns < lease->confirm_by_ns) {
-        return NODE_ABSENT;
-    }
-    emit_note(fx, NOTE_NO_SUCCESSOR, nodes_name(&e->nodes, lease->successor));
-    lease->successor = NODE_ABSENT;
-    lease->confirm_by_ns = NEVER;
-    return NODE_ABSENT;
 }
 
 // --- Hand-over ---------------------------------------------------------------------------------

@@ -30,8 +30,8 @@ void lease_beat_soon(struct engine *e);
 // V1: the parameters have changed.
 void lease_fit(struct engine *e);
 
-// Ends a lease that has run out. Returns a deputy that failed to confirm it, or NODE_ABSENT.
-node_id lease_expire(struct engine *e, struct effects *fx);
+// Ends a lease that has run out, and a hand-over that the successor has not confirmed.
+void lease_expire(struct engine *e, struct effects *fx);
 
 // Sends, counts and reports what is due. The role begins only at a timer, which acts after all
 // queued messages have been read.

@@ -20,8 +20,8 @@ void presence_defended(struct engine *e, node_id id, struct effects *fx); // aga
 bool presence_left(struct engine *e, const struct message *m, struct effects *fx);
 void presence_silent(struct engine *e, node_id id, struct effects *fx);  // expected in vain (E1)
 void presence_expired(struct engine *e, node_id id, struct effects *fx); // it is not back (S5)
-// L1, L3: the lease of a leader timed out, or a deputy did not answer.
-void presence_timed_out(struct engine *e, node_id id, bool was_leader, struct effects *fx);
+// L1: the lease of a leader has timed out.
+void presence_timed_out(struct engine *e, node_id id, struct effects *fx);
 // Notes what a message of the group's channel tells of its sender, or of the head that a hist
 // speaks for: that it lives, whether it can lead, what it wishes.
 void presence_note_sender(struct engine *e, const struct message *m, struct effects *fx);

@@ -67,14 +67,22 @@ static void follow(struct engine *e, node_id sender, const struct message *beat,
     }
 }
 
+// F6: a node that only sends must not keep the role from the nodes that hear each other. A node that
+// was taken for such a one by mistake still names a deputy.
+static bool is_ignored(const struct engine *e, node_id sender, const struct message *m)
+{
+    return nodes_get(&e->nodes, sender)->deaf_ns != 0 && m->type == MESSAGE_BEAT &&
+           name_is_none(m->lease.deputy);
+}
+
 static void hear_lease_message(struct engine *e, const struct message *m, struct effects *fx)
 {
     if (m->nonce == e->config.nonce && name_equal(m->node, e->config.name)) {
         return; // an echo
     }
     node_id sender = known_intern(e, m->node);
-    if (nodes_get(&e->nodes, sender)->deaf_ns != 0) {
-        return; // F6
+    if (is_ignored(e, sender, m)) {
+        return;
     }
     note_sender(e, sender, m, fx);
     bool is_current = lease_waits_heard(e, sender, m);
@@ -170,10 +178,7 @@ void steady_expire(struct engine *e, struct effects *fx)
         return;
     }
     standby_watch(e);
-    node_id silent = lease_expire(e, fx);
-    if (silent != NODE_ABSENT) {
-        presence_timed_out(e, silent, false, fx);
-    }
+    lease_expire(e, fx);
 }
 
 static int64_t timeout_ns(const struct engine *e)
@@ -186,7 +191,7 @@ static void time_out_leader(struct engine *e, struct effects *fx)
     node_id silent = e->now_ns >= timeout_ns(e) ? lease_waits_take_timed_out(e) : NODE_ABSENT;
     if (silent != NODE_ABSENT && !nodes_get(&e->nodes, silent)->gone) {
         emit_note(fx, NOTE_LEASE_EXPIRED, nodes_name(&e->nodes, silent));
-        presence_timed_out(e, silent, true, fx);
+        presence_timed_out(e, silent, fx);
     }
 }
 

@@ -24,6 +24,8 @@ enum invariant {
     INVARIANT_I16, // a newcomer changes a group's parameters, or nodes keep different ones
     INVARIANT_I17, // two are steady leaders of one island
     INVARIANT_I18, // many have started at once, at a slow broker, and nobody leads
+    INVARIANT_I19, // no steady leader for too long
+    INVARIANT_I20, // a steady leader's epoch is not above those before it
     INVARIANTS
 };
 
@@ -34,6 +36,7 @@ struct referee_config {
     int64_t latency_max_ns;
     int64_t late_ns; // how late timers come
     int64_t lease_ns;
+    int64_t steady_lease_ns; // L1; 0: the shortest
     bool has_roster;   // I10
     bool has_presence; // what happens to a node is told, in time
     int64_t settle_ns; // S1; 0: by the parameters

@@ -32,8 +32,10 @@ struct seat {
     bool on_ring;             // in its own view
     int at, side;             // its island, and the one before
     bool recovered;           // since it came there
-    int64_t steady_ns;        // S7: until when it is the steady leader; 0: it is not
-    int64_t named_ns[2];      // S7: when a view named it last, and over a gap before that
+    int64_t steady_ns;        // until when it is the steady leader; 0: it is not
+    int64_t promised_ns;      // the same, but it outlasts the process
+    int64_t reported_ns; // when it reported that
+    int64_t epoch, epoch_ns;  // its last epoch, and when it began
     uint32_t index;           // S2; 0: it has none
     bool settling;            // as it has said last
     uint64_t shares;          // S4: in which it had its last index, hashed
@@ -74,6 +76,8 @@ struct island {
     int64_t settles_ns;  // I10: by when everybody has an index
     int64_t one_set_ns;  // I16: by when all have the same parameters
     int64_t two_ns;      // I17: since when it has two steady leaders; NEVER: it does not
+    int64_t led_ns;      // I19: when a steady leader last reported its role, or the end of it
+    int64_t failover_by_ns; // I19: when the next one has to lead; NEVER: no failover is expected
 };
 
 struct referee {
@@ -151,8 +155,11 @@ void see_settled(struct referee *r, int node, const struct event *event);
 void see_settling(struct referee *r, int node);
 
 // --- referee_steady.c ---
-void see_steady(struct referee *r, int node, int64_t until_ns); // 0: it is not, any longer
-void see_named(struct referee *r, int node, const struct message *view);
+void see_steady(struct referee *r, int node, int64_t until_ns, int64_t epoch);
+void see_unsteady(struct referee *r, int node);
+// Call it after something has happened to the node, before the island counts as disturbed.
+void expect_failover(struct referee *r, int node);
+void check_failover(struct referee *r, struct island *island);
 void check_steady_leaders(struct referee *r);
 
 #endif

@@ -68,6 +68,7 @@ struct lot {
     double loss, duplicates;
     int skew_ppm;
     int64_t begin_ns, late_ns, lease_ns;
+    int64_t steady_lease_ns; // L1; 0: the shortest
     struct hints hints;
     enum takeover takeover;
     struct params other; // of those that begin with others than `params`

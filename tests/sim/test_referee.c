@@ -744,7 +744,8 @@ static void i10_of_one_that_has_woken(bool broken)
 
 static void lead_steadily(int node)
 {
-    report(node, &(struct event){.type = EVENT_STEADY, .until_ns = now_ns + ns(20)});
+    static int64_t epoch;
+    report(node, &(struct event){.type = EVENT_STEADY, .until_ns = now_ns + ns(20), .epoch = ++epoch});
 }
 
 // Both have known each other for a turn.
@@ -795,12 +796,48 @@ static void i18_nobody_leads(bool broken)
     pass(1);
 }
 
+// The successor begins while the frozen leader's programs may still act.
+static void i17_before_the_until_of_a_frozen_one(bool broken)
+{
+    begin_steady();
+    report(0, &(struct event){.type = EVENT_STEADY, .until_ns = now_ns + ns(3), .epoch = -1});
+    world_freeze(w, 0);
+    tell(NEWS_FROZEN, 0, NULL);
+    pass(broken ? 2.9 : 3.1);
+    lead_steadily(1);
+    pass(0.1);
+}
+
+// Turns go on, and nobody claims the steady role.
+static void i19_no_steady_leader(bool broken)
+{
+    rules.waived = ~(1u << INVARIANT_I19);
+    begin_steady();
+    if (!broken) {
+        lead_steadily(0);
+    }
+    pass(45);
+}
+
+static void i20_the_same_epoch_again(bool broken)
+{
+    begin_steady();
+    report(0, &(struct event){.type = EVENT_STEADY, .until_ns = now_ns + ns(3), .epoch = 7});
+    pass(1);
+    report_plain(0, EVENT_UNSTEADY);
+    report(1, &(struct event){.type = EVENT_STEADY, .until_ns = now_ns + ns(3), .epoch = broken ? 7 : 8});
+    pass(0.1);
+}
+
+// A presence notification has allowed the successor to begin.
 static void i17_of_one_that_has_woken(bool broken)
 {
     begin_steady();
     lead_steadily(0);
     world_freeze(w, 0);
     tell(NEWS_FROZEN, 0, NULL);
+    pass(0.01);
+    referee_news(referee, &(struct news){NEWS_TOLD, now_ns, 1, NULL, 0});
     lead_steadily(1);
     pass(1);
     world_thaw(w, 0);
@@ -1280,6 +1317,9 @@ static const struct {
     {INVARIANT_I17, i17_two_steady_leaders},
     {INVARIANT_I17, i17_of_one_that_has_woken},
     {INVARIANT_I17, i17_for_longer_than_it_takes_to_notice},
+    {INVARIANT_I17, i17_before_the_until_of_a_frozen_one},
+    {INVARIANT_I19, i19_no_steady_leader},
+    {INVARIANT_I20, i20_the_same_epoch_again},
     {INVARIANT_I18, i18_nobody_leads},
     {INVARIANT_I11, i11_left_out},
     {INVARIANT_I11, i11_never_let_in},

@@ -239,10 +239,10 @@ static const struct {
 
 START_TEST(each_event_has_a_name)
 {
-    for (int type = 0; type <= ACTOR_EVENT_CHANGE; type++) {
+    for (int type = 0; type <= ACTOR_EVENT_STOPPING; type++) {
         ck_assert_str_ne(actor_event_name((enum actor_event_type)type), "?");
     }
-    ck_assert_str_eq(actor_event_name((enum actor_event_type)(ACTOR_EVENT_CHANGE + 1)), "?");
+    ck_assert_str_eq(actor_event_name((enum actor_event_type)(ACTOR_EVENT_STOPPING + 1)), "?");
 }
 END_TEST
 
