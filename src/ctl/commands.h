@@ -17,6 +17,7 @@ enum command_id {
     COMMAND_DISABLE,
     COMMAND_DRAIN,
     COMMAND_HANDOVER,
+    COMMAND_EPOCH,
     COMMAND_AWAY,
     COMMAND_SET,
     COMMAND_TELL,
@@ -35,7 +36,7 @@ enum command_id {
 // The contents of a command line.
 struct wishes {
     const char *socket, *group, *token_file; // NULL: not given
-    bool is_json, is_turn, never_waits, drains, wants_help, wants_version;
+    bool is_json, is_turn, is_steady, never_waits, drains, wants_help, wants_version;
     bool waits, gives_up_others, deletes; // strict groups
     const char *level;                    // of a read; NULL: not given
     const char *lock;                     // its name

@@ -5,6 +5,7 @@
 #include "inspect.h"
 #include "share.h"
 #include "show.h"
+#include "steady_handover.h"
 #include "tell.h"
 
 #include <string.h>
@@ -22,11 +23,13 @@ static int carry_out(const struct agent *agent, const struct wishes *wishes)
     case COMMAND_ENABLE:
     case COMMAND_DISABLE:
     case COMMAND_DRAIN:
-    case COMMAND_HANDOVER:
+    case COMMAND_EPOCH:
     case COMMAND_AWAY:
     case COMMAND_SET:
     case COMMAND_TELL:
         return (int)tell_agent(agent, wishes);
+    case COMMAND_HANDOVER:
+        return (int)(wishes->is_steady ? steady_handover : tell_agent)(agent, wishes);
     case COMMAND_WHY:
         return (int)inspect_why(agent, wishes);
     case COMMAND_RECORD:

@@ -100,6 +100,7 @@ enum status tell_agent(const struct agent *agent, const struct wishes *wishes)
         [COMMAND_DISABLE] = {"PUT", "/enabled", no_or_drain},
         [COMMAND_DRAIN] = {"PUT", "/drained", yes},
         [COMMAND_HANDOVER] = {"PUT", "/handover", argument_text},
+        [COMMAND_EPOCH] = {"PUT", "/epoch", argument_json},
         [COMMAND_AWAY] = {"PUT", "/away", argument_json},
         [COMMAND_SET] = {"PUT", "/parameters", read_changes},
         [COMMAND_TELL] = {"POST", "/tell", argument_json},

@@ -4,7 +4,7 @@
 static const struct sink *const sinks[] = {
     &keeper_sink,    &scribe_sink, &redis_sink,  &notifier_sink,      &sync_sink,
     &sync_port_sink, &print_sink,  &topics_sink, &homeassistant_sink, &service_sink,
-    &hooks_sink,     &health_sink, &api_sink,    &bloc_sink,
+    &hooks_sink,     &health_sink, &api_sink,    &bloc_sink,          &epoch_file_sink,
 };
 
 enum { SINKS = sizeof sinks / sizeof *sinks };

@@ -49,6 +49,16 @@ static void send_json(struct answer *answer, json_t *json)
     json_decref(json);
 }
 
+// NULL stands for the first group.
+static bool is_configured(const struct settings *settings, const char *group)
+{
+    bool is_found = group == NULL;
+    for (int i = 0; i < settings->group_count && !is_found; i++) {
+        is_found = strcmp(settings->groups[i].name, group) == 0;
+    }
+    return is_found;
+}
+
 // The seat of a group; NULL, and refused: there is none.
 static struct seat *find_seat(struct api *api, const char *group, struct answer *answer)
 {
@@ -57,8 +67,11 @@ static struct seat *find_seat(struct api *api, const char *group, struct answer 
     if (seat != NULL) {
         return seat;
     }
-    answer_refuse(answer, 404, "this agent takes no part in the group %s",
-                  group != NULL ? group : "");
+    if (is_configured(api->agent->settings, group)) {
+        answer_refuse(answer, 503, "this agent is stopping, or has not joined the group yet");
+    } else {
+        answer_refuse(answer, 404, "this agent takes no part in the group %s", group);
+    }
     return NULL;
 }
 
@@ -310,6 +323,8 @@ CONTROL(value)
 CONTROL(enabled)
 CONTROL(away)
 CONTROL(handover)
+CONTROL(steady)
+CONTROL(epoch)
 CONTROL(drained)
 CONTROL(parameters)
 CONTROL(tell)
@@ -361,6 +376,8 @@ static const struct route routes[] = {
     {"PUT", "/v1/groups/*/enabled", put_enabled},
     {"PUT", "/v1/groups/*/away", put_away},
     {"PUT", "/v1/groups/*/handover", put_handover},
+    {"PUT", "/v1/groups/*/steady", put_steady},
+    {"PUT", "/v1/groups/*/epoch", put_epoch},
     {"PUT", "/v1/groups/*/drained", put_drained},
     {"PUT", "/v1/groups/*/parameters", put_parameters},
     {"POST", "/v1/groups/*/tell", put_tell},
@@ -391,13 +408,15 @@ static void note_link(struct api *api, const struct actor_event *event)
     api->link_fault = event->type == ACTOR_EVENT_LINK_DOWN ? strdup(event->reason) : NULL;
 }
 
-// The leader of a strict group goes on several times a second: nobody wants to look back at that.
+// Renewals are frequent, and would push all other events out of the history.
 static bool renews_lease(const struct state *state, const struct actor_event *event)
 {
     const char *steady = state_steady(state);
-    return event->term != 0 && (event->type == ACTOR_EVENT_RENEW ||
-                                (event->type == ACTOR_EVENT_STEADY && steady != NULL &&
-                                 strcmp(steady, event->node) == 0));
+    if (event->type == ACTOR_EVENT_STEADY) {
+        return steady != NULL && strcmp(steady, event->node) == 0 &&
+               event->epoch == state->own_epoch;
+    }
+    return event->type == ACTOR_EVENT_RENEW && event->term != 0;
 }
 
 static void on_event(void *self, struct seat *seat, const struct actor_event *event,

@@ -77,6 +77,46 @@ void control_handover(struct seat *seat, const json_t *body, struct answer *answ
     }
 }
 
+void control_steady(struct seat *seat, const json_t *body, struct answer *answer)
+{
+    const char *node = json_is_null(body) ? "" : json_string_value(body);
+    if (node == NULL) {
+        answer_refuse(answer, BAD, "must be the name of a node, or null for the next candidate");
+        return;
+    }
+    if (seat_is_steady(seat) && strcmp(node, actor_link_name(seat->agent->link)) == 0) {
+        return;
+    }
+    int error = actor_hand_over_steady(seat->actor, node[0] != '\0' ? node : NULL);
+    if (error == ACTOR_ESTATE) {
+        answer_refuse(answer, CONFLICT,
+                      "this node is not the steady leader: ask the agent of the node that is (see "
+                      "actorctl status)");
+    } else if (error == ACTOR_EINVAL) {
+        answer_refuse(
+            answer, BAD,
+            "%.64s cannot take the steady role: it must be a member that may lead, and all "
+            "members must run release 0.3.0 or later (see actorctl members)",
+            node[0] != '\0' ? node : "another node");
+    } else {
+        check(error, answer);
+    }
+}
+
+void control_epoch(struct seat *seat, const json_t *body, struct answer *answer)
+{
+    json_int_t epoch = json_is_integer(body) ? json_integer_value(body) : -1;
+    int error = epoch >= 0 ? actor_raise_epoch(seat->actor, (uint64_t)epoch) : ACTOR_EINVAL;
+    if (error == ACTOR_EUNSUPPORTED) {
+        answer_refuse(answer, CONFLICT,
+                      "the epoch of a strict group is its term, and cannot be set");
+    } else if (error == ACTOR_EINVAL) {
+        answer_refuse(answer, BAD, "the epoch must be a whole number from 0 to 2^53 - 1");
+    } else {
+        check(error, answer);
+    }
+}
+
 void control_drained(struct seat *seat, const json_t *body, struct answer *answer)
 {
     if (json_is_true(body)) {

@@ -70,6 +70,7 @@ void state_event(struct state *state, const struct actor_event *event, const cha
         break;
     case ACTOR_EVENT_STEADY:
         name_steady(state, event->node);
+        state->own_epoch = event->epoch;
         break;
     case ACTOR_EVENT_STEADY_PING:
         name_steady(state, event->leader);
@@ -230,6 +231,8 @@ json_t *state_json(const struct state *state, const struct seat *seat)
         "parameters", parameters, "drops", list_drops(actor));
     take_keys(group, state->slot, of_slot);
     take_keys(group, state->settled, of_settled);
+    uint64_t epoch = seat_is_steady(seat) ? state->own_epoch : actor_epoch(actor);
+    json_object_set_new(group, "epoch", json_integer((json_int_t)epoch));
     json_object_set_new(group, "places", list_places(state));
     json_object_set_new(group, "strict", strict_json(seat));
     take_keys(parameters, state->setup, of_setup);

@@ -11,6 +11,7 @@ struct json_t;
 struct state {
     struct watch watch;
     char steady[65];        // the steady leader; "": nobody
+    uint64_t own_epoch;     // of this node's last steady
     char *slot;             // the last event of its type, as text; NULL: none
     char *setup;            //
     char *settled;          // NULL while the group settles

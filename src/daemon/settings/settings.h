@@ -36,8 +36,10 @@ struct group_settings {
     struct actor_config *config;
     struct actor_strict_config *strict; // NULL: no setting of strict groups was given
     bool is_strict;                     // it leads by majority
-    bool is_disabled;                   // at its start
-    int64_t away_ns;                    // at its end; 0: it does not come back
+    int64_t election_ns;
+    enum actor_takeover takeover;
+    bool is_disabled; // at its start
+    int64_t away_ns;  // at its end; 0: it does not come back
     struct hook *hooks;
     int hook_count;
     struct check *checks; // all must pass
@@ -64,7 +66,8 @@ struct settings {
     int64_t sync_ns;                // between two calls of nodes without an actord; 0: none
     const char *sync_listen;        // where they may call; NULL: nowhere
     bool events;
-    bool is_sealed; // packets are, with a key
+    bool is_sealed;     // packets are, with a key
+    bool misses_deaths; // the transport does not report at once that a process has died
     enum topics topics;
     bool homeassistant;    // publish its discovery topics
     const char *events_to; // a broker for them; NULL: where the groups meet

@@ -33,7 +33,10 @@ static const char *take_group(struct settings *settings, struct group_settings *
         return "at most 64 groups are allowed";
     }
     group = &settings->groups[settings->group_count++];
-    *group = (struct group_settings){.name = value->text, .config = actor_config_new()};
+    *group = (struct group_settings){.name = value->text,
+                                     .config = actor_config_new(),
+                                     .election_ns = 1000000000,
+                                     .takeover = ACTOR_TAKEOVER_AT_ONCE};
     if (group->config == NULL) {
         return "no memory";
     }
@@ -155,7 +158,14 @@ STRICT(strict_replace, actor_strict_config_set_replace(config, value->ns))
 STRICT(strict_memory,
        actor_strict_config_set_memory(config, value->number > 0 ? (size_t)value->number << 20 : 0))
 STRICT(strict_changes, actor_strict_config_set_changes(config, value->is_on))
-STRICT(election, actor_strict_config_set_election(config, value->ns))
+STRICT(election_time, actor_strict_config_set_election(config, value->ns))
+
+static const char *take_election(struct settings *settings, struct group_settings *group,
+                                 const struct value *value)
+{
+    group->election_ns = value->ns;
+    return take_election_time(settings, group, value);
+}
 
 static const char *take_store(struct settings *settings, struct group_settings *group,
                               const struct value *value)
@@ -173,8 +183,8 @@ static const char *take_takeover(struct settings *settings, struct group_setting
                                  const struct value *value)
 {
     (void)settings;
-    return group_fault(
-        group, actor_config_set_takeover(group->config, (enum actor_takeover)value->number));
+    group->takeover = (enum actor_takeover)value->number;
+    return group_fault(group, actor_config_set_takeover(group->config, group->takeover));
 }
 
 static const char *take_transport(struct settings *settings, struct group_settings *group,
@@ -187,6 +197,7 @@ static const char *take_transport(struct settings *settings, struct group_settin
         return actor_link_config_why(settings->link);
     }
     snprintf(scheme, sizeof scheme, "%.*s", (int)strcspn(value->text, ":"), value->text);
+    settings->misses_deaths = strcmp(scheme, "udp") == 0 || strcmp(scheme, "serf") == 0;
     snprintf(why, sizeof why, "URL %s: this build has no such transport", scheme);
     return actor_transport_find(scheme) != NULL ? NULL : why;
 }

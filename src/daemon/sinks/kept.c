@@ -103,17 +103,18 @@ static void note_turn(struct kept *kept, const struct actor_event *event)
     kept_renew(kept, time_of(event));
 }
 
-// The steady leader tells of itself, anew with each turn.
+// Published with every heartbeat: `until` is at most a lease ahead, and must neither pass while the
+// leader lives nor promise more than the lease does.
 static void publish_steady(struct kept *kept, const struct actor_event *event)
 {
     if (kept->steady_since_ms == 0) {
         kept->steady_since_ms = event->time_ms;
     }
     int64_t for_ns = event->until_ns - event->mono_ns;
-    publish(
-        kept, kept->steady_topic,
-        json_pack("{s:s, s:s}", "node", event->node, "since", utc_text(kept->steady_since_ms).text),
-        time_of(event), for_ns, seconds_within(event->time_ms, for_ns / ms_ns + 1000));
+    publish(kept, kept->steady_topic,
+            json_pack("{s:s, s:I, s:s}", "node", event->node, "epoch", (json_int_t)event->epoch,
+                      "since", utc_text(kept->steady_since_ms).text),
+            time_of(event), for_ns, seconds_within(event->time_ms, for_ns / ms_ns + 1000));
 }
 
 static void end_steady(struct kept *kept, const struct actor_event *event)

@@ -111,6 +111,10 @@ bool roles_event(struct roles *roles, const struct actor_event *event, const cha
         return !event_is_renewal(event);
     }
     bool has = event_begins(event->type), is_same = has == roles->has[subject];
+    if (event->type == ACTOR_EVENT_STEADY) {
+        is_same &= event->epoch == roles->epoch;
+        roles->epoch = event->epoch;
+    }
     roles->has[subject] = has;
     remember(roles, subject, has && is_same, json);
     return !is_same || event->type == ACTOR_EVENT_RENEW;

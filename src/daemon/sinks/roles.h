@@ -27,6 +27,7 @@ bool event_is_renewal(const struct actor_event *event);
 struct roles {
     struct json_t *last[ROLES]; // the last event about each
     bool has[ROLES];
+    uint64_t epoch; // of the last steady
     bool has_begun, was_down;
 };
 
@@ -35,7 +36,7 @@ bool roles_init(struct roles *roles, const char *group, const char *node);
 void roles_free(struct roles *roles);
 
 // Takes an event. Returns whether it is news: a role that is confirmed by the event that began it,
-// or given up without one, is none.
+// or given up without one, is none. A new epoch of the steady role is news.
 bool roles_event(struct roles *roles, const struct actor_event *event, const char *json);
 
 // Whether programs are to be told of all roles again after this event: it is the first one, or

@@ -88,6 +88,7 @@ extern const struct sink service_sink;       // the service manager
 extern const struct sink hooks_sink;         // programs and places that want to be told
 extern const struct sink health_sink;        // whether a service is fit to lead
 extern const struct sink api_sink;           // the local API
+extern const struct sink epoch_file_sink;    // the highest epoch, on disk
 extern const struct sink bloc_sink;          // places for bloc's clients
 
 #endif

@@ -25,6 +25,8 @@ struct publisher {
     uv_timer_t timer;           // of both
     char *pending[PENDING_MAX]; // who came and went while nobody led
     int pending_count;
+    int64_t steady_due_ns;       // a repeated steady is not published before then
+    uint64_t steady_epoch;       // of the last one that was published
     char node_topic[TOPIC_MAX];  // PREFIX/GROUP/event/NODE
     char group_topic[TOPIC_MAX]; // PREFIX/GROUP/event
 };
@@ -123,6 +125,24 @@ static void tell_group(struct publisher *publisher, const struct actor_event *ev
 
 // --- All events --------------------------------------------------------------------------------
 
+// `steady` comes with every heartbeat, but is published once a cycle and for each new epoch. A
+// strict group has no heartbeats of that kind.
+static bool skips_repeat(struct publisher *publisher, const struct actor_event *event)
+{
+    if (event->type == ACTOR_EVENT_UNSTEADY) {
+        publisher->steady_due_ns = 0;
+    }
+    if (event->type != ACTOR_EVENT_STEADY || event->term != 0) {
+        return false;
+    }
+    if (event->epoch == publisher->steady_epoch && event->mono_ns < publisher->steady_due_ns) {
+        return true;
+    }
+    publisher->steady_epoch = event->epoch;
+    publisher->steady_due_ns = event->mono_ns + publisher->watch.cycle_ns - publisher->watch.gap_ns;
+    return false;
+}
+
 // Those of the group come from whoever leads, so that a subscriber sees each once.
 static void publish_event(struct publisher *publisher, const struct actor_event *event,
                           const char *json)
@@ -151,7 +171,9 @@ static void on_event(void *self, struct seat *seat, const struct actor_event *ev
     if (publisher->topics != TOPICS_NONE && !publisher->has_left) {
         kept_event(&publisher->kept, event);
     }
-    publish_event(publisher, event, json);
+    if (!skips_repeat(publisher, event)) {
+        publish_event(publisher, event, json);
+    }
     if (event->type == ACTOR_EVENT_TAG) {
         publish_pending(publisher);
     } else if (event->type == ACTOR_EVENT_PING) {
