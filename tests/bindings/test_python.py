@@ -7,7 +7,7 @@ import time
 import typing
 
 import libasyncactor
-from libasyncactor import Actor, Error, Link, Role, TagEvent, UntagEvent
+from libasyncactor import Actor, Error, Link, Role, SteadyEvent, TagEvent, UnsteadyEvent, UntagEvent
 from libasyncactor.strict import CallError, Strict
 
 QUICK = {"cycle": 1, "gap": 0.1}
@@ -44,6 +44,19 @@ def without_a_loop() -> None:
         for event in actor:
             if isinstance(event, TagEvent):
                 break
+
+
+def the_epoch() -> None:
+    epochs = []
+    with Actor("local:", group="python-8", name="python", **QUICK) as actor:
+        for event in actor:
+            if isinstance(event, SteadyEvent):
+                epochs.append(event.epoch)
+                actor.disable()
+            elif isinstance(event, UnsteadyEvent):
+                assert event.epoch == epochs[-1] > 0
+                return
+    raise AssertionError("no more events")
 
 
 def several_groups() -> None:
@@ -102,7 +115,8 @@ def a_strict_group() -> None:
         assert not lock.is_held and shared.status["leader"] == "python"
 
 
-tests = [a_strict_group, on_asyncio, without_a_loop, several_groups, refusals, a_cancelled_wait_leaves_in_order]
+tests = [a_strict_group, on_asyncio, without_a_loop, the_epoch, several_groups, refusals,
+         a_cancelled_wait_leaves_in_order]
 if importlib.util.find_spec("trio"):
     tests.append(on_trio)
 else:

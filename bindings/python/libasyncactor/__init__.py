@@ -18,16 +18,16 @@ from ._binding import ffi, lib
 from .events import (
     DeafEvent, DetagEvent, Event, GoodNodeEvent, JoinEvent, LeaveEvent, LinkDownEvent, LinkUpEvent,
     NameTakenEvent, OtherEvent, PeerEvent, PingEvent, RecoverEvent, RenewEvent, RosterEvent,
-    SettledEvent, SettlingEvent, SetupEvent, SlotEvent, SteadyEvent, SteadyPingEvent, TagEvent,
-    UnsteadyEvent, UntagEvent, Value,
+    SettledEvent, SettlingEvent, SetupEvent, SlotEvent, SteadyEvent, SteadyPingEvent, StoppingEvent,
+    TagEvent, UnsteadyEvent, UntagEvent, Value,
 )
 
 __all__ = [
     "Actor", "DeafEvent", "DetagEvent", "Error", "Event", "GoodNodeEvent", "JoinEvent", "LeaveEvent",
     "Link", "LinkDownEvent", "LinkUpEvent", "NameTakenEvent", "OtherEvent", "Params", "PeerEvent",
     "PingEvent", "RecoverEvent", "RenewEvent", "Role", "RosterEvent", "SettledEvent", "SettlingEvent",
-    "SetupEvent", "SlotEvent", "SteadyEvent", "SteadyPingEvent", "TagEvent", "UnsteadyEvent", "UntagEvent",
-    "version",
+    "SetupEvent", "SlotEvent", "SteadyEvent", "SteadyPingEvent", "StoppingEvent", "TagEvent", "UnsteadyEvent",
+    "UntagEvent", "version",
 ]
 
 

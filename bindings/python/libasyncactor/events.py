@@ -164,18 +164,29 @@ class RosterEvent(Event):
 class SteadyEvent(Event):
     until: float
     term: int = 0
+    epoch: int = 0  # a fencing token that grows with each steady leader
 
 
 @dataclasses.dataclass(frozen=True)
 class UnsteadyEvent(Event):
     reason: str
     term: int = 0
+    epoch: int = 0
 
 
 @dataclasses.dataclass(frozen=True)
 class SteadyPingEvent(Event):
     leader: str
     term: int = 0
+    epoch: int = 0  # 0: the leader runs release 0.2.0 or older
+
+
+@dataclasses.dataclass(frozen=True)
+class StoppingEvent(Event):
+    """The steady role has ended, but no other node leads before `until`. 0: the lease is released."""
+
+    until: float
+    epoch: int = 0
 
 
 @dataclasses.dataclass(frozen=True)
