@@ -27,7 +27,7 @@ CYCLE_S, GAP_S = 2.0, 0.3
 SERF_GAP_S = 0.5  # gossip takes its time
 TOGETHER_S = 16.0  # how long the three may need until all know each other
 BACK_S = 10.0  # when an agent that was ended comes back to the page
-TAKEOVER_S = 12.0  # where no channel tells of a death, the steady role takes up to four turns
+TAKEOVER_S = 12.0  # how long the demo waits for a failover
 
 
 class Failed(Exception):

@@ -76,7 +76,7 @@ def flags(world: World) -> None:
     run_lines(world, "flags.txt")
 
 
-@case(seconds=8)
+@case(seconds=8, long_lease=True)
 def actorctl_commands(world: World) -> None:
     """Every command and flag of actorctl works on a running agent."""
     a, _ = start_agents(world)
@@ -90,7 +90,7 @@ def actorctl_commands(world: World) -> None:
         check(b"unsteady" in watch.stdout.read(), "actorctl watch has printed no unsteady event")
 
 
-@case(seconds=8)
+@case(seconds=8, long_lease=True)
 def routes(world: World) -> None:
     """Every route answers with the fields of 0.2.0."""
     a, _ = start_agents(world)
@@ -99,7 +99,7 @@ def routes(world: World) -> None:
         check_present(request, expected[1:], found)
 
 
-@case(seconds=8)
+@case(seconds=8, long_lease=True)
 def event_streams(world: World) -> None:
     """The events of running agents, printed or streamed over HTTP, have the fields of 0.2.0."""
     a, b = start_agents(world)

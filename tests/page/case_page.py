@@ -85,7 +85,7 @@ new MutationObserver(() => led.push(document.getElementById('leader').textConten
     .observe(document.getElementById('leader'), {childList: true});"""
 
 
-@case(seconds=40)
+@case(seconds=40, long_lease=True)
 def page_turns(world: World) -> None:
     """Over 20 turns the page names those leaders that the agents' events name, in their order."""
     shown = Shown(world)
@@ -101,7 +101,7 @@ def page_turns(world: World) -> None:
     shown.check_quiet()
 
 
-@case(seconds=20)
+@case(seconds=20, long_lease=True)
 def page_takeover(world: World) -> None:
     """A leader that is killed is shown lost within a second, and how long it took to follow it."""
     world.timing = NAMED
@@ -124,7 +124,7 @@ def page_takeover(world: World) -> None:
     shown.check_quiet()
 
 
-@case(seconds=40)
+@case(seconds=40, long_lease=True)
 def page_troubles(world: World) -> None:
     """One that is frozen, away, not ready, disabled; a hand-over; a link that is cut, and heals."""
     world.timing = NAMED
@@ -173,7 +173,7 @@ def page_troubles(world: World) -> None:
     shown.check_quiet()
 
 
-@case(seconds=25)
+@case(seconds=25, long_lease=True)
 def page_stopped(world: World) -> None:
     """An agent that is killed, or frozen: the page says so, and is right again within 2 s."""
     world.timing = NAMED
@@ -212,7 +212,7 @@ STRANGE = ("<img src=x onerror=alert(1)>", "\u202e" + "\u05d0" * 30, "\U0001f680
            "x" * 64)
 
 
-@case(seconds=10)
+@case(seconds=10, long_lease=True)
 def page_names(world: World) -> None:
     """Names and tags that look like markup, are written from the right, or are long, stay text."""
     world.start_broker()
@@ -233,7 +233,7 @@ def page_names(world: World) -> None:
     check(not browser.messages(), "the console is empty")
 
 
-@case(seconds=20)
+@case(seconds=20, long_lease=True)
 def page_strict(world: World) -> None:
     """Of a group that leads by majority the page shows term, voters and observers, and who takes over."""
     shown = Shown(world, "abc", "--strict", "none", "--strict-expect", "3", "--election", "0.5")
@@ -276,7 +276,7 @@ def announce(world: World, count: int) -> Tap:
     return tap
 
 
-@case(seconds=SECONDS + 30)
+@case(seconds=SECONDS + 30, long_lease=True)
 def page_crowd(world: World) -> None:
     """200 members, and 100 events a second: none is lost, and each touches little."""
     world.timing = NAMED
@@ -308,7 +308,7 @@ def page_crowd(world: World) -> None:
     shown.check_quiet()
 
 
-@case(seconds=20)
+@case(seconds=20, long_lease=True)
 def page_idle(world: World) -> None:
     """What an open page costs the agent that it shows."""
     shown = Shown(world)
@@ -333,7 +333,7 @@ def cost_of(node: Node, seconds: float) -> float:
     return (spent() - begin) / 1e9 / (now() - at)
 
 
-@case(seconds=15)
+@case(seconds=15, long_lease=True)
 def page_token(world: World) -> None:
     """On another host the page asks for the token, once, and again when it is wrong."""
     lan = Lan(2)
@@ -366,7 +366,7 @@ def ask_for_token(world: World, place: str) -> None:
     check(not asks(), "it was asked for once more")
 
 
-@case(seconds=25)
+@case(seconds=25, long_lease=True)
 def page_deaf(world: World) -> None:
     """On a LAN, one that speaks and does not hear is shown as deaf."""
     world.overlap_allowed = math.inf  # it leads beside the others
@@ -387,7 +387,7 @@ def page_deaf(world: World) -> None:
     lan.host(1).inside(see_deaf)
 
 
-@case(seconds=15)
+@case(seconds=15, long_lease=True)
 def page_access(world: World) -> None:
     """axe-core finds nothing wrong with names, roles and contrasts, wide and narrow, light and dark."""
     world.timing = NAMED
@@ -410,7 +410,7 @@ def page_access(world: World) -> None:
     check("button-name" in found and "color-contrast" in found, f"what is wrong is not found: {found}")
 
 
-@case(seconds=10)
+@case(seconds=10, long_lease=True)
 def page_demo(world: World) -> None:
     """`./demo page` says where to look, shows a leader there, and ends when it is told to."""
     demo = subprocess.Popen([ROOT / "examples" / "demo.py", "page"], stdout=subprocess.PIPE, text=True)
@@ -447,7 +447,7 @@ def check_hands(browser: Browser) -> None:
     check('"event": "tag"' in browser.text("detail"), browser.text("detail"))
 
 
-@case(seconds=10)
+@case(seconds=10, long_lease=True)
 def page_run(world: World) -> None:
     """A run of the simulator is a page that needs nobody, with the turns that its trace has."""
     path = world.dir / "run.html"

@@ -29,7 +29,7 @@ def url_of(world: World, name: str) -> str:
     return world.broker.url.replace("://", f"://{name}:{name}@")
 
 
-@case(seconds=12)
+@case(seconds=12, long_lease=True)
 def acl_of_a_fleet(world: World) -> None:
     """Three agents settle where nothing else is allowed, and are denied nothing."""
     world.timing = NAMED
@@ -45,7 +45,7 @@ def acl_of_a_fleet(world: World) -> None:
     check(not denied, f"the broker denies {denied[0] if denied else ''}")
 
 
-@case(seconds=5)
+@case(seconds=5, long_lease=True)
 def acl_of_a_node(world: World) -> None:
     """The rules for one node do for it alone."""
     start_broker(world, (ACL / "node.acl").read_text())

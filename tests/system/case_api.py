@@ -34,7 +34,7 @@ def group_of(world: World, name: str) -> dict[str, Any]:
     return group
 
 
-@case(seconds=8)
+@case(seconds=8, long_lease=True)
 def api_state(world: World) -> None:
     """All agents tell the same leader, steady leader, members and places, as their events do."""
     world.timing = NAMED
@@ -57,7 +57,7 @@ def api_state(world: World) -> None:
     check(ask(place_of(world, "a"), "/v1/groups/other")[0] == 404, "there is no such group")
 
 
-@case(seconds=6)
+@case(seconds=6, long_lease=True)
 def api_events(world: World) -> None:
     """A reader gets the state and then each event; one that comes back, what it has missed."""
     node, = listening(world, "a")
@@ -80,7 +80,7 @@ def api_events(world: World) -> None:
     world.wait("state", 5, lambda: "state" in older.kinds())
 
 
-@case(seconds=8)
+@case(seconds=8, long_lease=True)
 def api_past(world: World) -> None:
     """A reader that wants the past gets what is kept, then the state; the 17th reader has no room."""
     node, = listening(world, "a")
@@ -120,7 +120,7 @@ def api_page(world: World) -> None:
     check(again.status == 304 and not body, f"status {again.status}, {len(body)} bytes")
 
 
-@case(seconds=15)
+@case(seconds=15, long_lease=True)
 def api_reader_stops(world: World) -> None:
     """A reader that stops reading is dropped; no beacon is missed."""
     world.timing = NAMED
@@ -148,7 +148,7 @@ def api_reader_stops(world: World) -> None:
     world.check_turns(begin, now())
 
 
-@case(seconds=6)
+@case(seconds=6, long_lease=True)
 def api_controls(world: World) -> None:
     """What is asked for is done, and what is wrong is refused with a sentence."""
     world.timing = NAMED
@@ -205,7 +205,7 @@ def api_strangers(world: World) -> None:
     check(ask(port, path, "PUT", 1, {**right, "Host": "evil.example"})[0] == 403, "both")
 
 
-@case(seconds=3)
+@case(seconds=3, long_lease=True)
 def api_metrics(world: World) -> None:
     """What Prometheus reads is in its format; promtool says so where it is there."""
     listening(world, "a")

@@ -167,20 +167,20 @@ def serve(world: World) -> None:
     check_exclusive(service.clients + service.gone)
 
 
-@case(seconds=32)
+@case(seconds=32, long_lease=True)
 def bloc_local(world: World) -> None:
     """On the local bus actords are killed, and clients come, die and leave: no place twice."""
     serve(world)
 
 
-@case(seconds=32)
+@case(seconds=32, long_lease=True)
 def bloc_mqtt(world: World) -> None:
     """The same on a broker."""
     world.start_broker()
     serve(world)
 
 
-@case(seconds=35)
+@case(seconds=35, long_lease=True)
 def bloc_frozen(world: World) -> None:
     """A leader that was frozen, and lost by the broker, wakes, and gives nobody an old place."""
     world.start_broker()
@@ -191,7 +191,7 @@ def bloc_frozen(world: World) -> None:
     check_exclusive(service.clients + service.gone)
 
 
-@case(seconds=20)
+@case(seconds=20, long_lease=True)
 def bloc_serf(world: World) -> None:
     """On three Serf agents, whose packets are short and MessagePack: places for 60 clients."""
     world.timing = Timing(2.0, 0.5)
@@ -215,7 +215,7 @@ BAD_REQUESTS = [
 ]
 
 
-@case(seconds=9)
+@case(seconds=9, long_lease=True)
 def bloc_requests(world: World) -> None:
     """What a client may ask for, and what it is told else; one actord alone serves too."""
     service = Service(world, "a")
@@ -233,7 +233,7 @@ def bloc_requests(world: World) -> None:
     check_exclusive(service.clients)
 
 
-@case(seconds=3)
+@case(seconds=3, long_lease=True)
 def bloc_strangers(world: World) -> None:
     """Who sends nonsense, or slowly, or too much, is not waited for, and others are served."""
     service = Service(world, "a")
@@ -258,7 +258,7 @@ def bloc_strangers(world: World) -> None:
         one.close()
 
 
-@case(seconds=4)
+@case(seconds=4, long_lease=True)
 def bloc_many(world: World) -> None:
     """There is an end to sessions; and the process does not grow."""
     service = Service(world, "a", timeout=200, settle=300)  # so that none ends before all are there
@@ -331,7 +331,7 @@ def allow_descriptors(count: int) -> None:
         resource.setrlimit(resource.RLIMIT_NOFILE, (count, hard))
 
 
-@case(seconds=15)
+@case(seconds=15, long_lease=True)
 def bloc_crowd(world: World) -> None:
     """600 clients with connections of their own: each has a place within timeout + settle + 3 s."""
     allow_descriptors(2000)
@@ -365,7 +365,7 @@ def bloc_crowd(world: World) -> None:
     check_time(took <= allowed, f"it took {took:.2f} s; allowed are {allowed:.2f}")
 
 
-@case(seconds=4)
+@case(seconds=4, long_lease=True)
 def bloc_few_descriptors(world: World) -> None:
     """Where the system allows less it is said at the start, and who has been idle longest makes room."""
     port = free_port()
@@ -386,7 +386,7 @@ def bloc_few_descriptors(world: World) -> None:
 SLOW, SLOW_ENDS = 4200, 66
 
 
-@case(seconds=75)
+@case(seconds=75, long_lease=True)
 def bloc_slow(world: World) -> None:
     """4,200 connections that say a byte every 5 s: another client is answered within half a second each
     time, and each slow one is ended within 66 s."""
@@ -448,7 +448,7 @@ backend actords
 """
 
 
-@case(seconds=25)
+@case(seconds=25, long_lease=True)
 def bloc_haproxy(world: World) -> None:
     """HAProxy before three actords: one that loses its broker is out of the rotation within 2 s, and its
     checks are no sessions."""

@@ -76,7 +76,7 @@ def take_turns(world: World, skews: Sequence[float], cycles: int) -> None:
     check_steady(world, nodes, turns)
 
 
-@case(seconds=60)
+@case(seconds=60, long_lease=True)
 def clocks(world: World) -> None:
     """Clocks that gain 500 ppm, none, and lose as much, so that within a cycle of 2 s they part by
     more than ordinary ones within 10: no turn is cut, hardly a moment is without a leader."""
@@ -91,7 +91,7 @@ def clocks_default(world: World) -> None:
     take_turns(world, (0, 50 * PPM, -50 * PPM), max(CYCLES // 5, 3))
 
 
-@case(seconds=60)
+@case(seconds=60, long_lease=True)
 def clocks_far_off(world: World) -> None:
     """Clocks that gain 8 % and lose as much: turns are cut, but never two nodes are tagged."""
     world.timing = NAMED

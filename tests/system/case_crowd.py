@@ -81,7 +81,7 @@ def prefer_broker(world: World) -> None:
         os.setpriority(os.PRIO_PROCESS, world.broker.process.pid, PRIORITY)
 
 
-@case(seconds=40)
+@case(seconds=40, long_lease=True)
 def crowd(world: World) -> None:
     """Agents that start at once have a leader, and an index each; when their broker has been
     restarted there is a leader again."""

@@ -37,7 +37,7 @@ def await_status(world: World, node: Node, what: str, holds: Callable[[dict], bo
         (group for group in [ask(node, "-g", "g", "status")] if holds(group)), None))
 
 
-@case(seconds=3)
+@case(seconds=3, long_lease=True)
 def looks_inside(world: World) -> None:
     """Why a node leads, in sentences; what it has taken in; and what a packet says."""
     node = start_agent(world, "a")
@@ -53,7 +53,7 @@ def looks_inside(world: World) -> None:
     check(done.returncode == 1 and "hexadecimal" in done.stderr, done.stderr)
 
 
-@case(seconds=3)
+@case(seconds=3, long_lease=True)
 def starts_disabled(world: World) -> None:
     """An agent that starts disabled leads nothing until it is enabled."""
     node = start_agent(world, "a", "--disabled")
@@ -64,7 +64,7 @@ def starts_disabled(world: World) -> None:
     world.await_event("tag", 10)
 
 
-@case(seconds=10)
+@case(seconds=10, long_lease=True)
 def ctl_shows(world: World) -> None:
     """status and members: a table on a terminal, else fields with tabs, or JSON; the first of two nodes."""
     first, second = start_agent(world, "a"), start_agent(world, "b", "--tag", "rack=7")
@@ -81,7 +81,7 @@ def ctl_shows(world: World) -> None:
     check(len(ask(first, "status")["groups"]) == 1, "all groups")
 
 
-@case(seconds=15)
+@case(seconds=15, long_lease=True)
 def ctl_changes(world: World) -> None:
     """Each command that changes something does."""
     first, second = start_agent(world, "a"), start_agent(world, "b")
@@ -112,7 +112,7 @@ def ctl_changes(world: World) -> None:
     check(re.fullmatch(r'\S+Z g told member="a" data={"deploy":5}\n', told), told)
 
 
-@case(seconds=15)
+@case(seconds=15, long_lease=True)
 def ctl_maintenance(world: World) -> None:
     """disable --drain: the node leaves the group, whose others share the work anew; enable brings it back."""
     first, second = start_agent(world, "a"), start_agent(world, "b")
@@ -176,7 +176,7 @@ def ctl_finds(world: World) -> None:
     check("\ta\t" in status().stdout, f"{status()}")
 
 
-@case(seconds=5)
+@case(seconds=5, long_lease=True)
 def ctl_watch_returns(world: World) -> None:
     """watch goes on when its agent is started anew."""
     node = start_agent(world, "a")

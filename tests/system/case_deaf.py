@@ -85,19 +85,19 @@ def deaf_beside_two(world: World, names: str) -> None:
     check_indexes(good)
 
 
-@case(seconds=22)
+@case(seconds=22, long_lease=True)
 def deaf_before_udp(world: World) -> None:
     """A firewall lets all out and nothing in; the deaf node leads when two others come."""
     deaf_beside_two(world, "d+ab")
 
 
-@case(seconds=22)
+@case(seconds=22, long_lease=True)
 def deaf_with_udp(world: World) -> None:
     """The same, and all start at once."""
     deaf_beside_two(world, "abd")
 
 
-@case(seconds=22)
+@case(seconds=22, long_lease=True)
 def deaf_after_udp(world: World) -> None:
     """The same, and the deaf node comes to two that lead."""
     deaf_beside_two(world, "ab+d")
@@ -107,7 +107,7 @@ SIX = [letter * 60 for letter in "abcdef"]  # of which a view has 450 bytes, and
 VIEW_MISSED = "no view is heard"
 
 
-@case(seconds=40)
+@case(seconds=40, long_lease=True)
 def long_packets_lost_udp(world: World) -> None:
     """A path between two hosts loses what is longer than 460 bytes: all hear the beacons, and each host
     alone its views. No two have one index, and both sides say what they miss; then all is well again."""

@@ -181,14 +181,14 @@ def start_hosts(world: World, names: str) -> Lan:
     return lan
 
 
-@case(seconds=20)
+@case(seconds=20, long_lease=True)
 def directory_local(world: World) -> None:
     """Five hosts on one bus: an added address or a moved default route is in the Redis, the file and
     the events of all others within a second; never that of a bridge."""
     follow_changes(world, start_hosts(world, "abcde"), "abcde", TOLD, move_default_route)
 
 
-@case(seconds=20)
+@case(seconds=20, long_lease=True)
 def directory_mqtt(world: World) -> None:
     """The same at a broker on the LAN: the address is that of the way there."""
     lan = start_hosts(world, "abcde")
@@ -197,7 +197,7 @@ def directory_mqtt(world: World) -> None:
     follow_changes(world, lan, "abcde", TOLD, move_way_to_broker)
 
 
-@case(seconds=20)
+@case(seconds=20, long_lease=True)
 def directory_udp(world: World) -> None:
     """The same over multicast, where the transport tells nobody of anybody."""
     lan = start_hosts(world, "abcde")
@@ -205,7 +205,7 @@ def directory_udp(world: World) -> None:
     follow_changes(world, lan, "abcde", TOLD, move_way_to_group)
 
 
-@case(seconds=40)
+@case(seconds=40, long_lease=True)
 def directory_serf(world: World) -> None:
     """The same with an agent on each host, within three seconds."""
     world.timing = Timing(2.0, 0.5)
@@ -217,7 +217,7 @@ def directory_serf(world: World) -> None:
     follow_changes(world, lan, "abcde", TOLD_BY_SERF, move_default_route)
 
 
-@case(seconds=15)
+@case(seconds=15, long_lease=True)
 def directory_flaps(world: World) -> None:
     """An address that comes and goes 50 times in 5 s is written down 6 times at most, at last right."""
     lan = start_hosts(world, "ab")
@@ -271,13 +271,13 @@ def kill_and_miss(world: World) -> None:
     check(" c\n" not in hosts, f"it is still a host: {hosts}")
 
 
-@case(seconds=6)
+@case(seconds=6, long_lease=True)
 def directory_killed(world: World) -> None:
     """One that is killed is away in all places within half a second, on the local bus."""
     kill_and_miss(world)
 
 
-@case(seconds=6)
+@case(seconds=6, long_lease=True)
 def directory_killed_mqtt(world: World) -> None:
     """The same over MQTT."""
     world.start_broker()
@@ -288,7 +288,7 @@ def listed(scribe: Scribe) -> dict[str, bool]:
     return {peer["name"]: peer["available"] for peer in read_sheet(scribe.sheet)["peers"]}
 
 
-@case(seconds=25)
+@case(seconds=25, long_lease=True)
 def directory_deaf(world: World) -> None:
     """While the broker is away all stays as it was but for the link; a restart forgets nobody, and
     takes nobody for away before it can know."""
@@ -322,7 +322,7 @@ def directory_deaf(world: World) -> None:
                listed(a) == {"a": True, "b": True, "c": False})
 
 
-@case(seconds=8)
+@case(seconds=8, long_lease=True)
 def directory_forgets(world: World) -> None:
     """Who has been away for long enough is no longer there; the API tells the same as the file."""
     path = world.dir / "api.sock"
@@ -344,7 +344,7 @@ def directory_forgets(world: World) -> None:
     check(heard.read_text() == "b 10.1.2.3 true\nb 10.1.2.3 false\n", f"told: {heard.read_text()}")
 
 
-@case(seconds=5)
+@case(seconds=5, long_lease=True)
 def directory_unwritable(world: World) -> None:
     """Where a file cannot be written actord goes on and says so once; when it can, it is there."""
     place = world.dir / "missing"
@@ -387,7 +387,7 @@ class Reader:
         return self.count
 
 
-@case(seconds=15)
+@case(seconds=15, long_lease=True)
 def directory_whole(world: World) -> None:
     """Readers of the file and of the Redis never see a part while 300 members change 1,000 times."""
     world.start_broker()
@@ -433,7 +433,7 @@ def look_up(port: int, name: str) -> str:
     return socket.inet_ntoa(answer[-4:]) if count == 1 else ""
 
 
-@case(seconds=5)
+@case(seconds=5, long_lease=True)
 def directory_names(world: World) -> None:
     """dnsmasq knows members by the file that actord replaces, without being told."""
     program = shutil.which("dnsmasq", path=os.environ["PATH"] + ":/usr/sbin")

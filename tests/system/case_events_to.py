@@ -7,7 +7,7 @@ from clock import check
 from world import World
 
 
-@case(seconds=5)
+@case(seconds=5, long_lease=True)
 def events_to_broker(world: World) -> None:
     """A group on the local bus has its topics on a broker, to the last event of an orderly end."""
     bus = world.url
@@ -23,7 +23,7 @@ def events_to_broker(world: World) -> None:
     check(tap.on("actor/g/leader")[-1].payload == b"", "the leader is still named")
 
 
-@case(seconds=3)
+@case(seconds=3, long_lease=True)
 def home_assistant(world: World) -> None:
     """Its discovery topics name the topics that there are."""
     world.start_broker()

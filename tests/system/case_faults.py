@@ -129,7 +129,7 @@ def broker_restart(world: World) -> None:
     world.note(f"back after {last - returned:.2f} s, leads after {tag.mono - returned:.2f} s")
 
 
-@case(seconds=15)
+@case(seconds=15, long_lease=True)
 def broker_frozen(world: World) -> None:
     """A broker that does not answer: the holder gives up by the link lease (J3), and comes back."""
     world.timing = Timing(3.0, 0.3)
@@ -165,7 +165,7 @@ def start_second(world: World, nodes: list[Node]) -> None:
     world.check_undisturbed(nodes, started, now())
 
 
-@case(seconds=15)
+@case(seconds=15, long_lease=True)
 def same_name(world: World) -> None:
     """Two nodes of one name: the later one stops with status 1 and says why; the older goes on; the
     broker sees no loop of reconnects."""
@@ -178,7 +178,7 @@ def same_name(world: World) -> None:
         check(len(made) == count, f"{name} has made {len(made)} connections: {made}")
 
 
-@case(seconds=15)
+@case(seconds=15, long_lease=True)
 def same_name_at_once(world: World) -> None:
     """Two nodes of one name that start at the same time, eight times: one of them stops, and the other
     goes on."""
@@ -197,7 +197,7 @@ def same_name_at_once(world: World) -> None:
         world.await_event(TURN, 5 * world.timing.turn_max, since, left[0])
 
 
-@case(seconds=15)
+@case(seconds=15, long_lease=True)
 def same_name_local(world: World) -> None:
     """The same on the local bus."""
     nodes = world.group("ab")

@@ -112,7 +112,7 @@ def handover_default(world: World) -> None:
     check_time(longest.seconds - longest.excuse < 2, f"{longest.seconds:.3f} s until the next tag")
 
 
-@case(seconds=12)
+@case(seconds=12, long_lease=True)
 def takeover_by_slot(world: World) -> None:
     """takeover = slot: a killed holder's turn is waited for to its end."""
     world.start_broker()
@@ -235,7 +235,7 @@ def follow_all(world: World, silence: Silence, wake: Wake, *options: str,
     return margins
 
 
-@case(seconds=25)
+@case(seconds=25, long_lease=True)
 def handover_frozen(world: World) -> None:
     """Holder frozen with SIGSTOP: all say that it is lost, it has untagged before the next one is
     tagged, at the latest by its lease, and says so before anything else when it wakes."""
@@ -243,14 +243,14 @@ def handover_frozen(world: World) -> None:
     check(min(margins) > 0, f"two were tagged for {-min(margins):.3f} s")
 
 
-@case(seconds=25)
+@case(seconds=25, long_lease=True)
 def handover_cut(world: World) -> None:
     """Holder cut off from the broker, and no side told: the same, by its own clock."""
     margins = follow_all(world, Group.cut, Group.heal)
     check(min(margins) > 0, f"two were tagged for {-min(margins):.3f} s")
 
 
-@case(seconds=15)
+@case(seconds=15, long_lease=True)
 def handover_half_reset(world: World) -> None:
     """The broker's side of the holder's connection alone is reset, so that the will comes while the
     client still believes: with takeover = after-lease it has untagged before all the same."""
@@ -258,7 +258,7 @@ def handover_half_reset(world: World) -> None:
     check(min(margins) > 0, f"two were tagged for {-min(margins):.3f} s")
 
 
-@case(seconds=15)
+@case(seconds=15, long_lease=True)
 def handover_half_reset_at_once(world: World) -> None:
     """The same with at-once is the one exception to J3: two are tagged, for a keepalive at most."""
     margins = follow_all(world, Group.reset, Group.leave_alone, overlap=KEEPALIVE)

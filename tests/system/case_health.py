@@ -14,7 +14,7 @@ def program(command: str, **more: float) -> tuple[str, str]:
     return "--health", json.dumps({"exec": ["/bin/sh", "-c", command], "interval": OFTEN, **more})
 
 
-@case(seconds=20)
+@case(seconds=20, long_lease=True)
 def health_fails(world: World) -> None:
     """A node gives up the turn and the steady role at once, is given neither, and comes back."""
     world.timing = NAMED
@@ -43,7 +43,7 @@ def health_fails(world: World) -> None:
     world.await_event("tag", 6 * world.timing.turn_max, after=back, node=sick)
 
 
-@case(seconds=10)
+@case(seconds=10, long_lease=True)
 def health_that_never_was(world: World) -> None:
     """A check that cannot be run, or that hangs, keeps a node from leading from its start, and others need
     not wait for it."""
@@ -59,7 +59,7 @@ def health_that_never_was(world: World) -> None:
         check(len(reports) == 1 and "health: " in reports[0], f"{node.name} does not say why, once: {reports}")
 
 
-@case(seconds=12)
+@case(seconds=12, long_lease=True)
 def health_over_http(world: World) -> None:
     """A service is asked over HTTP: only a status of 2xx is good. A node that meets others at a broker, and is
     not fit at its start, leads as soon as it is."""

@@ -38,7 +38,7 @@ def printed(node: Node) -> list[tuple]:
     return [(event.kind, event.mono) for event in changes]
 
 
-@case(seconds=12)
+@case(seconds=12, long_lease=True)
 def hooks_in_order(world: World) -> None:
     """Each role change is told to a slow program, in order, also the last ones, when the agent ends. At its
     start it is told what this node is."""
@@ -62,7 +62,7 @@ def hooks_in_order(world: World) -> None:
     check(events[-1]["event"] in ("untag", "unsteady"), f"the end: {events[-1]}")
 
 
-@case(seconds=8)
+@case(seconds=8, long_lease=True)
 def hooks_that_hang(world: World) -> None:
     """One that hangs is ended with what it has started, and reported; the next one runs, and turns go on."""
     path = world.dir / "told"
@@ -78,7 +78,7 @@ def hooks_that_hang(world: World) -> None:
     world.check_undisturbed([node], first.mono, now())
 
 
-@case(seconds=8)
+@case(seconds=8, long_lease=True)
 def hooks_at_the_end(world: World) -> None:
     """An agent that ends while a hook hangs ends in time, and has told what became of its roles. One that is
     killed takes the program with it."""
@@ -98,7 +98,7 @@ def hooks_at_the_end(world: World) -> None:
         pid.unlink()
 
 
-@case(seconds=10)
+@case(seconds=10, long_lease=True)
 def hooks_and_new_settings(world: World) -> None:
     """When a group is taken out of the settings its last hook still runs to its end; one that stays is told again
     what this node is in it."""
@@ -122,7 +122,7 @@ def hooks_and_new_settings(world: World) -> None:
     check((again["event"], again["reason"]) == ("tag", "reassert"), f"told {again}")
 
 
-@case(seconds=12)
+@case(seconds=12, long_lease=True)
 def hooks_after_a_heal(world: World) -> None:
     """When the link is back programs are told again what this node is."""
     broker, path = world.start_broker(), world.dir / "told"
@@ -137,7 +137,7 @@ def hooks_after_a_heal(world: World) -> None:
     check((again[0]["event"], again[0]["reason"]) == ("untag", "reassert"), f"told {again}")
 
 
-@case(seconds=8)
+@case(seconds=8, long_lease=True)
 def receivers_beside_mute_ones(world: World) -> None:
     """Ten that answer are told within a second, though ten that are mute come first; so they are when the agent
     ends, which takes 2 s at most."""
@@ -163,7 +163,7 @@ def receivers_beside_mute_ones(world: World) -> None:
     check_time(now() - at <= 2 + allowance(), f"it took {now() - at:.3f} s to end")
 
 
-@case(seconds=10)
+@case(seconds=10, long_lease=True)
 def receivers_that_come_back(world: World) -> None:
     """One that could not take an event is told again, and then only of what is so now."""
     server = Server(world.changed)

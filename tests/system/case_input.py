@@ -189,7 +189,7 @@ def running_group(world: World) -> tuple[list[Node], Tap]:
 # --- The cases ---------------------------------------------------------------------------------
 
 
-@case(seconds=25)
+@case(seconds=25, long_lease=True)
 def bad_input(world: World) -> None:
     """Every row of the table that breaks a rule, and 10,000 random and mutated messages: all nodes
     run on, count by reason, slots undisturbed."""
@@ -205,7 +205,7 @@ def bad_input(world: World) -> None:
         check(len(reasons) >= REASONS_MIN, f"{node.name} has dropped only for {sorted(reasons)}")
 
 
-@case(seconds=30)
+@case(seconds=30, long_lease=True)
 def odd_input(world: World) -> None:
     """The rows of the table that break no rule: an extra key is skipped, values of unlike kinds have
     an order, islands meet, equal names are seen; the ring recovers and nobody exits."""
@@ -241,7 +241,7 @@ def check_changes_nothing_but_recover(world: World, nodes: list[Node], tap: Tap)
     world.check_undisturbed(nodes, before.mono - 0.001, turns[-1].mono)
 
 
-@case(seconds=20)
+@case(seconds=20, long_lease=True)
 def odd_parameters(world: World) -> None:
     """Parameters within bounds are taken from anybody, who is named; those of a higher version
     put them right again. TCP may hold a packet back for 40 ms, longer than that gap: I8 stands in
@@ -261,7 +261,7 @@ def odd_parameters(world: World) -> None:
     world.check_turns(turns[0].mono - 0.001, turns[-1].mono + 0.001)
 
 
-@case(seconds=30)
+@case(seconds=30, long_lease=True)
 def strangers(world: World) -> None:
     """5,000 valid pings of distinct names within a second: the group recovers within two cycles,
     memory is bounded."""

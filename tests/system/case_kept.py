@@ -50,7 +50,7 @@ def next_kept_leader(world: World) -> dict[str, Any]:
     return world.wait(f"word that {name} leads", 0.3, find)
 
 
-@case(seconds=25)
+@case(seconds=25, long_lease=True)
 def kept_killed(world: World) -> None:
     """All are killed at once: a cycle and two gaps later nobody who comes would believe in a leader, and after
     three cycles nothing is kept. Before that it was all there, turn for turn."""
@@ -68,7 +68,7 @@ def kept_killed(world: World) -> None:
     check(not kept(world, *TOPICS), f"this is still kept: {kept(world, *TOPICS)}")
 
 
-@case(seconds=15)
+@case(seconds=15, long_lease=True)
 def kept_ended(world: World) -> None:
     """All end, one after the other: whoever is the last leaves nothing."""
     nodes = await_group(world, "abc")
@@ -79,7 +79,7 @@ def kept_ended(world: World) -> None:
     check(not kept(world, *TOPICS), f"this is still kept: {kept(world, *TOPICS)}")
 
 
-@case(seconds=15)
+@case(seconds=15, long_lease=True)
 def kept_leader_killed(world: World) -> None:
     """The leader is killed, and the other ends before it leads: nothing is kept."""
     await_group(world, "ab")
@@ -92,7 +92,7 @@ def kept_leader_killed(world: World) -> None:
     check(not kept(world, *TOPICS), f"this is still kept: {kept(world, *TOPICS)}")
 
 
-@case(seconds=15)
+@case(seconds=15, long_lease=True)
 def kept_of_old(world: World) -> None:
     """What an earlier group has left without an end is put right by whoever comes, also by one that may not
     lead."""
@@ -106,7 +106,7 @@ def kept_of_old(world: World) -> None:
     world.note(f"after {now() - up:.1f} s")
 
 
-@case(seconds=15)
+@case(seconds=15, long_lease=True)
 def kept_of_another(world: World) -> None:
     """A leader that was stopped until another leads, and then ends, leaves that one's name."""
     await_group(world, "abc")

@@ -19,7 +19,7 @@ def told(server: Server) -> list[dict[str, str]]:
     return [body for _, body in list(server.told)]
 
 
-@case(seconds=15)
+@case(seconds=15, long_lease=True)
 def notify_receivers(world: World) -> None:
     """Of four URLs the good one is told at the start and within a second of a change; the mute one, the
     one that refuses and the one in trouble hold it up in nothing, and are told the newest in the end;
@@ -50,7 +50,7 @@ def notify_receivers(world: World) -> None:
     world.await_word(node, "refuses the address of this node: status 403")
 
 
-@case(seconds=15)
+@case(seconds=15, long_lease=True)
 def notify_changes(world: World) -> None:
     """When the address changes it is posted within a second, and the newest alone to one that was away."""
     lan = start_hosts(world, "ab")
@@ -100,7 +100,7 @@ def available(scribe: Scribe) -> dict[str, bool]:
     return {peer["uuid"]: peer["available"] for peer in read_sheet(scribe.sheet)["peers"]}
 
 
-@case(seconds=20)
+@case(seconds=20, long_lease=True)
 def sync_mixed(world: World) -> None:
     """Three nodes of the old scheduler and three actords: all are in the directory of each actord, and one
     that ends is away within an interval and 2 s."""
@@ -128,7 +128,7 @@ def sync_mixed(world: World) -> None:
     check_time(took <= INTERVAL + 2 + 0.5 + allowance(), f"missed only after {took:.2f} s")  # 0.5: the file
 
 
-@case(seconds=5)
+@case(seconds=5, long_lease=True)
 def sync_strangers(world: World) -> None:
     """A stranger speaks for its own address alone, and for no member; nonsense is refused."""
     lan = start_hosts(world, "ab")

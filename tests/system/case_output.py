@@ -87,7 +87,7 @@ def check_gaps(events: list[dict[str, Any]]) -> None:
         check(stamps == sorted(stamps), f"the events of {group} are not in the order of time")
 
 
-@case(seconds=15)
+@case(seconds=15, long_lease=True)
 def events_unread(world: World) -> None:
     """Standard output is not read for a while: no turn is missed. Then come whole lines, and one event that
     says how many are missing. (Whoever shares the pipe has made it non-blocking.)"""
@@ -102,7 +102,7 @@ def events_unread(world: World) -> None:
     check_gaps(events)
 
 
-@case(seconds=15)
+@case(seconds=15, long_lease=True)
 def log_unread(world: World) -> None:
     """The same of standard error, as far as that is full."""
     unread = Unread(world)
@@ -117,7 +117,7 @@ def log_unread(world: World) -> None:
     check(any("Terminated" in line for line in lines), f"the line of its end is missing: {lines[-1]}")
 
 
-@case(seconds=10)
+@case(seconds=10, long_lease=True)
 def terminal_unread(world: World) -> None:
     """A terminal that shows nothing any longer, as after Ctrl-S: the same, and others that use it find it
     as it was."""
@@ -131,7 +131,7 @@ def terminal_unread(world: World) -> None:
     end(one)
 
 
-@case(seconds=5)
+@case(seconds=5, long_lease=True)
 def ends_unread(world: World) -> None:
     """SIGTERM ends an agent whose output is not read, a second later at most."""
     unread = Unread(world)

@@ -77,7 +77,7 @@ def come_and_go(world: World) -> None:
     restart(world, back, nodes[1:], "left", 0.5)
 
 
-@case(seconds=20)
+@case(seconds=20, long_lease=True)
 def members(world: World) -> None:
     """Each says once of each other that it is new; of one that is killed or ended, and started again
     at once, that it is lost or has left, and that it has returned."""
@@ -85,13 +85,13 @@ def members(world: World) -> None:
     come_and_go(world)
 
 
-@case(seconds=15)
+@case(seconds=15, long_lease=True)
 def members_local(world: World) -> None:
     """The same on the local bus."""
     come_and_go(world)
 
 
-@case(seconds=20)
+@case(seconds=20, long_lease=True)
 def restarted_beside_frozen(world: World) -> None:
     """A node is frozen, and started again elsewhere: when the broker finds the old connection dead,
     nobody takes the new one for lost; when that one dies, all do."""
@@ -114,7 +114,7 @@ def restarted_beside_frozen(world: World) -> None:
 # --- What the broker keeps ---------------------------------------------------------------------
 
 
-@case(seconds=5)
+@case(seconds=5, long_lease=True)
 def presence_kept(world: World) -> None:
     """A retained message says what an agent is and takes part in, and goes when the agent does."""
     world.start_broker()
@@ -134,7 +134,7 @@ def presence_kept(world: World) -> None:
     world.wait("end of the other's presence", 1, lambda: not kept(world))
 
 
-@case(seconds=15)
+@case(seconds=15, long_lease=True)
 def presence_refused(world: World) -> None:
     """A broker that refuses these topics: the group works, and knows of those that it hears."""
     rules = world.dir / "acl"
@@ -160,10 +160,10 @@ def await_all_known(world: World, tap: Tap) -> None:
                lambda: now() > max([up + 2, *(heard.at for heard in list(tap.heard))]) + 6)
 
 
-@case(seconds=45 + max(0, CYCLES - 20))
+@case(seconds=45 + max(0, CYCLES - 20), long_lease=True)
 def presence_is_quiet(world: World) -> None:
-    """CYCLES of a steady group: nothing is said about presence; there are one beacon a slot and one
-    view, and nothing else."""
+    """CYCLES of a steady group: nothing is said about presence; there are one beacon and one view a
+    slot, the steady leader's heartbeats, and nothing else."""
     world.start_broker()
     nodes = world.group("abcde")
     world.await_all_tagged(nodes)
@@ -175,6 +175,10 @@ def presence_is_quiet(world: World) -> None:
     presence = [heard.topic for heard in said if heard.topic.startswith(TOPIC)]
     check(not presence, f"something is said on {' '.join(presence)}")
     kinds = collections.Counter(heard.decoded()["t"] for heard in said)
+    beats = kinds.pop("beat", 0)
+    due = (last - first) / (world.timing.cycle - world.timing.gap)  # with the longest lease
+    check(beats <= due + 2, f"{beats} heartbeats instead of {due:.0f}")
+    check_time(beats >= due - 2 - late(first, last), f"{beats} heartbeats instead of {due:.0f}")
     expected = {"ping": len(turns) - 1, "view": len(turns) - 1}
     off = sum(abs(kinds[kind] - expected.get(kind, 0)) for kind in {*kinds, *expected})
     allowed = 4 if world.was_held_up(first - world.timing.gap, last) else 0  # packets of a dropped turn
@@ -204,7 +208,7 @@ def lose_two(world: World, broker: Broker, nodes: list[Node]) -> None:
         check_said(world, [other for other in living if other is not node], node.name, killed)
 
 
-@case(seconds=25)
+@case(seconds=25, long_lease=True)
 def broker_restored(world: World) -> None:
     """mosquitto is killed and restored from its disk, without the wills of two that have died
     meanwhile: the others miss them within 12 s, their presences go, and nobody else is missed."""
@@ -223,7 +227,7 @@ def saved(world: World) -> bytes:
     return file.read_bytes() if file.exists() else b""
 
 
-@case(seconds=25)
+@case(seconds=25, long_lease=True)
 def broker_emptied(world: World) -> None:
     """The same when the broker comes back with nothing."""
     broker = world.start_broker()
@@ -232,7 +236,7 @@ def broker_emptied(world: World) -> None:
     lose_two(world, broker, nodes)
 
 
-@case(seconds=20)
+@case(seconds=20, long_lease=True)
 def presence_cut(world: World) -> None:
     """One that is cut off while it asks for those whose presences were kept does not take them for
     dead, or say so to the others, when its connection flows again."""

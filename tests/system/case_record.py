@@ -58,7 +58,7 @@ def check_record(world: World, node: Node) -> str:
     return text
 
 
-@case(seconds=12)
+@case(seconds=12, long_lease=True)
 def record_of_a_take_over(world: World) -> None:
     """Each survivor's record, played again, comes to the same decisions; a changed one does not."""
     if not SIMULATOR.exists():
@@ -77,7 +77,7 @@ def record_of_a_take_over(world: World) -> None:
               f"a changed record: status {played.returncode}, {played.stdout[-500:]}")
 
 
-@case(seconds=25)
+@case(seconds=25, long_lease=True)
 def record_over_serf(world: World) -> None:
     """The same where packets come as MessagePack."""
     if not SIMULATOR.exists():
@@ -88,7 +88,7 @@ def record_over_serf(world: World) -> None:
         check_record(world, node)
 
 
-@case(seconds=10)
+@case(seconds=10, long_lease=True)
 def why_of_a_take_over(world: World) -> None:
     """The new leader says in sentences that the old one was lost, and that it leads; so do others."""
     world.timing = NAMED

@@ -65,7 +65,7 @@ def live_through(world: World, shelf: Shelf, trouble: Callable[[], None]) -> Non
     check(grown < GROWTH_KB, f"a has grown by {grown} KB")
 
 
-@case(seconds=12)
+@case(seconds=12, long_lease=True)
 def redis_killed(world: World) -> None:
     """Killed, and started with nothing."""
     redis = start_redis(world)
@@ -81,7 +81,7 @@ def redis_killed(world: World) -> None:
     live_through(world, shelf, die)
 
 
-@case(seconds=20)
+@case(seconds=20, long_lease=True)
 def redis_frozen(world: World) -> None:
     """Stopped for ten seconds, and woken."""
     redis = start_redis(world)
@@ -96,7 +96,7 @@ def redis_frozen(world: World) -> None:
     live_through(world, shelf, freeze)
 
 
-@case(seconds=20)
+@case(seconds=20, long_lease=True)
 def redis_away(world: World) -> None:
     """Away for AWAY seconds, while 100 members change 1,000 times."""
     world.start_broker()
@@ -129,7 +129,7 @@ def redis_away(world: World) -> None:
     check(shelf.a.resident_kb() - kb < GROWTH_KB, "a has grown")
 
 
-@case(seconds=20)
+@case(seconds=20, long_lease=True)
 def redis_impostors(world: World) -> None:
     """An HTTP server at its port, and one that sends without an end."""
     redis = start_redis(world)

@@ -83,7 +83,7 @@ def check_exclusive(world: World) -> int:
     return len(shares)
 
 
-@case(seconds=20)
+@case(seconds=20, long_lease=True)
 def roster(world: World) -> None:
     """Places on a broker: who dies is missing in the next view, and the first does not move."""
     world.start_broker()
@@ -129,7 +129,7 @@ def lose_one(world: World, count: int) -> float:
     return max(place(world, node).mono for node in rest) - killed
 
 
-@case(seconds=70)
+@case(seconds=70, long_lease=True)
 def roster_sizes(world: World) -> None:
     """Of 3, 10 and 50 on a broker one is killed: all others have their new places within settle + cycle
     + 3.5 gap, and the first does not move."""
@@ -142,7 +142,7 @@ def roster_sizes(world: World) -> None:
         check_time(took[0] <= bound, f"of {count}: after {took[0]:.2f} s; allowed are {bound:.2f}")
 
 
-@case(seconds=50)
+@case(seconds=50, long_lease=True)
 def roster_storm(world: World) -> None:
     """Members that are killed, end, freeze, are cut off, and come back, the first of them as well: no
     two ever have one index (I10), and each time all others have theirs again."""
@@ -178,7 +178,7 @@ def first(world: World, nodes: Sequence[Node]) -> str:
     return next(name for name, index in await_places(world, nodes).items() if index == 1)
 
 
-@case(seconds=30)
+@case(seconds=30, long_lease=True)
 def wishes(world: World) -> None:
     """Who is first stays so, unless one preempts; when it has died, whoever wishes it most is."""
     a = world.node("a", "--never")
@@ -204,7 +204,7 @@ def await_settling(world: World, nodes: Sequence[Node], after: float) -> float:
                for node in nodes)
 
 
-@case(seconds=40)
+@case(seconds=40, long_lease=True)
 def drain(world: World) -> None:
     """A new view waits until all have said that they have stopped, for one that has died so long."""
     nodes = world.group("abc", "--drain", str(DRAIN))
@@ -239,7 +239,7 @@ def drain(world: World) -> None:
     check_exclusive(world)
 
 
-@case(seconds=30)
+@case(seconds=30, long_lease=True)
 def away(world: World) -> None:
     """A restart moves no share: who is away keeps its place, until its time is over."""
     world.start_broker()

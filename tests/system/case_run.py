@@ -120,7 +120,7 @@ def live_through(world: World, number: int, end: End, is_at_once: bool) -> float
     return alive - until
 
 
-@case(seconds=40)
+@case(seconds=40, long_lease=True)
 def run_ends(world: World) -> None:
     """Whoever is killed or frozen, the broker as well: no process of a command that ignores TERM is alive
     100 ms after the role. Root has control groups for it; every other round is somebody else's."""
@@ -142,7 +142,7 @@ def run_ends(world: World) -> None:
                f"in the median {statistics.median(after) * 1000:.0f} ms")
 
 
-@case(seconds=5)
+@case(seconds=5, long_lease=True)
 def run_both_killed(world: World) -> None:
     """The runner and the supervisor are killed at one time: the command ends, by the kernel."""
     node = start_agent(world, "a")
@@ -154,7 +154,7 @@ def run_both_killed(world: World) -> None:
     world.wait("end of the command", 1, lambda: not runner.marked())
 
 
-@case(seconds=5)
+@case(seconds=5, long_lease=True)
 def run_status(world: World) -> None:
     """The status of the command is passed on, and it is told of the role."""
     node = start_agent(world, "a")
@@ -171,7 +171,7 @@ def run_status(world: World) -> None:
           f"{refused.returncode}: {refused.stderr}")
 
 
-@case(seconds=10)
+@case(seconds=10, long_lease=True)
 def run_follows(world: World) -> None:
     """The command runs on the node that has the role, and there again when that has it again. TERM to the
     runner ends both, with the status of the command."""
@@ -195,7 +195,7 @@ def run_follows(world: World) -> None:
     check(not any(runner.marked() for runner in runners), "processes are left")
 
 
-@case(seconds=8)
+@case(seconds=8, long_lease=True)
 def run_returns(world: World) -> None:
     """The command ends with the agent, and begins again when another one leads there; a supervisor that
     was frozen for a while does not end it."""
@@ -220,7 +220,7 @@ BEATING = """echo begin
 while read now idle </proc/uptime; do echo $now; sleep 0.02; done"""
 
 
-@case(seconds=12)
+@case(seconds=12, long_lease=True)
 def run_turns(world: World) -> None:
     """With --turn the command goes round with the turn, and never runs in two places."""
     nodes = [start_agent(world, name) for name in "abc"]

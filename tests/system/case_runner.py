@@ -99,7 +99,7 @@ def runner_lease_lapses(world: World) -> None:
     check(0 < notices[0] <= world.timing.gap / 4 + 0.001, notices)
 
 
-@case(seconds=5)
+@case(seconds=5, long_lease=True)
 def runner_without_cgroup(world: World) -> None:
     """An ordinary user's runner, whose supervisor is frozen, finds a hidden child at gap 0.12."""
     world.timing = Timing(1.0, 0.12)
@@ -122,7 +122,7 @@ def runner_agent_dies(world: World) -> None:
     check(witness.times("term"), "the command got no SIGTERM")
 
 
-@case(seconds=5)
+@case(seconds=5, long_lease=True)
 def runner_cannot_kill(world: World) -> None:
     """A command that has become another user is reported."""
     if os.geteuid() != 0 or os.statvfs(world.dir).f_flag & os.ST_NOSUID:
@@ -165,7 +165,7 @@ def runner_strict(world: World) -> None:
     witness.check_dead_by(freeze(world, node))
 
 
-@case(seconds=12)
+@case(seconds=12, long_lease=True)
 def runner_waits_for_agent(world: World) -> None:
     """A runner that starts before any socket exists outlives its agent's re-executions."""
     require_ctl()
@@ -219,7 +219,7 @@ def lock_outlives_actorctl(world: World) -> None:
     check(began > killed + 2, f"the grace was only {began - killed:.3f} s")
 
 
-@case(seconds=6)
+@case(seconds=6, long_lease=True)
 def cron_guards(world: World) -> None:
     """is-leader, run --no-wait and run --timeout on the leader, on a follower and without agent."""
     world.timing = Timing(3.0, 0.5)

@@ -9,7 +9,7 @@ from clock import check, now
 from world import NAMED, World
 
 
-@case(seconds=25)
+@case(seconds=25, long_lease=True)
 def sealed_group(world: World) -> None:
     """Packets that are said again, changed, cut short or not sealed do not cut a turn; the keys are
     changed one node after the other, and cost none."""
@@ -55,7 +55,7 @@ def sealed_group(world: World) -> None:
         check(any(reason in key for key in drops), f"nothing was dropped as {reason}: {drops}")
 
 
-@case(seconds=6)
+@case(seconds=6, long_lease=True)
 def sealed_and_not(world: World) -> None:
     """A node without the key is told why nobody listens to it, and so are the others."""
     world.overlap_allowed = float("inf")  # neither hears the other

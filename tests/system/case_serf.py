@@ -41,7 +41,7 @@ def start_tap(world: World, cluster: Cluster, name: str, types: str = "user:acto
 # --- Left in peace -----------------------------------------------------------------------------
 
 
-@case(seconds=130)
+@case(seconds=130, long_lease=True)
 def turns_serf(world: World) -> None:
     """Three agents, 60 cycles of 2 s, gap 0.5: never two tagged at once, every node had a turn
     within 12 slots, at most 1.1 beacons a slot, and nothing is told about tags."""
@@ -58,7 +58,7 @@ def turns_serf(world: World) -> None:
     world.check_turns(turns[0].mono, turns[-1].mono)
 
 
-@case(seconds=30)
+@case(seconds=30, long_lease=True)
 def one_agent_serf(world: World) -> None:
     """Three actords at two agents, in two groups: each group elects, and all lead."""
     start_agents(world, "ab")
@@ -110,7 +110,7 @@ def bring_back(world: World, name: str, after: float) -> Node:
     return back
 
 
-@case(seconds=35)
+@case(seconds=35, long_lease=True)
 def members_serf(world: World) -> None:
     """Tags tell what each node is, at each agent. Of one that is killed while its agent lives the tag
     stays until somebody removes it: then it is lost. One that ends has left, and its tag goes. Both
@@ -186,7 +186,7 @@ def check_returns(world: World, node: Node, at: float) -> None:
     world.note(f"link-up {max(0.0, up.mono - at):.2f} s after the agent")
 
 
-@case(seconds=40)
+@case(seconds=40, long_lease=True)
 def kill_agent_serf(world: World) -> None:
     """The holder's agent is killed with -9: it says link-down within 2 s and gives up, the others
     go on; when the agent is back it is up within 2 s, and has turns."""
@@ -207,7 +207,7 @@ def kill_agent_serf(world: World) -> None:
     check_returns(world, holder, at)
 
 
-@case(seconds=45)
+@case(seconds=45, long_lease=True)
 def freeze_agent_serf(world: World) -> None:
     """The holder's agent is frozen: the holder gives up by the lease (J3) or as its link is down,
     the others go on; it comes back with the agent."""
@@ -231,7 +231,7 @@ def freeze_agent_serf(world: World) -> None:
 # --- The network between them ------------------------------------------------------------------
 
 
-@case(seconds=60)
+@case(seconds=60, long_lease=True)
 def split_serf(world: World) -> None:
     """Four hosts with an agent each, two and two of which are apart for five cycles: each side has
     its turns; when the agents have met again both report it, and share one rotation."""

@@ -17,7 +17,7 @@ def start(world: World, file: pathlib.Path) -> Node:
     return world.spawn("a", [str(ACTORD), "-n", "a", "-t", world.url, "--events", "-c", str(file)])
 
 
-@case(seconds=8)
+@case(seconds=8, long_lease=True)
 def settings_reload(world: World) -> None:
     """One wrong line changes nothing; right ones leave the groups alone that are the same."""
     file = world.dir / "a.conf"
@@ -53,7 +53,7 @@ def settings_reload(world: World) -> None:
           "a group that was taken out is still there")
 
 
-@case(seconds=5)
+@case(seconds=5, long_lease=True)
 def settings_restart(world: World) -> None:
     """Where the agent has to begin anew for them it does, as the same process."""
     file = world.dir / "a.conf"

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: MIT
-"""The steady leader (PROTOCOL.md S7): how soon there is one, how soon the next one, and never two."""
+"""The steady leader (PROTOCOL.md L1 to L6): how soon there is one, how soon the next one, and never two."""
 import statistics
 from typing import Callable, Optional
 
@@ -47,6 +47,7 @@ def check_followed(world: World, end: Callable[[Node], float]) -> None:
         for _ in trials_of_one():
             took.append(follow(inner, end))
         referee.check_one_steady(inner.nodes)
+        referee.check_epochs(inner.nodes)
 
     side_by_side(world, GROUPS, one_group)
     gap, median = world.timing.gap, statistics.median(took)

@@ -66,7 +66,7 @@ def tls_certificates(world: World) -> None:
     world.await_event("tag", 10, node=node)
 
 
-@case(seconds=8)
+@case(seconds=8, long_lease=True)
 def tls_rotation(world: World) -> None:
     """Another password counts from the next connect on, and costs no turn before."""
     password, passwords = world.dir / "password", world.dir / "passwords"

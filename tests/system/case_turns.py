@@ -35,7 +35,7 @@ def count_beacons(world: World, tap: Union[Tap, SerfTap], turns: Sequence[Event]
           f"{len(beacons)} beacons in {slots} slots; at most {allowed} a slot are allowed")
 
 
-@case(seconds=115)
+@case(seconds=115, long_lease=True)
 def five_turns(world: World) -> None:
     """Five actords, cycle 2, gap 0.3, real mosquitto, 60 cycles: never two tagged at once, every
     node had a turn within 12 slots, at most 1.02 beacons a slot once the ring is full."""
@@ -59,7 +59,7 @@ def five_turns_local(world: World) -> None:
     world.check_turns(turns[0].mono, turns[-1].mono)
 
 
-@case(seconds=45)
+@case(seconds=45, long_lease=True)
 def newcomer(world: World) -> None:
     """A newcomer with the highest value joins a running group: the running slot is not cut."""
     world.start_broker()
@@ -78,7 +78,7 @@ def newcomer(world: World) -> None:
     check(not world.events("detag"), "somebody was detagged")
 
 
-@case(seconds=15)
+@case(seconds=15, long_lease=True)
 def several_groups(world: World) -> None:
     """Several -g groups over one connection: each elects, the broker sees one client a node."""
     broker = world.start_broker()
@@ -139,7 +139,7 @@ def check_leader_topic(world: World) -> None:
     check(leader["node"] in recent, f"the leader is said to be {leader['node']}, not of {recent}")
 
 
-@case(seconds=15)
+@case(seconds=15, long_lease=True)
 def topics_wanted(world: World) -> None:
     """--topics: a publishes all, b what the group has once, c nothing."""
     world.start_broker()
@@ -157,7 +157,7 @@ def topics_wanted(world: World) -> None:
     check(own == {"actor/g/event/a"}, f"nodes tell on {' '.join(own)}")
 
 
-@case(seconds=15)
+@case(seconds=15, long_lease=True)
 def topics(world: World) -> None:
     """The event topics and the retained leader carry what the design says, each slot once."""
     world.start_broker()

@@ -37,7 +37,7 @@ def host_of(lan: Lan, node: Node, names: str) -> int:
 # --- Left in peace -----------------------------------------------------------------------------
 
 
-@case(seconds=60)
+@case(seconds=60, long_lease=True)
 def five_turns_udp(world: World) -> None:
     """Five hosts, 60 cycles: never two tagged at once, every node had a turn within 12 slots."""
     start_lan(world, "abcde")
@@ -47,7 +47,7 @@ def five_turns_udp(world: World) -> None:
     world.check_turns(turns[0].mono, turns[-1].mono)
 
 
-@case(seconds=15)
+@case(seconds=15, long_lease=True)
 def ipv6_udp(world: World) -> None:
     """IPv6, and two agents on one host beside others: all lead."""
     lan = start_lan(world, "abc", IPV6)
@@ -58,7 +58,7 @@ def ipv6_udp(world: World) -> None:
     world.check_turns(turns[0].mono, turns[-1].mono)
 
 
-@case(seconds=15)
+@case(seconds=15, long_lease=True)
 def snooping_switch_udp(world: World) -> None:
     """A switch that sends multicast only where somebody has joined, and no interface named: all
     lead, also after one was away."""
@@ -77,7 +77,7 @@ def snooping_switch_udp(world: World) -> None:
     world.await_all_tagged(nodes, after=up.mono)
 
 
-@case(seconds=15)
+@case(seconds=15, long_lease=True)
 def same_name_udp(world: World) -> None:
     """Two nodes of one name on two hosts: the later one stops with status 1 and says why."""
     lan = start_lan(world, "abc")
@@ -126,7 +126,7 @@ def check_back(world: World, node: Node, at: float) -> None:
     world.await_event("tag", 10 * world.timing.turn_max, after=at, node=node)
 
 
-@case(seconds=30)
+@case(seconds=30, long_lease=True)
 def interfaces_udp(world: World) -> None:
     """The holder's interface is switched off, its cable unplugged: it says so and gives up, the
     others go on, and it comes back with the interface."""
@@ -174,7 +174,7 @@ def cut_host_udp(world: World) -> None:
     check(not world.events("link-down"), "somebody says that its link is down")
 
 
-@case(seconds=90)
+@case(seconds=90, long_lease=True)
 def loss_udp(world: World) -> None:
     """One frame in a hundred is lost to each receiver, 80 cycles of five hosts: two are tagged for
     a cycle at most (I8)."""

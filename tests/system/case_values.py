@@ -26,7 +26,7 @@ def post(node: Node, name: str, operation: str, *arguments: Any, **more: Any) ->
     return api.ask(node.socket, "/v1/groups/g/call", "POST", body)[1]
 
 
-@case(seconds=4)
+@case(seconds=4, long_lease=True)
 def values_shared(world: World) -> None:
     """What one member stores, another reads unchanged, and set-if accepts what was read."""
     a, b = members(world, "ab", expect=2)
@@ -61,7 +61,7 @@ def values_refused(world: World) -> None:
     check(post(node, "list/l", "all", read="sure")["result"] == "full", "an answer over 64 KiB is not refused")
 
 
-@case(seconds=5)
+@case(seconds=5, long_lease=True)
 def values_in_events(world: World) -> None:
     """A node's value and a message of `tell` reach the API, events, `actorctl` and hooks unchanged."""
     seen = world.dir / "seen"

@@ -79,7 +79,7 @@ def live_together(world: World) -> None:
     check_exclusive(world)
 
 
-@case(seconds=110)
+@case(seconds=110, long_lease=True)
 def versions_local(world: World) -> None:
     """Two nodes that follow the rules of before and two present ones, on the local bus: all lead
     and have places, never two are tagged, one of each is killed, and the old ones are warned of
@@ -87,14 +87,14 @@ def versions_local(world: World) -> None:
     live_together(world)
 
 
-@case(seconds=110)
+@case(seconds=110, long_lease=True)
 def versions(world: World) -> None:
     """The same on a broker."""
     world.start_broker()
     live_together(world)
 
 
-@case(seconds=25)
+@case(seconds=25, long_lease=True)
 def versions_of_parameters(world: World) -> None:
     """An old and a present node run; a present one comes with a greater cycle of the same version, by
     which old nodes go: all end with that, and stay with it."""

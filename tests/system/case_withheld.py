@@ -79,19 +79,19 @@ def refused_beside_two(world: World, names: str) -> None:
     await_return(world, rules, [*good, deaf])
 
 
-@case(seconds=40)
+@case(seconds=40, long_lease=True)
 def refused_before(world: World) -> None:
     """A user that may write and not read, before two others come."""
     refused_beside_two(world, "d+ab")
 
 
-@case(seconds=40)
+@case(seconds=40, long_lease=True)
 def refused_with(world: World) -> None:
     """The same, and all start at once."""
     refused_beside_two(world, "abd")
 
 
-@case(seconds=40)
+@case(seconds=40, long_lease=True)
 def refused_after(world: World) -> None:
     """The same, and it comes to two that lead."""
     refused_beside_two(world, "ab+d")
@@ -130,13 +130,13 @@ def withhold(world: World, in_turn_of: str) -> None:
     await_return(world, rules, nodes)
 
 
-@case(seconds=40)
+@case(seconds=40, long_lease=True)
 def withheld_from_the_holder(world: World) -> None:
     """A broker begins to withhold from one of three, which leads: it keeps that turn at most."""
     withhold(world, "d")
 
 
-@case(seconds=40)
+@case(seconds=40, long_lease=True)
 def withheld_from_another(world: World) -> None:
     """The same while another leads: the deaf one finds out by what it says next."""
     withhold(world, "a")

@@ -14,13 +14,16 @@ class Case:
     name: str
     function: Function
     seconds: float
+    long_lease: bool
 
 
 CASES: list[Case] = []
 
 
-def case(seconds: float) -> Callable[[Function], Function]:
+def case(seconds: float, long_lease: bool = False) -> Callable[[Function], Function]:
+    """`long_lease` is for a case that needs the steady leader to stay. At a short gap the default lease ends
+    when the machine stalls for a fraction of a second, and the leader then leaves the group as expired."""
     def add(function: Function) -> Function:
-        CASES.append(Case(function.__name__, function, seconds))
+        CASES.append(Case(function.__name__, function, seconds, long_lease))
         return function
     return add

@@ -98,7 +98,7 @@ def terms_of(node: Node, group: str) -> Iterator[Term]:
 
 
 def steady_terms_of(node: Node, group: str) -> Iterator[Term]:
-    """Its times as the steady leader (S7): `steady` comes again with each turn."""
+    """Its times as the steady leader. `steady` is repeated with each heartbeat."""
     term = None
     for event in list(node.events):
         if event.group != group:
@@ -154,6 +154,15 @@ def check_one_steady(nodes: Iterable[Node]) -> None:
     """I17: never two steady leaders."""
     for before, term in overlaps(nodes, of=steady_terms_of):
         check(False, f"two are the steady leader: {before} and {term}")
+
+
+def check_epochs(nodes: Iterable[Node]) -> None:
+    """Among nodes that hear each other, each steady leader has a higher epoch than all before it."""
+    events = sorted((event for node in nodes for event in list(node.events) if event.kind == "steady"),
+                    key=lambda event: event.mono)
+    for before, event in zip(events, events[1:]):
+        least = before["epoch"] + (event.node is not before.node)
+        check(event["epoch"] >= least, f"the epoch has not grown: {before.data}, then {event.data}")
 
 
 def check_members(node: Node, group: str) -> None:

@@ -37,6 +37,8 @@ class Runner:
 
     def run(self, case: Case, may_rerun: bool) -> None:
         def play(world: World) -> None:
+            if case.long_lease:
+                world.lease_options = ("--lease", "longest")
             if self.on_broker:
                 world.start_broker()
             case.function(world)

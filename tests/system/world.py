@@ -74,6 +74,7 @@ class World:
         self.trace: collections.deque[str] = collections.deque(maxlen=TRACE_LINES)
         self.notes: list[str] = []
         self.overlap_allowed = 0.0
+        self.lease_options: Sequence[str] = ()  # for every node of this build
         self.start = now()
         lateness()  # is measured from now on
 
@@ -84,6 +85,7 @@ class World:
         """One for a group of its own, which ends with this one at the latest."""
         world = World(self.name, self.timing)
         world.start = self.start
+        world.lease_options = self.lease_options
         self.inners.append(world)
         self.stack.callback(world.close)
         return world
@@ -114,9 +116,10 @@ class World:
         build."""
         prefix = [*self.places.get(name, ()), *prefix]
         seats = [option for group in groups for option in ("-g", group)]
+        lease = self.lease_options if program == ACTORD else ()
         command = [*prefix, str(program), "-n", name, *seats,
                    "-t", url or self.urls.get(name, self.url), "--events", "--log", LOG,
-                   *self.timing.options, *options]
+                   *self.timing.options, *lease, *options]
         return self.spawn(name, command, **how)
 
     def spawn(self, name: str, command: Sequence[str], **how: Any) -> Node:
