@@ -106,7 +106,8 @@ def check_topic(world: World, tap: object, first: Event) -> None:
     """The retained topic tells who leads, and until when; it is empty when the leader has left."""
     told = world.wait("actor/g/steady", 5, lambda: [as_json(one) for one in tap.on("actor/g/steady")])
     check(told[0]["node"] == first.node.name, f"{told[0]} names another than {first.node.name}")
-    check(set(told[0]) == {"node", "since", "until", "for"}, f"other keys: {told[0]}")
+    check(set(told[0]) == {"node", "epoch", "since", "until", "for"}, f"other keys: {told[0]}")
+    check(told[0]["epoch"] == first["epoch"], f"{told[0]}; {first.data}")
     check(abs(told[0]["for"] - (first["until"] - first.mono)) < 0.01, f"{told[0]}; {first.data}")
     referee.check_one_steady(world.nodes)
 
