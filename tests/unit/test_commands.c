@@ -77,7 +77,7 @@ static const struct {
     {"actorctl run --grace -1 -- a", "--grace -1: "},
     {"actorctl run --grace 1x -- a", "--grace 1x: "},
     {"actorctl run", "write: actorctl [OPTION]... run [--turn]"},
-    {"actorctl handover a b", "write: actorctl [OPTION]... handover [NODE]"},
+    {"actorctl handover a b", "write: actorctl [OPTION]... handover [--steady] [NODE]"},
 };
 
 START_TEST(a_fault_is_told_in_words)
