@@ -49,8 +49,8 @@ uint32_t candidate_rank(const struct engine *e)
     }
     for (uint32_t i = 0; i < e->places.count; i++) {
         node_id id = e->places.ids[i];
-        bool competes = id != SELF && id != waits->leader && id != waits->resumer &&
-                        is_lease_candidate(e, id);
+        bool competes =
+            id != SELF && id != waits->leader && id != waits->resumer && is_lease_candidate(e, id);
         rank += competes && (id == waits->deputy || precedes(e, id, SELF));
     }
     return rank;
@@ -67,7 +67,9 @@ static bool has_missed_views(const struct engine *e, int turns)
         node_id id = e->places.ids[i];
         const struct node *node = id != NODE_ABSENT ? nodes_get(&e->nodes, id) : NULL;
         if (node != NULL && !node->gone && node->ready != READY_NO) {
-            has_missed |= node->viewless >= (node->timed_out ? 1 : turns);
+            bool is_recent = e->now_ns - node->word_ns <= cycle_max_ns(e);
+            int least = !is_recent && turns < 2 ? 2 : turns;
+            has_missed |= node->viewless >= (node->timed_out ? 1 : least);
             total += node->viewless;
         }
     }
@@ -75,7 +77,7 @@ static bool has_missed_views(const struct engine *e, int turns)
 }
 
 // One missed view may come from a holder that died, and must not delay a failover. Before the first
-// leader nothing shows that the channel works, so one is enough then.
+// leader nothing shows that the channel works, so one is enough then, for a turn.
 bool partition_is_likely(const struct engine *e)
 {
     return has_missed_views(e, e->epoch.of_beats == 0 ? 1 : 2);

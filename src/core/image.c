@@ -54,8 +54,12 @@ struct member {
 #define RING(path) NUMBER(path.count, RING_MAX), MANY(struct engine, path.ids, FORM_NODE)
 #define SENT(path) TIME(path.at_ns), FLAG(path.lone), VALUE(path.value)
 #define ENTRY(path) NODE(path.who), NUMBER(path.turns_since, 0), FLAG(path.seen)
-#define RENEWAL(path) DUE(path.sent_ns), TIME(path.end_ns), TIME(path.seq), TIME(path.epoch), NODE(path.deputy), FLAG(path.is_late)
-#define WAIT(path) NODE(path.who), NUMBER(path.nonce, NONCE_MAX), TIME(path.seq), TIME(path.epoch), TIME(path.end_ns), DUE(path.gone_ns), FLAG(path.is_leader)
+#define RENEWAL(path)                                                                          \
+    DUE(path.sent_ns), TIME(path.end_ns), TIME(path.seq), TIME(path.epoch), NODE(path.deputy), \
+        FLAG(path.is_late)
+#define WAIT(path)                                                                   \
+    NODE(path.who), NUMBER(path.nonce, NONCE_MAX), TIME(path.seq), TIME(path.epoch), \
+        TIME(path.end_ns), DUE(path.gone_ns), FLAG(path.is_leader)
 // NOLINTEND(bugprone-macro-parentheses)
 
 _Static_assert(LEASE_WAITS_MAX == 8, "the table below lists each wait");

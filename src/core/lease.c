@@ -116,8 +116,9 @@ static void send_beat(struct engine *e, struct effects *fx)
     m->lease.deputy = deputy != NODE_ABSENT ? nodes_name(&e->nodes, deputy) : NAME_NONE;
     m->lease.confirm = late || lease->confirm_by_ns != NEVER;
     note_renewal(e, deputy, late);
-    lease->send_ns = e->now_ns + (m->lease.confirm ? repeat_ns(e)
-                                                   : params_beat_ns(&e->params, lease_length_ns(e)));
+    lease->send_ns =
+        e->now_ns +
+        (m->lease.confirm ? repeat_ns(e) : params_beat_ns(&e->params, lease_length_ns(e)));
 }
 
 void lease_beat_soon(struct engine *e)
@@ -321,8 +322,9 @@ static void hear_release(struct engine *e, node_id sender, const struct message 
         }
         return;
     }
-    lease->confirmed_seq =
-        sender == lease->confirmed_by ? later(lease->confirmed_seq, m->lease.heard) : m->lease.heard;
+    lease->confirmed_seq = sender == lease->confirmed_by
+                               ? later(lease->confirmed_seq, m->lease.heard)
+                               : m->lease.heard;
     lease->confirmed_by = sender;
     if (sender == lease->successor && lease->confirm_by_ns != NEVER) {
         lease->confirm_by_ns = NEVER;

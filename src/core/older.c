@@ -48,8 +48,8 @@ static bool has_older_candidate(const struct engine *e)
     bool found = false;
     for (uint32_t i = 0; i < e->places.count && !found; i++) {
         node_id id = e->places.ids[i];
-        enum lease_support support = id != NODE_ABSENT ? nodes_get(&e->nodes, id)->lease_support
-                                                       : SUPPORT_UNKNOWN;
+        enum lease_support support =
+            id != NODE_ABSENT ? nodes_get(&e->nodes, id)->lease_support : SUPPORT_UNKNOWN;
         found = (support == SUPPORT_DOUBTFUL || support == SUPPORT_NO) && is_lease_candidate(e, id);
     }
     return found;
@@ -195,7 +195,7 @@ static node_id choose_name(const struct engine *e)
 
 bool older_name_is_outdated(const struct engine *e)
 {
-    return choose_name(e) != e->older.named;
+    return group_is_mixed(e) && choose_name(e) != e->older.named;
 }
 
 // An older node that has just started takes no name for 2 gap.
@@ -349,7 +349,7 @@ void older_due(struct engine *e, struct effects *fx)
         return;
     }
     older->report_ns = NEVER;
-    if (nodes_get(&e->nodes, older->named)->lease_support != SUPPORT_YES) {
+    if (nodes_get(&e->nodes, older->named)->lease_support != SUPPORT_YES && !holds_lease(e)) {
         emit_event(fx, EVENT_STEADY_PING)->who = nodes_name(&e->nodes, older->named);
     }
 }

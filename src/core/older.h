@@ -22,7 +22,7 @@ void older_complete_view(struct engine *e, struct message *view);
 // Notes that a node may lead although no view that named it was read. `id` may be nobody's.
 void older_may_lead(struct engine *e, node_id id);
 
-// Whether the holder would name another leader than the last view did.
+// Whether, in a mixed group, the holder would name another leader than the last view did.
 bool older_name_is_outdated(const struct engine *e);
 
 // When the holder repeats a recent name, since a name counts only a gap after any other; or NEVER.

@@ -44,8 +44,8 @@ static int64_t earliest_claim_ns(const struct engine *e)
     int64_t gap_ns = e->params.gap_ns;
     int64_t at_ns = lease_free_ns(e, true) - gap_ns;
     if (waits->resumer != NODE_ABSENT && waits->resumer != SELF && !group_is_mixed(e)) {
-        at_ns = later(at_ns, waits->resumed_ns + later(waits->missed_length_ns, 2 * gap_ns) +
-                                 2 * gap_ns);
+        at_ns = later(at_ns,
+                      waits->resumed_ns + later(waits->missed_length_ns, 2 * gap_ns) + 2 * gap_ns);
     }
     return at_ns;
 }

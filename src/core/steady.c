@@ -52,7 +52,8 @@ static void note_sender(struct engine *e, node_id sender, const struct message *
                         struct effects *fx)
 {
     uint64_t incarnation = nodes_get(&e->nodes, sender)->incarnation;
-    if (m->type != MESSAGE_WAIT && sender != SELF && (incarnation == 0 || incarnation == m->nonce)) {
+    if (m->type != MESSAGE_WAIT && sender != SELF &&
+        (incarnation == 0 || incarnation == m->nonce)) {
         presence_note_sender(e, m, fx);
         older_message_heard(e, sender, m);
     }
@@ -67,8 +68,8 @@ static void follow(struct engine *e, node_id sender, const struct message *beat,
     }
 }
 
-// F6: a node that only sends must not keep the role from the nodes that hear each other. A node that
-// was taken for such a one by mistake still names a deputy.
+// F6: a node that only sends must not keep the role from the nodes that hear each other. A node
+// that was taken for such a one by mistake still names a deputy.
 static bool is_ignored(const struct engine *e, node_id sender, const struct message *m)
 {
     return nodes_get(&e->nodes, sender)->deaf_ns != 0 && m->type == MESSAGE_BEAT &&

@@ -289,7 +289,8 @@ void actor_config_times(const struct actor_config *config, struct actor_times *t
         return;
     }
     const struct params *params = &config->params;
-    int64_t slack_ns = params_slack_ns(params), lease_ns = params_lease_ns(params, config->lease_ns);
+    int64_t slack_ns = params_slack_ns(params),
+            lease_ns = params_lease_ns(params, config->lease_ns);
     *times = (struct actor_times){
         .cycle_ns = params->cycle_ns,
         .gap_ns = params->gap_ns,

@@ -308,7 +308,8 @@ static void update_wall_clock(struct actor *actor, int64_t now_ns)
     int64_t offset_us = events_time_ms() * 1000 - link_now_ns() / 1000;
     if (llabs(offset_us - actor->clock_offset_us) > TOLERANCE_US) {
         actor->clock_offset_us = offset_us;
-        step_with(actor, &(struct input){.type = INPUT_CLOCK, .now_ns = now_ns, .number = offset_us},
+        step_with(actor,
+                  &(struct input){.type = INPUT_CLOCK, .now_ns = now_ns, .number = offset_us},
                   NULL);
     }
 }
@@ -387,7 +388,8 @@ static void hear_tell(struct actor *actor, const struct message *tell)
 static void meet_those(struct peers *peers, const struct message *m)
 {
     bool is_its_own = m->type == MESSAGE_INIT || m->type == MESSAGE_PING ||
-                      m->type == MESSAGE_BEAT || (m->type == MESSAGE_VERS && m->nonce != 0 && !m->left);
+                      m->type == MESSAGE_BEAT ||
+                      (m->type == MESSAGE_VERS && m->nonce != 0 && !m->left);
     if (is_its_own) {
         peers_heard(peers, m->node);
     }

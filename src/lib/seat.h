@@ -83,9 +83,9 @@ struct actor {
     bool silent;                          // for good (J5)
     bool tells_raw;                       // the program wants each message
     bool is_unproven;                     // J3: the last turn did not stand, and the log knows
-    bool retains_lease; // L7
-    int64_t clock_offset_us; // L8: the wall clock, as the engine knows it
-    uint64_t term; // of a strict group, as last reported
+    bool retains_lease;                   // L7
+    int64_t clock_offset_us;              // L8: the wall clock, as the engine knows it
+    uint64_t term;                        // of a strict group, as last reported
     uint32_t others;                      // that are members
     int64_t proof_ns;                     // J3: the last proof that the engine was told of,
     int64_t said_ns;                      // and when it last did something that has one

@@ -228,12 +228,16 @@ static const struct {
                             "there are more members than a message can name -> no index"},
     [NOTE_VIEW_HEADLESS] = {WHY_INDEX, false,
                             "nobody may be index 1 -> no index, and no steady leader"},
-    [NOTE_CLAIM] = {WHY_STEADY, false, "no heartbeat from a steady leader -> this node claims the role"},
-    [NOTE_INHERIT] = {WHY_STEADY, false, "the steady leader hands over -> this node takes the role"},
+    [NOTE_CLAIM] = {WHY_STEADY, false,
+                    "no heartbeat from a steady leader -> this node claims the role"},
+    [NOTE_INHERIT] = {WHY_STEADY, false,
+                      "the steady leader hands over -> this node takes the role"},
     [NOTE_LEASE_EXPIRED] = {WHY_STEADY, true, "sent no heartbeat for a whole lease -> it is gone"},
     [NOTE_OTHER_LEADER] = {WHY_STEADY, true, "leads too, with a higher epoch -> this node yields"},
-    [NOTE_FORCED_OUT] = {WHY_STEADY, true, "was notified that this node is gone -> this node yields"},
-    [NOTE_NO_SUCCESSOR] = {WHY_STEADY, true, "did not answer the hand-over -> this node keeps the role"},
+    [NOTE_FORCED_OUT] = {WHY_STEADY, true,
+                         "was notified that this node is gone -> this node yields"},
+    [NOTE_NO_SUCCESSOR] = {WHY_STEADY, true,
+                           "did not answer the hand-over -> this node keeps the role"},
 };
 
 // Whether the turn is that of the node which the note names; it is told as an event a gap later.

@@ -88,7 +88,8 @@ static void put_wish(struct out *out, const struct wish *wish)
 // Epochs and sequence numbers follow the clocks, and would only clutter a trace.
 static void put_lease(struct out *out, const struct message *m)
 {
-    put_name(out, m->type == MESSAGE_WAIT ? " for " : "", m->type == MESSAGE_WAIT ? m->node : NAME_NONE);
+    put_name(out, m->type == MESSAGE_WAIT ? " for " : "",
+             m->type == MESSAGE_WAIT ? m->node : NAME_NONE);
     put_name(out, m->lease.deputy.len > 0 ? " deputy " : "", m->lease.deputy);
     put_name(out, m->heir.len > 0 ? " heir " : "", m->heir);
     put(out, m->lease.forced ? " forced" : "");
@@ -98,7 +99,8 @@ static void put_lease(struct out *out, const struct message *m)
 
 static void put_message(struct out *out, const struct message *m)
 {
-    static const char *const types[] = {"init", "vers", "ping", "hist", "view", "drained", "tell", "claim", "beat", "release", "wait"};
+    static const char *const types[] = {"init", "vers",  "ping", "hist",    "view", "drained",
+                                        "tell", "claim", "beat", "release", "wait"};
     put(out, types[m->type]);
     put_history(out, &m->history);
     if (m->type == MESSAGE_VIEW) {

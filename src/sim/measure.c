@@ -86,12 +86,15 @@ static uint64_t wish_bytes(const struct wish *wish)
 static uint64_t lease_bytes(const struct message *m)
 {
     const struct lease_fields *lease = &m->lease;
-    return (m->type == MESSAGE_RELEASE ? 3U : m->type == MESSAGE_CLAIM ? 1U : 0) + 15 + 15 + 4 +
-           head_bytes((uint64_t)lease->seq) + (lease->for_ms > 0 ? 4 + head_bytes(lease->for_ms) : 0) +
+    return (m->type == MESSAGE_RELEASE ? 3U
+            : m->type == MESSAGE_CLAIM ? 1U
+                                       : 0) +
+           15 + 15 + 4 + head_bytes((uint64_t)lease->seq) +
+           (lease->for_ms > 0 ? 4 + head_bytes(lease->for_ms) : 0) +
            (lease->deputy.len > 0 ? 7 + text_bytes(lease->deputy.len) : 0) +
            (m->heir.len > 0 ? 5 + text_bytes(m->heir.len) : 0) +
-           (lease->heard > 0 ? 6 + head_bytes((uint64_t)lease->heard) : 0) + (lease->forced ? 8 : 0) +
-           (lease->confirm ? 6 : 0) + (lease->offer ? 7 : 0);
+           (lease->heard > 0 ? 6 + head_bytes((uint64_t)lease->heard) : 0) +
+           (lease->forced ? 8 : 0) + (lease->confirm ? 6 : 0) + (lease->offer ? 7 : 0);
 }
 
 // Counts a message's bytes as CBOR: keys as PROTOCOL.md has them, `t` and its type in 7 bytes.
@@ -109,8 +112,8 @@ static uint64_t message_bytes(const struct message *m)
         return bytes + node + 8 + head_bytes((uint64_t)m->params.version) + 6 +
                (uint64_t)params_float_bytes((double)m->params.cycle_ns / 1e9) + 1 + 4 +
                (uint64_t)params_float_bytes((double)m->params.gap_ns / 1e9) + 1 + 7 + 8 + 8 + 2 +
-               10 + 15 + (m->epoch > 0 ? 15 : 0) + (m->unready ? 7 : 0) + (m->left ? 6 : 0) + (m->resigns ? 8 : 0) +
-               (m->heir.len > 0 ? 5 + text_bytes(m->heir.len) : 0) +
+               10 + 15 + (m->epoch > 0 ? 15 : 0) + (m->unready ? 7 : 0) + (m->left ? 6 : 0) +
+               (m->resigns ? 8 : 0) + (m->heir.len > 0 ? 5 + text_bytes(m->heir.len) : 0) +
                (m->follows.len > 0 ? 8 + text_bytes(m->follows.len) : 0) + wish_bytes(&m->wish) +
                (m->away_s > 0 ? 5 + head_bytes(m->away_s) : 0);
     case MESSAGE_PING:

@@ -13,7 +13,7 @@ struct figures {
     struct spread first_tag_s; // from the first start on
     uint64_t ring_full_slots;  // at most, until all rings were full; 0: never
     struct spread takeover_s;  // from a holder's end to the next tag
-    double steady_share[3];    // as tagged_share, of the steady leader (S7)
+    double steady_share[3];    // as tagged_share, of the steady leader
     struct spread first_steady_s, steady_takeover_s;
     struct spread heal_s;    // from a heal until there is one ring
     struct spread settled_s; // from the last change until all have an index

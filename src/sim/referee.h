@@ -37,10 +37,10 @@ struct referee_config {
     int64_t late_ns; // how late timers come
     int64_t lease_ns;
     int64_t steady_lease_ns; // L1; 0: the shortest
-    bool has_roster;   // I10
-    bool has_presence; // what happens to a node is told, in time
-    int64_t settle_ns; // S1; 0: by the parameters
-    int64_t drain_ns;  // S4
+    bool has_roster;         // I10
+    bool has_presence;       // what happens to a node is told, in time
+    int64_t settle_ns;       // S1; 0: by the parameters
+    int64_t drain_ns;        // S4
     uint32_t capacity;
     enum takeover takeover; // I15 is for at once
     bool is_crowded;        // I18: all start at once, and a broker takes its time

@@ -34,7 +34,7 @@ struct seat {
     bool recovered;           // since it came there
     int64_t steady_ns;        // until when it is the steady leader; 0: it is not
     int64_t promised_ns;      // the same, but it outlasts the process
-    int64_t reported_ns; // when it reported that
+    int64_t reported_ns;      // when it reported that
     int64_t epoch, epoch_ns;  // its last epoch, and when it began
     uint32_t index;           // S2; 0: it has none
     bool settling;            // as it has said last
@@ -70,13 +70,13 @@ struct island {
     uint64_t left_slot;   // when a node was gone last
     int speaker;          // of the last beacon; NOBODY: there was none
     struct handover handover;
-    struct slots slots;  // all of them
-    struct slots steady; // of the present time without disturbance
-    bool is_late;        // the present slot is: somebody kept silent before it
-    int64_t settles_ns;  // I10: by when everybody has an index
-    int64_t one_set_ns;  // I16: by when all have the same parameters
-    int64_t two_ns;      // I17: since when it has two steady leaders; NEVER: it does not
-    int64_t led_ns;      // I19: when a steady leader last reported its role, or the end of it
+    struct slots slots;     // all of them
+    struct slots steady;    // of the present time without disturbance
+    bool is_late;           // the present slot is: somebody kept silent before it
+    int64_t settles_ns;     // I10: by when everybody has an index
+    int64_t one_set_ns;     // I16: by when all have the same parameters
+    int64_t two_ns;         // I17: since when it has two steady leaders; NEVER: it does not
+    int64_t led_ns;         // I19: when a steady leader last reported its role, or the end of it
     int64_t failover_by_ns; // I19: when the next one has to lead; NEVER: no failover is expected
 };
 

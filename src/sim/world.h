@@ -70,14 +70,14 @@ struct world_config {
     int64_t begin_ns; // what clocks show at first; 0: one second
     struct params params;
     struct latency latency;
-    double loss;       // share of deliveries that never come
-    double duplicates; // share that come twice
-    int64_t broker_ns; // what each message keeps a broker busy, while others wait; 0: no time
-    int skew_ppm;      // clocks run up to this much fast or slow
-    int64_t late_ns;   // timers come up to this late
-    int64_t lease_ns;  // 0: the channel proves nothing (J3)
+    double loss;             // share of deliveries that never come
+    double duplicates;       // share that come twice
+    int64_t broker_ns;       // what each message keeps a broker busy, while others wait; 0: no time
+    int skew_ppm;            // clocks run up to this much fast or slow
+    int64_t late_ns;         // timers come up to this late
+    int64_t lease_ns;        // 0: the channel proves nothing (J3)
     int64_t steady_lease_ns; // L1; 0: the shortest, as actord has it
-    bool echoes;       // senders hear themselves
+    bool echoes;             // senders hear themselves
     struct hints hints;
     bool hints_by_hand;     // world_hint() may be called
     enum takeover takeover; // H2
@@ -120,9 +120,9 @@ void world_set_wish(struct world *world, int node, struct wish wish); // S3: fro
 // V1: the parameters that the node begins with, from its next start on.
 void world_set_first_params(struct world *world, int node, const struct params *params);
 void world_enable(struct world *world, int node, bool enabled);
-void world_away(struct world *world, int node, int64_t span_ns); // S5
-void world_drained(struct world *world, int node);               // S4: its program says so
-void world_give(struct world *world, int node, int heir);        // H2
+void world_away(struct world *world, int node, int64_t span_ns);    // S5
+void world_drained(struct world *world, int node);                  // S4: its program says so
+void world_give(struct world *world, int node, int heir);           // H2
 void world_move_role(struct world *world, int node, int successor); // L5
 // A hint, true or false, to one node.
 void world_hint(struct world *world, int about, int to, bool here);

@@ -164,11 +164,13 @@ static const struct name key_names[] = {
 };
 
 static const struct name type_names[] = {
-    [MESSAGE_INIT] = {"init", 4}, [MESSAGE_VERS] = {"vers", 4}, [MESSAGE_PING] = {"ping", 4},
-    [MESSAGE_HIST] = {"hist", 4}, [MESSAGE_VIEW] = {"view", 4}, [MESSAGE_DRAINED] = {"drained", 7},
+    [MESSAGE_INIT] = {"init", 4},       [MESSAGE_VERS] = {"vers", 4},
+    [MESSAGE_PING] = {"ping", 4},       [MESSAGE_HIST] = {"hist", 4},
+    [MESSAGE_VIEW] = {"view", 4},       [MESSAGE_DRAINED] = {"drained", 7},
     [MESSAGE_TELL] = {"tell", 4},
 #if CORE_HAS_LEASE
-    [MESSAGE_CLAIM] = {"claim", 5}, [MESSAGE_BEAT] = {"beat", 4}, [MESSAGE_RELEASE] = {"release", 7}, [MESSAGE_WAIT] = {"wait", 4},
+    [MESSAGE_CLAIM] = {"claim", 5},     [MESSAGE_BEAT] = {"beat", 4},
+    [MESSAGE_RELEASE] = {"release", 7}, [MESSAGE_WAIT] = {"wait", 4},
 #endif
 };
 
@@ -205,11 +207,12 @@ static const enum key lease_keys[] = {KEY_NODE, KEY_NONCE, KEY_SEQ, KEY_EPOCH, K
 static const enum key release_keys[] = {KEY_NODE, KEY_NONCE, KEY_SEQ, KEY_EPOCH, KEY_COUNT};
 #endif
 static const enum key *const keys_of[TYPES] = {
-    [MESSAGE_INIT] = init_keys, [MESSAGE_VERS] = vers_keys, [MESSAGE_PING] = ping_keys,
-    [MESSAGE_HIST] = hist_keys, [MESSAGE_VIEW] = view_keys, [MESSAGE_DRAINED] = drained_keys,
+    [MESSAGE_INIT] = init_keys,   [MESSAGE_VERS] = vers_keys,  [MESSAGE_PING] = ping_keys,
+    [MESSAGE_HIST] = hist_keys,   [MESSAGE_VIEW] = view_keys,  [MESSAGE_DRAINED] = drained_keys,
     [MESSAGE_TELL] = tell_keys,
 #if CORE_HAS_LEASE
-    [MESSAGE_CLAIM] = lease_keys, [MESSAGE_BEAT] = lease_keys, [MESSAGE_RELEASE] = release_keys, [MESSAGE_WAIT] = lease_keys,
+    [MESSAGE_CLAIM] = lease_keys, [MESSAGE_BEAT] = lease_keys, [MESSAGE_RELEASE] = release_keys,
+    [MESSAGE_WAIT] = lease_keys,
 #endif
 };
 
@@ -775,7 +778,8 @@ static enum drop decode(const uint8_t *bytes, size_t len, struct members_room *r
         return DROP_TRAILING;
     }
     drop = check_message(message, seen);
-    return drop == DROP_NONE && message_is_beside(message->type) != (room != NULL) ? DROP_TYPE : drop;
+    return drop == DROP_NONE && message_is_beside(message->type) != (room != NULL) ? DROP_TYPE
+                                                                                   : drop;
 }
 
 enum drop codec_decode(const uint8_t *bytes, size_t len, struct message *message)

@@ -64,7 +64,16 @@ static bool same_view(const struct message *a, const struct message *b)
 {
     return name_equal(a->node, b->node) && a->view == b->view && a->settled == b->settled &&
            a->shared == b->shared && a->turn == b->turn && a->steady == b->steady &&
-           same_members(&a->members, &b->members);
+           a->epoch == b->epoch && a->rules == b->rules && same_members(&a->members, &b->members);
+}
+
+static bool same_lease(const struct message *a, const struct message *b)
+{
+    const struct lease_fields *x = &a->lease, *y = &b->lease;
+    return name_equal(a->node, b->node) && a->nonce == b->nonce && a->epoch == b->epoch &&
+           name_equal(a->heir, b->heir) && x->seq == y->seq && x->heard == y->heard &&
+           x->for_ms == y->for_ms && x->forced == y->forced && x->confirm == y->confirm &&
+           x->offer == y->offer && name_equal(x->deputy, y->deputy);
 }
 
 bool same_message(const struct message *a, const struct message *b)
@@ -78,9 +87,10 @@ bool same_message(const struct message *a, const struct message *b)
     case MESSAGE_VERS:
         return name_equal(a->node, b->node) && a->nonce == b->nonce && a->unready == b->unready &&
                a->asks == b->asks && a->left == b->left && a->resigns == b->resigns &&
-               a->rules == b->rules && a->use == b->use && name_equal(a->heir, b->heir) &&
-               name_equal(a->follows, b->follows) && same_wish(a->wish, b->wish) &&
-               a->away_s == b->away_s && params_compare(&a->params, &b->params) == 0;
+               a->rules == b->rules && a->epoch == b->epoch && a->use == b->use &&
+               name_equal(a->heir, b->heir) && name_equal(a->follows, b->follows) &&
+               same_wish(a->wish, b->wish) && a->away_s == b->away_s &&
+               params_compare(&a->params, &b->params) == 0;
     case MESSAGE_PING:
         return name_equal(a->node, b->node) && same_turn(a, b);
     case MESSAGE_HIST:
@@ -92,6 +102,11 @@ bool same_message(const struct message *a, const struct message *b)
     case MESSAGE_TELL:
         return name_equal(a->node, b->node) && a->nonce == b->nonce && a->data_len == b->data_len &&
                (a->data_len == 0 || memcmp(a->data, b->data, a->data_len) == 0);
+    case MESSAGE_CLAIM:
+    case MESSAGE_BEAT:
+    case MESSAGE_RELEASE:
+    case MESSAGE_WAIT:
+        return same_lease(a, b);
     }
     return false;
 }
@@ -151,6 +166,12 @@ bool legal_message(const struct message *m)
         return name_is_valid(m->node) && m->view > 0 && m->view <= VIEW_MAX;
     case MESSAGE_TELL:
         return name_is_valid(m->node) && m->nonce > 0 && m->nonce <= NONCE_MAX;
+    case MESSAGE_CLAIM:
+    case MESSAGE_BEAT:
+    case MESSAGE_RELEASE:
+    case MESSAGE_WAIT:
+        return name_is_valid(m->node) && m->nonce > 0 && m->nonce <= NONCE_MAX &&
+               m->lease.seq > 0 && m->epoch <= EPOCH_MAX && m->lease.for_ms <= LEASE_MAX_MS;
     }
     return false;
 }

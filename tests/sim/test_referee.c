@@ -745,7 +745,8 @@ static void i10_of_one_that_has_woken(bool broken)
 static void lead_steadily(int node)
 {
     static int64_t epoch;
-    report(node, &(struct event){.type = EVENT_STEADY, .until_ns = now_ns + ns(20), .epoch = ++epoch});
+    report(node,
+           &(struct event){.type = EVENT_STEADY, .until_ns = now_ns + ns(20), .epoch = ++epoch});
 }
 
 // Both have known each other for a turn.
@@ -825,7 +826,8 @@ static void i20_the_same_epoch_again(bool broken)
     report(0, &(struct event){.type = EVENT_STEADY, .until_ns = now_ns + ns(3), .epoch = 7});
     pass(1);
     report_plain(0, EVENT_UNSTEADY);
-    report(1, &(struct event){.type = EVENT_STEADY, .until_ns = now_ns + ns(3), .epoch = broken ? 7 : 8});
+    report(1, &(struct event){
+                  .type = EVENT_STEADY, .until_ns = now_ns + ns(3), .epoch = broken ? 7 : 8});
     pass(0.1);
 }
 
@@ -872,6 +874,7 @@ static void i10_long_after_two_islands_met(bool broken)
 
 static void i12_no_index_in_time(bool broken)
 {
+    rules.waived = 1u << INVARIANT_I19; // nobody claims the steady role in this play
     begin_roster();
     settled(0, 1);
     if (!broken) {
@@ -922,6 +925,7 @@ static void i13_for_one_that_wants_it_less(bool broken)
 
 static void i13_but_who_is_never_to_be_stays(bool broken)
 {
+    rules.waived = 1u << INVARIANT_I19; // nobody claims the steady role in this play
     begin_roster();
     world_set_wish(w, 0, (struct wish){.never = broken});
     settled(0, 1);

@@ -55,10 +55,11 @@ START_TEST(another_leads_as_soon_as_is_promised)
 {
     bool is_told = _i % 2 == 1, is_steady = _i >= 2;
     const struct params *params = &plan.params;
-    int64_t promised_ns = is_steady
-                              ? is_told ? promise_told_steady_ns(params) : promise_steady_ns(params)
-                          : is_told ? promise_told_turn_ns(params)
-                                    : promise_turn_ns(params, params->gap_ns);
+    int64_t promised_ns =
+        is_steady ? is_told ? promise_killed_ns(params, params->gap_ns)
+                            : promise_silent_ns(params, 2 * params->gap_ns, params->gap_ns)
+        : is_told ? promise_told_turn_ns(params)
+                  : promise_turn_ns(params, params->gap_ns);
     plan.nodes = 5;
     plan.cycles = 3000;
     plan.latency.max_ns = params->gap_ns * 9 / 10;

@@ -29,6 +29,8 @@ static void tear_down(void)
 static void settled(void)
 {
     join(s, "ab", hear_ping, 0, "a b");
+    here(s, "a", 5); // without presence their silence would end their membership (H4)
+    here(s, "b", 5);
     at(s, 10);
     hear_ping(s, 0, "b a");
     at(s, 17);
@@ -145,6 +147,7 @@ START_TEST(s5_when_it_is_heard_again_nothing_is_told)
     at(s, 24);
     const char *text = transcript(s);
     ck_assert_msg(strstr(text, "join") == NULL && strstr(text, "settling") == NULL, "%s", text);
+    b_is_connected();
     at(s, 85);
     ck_assert(!happened("leave b"));
 }

@@ -365,6 +365,10 @@ START_TEST(roles_are_asked_for_together)
     ck_assert(!actor_may_act(first, ACTOR_ROLE_TURN | ACTOR_ROLE_INDEX, 0)); // it has none yet
     pass(60 * S);
     ck_assert(actor_may_act(first, ACTOR_ROLE_STEADY | ACTOR_ROLE_INDEX, 0));
+    for (int second = 0; second < 30; second++) { // the default lease keeps the margin of 0.2.0
+        ck_assert(actor_may_act(first, ACTOR_ROLE_STEADY, 10 * S));
+        pass(S);
+    }
     ck_assert(!actor_may_act(first, 0, 0));
     ck_assert(!actor_may_act(first, 8, 0));
     ck_assert(!actor_may_act(first, ACTOR_ROLE_TURN, -1));

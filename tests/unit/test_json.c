@@ -233,6 +233,8 @@ static const struct {
      ", \"lock\": \"l\", \"token\": 7, \"until\": 1.500000000, \"reason\": \"new\"}"},
     {{.type = ACTOR_EVENT_UNLOCK, .object = "l", .entry = 7, .reason = "lease"},
      ", \"lock\": \"l\", \"token\": 7, \"reason\": \"lease\"}"},
+    {{.type = ACTOR_EVENT_STOPPING, .until_ns = 1500000000, .epoch = 9007199254740991},
+     ", \"until\": 1.500000000, \"epoch\": 9007199254740991}"},
     {{.type = ACTOR_EVENT_CHANGE, .object = "dict/d", .key = "k", .entry = 9},
      ", \"object\": \"dict/d\", \"key\": \"k\", \"index\": 9}"},
 };

@@ -396,7 +396,7 @@ END_TEST
 
 START_TEST(s1_a_view_that_does_not_fit_is_not_published_and_noted_once)
 {
-    script_config(s)->packet_max = 79;
+    script_config(s)->packet_max = 101;
     alone_and_tagged();
     at(s, 9);
     hear_vers(s, "a", 5);
@@ -410,7 +410,7 @@ END_TEST
 // The name of whoever published it first is the longer one.
 START_TEST(s1_a_view_that_does_not_fit_any_longer_is_followed_by_one_that_does)
 {
-    script_config(s)->view_max = 96;
+    script_config(s)->view_max = 118;
     join(s, "ab", hear_ping, 0, "a b");
     hear_view(s, 7, "0123456789abcdef0123456789abcdef", false, "a m b");
     at(s, 14);

@@ -130,10 +130,10 @@ START_TEST(a_steady_leader_is_told_once)
     take_event(4, (struct event){.type = EVENT_STEADY});
     take_event(5, (struct event){.type = EVENT_UNSTEADY, .reason = UNTAG_LINK});
     take_event(6, (struct event){.type = EVENT_STEADY});
-    ck_assert_str_eq(tell(), "1: a was appointed -> it is the steady leader\n"
-                             "3: this node was appointed -> it is the steady leader\n"
+    ck_assert_str_eq(tell(), "1: a holds the lease -> it is the steady leader\n"
+                             "3: this node holds the lease -> it is the steady leader\n"
                              "5: the link is down -> this node is the steady leader no longer\n"
-                             "6: this node was appointed -> it is the steady leader\n");
+                             "6: this node holds the lease -> it is the steady leader\n");
 }
 END_TEST
 

@@ -187,7 +187,7 @@ END_TEST
 
 START_TEST(s3_a_view_that_does_not_fit_for_its_wishes_is_not_published)
 {
-    script_config(s)->packet_max = 91;
+    script_config(s)->packet_max = 113;
     tagged_beside("a", (const struct wish[]){{0}});
     expect_line(s, "> view 1 by m: a m");
     at(s, 9);
