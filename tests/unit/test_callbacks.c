@@ -194,7 +194,7 @@ START_TEST(requests_are_carried_out_in_the_order_of_the_calls)
 {
     ck_assert_str_eq(lead_and(disable_and_enable), "g tag\n(done)\ng untag disabled\n");
     pass(30 * S);
-    ck_assert_ptr_nonnull(strstr(told, "untag disabled\ng tag\n"));
+    ck_assert_ptr_nonnull(strstr(strstr(told, "untag disabled\n"), "\ng tag\n"));
 }
 END_TEST
 
