@@ -274,7 +274,7 @@ static const char *read_password(const char *path, char password[REDIS_PART_MAX 
                             ? "the first line of its password's file "
                               "must have 1 to 255 bytes"
                             : NULL;
-    snprintf(password, REDIS_PART_MAX + 1, "%s", fault == NULL ? line : "");
+    snprintf(password, REDIS_PART_MAX + 1, "%.*s", REDIS_PART_MAX, fault == NULL ? line : "");
     explicit_bzero(line, sizeof line);
     return fault;
 }
