@@ -4,6 +4,7 @@
 #include "fake_broker.h"
 #include "host.h"
 #include "mosquitto.h"
+#include "process.h"
 #include "transports/transports.h"
 
 #include <errno.h>
@@ -16,7 +17,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-enum { ABOUT_MAX = 4096, NAME_MAX_BYTES = 64, FORGOTTEN_MS = 12000 };
+enum { ABOUT_MAX = 4096, NAME_MAX_BYTES = 64, FORGOTTEN_MS = 15000 };
 
 static struct mosquitto broker;
 
@@ -325,6 +326,24 @@ START_TEST(who_does_not_answer_is_given_up)
 }
 END_TEST
 
+// The silent node may still lead until its lease, one keepalive, has ended.
+START_TEST(a_silent_node_is_not_reported_gone_within_a_keepalive)
+{
+    struct host a, b;
+    mosquitto_run(&broker, "allow_anonymous true\n");
+    start_host(&a, "a");
+    announce(&a, "{}");
+    publish(&a, "actor/@/silent", "{}", true);
+    start_host(&b, "b");
+    RUN_UNTIL(count_lines(&b, "+a {}\n") == 2, FORGOTTEN_MS); // b has asked, and a has answered
+    int64_t answered_ns = now_ns();
+    RUN_UNTIL(contains(b.peers, "-silent \n"), FORGOTTEN_MS);
+    ck_assert_int_ge(now_ns() - answered_ns, b.config.keepalive_ns);
+    host_stop(&a);
+    host_stop(&b);
+}
+END_TEST
+
 // --- Many at once --------------------------------------------------------------------------------
 
 static bool has_no_chance; // so each random time is half of what it may be
@@ -522,6 +541,7 @@ static void add(Suite *suite, const TTest *test)
 
 int main(void)
 {
+    skip_without("mosquitto");
     Suite *suite = suite_create("presence");
     add(suite, tells_of_others_and_not_of_itself);
     add(suite, what_is_announced_before_up_is_told_then);
@@ -534,6 +554,7 @@ int main(void)
     add(suite, whoever_is_not_named_need_not_answer);
     add(suite, whoever_leaves_is_not_announced_again);
     add(suite, who_does_not_answer_is_given_up);
+    add(suite, a_silent_node_is_not_reported_gone_within_a_keepalive);
     add_loop(suite, in_a_crowd_a_node_greets_where_it_hears_nobody, 3);
     add(suite, the_broker_forgets_what_is_kept_for_a_time);
     add(suite, many_that_do_not_answer_are_given_up_a_few_at_a_time);

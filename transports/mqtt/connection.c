@@ -87,7 +87,8 @@ void mqtt_connection_go_up_when_heard(struct actor_transport *transport)
 {
     if (transport->state == SUBSCRIBING && transport->unheard == 0) {
         mqtt_connection_set_state(transport, UP, 0);
-        mqtt_presence_up(transport->presence, transport->limits.retains);
+        mqtt_presence_up(transport->presence, transport->limits.retains,
+                         transport->offer.terms.keepalive_s);
         host_tell_up(&transport->config, &transport->told);
     }
 }

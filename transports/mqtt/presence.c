@@ -17,9 +17,8 @@ enum {
     REFRESH_S = 3600,     // ... which it is after this time
     DOUBT_MS = 5000,      // until somebody asks those that nobody has confirmed,
     DOUBT_MORE_MS = 2000, // at a time of his own;
-    ANSWER_MS = 500,      // those asked answer within this time,
-    VERDICT_MS = 3000,    // and are given up after this one, if the broker confirms
-    PROMPT_MS = 500,      // within this one that nobody is cut off
+    ANSWER_MS = 500,      // those asked answer within this time
+    PROMPT_MS = 500,      // for the broker to confirm that this node was not cut off
     ECHO_MS = 1000,       // for a presence that the broker has confirmed to come back
     ABOUT_MAX = 4096,     // bytes
     NAME_MAX_BYTES = 64,  // of a node
@@ -65,6 +64,7 @@ struct mqtt_presence {
     bool is_up;
     enum delivery delivery;
     enum stage stage;
+    uint64_t verdict_ms;         // from a question until a silent node is reported gone
     int64_t prove_ns;            // when that began
     LIST_HEAD(, doubt) doubts;   // kept presences that nobody has confirmed
     struct groups_index doubted; // the same by their names
@@ -253,7 +253,7 @@ void mqtt_presence_published(struct mqtt_presence *p, const char *topic)
     }
     if (p->stage == ASKING && strcmp(topic, p->question) == 0) {
         p->stage = LISTENING;
-        uv_timer_start(&p->doubt, on_doubt, crowd_times(p) * VERDICT_MS, 0);
+        uv_timer_start(&p->doubt, on_doubt, crowd_times(p) * p->verdict_ms, 0);
     }
 }
 
@@ -286,7 +286,7 @@ static bool may_be_name(const char *name)
 static void put_question_off(struct mqtt_presence *p)
 {
     if (p->stage == WAITING && uv_is_active((uv_handle_t *)&p->doubt)) {
-        ask_after(p, VERDICT_MS);
+        ask_after(p, p->verdict_ms);
     }
 }
 
@@ -419,9 +419,11 @@ const char *mqtt_presence_filter(const struct mqtt_presence *p)
     return p->all;
 }
 
-void mqtt_presence_up(struct mqtt_presence *p, bool is_kept)
+void mqtt_presence_up(struct mqtt_presence *p, bool is_kept, int keepalive_s)
 {
     p->is_up = true;
+    // A node that is cut off may lead for another keepalive, and "gone" starts its successor.
+    p->verdict_ms = (uint64_t)keepalive_s * 1000 + ANSWER_MS + PROMPT_MS;
     announce(p);
     if (!is_kept) {
         p->send(p->context, p->question, "", 0, false, 0);

@@ -32,7 +32,8 @@ const char *mqtt_presence_filter(const struct mqtt_presence *presence); // every
 int mqtt_presence_announce(struct mqtt_presence *presence, const char *about);
 
 // is_kept: the broker keeps presences for newcomers; else this node asks the others for theirs.
-void mqtt_presence_up(struct mqtt_presence *presence, bool is_kept);
+// A node that does not answer is reported gone only after more than keepalive_s.
+void mqtt_presence_up(struct mqtt_presence *presence, bool is_kept, int keepalive_s);
 void mqtt_presence_down(struct mqtt_presence *presence);
 void mqtt_presence_take_back(struct mqtt_presence *presence); // while up: this node leaves
 
