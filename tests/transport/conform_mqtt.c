@@ -3,6 +3,7 @@
 #include "conformance.h"
 #include "fake_broker.h"
 #include "mosquitto.h"
+#include "process.h"
 #include "transports/transports.h"
 
 #include <signal.h>
@@ -170,5 +171,6 @@ static const struct conformance fixture = {
 
 int main(void)
 {
+    skip_without("mosquitto");
     return conformance_run(&fixture);
 }

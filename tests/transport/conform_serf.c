@@ -2,6 +2,7 @@
 // Serf before the suite for all transports: each end has a real agent of its own.
 #include "conformance.h"
 #include "fake_agent.h"
+#include "process.h"
 #include "serf_agents.h"
 #include "transports/transports.h"
 
@@ -113,5 +114,6 @@ static const struct conformance fixture = {
 
 int main(void)
 {
+    skip_without("serf");
     return conformance_run(&fixture);
 }

@@ -5,11 +5,16 @@
 #include <check.h>
 #include <fcntl.h>
 #include <signal.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <sys/prctl.h>
 #include <sys/socket.h>
 #include <sys/wait.h>
 #include <unistd.h>
+
+#define SEARCH_PATH "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
+
+enum { EXIT_SKIPPED = 77 };
 
 pid_t spawn(const char *const arguments[], const char *output)
 {
@@ -22,7 +27,7 @@ pid_t spawn(const char *const arguments[], const char *output)
         dup2(null, STDIN_FILENO);
         dup2(out, STDOUT_FILENO);
         dup2(out, STDERR_FILENO);
-        setenv("PATH", "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin", 1);
+        setenv("PATH", SEARCH_PATH, 1);
         execvp(arguments[0], (char *const *)arguments);
         _exit(127);
     }
@@ -39,6 +44,19 @@ bool try_program(const char *const arguments[], const char *output)
 void run_program(const char *const arguments[])
 {
     ck_assert_msg(try_program(arguments, NULL), "%s failed", arguments[0]);
+}
+
+void skip_without(const char *program)
+{
+    char folders[] = SEARCH_PATH, path[256], *rest = folders;
+    for (const char *folder; (folder = strsep(&rest, ":")) != NULL;) {
+        snprintf(path, sizeof path, "%s/%s", folder, program);
+        if (access(path, X_OK) == 0) {
+            return;
+        }
+    }
+    printf("skipped: %s is not installed in %s\n", program, SEARCH_PATH);
+    exit(EXIT_SKIPPED);
 }
 
 bool is_listening(int port)

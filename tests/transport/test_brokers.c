@@ -7,6 +7,7 @@
 #include "fake_broker.h"
 #include "host.h"
 #include "mosquitto.h"
+#include "process.h"
 #include "transports/transports.h"
 
 #include <errno.h>
@@ -566,6 +567,7 @@ static TCase *add_case(Suite *suite, const char *name, void (*before)(void), voi
 
 int main(void)
 {
+    skip_without("mosquitto");
     Suite *suite = suite_create("brokers");
     TCase *tests = add_case(suite, "asking", setup_fake, teardown_fake);
     tcase_add_loop_test(tests, a_broker_that_does_not_answer_mqtt_5_is_asked_in_3_1_1, 0, 2);

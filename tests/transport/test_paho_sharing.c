@@ -3,6 +3,7 @@
 // sender thread, and a program that has a Paho client of its own.
 #include "host.h"
 #include "mosquitto.h"
+#include "process.h"
 #include "transports/transports.h"
 
 #include <MQTTAsync.h>
@@ -256,6 +257,7 @@ END_TEST
 
 int main(void)
 {
+    skip_without("mosquitto");
     Suite *suite = suite_create("paho");
     TCase *tests = tcase_create("paho");
     tcase_set_timeout(tests, 120);

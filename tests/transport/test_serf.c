@@ -4,6 +4,7 @@
 #include "asyncactor/actor.h"
 #include "fake_agent.h"
 #include "host.h"
+#include "process.h"
 #include "serf_agents.h"
 #include "transports/transports.h"
 
@@ -742,6 +743,7 @@ static TCase *add_case(Suite *suite, const char *name)
 
 int main(void)
 {
+    skip_without("serf");
     Suite *suite = suite_create("serf");
     TCase *tests = add_case(suite, "keys");
     tcase_add_test(tests, says_that_a_key_is_wanted);

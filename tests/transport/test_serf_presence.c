@@ -5,6 +5,7 @@
 #include "asyncactor/actor.h"
 #include "fake_agent.h"
 #include "host.h"
+#include "process.h"
 #include "serf_agents.h"
 #include "transports/transports.h"
 
@@ -515,6 +516,7 @@ static TCase *add_case(Suite *suite, const char *name)
 
 int main(void)
 {
+    skip_without("serf");
     Suite *suite = suite_create("serf presence");
     TCase *tests = add_case(suite, "real agents");
     tcase_add_checked_fixture(tests, make_agents, remove_agents);
