@@ -1,13 +1,16 @@
 # SPDX-License-Identifier: MIT
-"""The agent's connection to its broker: proxy variables and inherited sockets."""
+"""The agent's connection to its broker: proxy variables, inherited sockets and duplicated packets."""
 
+import collections
 import os
 import pathlib
 import signal
 import sys
 
+from case_faults import start_second
 from cases import case
-from clock import check
+from clock import check, now
+from mqtt import packet, text
 from processes import free_port
 from world import World
 
@@ -70,3 +73,32 @@ def proxy_variables(world: World) -> None:
         world.wait(f"line '{expected}'", 10, lambda line=expected: line in lines(path))
     # The reload rejoins the group, which reports link-up too; only a new connection is logged.
     world.wait("second connection", 10, lambda: sum("link is up" in line for line in node.log) == 2)
+
+
+@case(seconds=15)
+def duplicated_packets(world: World) -> None:
+    """Every packet of the group arrives twice, also at its sender. Both nodes take turns undisturbed, and
+    a second process with one of their names still ends."""
+    world.start_broker()
+    topic = "actor/g"
+    tap = world.tap(topic)
+    copies: collections.Counter[bytes] = collections.Counter()  # sent by the tap, not yet returned
+
+    def duplicate() -> None:
+        heard = tap.heard[-1]
+        if copies[heard.payload] > 0:
+            copies[heard.payload] -= 1
+        else:
+            copies[heard.payload] += 1
+            tap.socket.sendall(packet(0x30, text(topic) + heard.payload))
+
+    tap.changed = duplicate
+    started = now()
+    nodes = world.group("ab")
+    world.await_all_tagged(nodes)
+    settled = now()
+    world.await_turns(5, after=settled)
+    world.check_undisturbed(nodes, settled, now())
+    pings = [heard.payload for heard in tap.pings(topic, started)]
+    check(len(pings) >= 10 and pings[0] in pings[1:], "the beacons were not duplicated")
+    start_second(world, nodes)

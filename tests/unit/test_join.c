@@ -978,7 +978,9 @@ static const struct {
     {true, 9.24, "m", ""},                                                  // within 3 gap
     {true, 9.25, "m", "9.250 ! from another node of this node's name\n"},   // too late
     {true, 8.00, "m b", "8.000 ! from another node of this node's name\n"}, // other contents
-    {false, 8.00, "m", "8.000 ! from another node of this node's name\n"},  // no echoes here
+    {false, 8.00, "m", "8.000 > vers\n"}, // a duplicate, or another process
+    {false, 9.25, "m", "9.250 ! from another node of this node's name\n"},
+    {false, 8.00, "m b", "8.000 ! from another node of this node's name\n"},
 };
 
 START_TEST(j5_a_known_beacon_in_time_is_my_own_echo)
@@ -990,6 +992,37 @@ START_TEST(j5_a_known_beacon_in_time_is_my_own_echo)
     const char *text = transcript(s);
     ck_assert_msg(strncmp(text, echoes[_i].drop, strlen(echoes[_i].drop)) == 0, "%s", text);
     ck_assert_int_eq(*text == '\0', *echoes[_i].drop == '\0');
+}
+END_TEST
+
+START_TEST(j5_duplicates_of_own_packets_do_not_end_the_tag)
+{
+    alone_and_tagged();
+    for (int i = 0; i < 2; i++) {
+        hear_ping(s, 0, "m");
+        hear_vers(s, "m", 1000);
+    }
+    at(s, 13);
+    expect(s, "7.000 > vers\n");
+}
+END_TEST
+
+START_TEST(j5_the_nonce_decides_between_processes_with_equal_beacons)
+{
+    alone_and_tagged();
+    hear_ping(s, 0, "m");
+    hear_vers(s, "m", nonces[_i].nonce);
+    ck_assert_int_eq(strstr(transcript(s), "name-taken") != NULL, nonces[_i].nonce < 1000);
+}
+END_TEST
+
+START_TEST(j5_a_duplicate_does_not_let_a_newcomer_take_the_name)
+{
+    alone_and_tagged();
+    hear_ping(s, 0, "m");
+    hear_init(s, "m");
+    hear_vers(s, "m", 5);
+    ck_assert(strstr(transcript(s), "name-taken") == NULL);
 }
 END_TEST
 
@@ -1128,6 +1161,10 @@ static void add_j5_echoes(Suite *suite)
 {
     TCase *tcase = add_case(suite, "J5: echoes");
     tcase_add_loop_test(tcase, j5_a_known_beacon_in_time_is_my_own_echo, 0, COUNT(echoes));
+    tcase_add_test(tcase, j5_duplicates_of_own_packets_do_not_end_the_tag);
+    tcase_add_loop_test(tcase, j5_the_nonce_decides_between_processes_with_equal_beacons, 0,
+                        COUNT(nonces));
+    tcase_add_test(tcase, j5_a_duplicate_does_not_let_a_newcomer_take_the_name);
     tcase_add_test(tcase, j5_a_hist_that_speaks_for_me_is_no_rival);
     tcase_add_test(tcase, j5_a_hist_that_speaks_for_me_gives_me_my_ring_back);
 }
