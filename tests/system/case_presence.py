@@ -15,8 +15,8 @@ from world import World
 CYCLES = int(os.environ.get("CYCLES", "20"))
 
 TOPIC = "actor/@/"
-SETTLED = 5 + 2 + 3 + 1  # s after a link has come up: nobody asks for others any longer
-FORGOTTEN_MAX = 12.0  # s after it: who has died unseen is missed
+ASKED = 5 + 2 + 1  # s after a link has come up: the node has asked for those whose presence was retained
+FORGOTTEN_MAX = 15.0  # s after it: who has died unseen is missed
 MISSED_MAX = 1.5 * 2 + 7  # s until mosquitto misses one that is silent, with the least keepalive
 
 PERSISTENT = ["persistence true", "autosave_on_changes true", "autosave_interval 1"]
@@ -232,7 +232,7 @@ def broker_emptied(world: World) -> None:
     lose_two(world, broker, nodes)
 
 
-@case(seconds=20)
+@case(seconds=25)
 def presence_cut(world: World) -> None:
     """One that is cut off while it asks for those whose presences were kept does not take them for
     dead, or say so to the others, when its connection flows again."""
@@ -241,12 +241,12 @@ def presence_cut(world: World) -> None:
     world.wait("presence of all", 5, lambda: len(kept(world)) == 3)
     proxy = Proxy(broker.port)
     world.stack.callback(proxy.close)
-    last = world.node("d", "--value", "null", "--keepalive", "20", url=proxy.url)  # it must not lead
+    last = world.node("d", "--value", "null", "--keepalive", "12", url=proxy.url)  # it must not lead
     up = world.await_event("link-up", 5, node=last).mono
     proxy.cut()
-    wait_until(up + SETTLED)
+    wait_until(up + ASKED)
     proxy.heal()
-    wait_until(up + SETTLED + 5)  # it asks anew
+    wait_until(up + ASKED + 12 + 3)  # past the verdict, a keepalive and a second after the question
     for node in nodes:
         others = [other for other in (*nodes, last) if other is not node]
         check_said(world, others, node.name, 0, "new")
