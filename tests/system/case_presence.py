@@ -207,7 +207,7 @@ def lose_two(world: World, broker: Broker, nodes: list[Node]) -> None:
 @case(seconds=25)
 def broker_restored(world: World) -> None:
     """mosquitto is killed and restored from its disk, without the wills of two that have died
-    meanwhile: the others miss them within 12 s, their presences go, and nobody else is missed."""
+    meanwhile: the others miss them within 15 s, their presences go, and nobody else is missed."""
     broker = world.start_broker("allow_anonymous true", f"persistence_location {world.dir}/",
                                 *PERSISTENT)
     nodes = world.group("abcde")

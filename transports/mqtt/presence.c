@@ -18,6 +18,7 @@ enum {
     DOUBT_MS = 5000,      // until somebody asks those that nobody has confirmed,
     DOUBT_MORE_MS = 2000, // at a time of his own;
     ANSWER_MS = 500,      // those asked answer within this time
+    DEFER_MS = 3000,      // by which another node's question defers this node's
     PROMPT_MS = 500,      // for the broker to confirm that this node was not cut off
     ECHO_MS = 1000,       // for a presence that the broker has confirmed to come back
     ABOUT_MAX = 4096,     // bytes
@@ -286,7 +287,7 @@ static bool may_be_name(const char *name)
 static void put_question_off(struct mqtt_presence *p)
 {
     if (p->stage == WAITING && uv_is_active((uv_handle_t *)&p->doubt)) {
-        ask_after(p, p->verdict_ms);
+        ask_after(p, DEFER_MS);
     }
 }
 
