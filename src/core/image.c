@@ -91,6 +91,7 @@ static const struct member of_engine[] = {
     FLAG(join.waits_for_pythons),
     FLAG(join.rival_starts),
     TIME(join.init_echoes),
+    TIME(join.listen_start_ns),
     DUE(join.listen_end_ns),
     DUE(join.init_ns),
     DUE(join.ask_ns),

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: MIT
-"""The agent's connection to its broker: proxy variables, inherited sockets and duplicated packets."""
+"""The agent's connection to its broker: proxy variables, inherited sockets, duplicates and silence."""
 
 import collections
 import os
@@ -12,7 +12,8 @@ from cases import case
 from clock import check, now
 from mqtt import packet, text
 from processes import free_port
-from world import World
+from proxy import Proxy
+from world import Timing, World
 
 # Runs a command under a seccomp filter that answers close_range (436) with ENOSYS.
 WITHOUT_CLOSE_RANGE = """
@@ -102,3 +103,19 @@ def duplicated_packets(world: World) -> None:
     pings = [heard.payload for heard in tap.pings(topic, started)]
     check(len(pings) >= 10 and pings[0] in pings[1:], "the beacons were not duplicated")
     start_second(world, nodes)
+
+
+@case(seconds=8)
+def newcomer_beside_cut_off_holder(world: World) -> None:
+    """A node that starts just after the holder's connection has gone silent takes no turn before the
+    holder's lease has ended."""
+    world.timing = Timing(8.0, 0.3)
+    proxy = Proxy(world.start_broker().port)
+    world.stack.callback(proxy.close)
+    holder = world.node("a", "--keepalive", "4", url=proxy.url)
+    world.await_event("tag", 10, node=holder)
+    proxy.cut()
+    newcomer = world.node("b", "--keepalive", "4")
+    ended = world.await_event("untag", 10, node=holder)
+    began = world.await_event("tag", 10, node=newcomer)
+    check(began.mono > ended.mono, f"both held the turn for {ended.mono - began.mono:.2f} s")

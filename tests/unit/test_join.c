@@ -339,6 +339,43 @@ START_TEST(j1_who_comes_is_quiet_for_two_and_a_half_gap_whatever_it_hears)
 }
 END_TEST
 
+static const struct {
+    int lease_s;
+    uint32_t announced;
+    bool answers, is_new;
+    double listens_until;
+} present_members[] = {
+    {6, 1, false, false, 7},    // the lease
+    {20, 1, false, false, 11},  // the cycle is shorter
+    {6, 1, true, false, 4.75},  // the member answers
+    {6, 1, true, true, 7},      // only a later newcomer does
+    {6, 0, false, false, 4.75}, // nobody is announced
+    {0, 1, false, false, 4.75}, // a link without a lease
+};
+
+START_TEST(j1_waits_out_the_tag_of_a_present_but_silent_member)
+{
+    at(s, 1);
+    link_up_with_members(s, present_members[_i].lease_s, present_members[_i].announced);
+    forget(s);
+    at(s, 1.25);
+    if (present_members[_i].is_new) {
+        hear_init(s, "a");
+    }
+    if (present_members[_i].answers) {
+        hear_vers(s, "a", 5);
+    }
+    for (int half = 3; half < 2 * present_members[_i].listens_until; half++) {
+        at(s, half / 2.0);
+        proof(s, half / 2.0);
+    }
+    at(s, present_members[_i].listens_until - 0.001);
+    ck_assert(strstr(transcript(s), "  J1\n") == NULL);
+    at(s, present_members[_i].listens_until);
+    ck_assert(strstr(transcript(s), "  J1\n") != NULL);
+}
+END_TEST
+
 START_TEST(j1_nobody_waits_for_its_own_echo)
 {
     script_config(s)->echoes = true;
@@ -1064,6 +1101,8 @@ static void add_j1_the_newcomer(Suite *suite)
     tcase_add_test(tcase, j1_waits_for_as_long_as_their_cycle_is);
     tcase_add_test(tcase, j1_takes_the_ring_of_that_beacon);
     tcase_add_test(tcase, j1_begins_when_nobody_spoke);
+    tcase_add_loop_test(tcase, j1_waits_out_the_tag_of_a_present_but_silent_member, 0,
+                        COUNT(present_members));
     tcase_add_loop_test(tcase, j1_listens_two_and_a_half_gap_and_up_to_one_more_by_chance, 0,
                         COUNT(listen_times));
     tcase_add_test(tcase, j1_only_a_beacon_or_hist_counts_as_heard);
