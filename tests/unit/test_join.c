@@ -339,6 +339,43 @@ START_TEST(j1_who_comes_is_quiet_for_two_and_a_half_gap_whatever_it_hears)
 }
 END_TEST
 
+static const struct {
+    int lease_s;
+    uint32_t announced;
+    bool answers, is_new;
+    double listens_until;
+} present_members[] = {
+    {6, 1, false, false, 7},    // the lease
+    {20, 1, false, false, 11},  // the cycle is shorter
+    {6, 1, true, false, 4.75},  // the member answers
+    {6, 1, true, true, 7},      // only a later newcomer does
+    {6, 0, false, false, 4.75}, // nobody is announced
+    {0, 1, false, false, 4.75}, // a link without a lease
+};
+
+START_TEST(j1_waits_out_the_tag_of_a_present_but_silent_member)
+{
+    at(s, 1);
+    link_up_with_members(s, present_members[_i].lease_s, present_members[_i].announced);
+    forget(s);
+    at(s, 1.25);
+    if (present_members[_i].is_new) {
+        hear_init(s, "a");
+    }
+    if (present_members[_i].answers) {
+        hear_vers(s, "a", 5);
+    }
+    for (int half = 3; half < 2 * present_members[_i].listens_until; half++) {
+        at(s, half / 2.0);
+        proof(s, half / 2.0);
+    }
+    at(s, present_members[_i].listens_until - 0.001);
+    ck_assert(strstr(transcript(s), "  J1\n") == NULL);
+    at(s, present_members[_i].listens_until);
+    ck_assert(strstr(transcript(s), "  J1\n") != NULL);
+}
+END_TEST
+
 START_TEST(j1_nobody_waits_for_its_own_echo)
 {
     script_config(s)->echoes = true;
@@ -978,7 +1015,9 @@ static const struct {
     {true, 9.24, "m", ""},                                                  // within 3 gap
     {true, 9.25, "m", "9.250 ! from another node of this node's name\n"},   // too late
     {true, 8.00, "m b", "8.000 ! from another node of this node's name\n"}, // other contents
-    {false, 8.00, "m", "8.000 ! from another node of this node's name\n"},  // no echoes here
+    {false, 8.00, "m", "8.000 > vers\n"}, // a duplicate, or another process
+    {false, 9.25, "m", "9.250 ! from another node of this node's name\n"},
+    {false, 8.00, "m b", "8.000 ! from another node of this node's name\n"},
 };
 
 START_TEST(j5_a_known_beacon_in_time_is_my_own_echo)
@@ -990,6 +1029,37 @@ START_TEST(j5_a_known_beacon_in_time_is_my_own_echo)
     const char *text = transcript(s);
     ck_assert_msg(strncmp(text, echoes[_i].drop, strlen(echoes[_i].drop)) == 0, "%s", text);
     ck_assert_int_eq(*text == '\0', *echoes[_i].drop == '\0');
+}
+END_TEST
+
+START_TEST(j5_duplicates_of_own_packets_do_not_end_the_tag)
+{
+    alone_and_tagged();
+    for (int i = 0; i < 2; i++) {
+        hear_ping(s, 0, "m");
+        hear_vers(s, "m", 1000);
+    }
+    at(s, 13);
+    expect(s, "7.000 > vers\n");
+}
+END_TEST
+
+START_TEST(j5_the_nonce_decides_between_processes_with_equal_beacons)
+{
+    alone_and_tagged();
+    hear_ping(s, 0, "m");
+    hear_vers(s, "m", nonces[_i].nonce);
+    ck_assert_int_eq(strstr(transcript(s), "name-taken") != NULL, nonces[_i].nonce < 1000);
+}
+END_TEST
+
+START_TEST(j5_a_duplicate_does_not_let_a_newcomer_take_the_name)
+{
+    alone_and_tagged();
+    hear_ping(s, 0, "m");
+    hear_init(s, "m");
+    hear_vers(s, "m", 5);
+    ck_assert(strstr(transcript(s), "name-taken") == NULL);
 }
 END_TEST
 
@@ -1031,6 +1101,8 @@ static void add_j1_the_newcomer(Suite *suite)
     tcase_add_test(tcase, j1_waits_for_as_long_as_their_cycle_is);
     tcase_add_test(tcase, j1_takes_the_ring_of_that_beacon);
     tcase_add_test(tcase, j1_begins_when_nobody_spoke);
+    tcase_add_loop_test(tcase, j1_waits_out_the_tag_of_a_present_but_silent_member, 0,
+                        COUNT(present_members));
     tcase_add_loop_test(tcase, j1_listens_two_and_a_half_gap_and_up_to_one_more_by_chance, 0,
                         COUNT(listen_times));
     tcase_add_test(tcase, j1_only_a_beacon_or_hist_counts_as_heard);
@@ -1128,6 +1200,10 @@ static void add_j5_echoes(Suite *suite)
 {
     TCase *tcase = add_case(suite, "J5: echoes");
     tcase_add_loop_test(tcase, j5_a_known_beacon_in_time_is_my_own_echo, 0, COUNT(echoes));
+    tcase_add_test(tcase, j5_duplicates_of_own_packets_do_not_end_the_tag);
+    tcase_add_loop_test(tcase, j5_the_nonce_decides_between_processes_with_equal_beacons, 0,
+                        COUNT(nonces));
+    tcase_add_test(tcase, j5_a_duplicate_does_not_let_a_newcomer_take_the_name);
     tcase_add_test(tcase, j5_a_hist_that_speaks_for_me_is_no_rival);
     tcase_add_test(tcase, j5_a_hist_that_speaks_for_me_gives_me_my_ring_back);
 }
