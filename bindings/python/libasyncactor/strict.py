@@ -244,7 +244,7 @@ class Lock:
         self._news.set()
 
     def acquire(self, wait: bool = True) -> bool:
-        """Takes it, if need be in line. False: another has it, or nobody leads (`reason`)."""
+        """Takes it, if need be in line. False: another has it (`reason`). Blocks while the group has no leader."""
         refuse_in_callback()
         self._news.clear()
         handle = ffi.new_handle(self)
