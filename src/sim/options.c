@@ -264,7 +264,7 @@ struct spec {
 static const struct spec specs[] = {
     {"nodes", "N", set_nodes, "how many nodes, 1 to 10000 (5)", true},
     {"cycles", "N", set_cycles, "how long, in cycles (500)", true},
-    {"cycle", "S", set_cycle, "length of a turn, 0.1 to 86400 s, at least 3 gap (10)", true},
+    {"cycle", "S", set_cycle, "a turn plus gap, 0.1 to 86400 s, at least 3 gap (10)", true},
     {"gap", "S", set_gap, "longest time under way of a message, 0.01 to 3600 s (1.5)", true},
     {"ring", "N", set_ring, "size of the ring, 1 to 64 (5)", true},
     {"latency", "S[:S]", set_latency,
