@@ -172,6 +172,8 @@ START_TEST(s5_what_was_in_flight_when_it_left_is_no_return)
     b_says_good_bye();
     at(s, 20);
     hear_ping(s, 0, "b a m");
+    at(s, 78.9);
+    ck_assert(!happened("leave"));
     at(s, 85);
     expect_line(s, "leave b expired");
 }
