@@ -139,16 +139,21 @@ START_TEST(refuses_the_byte_that_means_nothing)
 }
 END_TEST
 
+static size_t saturated(uint64_t size)
+{
+    return size < SIZE_MAX ? (size_t)size : SIZE_MAX;
+}
+
 // Known at once, so that nobody waits for it.
 START_TEST(tells_how_much_a_header_promises)
 {
     size_t size;
     ck_assert_int_eq(SCAN(DEPTH, &size, 0xdd, 0xff, 0xff, 0xff, 0xff), MSGPACK_PART);
-    ck_assert_uint_eq(size, 5 + UINT64_C(0xffffffff));
+    ck_assert_uint_eq(size, saturated(5 + UINT64_C(0xffffffff)));
     ck_assert_int_eq(SCAN(DEPTH, &size, 0xdf, 0xff, 0xff, 0xff, 0xff), MSGPACK_PART);
-    ck_assert_uint_eq(size, 5 + 2 * UINT64_C(0xffffffff));
+    ck_assert_uint_eq(size, saturated(5 + 2 * UINT64_C(0xffffffff)));
     ck_assert_int_eq(SCAN(DEPTH, &size, 0xc6, 0xff, 0xff, 0xff, 0xff), MSGPACK_PART);
-    ck_assert_uint_eq(size, 5 + UINT64_C(0xffffffff));
+    ck_assert_uint_eq(size, saturated(5 + UINT64_C(0xffffffff)));
     ck_assert_int_eq(SCAN(DEPTH, &size, 0xdc, 1, 0, 0xda, 1, 0), MSGPACK_PART);
     ck_assert_uint_eq(size, 3 + 3 + 256 + 255);
     ck_assert_int_eq(SCAN(DEPTH, &size, 0x93, 0xda, 1), MSGPACK_PART);
