@@ -4,6 +4,7 @@
 #include "asyncactor/actor.h"
 #include "fake.h"
 #include "lib/seat.h"
+#include "time_syscalls.h"
 #include "wire/codec.h"
 
 #include <check.h>
@@ -12,7 +13,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/syscall.h>
 #include <time.h>
 #include <unistd.h>
 
@@ -31,7 +31,7 @@ int clock_gettime(clockid_t clock, struct timespec *now)
         *now = (struct timespec){.tv_sec = (time_t)(clock_ns / S), .tv_nsec = (long)(clock_ns % S)};
         return 0;
     }
-    return (int)syscall(SYS_clock_gettime, clock, now);
+    return (int)syscall(TIME_SYSCALL(clock_gettime), clock, now);
 }
 
 // --- Tools ---------------------------------------------------------------------------------------

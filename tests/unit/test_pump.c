@@ -5,13 +5,13 @@
 #include "asyncactor/actor.h"
 #include "fake.h"
 #include "lib/link.h"
+#include "time_syscalls.h"
 
 #include <check.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
-#include <sys/syscall.h>
 #include <time.h>
 #include <unistd.h>
 
@@ -25,7 +25,7 @@ int clock_gettime(clockid_t clock, struct timespec *now)
         *now = (struct timespec){.tv_sec = 10};
         return 0;
     }
-    return (int)syscall(SYS_clock_gettime, clock, now);
+    return (int)syscall(TIME_SYSCALL(clock_gettime), clock, now);
 }
 
 // --- A transport with a socket, and a list that a thread would fill ------------------------------

@@ -5,6 +5,7 @@
 #include "asyncactor/actor.h"
 #include "fake.h"
 #include "lib/link.h"
+#include "time_syscalls.h"
 #include "wire/codec.h"
 
 #include <check.h>
@@ -12,7 +13,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/syscall.h>
 #include <sys/timerfd.h>
 #include <time.h>
 #include <unistd.h>
@@ -96,7 +96,7 @@ static struct timespec stopped_at; // of CLOCK_BOOTTIME; 0: it goes
 // In place of libc's, for the library as well.
 int clock_gettime(clockid_t clock, struct timespec *now)
 {
-    long status = syscall(SYS_clock_gettime, clock, now);
+    long status = syscall(TIME_SYSCALL(clock_gettime), clock, now);
     if (clock == CLOCK_BOOTTIME && stopped_at.tv_sec != 0) {
         *now = stopped_at;
         ahead_ns += S / 1000000; // else nothing would come after anything
@@ -121,7 +121,7 @@ int timerfd_settime(int fd, int flags, const struct itimerspec *at, struct itime
 {
     timer_fd = fd;
     timer = *at;
-    return (int)syscall(SYS_timerfd_settime, fd, flags, at, before);
+    return (int)syscall(TIME_SYSCALL(timerfd_settime), fd, flags, at, before);
 }
 
 // --- Tools ---------------------------------------------------------------------------------------
@@ -613,7 +613,7 @@ static void wake_in_time(void)
     const struct itimerspec at_once = {.it_value.tv_nsec = 1};
     int64_t left_ns = timer.it_value.tv_sec * S + timer.it_value.tv_nsec - now_ns();
     ahead_ns += left_ns > 0 ? left_ns : 0;
-    syscall(SYS_timerfd_settime, timer_fd, TFD_TIMER_ABSTIME, &at_once, NULL);
+    syscall(TIME_SYSCALL(timerfd_settime), timer_fd, TFD_TIMER_ABSTIME, &at_once, NULL);
     actor_link_dispatch(node);
 }
 

@@ -3,6 +3,7 @@
 // what becomes of two connections between the same two, and that strangers cost a count and nothing
 // else.
 #include "strict/wire.h"
+#include "time_syscalls.h"
 
 #include <check.h>
 #include <fcntl.h>
@@ -16,7 +17,6 @@
 #include <sys/ioctl.h>
 #include <sys/resource.h>
 #include <sys/socket.h>
-#include <sys/syscall.h>
 #include <time.h>
 #include <unistd.h>
 
@@ -30,7 +30,7 @@ static int sends;
 // In place of libc's, for libuv as well.
 int clock_gettime(clockid_t clock, struct timespec *now)
 {
-    int result = (int)syscall(SYS_clock_gettime, clock, now);
+    int result = (int)syscall(TIME_SYSCALL(clock_gettime), clock, now);
     now->tv_sec += clock == CLOCK_MONOTONIC || clock == CLOCK_MONOTONIC_COARSE ? ahead_s : 0;
     return result;
 }
