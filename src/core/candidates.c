@@ -56,6 +56,16 @@ uint32_t candidate_rank(const struct engine *e)
     return rank;
 }
 
+// A member that has stopped taking turns can no longer clear its count, so the count expires: after
+// a round of the ring, or after one turn for a single miss.
+static bool is_talking(const struct engine *e, const struct node *node, int turns)
+{
+    bool is_single = turns == 1 && node->viewless == 1;
+    int64_t turns_ago = is_single ? 1 : params_ring_size(&e->params) + 1;
+    return !node->gone && node->ready != READY_NO &&
+           e->now_ns - node->word_ns <= turns_ago * cycle_max_ns(e);
+}
+
 // Whether a live member's last `turns` turns brought no view, or all members' together one more
 // than VIEWLESS_MAX. One turn is enough for a leader whose lease timed out here: its beacons arrive
 // and its beats do not.
@@ -66,10 +76,8 @@ static bool has_missed_views(const struct engine *e, int turns)
     for (uint32_t i = 0; i < e->places.count; i++) {
         node_id id = e->places.ids[i];
         const struct node *node = id != NODE_ABSENT ? nodes_get(&e->nodes, id) : NULL;
-        if (node != NULL && !node->gone && node->ready != READY_NO) {
-            bool is_recent = e->now_ns - node->word_ns <= cycle_max_ns(e);
-            int least = !is_recent && turns < 2 ? 2 : turns;
-            has_missed |= node->viewless >= (node->timed_out ? 1 : least);
+        if (node != NULL && node->viewless > 0 && is_talking(e, node, turns)) {
+            has_missed |= node->viewless >= (node->timed_out ? 1 : turns);
             total += node->viewless;
         }
     }

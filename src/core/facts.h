@@ -5,9 +5,10 @@
 
 #include "state.h"
 
-bool is_ready(const struct engine *e);       // it has a value and is enabled
-bool is_linked(const struct engine *e);      // it listens or runs: what it says is heard
-bool is_python_set(const struct message *m); // a `vers` that is a set of parameters only (M1)
+bool is_ready(const struct engine *e);         // it has a value and is enabled
+bool is_linked(const struct engine *e);        // it listens or runs: what it says is heard
+bool is_python_set(const struct message *m);   // a `vers` that is a set of parameters only (M1)
+bool is_out_of_turns(const struct node *node); // H1: gone, by more than a lease timeout
 bool head_is_me(const struct engine *e);
 enum use use_of_params(const struct engine *e); // V1: who runs by those in force
 bool holds_tag(const struct engine *e);

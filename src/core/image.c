@@ -279,6 +279,7 @@ static const struct member of_node[] = {
     FLAG(heard),
     FLAG(is_older),
     FLAG(gone),
+    FLAG(keeps_turns),
     FLAG(has_left),
     FLAG(present),
     FLAG(member),

@@ -59,7 +59,8 @@ static bool leads_alone(const struct engine *e)
     int64_t since_ns = e->now_ns - 2 * cycle_max_ns(e);
     for (node_id id = e->nodes.newest; id != NODE_ABSENT; id = nodes_get(&e->nodes, id)->older) {
         const struct node *node = nodes_get(&e->nodes, id);
-        bool counts = id != SELF && !node->gone && (!node->ours || node->ready != READY_NO);
+        bool counts =
+            id != SELF && !is_out_of_turns(node) && (!node->ours || node->ready != READY_NO);
         if (counts && node->seen_ns > since_ns) { // in no order: some are kept though old (H4)
             return false;
         }
