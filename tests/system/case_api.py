@@ -88,9 +88,16 @@ def api_past(world: World) -> None:
     reader = Reader(place_of(world, "a"), world.changed, "/v1/events?past=1")
     world.wait("state", 5, lambda: "state" in reader.kinds())
     before = reader.kinds().index("state")
-    world.wait("all of them", 5, lambda: len(node.events) >= before)
+
+    def kept() -> list[float]:
+        """The history leaves out the repeats of `steady`."""
+        steady = world.events("steady", node=node)
+        repeats = {event.mono for last, event in zip(steady, steady[1:]) if event["epoch"] == last["epoch"]}
+        return [event.mono for event in list(node.events) if event.kind != "steady" or event.mono not in repeats]
+
+    world.wait("all of them", 5, lambda: len(kept()) >= before)
     heard = [event["mono"] for _, event in reader.events[:before]]
-    check(heard == [event.mono for event in node.events[:before]], f"it begins with {reader.kinds()}")
+    check(heard == kept()[:before], f"it begins with {reader.kinds()}")
     readers = [reader, *(Reader(place_of(world, "a"), world.changed) for _ in range(16))]
     status = [reader.answer.status for reader in readers]
     check(status == [200] * 16 + [503], f"the readers have got {status}")

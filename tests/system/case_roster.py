@@ -100,7 +100,7 @@ def roster(world: World) -> None:
     first = next(name for name, index in before.items() if index == 1)
     check(after[first] == 1, f"{first} had place 1, and now has {after[first]}")
     told = world.wait("settled roster", 5, lambda: [
-        data for data in map(as_json, tap.on("actor/g/roster"))
+        data for data in (as_json(heard) for heard in tap.on("actor/g/roster") if heard.payload)
         if data["settled"] and len(data["members"]) == 3])[0]
     told = {member["node"]: member["index"] for member in told["members"]}
     check(told == after, f"published are {told}, and the places are {after}")

@@ -104,7 +104,8 @@ def steady_first(world: World) -> None:
 
 def check_topic(world: World, tap: object, first: Event) -> None:
     """The retained topic tells who leads, and until when; it is empty when the leader has left."""
-    told = world.wait("actor/g/steady", 5, lambda: [as_json(one) for one in tap.on("actor/g/steady")])
+    told = world.wait("actor/g/steady", 5, lambda: [as_json(one) for one in tap.on("actor/g/steady")
+                                                    if one.payload])
     check(told[0]["node"] == first.node.name, f"{told[0]} names another than {first.node.name}")
     check(set(told[0]) == {"node", "epoch", "since", "until", "for"}, f"other keys: {told[0]}")
     check(told[0]["epoch"] == first["epoch"], f"{told[0]}; {first.data}")
