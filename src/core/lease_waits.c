@@ -233,6 +233,13 @@ int64_t lease_waits_timeout_ns(const struct engine *e)
     return at_ns;
 }
 
+// Where a link acknowledges, a node that has received nothing since may itself be cut off.
+static bool link_has_worked(const struct engine *e, int64_t since_ns)
+{
+    int64_t worked_ns = later(e->hold.proof_ns, e->index.heard_ns);
+    return e->config.lease_ns == 0 || worked_ns > since_ns + e->params.gap_ns / 2;
+}
+
 node_id lease_waits_take_timed_out(struct engine *e)
 {
     for (int i = 0; i < LEASE_WAITS_MAX; i++) {
@@ -242,7 +249,8 @@ node_id lease_waits_take_timed_out(struct engine *e)
             wait->is_leader = false;
             bool is_silent = e->now_ns - node->word_ns >= e->params.gap_ns;
             bool is_same = wait->who != SELF && node->incarnation == wait->nonce;
-            return is_silent && is_same ? wait->who : NODE_ABSENT;
+            return is_silent && is_same && link_has_worked(e, node->word_ns) ? wait->who
+                                                                             : NODE_ABSENT;
         }
     }
     return NODE_ABSENT;

@@ -28,6 +28,9 @@
 #ifndef CORE_HAS_LEASE
 #define CORE_HAS_LEASE 1 // 0 leaves the steady leader's state and messages out
 #endif
+#ifndef CORE_HAS_PRESENCE
+#define CORE_HAS_PRESENCE true // a transport may announce members at link-up
+#endif
 #ifndef CORE_HAS_NOTES
 #define CORE_HAS_NOTES true // decisions are told, for a log
 #endif

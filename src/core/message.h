@@ -136,8 +136,10 @@ struct message {
     struct members members; // view: at least one
     const uint8_t *data;    // tell: what it says
     size_t data_len;
+#if CORE_HAS_LEASE
     int64_t epoch; // L8. Lease messages: the sender's; vers, view: the highest known; 0: none
     struct lease_fields lease; // unset in other types
+#endif
 };
 
 // M2: why a packet changed nothing.

@@ -335,12 +335,6 @@ bool lease_refers_to(const struct engine *e, node_id id)
     return false;
 }
 
-int64_t highest_epoch(const struct engine *e)
-{
-    (void)e;
-    return 0;
-}
-
 struct wish wish_normal(struct wish wish)
 {
     return wish;

@@ -544,11 +544,12 @@ static enum drop read_used(struct reader *r, enum use *use)
     return drop;
 }
 
+#if CORE_HAS_LEASE
 // In the group's own channel only `epoch` is a known key.
 static enum drop read_of_lease(struct reader *r, enum key key, bool is_beside, struct message *m)
 {
     struct lease_fields *lease = &m->lease;
-    if (!CORE_HAS_LEASE || (!is_beside && key != KEY_EPOCH)) {
+    if (!is_beside && key != KEY_EPOCH) {
         return skip_item(r, 1);
     }
     if (key == KEY_EPOCH || key == KEY_SEQ || key == KEY_HEARD) {
@@ -568,6 +569,7 @@ static enum drop read_of_lease(struct reader *r, enum key key, bool is_beside, s
                         : key == KEY_LATE ? &lease->confirm
                                           : &lease->offer);
 }
+#endif
 
 static enum drop read_member(struct reader *r, enum key key, struct members_room *room,
                              struct message *m)
@@ -635,7 +637,9 @@ static enum drop read_member(struct reader *r, enum key key, struct members_room
     case KEY_LATE:
     case KEY_HEARD:
     case KEY_OFFER:
+#if CORE_HAS_LEASE
         return read_of_lease(r, key, room != NULL, m);
+#endif
     case KEY_OVERRIDE:
     case KEY_COUNT:
         break;
@@ -735,9 +739,11 @@ static enum drop check_message(const struct message *m, key_set seen)
     if (m->type >= MESSAGE_TELL && m->nonce == 0) {
         return DROP_BOUNDS;
     }
+#if CORE_HAS_LEASE
     if (message_is_of_lease(m->type) && !name_is_none(m->heir) && m->lease.for_ms == 0) {
         return DROP_MISSING;
     }
+#endif
     if (m->type == MESSAGE_PING && !name_equal(m->node, m->history.names[0])) {
         return DROP_HISTORY;
     }
@@ -766,10 +772,10 @@ static enum drop decode(const uint8_t *bytes, size_t len, struct members_room *r
     message->history.count = 0;
     message->members = (struct members){0};
     message->data_len = 0;
-    if (CORE_HAS_LEASE) {
-        message->epoch = 0;
-        message->lease = (struct lease_fields){0};
-    }
+#if CORE_HAS_LEASE
+    message->epoch = 0;
+    message->lease = (struct lease_fields){0};
+#endif
     enum drop drop = read_map(&r, room, message, &seen);
     if (drop != DROP_NONE) {
         return drop;
@@ -945,11 +951,9 @@ static int64_t number_of(enum key key, const struct message *m)
                                 : 1; // KEY_USED
 }
 
+#if CORE_HAS_LEASE
 static void write_of_lease(struct writer *w, enum key key, const struct message *m)
 {
-    if (!CORE_HAS_LEASE) {
-        return;
-    }
     if (key == KEY_DEPUTY) {
         write_text(w, m->lease.deputy);
     } else if (key == KEY_EPOCH || key == KEY_SEQ) {
@@ -960,6 +964,7 @@ static void write_of_lease(struct writer *w, enum key key, const struct message 
         write_bool(w, true);
     }
 }
+#endif
 
 static void write_member(struct writer *w, enum key key, const struct message *m)
 {
@@ -1032,8 +1037,10 @@ static void write_member(struct writer *w, enum key key, const struct message *m
     case KEY_LATE:
     case KEY_HEARD:
     case KEY_OFFER:
+#if CORE_HAS_LEASE
         write_of_lease(w, key, m);
         break;
+#endif
     case KEY_COUNT:
         break;
     }
