@@ -24,8 +24,14 @@ def place_of(world: World, name: str) -> pathlib.Path:
 def listening(world: World, names: str, *options: str) -> list[Node]:
     """Nodes that answer at a socket of their own, and do so already."""
     nodes = [world.node(name, "--listen", str(place_of(world, name)), *options) for name in names]
-    world.wait("sockets", 5, lambda: all(place_of(world, name).exists() for name in names))
+    world.wait("sockets", 5, lambda: all(accepts(place_of(world, name)) for name in names))
     return nodes
+
+
+def accepts(path) -> bool:
+    """The file of a socket exists a moment before the agent listens on it."""
+    with socket.socket(socket.AF_UNIX) as probe:
+        return probe.connect_ex(str(path)) == 0
 
 
 def group_of(world: World, name: str) -> dict[str, Any]:

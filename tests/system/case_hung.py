@@ -46,7 +46,8 @@ def hung_loop(world: World) -> None:
     away; when it goes on it comes back."""
     world.timing = NAMED
     world.start_broker()
-    nodes = [world.node(name, "--keepalive", str(KEEPALIVE)) for name in "abc"]
+    # A hung steady leader would be missed sooner, by its lease.
+    nodes = [world.node(name, "--keepalive", str(KEEPALIVE), *["--never"] * (name == "a")) for name in "abc"]
     await_places(world, nodes)
     hung, others = nodes[0], nodes[1:]
     loop = StoppedLoop(hung)
