@@ -79,7 +79,9 @@ def api_events(world: World) -> None:
     world.wait("what was missed", 5, lambda: len(again.events) > 3)
     heard = [event["mono"] for _, event in read[1:] + again.events]
     world.wait("the same on standard output", 5, lambda: node.events[-1].mono > heard[-1])
-    told = [event.mono for event in node.events]
+    repeats = {event.mono for event in world.events("steady", node=node)[1:]}  # the history omits them
+    heard = [mono for mono in heard if mono not in repeats]
+    told = [event.mono for event in node.events if event.mono not in repeats]
     begin = told.index(heard[0]) if heard[0] in told else 0
     check(heard == told[begin:begin + len(heard)], "an event is missing, or told twice")
     older = Reader(place_of(world, "a"), world.changed, last_id="1.5")

@@ -69,9 +69,11 @@ static void begin(struct role *role, const json_t *event, int64_t now_ns)
 
 static void end(struct role *role, const json_t *event, int64_t now_ns)
 {
-    (void)event;
+    const char *reason = json_string_value(json_object_get(event, "reason"));
+    bool agent_stops = reason != NULL && strcmp(reason, "stop") == 0;
     role->is_held = false;
-    if (role->kind == ROLE_LOCK) { // the next holder does not wait
+    // The next holder of a lock does not wait, unless a stopping agent leaves it to expire.
+    if (role->kind == ROLE_LOCK && !agent_stops) {
         role->until_ns = MIN(role->until_ns, now_ns);
     }
 }
@@ -136,10 +138,10 @@ void role_event(struct role *role, const json_t *event, int64_t now_ns)
 
 void role_disconnect(struct role *role, int64_t now_ns)
 {
-    if (role->kind == ROLE_LOCK) {
-        end(role, NULL, now_ns);
-    } else {
+    if (role->kind != ROLE_LOCK) {
         shorten(role, now_ns);
+    } else if (role->is_held) {
+        end(role, NULL, now_ns);
     }
 }
 
