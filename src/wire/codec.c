@@ -545,11 +545,11 @@ static enum drop read_used(struct reader *r, enum use *use)
 }
 
 #if CORE_HAS_LEASE
-// In the group's own channel only `epoch` is a known key.
+// Skips any other key. In the group's own channel only `epoch` is known.
 static enum drop read_of_lease(struct reader *r, enum key key, bool is_beside, struct message *m)
 {
     struct lease_fields *lease = &m->lease;
-    if (!is_beside && key != KEY_EPOCH) {
+    if (key < KEY_EPOCH || key == KEY_COUNT || (!is_beside && key != KEY_EPOCH)) {
         return skip_item(r, 1);
     }
     if (key == KEY_EPOCH || key == KEY_SEQ || key == KEY_HEARD) {
@@ -569,12 +569,14 @@ static enum drop read_of_lease(struct reader *r, enum key key, bool is_beside, s
                         : key == KEY_LATE ? &lease->confirm
                                           : &lease->offer);
 }
+#else
+#define read_of_lease(r, key, is_beside, m) skip_item(r, 1)
 #endif
 
 static enum drop read_member(struct reader *r, enum key key, struct members_room *room,
                              struct message *m)
 {
-    switch (key) {
+    switch ((int)key) {
     case KEY_TYPE:
         return read_type(r, m);
     case KEY_NODE:
@@ -629,22 +631,9 @@ static enum drop read_member(struct reader *r, enum key key, struct members_room
     case KEY_STEADY:
     case KEY_DATA:
         return read_beside(r, key, room, m);
-    case KEY_EPOCH:
-    case KEY_SEQ:
-    case KEY_FOR:
-    case KEY_DEPUTY:
-    case KEY_FORCED:
-    case KEY_LATE:
-    case KEY_HEARD:
-    case KEY_OFFER:
-#if CORE_HAS_LEASE
+    default:
         return read_of_lease(r, key, room != NULL, m);
-#endif
-    case KEY_OVERRIDE:
-    case KEY_COUNT:
-        break;
     }
-    return skip_item(r, 1);
 }
 
 // Whether an unknown key stands twice: the map is read again up to it. A packet's length bounds
@@ -964,12 +953,14 @@ static void write_of_lease(struct writer *w, enum key key, const struct message 
         write_bool(w, true);
     }
 }
+#else
+#define write_of_lease(w, key, m) (void)0
 #endif
 
 static void write_member(struct writer *w, enum key key, const struct message *m)
 {
     write_text(w, key_names[key]);
-    switch (key) {
+    switch ((int)key) {
     case KEY_TYPE:
         write_text(w, type_names[m->type]);
         break;
@@ -1029,20 +1020,8 @@ static void write_member(struct writer *w, enum key key, const struct message *m
         advance(w, cbor_encode_bytestring_start(m->data_len, w->at, room(w)));
         write_bytes(w, m->data, m->data_len);
         break;
-    case KEY_EPOCH:
-    case KEY_SEQ:
-    case KEY_FOR:
-    case KEY_DEPUTY:
-    case KEY_FORCED:
-    case KEY_LATE:
-    case KEY_HEARD:
-    case KEY_OFFER:
-#if CORE_HAS_LEASE
+    default:
         write_of_lease(w, key, m);
-        break;
-#endif
-    case KEY_COUNT:
-        break;
     }
 }
 
