@@ -22,8 +22,8 @@ static const char *const note_texts[] = {
     [NOTE_OWN_NAME] = "J5: another node has my name -> say who I am",
     [NOTE_PARAMS_OLD] = "V1: older parameters -> answer with mine",
     [NOTE_PARAMS_LOCKED] =
-        "V1: the group uses other parameters, mine are locked -> I keep them, our turns do "
-        "not fit together, and two may lead",
+        ("V1: the group uses other parameters, mine are locked -> I keep them, our turns do "
+         "not fit together, and two may lead"),
     [NOTE_OLDER_RULES] = "I1: it follows older rules -> two may lead for a moment, update it",
     [NOTE_NO_PROOF] = "J3: the link is not proven -> no tag",
     [NOTE_VIEW_NEW] = "S1: a new view -> it is the present one",
@@ -32,15 +32,15 @@ static const char *const note_texts[] = {
         "S2: it leads, but no view is heard in the views' channel (GROUP/@) -> no index",
     [NOTE_VIEW_OTHER] = "S1: a lower view -> mine stays, and no index",
     [NOTE_VIEW_TOO_LONG] =
-        "S1: the member list exceeds the limit of 512 members or one packet -> no index and "
-        "no steady leader; split the group or shorten the node names",
+        ("S1: the member list exceeds the limit of 512 members or one packet -> no index and "
+         "no steady leader; split the group or shorten the node names"),
     [NOTE_VIEW_HEADLESS] = "S3: nobody may be index 1 -> no view",
     [NOTE_CLAIM] = "L2: no heartbeat from a steady leader -> claim the role",
     [NOTE_INHERIT] = "L5: the steady leader hands over to this node -> take the role",
     [NOTE_LEASE_EXPIRED] = "L1: the steady leader's lease has timed out -> treat it as gone",
     [NOTE_OTHER_LEADER] =
-        "L4: a partition has healed, and the other steady leader has the higher epoch -> "
-        "release the role",
+        ("L4: a partition has healed, and the other steady leader has the higher epoch -> "
+         "release the role"),
     [NOTE_FORCED_OUT] = "L6: another node was notified that this one is gone -> release the role",
     [NOTE_NO_SUCCESSOR] = "L5: the successor does not answer -> keep the role",
 };

@@ -295,8 +295,12 @@ def page_crowd(world: World) -> None:
         time.sleep(max(begin + count / 100 - now(), 0))
     took = now() - begin
     world.wait("all that was told", 5, lambda: reader.kinds().count("told") == count)
-    world.wait("the same on the page", 5,
-               lambda: browser.text("foot").startswith(f"{len(reader.events) - 1} events"))
+
+    def counted() -> int:
+        """The page counts neither the state nor `steady`, whose renewals the history omits."""
+        return sum(kind not in ("state", "steady") for kind in reader.kinds())
+
+    world.wait("the same on the page", 5, lambda: browser.text("foot").startswith(f"{counted()} events"))
     touched, grown = browser.run("return touched") / count, browser.memory() - memory
     world.note(f"{count / took:.0f} events a second, {touched:.1f} nodes touched by each, "
                f"{grown / 1024:.0f} KiB more in the end")
