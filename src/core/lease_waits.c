@@ -191,7 +191,8 @@ static int64_t end_without_ns(const struct engine *e, bool is_forced, const stru
     int64_t end_ns = waits->resumed_ns + later(waits->missed_length_ns, 2 * gap_ns) + gap_ns;
     for (int i = 0; i < LEASE_WAITS_MAX; i++) {
         const struct lease_wait *wait = &e->lease_waits.items[i];
-        if (wait->end_ns <= end_ns || wait == but || (is_forced && wait->gone_ns != NEVER)) {
+        bool is_left_out = but != NULL && but - waits->items == i;
+        if (wait->end_ns <= end_ns || is_left_out || (is_forced && wait->gone_ns != NEVER)) {
             continue;
         }
         bool has_left = wait->nonce == HEIR_NONCE && nodes_get(&e->nodes, wait->who)->has_left;

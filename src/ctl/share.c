@@ -11,7 +11,6 @@ enum { ANSWER_S = 5 }; // the agent answers so long after its own timeout, at th
 // limits is refused, because it would silently change its type. Prints the cause and returns NULL.
 static json_t *read_argument(const char *text)
 {
-    char why[WHY_MAX_BYTES];
     json_error_t error;
     json_t *json = json_loads(text, JSON_DECODE_ANY | JSON_ALLOW_NUL, &error);
     if (json != NULL) {
@@ -19,6 +18,7 @@ static json_t *read_argument(const char *text)
     }
     if (exceeds_parser(&error) &&
         (text[0] == '[' || text[0] == '{' || (size_t)error.position == strlen(text))) {
+        char why[WHY_MAX_BYTES];
         snprintf(why, sizeof why, "cannot store %.100s: %s; for a string, add quotes: '\"text\"'",
                  text, error.text);
         fail(STATUS_USAGE, why);

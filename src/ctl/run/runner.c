@@ -225,11 +225,10 @@ static enum news_state wait_for_news(struct runner *runner)
 // The supervisor's processes have become children of this process.
 static void replace_supervisor(struct runner *runner)
 {
-    struct survivor survivor;
     pid_t pid = 0;
     for (int kills = 1; pid >= 0; kills++) {
         cage_kill(&runner->cage);
-        survivor = tree_signal(getpid(), runner->group, SIGKILL);
+        struct survivor survivor = tree_signal(getpid(), runner->group, SIGKILL);
         runner->group = 0;
         if (kills == KILLS_BEFORE_WARNING) {
             tree_warn(survivor);

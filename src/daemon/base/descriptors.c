@@ -129,6 +129,7 @@ static void mark_all_possible(void)
 
 void descriptors_close_on_exec(void)
 {
+    // cppcheck-suppress knownConditionTrueFalse ; it does not see SYS_close_range
     if (!mark_range() && !mark_listed()) {
         mark_all_possible();
     }
