@@ -91,7 +91,7 @@ struct members {
 
 enum { AWAY_MAX_S = 604800 }; // a week
 
-// The rules that a node of ours follows: 3 prove the turn safe, 4 add the lease. A node that names
+// The rules that an actord node follows: 3 prove the turn safe, 4 add the lease. A node that names
 // none follows the oldest.
 enum { RULES_SAFE_TURN = 3, RULES_LEASE = 4, RULES_PRESENT = RULES_LEASE, RULES_MAX = 1000000 };
 

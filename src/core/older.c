@@ -154,7 +154,7 @@ int64_t older_wait_end_ns(const struct engine *e)
 
 // --- Whom the holder names ---------------------------------------------------------------------
 
-// Without presence the named node answers each view. A node that hears nobody cannot judge that.
+// Without presence the named node answers each view. An isolated node cannot judge that.
 static bool is_silent(const struct engine *e, node_id id)
 {
     const struct node *node = nodes_get(&e->nodes, id);

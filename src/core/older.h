@@ -19,7 +19,7 @@ void older_view_heard(struct engine *e, const struct message *view, bool is_lowe
 // Fills in `steady` and `rules` of the view that this node publishes as the turn holder.
 void older_complete_view(struct engine *e, struct message *view);
 
-// Notes that a node may lead although no view that named it was read. `id` may be nobody's.
+// Notes that a node may lead although no view that named it was read. `id` may be absent.
 void older_may_lead(struct engine *e, node_id id);
 
 // Whether, in a mixed group, the holder would name another leader than the last view did.

@@ -305,7 +305,7 @@ bool supervisor_order(const struct supervisor *supervisor, const struct order *o
     }
     bool is_sent = sendmsg(supervisor->fd, &message, MSG_NOSIGNAL | MSG_DONTWAIT) > 0;
     if (!is_sent || order->kind != ORDER_RENEW) {
-        kill(supervisor->pid, SIGCONT); // in case somebody has stopped the supervisor
+        kill(supervisor->pid, SIGCONT); // in case the supervisor was stopped
     }
     return is_sent;
 }
