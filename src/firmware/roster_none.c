@@ -310,6 +310,12 @@ bool steady_may_move(const struct engine *e, struct name successor)
     return false;
 }
 
+int64_t highest_epoch(const struct engine *e)
+{
+    (void)e;
+    return 0;
+}
+
 int64_t steady_until_ns(const struct engine *e)
 {
     (void)e;
