@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: MIT
 #include "addresses.h"
 
+#include "floating.h"
+
 #include <arpa/inet.h>
 #include <ifaddrs.h>
 #include <jansson.h>
@@ -14,11 +16,12 @@ enum { ADDRESSES_MAX = 16, SETTLE_MS = 200, ROUNDS_MAX = 5 };
 
 // --- Which -------------------------------------------------------------------------------------
 
-static json_t *address_of(const struct ifaddrs *interface)
+static json_t *address_of(const struct ifaddrs *interface, const struct floating *floating)
 {
     char text[INET6_ADDRSTRLEN];
     const struct sockaddr *address = interface->ifa_addr;
-    if (address == NULL || (interface->ifa_flags & (IFF_LOOPBACK | IFF_UP)) != IFF_UP) {
+    if (address == NULL || (interface->ifa_flags & (IFF_LOOPBACK | IFF_UP)) != IFF_UP ||
+        floating_interface(floating, address) != 0) {
         return NULL;
     }
     if (address->sa_family == AF_INET) {
@@ -37,9 +40,12 @@ json_t *addresses_list(void)
 {
     json_t *list = json_array();
     struct ifaddrs *interfaces = NULL;
+    struct floating floating;
+    floating_read(&floating);
     if (getifaddrs(&interfaces) == 0) {
         for (const struct ifaddrs *i = interfaces; i != NULL; i = i->ifa_next) {
-            json_t *address = json_array_size(list) < ADDRESSES_MAX ? address_of(i) : NULL;
+            json_t *address =
+                json_array_size(list) < ADDRESSES_MAX ? address_of(i, &floating) : NULL;
             if (address != NULL) {
                 json_array_append_new(list, address);
             }

@@ -7,8 +7,7 @@
 
 struct json_t;
 
-// Those that others may reach: of interfaces that are up, no loopback, none that a link alone
-// knows.
+// The addresses of the interfaces that are up, except loopback, link-local and floating addresses.
 struct json_t *addresses_list(void);
 
 struct addresses {

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: MIT
 #include "own_address.h"
 
+#include "floating.h"
+
 #include <arpa/inet.h>
 #include <ifaddrs.h>
 #include <net/if.h>
@@ -30,16 +32,19 @@ static bool print_address(const union address *address, char text[INET6_ADDRSTRL
 
 // --- Of an interface -----------------------------------------------------------------------------
 
-static bool is_of(const struct ifaddrs *one, const char *interface, int family)
+static bool is_of(const struct floating *floating, const struct ifaddrs *one, const char *interface,
+                  int family)
 {
     const union address *address = (const union address *)one->ifa_addr;
     return address != NULL && address->any.sa_family == family &&
            strcmp(one->ifa_name, interface) == 0 &&
+           floating_interface(floating, &address->any) == 0 &&
            (family == AF_INET || !IN6_IS_ADDR_LINKLOCAL(&address->v6.sin6_addr));
 }
 
 // The first one, of IPv4 if there is one.
-static bool find_on_interface(const char *interface, char text[INET6_ADDRSTRLEN])
+static bool find_on_interface(const struct floating *floating, const char *interface,
+                              char text[INET6_ADDRSTRLEN])
 {
     static const int families[] = {AF_INET, AF_INET6};
     struct ifaddrs *all = NULL;
@@ -49,7 +54,7 @@ static bool find_on_interface(const char *interface, char text[INET6_ADDRSTRLEN]
     }
     for (int i = 0; i < 2 && !is_found; i++) {
         for (const struct ifaddrs *one = all; one != NULL && !is_found; one = one->ifa_next) {
-            is_found = is_of(one, interface, families[i]) &&
+            is_found = is_of(floating, one, interface, families[i]) &&
                        print_address((const union address *)one->ifa_addr, text);
         }
     }
@@ -97,26 +102,37 @@ static bool find_source(const union address *to, union address *from)
     return is_found;
 }
 
-static bool find_by_route(const char *other_end, char text[INET6_ADDRSTRLEN])
+static bool find_by_route(const struct floating *floating, const char *other_end,
+                          char text[INET6_ADDRSTRLEN])
 {
     union address to = {0}, from = {0};
     char there[INET6_ADDRSTRLEN];
-    return read_address(other_end, &to) && find_source(&to, &from) && !is_loopback(&from) &&
-           print_address(&to, there) && print_address(&from, text) && strcmp(there, text) != 0;
+    if (!read_address(other_end, &to) || !find_source(&to, &from) || is_loopback(&from)) {
+        return false;
+    }
+    // The kernel's choice is the floating address when that is the oldest one of its subnet.
+    unsigned index = floating_interface(floating, &from.any);
+    if (index != 0) {
+        char interface[IF_NAMESIZE];
+        return if_indextoname(index, interface) != NULL &&
+               find_on_interface(floating, interface, text);
+    }
+    return print_address(&to, there) && print_address(&from, text) && strcmp(there, text) != 0;
 }
 
 // --- All of it -----------------------------------------------------------------------------------
 
 // Of a host that knows no way to the world. Where two interfaces have addresses, as where there are
 // containers, nobody can tell which one is meant.
-static void take_only_interface(char text[INET6_ADDRSTRLEN])
+static void take_only_interface(const struct floating *floating, char text[INET6_ADDRSTRLEN])
 {
     char name[IF_NAMESIZE] = "";
     struct ifaddrs *all = NULL;
     bool is_only = getifaddrs(&all) == 0;
     for (const struct ifaddrs *one = all; one != NULL; one = one->ifa_next) {
         bool counts = (one->ifa_flags & (IFF_LOOPBACK | IFF_UP)) == IFF_UP &&
-                      (is_of(one, one->ifa_name, AF_INET) || is_of(one, one->ifa_name, AF_INET6));
+                      (is_of(floating, one, one->ifa_name, AF_INET) ||
+                       is_of(floating, one, one->ifa_name, AF_INET6));
         is_only &= !counts || name[0] == '\0' || strcmp(name, one->ifa_name) == 0;
         if (counts) {
             snprintf(name, sizeof name, "%s", one->ifa_name);
@@ -124,7 +140,7 @@ static void take_only_interface(char text[INET6_ADDRSTRLEN])
     }
     freeifaddrs(all);
     if (is_only) {
-        find_on_interface(name, text);
+        find_on_interface(floating, name, text);
     }
 }
 
@@ -133,14 +149,17 @@ void own_address_find(const struct own_address_hints *hints, char text[INET6_ADD
     // Addresses for documentation, which nobody has: the routes to them are the default ones.
     static const char *const world[] = {"198.51.100.1", "2001:db8::1"};
     union address chosen;
+    struct floating floating;
+    floating_read(&floating);
     text[0] = '\0';
     if (read_address(hints->chosen, &chosen)) {
         print_address(&chosen, text);
     } else if (hints->chosen[0] != '\0') {
-        find_on_interface(hints->chosen, text);
-    } else if (!find_on_interface(hints->interface, text) &&
-               !find_by_route(hints->other_end, text) && !find_by_route(world[0], text) &&
-               !find_by_route(world[1], text)) {
-        take_only_interface(text);
+        find_on_interface(&floating, hints->chosen, text);
+    } else if (!find_on_interface(&floating, hints->interface, text) &&
+               !find_by_route(&floating, hints->other_end, text) &&
+               !find_by_route(&floating, world[0], text) &&
+               !find_by_route(&floating, world[1], text)) {
+        take_only_interface(&floating, text);
     }
 }

@@ -14,7 +14,8 @@ struct own_address_hints {
 
 // Writes the address as text: the chosen one; else that of the interface; else the source address
 // of the route to the other end, or to the world where that is this host too. Without a default
-// route that of the only interface counts. "": there is none now. Sends nothing.
+// route that of the only interface counts. "": there is none now. Sends nothing. A
+// floating address is the result only if the user has chosen it.
 void own_address_find(const struct own_address_hints *hints, char text[INET6_ADDRSTRLEN]);
 
 #endif

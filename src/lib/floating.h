@@ -1,0 +1,27 @@
+// SPDX-License-Identifier: MIT
+// The floating addresses that this host holds at the moment. A node must not announce them as its
+// own, because they move to other hosts.
+#ifndef LIB_FLOATING_H
+#define LIB_FLOATING_H
+
+#include <netinet/in.h>
+#include <stddef.h>
+
+enum { FLOATING_MAX = 256 };
+
+struct floating {
+    size_t count;
+    struct floating_address {
+        unsigned interface; // the index
+        sa_family_t family;
+        unsigned char bytes[sizeof(struct in6_addr)];
+    } addresses[FLOATING_MAX];
+};
+
+// Asks the kernel. The list is empty if the kernel does not answer.
+void floating_read(struct floating *floating);
+
+// Returns the index of the interface that holds this floating address, or 0 for any other address.
+unsigned floating_interface(const struct floating *floating, const struct sockaddr *address);
+
+#endif
