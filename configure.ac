@@ -133,6 +133,17 @@ AS_IF([test "x$with_curl" != xno], [
 ])
 AM_CONDITIONAL([HAVE_CURL], [test "x$with_curl" != xno])
 
+# actorctl vip changes addresses through rtnetlink.
+AC_ARG_WITH([mnl],
+    [AS_HELP_STRING([--without-mnl], [leave out the floating address, actorctl vip (libmnl)])],
+    [], [with_mnl=$with_curl])
+AS_IF([test "x$with_mnl" != xno], [
+    ACTOR_LIBRARY([MNL], [libmnl >= 1.0.4], [libmnl-dev],
+        [, or leave actorctl vip out with --without-mnl])
+    AC_DEFINE([HAVE_MNL], [1], [actorctl has the vip command.])
+])
+AM_CONDITIONAL([HAVE_MNL], [test "x$with_mnl" != xno])
+
 AC_ARG_WITH([sim],
     [AS_HELP_STRING([--without-sim], [leave out actor-sim and the tests that stand on it])],
     [], [with_sim=$with_sodium])

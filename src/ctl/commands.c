@@ -34,6 +34,8 @@ static const struct command commands[COMMANDS] = {
                      "run a command only while this node is the steady leader", 1, MANY},
     [COMMAND_IS_LEADER] = {"is-leader", "[--turn]",
                            "exit with 0 if this node is the steady leader, else with 1", 0, 0},
+    [COMMAND_VIP] = {"vip", "ADDRESS[/PREFIX] DEVICE",
+                     "hold a floating IP address while this node is the steady leader", 2, 2},
     [COMMAND_CALL] = {"call", "KIND/NAME OPERATION [JSON...]",
                       "change something that a strict group shares", 2, MANY},
     [COMMAND_READ] = {"read", "KIND/NAME OPERATION [JSON...]", "read it", 2, MANY},

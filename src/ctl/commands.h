@@ -26,6 +26,7 @@ enum command_id {
     COMMAND_DECODE,
     COMMAND_RUN,
     COMMAND_IS_LEADER,
+    COMMAND_VIP,
     COMMAND_CALL,
     COMMAND_READ,
     COMMAND_LOCK,

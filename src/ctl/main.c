@@ -7,6 +7,7 @@
 #include "show.h"
 #include "steady_handover.h"
 #include "tell.h"
+#include "vip/cmd_vip.h"
 
 #include <string.h>
 
@@ -40,6 +41,12 @@ static int carry_out(const struct agent *agent, const struct wishes *wishes)
         return cmd_run(agent, wishes);
     case COMMAND_IS_LEADER:
         return cmd_is_leader(agent, wishes);
+    case COMMAND_VIP:
+#ifdef HAVE_MNL
+        return cmd_vip(agent, wishes);
+#else
+        return (int)fail(STATUS_USAGE, "this build has no vip command: build it with libmnl");
+#endif
     case COMMAND_CALL:
     case COMMAND_READ:
         return (int)share_call(agent, wishes);
@@ -56,7 +63,8 @@ static int carry_out(const struct agent *agent, const struct wishes *wishes)
 // A runner may start before its agent has made a socket.
 static bool waits_for_agent(const struct wishes *wishes)
 {
-    return wishes->command == COMMAND_RUN && !wishes->never_waits;
+    return (wishes->command == COMMAND_RUN && !wishes->never_waits) ||
+           wishes->command == COMMAND_VIP;
 }
 
 int main(int argc, char **argv)

@@ -1,0 +1,26 @@
+// SPDX-License-Identifier: MIT
+// An IPv4 or IPv6 address with a prefix length.
+#ifndef CTL_IP_PREFIX_H
+#define CTL_IP_PREFIX_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+struct ip_prefix {
+    uint8_t family;    // AF_INET or AF_INET6
+    uint8_t size;      // of the address in bytes: 4 or 16
+    uint8_t length;    // of the prefix in bits
+    uint8_t bytes[16]; // in network order
+};
+
+// Parses ADDRESS[/LENGTH]; the default length covers the whole address. Returns NULL, or why the
+// text is not a unicast address of a host.
+const char *ip_prefix_parse(struct ip_prefix *prefix, const char *text);
+
+// Whether the prefix covers only its own address.
+bool ip_prefix_is_host(const struct ip_prefix *prefix);
+
+// Whether an address of the same family is in the subnet.
+bool ip_prefix_contains(const struct ip_prefix *prefix, const uint8_t *address);
+
+#endif

@@ -1,0 +1,38 @@
+// SPDX-License-Identifier: MIT
+// Reads the state of a network device and changes its addresses, through rtnetlink. Every function
+// returns 0 or a negative errno, and uses a socket of its own, so any process may call it.
+#ifndef CTL_NETDEV_H
+#define CTL_NETDEV_H
+
+#include "ip_prefix.h"
+
+#include <net/ethernet.h>
+
+// The kernel's lifetime of an added address. Agents recognize a floating address by so short a
+// lifetime (src/lib/floating.c).
+enum { NETDEV_LIFETIME_S = 1 };
+
+struct netdev {
+    unsigned index;
+    bool is_up;         // enabled, and has a carrier
+    bool has_neighbors; // an Ethernet device that uses ARP and neighbour discovery
+    uint8_t mac[ETH_ALEN];
+};
+
+// The name must be shorter than IF_NAMESIZE. -ENODEV: there is no such device.
+int netdev_find(struct netdev *device, const char *name);
+
+// -EEXIST: the address is configured on a device of this host, and not as a floating address.
+int netdev_check_unused(const struct ip_prefix *address);
+
+// Adds the address for NETDEV_LIFETIME_S, or restarts that lifetime.
+int netdev_add_address(const struct netdev *device, const struct ip_prefix *address);
+
+// An address that is absent is no error.
+int netdev_remove_address(const struct netdev *device, const struct ip_prefix *address);
+
+// Sets promote_secondaries. Without it, Linux removes all IPv4 addresses of a subnet together with
+// the one that was added first.
+int netdev_keep_secondaries(const struct netdev *device);
+
+#endif

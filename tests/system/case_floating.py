@@ -1,0 +1,202 @@
+# SPDX-License-Identifier: MIT
+"""`actorctl vip` on hosts in network namespaces, as their kernels and a client see it."""
+
+import contextlib
+import os
+import pathlib
+import signal
+import subprocess
+
+from case_udp import start_lan
+from cases import case
+from clock import Skip, check, deadline, now, wait_until
+from ctl import ACTORCTL, require_ctl, start_agent
+from lan import Host
+from world import NAMED, World
+
+V4, V6 = "10.77.0.99/24", "fd77::99/64"
+NO_CAPABILITIES = ("setpriv", "--bounding-set=-all", "--inh-caps=-all")
+
+
+class Site:
+    """Hosts a and b, each with an agent and `actorctl vip`, and a client. The agents talk over eth0."""
+
+    def __init__(self, world: World, prefix: str, device: str = "eth0") -> None:
+        require_vip()
+        world.timing = NAMED
+        self.world, self.address, self.device = world, prefix.split("/")[0], device
+        self.lan = start_lan(world, "abc")
+        self.hosts = dict(zip("ab", self.lan.hosts, strict=False))
+        self.client = self.lan.host(3)
+        for host in self.lan.hosts:
+            host.ip(f"address add fd77::{host.number}/64 dev eth0")
+            if device != "eth0":
+                host.ip(f"link add {device} up type veth peer name cable", "link set cable up")
+        self.agents = {name: start_agent(world, name) for name in self.hosts}
+        self.runners = {name: self.start_runner(name, prefix) for name in self.hosts}
+        world.wait("a group", 10, lambda: len({e.node.name for e in world.events("settled") if e["total"] == 2}) == 2)
+        self.first = world.wait("one holder", 10, lambda: len(found := self.holders()) == 1 and found[0])
+        self.second = "b" if self.first == "a" else "a"
+
+    def start_runner(self, name: str, prefix: str) -> subprocess.Popen:
+        command = [ACTORCTL, "--socket", self.agents[name].socket, "vip", prefix, self.device]
+        runner = subprocess.Popen([*self.hosts[name].prefix, *command], stderr=subprocess.DEVNULL)
+        self.world.stack.callback(runner.wait)
+        self.world.stack.callback(runner.kill)
+        return runner
+
+    def has_address(self, name: str) -> bool:
+        return f" {self.address}/" in self.hosts[name].run("ip", "-o", "address", "show")
+
+    def holders(self) -> list[str]:
+        return [name for name in self.hosts if self.has_address(name)]
+
+    def await_holders(self, *names: str, seconds: float = 5) -> None:
+        self.world.wait(f"address on exactly {names}", seconds, lambda: self.holders() == sorted(names))
+
+    def point_client_at(self, name: str) -> None:
+        """The client sends nothing, so only an announcement can change this entry."""
+        self.client.ip(f"neigh replace {self.address} dev eth0 lladdr {mac_of(self.hosts[name])} nud stale")
+
+    def client_entry(self) -> str:
+        return self.client.run("ip", "neigh", "show", self.address)
+
+    def await_client_at(self, name: str) -> None:
+        mac = mac_of(self.hosts[name])
+        self.world.wait(f"announcement of {name}", 3, lambda: mac in self.client_entry())
+
+
+def require_vip() -> None:
+    require_ctl()
+    if os.geteuid() != 0:
+        raise Skip("addresses are given by root")
+    probe = subprocess.run([ACTORCTL, "-s", "./none", "vip", "x", "x"], capture_output=True, text=True, check=False)
+    if "libmnl" in probe.stderr:
+        raise Skip("this build has no vip command")
+
+
+def mac_of(host: Host) -> str:
+    return host.run("ip", "-brief", "link", "show", "eth0").split()[2]
+
+
+def family_of(pid: int) -> list[int]:
+    """The process and its descendants."""
+    family = [pid]
+    for status in pathlib.Path("/proc").glob("[0-9]*/status"):
+        with contextlib.suppress(OSError):
+            if f"\nPPid:\t{pid}\n" in status.read_text(errors="replace"):
+                family += family_of(int(status.parent.name))
+    return family
+
+
+def check_failover(world: World, prefix: str) -> Site:
+    """The address comes back when deleted, leaves a host whose agent is frozen, and the client is told."""
+    site = Site(world, prefix)
+    site.hosts[site.first].ip(f"address delete {prefix} dev eth0")
+    site.await_holders(site.first)
+    site.point_client_at(site.first)
+    site.agents[site.first].freeze()
+    world.wait("address on the successor", 10, lambda: site.has_address(site.second))
+    check(not site.has_address(site.first), "the address is on both hosts")
+    site.await_client_at(site.second)
+    site.agents[site.first].kill()
+    return site
+
+
+@case(seconds=6, long_lease=True)
+def vip_ipv4(world: World) -> None:
+    """After a failover, SIGTERM removes the address, and the host's younger address in the subnet stays."""
+    site = check_failover(world, V4)
+    host, runner = site.hosts[site.second], site.runners[site.second]
+    host.ip(f"address delete {host.address}/24 dev eth0", f"address add {host.address}/24 dev eth0")
+    runner.terminate()
+    check(runner.wait(deadline(5)) == 0, f"actorctl exits with {runner.returncode}")
+    check(not site.has_address(site.second), "the address outlives actorctl")
+    check(f" {host.address}/" in host.run("ip", "-o", "address", "show"), "the host has lost its own address")
+
+
+@case(seconds=6, long_lease=True)
+def vip_ipv6(world: World) -> None:
+    """After a failover, the hosts keep their route and source address, and a router is announced as one."""
+    site = check_failover(world, V6)
+    for host in site.hosts.values():
+        route = host.run("ip", "-6", "route", "show", "fd77::/64")
+        check(route and "expires" not in route, f"the route of the subnet is {route!r}")
+        source = host.run("ip", "-6", "route", "get", "fd77::98")
+        check(f"src fd77::{host.number} " in source, f"the host speaks from {source}")
+    check("router" not in site.client_entry(), "a host is announced as a router")
+    site.hosts[site.second].run("sh", "-c", "echo 1 >/proc/sys/net/ipv6/conf/eth0/forwarding")
+    world.wait("router flag", 3, lambda: "router" in site.client_entry())
+
+
+@case(seconds=8, long_lease=True)
+def vip_partition(world: World) -> None:
+    """A client that was cut off long after the first announcements learns the holder when the network heals."""
+    site = Site(world, V4)
+    site.lan.cut(site.client.number)
+    site.point_client_at(site.second)
+    wait_until(now() + 3.5)
+    check(mac_of(site.hosts[site.second]) in site.client_entry(), "the partition lets announcements pass")
+    site.lan.heal()
+    site.await_client_at(site.first)
+
+
+@case(seconds=5, long_lease=True)
+def vip_expires(world: World) -> None:
+    """The kernel removes the address when no process of actorctl can."""
+    site = Site(world, V4)
+    for pid in family_of(site.runners[site.first].pid):
+        os.kill(pid, signal.SIGSTOP)
+        world.stack.callback(thaw, pid)
+    world.wait("expiry", 3, lambda: not site.has_address(site.first))
+
+
+def thaw(pid: int) -> None:
+    with contextlib.suppress(ProcessLookupError):
+        os.kill(pid, signal.SIGCONT)
+
+
+@case(seconds=8, long_lease=True)
+def vip_device_down(world: World) -> None:
+    """The address leaves a device without a carrier, and returns when the carrier does."""
+    site = Site(world, "fd78::99/64", device="eth1")
+    check("fd78::/64" in site.hosts[site.first].run("ip", "-6", "route"), "the subnet has no route")
+    site.hosts[site.first].ip("link set cable down")
+    world.wait("removal", 5, lambda: not site.has_address(site.first))
+    site.hosts[site.first].ip("link set cable up")
+    world.wait("a holder", 10, site.holders)
+
+
+@case(seconds=6, long_lease=True)
+def vip_is_not_own_address(world: World) -> None:
+    """The holder's own address is renewed, which makes the floating one the oldest of the subnet."""
+    site = Site(world, V4)
+    host, start = site.hosts[site.first], now()
+    host.ip(f"address delete {host.address}/24 dev eth0", "address add 10.77.0.50/24 dev eth0")
+    world.wait("new own address", 10, lambda: any(e["ip"] == "10.77.0.50" for e in world.events("peer", start)))
+    wrong = [event.data for event in world.events("peer") if site.address in str(event.data)]
+    check(not wrong, f"the floating address is announced: {wrong}")
+
+
+@case(seconds=2)
+def vip_refusals(world: World) -> None:
+    """Mistakes show at the start, on a node that does not lead, and change no address."""
+    require_vip()
+    host = start_lan(world, "a").host(1)
+    for wrapper, address, device, status, words in (
+        ((), "10.77.0", "eth0", 2, "not an IP address"),
+        ((), "1" * 100, "eth0", 2, "not an IP address"),
+        ((), "10.77.0.99/", "eth0", 2, "1 to 32"),
+        ((), "10.77.0.99/280", "eth0", 2, "1 to 32"),
+        ((), "fd77::99/129", "eth0", 2, "1 to 128"),
+        ((), "224.0.0.1", "eth0", 2, "not a unicast address"),
+        ((), "::", "eth0", 2, "not a unicast address"),
+        ((), V4, "e" * 300, 2, "1 to 15 bytes"),
+        ((), V4, "eth7", 125, "No such device"),
+        ((), f"{host.address}/24", "eth0", 125, "configured with that address"),
+        (NO_CAPABILITIES, V4, "eth0", 125, "CAP_NET_ADMIN"),
+    ):
+        command = [*host.prefix, *wrapper, ACTORCTL, "-s", world.dir / "none.sock", "vip", address, device]
+        done = subprocess.run(command, capture_output=True, text=True, timeout=deadline(5), check=False)
+        check(done.returncode == status and words in done.stderr, f"{address} {device}: {done}")
+    check(f" {host.address}/" in host.run("ip", "-o", "address", "show"), "the host has lost its own address")
