@@ -153,6 +153,12 @@ static void set_roster_of(struct actor_event *event, const struct event *from)
     }
 }
 
+int64_t events_turn_until_ns(const struct listener *to, int64_t ends_ns)
+{
+    int64_t until_ns = atomic_load_explicit(&to->until_ns[0], memory_order_relaxed);
+    return until_ns != 0 && until_ns < ends_ns ? until_ns : ends_ns;
+}
+
 void events_tell(const struct listener *to, const struct event *from, uint32_t members,
                  bool was_steady)
 {
@@ -166,10 +172,13 @@ void events_tell(const struct listener *to, const struct event *from, uint32_t m
     event.remote = keep_all(&strings, strings.remote, &from->remote);
     event.roster = keep_members(&strings, &from->roster);
     event.by = event.leader = event.member = keep(&strings, from->who);
-    if (from->type == EVENT_TAG || from->type == EVENT_RENEW || from->type == EVENT_STEADY ||
-        from->type == EVENT_STOPPING) {
+    if (from->type == EVENT_TAG || from->type == EVENT_RENEW) {
+        event.until_ns = events_turn_until_ns(to, from->until_ns);
+        event.ends_ns = from->until_ns;
+        event.again = from->type == EVENT_RENEW;
+    } else if (from->type == EVENT_STEADY || from->type == EVENT_STOPPING) {
         event.until_ns = from->until_ns;
-        event.again = from->type == EVENT_RENEW || (from->type == EVENT_STEADY && was_steady);
+        event.again = from->type == EVENT_STEADY && was_steady;
     } else if (from->type == EVENT_UNTAG || from->type == EVENT_UNSTEADY) {
         event.reason = untag_text(from->reason);
     } else if (from->type == EVENT_SLOT) {

@@ -26,6 +26,9 @@ int64_t events_time_ms(void);
 void events_tell(const struct listener *to, const struct event *event, uint32_t members,
                  bool was_steady);
 
+// The `until` of a turn that is planned to last until `ends_ns` (J3).
+int64_t events_turn_until_ns(const struct listener *to, int64_t ends_ns);
+
 // Tells an event of which all is known but who reports it, and when.
 void events_tell_other(const struct listener *to, struct actor_event *event);
 

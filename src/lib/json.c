@@ -356,6 +356,12 @@ static void put_turn(struct out *out, const struct actor_event *event)
     } else {
         put_seconds(out, "until", event->until_ns);
     }
+    if (event->ends_ns != 0) {
+        put_seconds(out, "ends", event->ends_ns);
+    }
+    if (event->type == ACTOR_EVENT_RENEW && event->reason != NULL) {
+        put_text(out, "reason", event->reason);
+    }
 }
 
 // Of what the members of a strict group share.

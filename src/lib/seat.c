@@ -135,6 +135,7 @@ static void carry_event(struct actor *actor, const struct event *event)
     bool was_steady = strcmp(actor->steady_leader, actor->link->config.name) == 0;
     actor->is_unproven &= event->type != EVENT_TAG;
     note_event(actor, event);
+    turn_report_event(&actor->turn, &actor->listener, event);
     events_tell(&actor->listener, event, 1 + actor->others, was_steady);
     roll_event(&actor->roll, &actor->listener, &actor->link->peers, event);
     if (event->type == EVENT_JOIN) {
@@ -258,6 +259,7 @@ static void carry_effects(struct actor *actor, int64_t now_ns)
         needs_proof |= type == EFFECT_SEND || type == EFFECT_PROVE;
         carry_effect(actor, &link->effects.items[i]);
     }
+    turn_report_update(&actor->turn, &actor->listener);
     link_end_call(link, was_busy);
     if (needs_proof && link->ops->proves) {
         actor->said_ns = now_ns;

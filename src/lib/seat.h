@@ -9,6 +9,7 @@
 #include "link.h"
 #include "record/recorder.h"
 #include "roll.h"
+#include "turn_report.h"
 #include "why.h"
 
 #include <stdatomic.h>
@@ -77,6 +78,7 @@ struct actor {
     char views[CHANNEL_MAX]; // the channel of its views; "": it has none
     struct params wanted;    // as the program asked for them last
     struct listener listener;
+    struct turn_report turn;
     struct why why;
     actor_told_fn *on_told;
     void *told_context;

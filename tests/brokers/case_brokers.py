@@ -303,7 +303,6 @@ def check_followed(world: World, what: str, trials: Sequence[Took]) -> None:
 
 def check_freeze(world: World) -> None:
     holder = world.next_tag().node
-    holder.lease = 5.0  # the default keepalive
     world.await_event("tag", world.timing.rescue_max, after=holder.freeze(), but=holder)
     world.await_all_tagged([holder], after=holder.thaw())
 

@@ -10,7 +10,7 @@ from cases import case
 from clock import check, check_time, late, now, wait_until
 from processes import Event, Node
 from proxy import Proxy
-from world import NAMED, TURN, Timing, Took, World, side_by_side
+from world import NAMED, TURN, Timing, Took, World, moves_until, side_by_side
 
 TRIALS = int(os.environ.get("TRIALS", "6"))
 GROUPS = 3  # that share them
@@ -143,7 +143,6 @@ class Group:
             proxy = Proxy(world.broker.port)
             world.stack.callback(proxy.close)
             node = world.node(name, "--keepalive", str(KEEPALIVE), *options, url=proxy.url)
-            node.lease = KEEPALIVE
             self.proxies[node] = proxy
         world.await_event("tag", world.timing.turn_max)  # a busy machine may drop the first turn
 
@@ -205,7 +204,8 @@ def follow_silent(group: Group, silence: Silence, wake: Wake) -> Optional[float]
     # It leads until then, and tells who is there, or hears who the steady leader is; or it was stopped in the
     # midst of that.
     first = world.wait("event of the old holder", 3, lambda: next(
-        (event for event in tag.node.events if event.mono > at and event.kind not in UNHURRIED), None))
+        (event for event in tag.node.events
+         if event.mono > at and event.kind not in UNHURRIED and not moves_until(event)), None))
     check(first.kind == "untag" and first["reason"] in ("lease", "suspend"),
           f"it should report the end of its tag first, not {first.data}")
     group.await_told("join", tag.node, "returned", at)

@@ -180,7 +180,6 @@ class Node(Process):
         self.events: list[Event] = []
         self.log: list[str] = []
         self.told = told
-        self.lease = float("inf")  # J3, where a case is about it
         self.freezes: list[float] = []
         self.left_at: list[float] = []  # when it has left its group, and so knows nobody
         self.started_at = now()

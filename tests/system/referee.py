@@ -57,17 +57,9 @@ class Term:
 TermsOf = Callable[[Node, str], Iterator[Term]]
 
 
-def fenced_at(term: Term) -> float:
-    """When a holder that was frozen would have given up, by its lease: it was not proven since."""
-    return min((at + term.node.lease for at in term.node.freezes if at > term.start),
-               default=term.until)
-
-
 def ended(term: Term, event: Event) -> Term:
     """As this event of its node tells."""
     term.end, term.how = min(event.mono, term.until), event["reason"] or event.kind
-    if term.how in ("suspend", "lease"):
-        term.end = min(term.end, fenced_at(term))
     return term
 
 

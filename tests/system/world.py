@@ -23,6 +23,10 @@ CRASH_SIGNALS = (signal.SIGABRT, signal.SIGBUS, signal.SIGFPE, signal.SIGILL, si
 SANITIZER_REPORT = r"(ERROR|WARNING|SUMMARY): \w+Sanitizer|: runtime error: "
 
 
+def moves_until(event: Event) -> bool:
+    return event.kind == "renew" and event["reason"] == "until"
+
+
 @dataclasses.dataclass(frozen=True)
 class Timing:
     """A cycle and a gap, and what follows from them."""
@@ -188,11 +192,12 @@ class World:
 
     def events(self, kind: Union[str, Sequence[str]], after: float = 0.0,
                node: Optional[Node] = None, group: Optional[str] = None) -> list[Event]:
-        """Those so far, in the order of time."""
+        """Those so far, in the order of time. A `renew` counts only if it begins a turn."""
         kinds = (kind,) if isinstance(kind, str) else kind
         nodes = [node] if node is not None else self.nodes
         found = [event for one in nodes for event in list(one.events)
-                 if event.kind in kinds and event.mono > after and group in (None, event.group)]
+                 if event.kind in kinds and event.mono > after and group in (None, event.group)
+                 and not moves_until(event)]
         return sorted(found, key=lambda event: event.mono)
 
     def await_event(self, kind: Union[str, Sequence[str]], seconds: float, after: float = 0.0,
@@ -237,8 +242,8 @@ class World:
             if self.was_held_up(end.mono - self.timing.cycle, end.mono):
                 continue
             reasons = ("end", "stop")
-            until = [event["until"] for event in self.events(("tag", "renew"), node=end.node)
-                     if event.mono < end.mono and event.group == end.group]
+            until = [event["until"] for event in list(end.node.events)
+                     if event.kind in TURN and event.mono < end.mono and event.group == end.group]
             if until and end.mono >= until[-1]:
                 reasons += ("suspend",)
             check(end.kind == "untag", f"a turn was cut: {end.data}")

@@ -180,7 +180,8 @@ static const struct {
                                       "\"nodes\": 5, \"splits\": 4, \"n_hosts\": 10, "
                                       "\"force_in\": false, \"by\": \"b\"}"},
     {ACTOR_EVENT_TAG, HEAD("tag") ", \"value\": [1], \"slot\": 7, \"until\": 13.400000000}"},
-    {ACTOR_EVENT_RENEW, HEAD("renew") ", \"slot\": 7, \"until\": 13.400000000}"},
+    {ACTOR_EVENT_RENEW,
+     HEAD("renew") ", \"slot\": 7, \"until\": 13.400000000, \"reason\": \"why\"}"},
     {ACTOR_EVENT_UNTAG, HEAD("untag") ", \"slot\": 7, \"reason\": \"why\"}"},
     {ACTOR_EVENT_DETAG, HEAD("detag") ", \"slot\": 7, \"by\": \"b\"}"},
     {ACTOR_EVENT_PING, HEAD("ping") ", \"leader\": \"c\", \"value\": [1]}"},
@@ -226,6 +227,8 @@ static const struct {
     {{.type = ACTOR_EVENT_PEER},
      ", \"member\": null, \"here\": false, \"ip\": null, \"uuid\": null, \"addresses\": null, "
      "\"tags\": null, \"since\": \"1970-01-01T00:00:00.000Z\"}"},
+    {{.type = ACTOR_EVENT_RENEW, .slot = 3, .until_ns = 1, .ends_ns = 2, .reason = "until"},
+     ", \"slot\": 3, \"until\": 0.000000001, \"ends\": 0.000000002, \"reason\": \"until\"}"},
     {{.type = ACTOR_EVENT_SETUP, .force_in = true}, ", \"force_in\": true, \"by\": null}"},
     {{.type = ACTOR_EVENT_RECOVER, .replace = true},
      ", \"replace\": true, \"local\": [], \"remote\": []}"},

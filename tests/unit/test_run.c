@@ -245,6 +245,19 @@ START_TEST(the_grace_of_a_turn_comes_before_its_end)
 }
 END_TEST
 
+START_TEST(the_grace_of_a_turn_counts_from_its_planned_end)
+{
+    role.kind = ROLE_TURN;
+    duty.grace_ns = ns(2000);
+    tell("{\"event\": \"tag\", \"until\": 4, \"ends\": 8}");
+    struct order order = ck_order(0, ORDER_START);
+    ck_assert_int_eq(deadline_ask_ns(&order.deadline), ns(3625));
+    tell("{\"event\": \"renew\", \"until\": 7.5, \"ends\": 8, \"reason\": \"until\"}");
+    order = ck_order(0, ORDER_RENEW);
+    ck_assert_int_eq(deadline_ask_ns(&order.deadline), ns(5950));
+}
+END_TEST
+
 START_TEST(a_new_epoch_restarts_the_command)
 {
     tell_state("{\"group\": \"g\", \"steady_until\": 3, \"epoch\": 9007199254740991}");
@@ -277,6 +290,7 @@ int main(void)
     tcase_add_test(tests, any_grace_starts_a_command_but_a_lapsing_lease_does_not);
     tcase_add_test(tests, the_grace_is_a_gap_unless_it_is_given);
     tcase_add_test(tests, the_grace_of_a_turn_comes_before_its_end);
+    tcase_add_test(tests, the_grace_of_a_turn_counts_from_its_planned_end);
     tcase_add_test(tests, a_new_epoch_restarts_the_command);
     suite_add_tcase(suite, tests);
     SRunner *runner = srunner_create(suite);

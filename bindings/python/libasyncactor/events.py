@@ -51,6 +51,7 @@ class TagEvent(Event):
     slot: int
     until: float
     term: int = 0
+    ends: float = 0.0  # the planned end of the turn
 
 
 @dataclasses.dataclass(frozen=True)
@@ -60,6 +61,8 @@ class RenewEvent(Event):
     slot: int
     until: float
     term: int = 0
+    ends: float = 0.0
+    reason: str = ""  # "until": the turn is the same, and only `until` has moved
 
 
 @dataclasses.dataclass(frozen=True)

@@ -6,11 +6,11 @@ static struct deadline deadline_of(const struct duty *duty, const struct role *r
     struct deadline deadline = {.until_ns = role->until_ns,
                                 .gap_ns = role_gap_ns(role),
                                 .grace_ns = duty->grace_ns >= 0 ? duty->grace_ns : role->gap_ns};
-    // A turn regularly ends at `until`, so the grace comes before that, as far as the turn has
-    // room.
+    // The grace comes before the planned end of a turn, as far as the turn has room.
     if (role->kind == ROLE_TURN && !role->is_strict) {
-        bool fits = role->span_ns == 0 || deadline.grace_ns < role->span_ns - deadline.gap_ns / 4;
-        deadline.notice_ns = fits ? deadline.grace_ns : role->span_ns / 2;
+        bool fits = role->turn_ns == 0 || deadline.grace_ns < role->turn_ns - deadline.gap_ns / 4;
+        int64_t notice_ns = fits ? deadline.grace_ns : role->turn_ns / 2;
+        deadline.notice_ns = notice_ns - (role->ends_ns - role->until_ns);
     }
     return deadline;
 }

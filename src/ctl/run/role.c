@@ -39,7 +39,8 @@ static void take_state(struct role *role, const json_t *event, int64_t now_ns)
     role->is_held = until_ns != 0;
     role->until_ns = role->is_held ? until_ns : role->until_ns;
     role->gap_ns = gap_ns != 0 ? gap_ns : role->gap_ns;
-    role->span_ns = 0;
+    role->ends_ns = MAX(role->until_ns, time_of(group, "ends"));
+    role->span_ns = role->turn_ns = 0;
     role->slot = number_of(group, "slot");
     role->view = number_of(group, "view");
     role->fence = number_of(json_object_get(group, "strict"), "term");
@@ -61,7 +62,9 @@ static void begin(struct role *role, const json_t *event, int64_t now_ns)
     }
     role->is_held = true;
     role->until_ns = until_ns;
+    role->ends_ns = MAX(until_ns, time_of(event, "ends"));
     role->span_ns = MAX(role->span_ns, until_ns - now_ns);
+    role->turn_ns = MAX(role->turn_ns, role->ends_ns - now_ns);
     role->fence = fence != 0 ? fence : role->fence;
     role->epoch = role->kind == ROLE_STEADY ? number_of(event, "epoch") : 0;
     take_slot(role, event, now_ns);

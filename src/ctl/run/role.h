@@ -19,6 +19,8 @@ struct role {
     int64_t until_ns; // the command must be dead by then; kept after the role has ended
     int64_t gap_ns;   // of the group
     int64_t span_ns;  // the furthest that an event's `until` has been ahead; 0: no event yet
+    int64_t ends_ns;  // the planned end of a turn; `until_ns` may still be on its way there
+    int64_t turn_ns;  // the furthest that an event's planned end has been ahead
     int64_t slot;     // the last turn that stood; 0: none did
     int64_t view;     // 0: the group is settling
     int64_t fence;    // the term of a strict group's leader, or the lock's token; 0: none

@@ -229,6 +229,7 @@ json_t *state_json(const struct state *state, const struct seat *seat)
         "steady_until", seconds(actor != NULL ? actor_steady_until(actor) : 0), "enabled",
         seat_is_enabled(seat), "value", value_of(actor), "members", list_members(state, seat),
         "parameters", parameters, "drops", list_drops(actor));
+    json_object_set_new(group, "ends", seconds(state->watch.holds ? state->watch.turn_ends_ns : 0));
     take_keys(group, state->slot, of_slot);
     take_keys(group, state->settled, of_settled);
     uint64_t epoch = seat_is_steady(seat) ? state->own_epoch : actor_epoch(actor);

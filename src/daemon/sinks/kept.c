@@ -2,6 +2,7 @@
 #include "kept.h"
 
 #include "daemon/base/utc.h"
+#include "roles.h"
 
 #include <jansson.h>
 #include <stdio.h>
@@ -194,7 +195,9 @@ void kept_event(struct kept *kept, const struct actor_event *event)
         note_turn(kept, event);
     } else if (event->type == ACTOR_EVENT_RENEW) {
         note_turn(kept, event);
-        renew_roster(kept, event);
+        if (!event_is_renewal(event)) {
+            renew_roster(kept, event);
+        }
     } else if (event->type == ACTOR_EVENT_UNTAG || event->type == ACTOR_EVENT_DETAG) {
         on_own_end(kept, event);
     } else if (event->type == ACTOR_EVENT_STEADY) {

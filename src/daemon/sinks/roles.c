@@ -67,7 +67,8 @@ bool event_begins(enum actor_event_type type)
 
 bool event_is_renewal(const struct actor_event *event)
 {
-    return event->type == ACTOR_EVENT_LOCK && strcmp(event->reason, "renewed") == 0;
+    return (event->type == ACTOR_EVENT_LOCK && strcmp(event->reason, "renewed") == 0) ||
+           (event->type == ACTOR_EVENT_RENEW && event->reason != NULL);
 }
 
 bool roles_init(struct roles *roles, const char *group, const char *node)
@@ -117,7 +118,7 @@ bool roles_event(struct roles *roles, const struct actor_event *event, const cha
     }
     roles->has[subject] = has;
     remember(roles, subject, has && is_same, json);
-    return !is_same || event->type == ACTOR_EVENT_RENEW;
+    return !is_same || (event->type == ACTOR_EVENT_RENEW && !event_is_renewal(event));
 }
 
 bool roles_must_reassert(const struct roles *roles, const struct actor_event *event)

@@ -21,7 +21,7 @@ enum subject subject_of(enum actor_event_type type);
 // Whether it tells that something is so now, not that it has ended.
 bool event_begins(enum actor_event_type type);
 
-// Whether it says only that a lock is held for longer: that comes every second.
+// Whether the event only moves the `until` of a lock or of a turn. Such events are frequent.
 bool event_is_renewal(const struct actor_event *event);
 
 struct roles {

@@ -35,6 +35,7 @@ static void on_own_turn(struct watch *watch, const struct actor_event *event)
 {
     watch->holds = watch->knows_group = true;
     watch->holds_until_ns = event->until_ns;
+    watch->turn_ends_ns = event->ends_ns;
     watch->has_lost_leader = false;
     watch->vacant_ns = WATCH_NEVER;
 }

@@ -13,6 +13,7 @@ struct watch {
     int64_t cycle_ns, gap_ns;
     bool holds;             // this node is tagged,
     int64_t holds_until_ns; // until then
+    int64_t turn_ends_ns;   // the planned end of that turn
     char leader[65];        // another, which has led since
     int64_t led_until_ns;   // its turn ends then; 0: it has ended, or is unknown
     bool has_lost_leader;   // that one has gone, and nobody has led since
