@@ -35,6 +35,12 @@ class Mutant:
 
 MUTANTS = (
     Mutant(
+        "short-wait",
+        "src/core/lease_waits.c",
+        r"s/e->now_ns + length_ns + (is_deputy/e->now_ns + length_ns \/ 2 + (is_deputy/",
+        r"^(udp|mqtt)/[23]/frozen$",
+    ),
+    Mutant(
         "late-kill",
         "src/ctl/run/deadline.c",
         r"s/until_ns - kill_margin_ns/until_ns + 100 * kill_margin_ns/",
