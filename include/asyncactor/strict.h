@@ -95,6 +95,11 @@ struct actor_object_ops {
 int actor_strict_config_add_object(struct actor_strict_config *config, const char *name,
                                    const struct actor_object_ops *ops, void *object);
 
+// Checks the store's path and the listening address without using them, so another process may run
+// the member. Do not call it while this process has the store open: closing the file would drop the
+// store's lock. ACTOR_EINVAL or ACTOR_EIO, with a `why` in config.
+int actor_strict_config_check(struct actor_strict_config *config);
+
 // Makes `actor`'s group a strict one: it sends no beacons from now on. Its events tag, renew, untag
 // and ping, steady, unsteady and steady-ping are of the leader by majority, with its term.
 // Everybody in the group has to do so. ACTOR_EINVAL, ACTOR_ENOMEM or ACTOR_EIO, with a `why` in

@@ -1,7 +1,12 @@
 // SPDX-License-Identifier: MIT
 #include "check.h"
 
+#include "daemon/base/log.h"
+#include "daemon/settings/givens.h"
+#include "preflight.h"
+
 #include <stdio.h>
+#include <string.h>
 
 static double seconds(int64_t ns)
 {
@@ -72,8 +77,125 @@ static void print_group(const struct settings *settings, const struct group_sett
     }
 }
 
-void check_print(const struct settings *settings)
+// --- The settings as they were understood --------------------------------------------------------
+
+// A login, a query, and the path of a notification URL may be secret.
+static void print_url(const char *url)
 {
+    const char *slashes = strstr(url, "://");
+    if (slashes == NULL || strncmp(url, "local:", 6) == 0) {
+        fputs(shown_word(url).text, stdout);
+        return;
+    }
+    const char *host = slashes + 3, *at = strrchr(host, '@');
+    const char *colon = at != NULL ? memchr(host, ':', (size_t)(at - host)) : NULL;
+    char text[SHOWN_MAX_BYTES];
+    const char *rest = colon != NULL ? at : host;
+    size_t len = strncmp(url, "http", 4) == 0 ? strcspn(rest, "/?") : strlen(rest);
+    snprintf(text, sizeof text, "%.*s%s%.*s%s", (int)((colon != NULL ? colon : host) - url), url,
+             colon != NULL ? ":***" : "", (int)len, rest, rest[len] != '\0' ? "/***" : "");
+    fputs(shown_word(text).text, stdout);
+}
+
+static void print_values(const struct givens *givens, const char *group)
+{
+    for (int i = 0; i < settings_count; i++) {
+        const struct setting *setting = &settings_table[i];
+        for (int j = 0; j < givens->count && !setting->not_in_files && setting->section == NULL;
+             j++) {
+            const struct given *given = &givens->all[j];
+            if (given->setting != setting || !givens_is_effective(givens, given, group)) {
+                continue;
+            }
+            printf("  %s = ", setting_key(setting));
+            if (setting->is_secret) {
+                print_url(given->text);
+            } else {
+                fputs(shown_word(given->text).text, stdout);
+            }
+            puts(given->rank == BY_PROFILE ? " (from the profile)" : "");
+        }
+    }
+}
+
+// Arguments may be secret, so they are only counted.
+static void print_task(const struct task *task)
+{
+    int count = 0;
+    while (task->words != NULL && task->words[count] != NULL) {
+        count++;
+    }
+    if (task->words != NULL) {
+        printf(": %s with %d argument%s", shown_word(task->words[0]).text, count - 1,
+               count == 2 ? "" : "s");
+    } else {
+        printf(": %s", task_shown(task).text);
+    }
+    printf(", timeout %g s\n", seconds(task->timeout_ns));
+}
+
+static void print_tasks(const struct group_settings *group)
+{
+    for (int i = 0; i < group->hook_count; i++) {
+        const char *before = "  on ";
+        for (int type = 0; type < 64; type++) {
+            if ((group->hooks[i].events >> type & 1) != 0) {
+                printf("%s%s", before, actor_event_name((enum actor_event_type)type));
+                before = ",";
+            }
+        }
+        print_task(&group->hooks[i].task);
+    }
+    for (int i = 0; i < group->check_count; i++) {
+        const struct check *check = &group->checks[i];
+        printf("  check every %g s, rise %d, fall %d", seconds(check->interval_ns), check->rise,
+               check->fall);
+        print_task(&check->task);
+    }
+}
+
+static void print_settings(const struct settings *settings)
+{
+    printf("settings of the agent (others have their defaults):\n");
+    print_values(settings->givens, NULL);
+    for (int i = 0; i < settings->group_count; i++) {
+        printf("settings of group %s:\n", settings->groups[i].name);
+        print_values(settings->givens, settings->groups[i].name);
+        print_tasks(&settings->groups[i]);
+    }
+}
+
+// --- The whole check -----------------------------------------------------------------------------
+
+static void log_and_clear(struct faults *faults, enum actor_log_level level)
+{
+    for (int i = 0; i < faults->count && i < FAULTS_MAX; i++) {
+        log_line(NULL, level, faults->lines[i]);
+    }
+    faults_clear(faults);
+}
+
+void check_warn_if_unconfigured(const struct settings *settings)
+{
+    if (settings->is_unconfigured && settings->log_level >= ACTOR_LOG_WARNING) {
+        log_line(
+            NULL, ACTOR_LOG_WARNING,
+            "no group and no transport are configured, so this node joins the group \"default\" "
+            "on this host only; set them in " SETTINGS_FILE ", or with --group and --transport");
+    }
+}
+
+bool check_run(const struct settings *settings)
+{
+    struct faults errors = {0}, warnings = {0};
+    preflight(settings, &errors, &warnings);
+    bool is_valid = errors.count == 0;
+    log_and_clear(&errors, ACTOR_LOG_ERROR);
+    log_and_clear(&warnings, ACTOR_LOG_WARNING);
+    if (!is_valid) {
+        return false;
+    }
+    check_warn_if_unconfigured(settings);
     for (int i = 0; i < settings->group_count; i++) {
         if (settings->groups[i].is_strict) {
             print_strict(&settings->groups[i]);
@@ -81,4 +203,6 @@ void check_print(const struct settings *settings)
             print_group(settings, &settings->groups[i]);
         }
     }
+    print_settings(settings);
+    return true;
 }

@@ -1,11 +1,13 @@
 // SPDX-License-Identifier: MIT
-// What an agent promises with its settings, for those who ask before they start it (--check).
+// actord --check: validates the settings, and prints the failover bounds and the settings in force.
 #ifndef DAEMON_CHECK_H
 #define DAEMON_CHECK_H
 
 #include "daemon/settings/settings.h"
 
-// Prints it on standard output.
-void check_print(const struct settings *settings);
+// False: the agent would not start; the causes have been logged.
+bool check_run(const struct settings *settings);
+
+void check_warn_if_unconfigured(const struct settings *settings);
 
 #endif

@@ -62,10 +62,13 @@ static int read_keys(FILE *file, uint8_t keys[KEYS_MAX][KEY_BYTES], char *why, s
     char line[LINE_MAX_BYTES];
     int count = 0;
     for (int number = 1; fgets(line, sizeof line, file) != NULL; number++) {
-        if (is_blank(line)) {
+        const char *text =
+            strncmp(line, "\xef\xbb\xbf", 3) == 0 ? line + 3 : line; // byte order mark
+        text += strspn(text, " \t");
+        if (is_blank(text)) {
             continue;
         }
-        if (count == KEYS_MAX || !read_key(line, keys[count])) {
+        if (count == KEYS_MAX || !read_key(text, keys[count])) {
             snprintf(why, why_size, "line %d: a key is 64 hexadecimal digits, and %d are allowed",
                      number, KEYS_MAX);
             count = -1;
@@ -74,7 +77,9 @@ static int read_keys(FILE *file, uint8_t keys[KEYS_MAX][KEY_BYTES], char *why, s
         count++;
     }
     if (count == 0) {
-        snprintf(why, why_size, "there is no key (allowed: 64 hexadecimal digits a line)");
+        snprintf(why, why_size, "%s",
+                 ferror(file) ? strerror(errno)
+                              : "there is no key (allowed: 64 hexadecimal digits a line)");
     }
     sodium_memzero(line, sizeof line);
     return count > 0 ? count : -1;

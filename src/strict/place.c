@@ -2,6 +2,7 @@
 #include "place.h"
 
 #include <errno.h>
+#include <libgen.h>
 #include <netinet/in.h>
 #include <stddef.h>
 #include <stdio.h>
@@ -104,7 +105,7 @@ static int open_socket(const struct place *place)
 }
 
 // A path becomes a socket for its user and group at most.
-static int bind_to(const struct place *place)
+static int bind_to(const struct place *place, bool listens)
 {
     const int on = 1;
     int fd = open_socket(place);
@@ -116,7 +117,7 @@ static int bind_to(const struct place *place)
         fchmod(fd, 0660);
     }
     if (bind(fd, (const struct sockaddr *)&place->address, place->len) == 0 &&
-        listen(fd, BACKLOG) == 0) {
+        (!listens || listen(fd, BACKLOG) == 0)) {
         return fd;
     }
     int error = errno;
@@ -145,9 +146,9 @@ static bool remove_dead(const struct place *place)
 
 int place_open(struct place *place)
 {
-    int fd = bind_to(place);
+    int fd = bind_to(place, true);
     if (fd < 0 && errno == EADDRINUSE) {
-        fd = remove_dead(place) ? bind_to(place) : -1;
+        fd = remove_dead(place) ? bind_to(place, true) : -1;
         errno = fd < 0 ? EADDRINUSE : 0;
     }
     if (fd >= 0 && place->address.ss_family != AF_UNIX) {
@@ -161,4 +162,18 @@ void place_close(const struct place *place)
     if (place->address.ss_family == AF_UNIX) {
         unlink(((const struct sockaddr_un *)&place->address)->sun_path);
     }
+}
+
+int place_probe(const struct place *place)
+{
+    if (place->address.ss_family == AF_UNIX) {
+        struct sockaddr_un copy = *(const struct sockaddr_un *)&place->address;
+        return access(dirname(copy.sun_path), W_OK | X_OK) == 0 ? 0 : errno;
+    }
+    int fd = bind_to(place, false);
+    if (fd < 0) {
+        return errno == EADDRINUSE ? 0 : errno;
+    }
+    close(fd);
+    return 0;
 }

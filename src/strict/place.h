@@ -22,4 +22,7 @@ bool place_is_local(const struct place *place); // nobody on another host can be
 int place_open(struct place *place);
 void place_close(const struct place *place); // removes the socket of a path
 
+// Returns the errno that place_open() would fail with if nobody listened there, or 0.
+int place_probe(const struct place *place);
+
 #endif

@@ -91,4 +91,8 @@ const char *store_why(const struct store *store);
 // any more but `on_closed`; what was lent to the store is the caller's again then.
 void store_close(struct store *store, void (*on_closed)(void *context), void *context);
 
+// Whether the file is an SQLite database that can be written, or can be created. Takes no lock, so
+// another process may have it open. False: `why` is the cause.
+bool store_check(const char *file, char *why, size_t why_size);
+
 #endif

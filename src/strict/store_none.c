@@ -86,3 +86,8 @@ void store_close(struct store *store, void (*on_closed)(void *context), void *co
     (void)context;
     abort();
 }
+
+bool store_check(const char *file, char *why, size_t why_size)
+{
+    return store_open(NULL, NULL, file, NULL, NULL, why, why_size) == 0;
+}

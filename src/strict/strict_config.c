@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 #include "strict_config.h"
 
+#include <errno.h>
 #include <sodium.h>
 #include <stdarg.h>
 #include <stdio.h>
@@ -91,35 +92,46 @@ int actor_strict_config_set_key(struct actor_strict_config *config, const unsign
     return ACTOR_OK;
 }
 
-// Lines that are blank, or begin with #, do not count.
-static bool read_key(const char *path, unsigned char key[32])
+// Reads the first line that is neither blank nor a comment. Returns 0, an errno, or -1 if that line
+// is not a key.
+static int read_key(const char *path, unsigned char key[32])
 {
     char line[256];
-    size_t len = 0;
+    int error = -1;
     FILE *file = fopen(path, "re");
-    while (file != NULL && len == 0 && fgets(line, sizeof line, file) != NULL) {
-        line[strcspn(line, " \t\r\n")] = '\0';
-        if (line[0] != '\0' && line[0] != '#' &&
-            (strlen(line) != 64 || sodium_hex2bin(key, 32, line, 64, NULL, &len, NULL) != 0)) {
-            len = 1; // it is none
+    if (file == NULL) {
+        return errno;
+    }
+    while (fgets(line, sizeof line, file) != NULL) {
+        const char *text =
+            strncmp(line, "\xef\xbb\xbf", 3) == 0 ? line + 3 : line; // byte order mark
+        text += strspn(text, " \t");
+        size_t len = strcspn(text, " \t\r\n");
+        if (len > 0 && text[0] != '#') {
+            error = len == 64 ? sodium_hex2bin(key, 32, text, 64, NULL, NULL, NULL) : -1;
+            break;
         }
     }
+    error = ferror(file) ? errno : error;
     sodium_memzero(line, sizeof line);
-    if (file != NULL) {
-        fclose(file);
-    }
-    return len == 32;
+    fclose(file);
+    return error;
 }
 
 int actor_strict_config_set_key_file(struct actor_strict_config *config, const char *path)
 {
     unsigned char key[32];
-    if (path != NULL && !read_key(path, key)) {
-        return refuse(config, "%s: its first line must be a key, 64 hexadecimal digits", path);
+    int error = path != NULL ? read_key(path, key) : 0;
+    if (error == 0) {
+        actor_strict_config_set_key(config, path != NULL ? key : NULL);
     }
-    actor_strict_config_set_key(config, path != NULL ? key : NULL);
     sodium_memzero(key, sizeof key);
-    return ACTOR_OK;
+    if (error > 0) {
+        return refuse(config, "cannot read %s: %s", path, strerror(error));
+    }
+    return error == 0
+               ? ACTOR_OK
+               : refuse(config, "%s: its first line must be a key, 64 hexadecimal digits", path);
 }
 
 int actor_strict_config_set_election(struct actor_strict_config *config, int64_t election_ns)

@@ -29,6 +29,12 @@ const char *actor_strict_config_why(const struct actor_strict_config *config)
     return "this build has no strict groups, for it has no libsodium";
 }
 
+int actor_strict_config_check(struct actor_strict_config *config)
+{
+    (void)config;
+    return ACTOR_EUNSUPPORTED;
+}
+
 int actor_strict_config_set_store(struct actor_strict_config *config, const char *file)
 {
     (void)config;

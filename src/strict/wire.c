@@ -499,22 +499,31 @@ uint64_t wire_dropped(const struct wire *w, enum wire_drop why)
     return w->drops.counts[why];
 }
 
-static bool open_place(struct wire *w, char *why, size_t why_size)
+bool wire_read_place(struct place *place, const char *text, bool has_key, char *why,
+                     size_t why_size)
 {
-    const char *text = w->config.listen;
-    if (!place_read(&w->place, text)) {
+    if (!place_read(place, text)) {
         snprintf(
             why, why_size,
             "%s is no place; allowed: ADDRESS:PORT, [IPV6]:PORT, unix:PATH, with numeric addresses",
             text);
         return false;
     }
-    if (!w->has_key && !place_is_local(&w->place)) {
+    if (!has_key && !place_is_local(place)) {
         snprintf(
             why, why_size,
             "%s can be reached from other hosts, for which the group needs a key; allowed without: "
             "127.0.0.1:PORT, [::1]:PORT, unix:PATH",
             text);
+        return false;
+    }
+    return true;
+}
+
+static bool open_place(struct wire *w, char *why, size_t why_size)
+{
+    const char *text = w->config.listen;
+    if (!wire_read_place(&w->place, text, w->has_key, why, why_size)) {
         return false;
     }
     w->fd = place_open(&w->place);

@@ -90,4 +90,9 @@ const char *wire_drop_name(enum wire_drop drop); // one word, for a status
 // left.
 void wire_free(struct wire *wire, void (*on_closed)(void *context));
 
+// Reads an address to listen at. False: it is invalid or needs a key, and `why` says which.
+struct place;
+bool wire_read_place(struct place *place, const char *text, bool has_key, char *why,
+                     size_t why_size);
+
 #endif

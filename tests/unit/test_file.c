@@ -92,11 +92,30 @@ END_TEST
 static const struct {
     const char *text, *why;
 } bad[] = {
-    {"cycle = 5 s\n", "x.conf:1: "},
+    {"cycle = 5 moons\n", "x.conf:1: unexpected text after the value of cycle; put a value"},
+    {"# a\n// b\n/* c\n*/ gap = 1 # d\ncycle = ten\n", "x.conf:5: cycle ten: must be"},
+    {"# a\r\n\r\ncycle = ten\r\n", "x.conf:3: cycle ten: must be"},
+    {"group g {\n check {\n  fall = 0\n  exec = x\n }\n}\n", "x.conf:3: check: fall must be 1 to"},
+    {"node =\ncycle = 5\n", "x.conf:1: node: the value is missing"},
+    {"node =\ncycle=5\n", "x.conf:1: node: the value is missing"},
+    {"node =\n\ngroup g { }\n", "x.conf:1: node: the value is missing"},
+    {"node=a;cycle=5\n", "x.conf:1: node: the value is missing, or needs quotes"},
+    {"gap = 1\n/* cycle = 5\n", "x.conf:2: this comment is not closed"},
+    {"gap = 1,5\n", "x.conf:1: unexpected , after the value of gap"},
+    {"cycle = 1m30\n", "x.conf:1: cycle 1m30: must be a number of seconds"},
+    {"strict = false\n", "x.conf:1: strict false: must be the path of a file"},
+    {"strict = Yes\n", "x.conf:1: strict Yes: must be the path of a file"},
+    {"peers = none\n", "x.conf:1: peers none: must be the path of a file"},
+    {"group \xe2\x80\x9cg\xe2\x80\x9d { }\n", "x.conf:1: typographic quotes"},
+    {"on { event = tag exec = \"/bin/echo hello\" }\n", "x.conf:1: on: exec names no program"},
+    {"on { event = tag\nevent = untag exec = x }\n", "x.conf:2: event is set twice"},
+    {"check { exec = x interval = 50ms }\n", "x.conf:1: check: interval must be 0.1 to 86400"},
+    {"ca = x\n", "x.conf:1: ca belongs in a section tls"},
+    {"uuid = ${ACTORD_TEST_UNSET:=x}\n", "x.conf:1: the environment has no ACTORD_TEST_UNSET"},
     {"\n\ncycle = ten\n", "x.conf:3: cycle ten: must be a number of seconds"},
     {"cycle = -1\n", "x.conf:1: cycle -1: cycle must be 0.1 to 86400 s"},
     {"cycle = \"\"\n", "x.conf:1: cycle : must be a number of seconds"},
-    {"cycle =\n", "x.conf:2: premature end of file"},
+    {"cycle =\n", "x.conf:1: cycle: the value is missing"},
     {"cycle 5\n", "x.conf:1: missing equal sign after option 'cycle'"},
     {"cycle = { 5 }\n", "x.conf:1: unexpected token '{'"},
     {"cycel = 5\n", "x.conf:1: there is no setting cycel; is cycle meant?"},
@@ -117,7 +136,7 @@ static const struct {
     {"group g { listen = x }\n", "x.conf:1: "},
     {"cycle = ${ACTORD_TEST_UNSET}\n", "x.conf:1: the environment has no ACTORD_TEST_UNSET"},
     {"prefix = \"a${ACTORD_TEST_UNSET}\"\n", "x.conf:1: the environment has no ACTORD_TEST_UNSET"},
-    {"prefix = \"a\n", "x.conf:2: premature end of file"},
+    {"prefix = \"a\n", "x.conf:1: this quote is not closed"},
     {"node = \"a/b\"\n", "x.conf:1: node a/b: a node's name must be 1 to 64 bytes"},
     {"prefix = /a\n", "x.conf:1: prefix /a: a prefix must be 1 to 128 bytes"},
     {"transport = smtp://host\n",
@@ -129,8 +148,8 @@ static const struct {
     {"nodes = 2.5\n", "x.conf:1: nodes 2.5: must be a whole number"},
     {"splits = 65\n", "x.conf:1: splits 65: splits must be 1 to 64"},
     {"hosts = 0\n", "x.conf:1: hosts 0: n_hosts must be 1 to 1000000"},
-    {"locked = yes\n", "x.conf:1: locked: must be true or false"},
-    {"locked = 1\n", "x.conf:1: locked: must be true or false"},
+    {"locked = maybe\n", "x.conf:1: locked: must be true or false"},
+    {"locked = 2\n", "x.conf:1: locked: must be true or false"},
     {"settle = 0\n", "x.conf:1: settle 0: settle must be above 0"},
     {"drain = -1\n", "x.conf:1: drain -1: drain must be 0 to 86400 s"},
     {"prefer = 101\n", "x.conf:1: prefer 101: prefer must be 0 to 100"},
@@ -153,7 +172,7 @@ static const struct {
     {"group g { group h { } }\n", "x.conf:1: no such option 'group'"},
     {"cycle = 5, 6\n", "x.conf:1: "},
     {"\xff = 5\n", "x.conf:1: no such option"},
-    {"on { event = tag exec = { \"a\", \"\xff\" } }\n", "x.conf:1: exec must be UTF-8"},
+    {"on { event = tag exec = { \"a\", \"\xff\" } }\n", "x.conf:1: on: exec must be UTF-8"},
     {"check { exec = a interval = 1e300 }\n", "x.conf:1: check"},
     {"node = \"\xff\"\n", "x.conf:1: node \\xff: a node's name must be 1 to 64 bytes"},
 };
@@ -177,6 +196,58 @@ START_TEST(all_bad_values_are_said_at_once)
 }
 END_TEST
 
+// Each file means what its plain form means.
+static const struct {
+    const char *typed, *plain;
+} spellings[] = {
+    {"\xef\xbb\xbfnode = a\r\ngap = 1\r\n", "node = a gap = 1"},
+    {"# comment\rnode = a\r", "node = a"},
+    {"node\xc2\xa0=\xc2\xa0\x61\xc2\xa0", "node = a"},
+    {"Node = A Client_ID = B", "node = A client-id = B"},
+    {"GROUP Web { Cycle = 5 }", "group Web { cycle = 5 }"},
+    {"node = a; uuid = \"b\";\n;gap = 1\n", "node = a uuid = b"},
+    {"//gap = 1\ncycle /* a */ = # b\n 5 // c", "cycle = 5"},
+    {"cycle = 1m30s gap = 500 ms lease = 2S forget = 2d",
+     "cycle = 90 gap = 0.5 lease = 2 forget = 172800"},
+    {"lease = Longest listen = NONE log = INFO", "lease = longest listen = none log = info"},
+    {"profile = LAN", "profile = lan"},
+    {"preempt = Yes locked = on raw = 1 never = OFF",
+     "preempt = true locked = true raw = true never = false"},
+    {"transport = LOCAL:/Bus", "transport = local:/Bus"},
+    {"events-to = SSL://Host", "events-to = mqtts://Host"},
+    {"events-to = tcp://u:a+b=@h?x=${ACTORD_TEST_SET}", "events-to = 'mqtt://u:a+b=@h?x=7'"},
+    {"tag = { a=1, # one\n # b=2,\n c=*, // three\n}", "tag = { 'a=1', 'c=*' }"},
+    {"on { event = * exec = { x, --y=1 } }", "on { event = '*' exec = { x, '--y=1' } }"},
+};
+
+START_TEST(usual_spellings_mean_the_plain_form)
+{
+    struct givens *plain = calloc(1, sizeof *plain);
+    file_read_text(plain, "plain.conf", spellings[_i].plain, &faults);
+    read_text(spellings[_i].typed);
+    ck_assert_msg(faults.count == 0, "%s: %s", spellings[_i].typed, faults.lines[0]);
+    ck_assert_int_gt(plain->count, 0);
+    ck_assert_int_eq(settings.givens->count, plain->count);
+    for (int i = 0; i < plain->count; i++) {
+        ck_assert_ptr_eq(settings.givens->all[i].setting, plain->all[i].setting);
+        ck_assert_pstr_eq(settings.givens->all[i].group, plain->all[i].group);
+        ck_assert_str_eq(settings.givens->all[i].text, plain->all[i].text);
+    }
+    givens_free(plain);
+}
+END_TEST
+
+START_TEST(hooks_take_units_and_lists_of_events)
+{
+    read_text("on { event = { Steady, unsteady } exec = x timeout = 1.5m }");
+    ck_assert_msg(faults.count == 0, "%s", faults.lines[0]);
+    const struct hook *hook = &settings.groups[0].hooks[0];
+    ck_assert(hook->events ==
+              (UINT64_C(1) << ACTOR_EVENT_STEADY | UINT64_C(1) << ACTOR_EVENT_UNSTEADY));
+    ck_assert_int_eq(hook->task.timeout_ns, 90000000000);
+}
+END_TEST
+
 int main(void)
 {
     Suite *suite = suite_create("file");
@@ -186,6 +257,9 @@ int main(void)
     tcase_add_test(tests, lists_have_each_element_once);
     tcase_add_loop_test(tests, what_is_allowed_is_taken, 0, sizeof good / sizeof *good);
     tcase_add_loop_test(tests, what_is_wrong_is_said_with_its_line, 0, sizeof bad / sizeof *bad);
+    tcase_add_loop_test(tests, usual_spellings_mean_the_plain_form, 0,
+                        sizeof spellings / sizeof *spellings);
+    tcase_add_test(tests, hooks_take_units_and_lists_of_events);
     tcase_add_test(tests, all_bad_values_are_said_at_once);
     suite_add_tcase(suite, tests);
     SRunner *runner = srunner_create(suite);

@@ -7,8 +7,8 @@
 
 enum { SECRET_MAX = 256 };
 
-// Reads the first line of a file. Returns 0, or a negative errno; -EINVAL: it is empty or too long.
-// The caller wipes it.
+// Reads the first line of a file, without a byte order mark. Returns 0, or a negative errno;
+// -EINVAL: the line is empty or too long; -EILSEQ: the file is UTF-16. The caller wipes `secret`.
 int secret_read(const char *path, char secret[SECRET_MAX]);
 
 #endif

@@ -33,6 +33,12 @@ static bool add_token(struct request *request, const char *file, char why[WHY_MA
     bool is_read = stream != NULL && fgets(token, TOKEN_MAX_BYTES, stream) != NULL;
     if (is_read) {
         token[strcspn(token, "\r\n")] = '\0';
+        if (strncmp(token, "\xef\xbb\xbf", 3) == 0) { // a byte order mark
+            memmove(token, token + 3, strlen(token + 3) + 1);
+        }
+        for (size_t len = strlen(token); len > 0 && strchr(" \t", token[len - 1]) != NULL; len--) {
+            token[len - 1] = '\0';
+        }
         request_add_header(request, header);
     } else {
         snprintf(why, WHY_MAX_BYTES, "cannot read a token from %s: %s", file,

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 #include "guard.h"
 
+#include "daemon/base/secret_file.h"
 #include "daemon/http/place.h"
 
 #include <microhttpd.h>
@@ -72,15 +73,14 @@ static bool is_loopback(const struct sockaddr *address)
 // none.
 static bool read_token(const char *path, char token[TOKEN_MAX])
 {
-    FILE *file = path != NULL ? fopen(path, "re") : NULL;
-    bool is_read = file != NULL && fgets(token, TOKEN_MAX, file) != NULL;
-    if (file != NULL) {
-        fclose(file);
+    if (path == NULL || secret_file_read(path, token, TOKEN_MAX) != NULL) {
+        return false;
     }
-    if (is_read) {
-        token[strcspn(token, "\r\n")] = '\0';
+    size_t len = strlen(token);
+    while (len > 0 && (token[len - 1] == ' ' || token[len - 1] == '\t')) {
+        token[--len] = '\0'; // HTTP drops blanks at the end of a header
     }
-    return is_read && token[0] != '\0';
+    return len > 0;
 }
 
 // Takes as long whatever the words are.

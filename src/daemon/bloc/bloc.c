@@ -3,10 +3,12 @@
 // their place among all clients.
 #include "sessions.h"
 
+#include "bloc_check.h"
 #include "daemon/base/descriptors.h"
 #include "daemon/base/log.h"
 #include "daemon/base/now.h"
 #include "daemon/base/trouble.h"
+#include "daemon/http/place.h"
 #include "daemon/http/server.h"
 #include "daemon/sinks/sink.h"
 #include "sessions.h"
@@ -300,6 +302,19 @@ static const char *read_place(const char *place, char room[32])
     }
     snprintf(room, 32, "0.0.0.0:%s", place + 4);
     return room;
+}
+
+void bloc_check(const struct settings *settings, struct faults *errors)
+{
+    struct actor_times times;
+    char why[512], place[32];
+    actor_config_times(settings->groups[0].config, &times);
+    struct sessions *sessions = new_sessions(&settings->bloc, times.gap_ns, why, sizeof why);
+    if (sessions == NULL ||
+        !place_check(read_place(settings->bloc.place, place), why, sizeof why)) {
+        faults_add(errors, "bloc", "%s: %s", shown_word(settings->bloc.place).text, why);
+    }
+    sessions_free(sessions);
 }
 
 // An address that is taken, or not there yet, may be free later: systemd tries again.

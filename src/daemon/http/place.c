@@ -47,7 +47,7 @@ static bool split_place(const char *place, char host[PLACE_MAX], char port[PLACE
     return len > 0 && strlen(port) <= 5 && number > 0 && number <= 65535;
 }
 
-static int listen_on(const struct addrinfo *found)
+static int bind_port(const struct addrinfo *found, bool listens)
 {
     const int on = 1;
     int fd = open_socket(found->ai_family);
@@ -55,11 +55,11 @@ static int listen_on(const struct addrinfo *found)
         return -1;
     }
     setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &on, sizeof on);
-    bool listens = bind(fd, found->ai_addr, found->ai_addrlen) == 0 && listen(fd, BACKLOG) == 0;
-    return listens ? fd : close_after(fd);
+    bool is_bound = bind(fd, found->ai_addr, found->ai_addrlen) == 0;
+    return is_bound && (!listens || listen(fd, BACKLOG) == 0) ? fd : close_after(fd);
 }
 
-static int listen_at_port(const char *place, char *why, size_t why_size)
+static int open_port(const char *place, bool listens, char *why, size_t why_size)
 {
     char host[PLACE_MAX], port[PLACE_MAX];
     struct addrinfo *found = NULL;
@@ -73,7 +73,7 @@ static int listen_at_port(const char *place, char *why, size_t why_size)
         snprintf(why, why_size, "there is no address %s: %s", host, gai_strerror(error));
         return -EIO;
     }
-    int fd = listen_on(found);
+    int fd = bind_port(found, listens);
     int fault = errno == EADDRINUSE ? -EADDRINUSE : -EIO;
     if (fd < 0) {
         snprintf(why, why_size, "cannot listen there: %s", strerror(errno));
@@ -141,7 +141,38 @@ bool place_is_path(const char *place)
 int place_listen(const char *place, char *why, size_t why_size)
 {
     return place_is_path(place) ? listen_at_path(place, why, why_size)
-                                : listen_at_port(place, why, why_size);
+                                : open_port(place, true, why, why_size);
+}
+
+static bool check_path(const char *path, char *why, size_t why_size)
+{
+    struct sockaddr_un address;
+    struct stat about;
+    char directory[sizeof address.sun_path];
+    if (strlen(path) >= sizeof address.sun_path) {
+        snprintf(why, why_size, "the path of a socket has at most %zu bytes", sizeof directory - 1);
+        return false;
+    }
+    snprintf(directory, sizeof directory, "%.*s", (int)(strrchr(path, '/') + 1 - path), path);
+    bool is_other_file = lstat(path, &about) == 0 && !S_ISSOCK(about.st_mode);
+    if (is_other_file || access(directory, W_OK | X_OK) != 0) {
+        snprintf(why, why_size, "cannot listen there: %s",
+                 strerror(is_other_file ? EEXIST : errno));
+        return false;
+    }
+    return true;
+}
+
+bool place_check(const char *place, char *why, size_t why_size)
+{
+    if (place_is_path(place)) {
+        return check_path(place, why, why_size);
+    }
+    int fd = open_port(place, false, why, why_size);
+    if (fd >= 0) {
+        close(fd);
+    }
+    return fd >= 0 || fd == -EADDRINUSE;
 }
 
 void place_leave(const char *place)

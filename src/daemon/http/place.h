@@ -14,6 +14,9 @@ bool place_is_path(const char *place);
 // somebody listens there; -EIO: not now.
 int place_listen(const char *place, char *why, size_t why_size);
 
+// Whether place_listen() could succeed once nobody else listens there. False: `why` is the cause.
+bool place_check(const char *place, char *why, size_t why_size);
+
 // Removes the socket of a path.
 void place_leave(const char *place);
 

@@ -2,9 +2,9 @@
 #include "connection.h"
 
 #include "daemon/base/lookup.h"
+#include "daemon/base/secret_file.h"
 
 #include <errno.h>
-#include <fcntl.h>
 #include <netdb.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -259,24 +259,16 @@ static void on_room_wanted(uv_handle_t *handle, size_t size, uv_buf_t *buffer)
 
 // --- Connecting ----------------------------------------------------------------------------------
 
-// Reads the first line of the password's file. Returns what is wrong, or NULL.
+// Returns what is wrong, or NULL; valid until the next call.
 static const char *read_password(const char *path, char password[REDIS_PART_MAX + 1])
 {
-    char line[REDIS_PART_MAX + 2] = "";
-    int fd = open(path, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
-    ssize_t len = fd >= 0 ? read(fd, line, sizeof line - 1) : -1;
-    if (fd >= 0) {
-        close(fd);
+    static char why[320];
+    const char *fault = secret_file_read(path, password, REDIS_PART_MAX + 1);
+    if (fault == NULL) {
+        return NULL;
     }
-    line[strcspn(line, "\r\n")] = '\0';
-    const char *fault = len < 0 ? "the file of its password cannot be read"
-                        : strlen(line) - 1 >= REDIS_PART_MAX
-                            ? "the first line of its password's file "
-                              "must have 1 to 255 bytes"
-                            : NULL;
-    snprintf(password, REDIS_PART_MAX + 1, "%.*s", REDIS_PART_MAX, fault == NULL ? line : "");
-    explicit_bzero(line, sizeof line);
-    return fault;
+    snprintf(why, sizeof why, "cannot read the password in %s: %s", path, fault);
+    return why;
 }
 
 // Says who this is, and which database is meant. Many need neither.

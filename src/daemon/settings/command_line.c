@@ -17,8 +17,8 @@ static void make_getopt(struct option *longs, char *shorts)
     for (int i = 0; i < settings_count; i++) {
         const struct setting *setting = &settings_table[i];
         longs[i] = (struct option){setting->name,
-                                   setting->type != SWITCH ? required_argument : no_argument, NULL,
-                                   FIRST_LONG + i};
+                                   setting->type != SWITCH ? required_argument : optional_argument,
+                                   NULL, FIRST_LONG + i};
         if (setting->letter != '\0') {
             *shorts++ = setting->letter;
             if (setting->type != SWITCH) {
@@ -66,7 +66,7 @@ static void read_option(struct givens *givens, int option, const char *word, str
     } else {
         snprintf(name, sizeof name, "--%s", setting->name);
         if (!givens_add(givens, setting, BY_COMMAND_LINE, NULL, name,
-                        setting->type == SWITCH ? "true" : optarg)) {
+                        optarg != NULL ? optarg : "true")) {
             faults_add(faults, name, "no memory");
         }
     }
@@ -82,6 +82,7 @@ void command_line_read(struct givens *givens, int argc, char **argv, struct faul
     optind = 0; // glibc: begin anew
     while (option != -1) {
         int at = optind > 0 ? optind : 1;
+        optarg = NULL;
         option = getopt_long(argc, argv, shorts, longs, NULL);
         if (option != -1) {
             read_option(givens, option, argv[at], faults);
@@ -140,13 +141,48 @@ static void print_setting(const struct setting *setting)
     print_wrapped(setting_sentence(setting).text);
 }
 
+static const struct {
+    const char *title, *names;
+} headings[] = {
+    {"Common options", "group transport name config profile on health listen check help version"},
+    {"Connection and security",
+     "user password-file ca cert key key-file prefix client-id keepalive token-file allow-host"},
+    {"Steady leader", "lease prefer preempt never disabled takeover"},
+    {"Turns and indexes",
+     "cycle gap nodes splits hosts value settle drain away locked params-version force-in"},
+    {"Strict groups", "strict strict-expect strict-key strict-listen strict-address strict-voters "
+                      "strict-observes strict-replace strict-memory strict-changes election"},
+    {"Directory of members", "address tag uuid peers hosts-file forget redis redis-password-file "
+                             "redis-interval notify sync sync-listen"},
+    {"bloc clients", "bloc bloc-timeout bloc-settle"},
+    {"Events and log", "log events raw topics events-to homeassistant"},
+};
+
 void command_line_print_help(void)
 {
-    printf("Usage: actord [OPTION]...\n"
-           "Takes this node's turns in its groups, and tells who leads. Defaults in brackets.\n\n");
-    for (int i = 0; i < settings_count; i++) {
-        print_setting(&settings_table[i]);
+    bool is_printed[LONGS_MAX] = {false};
+    const char *rest = "\nOther options:\n";
+    char name[48];
+    int len;
+    printf(
+        "Usage: actord [OPTION]...\n"
+        "Leader election, membership and failover for a small group of hosts.\n"
+        "Defaults are in brackets. A time S is in seconds, or has a unit: 500ms, 20s, 5m, 1h.\n");
+    for (size_t i = 0; i < sizeof headings / sizeof *headings; i++) {
+        printf("\n%s:\n", headings[i].title);
+        for (const char *at = headings[i].names; sscanf(at, "%47s%n", name, &len) == 1; at += len) {
+            const struct setting *setting = setting_named(name);
+            print_setting(setting);
+            is_printed[setting - settings_table] = true;
+        }
     }
-    printf("\nEnds with status 0 after SIGTERM or SIGINT, 1 after trouble, 2 when the command line "
-           "is bad.\nSee actord(8).\n");
+    for (int i = 0; i < settings_count; i++) {
+        if (!is_printed[i]) {
+            fputs(rest, stdout);
+            rest = "";
+            print_setting(&settings_table[i]);
+        }
+    }
+    printf("\nExit status: 0 after SIGTERM or SIGINT, 1 after a failure, 2 for an invalid "
+           "configuration.\nSee actord(8) and actord.conf(5).\n");
 }

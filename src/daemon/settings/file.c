@@ -5,6 +5,7 @@
 
 #include <confuse.h>
 #include <errno.h>
+#include <fcntl.h>
 #include <glob.h>
 #include <jansson.h>
 #include <limits.h>
@@ -13,12 +14,15 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <unistd.h>
 
 enum {
     FILE_MAX_BYTES = 1 << 20,
     DEPTH_MAX = 8, // of files that include others
     KEYS_MAX = 96, // of a section
-    PATH_MAX_BYTES = 1024,
+    SECTION_KEYS_MAX = 12,
+    FILES_MAX = 4096,    // included, in all
+    SECTIONS_MAX = 1024, // groups in one file, of which --group may select some
 };
 
 // The file that is being read. libconfuse hands its callbacks nothing of ours.
@@ -30,19 +34,25 @@ struct reading {
     // The last element of a list, of which libconfuse tells once more when the list ends.
     const cfg_opt_t *list;
     const char *element;
-    char *includes; // patterns, a line each; NULL: none
+    char *includes;                  // "LINE PATTERN", a line each; NULL: none
+    int key_lines[SECTION_KEYS_MAX]; // of the open hook or check, in the order of its keys
 };
 
 static struct reading *reading;
 
 // --- Faults --------------------------------------------------------------------------------------
 
-static void refuse(const cfg_t *cfg, const char *format, const char *a, const char *b)
+static void refuse_line(int line, const char *format, const char *a, const char *b)
 {
     char where[SHOWN_MAX_BYTES], sentence[FAULT_MAX_BYTES / 2];
-    snprintf(where, sizeof where, "%s:%d", reading->name, cfg != NULL ? cfg->line : 0);
+    snprintf(where, sizeof where, "%s:%d", reading->name, line);
     snprintf(sentence, sizeof sentence, format, a, b); // NOLINT(clang-diagnostic-format-nonliteral)
     faults_add(reading->faults, where, "%s", sentence);
+}
+
+static void refuse(const cfg_t *cfg, const char *format, const char *a, const char *b)
+{
+    refuse_line(cfg != NULL ? cfg->line : 0, format, a, b);
 }
 
 // libconfuse's own sentence, with the setting that may have been meant.
@@ -53,10 +63,16 @@ __attribute__((format(printf, 2, 0))) static void on_error(cfg_t *cfg, const cha
     vsnprintf(sentence, sizeof sentence, format, args);
     const struct setting *like =
         sscanf(sentence, "no such option '%63[^']'", name) == 1 ? setting_like(name) : NULL;
-    if (like != NULL && setting_key(like) != NULL) {
-        refuse(cfg, "there is no setting %s; is %s meant?", name, setting_key(like));
+    const char *key = like != NULL ? setting_key(like) : NULL;
+    if (key != NULL && strcmp(key, name) == 0) {
+        refuse(cfg, "%s belongs %s", key,
+               like->within != NULL ? "in a section tls { }, outside of groups"
+               : like->of_group     ? "in a group, or outside of all sections"
+                                    : "outside of all sections");
+    } else if (key != NULL) {
+        refuse(cfg, "there is no setting %s; is %s meant?", shown_word(name).text, key);
     } else {
-        refuse(cfg, "%s%s", sentence, "");
+        refuse(cfg, "%s%s", shown_word(sentence).text, "");
     }
 }
 
@@ -138,24 +154,46 @@ static json_t *json_list(cfg_opt_t *opt)
     return list;
 }
 
+static int on_section_key(cfg_t *cfg, cfg_opt_t *opt)
+{
+    const char *const *keys = setting_keyed(cfg_name(cfg))->section;
+    for (int i = 0; keys[i] != NULL; i++) {
+        if (strcmp(keys[i], cfg_opt_name(opt)) == 0) {
+            reading->key_lines[i] = cfg->line;
+        }
+    }
+    return 0;
+}
+
+// Returns what is wrong with the item, or NULL.
+static const char *add_item(json_t *object, cfg_opt_t *item)
+{
+    const char *key = cfg_opt_name(item);
+    json_t *value = strcmp(key, "exec") == 0 || cfg_opt_size(item) > 1
+                        ? json_list(item)
+                        : json_word(cfg_opt_getnstr(item, 0));
+    if (json_object_set_new(object, key, value) < 0) {
+        return strcmp(key, "exec") == 0 ? "exec must be UTF-8" : "the value must be UTF-8";
+    }
+    return task_key_fault(object, key);
+}
+
 static int on_section(cfg_t *cfg, cfg_opt_t *opt)
 {
     cfg_t *section = cfg_opt_getnsec(opt, cfg_opt_size(opt) - 1);
     const struct setting *setting = setting_keyed(opt->name);
     json_t *object = json_object();
-    for (const char *const *key = setting->section; *key != NULL; key++) {
-        cfg_opt_t *item = cfg_getopt(section, *key);
-        if (cfg_opt_size(item) > 0) {
-            bool is_list = (item->flags & CFGF_LIST) != 0;
-            json_t *value = is_list ? json_list(item) : json_word(cfg_opt_getnstr(item, 0));
-            if (json_object_set_new(object, *key, value) < 0) {
-                refuse(section, "%s must be UTF-8%s", *key, "");
-            }
+    int before = reading->faults->count;
+    for (int i = 0; setting->section[i] != NULL; i++) {
+        cfg_opt_t *item = cfg_getopt(section, setting->section[i]);
+        const char *fault = cfg_opt_size(item) > 0 ? add_item(object, item) : NULL;
+        if (fault != NULL) {
+            refuse_line(reading->key_lines[i], "%s: %s", opt->name, fault);
         }
     }
     char *text = json_dumps(object, JSON_COMPACT);
     json_decref(object);
-    if (text != NULL) {
+    if (text != NULL && reading->faults->count == before) {
         add(cfg, setting, text);
     }
     free(text);
@@ -164,12 +202,12 @@ static int on_section(cfg_t *cfg, cfg_opt_t *opt)
 
 // --- What there may be in a file -----------------------------------------------------------------
 
-// `exec` is a command with its arguments.
+// `exec` is a command with its arguments, and `event` may name several events.
 static void make_section(const struct setting *setting, cfg_opt_t *opts)
 {
     int count = 0;
     for (const char *const *key = setting->section; *key != NULL; key++) {
-        opts[count++] = strcmp(*key, "exec") == 0
+        opts[count++] = strcmp(*key, "exec") == 0 || strcmp(*key, "event") == 0
                             ? (cfg_opt_t)CFG_STR_LIST(*key, NULL, CFGF_NODEFAULT)
                             : (cfg_opt_t)CFG_STR(*key, NULL, CFGF_NODEFAULT);
     }
@@ -186,7 +224,6 @@ static bool is_within(const struct setting *setting, const char *section)
 // have for itself. libconfuse copies them.
 static int add_keys(cfg_opt_t *opts, const char *section, bool of_group)
 {
-    enum { SECTION_KEYS_MAX = 12 };
     static cfg_opt_t sections[8][SECTION_KEYS_MAX];
     int count = 0, used = 0;
     for (int i = 0; i < settings_count; i++) {
@@ -217,6 +254,11 @@ static void watch_keys(cfg_t *cfg, const char *before, bool of_group)
             snprintf(path, sizeof path, "%s%s%s%s", before, within != NULL ? within : "",
                      within != NULL ? "|" : "", key);
             cfg_set_validate_func(cfg, path, setting->section != NULL ? on_section : on_value);
+            for (const char *const *item = setting->section; item != NULL && *item != NULL;
+                 item++) {
+                snprintf(path, sizeof path, "%s%s|%s", before, key, *item);
+                cfg_set_validate_func(cfg, path, on_section_key);
+            }
         }
     }
 }
@@ -227,9 +269,10 @@ static int on_include(cfg_t *cfg, cfg_opt_t *opt, int argc, const char **argv)
     for (int i = 0; i < argc; i++) {
         char *more = NULL;
         const char *before = reading->includes != NULL ? reading->includes : "";
-        if (strchr(argv[i], '\n') != NULL || asprintf(&more, "%s%s\n", before, argv[i]) < 0) {
+        if (strchr(argv[i], '\n') != NULL || strlen(before) > FILE_MAX_BYTES / 16 ||
+            asprintf(&more, "%s%d %s\n", before, cfg->line, argv[i]) < 0) {
             refuse(cfg, "%s%s", "this file cannot be included", "");
-            return 0;
+            return -1;
         }
         free(reading->includes);
         reading->includes = more;
@@ -241,6 +284,10 @@ static int on_include(cfg_t *cfg, cfg_opt_t *opt, int argc, const char **argv)
 static int on_group(cfg_t *cfg, cfg_opt_t *opt)
 {
     const char *name = cfg_title(cfg_opt_getnsec(opt, cfg_opt_size(opt) - 1));
+    if (cfg_opt_size(opt) > SECTIONS_MAX) {
+        refuse(cfg, "%s%s", "too many groups: an agent joins at most 64", "");
+        return -1;
+    }
     if (!givens_add_group(reading->givens, name)) {
         refuse(cfg, "%s%s", "no memory", "");
     }
@@ -271,17 +318,20 @@ static void parse(const char *text)
     cfg_free(cfg);
 }
 
-// Returns the patterns of the files that it includes, a line each, or NULL; from malloc().
+// Returns the includes of the text (see struct reading), or NULL. The caller frees them.
 static char *read_text(struct givens *givens, const char *name, const char *text,
                        struct faults *faults)
 {
     struct reading this = {
         .givens = givens, .name = name, .faults = faults, .first = givens->count};
     struct reading *before = reading;
-    scan_text(name, text, faults);
-    reading = &this;
-    parse(text);
-    reading = before;
+    char *plain = scan_text(name, text, faults);
+    if (plain != NULL) {
+        reading = &this;
+        parse(plain);
+        reading = before;
+    }
+    free(plain);
     return this.includes;
 }
 
@@ -293,72 +343,113 @@ void file_read_text(struct givens *givens, const char *name, const char *text,
 
 // --- Files ---------------------------------------------------------------------------------------
 
-// Reads a regular file into memory of malloc(). NULL: `*why` says what is wrong.
-static char *load(const char *path, const char **why)
+// Reads a regular file; the caller frees the text. NULL: `*why` is the cause.
+static char *load(int fd, const struct stat *about, const char **why)
 {
-    struct stat about;
-    FILE *file = stat(path, &about) == 0 ? fopen(path, "re") : NULL;
-    char *text = NULL;
-    *why = strerror(errno);
-    if (file != NULL && !S_ISREG(about.st_mode)) {
-        *why = "must be a regular file";
-    } else if (file != NULL && about.st_size > FILE_MAX_BYTES) {
-        *why = "must have at most 1 MiB";
-    } else if (file != NULL) {
-        text = calloc(1, (size_t)about.st_size + 1);
-        size_t len = text != NULL ? fread(text, 1, (size_t)about.st_size, file) : 0;
-        if (strlen(text != NULL ? text : "") != len) {
-            *why = "must be text, without bytes that are 0";
-            free(text);
-            text = NULL;
-        }
+    if (!S_ISREG(about->st_mode) || about->st_size > FILE_MAX_BYTES) {
+        *why = S_ISREG(about->st_mode) ? "must have at most 1 MiB" : "must be a regular file";
+        return NULL;
     }
-    if (file != NULL) {
-        fclose(file);
+    char *text = calloc(1, (size_t)about->st_size + 1);
+    ssize_t len = text != NULL ? read(fd, text, (size_t)about->st_size) : -1;
+    if (len >= 0 && strlen(text) == (size_t)len) {
+        return text;
     }
-    return text;
+    *why =
+        len < 0 ? strerror(errno) : "must be text without zero bytes; save it as UTF-8, not UTF-16";
+    free(text);
+    return NULL;
 }
 
-static void read_file(struct givens *givens, const char *path, int depth, struct faults *faults);
+// What all files of one configuration share.
+struct files {
+    struct givens *givens;
+    struct faults *faults;
+    int count;
+    bool has_stopped; // a limit was reached
+    int depth;
+    struct stat open[DEPTH_MAX + 1]; // the files that include the current one
+};
 
-// Reads the files of a pattern, which is relative to the one that includes them.
-static void include(struct givens *givens, const char *from, const char *pattern, int depth,
-                    struct faults *faults)
+static void read_file(struct files *files, const char *path, const char *where);
+
+// A directory that does not exist matches nothing. One that cannot be read is an error.
+static int on_glob_error(const char *path, int error)
 {
-    char path[PATH_MAX_BYTES];
-    glob_t found;
+    (void)path;
+    errno = error;
+    return error != ENOENT && error != ENOTDIR;
+}
+
+// Reads the files of a pattern, which is relative to the including file.
+static void include(struct files *files, const char *from, const char *entry)
+{
+    char path[PATH_MAX], where[SHOWN_MAX_BYTES], *pattern;
+    glob_t found = {0};
+    long line = strtol(entry, &pattern, 10);
+    pattern++;
     const char *slash = strrchr(from, '/');
     int directory = pattern[0] == '/' || slash == NULL ? 0 : (int)(slash - from) + 1;
     snprintf(path, sizeof path, "%.*s%s", directory, from, pattern);
+    snprintf(where, sizeof where, "%s:%ld", from, line);
     bool is_pattern = strpbrk(pattern, "*?[") != NULL;
-    if (depth == DEPTH_MAX) {
-        faults_add(faults, from, "files include each other, or more than 8 deep");
-    } else if (glob(path, is_pattern ? 0 : GLOB_NOCHECK, NULL, &found) == 0) {
-        for (size_t i = 0; i < found.gl_pathc; i++) {
-            read_file(givens, found.gl_pathv[i], depth + 1, faults);
-        }
-        globfree(&found);
+    int error = glob(path, is_pattern ? 0 : GLOB_NOCHECK, on_glob_error, &found);
+    if (error != 0 && error != GLOB_NOMATCH) {
+        faults_add(files->faults, where, "cannot list %s: %s", shown_word(path).text,
+                   strerror(errno));
     }
+    for (size_t i = 0; error == 0 && i < found.gl_pathc && !files->has_stopped; i++) {
+        read_file(files, found.gl_pathv[i], where);
+    }
+    globfree(&found);
 }
 
-static void read_file(struct givens *givens, const char *path, int depth, struct faults *faults)
+// Returns why a file cannot be included here, or NULL.
+static const char *nesting_fault(const struct files *files, const struct stat *about)
 {
-    const char *why;
-    char *text = load(path, &why), *rest = NULL;
+    for (int i = 0; i < files->depth; i++) {
+        if (files->open[i].st_dev == about->st_dev && files->open[i].st_ino == about->st_ino) {
+            return "files include each other";
+        }
+    }
+    return files->depth > DEPTH_MAX   ? "includes are nested more than 8 deep"
+           : files->count > FILES_MAX ? "more than 4096 files are included"
+                                      : NULL;
+}
+
+// `where` is the place that names the file.
+static void read_file(struct files *files, const char *path, const char *where)
+{
+    struct stat about;
+    char *text = NULL, *rest = NULL;
+    int fd = open(path, O_RDONLY | O_NONBLOCK | O_NOCTTY | O_CLOEXEC); // a pipe must not block
+    bool is_open = fd >= 0 && fstat(fd, &about) == 0;
+    const char *why = is_open ? nesting_fault(files, &about) : strerror(errno);
+    files->has_stopped = is_open && why != NULL;
+    files->count++;
+    if (is_open && why == NULL) {
+        text = load(fd, &about, &why);
+    }
+    if (fd >= 0) {
+        close(fd);
+    }
     if (text == NULL) {
-        faults_add(faults, path, "%s", why);
+        faults_add(files->faults, where, "cannot read %s: %s", shown_word(path).text, why);
         return;
     }
-    char *includes = read_text(givens, path, text, faults);
-    for (char *line = strtok_r(includes != NULL ? includes : text + strlen(text), "\n", &rest);
-         line != NULL; line = strtok_r(NULL, "\n", &rest)) {
-        include(givens, path, line, depth, faults);
+    char *includes = read_text(files->givens, path, text, files->faults);
+    files->open[files->depth++] = about;
+    for (char *line = includes != NULL ? strtok_r(includes, "\n", &rest) : NULL;
+         line != NULL && !files->has_stopped; line = strtok_r(NULL, "\n", &rest)) {
+        include(files, path, line);
     }
+    files->depth--;
     free(includes);
     free(text);
 }
 
 void file_read(struct givens *givens, const char *path, struct faults *faults)
 {
-    read_file(givens, path, 0, faults);
+    struct files files = {.givens = givens, .faults = faults};
+    read_file(&files, path, "configuration");
 }

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: MIT
 #include "givens.h"
 
+#include "spelling.h"
+
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -14,7 +16,7 @@ bool givens_add_group(struct givens *givens, const char *group)
             return true;
         }
     }
-    if (givens->groups == GROUPS_MAX) {
+    if (givens->groups > GROUPS_MAX) {
         return true; // told when they are counted
     }
     givens->group[givens->groups] = strdup(group);
@@ -38,7 +40,7 @@ static bool grow(struct givens *givens)
 // Two settings may share a name: one takes a number, and the other the path of a file.
 static const struct setting *find_meant(const struct setting *setting, const char *text)
 {
-    bool is_number = strchr("-0123456789", text[0]) != NULL;
+    bool is_number = strchr("+-0123456789", text[0]) != NULL;
     return setting->path_for == NULL || is_number ? setting : setting_named(setting->path_for);
 }
 
@@ -54,7 +56,7 @@ bool givens_add(struct givens *givens, const struct setting *setting, enum rank 
         .rank = rank,
         .group = group != NULL ? strdup(group) : NULL,
         .where = strdup(where),
-        .text = strdup(text),
+        .text = spelling_canonical(setting, text),
     };
     return (group == NULL || given->group != NULL) && given->where != NULL && given->text != NULL;
 }
@@ -147,6 +149,13 @@ const char *givens_text(const struct givens *givens, const char *name)
 {
     const struct given *best = find_best(givens, setting_named(name), NULL);
     return best != NULL ? best->text : NULL;
+}
+
+bool givens_is_effective(const struct givens *givens, const struct given *given, const char *group)
+{
+    const struct setting *setting = given->setting;
+    return setting->of_group == (group != NULL) && concerns(given, setting, group) &&
+           (setting->may_repeat || find_best(givens, setting, group) == given);
 }
 
 static void apply(const struct givens *givens, const struct setting *setting,

@@ -20,11 +20,11 @@ struct given {
 struct givens {
     struct given *all;
     int count;
-    int groups; // named by sections, in their order
-    char *group[GROUPS_MAX];
+    int groups;                  // named by sections, in their order
+    char *group[GROUPS_MAX + 1]; // one too many, so that the excess is reported
 };
 
-// Takes copies. False: there is no memory.
+// Takes copies, the value in its canonical spelling. False: there is no memory.
 bool givens_add(struct givens *givens, const struct setting *setting, enum rank rank,
                 const char *group, const char *where, const char *text);
 // Names a group that a file has a section for.
@@ -33,6 +33,9 @@ void givens_free(struct givens *givens);
 
 // The effective value of a setting of the agent, by its name; NULL if it was not given.
 const char *givens_text(const struct givens *givens, const char *name);
+
+// Whether this value is in force for a group or (NULL) for the agent.
+bool givens_is_effective(const struct givens *givens, const struct given *given, const char *group);
 
 // Makes the settings out of what was given, which they need for as long as they live.
 void givens_apply(struct givens *givens, struct settings *settings, struct faults *faults);

@@ -62,6 +62,9 @@ bool settings_read(struct settings *settings, int argc, char **argv, struct faul
     if (!profile_expand(settings->givens)) {
         faults_add(faults, "settings", "no memory");
     }
+    settings->is_unconfigured = settings->givens->groups == 0 &&
+                                givens_text(settings->givens, "group") == NULL &&
+                                givens_text(settings->givens, "transport") == NULL;
     givens_apply(settings->givens, settings, faults);
     return faults->count == 0;
 }

@@ -72,6 +72,7 @@ struct settings {
     bool homeassistant;    // publish its discovery topics
     const char *events_to; // a broker for them; NULL: where the groups meet
     enum actor_log_level log_level;
+    bool is_unconfigured; // neither a group nor a transport was given
     bool check, help, version;
     struct givens *givens;  // holds all texts
     struct settings *older; // the owner's: those that were in force before

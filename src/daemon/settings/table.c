@@ -2,6 +2,7 @@
 #include "table.h"
 
 #include "redis_place.h"
+#include "spelling.h"
 
 #include "asyncactor/transport.h"
 #include "daemon/base/likeness.h"
@@ -12,6 +13,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <strings.h>
 
 // --- What the daemon takes itself ----------------------------------------------------------------
 
@@ -454,6 +456,8 @@ static const char *take_help(struct settings *settings, struct group_settings *g
     return NULL;
 }
 
+static const char *const leases[] = {"shortest", "longest", NULL};
+static const char *const none[] = {"none", NULL};
 static const char *const profiles[] = {"lan", "metered", NULL};
 
 static const char *const hook_keys[] = {"event", "exec", "http", "timeout", NULL};
@@ -468,7 +472,7 @@ const struct setting settings_table[] = {
      .key = "node",
      .type = TEXT,
      .argument = "NAME",
-     .help = "this node, unlike all others of its groups; 1 to 64 bytes without / + #",
+     .help = "unique name of this node; 1 to 64 bytes without / + #",
      .standard = "the first label of the host name",
      .link_text = actor_link_config_set_name},
     {.name = "group",
@@ -477,7 +481,7 @@ const struct setting settings_table[] = {
      .type = TEXT,
      .may_repeat = true,
      .argument = "GROUP",
-     .help = "a group to take part in; may be given again",
+     .help = "a group to join; may be repeated",
      .standard = "default",
      .take = take_group},
     {.name = "transport",
@@ -485,46 +489,47 @@ const struct setting settings_table[] = {
      .type = TEXT,
      .is_secret = true,
      .argument = "URL",
-     .help = "where the groups meet: local:[DIR], mqtt://[USER[:PASSWORD]@]HOST[:1883], "
+     .help = "how the nodes communicate: local:[DIR], mqtt://[USER[:PASSWORD]@]HOST[:1883], "
              "mqtts://HOST[:8883], ws://HOST[:80][/mqtt], wss://HOST[:443][/mqtt], "
              "serf://[:KEY@]HOST[:7373], udp://ADDRESS[:7777][?iface=NAME&ttl=1]",
      .standard = "local:",
+     .is_mqtt_url = true,
      .take = take_transport},
     {.name = "user",
      .type = TEXT,
      .argument = "NAME",
-     .help = "who this node is there, without a password in the URL",
+     .help = "broker user name; replaces the login of the URL",
      .take = take_user},
     {.name = "password-file",
      .type = TEXT,
      .argument = "FILE",
-     .help = "its first line is the password, read anew at each connect",
+     .help = "file whose first line is the password; read at each connect",
      .standard = "password in $CREDENTIALS_DIRECTORY, if it is there, and so ca, cert and key",
      .link_text = actor_link_config_set_password_file},
     {.name = "ca",
      .within = "tls",
      .type = TEXT,
      .argument = "FILE",
-     .help = "who vouches for the other end of TLS, in PEM",
-     .standard = "those that the system trusts",
+     .help = "CA certificates that verify the broker, in PEM",
+     .standard = "those of the system",
      .link_text = actor_link_config_set_ca},
     {.name = "cert",
      .within = "tls",
      .type = TEXT,
      .argument = "FILE",
-     .help = "the certificate that this node shows there, in PEM",
+     .help = "client certificate, in PEM",
      .link_text = actor_link_config_set_cert},
     {.name = "key",
      .within = "tls",
      .type = TEXT,
      .argument = "FILE",
-     .help = "its private key, in PEM",
+     .help = "private key of the client certificate, in PEM",
      .link_text = actor_link_config_set_key},
     {.name = "prefix",
      .letter = 'p',
      .type = TEXT,
      .argument = "PREFIX",
-     .help = "what topics start with",
+     .help = "prefix of all topics",
      .standard = "actor",
      .link_text = actor_link_config_set_prefix},
     {.name = "profile",
@@ -549,7 +554,7 @@ const struct setting settings_table[] = {
      .argument = "S",
      .least = 0.01,
      .most = 3600,
-     .help = "longest time under way of a message",
+     .help = "maximum message latency",
      .standard = "1.5",
      .group_time = actor_config_set_gap},
     {.name = "lease",
@@ -559,6 +564,7 @@ const struct setting settings_table[] = {
      .help = "how long the steady role outlasts this node's last heartbeat",
      .more = "from 2 gap (or the word shortest) to 2 cycle + 2 gap (longest)",
      .standard = "2 gap",
+     .words = leases,
      .take = take_lease},
     {.name = "nodes",
      .type = NUMBER,
@@ -566,7 +572,7 @@ const struct setting settings_table[] = {
      .argument = "N",
      .least = 1,
      .most = 64,
-     .help = "size of the ring",
+     .help = "number of nodes that take turns",
      .more = "or -1 for all",
      .standard = "5",
      .group_number = actor_config_set_nodes},
@@ -576,7 +582,7 @@ const struct setting settings_table[] = {
      .argument = "N",
      .least = 1,
      .most = 64,
-     .help = "islands that the network may fall into, plus 1",
+     .help = "expected number of network partitions, plus 1",
      .standard = "4",
      .group_number = actor_config_set_splits},
     {.name = "hosts",
@@ -612,9 +618,9 @@ const struct setting settings_table[] = {
      .type = SECONDS,
      .of_group = true,
      .argument = "S",
-     .help = "how long nothing may have changed before each member is told its place, at least "
-             "cycle + 4.5 gap, at most 604800",
-     .standard = "as much and a little",
+     .help = "how long membership must be stable before indexes are assigned, at least cycle + 4.5 "
+             "gap, at most 604800",
+     .standard = "slightly above the minimum",
      .group_time = actor_config_set_settle},
     {.name = "drain",
      .type = SECONDS,
@@ -622,8 +628,7 @@ const struct setting settings_table[] = {
      .argument = "S",
      .least = 0,
      .most = 86400,
-     .help = "how long members wait, before they are told new places, until those who lost theirs "
-             "have stopped",
+     .help = "how long new indexes wait for members to stop the work of their old ones",
      .more = "the same for all",
      .standard = "0",
      .group_time = actor_config_set_drain},
@@ -633,24 +638,24 @@ const struct setting settings_table[] = {
      .argument = "N",
      .least = 0,
      .most = 100,
-     .help = "how much this node wants index 1 when it is given anew",
+     .help = "priority for becoming steady leader and for index 1",
      .standard = "0",
      .group_number = actor_config_set_prefer},
     {.name = "disabled",
      .type = SWITCH,
      .of_group = true,
-     .help = "only listen, until actorctl enable",
+     .help = "start as an observer, until actorctl enable",
      .take = take_disabled},
     {.name = "never",
      .type = SWITCH,
      .of_group = true,
-     .help = "this node is never index 1",
+     .help = "never become steady leader or index 1",
      .group_switch = actor_config_set_never},
     {.name = "preempt",
      .type = SWITCH,
      .of_group = true,
-     .help = "it takes index 1 from a member that wants it less",
-     .standard = "it waits until that one has left",
+     .help = "take the steady role and index 1 from a member with a lower --prefer",
+     .standard = "wait until that member leaves",
      .group_switch = actor_config_set_preempt},
     {.name = "away",
      .type = SECONDS,
@@ -658,38 +663,36 @@ const struct setting settings_table[] = {
      .argument = "S",
      .least = 0,
      .most = 604800,
-     .help = "at its end this node announces to be back within S, and keeps its place until then",
-     .standard = "0: it does not",
+     .help = "on shutdown, announce a return within S and keep the index until then",
+     .standard = "0: no announcement",
      .take = take_away},
     {.name = "value",
      .type = TEXT,
      .of_group = true,
      .argument = "JSON",
-     .help = "what decides between two that speak at once: the higher; null: not ready",
+     .help = "tie-breaker between simultaneous claims; the highest wins, and null means not ready",
      .standard = "0",
      .group_text = actor_config_set_value},
     {.name = "strict",
      .type = TEXT,
      .of_group = true,
      .argument = "FILE|none",
-     .help =
-         "lead by majority instead of by beacons, and share objects and locks; this member is kept "
-         "in FILE",
+     .help = "elect the leader by majority (Raft) and share objects and locks; FILE stores this "
+             "member's state, none keeps it in memory",
+     .words = none,
      .take = take_store},
     {.name = "strict-expect",
      .type = NUMBER,
      .of_group = true,
      .argument = "N",
-     .help = "found the strict group when N nodes that all expect N are there, 1 to 7",
+     .help = "bootstrap the strict group when N nodes that all expect N are present, 1 to 7",
      .standard = "0: by actorctl strict create",
      .take = take_strict_expect},
     {.name = "strict-key",
      .type = TEXT,
      .of_group = true,
      .argument = "FILE",
-     .help = "what its members know each other by: 64 hexadecimal digits; needed unless all are on "
-             "this "
-             "host",
+     .help = "shared key file (openssl rand -hex 32); required unless all members are on this host",
      .take = take_strict_key},
     {.name = "election",
      .type = SECONDS,
@@ -697,27 +700,27 @@ const struct setting settings_table[] = {
      .argument = "S",
      .least = 0.1,
      .most = 60,
-     .help = "how long the leader of a strict group may be silent",
+     .help = "election timeout of a strict group",
      .standard = "1",
      .take = take_election},
     {.name = "strict-listen",
      .type = TEXT,
      .of_group = true,
      .argument = "PLACE",
-     .help = "where its other members reach this one: ADDRESS:PORT, [IPV6]:PORT or unix:PATH",
+     .help = "where to accept other members: ADDRESS:PORT, [IPV6]:PORT or unix:PATH",
      .standard = "any port, of 127.0.0.1 if there is no key",
      .take = take_strict_listen},
     {.name = "strict-address",
      .type = TEXT,
      .of_group = true,
      .argument = "HOST:PORT",
-     .help = "what the others are told of that, where it differs",
+     .help = "address to advertise, if it differs from --strict-listen",
      .take = take_strict_address},
     {.name = "strict-voters",
      .type = NUMBER,
      .of_group = true,
      .argument = "N",
-     .help = "how many members of the strict group are to vote: 1, 3, 5 or 7",
+     .help = "number of voting members: 1, 3, 5 or 7",
      .standard = "3",
      .take = take_strict_voters},
     {.name = "strict-observes",
@@ -738,35 +741,32 @@ const struct setting settings_table[] = {
      .type = NUMBER,
      .of_group = true,
      .argument = "MIB",
-     .help =
-         "what all objects of the strict group may take, 1 to 1024 MiB; the same for all members",
+     .help = "memory limit of all shared objects, 1 to 1024 MiB; the same for all members",
      .standard = "64",
      .take = take_strict_memory},
     {.name = "strict-changes",
      .type = SWITCH,
      .of_group = true,
-     .help = "tell of each change of what the strict group shares, by the event change",
+     .help = "emit the event change for each change of a shared object",
      .take = take_strict_changes},
     {.name = "keepalive",
      .type = SECONDS,
      .argument = "S",
      .least = 1,
      .most = 3600,
-     .help = "how long the link may be unproven while this node leads",
+     .help = "give up the turn after this time without an acknowledgement from the transport",
      .standard = "5",
      .link_time = actor_link_config_set_keepalive},
     {.name = "key-file",
      .type = TEXT,
      .argument = "FILE",
-     .help =
-         "seal all packets with the first of these keys, and hear only what one of them opens: 64 "
-         "hexadecimal digits a line; all nodes of a group need the same",
+     .help = "encrypt and authenticate packets with the first key in FILE, and accept any of its "
+             "keys: 64 hexadecimal digits a line, the same on all nodes",
      .take = take_keys},
     {.name = "client-id",
      .type = TEXT,
      .argument = "TEXT",
-     .help = "this client's identifier on an MQTT broker that has rules for it, 1 to 120 bytes; no "
-             "other client may have the same",
+     .help = "MQTT client identifier, 1 to 120 bytes; must be unique on the broker",
      .standard = "actord-NAME- and a random number",
      .link_text = actor_link_config_set_client_id},
     {.name = "takeover",
@@ -774,23 +774,21 @@ const struct setting settings_table[] = {
      .of_group = true,
      .argument = "WHEN",
      .words = takeovers,
-     .help =
-         "others follow a leader that is gone at-once, after-lease (one keepalive later), or by "
-         "slot, when its turn has ended",
+     .help = "when to replace a leader that is reported gone: at-once, after-lease (one keepalive "
+             "later), or slot (when its turn has ended)",
      .standard = "at-once",
      .take = take_takeover},
     {.name = "tag",
      .type = TEXT,
      .may_repeat = true,
      .argument = "KEY=TEXT",
-     .help = "something that this node tells of itself; up to 16 may be given",
+     .help = "a label that this node publishes; up to 16",
      .take = take_tag},
     {.name = "address",
      .type = TEXT,
      .argument = "IP|INTERFACE",
-     .help = "the one address by which others reach this node, or the interface that has it",
-     .standard = "the one from which this host speaks to the other end of the transport, or to the "
-                 "world",
+     .help = "the address that this node advertises, or the interface that has it",
+     .standard = "the source address towards the transport, or of the default route",
      .link_text = actor_link_config_set_address},
     {.name = "uuid",
      .type = TEXT,
@@ -802,13 +800,13 @@ const struct setting settings_table[] = {
      .type = TEXT,
      .of_group = true,
      .argument = "FILE",
-     .help = "keep the group's directory there as JSON: who is where, and who was",
+     .help = "write the group's directory of present and past members to FILE, as JSON",
      .take = take_peers},
     {.name = "hosts-file",
      .type = TEXT,
      .of_group = true,
      .argument = "FILE",
-     .help = "keep a line there for each member that is there, \"IP NAME\"; also as --hosts FILE",
+     .help = "keep a line \"IP NAME\" in FILE for each present member; also as --hosts FILE",
      .take = take_hosts_file},
     {.name = "forget",
      .type = SECONDS,
@@ -816,7 +814,7 @@ const struct setting settings_table[] = {
      .argument = "S",
      .least = 1,
      .most = 8640000,
-     .help = "who has been away for so long is no longer in the directory",
+     .help = "remove a member from the directory after this time of absence",
      .standard = "604800, a week",
      .take = take_forget},
     {.name = "redis",
@@ -829,14 +827,14 @@ const struct setting settings_table[] = {
     {.name = "redis-password-file",
      .type = TEXT,
      .argument = "FILE",
-     .help = "its first line is the password for the Redis, read anew at each connect",
+     .help = "file whose first line is the Redis password; read at each connect",
      .take = take_redis_password},
     {.name = "redis-interval",
      .type = SECONDS,
      .argument = "S",
      .least = 0.5,
      .most = 3600,
-     .help = "look so often at what programs have written beside the directories",
+     .help = "how often to read what other programs have written to Redis",
      .standard = "10",
      .take = take_redis_interval},
     {.name = "notify",
@@ -844,39 +842,37 @@ const struct setting settings_table[] = {
      .may_repeat = true,
      .is_secret = true,
      .argument = "URL",
-     .help =
-         "tell this URL the address of this node, at the start and when it changes; up to 16 may "
-         "be given",
+     .help = "send this node's address to URL, at the start and when it changes; up to 16",
      .take = take_notify},
     {.name = "sync",
      .type = SECONDS,
      .argument = "S",
      .least = 1,
      .most = 86400,
-     .help = "call nodes that still run the P2P consumer scheduler so often",
-     .standard = "they are not called",
+     .help = "how often to call nodes that still run the P2P consumer scheduler",
+     .standard = "never",
      .take = take_sync},
     {.name = "sync-listen",
      .type = TEXT,
      .argument = "HOST:PORT",
-     .help = "hear the calls of such nodes there, for the first group",
+     .help = "where to accept the calls of such nodes, for the first group",
      .standard = "nowhere",
      .take = take_sync_listen},
     {.name = "listen",
      .type = TEXT,
      .may_repeat = true,
      .argument = "PLACE",
-     .help =
-         "answer actorctl and HTTP there: the path of a socket, HOST:PORT, or none; may be given "
-         "again",
+     .help = "where to serve actorctl and HTTP: the path of a socket, HOST:PORT, or none; may be "
+             "repeated",
      .standard = "NODE.sock in $XDG_RUNTIME_DIR/actord or /run/actord",
+     .words = none,
      .take = take_listen},
     {.name = "allow-host",
      .is_live = true,
      .type = TEXT,
      .may_repeat = true,
      .argument = "HOST",
-     .help = "a name by which browsers may ask at HOST:PORT; may be given again",
+     .help = "a host name that browsers may use for HOST:PORT; may be repeated",
      .standard = "that HOST and localhost",
      .take = take_allowed_host},
     {.name = "token-file",
@@ -884,9 +880,8 @@ const struct setting settings_table[] = {
      .type = TEXT,
      .argument = "FILE",
      .help =
-         "who changes something at HOST:PORT, or asks from another host, must say the first line "
-         "of this file",
-     .standard = "nobody may",
+         "file with the API token, which changes over TCP and all requests from other hosts need",
+     .standard = "such requests are refused",
      .take = take_token_file},
     {.name = "on",
      .section = hook_keys,
@@ -895,8 +890,8 @@ const struct setting settings_table[] = {
      .may_repeat = true,
      .is_secret = true,
      .argument = "EVENT=CMD",
-     .help = "run a shell's command, or tell a URL, on an event, on several (tag,untag) or on all "
-             "(*); may be given again",
+     .help = "run a shell command, or notify a URL, on one event, several (steady,unsteady) or all "
+             "(*); may be repeated",
      .take = take_hook},
     {.name = "health",
      .key = "check",
@@ -906,13 +901,13 @@ const struct setting settings_table[] = {
      .may_repeat = true,
      .is_secret = true,
      .argument = "CMD",
-     .help = "run a shell's command, or ask a URL, each second: while it fails this node has "
-             "neither the turn nor the steady role; may be given again",
+     .help = "run a shell command, or request a URL, each second; this node leads only while the "
+             "check passes; may be repeated",
      .take = take_check},
     {.name = "bloc",
      .type = TEXT,
      .argument = "HOST:PORT",
-     .help = "answer bloc's clients there, for the first group; all nodes of it need this",
+     .help = "where to serve bloc clients, for the first group; all its nodes need this",
      .standard = "nowhere",
      .take = take_bloc},
     {.name = "bloc-timeout",
@@ -920,7 +915,7 @@ const struct setting settings_table[] = {
      .argument = "S",
      .least = 1,
      .most = 3600,
-     .help = "a client that has not asked for so long is dropped",
+     .help = "drop a client after this time without a request",
      .more = "more than its interval",
      .standard = "4",
      .take = take_bloc_timeout},
@@ -929,7 +924,7 @@ const struct setting settings_table[] = {
      .argument = "S",
      .least = 1,
      .most = 3600,
-     .help = "how long no client may have come or gone before each is told its place",
+     .help = "how long the set of clients must be stable before indexes are assigned",
      .more = "at least timeout + 2 gap + 0.5 and another gap or 0.25",
      .standard = "as much, a gap and 0.5",
      .take = take_bloc_settle},
@@ -940,13 +935,13 @@ const struct setting settings_table[] = {
     {.name = "raw",
      .type = SWITCH,
      .of_group = true,
-     .help = "an event for each message that is heard, as it is",
+     .help = "emit an event for each received message",
      .group_switch = actor_config_set_raw},
     {.name = "topics",
      .type = WORD,
      .argument = "WHICH",
      .words = topics,
-     .help = "which events are published with MQTT: all, those that the group tells once (group), "
+     .help = "which events to publish over MQTT: all, group (those sent once for the whole group), "
              "or none",
      .standard = "all",
      .take = take_topics},
@@ -954,14 +949,13 @@ const struct setting settings_table[] = {
      .type = TEXT,
      .is_secret = true,
      .argument = "URL",
-     .help = "publish events at this MQTT broker, where the groups meet elsewhere",
-     .standard = "where they meet, if there are topics",
+     .help = "publish events to this MQTT broker instead of the transport",
+     .standard = "the transport, if it is MQTT",
+     .is_mqtt_url = true,
      .take = take_events_to},
     {.name = "homeassistant",
      .type = SWITCH,
-     .help =
-         "publish discovery topics of Home Assistant: who leads each group, and that this node is "
-         "there",
+     .help = "publish Home Assistant discovery topics for the leaders and for this node",
      .take = take_homeassistant},
     {.name = "log",
      .is_live = true,
@@ -976,13 +970,13 @@ const struct setting settings_table[] = {
      .type = TEXT,
      .not_in_files = true,
      .argument = "FILE",
-     .help = "settings that the command line does not name",
+     .help = "configuration file; the command line overrides it",
      .standard = SETTINGS_FILE " if it is there",
      .take = take_nothing},
     {.name = "check",
      .type = SWITCH,
      .not_in_files = true,
-     .help = "check all settings, and print what each group promises with them",
+     .help = "validate the configuration, and print the failover bounds and the settings",
      .take = take_check_only},
     {.name = "version",
      .letter = 'V',
@@ -994,7 +988,7 @@ const struct setting settings_table[] = {
      .letter = 'h',
      .not_in_files = true,
      .type = SWITCH,
-     .help = "print this",
+     .help = "print this help",
      .take = take_help},
 };
 
@@ -1077,7 +1071,7 @@ static const char *read_seconds(const char *text, int64_t *ns)
     errno = 0;
     double seconds = strtod(text, &end);
     if (end == text || *end != '\0' || errno != 0 || !(fabs(seconds) < 1e9)) {
-        return "must be a number of seconds";
+        return "must be a number of seconds, or a time such as 500ms, 20s or 5m";
     }
     *ns = (int64_t)llround(seconds * 1e9);
     return NULL;
@@ -1097,8 +1091,19 @@ static const char *read_number(const char *text, int *number)
 
 static const char *read_switch(const char *text, bool *is_on)
 {
-    *is_on = strcmp(text, "true") == 0;
-    return *is_on || strcmp(text, "false") == 0 ? NULL : "must be true or false";
+    return spelling_switch(text, is_on) ? NULL : "must be true or false (or yes, no, on, off)";
+}
+
+// "strict = false" must not create a file of that name.
+static const char *read_text(const struct setting *setting, const char *text)
+{
+    bool is_on;
+    bool is_file = strncmp(setting->argument, "FILE", 4) == 0 && !setting->not_in_files;
+    bool is_keyword =
+        spelling_switch(text, &is_on) || (setting->words == NULL && strcasecmp(text, "none") == 0);
+    return is_file && is_keyword
+               ? "must be the path of a file, such as ./NAME; to turn the setting off, leave it out"
+               : NULL;
 }
 
 static const char *read_word(const char *const *words, const char *text, int *number)
@@ -1127,7 +1132,7 @@ const char *setting_read(const struct setting *setting, const char *text, struct
     case NUMBER:
         return read_number(text, &value->number);
     case TEXT:
-        return NULL;
+        return read_text(setting, text);
     case WORD:
         return read_word(setting->words, text, &value->number);
     }

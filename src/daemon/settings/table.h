@@ -30,6 +30,7 @@ struct setting {
     bool of_group;              // each group may have its own
     bool may_repeat;            // each time it adds something
     bool is_secret;             // its value must not reach a log
+    bool is_mqtt_url;           // tcp:// and ssl:// mean mqtt:// and mqtts://
     bool is_live;               // it may change while the agent runs
     bool not_in_files;          // of the command line alone
     const char *within;         // in files: the section that it stands in; NULL: none
@@ -38,7 +39,7 @@ struct setting {
     const char *const *section; // in files: the keys of a section that is one value, then NULL
     const char *argument;       // what it takes, as the help calls it; NULL: nothing
     double least, most;         // both 0: no bounds
-    const char *const *words;   // WORD: those that are allowed, then NULL
+    const char *const *words;   // WORD: those that are allowed; TEXT: keywords; then NULL
     const char *help;
     const char *more;     // bounds that depend on other settings; NULL: none
     const char *standard; // the value without it, in words; NULL: none

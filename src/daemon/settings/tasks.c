@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: MIT
 #include "tasks.h"
 
+#include "spelling.h"
+
 #include "daemon/base/likeness.h"
 
 #include "asyncactor/actor.h"
@@ -11,6 +13,8 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <strings.h>
+#include <unistd.h>
 
 _Static_assert(ACTOR_EVENT_CHANGE < 64, "a set of events has a bit for each");
 
@@ -56,7 +60,7 @@ static uint64_t events_named(const char *word)
 {
     uint64_t events = 0;
     for (int type = 0; event_name(type) != NULL; type++) {
-        bool is_meant = strcmp(word, event_name(type)) == 0 || strcmp(word, "*") == 0;
+        bool is_meant = strcasecmp(word, event_name(type)) == 0 || strcmp(word, "*") == 0;
         events |= is_meant ? UINT64_C(1) << type : 0;
     }
     return events;
@@ -72,6 +76,7 @@ static const char *add_events(const char *list, size_t len, uint64_t *events)
     }
     while (rest != NULL && fault == NULL) {
         const char *word = strsep(&rest, ",");
+        word += strspn(word, " ");
         uint64_t named = events_named(word);
         *events |= named;
         fault = named == 0 ? refuse_event(word) : NULL;
@@ -95,7 +100,7 @@ void task_free(struct task *task)
 
 static bool is_url(const char *text)
 {
-    return strncmp(text, "http://", 7) == 0 || strncmp(text, "https://", 8) == 0;
+    return strncasecmp(text, "http://", 7) == 0 || strncasecmp(text, "https://", 8) == 0;
 }
 
 const char *url_fault(const char *url)
@@ -186,6 +191,10 @@ static const char *set_exec(struct task *task, const json_t *exec)
     if (count == 0 || count > WORDS_MAX || words[0][0] == '\0') {
         return "exec must be a list of 1 to 64 words, a program and its arguments";
     }
+    if (strpbrk(words[0], " \t") != NULL && access(words[0], F_OK) != 0) {
+        return "exec names no program; separate the program and its arguments, as in "
+               "{ \"/bin/echo\", \"hello\" }";
+    }
     return set_words(task, words, count);
 }
 
@@ -206,6 +215,11 @@ static const char *read_number(const json_t *object, const char *key, double lea
 
 static const char *read_seconds(const json_t *object, const char *key, int64_t *ns)
 {
+    const char *text = json_string_value(json_object_get(object, key));
+    if (text != NULL && spelling_duration(text, ns) && *ns >= 100000000 &&
+        *ns <= INT64_C(86400000000000)) {
+        return NULL;
+    }
     double seconds = (double)*ns / 1e9;
     const char *fault = read_number(object, key, 0.1, 86400, &seconds);
     *ns = llround(seconds * 1e9);
@@ -305,6 +319,28 @@ static const char *read_object(const char *text, const char *(*read)(json_t *obj
 }
 
 // --- The face ------------------------------------------------------------------------------------
+
+const char *task_key_fault(const json_t *object, const char *key)
+{
+    struct task task = {0};
+    uint64_t events = 0;
+    int count = 1;
+    const json_t *value = json_object_get(object, key);
+    const char *fault = NULL;
+    if (strcmp(key, "event") == 0) {
+        fault = read_events(object, &events);
+    } else if (strcmp(key, "exec") == 0) {
+        fault = set_exec(&task, value);
+    } else if (strcmp(key, "http") == 0) {
+        fault = url_fault(json_is_string(value) ? json_string_value(value) : "");
+    } else if (strcmp(key, "rise") == 0 || strcmp(key, "fall") == 0) {
+        fault = read_count(object, key, &count);
+    } else {
+        fault = read_seconds(object, key, &task.timeout_ns);
+    }
+    task_free(&task);
+    return fault;
+}
 
 static const char *read_short_hook(const char *text, struct hook *hook)
 {

@@ -34,6 +34,10 @@ const char *url_fault(const char *url);
 const char *hook_read(const char *text, struct hook *hook);
 const char *check_read(const char *text, struct check *check);
 
+// Returns what is wrong with one key of such an object, or NULL.
+struct json_t;
+const char *task_key_fault(const struct json_t *object, const char *key);
+
 // False: there is no memory. task_free() in either case.
 bool task_copy(const struct task *from, struct task *to);
 void task_free(struct task *task);

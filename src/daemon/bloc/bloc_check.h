@@ -1,0 +1,10 @@
+// SPDX-License-Identifier: MIT
+// Checks the settings for bloc's clients without listening.
+#ifndef DAEMON_BLOC_CHECK_H
+#define DAEMON_BLOC_CHECK_H
+
+#include "daemon/settings/settings.h"
+
+void bloc_check(const struct settings *settings, struct faults *errors);
+
+#endif

@@ -1,0 +1,163 @@
+// SPDX-License-Identifier: MIT
+#include "preflight.h"
+
+#include "daemon/base/secret_file.h"
+#include "daemon/http/listener_check.h"
+#include "daemon/settings/givens.h"
+
+#include "asyncactor/transport.h"
+
+#include <errno.h>
+#include <libgen.h>
+#include <limits.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+// --- Links ---------------------------------------------------------------------------------------
+
+#define NOT_OPENED "not opened"
+
+// Stands in for open() of MQTT and Serf, which connect at once: a second connection with the same
+// client identifier would make the broker drop the running agent.
+static int open_nothing(struct actor_transport **transport,
+                        const struct actor_transport_config *config, char *why, size_t why_size)
+{
+    const char *scheme = config->scheme, *fault = NOT_OPENED;
+    bool has_tls = strcmp(scheme, "mqtts") == 0 || strcmp(scheme, "wss") == 0;
+    (void)transport;
+    if (strcmp(scheme, "serf") == 0 && config->user != NULL) {
+        fault = "a Serf agent has a key, and no users: serf://:KEY@HOST";
+    }
+    for (const struct actor_transport_option *option = config->options; option->key != NULL;
+         option++) {
+        const char *value = option->value;
+        if (strcmp(option->key, "alpn") == 0 && (!has_tls || value[0] == '\0')) {
+            fault = "alpn is the name of a protocol, and goes with mqtts and wss";
+        } else if (strcmp(option->key, "path") == 0 &&
+                   (scheme[0] != 'w' || value[0] != '/' || strpbrk(value, " \r\n") != NULL)) {
+            fault = "a path begins with a slash, has no spaces, and goes with ws and wss";
+        }
+    }
+    snprintf(why, why_size, "%s", fault);
+    return -EINVAL;
+}
+
+// udp and the local bus send nothing until a group is joined, so they are really opened.
+static void check_link(struct actor_link_config *config, const char *url, const char *where,
+                       struct faults *errors)
+{
+    static struct actor_transport_ops stand_in;
+    struct actor_link *link;
+    char scheme[16];
+    snprintf(scheme, sizeof scheme, "%.*s", (int)strcspn(url, ":"), url);
+    const struct actor_transport_ops *ops = actor_transport_find(scheme);
+    if (ops != NULL && strcmp(scheme, "udp") != 0 && strcmp(scheme, "local") != 0) {
+        stand_in = *ops;
+        stand_in.open = open_nothing;
+        actor_link_config_set_transport(config, &stand_in);
+    }
+    if (actor_link_new(&link, config) == ACTOR_OK) {
+        actor_link_free(link);
+    } else if (strcmp(actor_link_config_why(config), NOT_OPENED) != 0) {
+        faults_add(errors, where, "%s", actor_link_config_why(config));
+    }
+}
+
+static void check_links(const struct settings *settings, struct faults *errors)
+{
+    const char *url = givens_text(settings->givens, "transport");
+    check_link(settings->link, url != NULL ? url : "local:", "transport", errors);
+    if (settings->events_to != NULL) {
+        struct actor_link_config *config = actor_link_config_new();
+        actor_link_config_set_url(config, settings->events_to); // actor_link_new() reports a fault
+        check_link(config, settings->events_to, "events-to", errors);
+        actor_link_config_free(config);
+    }
+}
+
+// --- Listeners -----------------------------------------------------------------------------------
+
+static void check_duplicate_listeners(const struct settings *settings, struct faults *errors)
+{
+    const char *places[LISTEN_MAX + 2] = {settings->bloc.place, settings->sync_listen};
+    memcpy(places + 2, settings->listen, (size_t)settings->listen_count * sizeof *places);
+    for (int i = 0; i < settings->listen_count + 2; i++) {
+        for (int j = 0; j < i && places[i] != NULL && strcmp(places[i], "none") != 0; j++) {
+            if (places[j] != NULL && strcmp(places[i], places[j]) == 0) {
+                faults_add(errors, shown_word(places[i]).text, "two listeners have this address");
+            }
+        }
+    }
+}
+
+// --- Files that are used later -------------------------------------------------------------------
+
+static void check_readable(const struct settings *settings, const char *name, bool is_secret,
+                           struct faults *warnings)
+{
+    char secret[4096];
+    const char *path = givens_text(settings->givens, name);
+    if (path == NULL || path[0] == '\0') {
+        return;
+    }
+    const char *fault = is_secret                 ? secret_file_read(path, secret, sizeof secret)
+                        : access(path, R_OK) != 0 ? strerror(errno)
+                                                  : NULL;
+    explicit_bzero(secret, sizeof secret);
+    if (fault != NULL) {
+        faults_add(warnings, name, "cannot read %s: %s", shown_word(path).text, fault);
+    }
+}
+
+static void check_writable(const char *name, const char *path, struct faults *warnings)
+{
+    char copy[PATH_MAX];
+    snprintf(copy, sizeof copy, "%s", path != NULL ? path : "");
+    if (path != NULL && access(path, W_OK) != 0 && access(dirname(copy), W_OK) != 0) {
+        faults_add(warnings, name, "cannot write %s: %s", shown_word(path).text, strerror(errno));
+    }
+}
+
+static void check_program(const char *name, const struct task *task, struct faults *warnings)
+{
+    const char *program = task->words != NULL ? task->words[0] : "";
+    if (strchr(program, '/') != NULL && access(program, X_OK) != 0) {
+        faults_add(warnings, name, "cannot run %s: %s", shown_word(program).text, strerror(errno));
+    }
+}
+
+static void check_group(const struct group_settings *group, struct faults *errors,
+                        struct faults *warnings)
+{
+    char where[80];
+    snprintf(where, sizeof where, "group %s", group->name);
+    if (group->is_strict && actor_strict_config_check(group->strict) != ACTOR_OK) {
+        faults_add(errors, where, "%s", actor_strict_config_why(group->strict));
+    }
+    check_writable(where, group->peers_file, warnings);
+    check_writable(where, group->hosts_file, warnings);
+    for (int i = 0; i < group->hook_count; i++) {
+        check_program(where, &group->hooks[i].task, warnings);
+    }
+    for (int i = 0; i < group->check_count; i++) {
+        check_program(where, &group->checks[i].task, warnings);
+    }
+}
+
+void preflight(const struct settings *settings, struct faults *errors, struct faults *warnings)
+{
+    check_links(settings, errors);
+    listener_check(settings, errors);
+    check_duplicate_listeners(settings, errors);
+    for (int i = 0; i < settings->group_count; i++) {
+        check_group(&settings->groups[i], errors, warnings);
+    }
+    check_readable(settings, "password-file", true, warnings);
+    check_readable(settings, "redis-password-file", true, warnings);
+    check_readable(settings, "token-file", true, warnings);
+    check_readable(settings, "ca", false, warnings);
+    check_readable(settings, "cert", false, warnings);
+    check_readable(settings, "key", false, warnings);
+}

@@ -1,0 +1,30 @@
+// SPDX-License-Identifier: MIT
+// Checks the configuration of a strict member without opening its store or listening.
+#include "place.h"
+#include "store.h"
+#include "strict_config.h"
+#include "wire.h"
+
+#include <stdio.h>
+#include <string.h>
+
+int actor_strict_config_check(struct actor_strict_config *config)
+{
+    struct place place;
+    char *why = config->why;
+    if (config->store[0] != '\0' && !store_check(config->store, why, sizeof config->why)) {
+        return ACTOR_EIO;
+    }
+    if (config->listen[0] == '\0') {
+        return ACTOR_OK;
+    }
+    if (!wire_read_place(&place, config->listen, config->has_key, why, sizeof config->why)) {
+        return ACTOR_EINVAL;
+    }
+    int error = place_probe(&place);
+    if (error != 0) {
+        snprintf(why, sizeof config->why, "cannot listen at %s: %s", config->listen,
+                 strerror(error));
+    }
+    return error == 0 ? ACTOR_OK : ACTOR_EIO;
+}

@@ -1,0 +1,112 @@
+# SPDX-License-Identifier: MIT
+"""actord --check, the limits of configuration files, and secret files as editors save them."""
+import os
+import socket
+import subprocess
+
+from cases import case
+from clock import check, deadline
+from ctl import ACTORCTL, require_ctl
+from processes import ACTORD
+from world import World
+
+KEY = "AB" * 32
+
+
+def run(world: World, text: str, *options: str) -> subprocess.CompletedProcess:
+    (world.dir / "a.conf").write_text(text + "\n")
+    return subprocess.run([ACTORD, "-c", "a.conf", *options], cwd=world.dir, capture_output=True, text=True,
+                          env={**os.environ, "XDG_RUNTIME_DIR": str(world.dir)}, timeout=deadline(10), check=False)
+
+
+@case(seconds=3)
+def check_agrees_with_start(world: World) -> None:
+    """What the start refuses, --check refuses with the same cause."""
+    (world.dir / "short").write_text("abcd\n")
+    for text, cause in {
+        "listen = 8080": "must be HOST:PORT",
+        "listen = no/a.sock": "No such file",
+        "listen = ./short": "cannot listen there",
+        "listen = { ./a.sock, ./a.sock }": "a.sock",
+        "sync-listen = 127.0.0.1": "must be HOST:PORT",
+        "bloc = 8989": "must be HOST:PORT",
+        "bloc = 127.0.0.1:8989 bloc-settle = 1": "must be at least",
+        "key-file = short": "64 hexadecimal digits",
+        "key-file = no/key": "no/key: No such file",
+        "key-file = .": "Is a directory",
+        "transport = udp://127.0.0.1": "URL udp",
+        "transport = mqtt://127.0.0.1:1?colour=red": "colour",
+        "transport = mqtt://127.0.0.1:1?alpn=x": "alpn is the name of a protocol",
+        "transport = mqtt://127.0.0.1:1?path=/x": "a path begins with a slash",
+        "transport = serf://me@127.0.0.1:1": "no users",
+        "events-to = mqtt://": "the host is missing",
+        "strict = no/g.db": "No such file",
+        "strict = short": "a file of another program",
+        "strict = none strict-key = no/key": "no/key: No such file",
+        "strict = none strict-listen = 7000": "is no place",
+        "strict = none strict-listen = 0.0.0.0:7000": "needs a key",
+        "strict = none strict-listen = unix:no/s": "No such file",
+    }.items():
+        for options in ((), ("--check",)):
+            done = run(world, text, *options)
+            check(done.returncode != 0 and cause in done.stderr, f"{text} {options}: {done.returncode} {done.stderr}")
+
+
+@case(seconds=1)
+def check_has_no_effects(world: World) -> None:
+    """--check accepts a port in use, connects to no broker, creates no file and prints no password."""
+    with socket.create_server(("127.0.0.1", 0)) as server:
+        place = f"127.0.0.1:{server.getsockname()[1]}"
+        done = run(world, f"transport = TCP://me:secret@{place}\nlisten = {place}\ntoken-file = no/token\n"
+                   "cycle = 1m\ngroup g { strict = g.db cycle = 20s peers = p.json }", "--check")
+        check(done.returncode == 0, done.stderr)
+        server.setblocking(False)
+        try:
+            server.accept()[0].close()
+            check(False, "--check has connected to the broker")
+        except BlockingIOError:
+            pass
+    check(f"transport = mqtt://me:***@{place}\n" in done.stdout and "cycle = 20\n" in done.stdout
+          and "cycle = 60" not in done.stdout, done.stdout)
+    check("warning: token-file: cannot read no/token: No such file" in done.stderr, done.stderr)
+    check(not [*world.dir.glob("g.db*"), *world.dir.glob("p.json*")], "--check has created a file")
+
+
+@case(seconds=2)
+def configuration_limits(world: World) -> None:
+    """Too many groups, include loops, pipes and missing files are errors; an empty file gets a warning."""
+    os.mkfifo(world.dir / "pipe")
+    (world.dir / "d").mkdir()
+    for number in range(8):
+        (world.dir / f"d/{number}.conf").write_text("include(*.conf)\n")
+    groups = "".join(f"group g{number} {{ }}\n" for number in range(65))
+    for text, cause in {groups: "g64: at most 64 groups", "include(d/0.conf)": "files include each other",
+                        "include(pipe)": "must be a regular file",
+                        "# comment\ninclude(no.conf)": "a.conf:2: cannot read no.conf: No such file"}.items():
+        done = run(world, text, "--check")
+        check(done.returncode == 2 and cause in done.stderr, f"{cause}: {done.stderr}")
+    done = run(world, groups, "--check", "-g", "g64")
+    check(done.returncode == 0 and not done.stderr, f"one of 65 groups cannot be selected: {done.stderr}")
+    (world.dir / "empty").touch()
+    node = world.spawn("a", ["env", f"XDG_RUNTIME_DIR={world.dir}", str(ACTORD), "-c", str(world.dir / "empty")])
+    world.await_word(node, "no group and no transport are configured")
+
+
+@case(seconds=3)
+def secret_files_as_saved(world: World) -> None:
+    """A byte order mark, CR LF and a trailing blank do not change a key or a token."""
+    require_ctl()
+    for name, text in (("saved.key", f"\ufeff{KEY} \r\n"), ("saved.token", "\ufeffword \r\n"), ("token", "word\n"),
+                       ("wrong", "other\n")):
+        (world.dir / name).write_bytes(text.encode())
+    done = run(world, "strict = none strict-key = saved.key", "--check")
+    check(done.returncode == 0, done.stderr)
+    with socket.create_server(("127.0.0.1", 0)) as server:
+        place = f"127.0.0.1:{server.getsockname()[1]}"
+    world.node("a", "--listen", place, "--token-file", str(world.dir / "saved.token"),
+               "--key-file", str(world.dir / "saved.key"))
+    world.await_event("tag", 10)
+    for name, is_accepted in (("token", True), ("saved.token", True), ("wrong", False)):
+        done = subprocess.run([ACTORCTL, "-s", place, "--token-file", world.dir / name, "enable"],
+                              capture_output=True, text=True, timeout=deadline(10), check=False)
+        check((done.returncode == 0) == is_accepted, f"{name}: {done.stderr}")
