@@ -13,6 +13,7 @@ import tempfile
 import threading
 import time
 
+import address
 import builds
 import targets
 import trials
@@ -102,7 +103,7 @@ def run_cells(setup: Setup, options: argparse.Namespace) -> bool:
     if options.mode == "sample":
         cells = [cell for cell in cells if cell.name in SAMPLE]
     else:  # the slow cells start first
-        slow = trials.comparisons() if options.mode == "long" else []
+        slow = trials.comparisons() + address.cells() if options.mode == "long" else []
         cells = slow + trials.upgrades() + cells
     cells = [cell for cell in cells if re.search(options.k, cell.name)]
     if not cells:
@@ -118,7 +119,7 @@ def run_cells(setup: Setup, options: argparse.Namespace) -> bool:
     rerun_misses(setup, results, phases)
     passed = report(cells, results)
     if options.mode == "long":
-        for target in targets.judge(results):
+        for target in (*targets.judge(results), *address.judge(results)):
             passed &= verdict(*target)
     return passed
 
