@@ -4,9 +4,9 @@
 #include "lead.h"
 #include "voters.h"
 
-// The majorities of lists that differ in one vote overlap. So the list before has to be committed;
-// and something of this term, since the one before may be another in a log that an earlier leader
-// has left.
+// The majorities of two configurations overlap only if they differ by at most one voter, so the
+// previous change must be committed. An entry of this term must be committed too, because another
+// member's log may hold a competing uncommitted change from an earlier leader.
 static bool may_change(const struct raft *r)
 {
     return lead_is_sure(r) && r->committed >= r->roll.index && r->transfer.to == 0;

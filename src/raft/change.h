@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// Q7: members change one at a time.
+// Q7: membership changes, one member at a time.
 #ifndef RAFT_CHANGE_H
 #define RAFT_CHANGE_H
 

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: MIT
-// Up to where the log is committed: no member will ever have another entry there.
+// The commit index: no member will ever replace an entry at or below this index.
 #ifndef RAFT_COMMIT_H
 #define RAFT_COMMIT_H
 
 #include "state.h"
 
-void commit_to(struct raft *r, uint64_t index); // never back
+void commit_to(struct raft *r, uint64_t index); // never lowers the commit index
 
 #endif

@@ -4,8 +4,7 @@
 #include <assert.h>
 #include <string.h>
 
-// Each entry takes a byte at least, so that the ring's end meets its beginning only when it is
-// empty.
+// An entry occupies at least one byte, so the ring's end equals its start only if the log is empty.
 static uint32_t size_of(uint32_t len)
 {
     return len > 0 ? len : 1;
@@ -50,7 +49,7 @@ struct raft_entry entries_get(const struct entries *log, uint64_t index)
                                .data = log->bytes + head->at};
 }
 
-// Where so many bytes have room in one piece; `bytes_max`: nowhere.
+// Returns the offset of `size` contiguous free bytes, or `bytes_max` if there is no such space.
 static uint32_t place_for(const struct entries *log, uint32_t size)
 {
     if (log->last == log->base) {

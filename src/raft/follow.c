@@ -17,7 +17,7 @@ static void report_paradox(struct raft_effects *fx, const char *text)
     emit(fx, RAFT_PARADOX)->text = text;
 }
 
-// In a new term only what is committed is known to be in the leader's log.
+// Accepts the sender as leader. Under a new leader, only committed entries are known to match.
 static bool hear_leader(struct raft *r, const struct raft_message *m, struct raft_effects *fx)
 {
     if (r->term.office == LEADS) {
@@ -32,7 +32,7 @@ static bool hear_leader(struct raft *r, const struct raft_message *m, struct raf
     return true;
 }
 
-// --- What it has in common with the leader -------------------------------------------------------
+// --- Log matching --------------------------------------------------------------------------------
 
 static void refuse(const struct raft *r, const struct raft_message *m, struct raft_effects *fx)
 {
@@ -58,7 +58,8 @@ static bool is_same_before(const struct raft *r, const struct raft_message *m)
     return m->index <= r->committed || entries_term(&r->keep.log, m->index) == m->index_term;
 }
 
-// Adds one entry at its place. Returns whether it is there now.
+// Stores one entry at `index`, truncating a conflicting suffix. Returns whether the log now has the
+// entry.
 static bool take_entry(struct raft *r, uint64_t index, const struct raft_entry *entry,
                        struct raft_effects *fx)
 {
@@ -75,7 +76,7 @@ static bool take_entry(struct raft *r, uint64_t index, const struct raft_entry *
         roll_cut(r);
     }
     if (!entries_has_room(log, entry->len, false)) {
-        return false; // until a snapshot is stored; it is sent again
+        return false; // full until the next snapshot; the leader will resend the entry
     }
     keep_append(r, entry);
     roll_appended(r);
@@ -96,7 +97,7 @@ void follow_append(struct raft *r, const struct raft_message *m, struct raft_eff
         same++;
     }
     r->matched = same > r->matched ? same : r->matched;
-    // Q8: beyond what was compared this log may have other entries.
+    // Q8: entries beyond the range just compared may differ from the leader's.
     commit_to(r, m->commit < same ? m->commit : same);
     term_fit_roll(r);
     if (m->round_ns != 0 && (m->count == 0 || r->keep.stored >= r->matched)) {
@@ -113,7 +114,7 @@ void follow_stored(struct raft *r, struct raft_effects *fx)
     }
 }
 
-// --- Q8 ------------------------------------------------------------------------------------------
+// --- Snapshots (Q8) ------------------------------------------------------------------------------
 
 void follow_snapshot(struct raft *r, const struct raft_message *m,
                      const struct raft_snapshot *snapshot, struct raft_effects *fx)
@@ -124,7 +125,7 @@ void follow_snapshot(struct raft *r, const struct raft_message *m,
     const struct entries *log = &r->keep.log;
     if (snapshot->index > r->committed && snapshot->index <= log->last &&
         entries_term(log, snapshot->index) == snapshot->term) {
-        commit_to(r, snapshot->index); // it has all of it
+        commit_to(r, snapshot->index); // the log already has every entry that the snapshot covers
     } else if (snapshot->index > r->committed) {
         keep_reset(r, snapshot->index, snapshot->term);
         roll_reset(r, snapshot);

@@ -47,8 +47,8 @@ void keep_drop(struct raft *r, uint64_t index)
     r->keep.stored = r->keep.stored > index ? r->keep.stored : index;
 }
 
-// A transaction that began before entries were taken back tells nothing of those that are there
-// now.
+// A transaction that started before a truncation wrote entries that may have been replaced, so its
+// `last` is ignored.
 void keep_stored(struct raft *r, const struct raft_save *save)
 {
     assert(save->seq <= r->keep.seq);

@@ -1,18 +1,24 @@
 // SPDX-License-Identifier: MIT
-// Q1: what this member must not forget, and how much of it is durable.
+// Q1: tracks changes to the persistent state (term, vote and log) and which changes are durable.
 #ifndef RAFT_KEEP_H
 #define RAFT_KEEP_H
 
 #include "state.h"
 
 void keep_init(struct raft *r, const struct raft_saved *saved);
-void keep_restore(struct raft *r, const struct raft_entry *entry); // it comes from the store
+// Appends an entry loaded from the store, which is durable already.
+void keep_restore(struct raft *r, const struct raft_entry *entry);
 
-void keep_promise(struct raft *r);                                // the term or the vote is another
-void keep_append(struct raft *r, const struct raft_entry *entry); // there is room
-void keep_cut(struct raft *r, uint64_t last); // the entries behind it were not to be
-void keep_reset(struct raft *r, uint64_t index, uint64_t term); // a snapshot takes the place of all
-void keep_drop(struct raft *r, uint64_t index); // a durable snapshot stands for all up to it
+// Records a change of the term or the vote.
+void keep_promise(struct raft *r);
+// Requires entries_has_room().
+void keep_append(struct raft *r, const struct raft_entry *entry);
+// Truncates the log after `last`.
+void keep_cut(struct raft *r, uint64_t last);
+// Discards the whole log in favour of a snapshot received from the leader.
+void keep_reset(struct raft *r, uint64_t index, uint64_t term);
+// Compacts the log up to `index`, which a durable snapshot covers.
+void keep_drop(struct raft *r, uint64_t index);
 
 void keep_stored(struct raft *r, const struct raft_save *save);
 

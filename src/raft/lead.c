@@ -10,10 +10,10 @@
 
 #include <assert.h>
 
-// What each entry takes of a message besides its bytes.
+// Overhead of each entry in an append message.
 enum { ENTRY_HEAD_BYTES = 16 };
 
-// Sent and not yet answered, for one peer.
+// Flow control: at most this many full appends may be unacknowledged per peer.
 enum { WINDOW_MESSAGES = 4 };
 
 static int64_t beat_ns(const struct raft *r)
@@ -43,7 +43,7 @@ const struct peer *lead_peer(const struct raft *r, uint64_t id)
     return NULL;
 }
 
-// Asks with the log's last entry where the logs are the same.
+// Starts searching for the peer's match index with an append that begins at `next`.
 static void probe(struct peer *peer, uint64_t next)
 {
     peer->mode = MODE_PROBE;
@@ -82,7 +82,7 @@ void lead_append(struct raft *r, const struct raft_entry *entry)
 
 void lead_begin(struct raft *r)
 {
-    int64_t round_ns = r->lead.round_ns; // it never goes back
+    int64_t round_ns = r->lead.round_ns; // round times must never decrease, even across terms
     term_lead(r);
     r->lead = (struct lead){.began_ns = r->now_ns, .round_ns = round_ns, .due_ns = r->now_ns};
     lead_fit_roll(r);
@@ -90,7 +90,7 @@ void lead_begin(struct raft *r)
     r->lead.first = r->keep.log.last;
 }
 
-// --- What they answer ----------------------------------------------------------------------------
+// --- Append responses ----------------------------------------------------------------------------
 
 static void refused(struct raft *r, struct peer *peer, const struct raft_message *m)
 {
@@ -104,7 +104,8 @@ static void refused(struct raft *r, struct peer *peer, const struct raft_message
     r->lead.has_news = true;
 }
 
-// What it has may be committed by now, for others were faster.
+// Returns whether the peer has entries that were committed since its last commit index update,
+// which happens when faster peers formed the majority.
 static bool is_behind(const struct raft *r, const struct peer *peer)
 {
     return peer->told < r->committed && peer->told < peer->match;
@@ -125,8 +126,8 @@ static void accepted(struct raft *r, struct peer *peer, uint64_t index)
     r->lead.has_news |= peer->next <= r->keep.log.last || is_behind(r, peer);
 }
 
-// Q5: a round counts when a majority has answered it. Lists that follow each other have majorities
-// that overlap, so that it goes on to count.
+// Q5: finds the latest heartbeat round that a majority has acknowledged. The round stays valid
+// after a membership change, because the majorities of consecutive configurations overlap.
 static void agree_on_round(struct raft *r)
 {
     uint64_t rounds[RAFT_VOTERS_MAX];
@@ -179,7 +180,7 @@ void lead_lost(struct raft *r, uint64_t id)
     }
 }
 
-// --- What is committed ---------------------------------------------------------------------------
+// --- Commit index --------------------------------------------------------------------------------
 
 static void say_farewell(struct raft *r, struct raft_effects *fx)
 {
@@ -189,7 +190,8 @@ static void say_farewell(struct raft *r, struct raft_effects *fx)
     }
 }
 
-// Q8. Entries of earlier terms are never counted: they are committed with the first of this one.
+// Q8: entries of earlier terms are never committed by counting replicas. They commit together with
+// the first entry of this term.
 void lead_count(struct raft *r, struct raft_effects *fx)
 {
     uint64_t stored[RAFT_VOTERS_MAX];
@@ -209,14 +211,14 @@ void lead_count(struct raft *r, struct raft_effects *fx)
     }
 }
 
-// --- What is sent --------------------------------------------------------------------------------
+// --- Sending -------------------------------------------------------------------------------------
 
 void lead_want_round(struct raft *r)
 {
     r->lead.due_ns = r->now_ns;
 }
 
-// Rounds are told apart by their time.
+// A round is identified by its start time, so round times must strictly increase.
 bool lead_start_round(struct raft *r)
 {
     if (r->now_ns < r->lead.due_ns) {
@@ -225,7 +227,7 @@ bool lead_start_round(struct raft *r)
     r->lead.round_ns = r->now_ns > r->lead.round_ns ? r->now_ns : r->lead.round_ns + 1;
     r->lead.due_ns = r->now_ns + beat_ns(r);
     r->lead.has_news = true;
-    agree_on_round(r); // this member is the only voter
+    agree_on_round(r); // a sole voter is its own majority
     return true;
 }
 
@@ -240,7 +242,8 @@ static struct raft_message *emit_append(const struct raft *r, struct raft_effect
     return m;
 }
 
-// What the peer is known to have is never refused, and so always answered at once.
+// A heartbeat refers to an entry that the peer is known to have, so the peer never rejects the
+// heartbeat and can respond at once.
 static void send_beat(const struct raft *r, struct peer *peer, bool wants_answer,
                       struct raft_effects *fx)
 {
@@ -250,7 +253,7 @@ static void send_beat(const struct raft *r, struct peer *peer, bool wants_answer
     peer->told = r->committed < index ? r->committed : index;
 }
 
-// Entries from `next` on that fit into a message: one at least, if there is any.
+// Returns how many entries from `next` fit in one message; at least 1 unless there are none.
 static uint32_t fitting(const struct raft *r, uint64_t next)
 {
     uint32_t count = 0, bytes = 0;
@@ -269,16 +272,18 @@ static void send_entries(const struct raft *r, struct peer *peer, struct raft_ef
     struct raft_message *m = emit_append(r, fx, peer, peer->next - 1);
     m->count = fitting(r, peer->next);
     if (peer->mode == MODE_STREAM && peer->next == peer->match + 1) {
-        peer->moved_ns = r->now_ns; // nothing was under way
+        // Nothing was in flight, so the retransmission timeout starts now.
+        peer->moved_ns = r->now_ns;
     } else if (peer->mode == MODE_PROBE) {
         peer->moved_ns = r->now_ns;
-        return; // `next` moves with the answer
+        return; // `next` advances only with the response
     }
     peer->next += m->count;
     peer->told = r->committed < peer->next ? r->committed : peer->next - 1;
 }
 
-// Whether the peer can take entries now. What was under way for long is sent again.
+// Returns whether entries may be sent to the peer now. After T/2 without progress, the peer returns
+// to probing and the unacknowledged entries are resent.
 static bool is_open(const struct raft *r, struct peer *peer)
 {
     const struct entries *log = &r->keep.log;
@@ -318,8 +323,8 @@ static void send_to(const struct raft *r, struct peer *peer, bool round, struct 
     }
 }
 
-// One message with entries for each peer, and its beat if a round begins. What does not fit leaves
-// at the next timer, which is then due at once.
+// Sends each peer at most one append with entries, plus a heartbeat if a round is starting.
+// Remaining entries make the next timer due immediately.
 void lead_send(struct raft *r, bool round, struct raft_effects *fx)
 {
     if (!r->lead.has_news) {
@@ -333,14 +338,14 @@ void lead_send(struct raft *r, bool round, struct raft_effects *fx)
     }
 }
 
-// --- Whether it still leads ----------------------------------------------------------------------
+// --- Lease and quorum check ----------------------------------------------------------------------
 
 bool lead_is_sure(const struct raft *r)
 {
     return r->term.office == LEADS && r->committed >= r->lead.first;
 }
 
-// Q5. Clocks may run 5 % too fast or too slow: 0.9 / 0.95 < 1 / 1.05.
+// Q5: the lease lasts 0.9 T, which tolerates a clock rate error of 5 %: 0.9 / 0.95 < 1 / 1.05.
 int64_t lead_lease_ns(const struct raft *r)
 {
     bool has_agreed = r->lead.agreed_ns > 0;

@@ -24,7 +24,7 @@ static void tag(struct raft *r, enum raft_effect_type type, struct raft_effects 
     emit(fx, type)->until_ns = r->told.until_ns;
 }
 
-// A third of T is won at least before a tag is renewed, so that it is three times a T.
+// A renewal is reported only when the lease has grown by 0.3 T, so about three times per T.
 static void tell_tag(struct raft *r, struct raft_effects *fx)
 {
     bool may_act = lead_is_sure(r) && !r->transfer.is_asked && lead_lease_ns(r) > r->now_ns;

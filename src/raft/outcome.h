@@ -1,11 +1,14 @@
 // SPDX-License-Identifier: MIT
-// What the program is told: the difference between what was told last and what is so now.
+// Notifies the application of changes to the lease, the leader and the membership, by comparing the
+// current state with the state last reported.
 #ifndef RAFT_OUTCOME_H
 #define RAFT_OUTCOME_H
 
 #include "state.h"
 
-void outcome_expire(struct raft *r, struct raft_effects *fx); // Q5: first of all in a step
-void outcome_tell(struct raft *r, struct raft_effects *fx);   // last of all
+// Q5: reports an expired lease. Must run first in a step.
+void outcome_expire(struct raft *r, struct raft_effects *fx);
+// Reports all other changes. Must run last in a step.
+void outcome_tell(struct raft *r, struct raft_effects *fx);
 
 #endif

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// The door: inputs in, effects out, and the one deadline.
+// The entry point of Raft: dispatches inputs, runs the timers and computes the next deadline.
 #include "raft.h"
 
 #include "change.h"
@@ -20,7 +20,7 @@
 
 // --- Messages ------------------------------------------------------------------------------------
 
-// Whether the entries can be those of a log: terms do not fall, and lists of members can be read.
+// Checks that the entries can form a log: terms never decrease, and configurations can be decoded.
 static bool has_sane_append(const struct raft_message *m)
 {
     struct raft_members members;
@@ -39,7 +39,7 @@ static bool has_sane_append(const struct raft_message *m)
     return true;
 }
 
-// A member that has just come is in no term yet; it can say only whether another may stand.
+// Term 0 is valid only in a vote response: a new member has no term yet but can answer a pre-vote.
 static bool is_sane(const struct raft *r, const struct raft_message *m)
 {
     return m->from != 0 && m->from != r->config.id && m->to == r->config.id &&
@@ -49,7 +49,7 @@ static bool is_sane(const struct raft *r, const struct raft_message *m)
            (m->type != RAFT_APPEND || has_sane_append(m));
 }
 
-// Whoever says something in an earlier term learns of the present one by an answer.
+// Rejects an append from a stale term, so that its sender learns the current term.
 static void answer_old(const struct raft *r, const struct raft_message *m, struct raft_effects *fx)
 {
     if (m->type == RAFT_APPEND) {
@@ -57,7 +57,7 @@ static void answer_old(const struct raft *r, const struct raft_message *m, struc
     }
 }
 
-// Q10. A leader that still takes this member for one is heard afterwards, and counts.
+// Q10. A later append from a leader that still lists this member reverses the removal.
 static void hear_farewell(struct raft *r, const struct raft_message *m)
 {
     if (m->index > r->roll.index || voters_find(&r->roll.members, r->config.id) == NULL) {
@@ -92,8 +92,8 @@ static void hear(struct raft *r, const struct raft_message *m, struct raft_effec
     }
 }
 
-// Q1: the later term counts. Returns whether the message is of the present one, or an answer to a
-// question (Q2), for which the voter's term need not be.
+// Q1: adopts a higher term. Returns whether to process the message: a stale term is accepted only
+// in a pre-vote response (Q2), because the voter's term may lag.
 static bool enter_term(struct raft *r, const struct raft_message *m, struct raft_effects *fx)
 {
     if (m->term < r->term.number) {
@@ -125,7 +125,7 @@ static void on_snapshot(struct raft *r, const struct raft_input *input, struct r
     }
 }
 
-// --- Calls ---------------------------------------------------------------------------------------
+// --- Proposals -----------------------------------------------------------------------------------
 
 static enum raft_refusal take_call(struct raft *r, const struct raft_entry *entry)
 {
@@ -153,7 +153,7 @@ static void on_stored(struct raft *r, const struct raft_save *save, struct raft_
     }
 }
 
-// What the program's snapshot stands for is committed, and applied.
+// A snapshot covers only entries that are committed and applied.
 static void on_compact(struct raft *r, uint64_t index)
 {
     assert(index <= r->committed);
@@ -204,7 +204,7 @@ static void handle(struct raft *r, const struct raft_input *input, struct raft_e
         }
         return;
     case RAFT_IN_STOP:
-        if (r->term.office == LEADS) { // what it has sent before is read before
+        if (r->term.office == LEADS) { // pending entries must arrive before RAFT_TIMEOUT_NOW
             lead_send(r, false, fx);
             transfer_leave(r, RAFT_END_TRANSFER, fx);
         }
@@ -212,7 +212,7 @@ static void handle(struct raft *r, const struct raft_input *input, struct raft_e
     }
 }
 
-// --- The door ------------------------------------------------------------------------------------
+// --- Interface -----------------------------------------------------------------------------------
 
 static void run_timers(struct raft *r, struct raft_effects *fx)
 {

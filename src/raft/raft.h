@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: MIT
-// One member's part in a cluster that decides by majority: Raft (Ongaro, "Consensus: Bridging
-// Theory and Practice", 2014), with pre-vote, leases, and members that change one vote at a time.
-// Pure: time and chance come in, effects go out as data, and nothing is allocated.
-// doc/strict.md has the rules, Q1 to Q10, that the code cites.
+// The Raft state machine of one cluster member (Ongaro, "Consensus: Bridging Theory and Practice",
+// 2014), with pre-vote, leader leases and single-server membership changes. The module is pure:
+// time and randomness are passed in, effects are returned as data, and nothing is allocated.
+// doc/strict.md defines the rules Q1 to Q10 that the comments cite. T is the election timeout.
 #ifndef RAFT_RAFT_H
 #define RAFT_RAFT_H
 
@@ -10,22 +10,22 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#define RAFT_NEVER INT64_MAX // a deadline that is not set
+#define RAFT_NEVER INT64_MAX // no deadline is set
 
 enum {
     RAFT_VOTERS_MAX = 7,
-    RAFT_MEMBERS_MAX = RAFT_VOTERS_MAX + 64, // with those that only observe
-    RAFT_ENTRY_MAX = 128 * 1024,             // bytes of an entry
+    RAFT_MEMBERS_MAX = RAFT_VOTERS_MAX + 64, // voters and observers
+    RAFT_ENTRY_MAX = 128 * 1024,             // maximum payload of a log entry, in bytes
 };
 
-// Terms, indexes and what else is counted stay below it; whoever says more is not believed.
+// Exclusive upper bound of terms and log indexes. Messages with larger values are dropped.
 #define RAFT_NUMBER_MAX (UINT64_C(1) << 53)
 
 struct raft;
 
 struct raft_member {
-    uint64_t id; // random, of its store; never 0
-    bool votes;  // else it observes
+    uint64_t id; // random, chosen when the member's store is created; never 0
+    bool votes;  // false: an observer (non-voting member)
 };
 
 struct raft_members {
@@ -34,9 +34,9 @@ struct raft_members {
 };
 
 enum raft_kind {
-    RAFT_COMMAND, // the program's
-    RAFT_NOOP,    // a leader's first
-    RAFT_MEMBERS, // who is a member from now on
+    RAFT_COMMAND, // an application command
+    RAFT_NOOP,    // the first entry of a leader's term
+    RAFT_MEMBERS, // a new configuration (member list)
 };
 
 struct raft_entry {
@@ -46,82 +46,91 @@ struct raft_entry {
     const uint8_t *data;
 };
 
-// A state of the program, and what it stands for: all entries up to `index`.
+// Metadata of an application snapshot, which covers all log entries up to `index`.
 struct raft_snapshot {
     uint64_t index, term;
-    struct raft_members members; // as of that entry
+    struct raft_members members; // the configuration at `index`
 };
 
 struct raft_config {
     uint64_t id;
-    int64_t election_ns; // T: whoever has heard no leader for so long may have another one (Q3)
-    // Memory of the log, the caller's: an array of `heads_max` (raft_head_bytes() each), and bytes.
+    // Election timeout T: a member grants no vote for this long after hearing from a leader (Q3).
+    int64_t election_ns;
+    // Caller-owned memory for the log: `heads_max` entry headers of raft_head_bytes() each, and a
+    // payload buffer of `bytes_max` bytes.
     void *heads;
     uint32_t heads_max;
     uint8_t *bytes;
     uint32_t bytes_max;
-    uint32_t append_max; // bytes of entries in one message that has several, with 16 for each
-    uint32_t (*draw)(void *context); // an even one, from 0 to 2^32 - 1
+    // Size limit of a batch of entries in one append, counting 16 bytes of overhead per entry. A
+    // single entry may exceed the limit.
+    uint32_t append_max;
+    uint32_t (*draw)(void *context); // returns a uniform random number in [0, 2^32 - 1]
     void *draw_context;
 };
 
-// What a member has in its store. A new one has nothing: all is 0.
+// The persistent state loaded from the store. Term, vote and snapshot are zero for a new member.
 struct raft_saved {
     uint64_t term, vote;
     struct raft_snapshot snapshot;
-    bool is_new; // the store was made just now, so that no leader has ever heard this member (Q4)
+    // The store was just created, so this member cannot have backed a leader's lease (Q4).
+    bool is_new;
 };
 
 // --- Messages ------------------------------------------------------------------------------------
 
 enum raft_message_type {
-    RAFT_ASK_VOTE,    // index, index_term: the sender's last entry; round_ns
-    RAFT_VOTE,        // ok; round_ns of the question
-    RAFT_APPEND,      // index, index_term: the entry before; commit, round_ns, count, entries
-    RAFT_ANSWER,      // to that. ok: stored up to index. Else `index` was refused, index_hint and
-                      // index_term say up to where the logs may be the same
-    RAFT_TIMEOUT_NOW, // stand for election at once: the leader wants you to follow it
-    RAFT_FAREWELL,    // you are no member as of the entry `index`
+    RAFT_ASK_VOTE, // RequestVote. index, index_term: the sender's last entry; round_ns
+    RAFT_VOTE,     // RequestVote response. ok; round_ns is copied from the request
+    // AppendEntries. index, index_term: the preceding entry; commit, round_ns, count, entries.
+    RAFT_APPEND,
+    // AppendEntries response. If ok, the log is stored up to `index`. Otherwise the append at
+    // `index` was rejected, and index_hint and index_term name the last entry at which the logs may
+    // match.
+    RAFT_ANSWER,
+    RAFT_TIMEOUT_NOW, // leadership transfer: the receiver must start an election at once
+    RAFT_FAREWELL,    // the receiver is not a member of the configuration at entry `index`
     RAFT_MESSAGE_TYPES,
 };
 
 struct raft_message {
     enum raft_message_type type;
     uint64_t from, to;
-    uint64_t term; // the sender's; of a question before an election, the one that it would begin
+    uint64_t term; // the sender's term; in a pre-vote request, the term that the sender would start
     uint64_t index, index_term, index_hint;
     uint64_t commit;
-    // The leader's clock when it sent this round, or the candidate's when it asked; comes back with
-    // the answer. 0 in an append: no answer is wanted.
+    // The sender's clock at the start of the heartbeat round or vote request; the response echoes
+    // the value. An append with 0 requests no response.
     int64_t round_ns;
     bool ok;
-    bool pre;         // Q2: only asks
-    bool by_transfer; // Q9: the leader wants it
-    uint32_t count;   // entries from index + 1 on: raft_entry() has them when this is sent
-    const struct raft_entry *entries; // when it is heard
+    bool pre;         // Q2: a pre-vote, which does not change the receiver's state
+    bool by_transfer; // Q9: the election is part of a leadership transfer
+    uint32_t count;   // number of entries from index + 1; the sender gets them from raft_entry()
+    const struct raft_entry *entries; // set only in received messages
 };
 
-// --- In ------------------------------------------------------------------------------------------
+// --- Inputs --------------------------------------------------------------------------------------
 
 enum raft_input_type {
-    RAFT_IN_TIMER,    // the deadline has come; harmless when it has not
-    RAFT_IN_MESSAGE,  // message
-    RAFT_IN_STORED,   // save: what raft_unsaved() gave is durable
-    RAFT_IN_CALL,     // entry: a command, for the log
-    RAFT_IN_READ,     // ticket: is this member still the leader? Tickets grow by one
-    RAFT_IN_CHANGE,   // change
-    RAFT_IN_TRANSFER, // id: another voter is to lead; 0: whoever is best
-    RAFT_IN_SNAPSHOT, // message (an append without entries), snapshot: the leader's has arrived
-    RAFT_IN_SENT,     // id: the snapshot for this member has left, or could not
-    RAFT_IN_COMPACT,  // index: a snapshot that stands for all up to there is durable
-    RAFT_IN_LOST,     // id: the connection to this member is; what was under way may be, too
-    RAFT_IN_GONE,     // id: a hint that this member has ended
-    RAFT_IN_STOP,     // this member ends: if it leads, another is to follow at once
+    RAFT_IN_TIMER,    // the deadline has passed; an early timer is harmless
+    RAFT_IN_MESSAGE,  // message: received from another member
+    RAFT_IN_STORED,   // save: the changes reported by raft_unsaved() are durable
+    RAFT_IN_CALL,     // entry: propose a command
+    RAFT_IN_READ,     // ticket: confirm leadership for a read; tickets increase by one
+    RAFT_IN_CHANGE,   // change: propose a membership change
+    RAFT_IN_TRANSFER, // id: transfer leadership to this voter; 0: to the most up-to-date voter
+    // The leader's `snapshot` has arrived; `message` is an append without entries.
+    RAFT_IN_SNAPSHOT,
+    RAFT_IN_SENT,    // id: sending the snapshot to this member has finished or failed
+    RAFT_IN_COMPACT, // index: a snapshot that covers the log up to this index is durable
+    RAFT_IN_LOST,    // id: the connection to this member broke; messages in flight may be lost
+    RAFT_IN_GONE,    // id: a presence notification reports that this member has terminated
+    RAFT_IN_STOP,    // this member is shutting down; a leader transfers leadership at once
 };
 
-// What the pump is to write, in one transaction: the term and the vote as they are, and the entries
-// `from` to `last` in place of all that the store has from there on. It may write fewer of them,
-// and say so by a lower `last`.
+// Changes that the caller must persist in one transaction: the current term and vote, and the
+// entries `from` to `last`, which replace all stored entries from `from` on. The caller may write
+// fewer entries and report that by lowering `last`.
 struct raft_save {
     uint64_t seq;
     uint64_t from, last;
@@ -131,7 +140,7 @@ enum raft_role { RAFT_VOTER, RAFT_OBSERVER, RAFT_NO_MEMBER };
 
 struct raft_input {
     enum raft_input_type type;
-    int64_t now_ns; // monotonic, and running on while the host sleeps
+    int64_t now_ns; // monotonic clock that keeps running while the host is suspended
     union {
         const struct raft_message *message;
         struct raft_save save;
@@ -145,41 +154,44 @@ struct raft_input {
     const struct raft_snapshot *snapshot;
 };
 
-// --- Out -----------------------------------------------------------------------------------------
+// --- Effects -------------------------------------------------------------------------------------
 
-// Why a call or a change was refused.
+// Result of proposing a command, a membership change or a leadership transfer.
 enum raft_refusal {
-    RAFT_TAKEN,      // it was not: `index` of the effects says where it is
-    RAFT_NOT_LEADER, // raft_leader() may know who is
-    RAFT_BUSY,       // the log is full until a snapshot is stored, or another is to lead
-    RAFT_TOO_LONG,   // beyond RAFT_ENTRY_MAX
-    RAFT_CHANGING,   // Q7: the change before is not committed, or nothing of this term
-    RAFT_NO_CHANGE,  // it is so already
-    RAFT_TOO_MANY,   // members
-    RAFT_LAST_VOTER, // nobody would be left to vote
+    RAFT_TAKEN,      // accepted; raft_effects.index is the index of a new entry
+    RAFT_NOT_LEADER, // raft_leader() may know the leader
+    RAFT_BUSY,       // the log is full until the next snapshot, or a transfer is in progress
+    RAFT_TOO_LONG,   // the entry exceeds RAFT_ENTRY_MAX
+    // Q7: the previous change is uncommitted, no entry of this term is committed, or a leadership
+    // transfer is in progress.
+    RAFT_CHANGING,
+    RAFT_NO_CHANGE,  // the member already has that role, or is not a valid transfer target
+    RAFT_TOO_MANY,   // the limit of voters or members is reached
+    RAFT_LAST_VOTER, // the change would leave no voter
 };
 
 enum raft_lease_end {
     RAFT_END_NONE,
-    RAFT_END_LEASE,    // no majority has answered in time
-    RAFT_END_TERM,     // a member knows of a later term
-    RAFT_END_TRANSFER, // Q9
-    RAFT_END_REMOVED,  // this member votes no longer
+    RAFT_END_LEASE,    // no majority responded in time
+    RAFT_END_TERM,     // another member has a higher term
+    RAFT_END_TRANSFER, // Q9: leadership transfer
+    RAFT_END_REMOVED,  // this member is no longer a voter
 };
 
 enum raft_effect_type {
-    RAFT_SEND,    // message; not before what raft_unsaved() had by now is durable up to `after`
-    RAFT_OFFER,   // id: this member needs a snapshot; RAFT_IN_SENT says when it has left
-    RAFT_INSTALL, // the snapshot that came with this input replaces the program's state
-    RAFT_TAG,     // Q5: this member leads until `until_ns`, and no other does
-    RAFT_RENEW,   // the same, for longer
-    RAFT_UNTAG,   // why
-    RAFT_LEADER,  // id leads, as far as is known; 0: nobody
-    RAFT_READY,   // Q6: what was asked up to `ticket` may read what is committed now
-    RAFT_UNREADY, // all reads that wait are refused: this member does not lead
-    RAFT_CHANGED, // the committed members are others: raft_members()
-    RAFT_REMOVED, // this member is none any longer
-    RAFT_PARADOX, // what is committed here is contradicted: this member must end. `text`
+    // Transmit `send.message` once a save with a `seq` of at least `send.after` is durable.
+    RAFT_SEND,
+    RAFT_OFFER,   // id: send this member a snapshot, then report RAFT_IN_SENT
+    RAFT_INSTALL, // replace the application state with the snapshot of this input
+    RAFT_TAG,     // Q5: lease acquired; this member is the only leader until `until_ns`
+    RAFT_RENEW,   // the lease is extended to `until_ns`
+    RAFT_UNTAG,   // why: the lease has ended
+    RAFT_LEADER,  // id: the known leader has changed; 0: none
+    RAFT_READY,   // Q6: reads up to `ticket` may be served at the current commit index
+    RAFT_UNREADY, // all pending reads fail because this member is not the leader
+    RAFT_CHANGED, // a new configuration is committed; see raft_members()
+    RAFT_REMOVED, // this member was removed from the cluster
+    RAFT_PARADOX, // text: a safety invariant is violated; this member must stop
 };
 
 struct raft_effect {
@@ -196,59 +208,63 @@ struct raft_effect {
     };
 };
 
-// More than one step can cause; asserted.
+// Exceeds the number of effects that a single step can produce; emit() asserts the bound.
 enum { RAFT_EFFECTS_MAX = 2 * RAFT_MEMBERS_MAX + 16 };
 
 struct raft_effects {
     uint32_t count;
-    enum raft_refusal refusal; // of a call or a change
-    uint64_t index;            // where it is in the log; it may still be lost
+    enum raft_refusal refusal; // result of a proposal
+    uint64_t index;            // log index of an accepted entry, which may still be overwritten
     struct raft_effect items[RAFT_EFFECTS_MAX];
 };
 
-// --- The door ------------------------------------------------------------------------------------
+// --- Interface -----------------------------------------------------------------------------------
 
-size_t raft_bytes(void);      // of a member
-size_t raft_head_bytes(void); // of an entry's head
+size_t raft_bytes(void);      // size of struct raft
+size_t raft_head_bytes(void); // size of one entry header
 
-// Makes a member in `memory`, aligned as for any object. Then come the entries that its store has
-// behind the snapshot, in their order; then steps.
+// Initializes a member in `memory`, which must have raft_bytes() bytes and maximum alignment.
+// Before the first step, pass the stored entries that follow the snapshot to raft_restore(), in
+// order.
 struct raft *raft_init(void *memory, const struct raft_config *config,
                        const struct raft_saved *saved, int64_t now_ns);
-bool raft_restore(struct raft *raft, const struct raft_entry *entry); // false: it cannot be
+// Returns false if the entry's term exceeds the saved term or the log is full.
+bool raft_restore(struct raft *raft, const struct raft_entry *entry);
 
-// Makes a step. `now_ns` never goes back.
+// Processes one input and fills `effects`. `now_ns` must never decrease.
 void raft_step(struct raft *raft, const struct raft_input *input, struct raft_effects *effects);
 
-// When to step next at the latest. What was called in one round of the loop leaves together, since
-// the deadline is then at once.
+// Returns the latest time for the next RAFT_IN_TIMER. A proposal makes the deadline immediate, so
+// proposals from one event loop iteration are sent as a batch.
 int64_t raft_deadline_ns(const struct raft *raft);
 
-// Whether something is to be stored, and what. One transaction at a time: RAFT_IN_STORED, then the
-// next.
+// Returns whether changes await persisting, and describes them in `save`. Only one transaction may
+// be in progress: report RAFT_IN_STORED before starting the next.
 bool raft_unsaved(const struct raft *raft, struct raft_save *save);
 
 uint64_t raft_term(const struct raft *raft);
 uint64_t raft_vote(const struct raft *raft);
-uint64_t raft_leader(const struct raft *raft);     // 0: not known
-bool raft_leads(const struct raft *raft);          // it was elected; RAFT_TAG says when it may act
-uint64_t raft_committed(const struct raft *raft);  // entries up to here are to be applied
-uint64_t raft_first(const struct raft *raft);      // the first entry that the log has
-uint64_t raft_last(const struct raft *raft);       // the last one; below the first: there is none
-uint64_t raft_bytes_used(const struct raft *raft); // of the log
-struct raft_entry raft_entry(const struct raft *raft, uint64_t index); // from first to last
+uint64_t raft_leader(const struct raft *raft); // 0: unknown
+bool raft_leads(const struct raft *raft);      // elected; acting as leader also requires RAFT_TAG
+uint64_t raft_committed(const struct raft *raft);  // the commit index
+uint64_t raft_first(const struct raft *raft);      // index of the first entry in the log
+uint64_t raft_last(const struct raft *raft);       // below raft_first() if the log is empty
+uint64_t raft_bytes_used(const struct raft *raft); // payload bytes in the log
+// `index` must lie between raft_first() and raft_last().
+struct raft_entry raft_entry(const struct raft *raft, uint64_t index);
 
-// Until when this member leads and no other does, by the last step (Q5); 0: it does not. Whoever
-// acts on it compares it with the clock.
+// Returns the expiry of this member's leader lease as of the last step (Q5), or 0 without a lease.
+// The caller must compare the result with the clock before acting as leader.
 int64_t raft_tagged_until_ns(const struct raft *raft);
 
-// What a snapshot of the program's state stands for when all up to `index` is applied.
+// Fills in the metadata for a snapshot taken after applying all entries up to `index`.
 void raft_describe(const struct raft *raft, uint64_t index, struct raft_snapshot *snapshot);
 
-// The newest members that this log has, and whether they are committed.
+// Returns the latest configuration in the log and reports whether that configuration is committed.
 const struct raft_members *raft_members(const struct raft *raft, bool *committed);
 
-// What the leader knows of a member: how far its log is the same, and when it was heard last.
+// Reports a peer's match index and the time of its last response. Returns false if this member is
+// not the leader or the peer is unknown.
 bool raft_progress(const struct raft *raft, uint64_t id, uint64_t *match, int64_t *heard_ns);
 
 const char *raft_refusal_text(enum raft_refusal refusal);

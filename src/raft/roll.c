@@ -9,7 +9,8 @@ void roll_reset(struct raft *r, const struct raft_snapshot *snapshot)
     r->roll.members = r->roll.before = snapshot->members;
 }
 
-// Returns the index of the newest list up to `index`, or that of the snapshot.
+// Finds the latest configuration at or before `index`, falling back to the snapshot's. Returns the
+// index of that configuration.
 static uint64_t find(const struct raft *r, uint64_t index, struct raft_members *members)
 {
     for (; index > r->keep.log.base; index--) {

@@ -7,8 +7,8 @@
 
 #include <assert.h>
 
-// Q7: also whoever has lost its vote, until that is committed. It may be the only one whose log the
-// others lack.
+// Q7: a demoted or removed voter may campaign until the change is committed, because the other
+// members may lack entries that only this member has.
 static bool has_vote(const struct raft *r)
 {
     bool may_lose_it = r->roll.index > r->committed && r->roll.had_vote;
@@ -20,15 +20,16 @@ static void stand_at(struct raft *r, int64_t at_ns)
     r->term.stand_ns = has_vote(r) ? at_ns : RAFT_NEVER;
 }
 
-// Within the span from then on. Q3: a member that is loyal does not stand either, though it has
-// heard of a later term.
+// Sets the election deadline to a random time within `span_ns` after `from_ns`. Q3: a member never
+// campaigns during leader stickiness, even after learning of a higher term.
 static void stand_after(struct raft *r, int64_t from_ns, int64_t span_ns)
 {
     int64_t free_ns = r->term.loyal_until_ns;
     stand_at(r, (from_ns > free_ns ? from_ns : free_ns) + drawn_ns(r, span_ns));
 }
 
-// Q4: a start counts like a leader that was heard, for it may have been.
+// Q4: a restart counts as contact with a leader, since the previous process may have just had such
+// contact.
 void term_init(struct raft *r, const struct raft_saved *saved)
 {
     int64_t election_ns = r->config.election_ns;
@@ -79,8 +80,8 @@ void term_heard(struct raft *r, uint64_t leader)
     stand_after(r, r->now_ns, r->config.election_ns);
 }
 
-// A question and an election are given up after this time. It is long beside the way of an answer,
-// and differs, so that two that stand at once do not do so again.
+// Sets the timeout of a pre-vote or an election. The timeout is much longer than a round trip, and
+// is randomized so that a split vote does not repeat.
 void term_wait(struct raft *r)
 {
     stand_after(r, r->now_ns + r->config.election_ns / 4, r->config.election_ns / 2);
@@ -126,8 +127,8 @@ void term_removed(struct raft *r)
     r->term.stand_ns = RAFT_NEVER;
 }
 
-// Another order in each term, so that the first one need not be right. Splittable random numbers
-// (Steele et al. 2014) have the constant.
+// Orders the voters differently in each term, so that an unsuitable candidate is not always first.
+// The constant is from SplitMix (Steele et al. 2014).
 static uint64_t rank_key(const struct raft *r, uint64_t id)
 {
     uint64_t key = (id ^ r->term.number) * UINT64_C(0x9e3779b97f4a7c15);

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: MIT
-// The term, this member's vote and office in it, and whom it is loyal to.
+// The current term, this member's vote and role in that term, the election deadline and leader
+// stickiness.
 #ifndef RAFT_TERM_H
 #define RAFT_TERM_H
 
@@ -7,22 +8,32 @@
 
 void term_init(struct raft *r, const struct raft_saved *saved);
 
-void term_begin(struct raft *r, uint64_t number); // another has begun it: this member follows in it
-void term_vote(struct raft *r, uint64_t id);      // for another; none was given in this term
-void term_heard(struct raft *r, uint64_t leader); // Q3
-void term_ask(struct raft *r);                    // Q2
-void term_stand(struct raft *r);                  // in a term of its own
-void term_lead(struct raft *r);                   // was elected
-// Follows in the same term, and keeps its vote.
+// Becomes a follower in a higher term that another member has started.
+void term_begin(struct raft *r, uint64_t number);
+// Votes for another member. No vote may have been cast in this term.
+void term_vote(struct raft *r, uint64_t id);
+// Q3: records contact with the leader, which renews leader stickiness.
+void term_heard(struct raft *r, uint64_t leader);
+// Q2: becomes a pre-candidate.
+void term_ask(struct raft *r);
+// Becomes a candidate in the next term.
+void term_stand(struct raft *r);
+// Becomes the leader.
+void term_lead(struct raft *r);
+// Becomes a follower in the same term; the vote is retained.
 void term_step_down(struct raft *r, enum raft_lease_end why);
 
-void term_wait(struct raft *r);     // for answers, or before it asks again
-void term_fit_roll(struct raft *r); // this member may have got a vote, or lost it
-void term_removed(struct raft *r);  // Q10
-// The leader is reported gone: its followers stand when its lease is over, one after the other.
+// Schedules the next election attempt.
+void term_wait(struct raft *r);
+// Sets or clears the election deadline if this member has become or ceased to be a voter.
+void term_fit_roll(struct raft *r);
+// Q10: this member was removed and stops campaigning.
+void term_removed(struct raft *r);
+// The leader is reported down: its followers campaign at staggered times once its lease has
+// expired.
 void term_leader_gone(struct raft *r);
 
-// Q3: whether it votes for no other now.
+// Q3: returns whether leader stickiness forbids granting a vote now.
 bool term_is_loyal(const struct raft *r);
 
 #endif

@@ -6,7 +6,7 @@
 #include "term.h"
 #include "voters.h"
 
-// The voter that was heard last of those that have most of the log.
+// Returns the other voter with the highest match index, or 0. The most recent response breaks ties.
 static uint64_t best(const struct raft *r)
 {
     const struct peer *found = NULL;
@@ -37,7 +37,8 @@ enum raft_refusal transfer_begin(struct raft *r, uint64_t to)
     return RAFT_TAKEN;
 }
 
-// Once it has the whole log, to which nothing is added meanwhile.
+// Sends RAFT_TIMEOUT_NOW once the target has the whole log. The log does not grow during a
+// transfer.
 static void ask(struct raft *r, struct raft_effects *fx)
 {
     const struct peer *peer = lead_peer(r, r->transfer.to);

@@ -6,7 +6,7 @@
 #include "term.h"
 #include "voters.h"
 
-// --- Asking for votes ----------------------------------------------------------------------------
+// --- Requesting votes ----------------------------------------------------------------------------
 
 static uint64_t last_term(const struct raft *r)
 {
@@ -37,7 +37,7 @@ static void stand(struct raft *r, bool by_transfer, struct raft_effects *fx)
     ask_all(r, fx);
 }
 
-// The votes so far are enough for the next step: to stand, or to lead.
+// On reaching a majority, a pre-candidate becomes a candidate and a candidate becomes the leader.
 static void count(struct raft *r, struct raft_effects *fx)
 {
     bool is_voter = voters_has(&r->roll.members, r->config.id);
@@ -52,7 +52,8 @@ static void count(struct raft *r, struct raft_effects *fx)
     }
 }
 
-// Q2. A leader has to write an entry: without room for it there is no point.
+// Q2: starts a pre-vote. A new leader must append an entry, so a member with a full log does not
+// campaign.
 void vote_due(struct raft *r, struct raft_effects *fx)
 {
     if (r->now_ns < r->term.stand_ns) {
@@ -80,7 +81,7 @@ void vote_stored(struct raft *r)
 {
     if (r->term.office == STANDS && r->keep.stored_seq >= r->poll.own_seq) {
         r->poll.own_seq = 0;
-        count(r, NULL); // it leads, or waits for others: nothing is sent
+        count(r, NULL); // a candidate emits no effects here
     }
 }
 
@@ -98,16 +99,17 @@ void vote_heard(struct raft *r, const struct raft_message *m, struct raft_effect
     }
 }
 
-// --- Giving one ----------------------------------------------------------------------------------
+// --- Granting votes ------------------------------------------------------------------------------
 
-// Whoever has less of the log than a voter may lack what is committed.
+// Raft's election restriction: a candidate whose log is behind the voter's may lack committed
+// entries.
 static bool is_up_to_date(const struct raft *r, const struct raft_message *m)
 {
     return m->index_term > last_term(r) ||
            (m->index_term == last_term(r) && m->index >= r->keep.log.last);
 }
 
-// Q10: who is no member any longer, and has not heard so, hears it when it asks.
+// Q10: a removed member that missed the notification learns of its removal when requesting a vote.
 static void answer_stranger(const struct raft *r, const struct raft_message *m,
                             struct raft_effects *fx)
 {
@@ -138,7 +140,7 @@ static bool gives(struct raft *r, const struct raft_message *m)
 
 void vote_asked(struct raft *r, const struct raft_message *m, struct raft_effects *fx)
 {
-    if (!m->by_transfer && term_is_loyal(r)) { // Q3
+    if (!m->by_transfer && term_is_loyal(r)) { // Q3: leader stickiness
         answer_stranger(r, m, fx);
         return;
     }

@@ -31,7 +31,7 @@ uint32_t voters_count(const struct raft_members *members)
 uint64_t voters_agree(uint64_t *reached, uint32_t count)
 {
     assert(count > 0);
-    for (uint32_t i = 1; i < count; i++) { // the greatest first
+    for (uint32_t i = 1; i < count; i++) { // insertion sort, descending
         uint64_t one = reached[i];
         uint32_t at = i;
         for (; at > 0 && reached[at - 1] < one; at--) {

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// Lists of members: who votes, what a majority is, and how an entry of the log tells of them.
+// Configurations (member lists): lookup, majorities and the encoding in log entries.
 #ifndef RAFT_VOTERS_H
 #define RAFT_VOTERS_H
 
@@ -7,17 +7,21 @@
 
 enum { VOTERS_BYTES_MAX = 9 * RAFT_MEMBERS_MAX };
 
-const struct raft_member *voters_find(const struct raft_members *members, uint64_t id); // NULL: no
-bool voters_has(const struct raft_members *members, uint64_t id); // and it votes
+// Returns NULL if `id` is not a member.
+const struct raft_member *voters_find(const struct raft_members *members, uint64_t id);
+// Returns whether `id` is a voting member.
+bool voters_has(const struct raft_members *members, uint64_t id);
 uint32_t voters_count(const struct raft_members *members);
 
-// The greatest number that a majority has reached, by what each voter has.
+// Given one value per voter, returns the highest value that a majority has reached. Sorts
+// `reached`.
 uint64_t voters_agree(uint64_t *reached, uint32_t count);
 
-// Q7: the list with one member in another role. Changes one vote at most.
+// Q7: adds or removes one member, or changes its role. At most one vote changes.
 enum raft_refusal voters_change(struct raft_members *members, uint64_t id, enum raft_role role);
 
-uint32_t voters_write(const struct raft_members *members, uint8_t *bytes); // returns their number
+// Encodes the list into at most VOTERS_BYTES_MAX bytes and returns the length.
+uint32_t voters_write(const struct raft_members *members, uint8_t *bytes);
 bool voters_read(struct raft_members *members, const uint8_t *bytes, uint32_t len);
 
 #endif
