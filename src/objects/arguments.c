@@ -5,14 +5,14 @@
 
 #include <string.h>
 
-// A lock that nobody holds any longer is to be free within an hour. An entry may last longer; but
-// since a new leader begins all leases anew, one without a limit might never end.
+// An abandoned lock must become free within an hour. A dict entry may live longer, but its TTL is
+// limited too: every new leader restarts all leases, so a very long lease might never expire.
 enum { TTL_MIN_S = 1, LOCK_TTL_MAX_S = 3600, ENTRY_TTL_MAX_S = 30 * 24 * 3600 };
 
 // --- Options -----------------------------------------------------------------------------------
 
-// Seconds as milliseconds, rounded: by integers alone, so that every machine comes to the same. At
-// least 1.
+// Rounds seconds to milliseconds using only integer arithmetic, so that every platform gets the
+// same result. `seconds` must be at least 1.
 static uint32_t milliseconds(double seconds)
 {
     uint64_t bits;
@@ -84,7 +84,7 @@ static bool has_keys(struct span pairs, uint64_t count)
     return true;
 }
 
-// Of an integer.
+// Accepts only integers that fit in int64_t.
 static bool read_number(const struct item *item, struct argument *argument)
 {
     if (item->kind != ITEM_NUMBER || item->number > INT64_MAX) {
@@ -94,7 +94,8 @@ static bool read_number(const struct item *item, struct argument *argument)
     return true;
 }
 
-// Of the item's first part, behind which stands `inside`, what is in it.
+// Checks an argument against `type`. `item` is the decoded header, and `inside` holds the nested
+// items of an array or map.
 static bool read_type(enum objects_argument type, const struct item *item, struct span inside,
                       struct argument *argument)
 {

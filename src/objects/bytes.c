@@ -28,7 +28,7 @@ void *memory_room(const struct memory *memory, void *array, uint32_t *room, uint
     return memory->resize(memory->context, array, *room * size);
 }
 
-// --- Borrowed bytes ----------------------------------------------------------------------------
+// --- Spans -------------------------------------------------------------------------------------
 
 struct span span_of(const char *text)
 {
@@ -117,7 +117,7 @@ bool span_take_span(struct span *from, struct span *taken)
     return span_take_number(from, &len) && len <= from->len && span_take(from, (size_t)len, taken);
 }
 
-// --- Bytes that grow ---------------------------------------------------------------------------
+// --- Growable buffers --------------------------------------------------------------------------
 
 uint8_t *bytes_more(struct buffer *buffer, size_t len)
 {

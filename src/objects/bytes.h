@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
-// Memory by the injected allocator, and bytes: borrowed ones, and those that grow. Numbers are
-// written in as few bytes as they need (7 bits each, the lowest first), and in no other way.
+// Allocation through the injected allocator, byte spans and growable buffers. Numbers are encoded
+// as varints (7 bits per byte, least significant first); only the shortest encoding is valid.
 #ifndef OBJECTS_BYTES_H
 #define OBJECTS_BYTES_H
 
@@ -9,17 +9,18 @@
 #include <stdint.h>
 
 struct memory {
-    void *(*resize)(void *context, void *old, size_t len); // objects.h: it does not fail
+    void *(*resize)(void *context, void *old, size_t len); // never fails; see objects.h
     void *context;
 };
 
-void *memory_new(const struct memory *memory, size_t len); // all 0
+void *memory_new(const struct memory *memory, size_t len); // zero-initialized
 void memory_free(const struct memory *memory, void *block);
-// Makes an array of *room things have room for `least`: twice as many as before, or more.
+// Grows an array with capacity *room to hold `least` elements of `size` bytes. The capacity at
+// least doubles when the array grows.
 void *memory_room(const struct memory *memory, void *array, uint32_t *room, uint32_t least,
                   size_t size);
 
-// Bytes that belong to somebody else.
+// A borrowed range of bytes.
 struct span {
     const uint8_t *at;
     size_t len;
@@ -27,14 +28,15 @@ struct span {
 
 struct span span_of(const char *text);
 bool span_equal(struct span a, struct span b);
-bool span_is(struct span a, const char *text);  // the same, and cheap where the first bytes differ
-int span_compare(struct span a, struct span b); // as memcmp(); the shorter one first
-uint64_t span_hash(struct span bytes);          // the same on every machine
+bool span_is(struct span a, const char *text);  // equality with a C string; stops at a mismatch
+int span_compare(struct span a, struct span b); // like memcmp(); a prefix sorts first
+uint64_t span_hash(struct span bytes);          // identical on every platform
 
-// Take something from the front. False: it is not there.
+// Each function consumes data from the start of `from`, and returns false if the data is truncated
+// or malformed.
 bool span_take(struct span *from, size_t len, struct span *taken);
 bool span_take_number(struct span *from, uint64_t *number);
-bool span_take_span(struct span *from, struct span *taken); // a number, and so many bytes
+bool span_take_span(struct span *from, struct span *taken); // prefixed by a varint length
 
 struct buffer {
     const struct memory *memory;
@@ -42,13 +44,14 @@ struct buffer {
     size_t len, room;
 };
 
-uint8_t *bytes_more(struct buffer *buffer, size_t len); // room for `len` bytes, which are counted
+// Extends the buffer by `len` uninitialized bytes and returns a pointer to them.
+uint8_t *bytes_more(struct buffer *buffer, size_t len);
 void bytes_add(struct buffer *buffer, struct span bytes);
 void bytes_add_number(struct buffer *buffer, uint64_t number);
 void bytes_add_span(struct buffer *buffer, struct span bytes);
 void bytes_free(struct buffer *buffer);
 
 enum { NUMBER_BYTES_MAX = 10 };
-size_t number_write(uint8_t *to, uint64_t number); // returns how many bytes it took
+size_t number_write(uint8_t *to, uint64_t number); // returns the encoded length
 
 #endif

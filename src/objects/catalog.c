@@ -5,7 +5,7 @@
 
 enum { ROOM_MIN = 4 };
 
-// --- Slots: open addressing, the next free one -------------------------------------------------
+// --- Hash index: open addressing with linear probing -------------------------------------------
 
 static uint32_t mask_of(const struct catalog *catalog)
 {
@@ -21,7 +21,7 @@ static void fill_slot(struct catalog *catalog, uint32_t place)
     catalog->slots[slot] = place + 1;
 }
 
-// The slot in which the place stands, or an empty one.
+// Returns the slot that refers to the entry at position `place`, which must exist.
 static uint32_t slot_of(const struct catalog *catalog, uint32_t place)
 {
     uint32_t mask = mask_of(catalog), slot = catalog->entries[place].hash & mask;
@@ -31,7 +31,7 @@ static uint32_t slot_of(const struct catalog *catalog, uint32_t place)
     return slot;
 }
 
-// Those behind it that would not be found any longer move up.
+// Backward-shift deletion: moves up later slots that the hole would make unreachable.
 static void empty_slot(struct catalog *catalog, uint32_t slot)
 {
     uint32_t mask = mask_of(catalog);
@@ -47,7 +47,7 @@ static void empty_slot(struct catalog *catalog, uint32_t slot)
 
 // --- Entries -----------------------------------------------------------------------------------
 
-// Closes the gaps, and gives the catalog another size.
+// Rebuilds the map with capacity `room`, closing the gaps left by removed entries.
 static void change_room(const struct memory *memory, struct catalog *catalog, uint32_t room)
 {
     struct catalog to = {.room = room, .count = catalog->count};
@@ -137,7 +137,7 @@ uint32_t catalog_skip(const struct catalog *catalog, uint32_t count)
 {
     uint32_t place = catalog_next(catalog, 0);
     if (catalog->end - catalog->first == catalog->count && place != CATALOG_END) {
-        return catalog_next(catalog, place + count); // there are no gaps
+        return catalog_next(catalog, place + count); // no gaps, so the position can be computed
     }
     for (; count > 0 && place != CATALOG_END; count--) {
         place = catalog_next(catalog, place + 1);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// A value that an object keeps: up to 12 bytes in place, more of them in a block of their own.
+// A stored value: up to 12 bytes are held inline ("near"), longer values in a heap block ("far").
 #ifndef OBJECTS_CELL_H
 #define OBJECTS_CELL_H
 
@@ -8,7 +8,7 @@
 enum { CELL_NEAR = 12 };
 
 union cell {
-    uint32_t len; // 0: there is no value
+    uint32_t len; // 0: no value
     struct {
         uint32_t near_len;
         uint8_t near[CELL_NEAR];
@@ -20,7 +20,7 @@ union cell {
 };
 
 union cell cell_new(const struct memory *memory, struct span value);
-void cell_free(const struct memory *memory, union cell *cell); // it is empty then
+void cell_free(const struct memory *memory, union cell *cell); // leaves the cell empty
 
 static inline struct span cell_value(const union cell *cell)
 {

@@ -7,7 +7,7 @@
 
 // --- Writing -----------------------------------------------------------------------------------
 
-// What is written to a buffer; `at` is NULL when there was not room enough.
+// An output cursor. `at` becomes NULL when the buffer overflows.
 struct writer {
     uint8_t *at;
     const uint8_t *end;

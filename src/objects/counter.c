@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// A counter: a whole number of 64 bits.
+// The counter type: a signed 64-bit integer.
 #include "kinds.h"
 #include "reply.h"
 

@@ -1,14 +1,13 @@
 // SPDX-License-Identifier: MIT
-// A dict: values under keys, in the order in which the keys were added. An entry may have a lease:
-// a time after which it ends, a session with which it ends, or both: then the session's signs of
-// life move it.
+// The dict type: a map in insertion order. An entry may have a lease that expires after a TTL, with
+// a session, or both. With both, the session's keepalives renew the TTL.
 #include "kinds.h"
 #include "reply.h"
 #include "session.h"
 #include "tell.h"
 #include "value.h"
 
-// What an entry, and its lease, take beside the bytes of key and value.
+// Accounted overhead of an entry and of its lease, in addition to the key and value bytes.
 enum { ENTRY_COST = 96, LEASE_COST = 128 };
 
 static size_t cost_of(struct span pairs, uint32_t count)
@@ -40,7 +39,7 @@ static void take_out(struct objects *objects, struct object *dict, uint32_t plac
     catalog_remove(&objects->memory, &dict->catalog, place);
 }
 
-// `lease`: its first members; without a token there is to be none.
+// `lease` is a template for the entry's lease; token 0 means no lease.
 static void put(struct objects *objects, struct object *dict, struct span key, struct span value,
                 const struct lease *lease)
 {
@@ -76,7 +75,7 @@ static void clear(struct objects *objects, struct object *dict)
     catalog_clear(&objects->memory, &dict->catalog);
 }
 
-// --- Operations that read ----------------------------------------------------------------------
+// --- Read operations ---------------------------------------------------------------------------
 
 static uint32_t find_key(const struct call *call)
 {
@@ -135,9 +134,9 @@ static int all(struct call *call)
     return reply_entries(call, page, true);
 }
 
-// --- Operations that write ---------------------------------------------------------------------
+// --- Write operations --------------------------------------------------------------------------
 
-// Of the argument `place`, which holds the options.
+// Builds a lease template from the options in argument number `place`, if that argument was given.
 static struct lease lease_of(const struct call *call, uint32_t place)
 {
     struct lease lease = {0};
@@ -281,14 +280,14 @@ static const struct operation operations[] = {
     {{"dict", "clear", .what = "Removes all keys."}, clear_all},
 };
 
-// --- The kind ----------------------------------------------------------------------------------
+// --- Type callbacks ----------------------------------------------------------------------------
 
 static bool is_empty(const struct object *dict)
 {
     return dict->catalog.count == 0;
 }
 
-// Key, value, and what its lease is, if it has one.
+// A record holds the key, the value and, if the entry has a lease, the TTL, session and token.
 static bool write(const struct object *dict, uint32_t *at, struct buffer *record)
 {
     uint32_t place = catalog_next(&dict->catalog, *at);

@@ -8,7 +8,7 @@
 
 // --- Text --------------------------------------------------------------------------------------
 
-// The length of the character that begins here; 0: none does. RFC 3629.
+// Returns the length of the UTF-8 sequence at `at`, or 0 if the sequence is invalid (RFC 3629).
 static size_t character_length(const uint8_t *at, size_t left)
 {
     uint8_t first = at[0], low = 0x80, high = 0xbf;
@@ -19,8 +19,8 @@ static size_t character_length(const uint8_t *at, size_t left)
     if (first < 0xc2 || first > 0xf4 || len > left) {
         return 0;
     }
-    low = first == 0xe0 ? 0xa0 : first == 0xf0 ? 0x90 : low;   // not longer than needed
-    high = first == 0xed ? 0x9f : first == 0xf4 ? 0x8f : high; // no surrogates, nothing too large
+    low = first == 0xe0 ? 0xa0 : first == 0xf0 ? 0x90 : low;   // no overlong encodings
+    high = first == 0xed ? 0x9f : first == 0xf4 ? 0x8f : high; // no surrogates; at most U+10FFFF
     for (size_t i = 1; i < len; i++, low = 0x80, high = 0xbf) {
         if (at[i] < low || at[i] > high) {
             return 0;
@@ -55,7 +55,7 @@ bool text_is_name(struct span text)
            memchr(text.at, 0, text.len) == NULL;
 }
 
-// --- Floats, by integers alone, so that every machine and every library writes the same --------
+// --- Floats, encoded with integer arithmetic for identical output on every platform ------------
 
 static size_t write_float(uint8_t *to, uint8_t head, uint64_t bits, size_t len)
 {
@@ -94,9 +94,10 @@ static bool is_finite(double real)
     return (bits >> 52 & 0x7ff) != 0x7ff;
 }
 
-// --- What the decoder calls --------------------------------------------------------------------
+// --- Decoder callbacks -------------------------------------------------------------------------
 
-// The type of a length in the decoder's callbacks. The two differ on 32-bit systems.
+// The type of a length in libcbor's callbacks depends on the version. The two types differ on
+// 32-bit systems.
 #if CBOR_MAJOR_VERSION > 0 || CBOR_MINOR_VERSION >= 9
 typedef uint64_t decoded_length;
 #else
@@ -213,7 +214,7 @@ static void on_tag(void *item, uint64_t tag)
     on_refused(item);
 }
 
-// Every member is set: the decoder calls them without asking.
+// Every callback must be set, because libcbor does not check for NULL.
 static const struct cbor_callbacks callbacks = {
     .uint8 = on_uint8,
     .uint16 = on_uint16,

@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: MIT
-// CBOR read one item at a time (libcbor's stream decoder), without allocation. What no value may
-// have is refused here: items of indefinite length, tags, undefined, numbers that are none, text
-// that is not UTF-8.
+// Reads CBOR one item at a time with libcbor's streaming decoder, without allocating. Rejects
+// everything that a stored value must not contain: indefinite-length items, tags, undefined, NaN,
+// infinities and invalid UTF-8.
 #ifndef OBJECTS_ITEM_H
 #define OBJECTS_ITEM_H
 
 #include "bytes.h"
 
-// In the order in which values of different kinds are sorted.
+// Listed in the sort order of values of different types.
 enum item_kind {
     ITEM_REFUSED,
     ITEM_NULL,
@@ -22,21 +22,23 @@ enum item_kind {
 
 struct item {
     enum item_kind kind;
-    bool is_negative;    // ITEM_NUMBER: it is -1 - number
-    bool is_shortest;    // it could be written in no other way with fewer bytes
-    uint64_t number;     // also: counts of arrays and maps; 0 or 1 of ITEM_TRUTH
+    bool is_negative;    // ITEM_NUMBER: the value is -1 - number
+    bool is_shortest;    // the item uses its shortest encoding
+    uint64_t number;     // also the element count of an array or map, and 0 or 1 for ITEM_TRUTH
     double real;         // ITEM_FLOAT
     struct span content; // ITEM_TEXT, ITEM_BYTES
 };
 
-// Takes one item from the front; what is in an array or a map are items of their own.
+// Consumes one item. For an array or map, only the header is consumed; the elements follow as
+// separate items.
 bool item_read(struct span *from, struct item *item);
 
-// May it name an object, a key, a node? It is not empty, not too long, UTF-8 without a 0.
+// Returns whether `text` is a valid object name, key or node name: 1 to OBJECTS_KEY_MAX bytes of
+// UTF-8 without NUL.
 bool text_is_name(struct span text);
 
-// Writes a float in as few bytes as keep its value (but for the smallest halves, which take 5).
-// Returns their number.
+// Encodes a float in the shortest form that preserves its value, and returns the length. As an
+// exception, subnormal short forms are not used: the smallest half-precision values take 5 bytes.
 enum { FLOAT_BYTES_MAX = 9 };
 size_t float_write(uint8_t to[FLOAT_BYTES_MAX], double real);
 

@@ -1,35 +1,37 @@
 // SPDX-License-Identifier: MIT
-// What a kind of objects has to offer, and what a call is to it.
+// The interface that each object type ("kind") implements, and the call context that its operations
+// receive.
 #ifndef OBJECTS_KIND_H
 #define OBJECTS_KIND_H
 
 #include "state.h"
 
 struct options {
-    uint32_t ttl_ms; // 0: not said
+    uint32_t ttl_ms; // 0: not specified
     bool is_for_session, waits;
 };
 
 struct argument {
     struct span item;
-    struct span content; // of a text, an array, a map
-    int64_t number;      // also: how many items a list or a map has; whether it is true
+    struct span content; // the contents of a string, array or map
+    int64_t number;      // an integer, a boolean, or the element count of an array or map
     struct options options;
 };
 
 struct call {
     struct objects *objects;
-    struct object *object;   // one that only reads may get an empty one, which is in no registry
-    struct session *session; // NULL: it only reads
+    struct object *object;   // a read of a missing object gets a temporary empty object
+    struct session *session; // NULL: a read without a session
     uint64_t number;
-    bool is_too_many; // the object is new, and there is no room for one more: it must stay empty
-    uint32_t count;   // of arguments given
-    struct argument *arguments; // OBJECTS_ARGUMENTS_MAX; of those that may be many, the last one
-    struct span rest;           // is_many: the items from the last argument of the row on
+    bool is_too_many; // the object is new and exceeds a limit, so the object must stay empty
+    uint32_t count;   // number of arguments given
+    // OBJECTS_ARGUMENTS_MAX slots. The slot of a repeated argument holds its last occurrence.
+    struct argument *arguments;
+    struct span rest; // with is_many: the encoded items of all occurrences of the last argument
     uint32_t rest_count;
 };
 
-// Returns a result. What it answers goes to objects->reply.
+// Executes an operation. Returns a result code and writes the response value to objects->reply.
 typedef int call_fn(struct call *call);
 
 struct operation {
@@ -41,33 +43,35 @@ struct kind {
     const char *name;
     const struct operation *operations;
     uint32_t count;
-    // An object that is empty, and for which nobody waits, is as if it had never been.
+    // An empty object without waiters is deleted, and is indistinguishable from a missing object.
     bool (*is_empty)(const struct object *object);
-    // Frees what is in it. Its leases end.
+    // Frees the object's contents and ends its leases.
     void (*clear)(struct objects *objects, struct object *object);
-    // For snapshots: writes what is at *at, which is 0 at first, and moves it on; false: there is
-    // no more. load() reads that again, `nth` from 0; false: it cannot be.
+    // Snapshot support. write() encodes the record at the cursor *at, initially 0, and advances the
+    // cursor; false means no more records. load() decodes record number `nth`, counted from 0;
+    // false means an invalid record.
     bool (*write)(const struct object *object, uint32_t *at, struct buffer *record);
     bool (*load)(struct objects *objects, struct object *object, uint32_t nth, struct span record);
-    bool (*may_be_waited_for)(const struct object *object); // NULL: never
-    // The lease of a key, or of the object; NULL: there is none. And what happens when it is over.
+    bool (*may_be_waited_for)(const struct object *object); // NULL: calls never block on this type
+    // find_lease() returns the lease of a key or of the whole object, or NULL. on_lease_over()
+    // handles the expiry of that lease.
     struct lease *(*find_lease)(struct object *object, struct span key);
     void (*on_lease_over)(struct objects *objects, struct lease *lease);
 };
 
-// Is there memory for so many bytes more?
+// Returns whether `more` additional bytes fit within the memory limit.
 static inline bool has_memory(const struct objects *objects, size_t more)
 {
     return objects->bytes + more <= objects->config.bytes_max;
 }
 
-// May the call put so many bytes into its object?
+// Returns whether the call may add `more` bytes to its object.
 static inline bool has_room(const struct call *call, size_t more)
 {
     return !call->is_too_many && (more == 0 || has_memory(call->objects, more));
 }
 
-// Counts bytes that came into the object, and such that have gone.
+// Updates the memory accounting: `came` bytes were added to the object and `went` bytes removed.
 static inline void count_bytes(struct objects *objects, struct object *object, size_t came,
                                size_t went)
 {

@@ -67,7 +67,7 @@ static const char *const argument_names[] = {
     [OBJECTS_TAKE_LOCK] = "{\"ttl\": SECONDS, \"wait\": true}",
 };
 
-// Adds what fits, and counts all.
+// Appends as much of `more` as fits, but adds its full length to *len, like snprintf().
 static void add(char *text, size_t size, size_t *len, const char *more)
 {
     for (; *more != '\0'; more++, (*len)++) {

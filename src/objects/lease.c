@@ -5,7 +5,7 @@
 
 #define NS_PER_MS INT64_C(1000000)
 
-// --- The heap ----------------------------------------------------------------------------------
+// --- Min-heap ordered by due_ns ----------------------------------------------------------------
 
 static void set_place(struct leases *leases, uint32_t place, struct lease *lease)
 {
@@ -37,7 +37,7 @@ static void move_down(struct leases *leases, uint32_t place, struct lease *lease
     set_place(leases, place, lease);
 }
 
-// --- When a lease is due -----------------------------------------------------------------------
+// --- Expiry times ------------------------------------------------------------------------------
 
 static int64_t due_of(const struct lease *lease)
 {
@@ -57,7 +57,7 @@ static void start(struct leases *leases, struct lease *lease)
     lease->due_ns = leases->now_ns + lease->ttl_ms * NS_PER_MS;
 }
 
-// --- Beginning and ending ----------------------------------------------------------------------
+// --- Starting and ending leases ----------------------------------------------------------------
 
 static void link_to_session(struct lease *lease)
 {
@@ -113,7 +113,7 @@ void lease_end(struct leases *leases, struct lease *lease)
     *lease = (struct lease){0};
 }
 
-// --- The leader's times ------------------------------------------------------------------------
+// --- Timekeeping on the leader -----------------------------------------------------------------
 
 void lease_set_time(struct leases *leases, int64_t now_ns)
 {
@@ -149,7 +149,7 @@ struct lease *lease_first(struct leases *leases)
         if (due_ns == lease->due_ns) {
             return lease;
         }
-        lease->due_ns = due_ns; // signs have moved it
+        lease->due_ns = due_ns; // keepalives have extended the lease
         move_down(leases, 0, lease);
     }
     return NULL;

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: MIT
-// A list: values in the order that its users give them.
+// The list type: a sequence of values addressed by position.
 #include "kinds.h"
 #include "reply.h"
 #include "value.h"
 
-// What a value takes beside its bytes; the longest list that is sorted, since all members stand
-// still meanwhile (10 to 40 ms).
+// VALUE_COST is the accounted overhead per value, in bytes. SORT_MAX limits the length of a list to
+// sort, because sorting blocks all members at once (10 to 40 ms at the limit).
 enum { VALUE_COST = 32, SORT_MAX = 65536 };
 
 static size_t cost_of(struct span values, uint32_t count)
@@ -25,7 +25,8 @@ static void take_out(struct objects *objects, struct object *list, uint32_t plac
     row_remove(&objects->memory, &list->row, place);
 }
 
-// The place of a position; false: there is none.
+// Converts the position argument, which may be negative, to an index. Returns false if out of
+// range.
 static bool find_place(const struct call *call, uint32_t *place)
 {
     int64_t position = call->arguments[0].number, end = call->object->row.count;
@@ -39,7 +40,7 @@ static void reply_at(struct call *call, uint32_t place)
     reply_value(call, cell_value(row_at(&call->object->row, place)));
 }
 
-// --- Operations that read ----------------------------------------------------------------------
+// --- Read operations ---------------------------------------------------------------------------
 
 static int get(struct call *call)
 {
@@ -69,7 +70,8 @@ static int all(struct call *call)
     return OBJECTS_DONE;
 }
 
-// The first such value from this place on; the number of all values: there is none.
+// Returns the index of the first value at or after `place` that equals the first argument, or the
+// list's length if no value matches.
 static uint32_t find_value(const struct call *call, uint32_t place)
 {
     const struct row *row = &call->object->row;
@@ -101,7 +103,7 @@ static int count(struct call *call)
     return OBJECTS_DONE;
 }
 
-// --- Operations that write ---------------------------------------------------------------------
+// --- Write operations --------------------------------------------------------------------------
 
 static int push(struct call *call)
 {
@@ -240,7 +242,7 @@ static const struct operation operations[] = {
      sort},
 };
 
-// --- The kind ----------------------------------------------------------------------------------
+// --- Type callbacks ----------------------------------------------------------------------------
 
 static bool is_empty(const struct object *list)
 {

@@ -9,11 +9,11 @@
 #include <string.h>
 
 struct loading {
-    struct buffer bytes; // from the last record on, which is not whole yet
+    struct buffer bytes; // received bytes that do not form a complete record yet
     uint64_t sum;
-    uint64_t answers;      // that are still to come of the last session
-    struct object *object; // the last one
-    uint32_t elements;     // of that
+    uint64_t answers;      // response records still expected for the current session
+    struct object *object; // the object being loaded
+    uint32_t elements;     // elements loaded into `object` so far
     enum { LOAD_NOTHING, LOAD_SESSIONS, LOAD_OBJECTS, LOAD_WHOLE, LOAD_FAILED } step;
 };
 
@@ -48,7 +48,7 @@ static bool load_session(struct objects *objects, uint8_t type, struct span reco
     return type == RECORD_LATE && loading->answers == 0 && session_load_late(objects, record);
 }
 
-// Is the last object one that can be?
+// A valid snapshot never contains an object that is empty and has no waiters.
 static bool is_object_whole(const struct loading *loading)
 {
     const struct object *object = loading->object;
@@ -117,15 +117,16 @@ static bool load_record(struct objects *objects, struct span record)
     return is_good;
 }
 
-// --- Bytes -------------------------------------------------------------------------------------
+// --- Framing -----------------------------------------------------------------------------------
 
-// Takes the next record from the front. *is_good: what is there may be the beginning of one.
+// Consumes the next record and returns true if the record is complete. *is_good becomes false if
+// the bytes cannot be the start of a valid record.
 static bool take_record(const struct objects *objects, struct span *bytes, struct span *record,
                         bool *is_good)
 {
     struct span rest = *bytes;
     uint64_t len;
-    // No record is longer than all that may be kept, and what is to be said of it.
+    // No valid record exceeds the memory limit plus an allowance for metadata.
     const uint64_t longest = objects->config.bytes_max + 2 * (uint64_t)OBJECTS_COMMAND_MAX;
     if (!span_take_number(&rest, &len)) {
         *is_good = bytes->len < NUMBER_BYTES_MAX;

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// Snapshots read back.
+// Restores the state from a snapshot.
 #ifndef OBJECTS_LOAD_H
 #define OBJECTS_LOAD_H
 
@@ -7,7 +7,7 @@
 
 #define RECORD_HEAD "actord objects 1"
 
-// Removes all objects but those of a program's own, and all sessions.
+// Removes all sessions and all objects except custom objects.
 void load_clear(struct objects *objects);
 
 #endif

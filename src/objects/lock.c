@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
-// A lock: one session holds it, as long as it gives signs of life. Its token is the entry by which
-// it was taken, and so it only grows: whatever the lock protects can refuse who comes with an older
-// one.
+// The lock type: one session holds the lock for as long as that session sends keepalives. The
+// fencing token is the log index at which the lock was acquired. Tokens only increase, so a
+// protected resource can reject a previous holder.
 #include "kinds.h"
 #include "reply.h"
 #include "session.h"
@@ -23,7 +23,7 @@ static void give(struct objects *objects, struct object *lock, struct session *s
     lease_begin(&objects->leases, &lock->lease);
 }
 
-// Ends the hold. The next one in line has the lock, and is told.
+// Releases the lock. The first waiter, if any, acquires the lock and gets its response.
 static void pass_on(struct objects *objects, struct object *lock)
 {
     struct waiter next;
@@ -124,7 +124,7 @@ static const struct operation operations[] = {
      withdraw},
 };
 
-// --- The kind ----------------------------------------------------------------------------------
+// --- Type callbacks ----------------------------------------------------------------------------
 
 static bool is_empty(const struct object *lock)
 {

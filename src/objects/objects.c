@@ -13,7 +13,7 @@
 
 #define NS_PER_S INT64_C(1000000000)
 
-// --- Making and reading ------------------------------------------------------------------------
+// --- Construction and reads --------------------------------------------------------------------
 
 struct objects *objects_new(const struct objects_config *config)
 {
@@ -132,7 +132,8 @@ static void carry_out(struct objects *objects, struct session *session,
     int result = request_read(command->request, &request)
                      ? request_run(objects, session, command->number, &request, &reads)
                      : OBJECTS_BAD;
-    // Only what a call has taken out may be kept where all is full.
+    // At the memory limit, only a successful call may cache a response value, because the call may
+    // have removed that value from its object.
     if (!reads && result != OBJECTS_DONE && objects->reply.len > 0 &&
         !has_memory(objects, objects->reply.len)) {
         objects->reply.len = 0;
@@ -203,7 +204,8 @@ static void end_lease(struct objects *objects, struct lease *lease)
     }
 }
 
-// Before its locks are given to the next in line, for that could be the session itself.
+// Removes the session from all wait queues. Must run before the session's locks are released, or a
+// lock could pass to the closing session itself.
 static void leave_lines(struct objects *objects, const struct session *session)
 {
     struct object *next;
@@ -219,7 +221,8 @@ static void leave_lines(struct objects *objects, const struct session *session)
     }
 }
 
-// It may have given a sign since that was proposed, and more calls; those stay.
+// Cancels the blocked calls up to number `last`. Later calls keep waiting: the session may have
+// resumed since the cancellation was proposed.
 static void end_lines(struct objects *objects, uint64_t id, uint64_t last)
 {
     struct session *session = session_find(objects, id);
@@ -259,7 +262,8 @@ static void end_session(struct objects *objects, uint64_t id)
 
 // --- Leases ------------------------------------------------------------------------------------
 
-// One that was renewed or given up meanwhile has another token, or is no longer there.
+// A lease that was replaced or released since the proposal has a different token or no longer
+// exists, and the command is then ignored.
 static void apply_lease_over(struct objects *objects, const struct command *command)
 {
     if (command->object.len == 0) {

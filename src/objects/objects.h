@@ -1,27 +1,28 @@
 // SPDX-License-Identifier: MIT
-// What all members of a strict group share: objects, locks, and the sessions of those who use them.
-// Pure: the log's entries come in, in their order, and every member comes to the same state.
-// Nothing can fail: what cannot be done is a result.
+// The replicated state machine of a strict group: objects, locks and client sessions. The module is
+// pure: members that apply the same log entries in order reach the same state. Applying never
+// fails; an impossible operation yields a result code.
 //
-// A call goes so, once its node has a session (objects_command_open()):
+// Once a node has opened a session (objects_command_open()), a call proceeds as follows:
 //
-// 1. The node numbers the call, from 1 on, and writes it (objects_command_call()). The bytes go to
-//    the leader, who puts them into the log as an entry of their own. Thousands may be under way.
-// 2. Every member applies the entry, and `on_answer` tells what the call has come to. Either the
-//    leader passes it on to the node, or the node is a member and hears it by itself.
-// 3. Answers stay away when the leader changes, or a connection is lost. Then the node sends again,
-//    in order, all calls from the lowest number without an answer on. A call that was carried out
-//    is only answered again.
+// 1. The node numbers the call, starting at 1, encodes the call with objects_command_call() and
+//    sends the command to the leader, which appends one log entry per command. Thousands of calls
+//    may be in flight.
+// 2. Every member applies the entry, and `on_answer` reports the response. The leader forwards the
+//    response to the node, unless the node is a member and gets its own callback.
+// 3. Responses can be lost when the leader changes or a connection breaks. The node then resends
+//    all calls in order, starting at the lowest unanswered number. A call that was already executed
+//    only has its response repeated.
 //
-// A call that stands in line (for a lock, for the next value of a queue) is answered twice: at once
-// with OBJECTS_WAITING, which no user is told, and later with what it has come to. A new leader is
-// asked for the second answer by sending the call again. A user who waits no longer is no reason to
-// forget the call: the operation `withdraw` ends the wait, and then the second answer tells whether
-// the value has come after all.
+// A call that blocks (on a lock or an empty queue) gets two responses: OBJECTS_WAITING at once,
+// which is hidden from users, and the final result later. After a leader change, the node resends
+// the call to get the final result. If the user stops waiting, the node must still track the call:
+// the `withdraw` operation cancels the wait, and the final response tells whether the call
+// succeeded first.
 //
-// Reads need no entry: objects_peek().
+// Reads need no log entry; see objects_peek().
 //
-// No callback may call a function of this file. One thread at a time.
+// Callbacks must not call functions of this module. The module is not thread-safe.
 #ifndef OBJECTS_OBJECTS_H
 #define OBJECTS_OBJECTS_H
 
@@ -31,59 +32,61 @@
 
 struct objects;
 
-// What a command comes to: the results of asyncactor/strict.h that are not below 0, and three more.
+// Result of a command: the non-negative results of asyncactor/strict.h, plus three internal codes.
 enum objects_result {
     OBJECTS_DONE = 0,
-    OBJECTS_NONE = 1,   // no such key, place or element; empty
-    OBJECTS_EXISTS = 2, // it is there already; the answer holds it
-    OBJECTS_FULL = 3,   // of the object, of what all may hold, of an answer (see `all`)
-    OBJECTS_HELD = 4,   // by another; the answer holds whom
-    OBJECTS_BAD = 5,    // there is no such operation, or not with these arguments
-    // What follows is for the caller's node, and not for its users.
-    OBJECTS_WAITING = 6, // the call stands in line: its answer comes with a later entry
-    // The call was not carried out, for one before it is missing, or OBJECTS_CALLS_MAX or
-    // OBJECTS_KEPT_MAX is reached: send again from the lowest number without an answer on.
+    OBJECTS_NONE = 1,   // no such key, position or element, or the object is empty
+    OBJECTS_EXISTS = 2, // already present; the response carries the existing value
+    OBJECTS_FULL = 3,   // an object, memory or response size limit is reached (see `all`)
+    OBJECTS_HELD = 4,   // another session holds the lock; the response names its node
+    OBJECTS_BAD = 5,    // unknown operation or invalid arguments
+    // The remaining codes are handled by the calling node and never reach users.
+    OBJECTS_WAITING = 6, // the call is blocked; a later entry produces the final response
+    // The call was not executed because an earlier call is missing, or OBJECTS_CALLS_MAX or
+    // OBJECTS_KEPT_MAX is reached. The node must resend from the lowest unanswered number.
     OBJECTS_ORDER = 7,
-    // There is no such session, or no longer. Calls without an answer may have been carried out.
+    // The session is unknown or has ended. Unanswered calls may or may not have been executed.
     OBJECTS_ENDED = 8,
 };
 
 enum {
-    OBJECTS_COMMAND_MAX = 64 * 1024, // bytes of a command
-    OBJECTS_ANSWER_MAX = 64 * 1024,  // and of an answer
-    OBJECTS_KEY_MAX = 256,           // of a dict's key, and of an object's name
+    OBJECTS_COMMAND_MAX = 64 * 1024, // bytes in a command
+    OBJECTS_ANSWER_MAX = 64 * 1024,  // bytes in a response
+    OBJECTS_KEY_MAX = 256,           // bytes in a dict key or an object name
     OBJECTS_MAX = 10000,
     OBJECTS_SESSIONS_MAX = 1024,
-    OBJECTS_SILENCE_S = 600, // a session ends that gives no sign for so long
-    // Its calls stand in line no longer when it gives no sign for so long: what comes goes to
-    // others.
+    OBJECTS_SILENCE_S = 600, // a session expires after this long without a keepalive
+    // After this long without a keepalive, a session's blocked calls are cancelled, so that locks
+    // and queue values go to other waiters.
     OBJECTS_LINE_S = 10,
-    // Of one session: calls whose answers are kept (all after `confirmed`), bytes of these answers,
-    // and calls that stand in line.
+    // Limits per session: cached responses (all calls after `confirmed`), the total bytes of those
+    // responses, and blocked calls.
     OBJECTS_CALLS_MAX = 16384,
     OBJECTS_KEPT_MAX = 4 * 1024 * 1024,
     OBJECTS_WAITING_MAX = 1024,
 };
 
-// A call's answer, also of one that waited. `value` is one CBOR item, or nothing (len 0); borrowed.
-// `number` 0: of the session itself. OBJECTS_DONE: it was opened by who gave `mark`; OBJECTS_FULL:
-// it was not, for there are too many (`session` is 0); OBJECTS_ENDED: it was ended, whoever did it.
+// The response to a call. `value` is borrowed, and is either one CBOR item or empty (len 0).
+// If `number` is 0, the response concerns the session itself. OBJECTS_DONE: the session requested
+// with `mark` is open. OBJECTS_FULL: there are too many sessions (`session` is 0). OBJECTS_ENDED:
+// the session was closed or has expired.
 struct objects_answer {
-    uint64_t session, number; // whose call
+    uint64_t session, number; // identify the call
     int result;
     const uint8_t *value;
     size_t len;
-    uint64_t index; // the entry that brought it: a lock's token
-    uint64_t mark;  // of a session that was opened, or was not
+    uint64_t index; // the log entry that produced the response; for a lock, the fencing token
+    uint64_t mark;  // echoed from objects_command_open()
 };
 
 struct objects_config {
-    size_t bytes_max; // of all objects together: the same on all members
-    // As realloc(); len 0 frees. It does not fail: who has no memory ends the process.
+    size_t bytes_max; // memory limit for all objects; must be the same on all members
+    // Behaves like realloc(); len 0 frees. Must not fail: terminate the process if memory runs out.
     void *(*resize)(void *context, void *old, size_t len);
-    // Told of every session's calls, on every member. NULL: nobody asks.
+    // Called on every member for the responses of all sessions. May be NULL.
     void (*on_answer)(void *context, const struct objects_answer *answer);
-    // An object or a lock has changed; `key` may be empty. Both end with 0. NULL: nobody asks.
+    // Called when an object or a lock has changed. Both strings are NUL-terminated; `key` may be
+    // empty. The callback may be NULL.
     void (*on_change)(void *context, const char *object, const char *key, uint64_t index);
     void *context;
 };
@@ -91,131 +94,140 @@ struct objects_config {
 struct objects *objects_new(const struct objects_config *config);
 void objects_free(struct objects *objects);
 
-// Carries out the entry at `index`. Any bytes may come. An entry is one command, so that no two
-// have one index: it is a lock's token, and a session's id. An index that was applied already
-// changes nothing.
+// Applies the log entry at `index`; arbitrary bytes are safe. An entry holds exactly one command,
+// so the index is unique and serves as a lock's fencing token or a session's id. An index that was
+// already applied is ignored.
 void objects_apply(struct objects *objects, uint64_t index, const uint8_t *command, size_t len);
 
-// Reads the state as it is; changes nothing. Returns a result; `value` is borrowed until the next
-// call. Operations that change something are OBJECTS_BAD.
+// Runs a read-only operation on the local state and returns a result code. `value` is borrowed
+// until the next call. Mutating operations return OBJECTS_BAD.
 int objects_peek(struct objects *objects, const char *object, const char *operation,
                  const uint8_t *arguments, size_t len, const uint8_t **value, size_t *value_len);
 
-// The token of who has "lock/NAME"; 0: nobody.
+// Returns the fencing token of the holder of "lock/NAME", or 0 if the lock is free.
 uint64_t objects_token(const struct objects *objects, const char *lock);
 
-// Bytes that all objects take, as counted for `bytes_max`.
+// Returns the memory usage that counts against `bytes_max`.
 size_t objects_bytes(const struct objects *objects);
-uint64_t objects_index(const struct objects *objects); // the last entry that was applied, or loaded
-uint32_t objects_version(const struct objects *objects); // of the code: 0, or as was switched last
+// Returns the index of the last entry applied or loaded from a snapshot.
+uint64_t objects_index(const struct objects *objects);
+// Returns the active code version: 0 until objects_command_version() raises the version.
+uint32_t objects_version(const struct objects *objects);
 
-// --- Commands: written by whoever proposes them, into `buffer` ---------------------------------
-// They return the length, or 0: `buffer` is too small (OBJECTS_COMMAND_MAX always does), or what
-// was given cannot be a command, which is for the user the same as OBJECTS_BAD.
+// --- Command encoding --------------------------------------------------------------------------
+// Each function writes a command into `buffer` and returns its length. A return value of 0 means
+// that `buffer` is too small (OBJECTS_COMMAND_MAX always suffices) or that the arguments are
+// invalid, which users should see as OBJECTS_BAD.
 
 struct objects_call {
-    uint64_t session, number; // the first is 1, each later one is one more
-    // The caller has all answers up to this number, but for calls that it knows to stand in line
-    // (OBJECTS_WAITING). They are forgotten.
+    uint64_t session, number; // call numbers start at 1 and increase by 1
+    // Cumulative acknowledgement: the caller has all responses up to this number, counting
+    // OBJECTS_WAITING as a response. Members drop the acknowledged responses from their cache.
     uint64_t confirmed;
-    // A call that has stood in line, and whose answer came when `confirmed` was past it: the caller
-    // has that too; 0: none. Each is to be named once, by any later call.
+    // Acknowledges the final response of one blocked call that completed after `confirmed` had
+    // passed its number; 0: none. Each such call must be acknowledged once, in any later call.
     uint64_t heard;
-    const char *object, *operation; // "KIND/NAME", or a program's own
-    // A CBOR array; NULL: empty. Any well-formed items without tags will do: they are written here
-    // in the one way in which they can be compared by their bytes (RFC 8949, 4.2.1).
+    const char *object, *operation; // `object` is "KIND/NAME" or the name of a custom object
+    // A CBOR array, or NULL for no arguments. Any items that item_read() accepts are allowed. They
+    // are re-encoded deterministically (RFC 8949, 4.2.1), so that values can be compared bytewise.
     const uint8_t *arguments;
     size_t len;
 };
 size_t objects_command_call(uint8_t *buffer, size_t size, const struct objects_call *call);
 
-// Opens a session for the node of this name; its id is the entry's index. `mark` is a random number
-// of the caller, not 0: a command that is sent again opens no second one, but is answered again.
+// Opens a session for the named node; the session id is the entry's log index. `mark` is a non-zero
+// nonce chosen by the caller: a resent command is answered again and opens no second session.
 size_t objects_command_open(uint8_t *buffer, size_t size, const char *node, uint64_t mark);
-// Ends a session: its locks go to the next in line at once.
+// Closes a session. Its locks pass to the next waiters immediately.
 size_t objects_command_end(uint8_t *buffer, size_t size, uint64_t session);
-// Switches the code version. It never goes back: a lower one changes nothing.
+// Raises the code version. A lower version is ignored.
 size_t objects_command_version(uint8_t *buffer, size_t size, uint32_t version);
 
-// --- Leases: of locks, of a dict's entries, of sessions ----------------------------------------
-// The leader alone knows when they end, and proposes that they do. What it knows of times is no
-// part of the state. All times are of one clock that is monotonic, and runs on while the host
-// sleeps.
+// --- Leases (TTLs) of locks, dict entries and sessions -----------------------------------------
+// Only the leader tracks expiry times, which are not part of the replicated state, and proposes a
+// command when a lease expires. All times must come from one monotonic clock that keeps running
+// while the host is suspended.
 
-// This member leads from now on: all leases begin anew. It has applied the first entry of its own
-// `term` (from 1 on), so that whatever older leaders proposed was carried out or never will be.
-// Where it led in this term before, ends that it has proposed may still come: those leases stay as
-// they are.
+// Declares this member the leader and restarts all leases. The member must have applied the first
+// entry of its `term` (at least 1), so that every proposal of an earlier leader is either applied
+// or lost for good. If the member already led in this term, leases whose expiry was proposed then
+// are not restarted, because those proposals may still commit.
 void objects_lead(struct objects *objects, uint64_t term, int64_t now_ns);
-// It leads no longer, or not surely: no sign is confirmed, nothing is due.
+// Declares that this member is not, or not certainly, the leader. Keepalives are then refused and
+// no lease expires.
 void objects_follow(struct objects *objects);
-// To be called before entries are applied, while it leads: leases that begin by them begin now.
+// The leader must call this before applying entries, so that new leases start at `now_ns`.
 void objects_set_time(struct objects *objects, int64_t now_ns);
 
-// A sign of life of a session has come; a call is one too. Moves its leases. Only if this returns
-// true may the leader confirm the sign, by which the session's node holds its locks for longer:
-// false means that the session is not there, that one of its leases is being ended, or that this
-// member does not lead.
+// Records a keepalive ("sign") of a session, which renews the session's leases; a call also counts
+// as a keepalive. The leader may acknowledge the keepalive, and thereby let the node hold its locks
+// longer, only if the function returns true. Returns false if the session is unknown, one of its
+// leases is expiring, or this member is not the leader.
 bool objects_sign(struct objects *objects, uint64_t session, int64_t now_ns);
-int64_t objects_due_ns(struct objects *objects); // when the next lease ends; INT64_MAX: none
-// Writes the command that ends a lease which is due. Returns its length, or 0: there is none. To be
-// called until then; what it wrote is written again a second later, if it was not applied by then.
+int64_t objects_due_ns(struct objects *objects); // next lease expiry; INT64_MAX: none
+// Writes the command that ends one expired lease and returns its length. Call repeatedly until the
+// result is 0. A command that has not been applied after one second is produced again.
 size_t objects_expire(struct objects *objects, int64_t now_ns, uint8_t *buffer, size_t size);
 
 // --- Snapshots ---------------------------------------------------------------------------------
-// The same state is the same bytes on all members.
+// Equal states serialize to identical bytes on all members.
 
-// Begins one of the state as it is now, whatever is applied until it is written: an object that is
-// about to change is written first, to memory. One at a time: a second one replaces the first.
+// Starts a snapshot of the current state. Entries may be applied while the snapshot is written: an
+// object is serialized to memory just before its first change (copy-on-write). Starting another
+// snapshot aborts the current snapshot.
 void objects_save_begin(struct objects *objects);
-// Writes its next bytes, `size` of them except at the end. Returns how many; 0: it is whole, or was
-// given up.
+// Writes the next `size` bytes of the snapshot, or fewer at the end. Returns the byte count, or 0
+// if the snapshot is complete or was aborted.
 size_t objects_save_next(struct objects *objects, uint8_t *buffer, size_t size);
 void objects_save_give_up(struct objects *objects);
 
-// Reads one instead of what was there: any bytes, in any pieces. False: they are no valid state;
-// then, and until the end has said that it is whole, there are no objects at all, and those of a
-// program's own are as their `load` has left them.
+// Replaces the state with a snapshot, given in chunks of any size; arbitrary bytes are safe. The
+// state is incomplete until objects_load_end() returns true. False means an invalid snapshot: all
+// sessions and built-in objects are then removed, and custom objects stay as their `load` callback
+// left them.
 void objects_load_begin(struct objects *objects);
 bool objects_load_next(struct objects *objects, const uint8_t *bytes, size_t len);
 bool objects_load_end(struct objects *objects);
 
-// --- Objects of a program's own ----------------------------------------------------------------
+// --- Custom objects, defined by the application ------------------------------------------------
 
-// `apply` gives the same on every member: no clock, no chance, no failing; what it cannot do is a
-// result (OBJECTS_DONE to OBJECTS_BAD). As in asyncactor/strict.h.
+// The same callbacks as in asyncactor/strict.h. `apply` must be deterministic: no clock, no
+// randomness and no local failures. An impossible operation returns a result code (OBJECTS_DONE to
+// OBJECTS_BAD).
 struct objects_own_ops {
-    int version; // of its commands, from 0; never taken back
-    // `command` is a CBOR array: the operation, and its arguments. `answer` is to be one CBOR item,
-    // or nothing; *answer_len: room, then used.
+    int version; // version of the object's commands, from 0; never decreases
+    // `command` is a CBOR array of the operation name and its arguments. `answer` must be one CBOR
+    // item or empty. *answer_len is the capacity on entry and the length on return.
     int (*apply)(void *object, int version, const void *command, size_t len, void *answer,
                  size_t *answer_len);
-    int64_t (*bytes)(void *object); // what it takes, for the limit; NULL: nothing
-    // Return 0; else the state is not a valid one. `write` returns 0, `read` how many bytes there
-    // were: `len`, or fewer at the end.
+    int64_t (*bytes)(void *object); // memory usage, counted against the limit; NULL: 0
+    // Both callbacks return 0 on success. A non-zero result of `load` rejects the snapshot; the
+    // result of `save` is ignored. `write` returns 0, and `read` returns the number of bytes read:
+    // `len`, or fewer at the end.
     int (*save)(void *object, int (*write)(void *to, const void *bytes, size_t len), void *to);
     int (*load)(void *object, int (*read)(void *from, void *bytes, size_t len), void *from);
     int (*peek)(void *object, const void *query, size_t len, void *answer, size_t *answer_len);
 };
-// Before anything is applied or loaded; on all members the same, in the same order. `ops` and
-// `object` outlive `objects`. False: the name is taken, too long, or has a slash.
+// Registers a custom object. Must be called before any entry is applied or snapshot loaded, with
+// the same objects in the same order on all members. `ops` and `object` must outlive `objects`.
+// Returns false if the name is in use, too long or contains a slash.
 bool objects_add_kind(struct objects *objects, const char *name, const struct objects_own_ops *ops,
                       void *object);
 
-// --- What there is: one table, for help, documents and tests -----------------------------------
+// --- The operation table, used by help, documentation and tests --------------------------------
 
 enum objects_argument {
-    OBJECTS_NUMBER,    // an integer of 64 bits
-    OBJECTS_PRIORITY,  // the same; the lowest one comes first
-    OBJECTS_FROM,      // how many to leave out, from 0
-    OBJECTS_COUNT,     // how many at most, from 0
-    OBJECTS_POSITION,  // of a list: from 0, or from -1 backwards from its end
-    OBJECTS_VALUE,     // any
-    OBJECTS_OLD,       // the value that is there
-    OBJECTS_KEY,       // a text of at most OBJECTS_KEY_MAX bytes
-    OBJECTS_TRUTH,     // true or false
+    OBJECTS_NUMBER,    // a signed 64-bit integer
+    OBJECTS_PRIORITY,  // a signed 64-bit integer; the lowest is served first
+    OBJECTS_FROM,      // number of elements to skip, at least 0
+    OBJECTS_COUNT,     // maximum number of elements, at least 0
+    OBJECTS_POSITION,  // a list index from 0; negative indexes count from the end
+    OBJECTS_VALUE,     // any value
+    OBJECTS_OLD,       // the expected current value, for compare-and-set
+    OBJECTS_KEY,       // a string of at most OBJECTS_KEY_MAX bytes
+    OBJECTS_TRUTH,     // a boolean
     OBJECTS_LIST,      // an array
-    OBJECTS_MAP,       // of keys to values
+    OBJECTS_MAP,       // a map from keys to values
     OBJECTS_ENTRY,     // options: "ttl": seconds, "session": true
     OBJECTS_TAKE_WAIT, // options: "wait": true
     OBJECTS_TAKE_LOCK, // options: "ttl": seconds, "wait": true
@@ -225,16 +237,16 @@ enum { OBJECTS_ARGUMENTS_MAX = 4 };
 
 struct objects_operation {
     const char *kind, *name;
-    bool reads;           // it changes nothing
-    bool is_many;         // the last argument may come as often as one likes
-    uint8_t least, count; // arguments that there must be; that there may be
+    bool reads;           // the operation is read-only
+    bool is_many;         // the last argument may be repeated
+    uint8_t least, count; // minimum and maximum number of arguments
     enum objects_argument arguments[OBJECTS_ARGUMENTS_MAX];
-    const char *what; // one sentence
+    const char *what; // a one-sentence description
 };
 
-// From 0 on, sorted by kinds; NULL: there are no more.
+// Returns the operation at index `place`, or NULL past the end. Operations are sorted by type.
 const struct objects_operation *objects_operation_at(size_t place);
-// "KEY VALUE [OPTIONS]"; returns its length, as snprintf().
+// Writes a synopsis such as "KEY VALUE [OPTIONS]". Returns the length as snprintf() does.
 size_t objects_usage(const struct objects_operation *operation, char *text, size_t size);
 
 #endif

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// An object of a program's own: the program keeps it, and says how it changes.
+// The custom ("own") object type: the application stores the state and implements the operations.
 #include "own.h"
 
 #include "kinds.h"
@@ -16,8 +16,8 @@ static void count_own_bytes(struct objects *objects, struct object *object)
     object->own_bytes = bytes;
 }
 
-// The program's answer is copied, in the one way in which values are written; what is no value is
-// none.
+// Copies the application's response to objects->reply in canonical encoding. A response that is not
+// a valid value becomes empty.
 static int take_answer(struct objects *objects, int result, size_t len)
 {
     struct span answer = {objects->request.bytes, len};
@@ -60,8 +60,8 @@ int own_peek(struct objects *objects, struct object *object, struct span command
     if (object->ops->peek == NULL || !is_value(command)) {
         return OBJECTS_BAD;
     }
-    struct buffer query = {.memory =
-                               &objects->memory}; // for `command` may stand where the answer goes
+    // `command` is copied because it may lie in the buffer that receives the response.
+    struct buffer query = {.memory = &objects->memory};
     bytes_add(&query, command);
     int result =
         object->ops->peek(object->own, query.bytes, query.len, room_for_answer(objects), &len);
@@ -69,7 +69,7 @@ int own_peek(struct objects *objects, struct object *object, struct span command
     return take_answer(objects, result, len);
 }
 
-// --- The kind ----------------------------------------------------------------------------------
+// --- Type callbacks ----------------------------------------------------------------------------
 
 static bool is_empty(const struct object *object)
 {
@@ -89,7 +89,7 @@ static int write_bytes(void *to, const void *bytes, size_t len)
     return 0;
 }
 
-// One record, however long.
+// The whole object is saved as a single record of any length.
 static bool write(const struct object *object, uint32_t *at, struct buffer *record)
 {
     if ((*at)++ > 0) {

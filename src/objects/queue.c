@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
-// A queue, and one by priorities: the same, but for where a value is put. Who waits for a value
-// stands in line; so there are never both values and somebody who waits.
+// The queue and priority queue types, which differ only in where a value is inserted. A blocking
+// `take` waits in FIFO order, so a queue never has both values and waiters.
 #include "kinds.h"
 #include "reply.h"
 #include "session.h"
@@ -9,7 +9,8 @@
 
 #include <string.h>
 
-// What a value takes beside its bytes; the bytes of a priority, which stands before its value.
+// VALUE_COST is the accounted overhead per value, in bytes. A priority queue stores each value with
+// a prefix of PRIORITY_BYTES.
 enum { VALUE_COST = 32, PRIORITY_BYTES = 8 };
 
 static size_t cost_of(struct span values, uint32_t count)
@@ -36,7 +37,7 @@ static void take_first(struct objects *objects, struct object *queue)
     row_remove(&objects->memory, &queue->row, 0);
 }
 
-// Gives values to those who wait.
+// Delivers queued values to blocked `take` calls.
 static void serve(struct objects *objects, struct object *queue)
 {
     struct waiter next;
@@ -100,7 +101,7 @@ static int put(struct call *call)
     return OBJECTS_DONE;
 }
 
-// The place behind all that have this priority, or a lower one.
+// Returns the position after all values whose priority number is at most `priority`.
 static uint32_t place_for(const struct row *row, const uint8_t priority[PRIORITY_BYTES])
 {
     uint32_t low = 0, high = row->count;
@@ -115,7 +116,8 @@ static uint32_t place_for(const struct row *row, const uint8_t priority[PRIORITY
     return low;
 }
 
-// The priority is written so that the lower one has the lower bytes.
+// The priority is stored big-endian with the sign bit flipped, so that memcmp() gives numeric
+// order.
 static int put_by_priority(struct call *call)
 {
     struct span value = call->arguments[1].item;
@@ -221,7 +223,7 @@ static const struct operation pqueue_operations[] = {
     ROWS("pqueue"),
 };
 
-// --- The kinds ---------------------------------------------------------------------------------
+// --- Type callbacks ----------------------------------------------------------------------------
 
 static bool is_empty(const struct object *queue)
 {
@@ -233,7 +235,7 @@ static bool may_be_waited_for(const struct object *queue)
     return queue->row.count == 0;
 }
 
-// First the limit.
+// The first record holds the length limit, and each further record holds one value.
 static bool write(const struct object *queue, uint32_t *at, struct buffer *record)
 {
     if (*at > queue->row.count) {

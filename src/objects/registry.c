@@ -7,7 +7,7 @@
 
 enum { OBJECT_COST = 256, ROOM_MIN = 64 };
 
-// --- Finding -----------------------------------------------------------------------------------
+// --- Lookup ------------------------------------------------------------------------------------
 
 static struct object **bucket_of(const struct registry *registry, struct span name)
 {
@@ -33,7 +33,8 @@ struct object *registry_find(const struct objects *objects, struct span name)
 
 // --- Snapshots ---------------------------------------------------------------------------------
 
-// *at: the step in its upper half, and the place of that step in its lower one.
+// The cursor *at holds the phase in its upper 32 bits and the position within that phase in its
+// lower 32 bits.
 static bool write_object(const struct part *part, uint64_t *at, struct buffer *record)
 {
     enum { NAME, ELEMENTS, WAITERS };

@@ -1,20 +1,21 @@
 // SPDX-License-Identifier: MIT
-// All objects: found by name, and in the order in which they were made.
+// The registry of all objects: a hash table by name and a list in creation order.
 #ifndef OBJECTS_REGISTRY_H
 #define OBJECTS_REGISTRY_H
 
 #include "kind.h"
 
-struct object *registry_find(const struct objects *objects, struct span name); // NULL: it is empty
-// Makes an empty one, of which there was none; costs registry_cost() bytes.
+// Returns NULL if the object does not exist, which is equivalent to being empty.
+struct object *registry_find(const struct objects *objects, struct span name);
+// Creates an empty object and accounts registry_cost() bytes. The name must not be in use.
 struct object *registry_add(struct objects *objects, const struct kind *kind, struct span name);
 size_t registry_cost(struct span name);
-void registry_remove(struct objects *objects, struct object *object); // with all that is in it
-// Nothing is in it, and nobody waits for it: then it is removed.
+void registry_remove(struct objects *objects, struct object *object); // also frees the contents
+// Returns whether the object is empty and has no waiters, in which case the caller removes the
+// object.
 bool registry_is_needless(const struct object *object);
 
-// The records of an object in a snapshot: its name, what is in it, who waits for it
-// (RECORD_WAITER).
+// An object's records in a snapshot: its name, its elements, then its waiters (RECORD_WAITER).
 #define RECORD_OBJECT 'O'
 #define RECORD_ELEMENT 'E'
 

@@ -3,7 +3,7 @@
 
 #include <cbor.h>
 
-enum { HEAD_MAX = 9 }; // bytes of an item without what is in it
+enum { HEAD_MAX = 9 }; // maximum size of a CBOR item header, in bytes
 
 typedef size_t encode_fn(size_t number, unsigned char *to, size_t size);
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// The answer to a call, written as CBOR.
+// Builds the response value of a call, as CBOR in objects->reply.
 #ifndef OBJECTS_REPLY_H
 #define OBJECTS_REPLY_H
 
@@ -10,15 +10,16 @@ void reply_text(struct call *call, struct span text);
 void reply_truth(struct call *call, bool truth);
 void reply_array(struct call *call, uint32_t count);
 void reply_map(struct call *call, uint32_t count);
-// False: the answer would be too long.
+// Appends an encoded value. Returns false if the response would exceed OBJECTS_ANSWER_MAX.
 bool reply_value(struct call *call, struct span value);
 
-// A part of what an object has, as the arguments FROM and COUNT say it: by default all.
+// The range of elements selected by the optional FROM and COUNT arguments; all elements by default.
 struct page {
     uint32_t from, count;
 };
 struct page reply_page(const struct call *call, uint32_t size);
-// Of a page not more than this number fits into an answer, which says so. Returns OBJECTS_FULL.
+// Replaces an oversized response with `count`, the number of elements that would fit. Returns
+// OBJECTS_FULL.
 int reply_fits(struct call *call, uint32_t count);
 
 #endif

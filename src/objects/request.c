@@ -11,7 +11,7 @@
 #include <cbor.h>
 #include <string.h>
 
-// --- As bytes ----------------------------------------------------------------------------------
+// --- Encoding ----------------------------------------------------------------------------------
 
 static uint8_t *write_text(uint8_t *to, const uint8_t *end, struct span text)
 {
@@ -59,9 +59,10 @@ bool request_read(struct span bytes, struct request *request)
     return is_read;
 }
 
-// --- Carrying it out ---------------------------------------------------------------------------
+// --- Execution ---------------------------------------------------------------------------------
 
-// The operation of a command with its arguments; NULL: there is none, or these are none for it.
+// Looks up a command's operation and decodes the arguments into `call`. Returns NULL if the
+// operation is unknown or the arguments are invalid.
 static const struct operation *read_operation(const struct kind *kind, struct span command,
                                               struct call *call)
 {

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// What is asked of which object: its name, and an array of the operation and its arguments.
+// A request: an object name, and a CBOR array of the operation name and its arguments.
 #ifndef OBJECTS_REQUEST_H
 #define OBJECTS_REQUEST_H
 
@@ -7,17 +7,18 @@
 
 struct request {
     struct span object;
-    struct span command; // the array
+    struct span command; // the CBOR array
 };
 
-// Writes one from `to` on. Returns where it ends; NULL: there is not room enough, or it cannot be.
+// Encodes a request at `to`. Returns the end of the encoding, or NULL if the buffer is too small or
+// the request is invalid.
 uint8_t *request_write(uint8_t *to, const uint8_t *end, const char *object, const char *operation,
                        struct span arguments);
 bool request_read(struct span bytes, struct request *request);
 
-// Carries it out for a call of the session; without one (NULL) it may only read. Returns a result,
-// and leaves the answer in objects->reply. *reads: it has changed nothing, and may be carried out
-// again.
+// Executes a request as call `number` of `session`; a NULL session permits only reads. Returns a
+// result code and leaves the response value in objects->reply. *reads reports that the operation
+// was read-only and is safe to execute again.
 int request_run(struct objects *objects, struct session *session, uint64_t number,
                 const struct request *request, bool *reads);
 

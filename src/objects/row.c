@@ -12,7 +12,7 @@ union cell *row_at(const struct row *row, uint32_t place)
     return &row->cells[(row->first + place) & (row->room - 1)];
 }
 
-// Gives the ring another size, and begins it with the first value.
+// Reallocates the ring buffer with capacity `room`, moving the first value to index 0.
 static void change_room(const struct memory *memory, struct row *row, uint32_t room)
 {
     union cell *cells = memory->resize(memory->context, NULL, room * sizeof *cells);

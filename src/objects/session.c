@@ -8,9 +8,9 @@
 
 enum { ROOM_MIN = 16 };
 
-// --- Finding -----------------------------------------------------------------------------------
+// --- Lookup ------------------------------------------------------------------------------------
 
-// The place of the first session whose id is not lower.
+// Returns the position of the first session whose id is at least `id`.
 static uint32_t place_of(const struct sessions *sessions, uint64_t id)
 {
     uint32_t low = 0, high = sessions->count;
@@ -33,7 +33,7 @@ struct session *session_find(const struct objects *objects, uint64_t id)
                                                                       : NULL;
 }
 
-// --- Answers -----------------------------------------------------------------------------------
+// --- Response cache ----------------------------------------------------------------------------
 
 static struct kept *kept_at(const struct session *session, uint64_t number)
 {
@@ -177,7 +177,7 @@ void session_answer(struct objects *objects, uint64_t id, uint64_t number, int r
     }
     const struct kept *known = session_kept(session, number);
     if (known != NULL && known->result != OBJECTS_WAITING) {
-        return; // a snapshot has said that it waits, and also what it came to
+        return; // a loaded snapshot listed this call both as blocked and as answered
     }
     struct kept *kept =
         number > session->confirmed ? kept_at(session, number) : add_late(objects, session, number);
@@ -212,7 +212,7 @@ static void write_head(const struct session *session, struct buffer *record)
     bytes_add(record, span_of(session->node));
 }
 
-// *at: 0 for the session itself, then one more for each answer.
+// The cursor *at is 0 for the session record and increases by one for each cached response.
 static bool write_session(const struct part *part, uint64_t *at, struct buffer *record)
 {
     const struct session *session = (const struct session *)part;
@@ -250,7 +250,7 @@ bool session_load(struct objects *objects, struct span record, uint64_t *answers
     return true;
 }
 
-// What is left of the record is the value.
+// Parses the result and index of a cached response, leaving the response value in *record.
 static bool load_kept(const struct objects *objects, struct span *record, struct kept *kept)
 {
     uint64_t result;

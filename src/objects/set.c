@@ -1,17 +1,17 @@
 // SPDX-License-Identifier: MIT
-// A set: each value once, in the order in which they were added.
+// The set type: distinct values in insertion order.
 #include "kinds.h"
 #include "reply.h"
 #include "value.h"
 
-enum { VALUE_COST = 80 }; // what a value takes beside its bytes
+enum { VALUE_COST = 80 }; // accounted overhead per value, in bytes
 
 static size_t cost_of(struct span values, uint32_t count)
 {
     return values.len + (size_t)count * VALUE_COST;
 }
 
-// Returns whether it is new.
+// Returns false if the value was already present.
 static bool add_value(struct objects *objects, struct object *set, struct span value)
 {
     if (catalog_find(&set->catalog, value) != CATALOG_END) {
@@ -140,7 +140,7 @@ static const struct operation operations[] = {
     {{"set", "clear", .what = "Removes all values."}, clear_all},
 };
 
-// --- The kind ----------------------------------------------------------------------------------
+// --- Type callbacks ----------------------------------------------------------------------------
 
 static bool is_empty(const struct object *set)
 {

@@ -3,7 +3,7 @@
 
 #include <string.h>
 
-enum { PIECE = 64 * 1024 }; // bytes that are moved at once from what was set aside
+enum { PIECE = 64 * 1024 }; // bytes copied at a time from a part's set-aside buffer
 
 static size_t smaller(size_t a, size_t b)
 {
@@ -49,7 +49,7 @@ void snapshot_set_aside(struct snapshot *snapshot, struct part *part)
     slot->part = NULL;
 }
 
-// Writes some more of the next part; false: that is written.
+// Writes the next piece of the current part. Returns false when the part is finished.
 static bool write_part(struct snapshot *snapshot, struct slot *slot)
 {
     if (slot->part != NULL) {
@@ -61,7 +61,7 @@ static bool write_part(struct snapshot *snapshot, struct slot *slot)
         return false;
     }
     size_t left = slot->aside.len - (size_t)snapshot->at, piece = smaller(left, PIECE);
-    if (piece > 0) { // it has nothing if it was touched behind its last record
+    if (piece > 0) { // 0 if the part was touched after its last record was written
         bytes_add(&snapshot->out, (struct span){slot->aside.bytes + snapshot->at, piece});
     }
     snapshot->at += piece;
@@ -87,7 +87,7 @@ static void write_some(struct snapshot *snapshot)
     snapshot->is_running = false;
 }
 
-// Moves what was not asked for yet to the front, now and then.
+// Compacts the output buffer once at least half of its contents has been consumed.
 static void tidy(struct snapshot *snapshot)
 {
     struct buffer *out = &snapshot->out;

@@ -1,42 +1,43 @@
 // SPDX-License-Identifier: MIT
-// A snapshot that is written while its parts, sessions and objects, go on changing: whoever is
-// about to change one touches it first, and what was not written of it yet is written to memory.
-// The bytes are records, each behind its length; the last one has the sum of all others.
+// Writes a snapshot incrementally while its parts (sessions and objects) keep changing. Code must
+// call snapshot_touch() before modifying a part, which serializes the part's unwritten records to
+// memory (copy-on-write). A snapshot is a sequence of length-prefixed records; the last record
+// holds a checksum of all the others.
 #ifndef OBJECTS_SNAPSHOT_H
 #define OBJECTS_SNAPSHOT_H
 
 #include "bytes.h"
 
-// The first member of a session and of an object.
+// Embedded as the first member of struct session and struct object.
 struct part {
-    // Writes its next record; false: there is no other one. *at is 0 at first, and then what this
-    // function has left there.
+    // Encodes the part's next record, or returns false if none remains. *at is the function's own
+    // cursor, initially 0.
     bool (*write)(const struct part *part, uint64_t *at, struct buffer *record);
-    uint32_t place; // among the parts that are to be written, from 1; 0: it is not
+    uint32_t place; // slot index + 1; 0: the part is not waiting to be written
 };
 
 struct slot {
-    struct part *part; // NULL: what is left of it is aside
+    struct part *part; // NULL: the part's remaining records are in `aside`
     struct buffer aside;
 };
 
 struct snapshot {
     const struct memory *memory;
     struct slot *slots;
-    uint32_t count, room, next; // `next` is being written
-    uint64_t at;                // how far that is, or what it has aside
-    struct buffer record, out;  // out: from `given` on it was not asked for yet
+    uint32_t count, room, next; // `next`: the slot being written
+    uint64_t at;                // cursor in that slot's part, or offset in its `aside` buffer
+    struct buffer record, out;  // the bytes of `out` from `given` on have not been consumed yet
     size_t given;
     uint64_t sum;
-    bool is_running; // there is more to be written to `out`
+    bool is_running; // more records remain to be added to `out`
 };
 
-#define SNAPSHOT_END '.' // the first byte of the last record; the sum follows
+#define SNAPSHOT_END '.' // type byte of the last record, which holds the checksum
 
 void snapshot_begin(struct snapshot *snapshot, struct span head);
 void snapshot_add(struct snapshot *snapshot, struct part *part);
 size_t snapshot_next(struct snapshot *snapshot, uint8_t *buffer, size_t size);
-void snapshot_end(struct snapshot *snapshot); // frees what it has, written or not
+void snapshot_end(struct snapshot *snapshot); // frees the buffers; aborts an unfinished snapshot
 
 void snapshot_set_aside(struct snapshot *snapshot, struct part *part);
 static inline void snapshot_touch(struct snapshot *snapshot, struct part *part)

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// The state, of which each part is kept by the file of its name, and what an object is.
+// The data structures of the state machine. Each part is managed by the source file of that name.
 #ifndef OBJECTS_STATE_H
 #define OBJECTS_STATE_H
 
@@ -14,13 +14,13 @@
 struct kept {
     union cell value;
     uint64_t index;
-    int result; // of objects.h, or KEPT_READ
+    int result; // an enum objects_result, or KEPT_READ
 };
 
-// The call only reads: who asks again reads again.
+// Marks a read-only call. Its response is not cached; a retry executes the read again.
 enum { KEPT_READ = -1 };
 
-// An answer that came when the calls of its time had been confirmed.
+// The final response of a blocked call that completed after `confirmed` had passed its number.
 struct late {
     uint64_t number;
     struct kept kept;
@@ -29,20 +29,20 @@ struct late {
 struct session {
     struct part part;
     uint64_t id, mark;
-    uint64_t last, confirmed; // calls that were carried out; of which answers were had
-    struct kept *kept;        // of those after `confirmed`: each at its number, modulo `room`
+    uint64_t last, confirmed; // numbers of the last executed and the last acknowledged call
+    struct kept *kept;        // cached responses after `confirmed`, indexed by number modulo `room`
     uint32_t room;
-    size_t bytes; // of kept values
+    size_t bytes; // total size of the cached response values
     struct late *late;
     uint32_t late_count, late_room;
-    uint32_t waiting; // calls that stand in line
+    uint32_t waiting; // number of blocked calls
     struct signs signs;
-    struct lease lease, lines; // `lines`: of the calls that stand in line; none without any
-    char node[];               // ends with 0
+    struct lease lease, lines; // `lines`: TTL of the blocked calls; active only if there are any
+    char node[];               // NUL-terminated
 };
 
 struct sessions {
-    struct session **list; // by id
+    struct session **list; // sorted by id
     uint32_t count, room;
 };
 
@@ -50,31 +50,31 @@ struct sessions {
 
 struct waiter {
     uint64_t session, number;
-    uint32_t ttl_ms; // of a lock
+    uint32_t ttl_ms; // the TTL requested for a lock
 };
 
 struct object {
     struct part part;
     const struct kind *kind;
-    struct object *next;          // of the same hash
-    struct object *older, *newer; // in the order in which they were made
-    size_t bytes;                 // what it takes, as is counted for all
-    struct waiter *waiters;       // the first in line first
+    struct object *next;          // hash chain
+    struct object *older, *newer; // list in creation order
+    size_t bytes;                 // this object's share of objects.bytes
+    struct waiter *waiters;       // wait queue, oldest first
     uint32_t waiting, waiters_room;
-    uint32_t limit; // of a queue, 0: none
+    uint32_t limit; // maximum length of a queue; 0: unlimited
     union {
-        int64_t number;         // of a counter
-        struct row row;         // of a list, a queue
-        struct catalog catalog; // of a dict, a set
-        struct lease lease;     // of a lock: its holder's; without a token it is free
+        int64_t number;         // counter
+        struct row row;         // list, queue
+        struct catalog catalog; // dict, set
+        struct lease lease;     // lock: the holder's lease; token 0 means free
         struct {
             const struct objects_own_ops *ops;
             void *own;
-            size_t own_bytes; // as `ops` says
+            size_t own_bytes; // last result of ops->bytes()
         };
     };
     uint32_t len;
-    char name[]; // ends with 0
+    char name[]; // NUL-terminated
 };
 
 struct registry {
@@ -86,15 +86,15 @@ struct registry {
 struct objects {
     struct objects_config config;
     struct memory memory;
-    size_t bytes; // of all objects, and of the answers that sessions keep
+    size_t bytes; // memory accounted to all objects and cached responses
     uint64_t index;
     uint32_t version;
     struct sessions sessions;
     struct registry registry;
     struct leases leases;
     struct snapshot snapshot;
-    struct buffer reply;   // the answer to the present call
-    struct buffer request; // of a peek
+    struct buffer reply;   // the response to the current call
+    struct buffer request; // scratch buffer, mainly for the request of objects_peek()
     struct loading *loading;
 };
 

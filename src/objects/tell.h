@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// What is told to the program.
+// Invokes the application's `on_answer` and `on_change` callbacks.
 #ifndef OBJECTS_TELL_H
 #define OBJECTS_TELL_H
 

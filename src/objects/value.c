@@ -4,7 +4,7 @@
 #include <cbor.h>
 #include <string.h>
 
-// --- Checking ----------------------------------------------------------------------------------
+// --- Validation --------------------------------------------------------------------------------
 
 static bool take_item(struct span *from, int depth);
 
@@ -67,7 +67,7 @@ struct span value_next(struct span *from)
     return value;
 }
 
-// --- Writing: the keys of a map ----------------------------------------------------------------
+// --- Sorting map keys --------------------------------------------------------------------------
 
 static void skip_pairs(struct span *from, uint64_t count)
 {
@@ -77,7 +77,7 @@ static void skip_pairs(struct span *from, uint64_t count)
     }
 }
 
-// Are the keys ascending, and each another one?
+// Returns whether the keys are strictly ascending, which also excludes duplicates.
 static bool is_ascending(struct span pairs)
 {
     struct span last = {0};
@@ -92,7 +92,7 @@ static bool is_ascending(struct span pairs)
     return true;
 }
 
-// Takes the pair with the lower key from the front of either run, and writes it.
+// Moves the pair with the lower key from the front of run `a` or `b` to `to`.
 static uint8_t *merge_pair(struct span *a, struct span *b, uint8_t *to)
 {
     struct span first = *a, second = *b;
@@ -121,7 +121,7 @@ static void merge_runs(struct span from, uint8_t *to, uint64_t width)
     }
 }
 
-// Not inlined, for its memory is not to stand in each level of a value's.
+// Not inlined, so that the 64 KiB buffer is not part of every stack frame of the recursive encoder.
 __attribute__((noinline)) static bool sort_pairs(uint8_t *pairs, size_t len, uint64_t count)
 {
     uint8_t merged[64 * 1024];
@@ -138,9 +138,10 @@ __attribute__((noinline)) static bool sort_pairs(uint8_t *pairs, size_t len, uin
     return is_ascending((struct span){pairs, len});
 }
 
-// --- Writing -----------------------------------------------------------------------------------
+// --- Canonical encoding ------------------------------------------------------------------------
 
-// What an item is but for what is in it. Returns its length; 0: there is not room enough.
+// Encodes an item without its string contents or nested items. Returns the length, or 0 if `room`
+// is too small.
 static size_t write_head(const struct item *item, uint8_t *to, size_t room)
 {
     uint8_t real[FLOAT_BYTES_MAX];
@@ -206,7 +207,7 @@ static uint8_t *write_item(struct span *from, uint8_t *to, const uint8_t *end, i
     if (item.kind != ITEM_ARRAY && item.kind != ITEM_MAP) {
         return inside;
     }
-    // More items than there are bytes cannot be there.
+    // Each item takes at least one byte, so the count cannot exceed the remaining input.
     if (depth == VALUE_DEPTH_MAX || item.number > from->len) {
         return NULL;
     }
@@ -222,7 +223,7 @@ uint8_t *value_write(struct span *from, uint8_t *to, const uint8_t *end)
     return write_item(from, to, end, 0);
 }
 
-// --- Sorting -----------------------------------------------------------------------------------
+// --- Value ordering ----------------------------------------------------------------------------
 
 static double real_of(const struct item *item)
 {
@@ -231,8 +232,8 @@ static double real_of(const struct item *item)
                                     : (double)item->number;
 }
 
-// Where a whole number and a float are the same as far as a float can tell, the former comes first:
-// so there is one order of all numbers, however large.
+// If an integer and a float are equal as doubles, the integer sorts first. This keeps the order
+// total even for integers that a double cannot represent.
 static int compare_numbers(const struct item *a, const struct item *b)
 {
     double first = real_of(a), second = real_of(b);
@@ -251,8 +252,8 @@ static enum item_kind rank(enum item_kind kind)
     return kind == ITEM_FLOAT ? ITEM_NUMBER : kind;
 }
 
-// Whole numbers from 0 on have the order of their bytes, short texts that of the bytes behind the
-// first one. Most values are such, and need no decoder.
+// Fast path that avoids decoding the most common values. Non-negative integers sort by their
+// encoded bytes, and short strings by the bytes after the one-byte header.
 static bool are_simple(struct span a, struct span b, size_t *head)
 {
     uint8_t first = a.len > 0 ? a.at[0] : 0xff, second = b.len > 0 ? b.at[0] : 0xff;
@@ -272,7 +273,7 @@ int value_compare_order(struct span a, struct span b)
     struct item one, other;
     int order = 0;
     if (!item_read(&first, &one) || !item_read(&second, &other)) {
-        return span_compare(a, b); // what is kept was checked, so that this does not happen
+        return span_compare(a, b); // unreachable: stored values were validated
     }
     if (rank(one.kind) != rank(other.kind)) {
         return (int)one.kind - (int)other.kind;

@@ -1,25 +1,25 @@
 // SPDX-License-Identifier: MIT
-// Values: one CBOR item each, written in the one way in which the same is the same bytes (RFC 8949,
-// 4.2.1): everything as short as it can be, the keys of a map ascending.
+// A value is one CBOR item in canonical (deterministic) encoding, so that equal values have equal
+// bytes (RFC 8949, 4.2.1): shortest forms, and map keys in ascending order.
 #ifndef OBJECTS_VALUE_H
 #define OBJECTS_VALUE_H
 
 #include "item.h"
 
-enum { VALUE_DEPTH_MAX = 16 }; // arrays and maps in one another
+enum { VALUE_DEPTH_MAX = 16 }; // maximum nesting of arrays and maps
 
-// Takes a value from the front; false: there is none that is written so.
+// Consumes one value. Returns false unless the input starts with a valid canonical value.
 bool value_take(struct span *from, struct span *value);
-// The same of bytes that were checked before.
+// Consumes one value from bytes that have already been validated.
 struct span value_next(struct span *from);
 
-// Writes any one item so, to bytes from `to` up to `end`, and takes it from the front. Returns
-// where it ends; NULL: there is none, there is not room enough, or a map has a key twice.
+// Consumes one CBOR item and writes its canonical encoding between `to` and `end`. Returns the end
+// of the output, or NULL if the item is invalid, does not fit, or has a duplicate map key.
 uint8_t *value_write(struct span *from, uint8_t *to, const uint8_t *end);
 
-// The order in which a list is sorted: null, false, true, numbers, texts, bytes, arrays, maps.
-// Numbers by their size, texts and bytes like the words of a dictionary, arrays and maps by their
-// bytes. Below 0: `a` comes first; 0: they are the same.
+// The sort order of lists: null, false, true, numbers, text strings, byte strings, arrays, maps.
+// Numbers compare by value, strings lexicographically, and arrays and maps by their encoded bytes.
+// Returns a negative, zero or positive result like memcmp().
 int value_compare_order(struct span a, struct span b);
 
 #endif

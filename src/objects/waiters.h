@@ -1,22 +1,23 @@
 // SPDX-License-Identifier: MIT
-// Those who stand in line for an object, in the order in which they came.
+// An object's FIFO wait queue of blocked calls.
 #ifndef OBJECTS_WAITERS_H
 #define OBJECTS_WAITERS_H
 
 #include "state.h"
 
-// False: the session has too many calls that wait, or answers to such that it has not heard.
+// Returns false if the session's blocked calls and unacknowledged late responses together have
+// reached OBJECTS_WAITING_MAX.
 bool waiters_add(struct objects *objects, struct object *object, struct session *session,
                  const struct waiter *waiter);
-// The first one leaves the line; it is to be answered. False: there is none.
+// Dequeues the first waiter, which the caller must answer. Returns false if the queue is empty.
 bool waiters_take(struct object *object, struct waiter *first);
-// A call leaves the line, and is answered OBJECTS_NONE. Returns a result: OBJECTS_NONE, if it does
-// not stand there.
+// Cancels a blocked call, whose final response is OBJECTS_NONE. Returns OBJECTS_DONE, or
+// OBJECTS_NONE if the call is not in the queue.
 int waiters_withdraw(struct objects *objects, struct object *object, uint64_t session,
                      uint64_t number);
-// Ends the calls of a session up to the number `last`, as if each was withdrawn.
+// Cancels the session's blocked calls up to number `last`, as waiters_withdraw() does.
 void waiters_end(struct objects *objects, struct object *object, uint64_t session, uint64_t last);
-// The calls of a session that ends leave the line. Returns whether there were any.
+// Removes the calls of a closing session without answering them. Returns whether there were any.
 bool waiters_forget(struct object *object, uint64_t session);
 void waiters_free(struct objects *objects, struct object *object);
 
