@@ -4,7 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
-// The sign of a locale may have several bytes.
+// Replaces the locale's decimal separator, which may be several bytes long, with a point.
 static struct decimal with_point(struct decimal decimal)
 {
     char *sign = decimal.text + strspn(decimal.text, "+-0123456789");

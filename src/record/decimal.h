@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// Numbers with a point, whatever the program's locale writes there.
+// Formats numbers with a decimal point regardless of the locale.
 #ifndef RECORD_DECIMAL_H
 #define RECORD_DECIMAL_H
 
@@ -7,8 +7,8 @@ struct decimal {
     char text[64];
 };
 
-// As printf's %.*f and %.*g: so many digits after the point, or in all. For numbers of up to 20
-// digits.
+// Equivalent to printf's %.*f and %.*g: `digits` counts decimal places and significant digits
+// respectively. Supports numbers of up to 20 digits.
 struct decimal decimal_fixed(double number, int digits);
 struct decimal decimal_short(double number, int digits);
 

@@ -9,7 +9,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-// Times with which an engine can reckon: a century.
+// The latest timestamp accepted, about a century: the range that the engine's arithmetic supports.
 #define TIME_MAX_NS (INT64_C(3200000000) * NS_PER_S)
 
 static int refuse(struct reader *reader, const char *fault)
@@ -18,14 +18,14 @@ static int refuse(struct reader *reader, const char *fault)
     return -1;
 }
 
-// False: there is no more.
+// Returns false at the end of the file.
 static bool next_line(struct reader *reader)
 {
     reader->number++;
     return getline(&reader->line, &reader->line_size, reader->file) > 0;
 }
 
-// --- The first line ------------------------------------------------------------------------------
+// --- Header line ---------------------------------------------------------------------------------
 
 static int take_image(struct reader *reader, const char *hex, uint32_t (*draw)(void *context),
                       void *draw_context)
@@ -82,7 +82,7 @@ void reader_close(struct reader *reader)
     free(reader->memory);
 }
 
-// --- The steps -----------------------------------------------------------------------------------
+// --- Steps ---------------------------------------------------------------------------------------
 
 static int check_end(struct reader *reader)
 {

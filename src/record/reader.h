@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
-// A record, read again: the engine as it was when the record begins, and then step by step what it
-// took and did.
+// Reads a flight recorder file: first the engine's initial state, then the input and effects of
+// each step.
 #ifndef RECORD_READER_H
 #define RECORD_READER_H
 
@@ -9,10 +9,10 @@
 #include <stdio.h>
 
 struct reader {
-    FILE *file; // the caller's
-    char *line; // the present one
+    FILE *file; // owned by the caller
+    char *line; // the current line
     size_t line_size;
-    int number; // of the line, from 1 on
+    int number; // line number, from 1
     int64_t steps, steps_read;
     int64_t now_ns;
     void *memory;
@@ -25,14 +25,14 @@ struct reader {
     char why[STEP_WHY_MAX + 128];
 };
 
-// Reads the first line. 0, or -1 with a sentence in `why`; reader_close() is due in both cases.
-// A record of another version opens even if its state cannot be loaded.
+// Reads the header line. Returns 0, or -1 with a message in `why`; call reader_close() in both
+// cases. A record of another version opens even if its state cannot be loaded.
 int reader_open(struct reader *reader, FILE *file, uint32_t (*draw)(void *context),
                 void *draw_context);
 void reader_close(struct reader *reader);
 
-// Reads the next step, which lasts until the one after it. 1; 0: that was all; -1: a sentence is in
-// `why`.
+// Reads the next step; `step` and `input` are valid until the next call. Returns 1, 0 at the end of
+// the record, or -1 with a message in `why`.
 int reader_next(struct reader *reader, struct step *step, struct input *input);
 
 // Prints the inputs and decisions of all steps that reader_next() has not returned, from the text

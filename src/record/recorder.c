@@ -11,7 +11,7 @@
 #include <string.h>
 
 struct chapter {
-    size_t image_len; // 0: it was too long
+    size_t image_len; // 0: the checkpoint did not fit
     uint32_t steps;
     size_t used;
     uint8_t bytes[CHAPTER_BYTES];
@@ -20,12 +20,13 @@ struct chapter {
 
 struct recorder {
     struct chapter chapters[2];
-    int present;      // which one of them
-    struct step step; // the one that is running
+    int present;      // index of the chapter being written
+    struct step step; // the step in progress
     char did[TEXT_EFFECTS_MAX];
 };
 
-// A step in a chapter; its numbers, draws and bytes follow, and what it did.
+// Header of a step in a chapter. The input's numbers, the random numbers, the input's bytes and the
+// effects text follow in that order.
 struct head {
     int64_t now_ns, next_ns;
     uint16_t len, did_len;
@@ -41,7 +42,7 @@ struct recorder *recorder_new(void)
 {
     struct recorder *recorder = calloc(1, sizeof *recorder);
     if (recorder != NULL) {
-        recorder->chapters[0].steps = CHAPTER_STEPS; // the first step begins the other one
+        recorder->chapters[0].steps = CHAPTER_STEPS; // makes the first step start a new chapter
     }
     return recorder;
 }
@@ -60,7 +61,7 @@ static size_t count_numbers(enum input_type type)
     return count;
 }
 
-// --- Keeping -------------------------------------------------------------------------------------
+// --- Recording -----------------------------------------------------------------------------------
 
 static void begin_chapter(struct recorder *recorder, const struct engine *engine)
 {
@@ -120,7 +121,7 @@ void recorder_end(struct recorder *recorder, const struct engine *engine,
     chapter->steps++;
 }
 
-// --- Telling -------------------------------------------------------------------------------------
+// --- Dumping -------------------------------------------------------------------------------------
 
 static const uint8_t *take(const uint8_t *from, void *to, size_t len)
 {
@@ -149,7 +150,7 @@ static bool write_line(char *line, recorder_write_fn *write, void *context)
         return false;
     }
     size_t len = strlen(line);
-    line[len] = '\n'; // in the place of its end
+    line[len] = '\n'; // overwrites the terminating NUL
     write(context, line, len + 1);
     free(line);
     return true;
@@ -187,7 +188,7 @@ bool recorder_tell(const struct recorder *recorder, const char *group, const cha
 {
     const struct chapter *last = &recorder->chapters[recorder->present];
     const struct chapter *first = &recorder->chapters[1 - recorder->present];
-    if (first->image_len == 0) { // there was none before, or its state was too long
+    if (first->image_len == 0) { // no previous chapter, or its checkpoint did not fit
         first = last;
     }
     uint32_t steps = last->steps + (first != last ? first->steps : 0);

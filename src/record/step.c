@@ -23,7 +23,7 @@ static void write_bytes(json_t *line, const struct taken *taken, const struct ta
     free(hex);
 }
 
-// For people: a packet alone tells them nothing.
+// Adds the decoded packet under the key "hears", for human readers.
 static void write_heard(json_t *line, const struct taken *taken)
 {
     struct taken_room *room = malloc(sizeof *room);
@@ -140,7 +140,8 @@ static int read_taken(const json_t *line, struct step_room *room, struct taken *
     return words->bytes != NULL ? read_bytes(line, words, room, taken, why) : 0;
 }
 
-// Whoever changes the words alone would change nothing.
+// Replay uses only the packet, so an edit to "hears" would silently have no effect. Rejects a line
+// in which the two disagree.
 static int check_heard(const json_t *line, const struct message *message, char *why)
 {
     char text[TEXT_MAX];

@@ -1,35 +1,36 @@
 // SPDX-License-Identifier: MIT
-// A step of an engine as it is recorded, and as a line of JSON.
+// One recorded engine step, and its encoding as a line of JSON.
 #ifndef RECORD_STEP_H
 #define RECORD_STEP_H
 
 #include "taken.h"
 #include "text.h"
 
-enum { STEP_DRAWS = 16, STEP_WHY_MAX = 256 }; // more draws than one step makes
+// STEP_DRAWS exceeds the count of random numbers that any step consumes.
+enum { STEP_DRAWS = 16, STEP_WHY_MAX = 256 };
 
 struct step {
     struct taken taken;
     size_t draw_count;
     uint32_t draws[STEP_DRAWS];
-    int64_t next_ns; // when the engine wants to be called again
-    const char *did; // text_effects(); it need not end in NUL
+    int64_t next_ns; // the engine's next deadline
+    const char *did; // output of text_effects(); not necessarily NUL-terminated
     size_t did_len;
 };
 
-// Returns the line, without a newline, from malloc(); NULL: there is no memory, or a name is not
-// UTF-8.
+// Returns the line without a newline; the caller must free() the string. Returns NULL if memory ran
+// out or a name is not valid UTF-8.
 char *step_to_line(const struct step *step);
 
-// Room for what a step that is read points at.
+// Backing storage for the pointers in a parsed step.
 struct step_room {
     struct taken_room taken;
     uint8_t bytes[MESSAGE_MAX_BYTES];
     char did[TEXT_EFFECTS_MAX];
 };
 
-// Reads such a line: the step, and its input once more as an engine takes it. 0, or -1 with a
-// sentence.
+// Parses a line into `step` and the corresponding engine `input`. Returns 0, or -1 with a message
+// in `why`.
 int step_from_line(const char *line, struct step_room *room, struct step *step, struct input *input,
                    char why[STEP_WHY_MAX]);
 

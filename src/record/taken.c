@@ -36,7 +36,7 @@ const struct taken_words *taken_words(enum input_type type)
     return &words[type];
 }
 
-// --- From an input -------------------------------------------------------------------------------
+// --- Engine input to recorded input --------------------------------------------------------------
 
 static void keep_params(struct taken *taken, const struct params *params)
 {
@@ -106,7 +106,7 @@ struct taken taken_from(const struct input *input, const struct heard *heard)
     return taken;
 }
 
-// --- To an input ---------------------------------------------------------------------------------
+// --- Recorded input to engine input --------------------------------------------------------------
 
 static const char *read_message(const struct taken *taken, struct taken_room *room,
                                 struct input *input)

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
-// An input as it is kept: what it says in numbers, and the bytes that it has, if any. Its type
-// tells what each of them is.
+// The recorded form of an engine input: a few integers and an optional byte string, whose meanings
+// depend on the input type.
 #ifndef RECORD_TAKEN_H
 #define RECORD_TAKEN_H
 
@@ -16,35 +16,35 @@ struct taken {
     size_t len;
 };
 
-// The words for a type of input, as they stand in a record.
+// The name and JSON keys of an input type in a record.
 struct taken_words {
     const char *input;
-    const char *numbers[TAKEN_NUMBERS]; // NULL: no more
-    const char *bytes;                  // NULL: none
-    bool is_name;                       // the bytes are text, else they stand there in hex
+    const char *numbers[TAKEN_NUMBERS]; // unused elements are NULL
+    const char *bytes;                  // NULL: the input has no byte string
+    bool is_name;                       // the bytes are written as text rather than hex
 };
 
 const struct taken_words *taken_words(enum input_type type);
 
-// A message as a packet, and whether that came in the channel of views.
+// The raw packet of a received message, and whether the packet arrived on the view channel.
 struct heard {
     const uint8_t *packet;
     size_t len;
     bool is_view;
 };
 
-// Borrows from both. `heard` counts for a message alone.
+// The result borrows from both arguments. `heard` is used only for INPUT_MESSAGE.
 struct taken taken_from(const struct input *input, const struct heard *heard);
 
-// Room for what an input points at.
+// Backing storage for the pointers in a reconstructed input.
 struct taken_room {
     struct message message;
     struct members_room members;
     struct params params;
 };
 
-// Makes an input again, which borrows from both. Returns NULL, or what is wrong with it: an input
-// without fault is one that an engine takes.
+// Reconstructs an input, which borrows from `taken` and `room`. Returns NULL if the input is valid
+// for the engine, or else an error message.
 const char *taken_to_input(const struct taken *taken, struct taken_room *room, struct input *input);
 
 #endif

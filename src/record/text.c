@@ -7,7 +7,7 @@
 #include <stdio.h>
 #include <string.h>
 
-// By hand where it is often: simulations write millions of lines.
+// An output buffer. Frequent output avoids printf, because simulations write millions of lines.
 struct out {
     char *text;
     size_t used;
@@ -61,7 +61,7 @@ static void put_view(struct out *out, int64_t view, struct name publisher, bool 
     }
 }
 
-// Puts a number of each member, where a message has them.
+// Appends the label `what` and the per-member numbers, unless `numbers` is NULL.
 static void put_numbers(struct out *out, const char *what, const uint32_t *numbers, size_t count)
 {
     put(out, numbers != NULL ? what : "");
@@ -244,7 +244,7 @@ size_t text_effect(char text[TEXT_MAX], const struct effect *effect)
     case EFFECT_EVENT:
         put_event(&out, &effect->event);
         break;
-    case EFFECT_NOTE: // the rule alone: its words may change
+    case EFFECT_NOTE: // only the rule number, because the wording may change
         put(&out, "  ");
         put_bytes(&out, note_text(effect->noted.note), 2);
         if (effect->noted.who.len > 0) {
@@ -263,7 +263,7 @@ size_t text_effect(char text[TEXT_MAX], const struct effect *effect)
     return out.used;
 }
 
-// Of a longer line its beginning, and a hash of all of it.
+// Truncates a line longer than TEXT_KEPT and appends a hash of the whole line.
 static size_t shorten(char text[TEXT_MAX], size_t len)
 {
     if (len > TEXT_KEPT) {
