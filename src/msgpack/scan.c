@@ -3,15 +3,15 @@
 
 #include <assert.h>
 
-// The first bytes of an item.
+// The decoded header of an item.
 struct head {
-    uint64_t size;  // of the head itself
-    uint64_t body;  // bytes that follow
-    uint64_t items; // and items
+    uint64_t size;  // bytes in the header
+    uint64_t body;  // payload bytes after the header
+    uint64_t items; // nested items after the header
 };
 
-// The heads 0xc0 to 0xdf: bytes of the count that follows, bytes besides, items for each count (0:
-// it counts bytes).
+// Formats 0xc0 to 0xdf. count_size: width of the count field; body: fixed payload bytes; items:
+// nested items per unit of count, or 0 if the count is a length in bytes.
 static const struct {
     uint8_t count_size, body, items;
 } forms[32] = {
@@ -42,11 +42,11 @@ static struct head read_form(const uint8_t *bytes, size_t len)
     };
 }
 
-// There is one byte at least. Of a head that is cut off only the size counts.
+// `len` must be at least 1. If the header is truncated, only `size` of the result is valid.
 static struct head read_head(const uint8_t *bytes, size_t len)
 {
     uint8_t first = bytes[0];
-    if (first < 0x80 || first >= 0xe0) { // a small number
+    if (first < 0x80 || first >= 0xe0) { // fixint
         return (struct head){.size = 1};
     }
     if (first < 0x90) {
@@ -69,8 +69,8 @@ static enum msgpack_found is_part(uint64_t needed, size_t *size)
 
 enum msgpack_found msgpack_scan(const uint8_t *bytes, size_t len, unsigned depth_max, size_t *size)
 {
-    uint64_t missing[MSGPACK_DEPTH_MAX + 1] = {1}; // items, on each level
-    uint64_t missing_sum = 1;                      // each is a byte at least
+    uint64_t missing[MSGPACK_DEPTH_MAX + 1] = {1}; // items still expected at each nesting level
+    uint64_t missing_sum = 1;                      // their total; each item needs at least a byte
     uint64_t at = 0;
     unsigned depth = 0;
     assert(depth_max <= MSGPACK_DEPTH_MAX);

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
-// MessagePack, checked before it is unpacked: where its items end, and that there are no more of
-// them than there are bytes. A library that unpacks takes a header's word for the count, and five
-// bytes would have it ask for gigabytes.
+// Validates MessagePack before unpacking: finds the end of an item and checks that the input can
+// hold all declared elements. An unpacking library trusts the count in a header, so five bytes of
+// input could make the library allocate gigabytes.
 #ifndef MSGPACK_SCAN_H
 #define MSGPACK_SCAN_H
 
@@ -11,14 +11,14 @@
 enum { MSGPACK_DEPTH_MAX = 32 };
 
 enum msgpack_found {
-    MSGPACK_WHOLE, // an item: `size` is its length
-    MSGPACK_PART,  // the beginning of one, which has `size` bytes at least, more than there are
-    MSGPACK_BAD,   // no MessagePack, or nested too deeply
+    MSGPACK_WHOLE, // a complete item of `size` bytes
+    MSGPACK_PART,  // an incomplete item that needs at least `size` bytes in total
+    MSGPACK_BAD,   // invalid MessagePack, or nested too deeply
 };
 
-// Looks at the first item of `bytes`, which may be nested `depth_max` deep: 0 is a number or text,
-// 1 an array of those; an empty array counts as a number. Keeps nothing, allocates nothing, looks
-// at each byte once at most; strings are passed over unread.
+// Scans the first item in `bytes`. `depth_max` limits nesting: 0 allows scalars and empty
+// containers, 1 allows containers of those, and so on. The scan is stateless, allocates nothing,
+// makes a single pass and skips string contents.
 enum msgpack_found msgpack_scan(const uint8_t *bytes, size_t len, unsigned depth_max, size_t *size);
 
 #endif
