@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 #include "exchange.h"
 
+#include "escape.h"
 #include "json/exact_json.h"
 
 #include <stdlib.h>
@@ -10,14 +11,17 @@ enum { OK = 200 };
 
 enum status fail(enum status status, const char *why)
 {
-    fprintf(stderr, "actorctl: %s\n", why);
+    char *text = escape_copy(why);
+    fprintf(stderr, "actorctl: %s\n", text != NULL ? text : "out of memory");
+    free(text);
     return status;
 }
 
 void print_json(const json_t *json)
 {
     char *text = exact_json_dumps(json, 0);
-    puts(text != NULL ? text : "");
+    escape_print(stdout, text);
+    putchar('\n');
     free(text);
     fflush(stdout);
 }

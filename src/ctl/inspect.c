@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: MIT
 #include "inspect.h"
 
+#include "escape.h"
+
 #include <ctype.h>
 #include <stdlib.h>
 #include <string.h>
@@ -26,8 +28,9 @@ enum status inspect_why(const struct agent *agent, const struct wishes *wishes)
     json_array_foreach(json_object_get(answer, "because"), i, reason)
     {
         if (!wishes->is_json) {
-            printf("%s  %s\n", json_string_value(json_object_get(reason, "time")),
-                   json_string_value(json_object_get(reason, "sentence")));
+            printf("%s  ", json_string_value(json_object_get(reason, "time")));
+            escape_print(stdout, json_string_value(json_object_get(reason, "sentence")));
+            putchar('\n');
         }
     }
     json_decref(answer);

@@ -2,6 +2,7 @@
 #include "show.h"
 
 #include "agent/news.h"
+#include "escape.h"
 #include "table.h"
 #include "json/exact_json.h"
 
@@ -190,7 +191,8 @@ static void print_line(const json_t *event)
                          ? NULL
                          : exact_json_dumps(value, JSON_COMPACT);
         if (text != NULL) {
-            printf(" %s=%s", key, text);
+            printf(" %s=", key);
+            escape_print(stdout, text);
         }
         free(text);
     }

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: MIT
 #include "table.h"
 
+#include "escape.h"
+
 #include <stdlib.h>
 #include <string.h>
 
@@ -15,7 +17,7 @@ void table_add(struct table *table, const char *text)
         table->cells = cells;
         table->room = room;
     }
-    char *copy = strdup(text != NULL && *text != '\0' ? text : "-");
+    char *copy = escape_copy(text != NULL && *text != '\0' ? text : "-");
     if (copy != NULL) {
         table->cells[table->count++] = copy;
     }

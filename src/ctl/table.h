@@ -16,7 +16,8 @@ struct table {
     char **cells;       // row by row
 };
 
-// Appends a cell; NULL is shown as "-". Without memory the table ends there.
+// Appends a cell, with control characters escaped; NULL is shown as "-". Without memory the table
+// ends there.
 void table_add(struct table *table, const char *text);
 
 // Prints the whole rows.

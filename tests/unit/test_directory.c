@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 // The directory of a group: who is in it, what of it changes, who is forgotten, and what readers
 // and name servers get of it.
+#include "daemon/directory/hosts_block.h"
 #include "daemon/directory/sheets.h"
 
 #include <check.h>
@@ -363,6 +364,38 @@ START_TEST(a_name_server_gets_hosts_alone)
 }
 END_TEST
 
+#define BEGIN "# BEGIN actord group g\n"
+#define END "# END actord group g\n"
+#define BLOCK BEGIN "10.0.0.1 a\n" END
+#define OTHER_BLOCK "# BEGIN actord group g2\n10.0.0.2 b\n# END actord group g2\n"
+
+// Member a is present, and member b is known but away.
+static const struct {
+    const char *before, *after;
+} hosts_files[] = {
+    {"", BLOCK},
+    {"127.0.1.1 a\n10.0.0.9 nas", "127.0.1.1 a\n10.0.0.9 nas\n" BLOCK},
+    {"10.0.0.7 a\n10.0.0.2 b\n10.0.0.3 bb\n", "10.0.0.3 bb\n" BLOCK},
+    {"10.0.0.2\tb\n10.0.0.2 b alias\n", "10.0.0.2\tb\n10.0.0.2 b alias\n" BLOCK},
+    {"# x\n" BEGIN "10.0.0.5 old\n# note\n" END "10.0.0.9 nas",
+     "# x\n" BLOCK "# note\n10.0.0.9 nas"},
+    {BEGIN "10.0.0.1 a\n10.0.0.9 nas\n", BLOCK "10.0.0.9 nas\n"},
+    {"# BEGIN actord group g\r\n10.0.0.5 old\r\n# END actord group g\r\n", BLOCK},
+    {OTHER_BLOCK, OTHER_BLOCK BLOCK},
+};
+
+START_TEST(a_hosts_file_keeps_foreign_lines)
+{
+    static const char update[] = BLOCK "a\nb\n";
+    char *once = hosts_block_apply(hosts_files[_i].before, update);
+    char *twice = hosts_block_apply(once, update);
+    ck_assert_str_eq(once, hosts_files[_i].after);
+    ck_assert_str_eq(twice, once);
+    free(once);
+    free(twice);
+}
+END_TEST
+
 int main(void)
 {
     Suite *suite = suite_create("directory");
@@ -384,6 +417,8 @@ int main(void)
     tcase_add_test(tests, what_is_known_by_now_counts_more_than_what_was_written);
     tcase_add_test(tests, the_sheet_has_all_of_them);
     tcase_add_test(tests, two_sheets_are_equal_but_for_the_time);
+    tcase_add_loop_test(tests, a_hosts_file_keeps_foreign_lines, 0,
+                        sizeof hosts_files / sizeof *hosts_files);
     tcase_add_loop_test(tests, a_name_server_gets_hosts_alone, 0, sizeof hosts / sizeof *hosts);
     suite_add_tcase(suite, tests);
     SRunner *runner = srunner_create(suite);

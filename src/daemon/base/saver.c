@@ -2,6 +2,7 @@
 #include "saver.h"
 
 #include "helper.h"
+#include "now.h"
 #include "trouble.h"
 
 #include <errno.h>
@@ -15,11 +16,16 @@
 #include <unistd.h>
 
 enum { MODE = 0644 }; // of a new file: other programs are to read it
+enum { SHARED_MAX_BYTES = 32 << 20 };
+
+#define PATIENCE_NS INT64_C(2000000000)
 
 struct saver {
-    struct saver *next;     // in the list
-    char *text;             // to be written next; NULL: nothing waits
-    bool is_writing;        // the thread is there
+    struct saver *next; // in the list
+    char *text;         // to be written next; NULL: nothing waits
+    bool is_writing;    // the thread is there
+    int64_t writing_since_ns;
+    saver_merge_fn *merge;  // NULL: the text is the whole file
     bool is_abandoned;      // whoever ends last frees the rest
     struct trouble trouble; // the thread's while it is there
     char *unready;          // the path of what is being written
@@ -46,11 +52,22 @@ static bool write_all(int fd, const char *text)
     return true;
 }
 
-// A file that is there keeps its mode.
-static bool set_mode(int fd, const char *path)
+// An existing file keeps its mode and, as far as this user may set them, its owner and group.
+static bool copy_permissions(int fd, const char *path, bool must_keep_owner)
 {
-    struct stat before;
-    return fchmod(fd, stat(path, &before) == 0 ? before.st_mode & 07777 : MODE) == 0;
+    struct stat before, own;
+    if (stat(path, &before) != 0) {
+        return fchmod(fd, MODE) == 0;
+    }
+    // The service's system call filter may forbid fchown(), so it is called only where needed.
+    bool has_owner =
+        (fstat(fd, &own) == 0 && own.st_uid == before.st_uid && own.st_gid == before.st_gid) ||
+        fchown(fd, before.st_uid, before.st_gid) == 0;
+    if (!has_owner && must_keep_owner) {
+        errno = EPERM;
+        return false;
+    }
+    return fchmod(fd, before.st_mode & 07777) == 0;
 }
 
 // A device, or a link to one, must not become a file.
@@ -61,13 +78,14 @@ static bool is_file_or_free(const char *path)
 }
 
 // Returns 0, or an errno; then the old file is as it was.
-static int replace(const struct saver *saver, const char *text)
+static int replace(const struct saver *saver, const char *text, bool must_keep_owner)
 {
     int fd = open(saver->unready, O_WRONLY | O_CREAT | O_TRUNC | O_NOFOLLOW | O_CLOEXEC, 0600);
     if (fd < 0) {
         return errno;
     }
-    bool is_written = write_all(fd, text) && set_mode(fd, saver->path) && fdatasync(fd) == 0;
+    bool is_written = write_all(fd, text) && copy_permissions(fd, saver->path, must_keep_owner) &&
+                      fdatasync(fd) == 0;
     int error = is_written ? 0 : errno;
     if (close(fd) != 0 && error == 0) {
         error = errno;
@@ -81,10 +99,73 @@ static int replace(const struct saver *saver, const char *text)
     return error;
 }
 
+// Space is reserved first, so that a full disk does not leave half a file. Returns 0 or an errno.
+static int overwrite(const char *path, const char *text)
+{
+    off_t len = (off_t)strlen(text);
+    int fd = open(path, O_WRONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC);
+    if (fd < 0) {
+        return errno;
+    }
+    bool has_room = fallocate(fd, FALLOC_FL_KEEP_SIZE, 0, len) == 0 || errno != ENOSPC;
+    bool is_written =
+        has_room && write_all(fd, text) && ftruncate(fd, len) == 0 && fdatasync(fd) == 0;
+    int error = is_written ? 0 : errno;
+    close(fd);
+    return error;
+}
+
+// Returns a file's text, which is empty if the file does not exist. NULL: see errno.
+static char *read_text(const char *path, struct stat *about)
+{
+    char *text = NULL;
+    size_t size = 0;
+    FILE *file = fopen(path, "re");
+    if (file == NULL) {
+        return errno == ENOENT ? strdup("") : NULL;
+    }
+    int error = fstat(fileno(file), about) != 0     ? errno
+                : about->st_size > SHARED_MAX_BYTES ? EFBIG
+                                                    : 0;
+    ssize_t len = error == 0 ? getdelim(&text, &size, '\0', file) : 0;
+    if (error == 0 && (len < 0 ? !feof(file) : strlen(text) != (size_t)len)) {
+        error = len < 0 ? errno : EILSEQ;
+    }
+    fclose(file);
+    if (error != 0 || len < 0) {
+        free(text);
+        errno = error;
+        return error != 0 ? NULL : strdup("");
+    }
+    return text;
+}
+
+static int update_shared(const struct saver *saver, const char *text)
+{
+    struct stat about = {0};
+    char *old = read_text(saver->path, &about);
+    char *merged = old != NULL ? saver->merge(old, text) : NULL;
+    int error = merged == NULL ? errno : 0;
+    if (merged != NULL && strcmp(old, merged) != 0) {
+        bool is_writable = access(saver->path, W_OK) == 0;
+        error = is_writable && about.st_nlink > 1 ? EMLINK : replace(saver, merged, is_writable);
+        bool is_irreplaceable = error == EBUSY || error == EXDEV || error == EMLINK ||
+                                error == EPERM || error == EACCES || error == EROFS;
+        if (is_writable && is_irreplaceable) {
+            error = overwrite(saver->path, merged);
+        }
+    }
+    free(old);
+    free(merged);
+    return error;
+}
+
 static void save(struct saver *saver, const char *text)
 {
     bool is_file = is_file_or_free(saver->path);
-    int error = is_file ? replace(saver, text) : 0;
+    int error = !is_file               ? 0
+                : saver->merge != NULL ? update_shared(saver, text)
+                                       : replace(saver, text, false);
     if (!is_file) {
         trouble_say(&saver->trouble, "%s is no regular file -> it is not written", saver->path);
     } else if (error != 0) {
@@ -157,16 +238,18 @@ static struct saver *make_saver(const char *path)
 
 // One that still writes the last text of a group that was left goes on, when it is joined anew: two
 // would write over each other.
-struct saver *saver_new(const char *path)
+struct saver *saver_new_shared(const char *path, saver_merge_fn *merge)
 {
     pthread_mutex_lock(&lock);
     struct saver *saver = savers;
-    while (saver != NULL && (!saver->is_abandoned || strcmp(saver->path, path) != 0)) {
+    while (saver != NULL &&
+           (!saver->is_abandoned || saver->merge != merge || strcmp(saver->path, path) != 0)) {
         saver = saver->next;
     }
     if (saver == NULL) {
         saver = make_saver(path);
         if (saver != NULL) {
+            saver->merge = merge;
             saver->next = savers;
             savers = saver;
         }
@@ -177,6 +260,11 @@ struct saver *saver_new(const char *path)
     return saver;
 }
 
+struct saver *saver_new(const char *path)
+{
+    return saver_new_shared(path, NULL);
+}
+
 void saver_write(struct saver *saver, char *text)
 {
     pthread_mutex_lock(&lock);
@@ -184,6 +272,7 @@ void saver_write(struct saver *saver, char *text)
     saver->text = text;
     bool was_writing = saver->is_writing;
     saver->is_writing = true;
+    saver->writing_since_ns = was_writing ? saver->writing_since_ns : now_ns();
     pthread_mutex_unlock(&lock);
     if (!was_writing && !helper_start(write_waiting, saver)) {
         write_waiting(saver); // where the system has no thread left
@@ -198,6 +287,17 @@ enum saver_state saver_state(const struct saver *saver)
                                                        : SAVER_HAS_WRITTEN;
     pthread_mutex_unlock(&lock);
     return state;
+}
+
+bool saver_any_is_writing(void)
+{
+    bool is_writing = false;
+    pthread_mutex_lock(&lock);
+    for (const struct saver *saver = savers; saver != NULL; saver = saver->next) {
+        is_writing |= saver->is_writing && now_ns() - saver->writing_since_ns < PATIENCE_NS;
+    }
+    pthread_mutex_unlock(&lock);
+    return is_writing;
 }
 
 void saver_free(struct saver *saver)

@@ -73,7 +73,7 @@ bool sheets_are_equal(const char *a, const char *b)
 // --- For name servers ----------------------------------------------------------------------------
 
 // RFC 1123. What a name server would take for an address, or for this host, is none.
-static bool is_host_name(const char *name)
+bool sheets_is_host_name(const char *name)
 {
     size_t label = 0;
     bool has_letter = false;
@@ -92,7 +92,7 @@ static bool is_host_name(const char *name)
 }
 
 // Neither loopback, multicast nor of one link alone.
-static bool is_of_a_host(const char *ip)
+bool sheets_is_host_address(const char *ip)
 {
     struct in_addr v4;
     struct in6_addr v6;
@@ -107,7 +107,7 @@ static bool is_of_a_host(const char *ip)
 
 static void put_host(FILE *out, const struct node *node)
 {
-    if (node->available && is_host_name(node->name) && is_of_a_host(node->ip)) {
+    if (node->available && sheets_is_host_name(node->name) && sheets_is_host_address(node->ip)) {
         fprintf(out, "%s %s\n", node->ip, node->name);
     }
 }

@@ -16,4 +16,8 @@ bool sheets_are_equal(const char *a, const char *b);
 // one that other hosts may have. free(); NULL: there is no memory.
 char *sheet_of_hosts(const struct directory *directory);
 
+// Whether sheet_of_hosts() would write this name, or this address.
+bool sheets_is_host_name(const char *name);
+bool sheets_is_host_address(const char *ip);
+
 #endif

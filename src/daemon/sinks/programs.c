@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 #include "programs.h"
 
+#include "file_wait.h"
 #include "hook_queue.h"
 #include "retell.h"
 
@@ -135,10 +136,12 @@ static bool find_next(struct programs *programs)
 
 static void run_next(struct programs *programs)
 {
-    if (find_next(programs)) {
-        start(programs);
-    } else {
+    if (!find_next(programs)) {
         tell_left_out(programs);
+    } else if (file_wait_is_needed(programs->event->type)) {
+        uv_timer_start(&programs->again, on_again, FILE_WAIT_POLL_MS, 0);
+    } else {
+        start(programs);
     }
 }
 
@@ -188,7 +191,11 @@ void programs_tell(struct programs *programs, enum actor_event_type type, const 
                 programs->settings->name, EVENTS_WAITING_MAX);
     }
     if (programs->event == NULL && !uv_is_active((uv_handle_t *)&programs->again)) {
-        run_next(programs);
+        if (file_wait_applies(type)) {
+            uv_timer_start(&programs->again, on_again, 0, 0);
+        } else {
+            run_next(programs);
+        }
     }
 }
 

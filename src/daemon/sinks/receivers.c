@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 #include "receivers.h"
 
+#include "file_wait.h"
 #include "hook_queue.h"
 #include "retell.h"
 
@@ -89,6 +90,11 @@ static void on_answered(void *context, int status, const char *why)
 
 static void tell_next(struct receiver *receiver)
 {
+    const struct waiting *first = TAILQ_FIRST(&receiver->queue.list);
+    if (first != NULL && !receiver->is_ending && file_wait_is_needed(first->type)) {
+        uv_timer_start(&receiver->again, on_again, FILE_WAIT_POLL_MS, 0);
+        return;
+    }
     receiver->event = hook_queue_take(&receiver->queue);
     if (receiver->event == NULL) {
         return;
@@ -110,7 +116,11 @@ static void tell(struct receiver *receiver, enum actor_event_type type, const ch
         say(receiver, ACTOR_LOG_ERROR, "is not told of an event: there is no memory");
     }
     if (receiver->event == NULL && !uv_is_active((uv_handle_t *)&receiver->again)) {
-        tell_next(receiver);
+        if (file_wait_applies(type) && !receiver->is_ending) {
+            uv_timer_start(&receiver->again, on_again, 0, 0);
+        } else {
+            tell_next(receiver);
+        }
     }
 }
 

@@ -1,10 +1,12 @@
 // SPDX-License-Identifier: MIT
 // The directory of a group in files: as JSON for programs, and as hosts for a name server. They are
-// replaced as a whole, at most twice a second, and only when they say something else.
+// written only when their content changes, and at most twice a second unless a hook waits for them.
+#include "file_wait.h"
 #include "sink.h"
 
 #include "daemon/base/now.h"
 #include "daemon/base/saver.h"
+#include "daemon/directory/hosts_block.h"
 #include "daemon/directory/sheets.h"
 
 #include <fcntl.h>
@@ -63,7 +65,7 @@ static void write_both(struct group_sheets *group)
                     sheet_of_peers(seat->directory, seat->settings->name, now_utc_ms()));
     }
     if (group->hosts.saver != NULL) {
-        write_sheet(&group->hosts, sheet_of_hosts(seat->directory));
+        write_sheet(&group->hosts, hosts_block_update(seat->directory, seat->settings->name));
     }
 }
 
@@ -99,6 +101,18 @@ static void on_timer(uv_timer_t *timer)
     }
 }
 
+static bool has_waiting_hook(const struct group_settings *settings)
+{
+    bool has = false;
+    for (int i = 0; i < settings->hook_count; i++) {
+        for (int type = 0; type <= (int)ACTOR_EVENT_CHANGE; type++) {
+            has |= (settings->hooks[i].events >> type & 1) != 0 &&
+                   file_wait_applies((enum actor_event_type)type);
+        }
+    }
+    return has;
+}
+
 static void listed(void *self, struct seat *seat)
 {
     const struct sheets *sheets = self;
@@ -106,7 +120,8 @@ static void listed(void *self, struct seat *seat)
     if (group == NULL || seat->directory == NULL) {
         return;
     }
-    if (uv_is_active((uv_handle_t *)&group->timer)) {
+    bool is_urgent = group->ends_ms == 0 && has_waiting_hook(seat->settings);
+    if (uv_is_active((uv_handle_t *)&group->timer) && !is_urgent) {
         group->is_stale = true;
     } else {
         write_both(group);
@@ -158,9 +173,9 @@ static enum status open_sheets(struct agent *agent, void **self)
     return STATUS_OK;
 }
 
-static bool open_sheet(struct sheet *sheet, const char *path)
+static bool open_sheet(struct sheet *sheet, const char *path, saver_merge_fn *merge)
 {
-    sheet->saver = path != NULL ? saver_new(path) : NULL;
+    sheet->saver = path != NULL ? saver_new_shared(path, merge) : NULL;
     return path == NULL || sheet->saver != NULL;
 }
 
@@ -180,8 +195,8 @@ static void join(void *self, struct seat *seat, bool *has_memory)
     group->seat = seat;
     uv_timer_init(sheets->loop, &group->timer);
     group->timer.data = group;
-    *has_memory = open_sheet(&group->peers, settings->peers_file) &&
-                  open_sheet(&group->hosts, settings->hosts_file);
+    *has_memory = open_sheet(&group->peers, settings->peers_file, NULL) &&
+                  open_sheet(&group->hosts, settings->hosts_file, hosts_block_apply);
     if (settings->peers_file != NULL) {
         take_over(seat);
     }

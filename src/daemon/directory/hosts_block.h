@@ -1,0 +1,16 @@
+// SPDX-License-Identifier: MIT
+// A group's block in a hosts file that may have other lines too. Pure.
+#ifndef DAEMON_HOSTS_BLOCK_H
+#define DAEMON_HOSTS_BLOCK_H
+
+#include "directory.h"
+
+// Returns an update for hosts_block_apply(): the block with its two marker lines, followed by the
+// names of all known members, one a line. The caller frees it. NULL: out of memory.
+char *hosts_block_update(const struct directory *directory, const char *group);
+
+// Returns the file's text with the block replaced or appended. Unmarked lines "IP NAME" of known
+// members, as release 0.2.0 wrote them, are removed. The caller frees it. NULL: out of memory.
+char *hosts_block_apply(const char *old, const char *update);
+
+#endif

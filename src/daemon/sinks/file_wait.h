@@ -1,0 +1,24 @@
+// SPDX-License-Identifier: MIT
+// Hooks on membership events wait for --peers and --hosts-file, so that they can read them.
+#ifndef DAEMON_FILE_WAIT_H
+#define DAEMON_FILE_WAIT_H
+
+#include "daemon/base/saver.h"
+
+#include "asyncactor/actor.h"
+
+enum { FILE_WAIT_POLL_MS = 5 };
+
+// Such a hook starts from a timer: the directory changes with `peer`, which may follow `join` or
+// `leave` in the same step.
+static inline bool file_wait_applies(enum actor_event_type type)
+{
+    return type == ACTOR_EVENT_PEER || type == ACTOR_EVENT_JOIN || type == ACTOR_EVENT_LEAVE;
+}
+
+static inline bool file_wait_is_needed(enum actor_event_type type)
+{
+    return file_wait_applies(type) && saver_any_is_writing();
+}
+
+#endif
