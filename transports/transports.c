@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// The one switch from a URL's scheme to a transport.
+// The only mapping from URL schemes to transports.
 #include "transports.h"
 
 #include <string.h>

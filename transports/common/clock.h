@@ -4,8 +4,8 @@
 
 #include <stdint.h>
 
-// The clock of proofs and of the engine, CLOCK_BOOTTIME: it goes on while the host sleeps. From any
-// thread.
+// Returns CLOCK_BOOTTIME, the clock of the engine and of acknowledgement times. The clock keeps
+// running while the system is suspended. Thread-safe.
 int64_t clock_now_ns(void);
 
 #endif

@@ -1,18 +1,19 @@
 // SPDX-License-Identifier: MIT
-// Something that may happen often, and is logged once a minute at most (PROTOCOL.md M2).
+// Rate limit for a recurring log message: at most one line a minute (PROTOCOL.md M2).
 #ifndef TRANSPORTS_COMMON_COMPLAINT_H
 #define TRANSPORTS_COMMON_COMPLAINT_H
 
 #include <stdbool.h>
 #include <stdint.h>
 
-// All zero at the beginning.
+// Zero-initialize before use.
 struct complaint {
-    uint64_t count;  // how often it has happened; a transport may set it back when it has logged it
-    int64_t next_ns; // when the next line may be written
+    uint64_t count;  // occurrences; the caller may reset the count after logging it
+    int64_t next_ns; // earliest time of the next log line
 };
 
-// Counts one more. Returns whether to write a line now; it is taken to be written.
+// Counts one occurrence. Returns true if the caller should log now, and then starts the next
+// minute.
 bool complaint_is_due(struct complaint *complaint);
 
 #endif

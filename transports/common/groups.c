@@ -23,11 +23,11 @@ void groups_free(struct group **first)
     }
 }
 
-// --- The index -----------------------------------------------------------------------------------
+// --- Hash table ----------------------------------------------------------------------------------
 
 enum { ROOM_FIRST = 8 };
 
-// 32-bit FNV-1a.
+// Returns the bucket for a name, by 32-bit FNV-1a.
 static struct group **list_of(const struct groups_index *index, const char *name)
 {
     uint32_t hash = 2166136261;

@@ -1,43 +1,43 @@
 // SPDX-License-Identifier: MIT
-// News that all transports tell their host in the same way. They are told in the loop's thread,
-// and, but for the log, never from inside a function of the transport.
+// Host callbacks that all transports use in the same way. Call these helpers in the loop thread.
+// Except for host_log(), never call back from inside a transport operation that the host invoked.
 #ifndef TRANSPORTS_COMMON_HOST_H
 #define TRANSPORTS_COMMON_HOST_H
 
 #include "asyncactor/actor.h"
 #include "asyncactor/transport.h"
 
-enum { HOST_REASON_MAX = 512 }; // bytes of a sentence, its NUL among them
+enum { HOST_REASON_MAX = 512 }; // size of an error message, including the NUL
 
-// The last news of the channel that the host was told.
+// The link state last reported to the host.
 struct host_news {
     bool is_up;
-    char reason[HOST_REASON_MAX]; // why it was down
-    int64_t proved_ns;            // the last proof
+    char reason[HOST_REASON_MAX]; // reason of the last down()
+    int64_t proved_ns;            // send time of the last acknowledged packet
 };
 
-// Writes a line for the log.
+// Logs one line through the host.
 __attribute__((format(printf, 3, 4))) void host_log(const struct actor_transport_config *config,
                                                     enum actor_log_level level, const char *format,
                                                     ...);
 
-// Tells that the channel works, unless the host knows. The host may close in there.
+// Reports the link as up, unless already reported. The callback may close the transport.
 void host_tell_up(const struct actor_transport_config *config, struct host_news *news);
-// Tells that it does not, unless the host was told the same reason already. The host may close in
-// there.
+// Reports the link as down, unless it is already down for the same reason. The callback may close
+// the transport.
 void host_tell_down(const struct actor_transport_config *config, struct host_news *news,
                     const char *reason);
-// Tells that what was sent then is confirmed, unless something later was before. Returns whether it
-// has told. The host may close in there.
+// Reports the acknowledgement of a packet sent at `sent_ns`, unless an equal or later time was
+// already reported. Returns whether the host was called. The callback may close the transport.
 bool host_tell_proof(const struct actor_transport_config *config, struct host_news *news,
                      int64_t sent_ns);
-// Tells what another node announced, in all its groups; NULL: it is gone. The host may close in
-// there.
+// Reports a peer's announcement for all of its groups. A NULL `about` means that the peer is gone.
+// The callback may close the transport.
 void host_tell_peer(const struct actor_transport_config *config, const char *name,
                     const char *about);
 
-// Keeps a copy of what this node announces in place of the one before, for a transport that has
-// room for so many bytes. Returns 0, -EMSGSIZE or -ENOMEM; then nothing has changed.
+// Replaces *kept with a copy of this node's announcement, which may be up to `max` bytes long.
+// Returns 0, -EMSGSIZE or -ENOMEM. On error *kept is unchanged.
 int host_keep_about(char **kept, const char *about, size_t max);
 
 #endif

@@ -1,24 +1,25 @@
 // SPDX-License-Identifier: MIT
-// When to try again: later after each failure, and each node at a time of its own.
+// Exponential backoff and jitter for retries.
 #ifndef TRANSPORTS_COMMON_RETRY_H
 #define TRANSPORTS_COMMON_RETRY_H
 
 #include <stdint.h>
 
 struct retry {
-    uint64_t first_ms, last_ms; // set once
-    uint64_t next_ms;           // written by the functions below
+    uint64_t first_ms, last_ms; // initial and maximum delay, set once by the caller
+    uint64_t next_ms;           // maintained by the functions below
 };
 
-// After what worked, and at the beginning: the next delay is the first one.
+// Restores the initial delay. Call before first use and after a success.
 void retry_reset(struct retry *retry);
-// After a failure. Returns the delay until the next attempt, and doubles the one after it, up to
-// the last.
+// Returns the delay before the next attempt and doubles the following delay, up to `last_ms`. Call
+// after a failure.
 uint64_t retry_take_ms(struct retry *retry);
 
-// A random time from 0 to that one. Half of it where the kernel has no random numbers yet.
+// Returns a random time from 0 to `most_ms`, or the midpoint if the kernel's random number
+// generator is not ready yet.
 uint64_t jitter_within_ms(uint64_t most_ms);
-// A time within a quarter of that one, so that a fleet does not come all at once.
+// Returns `delay_ms` with up to 25% of jitter either way, so that nodes do not retry all at once.
 uint64_t jitter_around_ms(uint64_t delay_ms);
 
 #endif

@@ -31,7 +31,7 @@ bool thread_hold_sigpipe(void)
     return sigismember(&before, SIGPIPE) == 0;
 }
 
-// One that has come meanwhile is of the connection, and goes.
+// A SIGPIPE that became pending in the meantime was caused by the connection and is discarded.
 void thread_let_go_sigpipe(bool was_held)
 {
     const sigset_t set = only_sigpipe();
