@@ -17,7 +17,7 @@ enum { SEEN_MAX = 1024, NAME_BYTES = 128 };
 
 struct seen {
     struct seen *next;
-    bool probed; // by the members_bury_the_dead() that runs
+    bool probed; // during the current members_bury_the_dead()
     char member[MEMBER_DIGITS + 1];
     char name[];
 };
@@ -51,7 +51,7 @@ bool members_is_about(const struct members *m, const char *file, char member[MEM
            strcmp(member, m->own) != 0;
 }
 
-// The reader does not notice.
+// The probe only connects, so the member receives nothing.
 int member_probe(const char *dir, const char *member)
 {
     const struct sockaddr_un to = member_address(dir, "", member);
@@ -72,7 +72,7 @@ static bool write_about(const struct members *m, int fd, const char *about)
     return len < (int)sizeof text && write(fd, text, (size_t)len) == len;
 }
 
-// Written under a name that nobody looks at, and renamed when it is whole.
+// Writes to a temporary name that readers ignore, then renames the complete file.
 void members_show(struct members *m, const char *about, mode_t mode)
 {
     char unready[PATH_MAX], path[PATH_MAX];
@@ -102,7 +102,7 @@ void members_hide(struct members *m)
     }
 }
 
-// --- The others --------------------------------------------------------------------------------
+// --- Peers ---------------------------------------------------------------------------------------
 
 static void tell(const struct members *m, const struct seen *seen, const char *about)
 {
@@ -131,7 +131,7 @@ static struct seen *add_seen(struct members *m, const char *member, const char *
     if (seen != NULL) {
         memcpy(seen->member, member, sizeof seen->member);
         memcpy(seen->name, name, size);
-        seen->probed = true; // it has just come
+        seen->probed = true; // a new member needs no probe in this pass
         seen->next = m->seen;
         m->seen = seen;
         m->seen_count++;
@@ -139,7 +139,8 @@ static struct seen *add_seen(struct members *m, const char *member, const char *
     return seen;
 }
 
-// "NAME", a line's end, and a JSON object. Returns where that begins, or NULL.
+// Reads a .about file: the node name, a newline and a JSON object. Leaves the NUL-terminated name
+// in `text` and returns the JSON, or NULL on error.
 static const char *read_about(const struct members *m, const char *member, char *text, size_t size)
 {
     char path[PATH_MAX];
@@ -187,7 +188,7 @@ void members_look_at_all(struct members *m)
     }
 }
 
-// Two processes may have had one name: whoever is left of them has it, and nobody is gone.
+// Two processes may share a node name. The node is reported as gone only when neither remains.
 static void tell_gone(struct members *m, const struct seen *gone)
 {
     const struct seen *left = m->seen;
@@ -228,7 +229,7 @@ static struct seen *find_unprobed(const struct members *m)
     return seen;
 }
 
-// From the start of the list each time: what the host does when it is told may change it.
+// Each search restarts at the head of the list, because a host callback may change the list.
 void members_bury_the_dead(struct members *m)
 {
     struct seen *seen;

@@ -15,11 +15,11 @@
 #include <unistd.h>
 
 enum {
-    RECEIVE_BYTES = 4 * 1024 * 1024, // of the kernel's queue; it grants net.core.rmem_max at most
-    IPV6_MTU_BYTES = 1280,           // what every link carries
+    RECEIVE_BYTES = 4 * 1024 * 1024, // SO_RCVBUF; the kernel caps it at net.core.rmem_max
+    IPV6_MTU_BYTES = 1280,           // the minimum MTU of IPv6
 };
 
-// Writes a sentence; false, for the functions that fail with one.
+// Formats an error message. Returns false, so that a failing function can return the result.
 __attribute__((format(printf, 2, 3))) static bool say(char why[UDP_WHY_BYTES], const char *format,
                                                       ...)
 {
@@ -66,7 +66,7 @@ bool udp_needs_iface(const struct udp_meeting *m)
                           IN6_IS_ADDR_MC_NODELOCAL(&m->address.v6.sin6_addr));
 }
 
-// The bytes of an IP address, and how many; NULL when it is none.
+// Returns the bytes of an IP address and sets *len. Returns NULL for any other address.
 static const unsigned char *bytes_of(const struct sockaddr *address, size_t *len)
 {
     if (address != NULL && address->sa_family == AF_INET) {
@@ -91,7 +91,7 @@ static bool is_same(const struct sockaddr *one, const struct sockaddr *other)
 
 // --- Interfaces --------------------------------------------------------------------------------
 
-// An address may have a label, "eth0:1".
+// Ignores an address label, such as the ":1" of "eth0:1".
 static bool is_of(const struct ifaddrs *entry, const char *name)
 {
     size_t len = strcspn(entry->ifa_name, ":");
@@ -129,7 +129,8 @@ static bool choose_interface(const struct ifaddrs *all, const char *name, struct
     return true;
 }
 
-// For an address whose meaning depends on the interface. 0 lets the routing table decide.
+// Returns the multicast address, with the interface as its scope ID if the address needs a scope.
+// Index 0 leaves the choice to the routing table.
 static union udp_address address_at(const struct udp_meeting *m, unsigned index)
 {
     union udp_address address = m->address;
@@ -146,7 +147,7 @@ static bool send_from(int fd, const struct udp_meeting *m, unsigned index)
                       : setsockopt(fd, IPPROTO_IP, IP_MULTICAST_IF, &request, sizeof request) == 0;
 }
 
-// The address that a datagram would be sent from; 0 or an errno.
+// Finds the source address that the kernel would use for a datagram. Returns 0 or an errno.
 static int ask_source(const struct udp_meeting *m, unsigned index, union udp_address *source)
 {
     int fd = socket(m->address.any.sa_family, SOCK_DGRAM | SOCK_CLOEXEC, 0);
@@ -163,7 +164,7 @@ static int ask_source(const struct udp_meeting *m, unsigned index, union udp_add
     return error;
 }
 
-// Finds the interface whose address this is; of that name only, if there is a name.
+// Finds the interface that owns `source`. A non-NULL `name` restricts the search to that interface.
 static const struct ifaddrs *find_owner(const struct ifaddrs *all, const union udp_address *source,
                                         const char *name)
 {
@@ -182,8 +183,8 @@ static bool choose_named(const struct udp_meeting *m, const struct ifaddrs *all,
         return false;
     }
     int error = ask_source(m, place->index, &source);
-    // Without one of its own, IPv4 would take another interface's address, IPv6 has one to wait
-    // for.
+    // If the interface has no address, IPv4 would borrow another interface's address. An IPv6
+    // address may exist but not be usable yet.
     if (find_entry(all, m->iface, m->address.any.sa_family) == NULL || error == EADDRNOTAVAIL ||
         (error == 0 && find_owner(all, &source, m->iface) == NULL)) {
         return say(why, "%s has no IPv%c address that can be used", m->iface,
@@ -287,16 +288,16 @@ static bool set_options(int fd, const struct option *options, size_t count)
     return true;
 }
 
-// A packet that is too long for a link is cut into fragments, since nobody is told of a multicast
-// one that does not fit: by routers in IPv4, by the sender in IPv6.
+// Enables fragmentation, by routers in IPv4 and by the sender in IPv6, because the sender is not
+// notified when a multicast datagram exceeds a link's MTU.
 static bool set_up_socket(int fd, const struct udp_meeting *m)
 {
     const struct option both[] = {
-        {SOL_SOCKET, SO_REUSEADDR, 1}, // for several agents on a host; each hears all
+        {SOL_SOCKET, SO_REUSEADDR, 1}, // agents on one host share the port
         {SOL_SOCKET, SO_RCVBUF, RECEIVE_BYTES},
     };
     const struct option v4[] = {
-        {IPPROTO_IP, IP_MULTICAST_ALL, 0}, // what others on this host have joined is not for us
+        {IPPROTO_IP, IP_MULTICAST_ALL, 0}, // ignore groups that other sockets have joined
         {IPPROTO_IP, IP_MULTICAST_TTL, m->ttl},
         {IPPROTO_IP, IP_MTU_DISCOVER, IP_PMTUDISC_DONT},
         {IPPROTO_IP, IP_PKTINFO, 1},
@@ -321,8 +322,7 @@ static bool join(int fd, const struct udp_meeting *m, unsigned index)
                       sizeof request) == 0;
 }
 
-// Bound to the group's address, so that the kernel itself refuses what is sent to one of the
-// host's.
+// Binds to the multicast address, so that the kernel rejects unicast datagrams to the same port.
 int udp_open_socket(const struct udp_meeting *m, const struct udp_place *place,
                     char why[UDP_WHY_BYTES])
 {

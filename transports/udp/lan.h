@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
-// The network under the udp transport: multicast addresses of both families, the interface that
-// leads to one, and a socket there.
+// Network layer of the UDP transport: IPv4 and IPv6 multicast addresses, interface selection and
+// socket setup.
 #ifndef TRANSPORTS_UDP_LAN_H
 #define TRANSPORTS_UDP_LAN_H
 
@@ -17,20 +17,20 @@ union udp_address {
     struct sockaddr_in6 v6;
 };
 
-// Where a transport's nodes meet, as its URL says.
+// The multicast endpoint from the URL.
 struct udp_meeting {
     union udp_address address;
-    char text[INET6_ADDRSTRLEN]; // of the address
-    const char *iface;           // NULL: the one that the routing table says
+    char text[INET6_ADDRSTRLEN]; // `address` as text
+    const char *iface;           // if NULL, the routing table selects the interface
     int ttl;
 };
 
-// A network that an interface is on: those addresses that are the same under the mask.
+// A subnet of an interface.
 struct udp_network {
     unsigned char address[UDP_ADDRESS_BYTES], mask[UDP_ADDRESS_BYTES];
 };
 
-// An interface that works.
+// A usable network interface.
 struct udp_place {
     unsigned index;
     char name[IF_NAMESIZE];
@@ -38,26 +38,28 @@ struct udp_place {
     struct udp_network networks[UDP_NETWORKS_MAX];
 };
 
-// Whether it is a multicast address of either family; sets meeting->address and its text.
+// Sets meeting->address and meeting->text. Returns whether `text` is an IPv4 or IPv6 multicast
+// address.
 bool udp_parse_address(struct udp_meeting *meeting, const char *text, int port);
 
-// Whether the address means another group on each interface.
+// Returns whether the address has link-local or interface-local scope, and so needs an interface.
 bool udp_needs_iface(const struct udp_meeting *meeting);
 
-// The interface that leads there. False, with a sentence, while none works.
+// Finds the interface for the multicast address. Returns false, with an error message, if no
+// interface is usable.
 bool udp_find_place(const struct udp_meeting *meeting, struct udp_place *place,
                     char why[UDP_WHY_BYTES]);
 
-// A socket that is joined there, and hears what is sent to that address and port, nothing else.
-// -1, with a sentence, when there can be none.
+// Opens a socket that joins the multicast group on the interface and receives only datagrams for
+// that address and port. Returns -1, with an error message, on failure.
 int udp_open_socket(const struct udp_meeting *meeting, const struct udp_place *place,
                     char why[UDP_WHY_BYTES]);
 
-// Tells news of interfaces, addresses and, when the routing table decides, routes; what they are is
-// found by udp_find_place(). -1 and errno when it cannot.
+// Opens an rtnetlink socket that signals changes of interfaces, addresses and, if no interface is
+// named, routes. Call udp_find_place() for the new state. Returns -1 and sets errno on failure.
 int udp_open_news(const struct udp_meeting *meeting);
 
-// Whether the sender is on one of the interface's networks.
+// Returns whether the sender is on one of the interface's subnets.
 bool udp_is_neighbour(const struct udp_place *place, const union udp_address *from);
 
 #endif
