@@ -21,7 +21,7 @@ static void settle(struct serf_late *late, int64_t now_ms)
     }
 }
 
-// A step holds what was seen until its end, so it is never taken for older than it is.
+// A step is dated by the end of its interval, so the age of a Lamport time is never overestimated.
 static void see(struct serf_late *late, uint64_t number, int64_t now_ms)
 {
     struct serf_late_step *last = late->count > 0 ? &late->steps[late->count - 1] : NULL;

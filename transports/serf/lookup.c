@@ -11,8 +11,8 @@
 #include <uv.h>
 
 struct serf_lookup {
-    pthread_mutex_t lock; // of all but host and port
-    uv_async_t *wake;     // NULL: abandoned
+    pthread_mutex_t lock; // protects all fields except host and port
+    uv_async_t *wake;     // NULL once abandoned
     bool done;
     int error;
     struct addrinfo *found;
@@ -80,7 +80,7 @@ struct serf_lookup *serf_lookup_start(const char *host, int port, uv_async_t *wa
 
 int serf_lookup_take(struct serf_lookup *lookup, struct addrinfo **found)
 {
-    pthread_mutex_lock(&lookup->lock); // the thread may still hold it
+    pthread_mutex_lock(&lookup->lock); // the resolver thread may still hold the lock
     int error = lookup->error;
     *found = lookup->found;
     pthread_mutex_unlock(&lookup->lock);

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
-// The lookup of a host's name, in a thread of its own: it may block for long, and nobody who has
-// lost interest waits for it.
+// Host name resolution in a separate thread. getaddrinfo() can block for a long time, so the caller
+// can abandon a lookup without waiting.
 #ifndef TRANSPORTS_SERF_LOOKUP_H
 #define TRANSPORTS_SERF_LOOKUP_H
 
@@ -8,11 +8,13 @@ struct addrinfo;
 struct serf_lookup;
 struct uv_async_s;
 
-// Wakes the loop when it is done. NULL: no memory, or no thread.
+// Starts a lookup that signals `wake` on completion. Returns NULL if memory or a thread is
+// unavailable.
 struct serf_lookup *serf_lookup_start(const char *host, int port, struct uv_async_s *wake);
-// Then: 0 and what was found, for freeaddrinfo(), or what getaddrinfo() returned. Frees the lookup.
+// Collects the result after `wake` was signalled, and frees the lookup. Returns the result of
+// getaddrinfo(). On success the caller frees *found with freeaddrinfo().
 int serf_lookup_take(struct serf_lookup *lookup, struct addrinfo **found);
-// Gives a lookup up: it wakes nobody, and frees itself when it is done.
+// Abandons a lookup. The lookup no longer signals `wake`, and frees itself on completion.
 void serf_lookup_abandon(struct serf_lookup *lookup);
 
 #endif

@@ -10,15 +10,15 @@
 #include <uv.h>
 
 enum {
-    LIST_MAX = 512 * 1024, // bytes: some 1000 agents
-    PATIENCE_MS = 60000,   // the beacons' connection notices sooner
+    LIST_MAX = 512 * 1024, // bytes; enough for about 1000 agents
+    PATIENCE_MS = 60000,   // response timeout; the beacon connection detects failures sooner
     RETRY_MS = 2000,
-    // The spread of the times at which tags are set: of two at once an agent may keep one only.
+    // Jitter before setting a tag. An agent may keep only one of two simultaneous updates.
     SPREAD_MS = 500,
-    MISSING_MS = 2000, // until one that is missing is set again, ...
+    MISSING_MS = 2000, // delay before a missing tag is set again, plus the jitter below
     MISSING_MORE_MS = 2000,
-    // Agents gossip a change to some of the others: of five on a busy machine one in 100 misses it,
-    // and hears of it up to 30 s later. So each is told twice.
+    // Delay before each tag update is repeated. With five agents on a busy machine, gossip misses
+    // an agent about once in 100 times, and that agent learns of the change up to 30 s later.
     AGAIN_MS = 700,
     ORDERLY_MS = 500,
     ABOUT_MAX = 4096, // bytes
@@ -28,42 +28,42 @@ enum {
     WORDS_MAX = 512,
 };
 
-// A tag of an agent that is alive.
+// A presence tag of a live agent.
 struct seen {
     struct seen *next;
-    bool here; // in the last list
+    bool here; // present in the latest member list
     bool told;
     const char *name, *about;
-    char agent[]; // and those two
+    char agent[]; // followed by the strings `name` and `about`
 };
 
 struct serf_presence {
     const struct actor_transport_config *config;
     void (*closed)(void *context);
     void *context;
-    struct serf_rpc *rpc; // NULL: none
-    uv_timer_t retry;     // or, at the end, until when it waits
-    uv_timer_t due;       // until the tag is set
-    int parts;            // that have to end before this can be freed: timers, connections
-    bool is_up;           // the link
+    struct serf_rpc *rpc; // NULL while disconnected
+    uv_timer_t retry;     // reconnect delay, or the close timeout
+    uv_timer_t due;       // delay before the tag is set
+    int parts;            // open timers and connections; the object is freed at 0
+    bool is_up;           // the transport's link is up
     bool closing;
-    bool greeted;  // the agent takes questions
-    bool listing;  // it is asked who is there, ...
-    bool relist;   // ... and something has changed since
-    int tagging;   // tags that it has not answered
-    bool retag;    // another one is due then
-    bool unset;    // what is announced is to be set yet,
-    bool again;    // or once more
-    bool cut;      // there was no room for all of it, as told last
-    bool own_seen; // in the list that comes
-    bool missing;  // in the last one
-    // Why the connection was lost, as told last too, and why a tag is not set.
+    bool greeted;  // handshake and authentication are complete
+    bool listing;  // a member list request is pending
+    bool relist;   // membership changed during that request
+    int tagging;   // pending tag requests
+    bool retag;    // send another tag request after the pending one
+    bool unset;    // the current announcement has not been sent yet
+    bool again;    // the tag update is to be repeated
+    bool cut;      // the announcement was truncated, and that was logged
+    bool own_seen; // this node's tag is in the list being received
+    bool missing;  // this node's tag was absent from the last list
+    // The last connection error, the last connection error logged, and the last tag error logged.
     char reason[WORDS_MAX], told[WORDS_MAX], words[WORDS_MAX];
-    char *about; // what is announced; NULL: nothing yet
-    char *shown; // as much of it as the agent has room for
+    char *about; // this node's announcement, or NULL
+    char *shown; // the announcement, truncated to the agent's tag size limit
     struct seen *seen;
     int seen_count;
-    size_t prefix_len; // of the key, up to the name
+    size_t prefix_len; // length of `key` without the node name
     char key[KEY_MAX];
 };
 
@@ -127,7 +127,7 @@ int serf_presence_announce(struct serf_presence *p, const char *about)
     return error;
 }
 
-// Cuts the last pair off a JSON object. False: the object has one pair at most.
+// Removes the last key-value pair of a JSON object. Returns false if there is at most one pair.
 static bool cut_last_pair(char *object)
 {
     char *comma = NULL;
@@ -165,7 +165,7 @@ static void on_tag_set(struct serf_presence *p)
     size_t all = strlen(p->about), shown = strlen(p->shown);
     p->words[0] = '\0';
     if (p->unset) {
-        return; // that was the one before
+        return; // the response is for an outdated announcement
     }
     if (p->again) {
         uv_timer_start(&p->due, on_due, AGAIN_MS, 0);
@@ -198,7 +198,7 @@ static void on_tag_answered(struct serf_presence *p, const char *error)
     }
 }
 
-// --- The others ----------------------------------------------------------------------------------
+// --- Peers ---------------------------------------------------------------------------------------
 
 static void forget(struct serf_presence *p, struct seen **place)
 {
@@ -291,7 +291,8 @@ static struct seen *find_untold(const struct serf_presence *p)
     return seen;
 }
 
-// A name may stand in the tags of two agents: whoever is left has it, and nobody is gone.
+// Two agents may carry a tag for the same node name. The node is reported as gone only when neither
+// tag remains.
 static void tell_vanished(struct serf_presence *p, struct seen **place)
 {
     struct seen *left = p->seen;
@@ -309,7 +310,7 @@ static void tell_vanished(struct serf_presence *p, struct seen **place)
     }
 }
 
-// The host may close in there.
+// The host may close the transport in a callback.
 static void tell_changes(struct serf_presence *p)
 {
     struct seen **vanished, *untold;
@@ -370,7 +371,8 @@ static void hang_up(struct serf_presence *p)
     uv_timer_stop(&p->due);
 }
 
-// Perhaps the link is lost too; else there is something to tell.
+// The error is logged only now, after the delay: if the whole link went down meanwhile, this timer
+// was stopped and the transport reported the failure.
 static void on_retry(uv_timer_t *timer)
 {
     struct serf_presence *p = timer->data;
@@ -455,7 +457,7 @@ static void on_failed(void *context, const char *reason)
     give_up(context, reason);
 }
 
-// --- From the start to the end -------------------------------------------------------------------
+// --- Lifecycle -----------------------------------------------------------------------------------
 
 static void part_has_ended(struct serf_presence *p)
 {
@@ -526,7 +528,7 @@ void serf_presence_up(struct serf_presence *p)
     connect_rpc(p);
 }
 
-// Stops watching. Nodes that are found when the link is back are told anew.
+// Stops watching and forgets all peers. Peers are reported again once the link is back up.
 void serf_presence_down(struct serf_presence *p)
 {
     p->is_up = false;

@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: MIT
-// Presence as Serf tells it (PROTOCOL.md H1): a tag PREFIX/@/NODE of each node's agent, and the
-// list of the agents that are alive. An agent notices when another one has gone, and not when a
-// node that it serves has died; so a tag tells what a node is, and only its end tells of the node.
+// Presence over Serf (PROTOCOL.md H1). Each node sets the tag PREFIX/@/NODE on its agent and reads
+// the tags of all live agents. Serf detects the failure of an agent, but not of a node that uses
+// the agent. A tag therefore describes a node without proving it alive; only the tag's
+// disappearance is evidence of the node's state.
 //
-// Presence has a connection of its own, beside that of the beacons: an agent answers nothing else
-// while it tells the others of a tag.
+// Presence uses its own RPC connection, separate from the beacons, because an agent answers no
+// other request on a connection while it broadcasts a tag change.
 #ifndef TRANSPORTS_SERF_PRESENCE_H
 #define TRANSPORTS_SERF_PRESENCE_H
 
@@ -14,17 +15,18 @@ enum { SERF_PORT = 7373 };
 
 struct serf_presence;
 
-// NULL without memory. The configuration is borrowed. closed(): it is freed, after a close.
+// Returns NULL when out of memory. `config` is borrowed. closed() is called when
+// serf_presence_close() has completed and the object is freed.
 struct serf_presence *serf_presence_new(const struct actor_transport_config *config,
                                         void (*closed)(void *context), void *context);
 
-// Sets the text that this node announces. Returns 0 or a negative errno.
+// Sets this node's announcement. Returns 0 or a negative errno.
 int serf_presence_announce(struct serf_presence *presence, const char *about);
 
 void serf_presence_up(struct serf_presence *presence);
 void serf_presence_down(struct serf_presence *presence);
 
-// Takes back what was announced; `orderly`: waits a moment until the agent has done so.
+// Removes this node's tag and closes. If `orderly`, waits briefly for the agent to confirm.
 void serf_presence_close(struct serf_presence *presence, bool orderly);
 
 #endif

@@ -19,8 +19,8 @@
 enum {
     DEPTH_MAX = 4,
     REASON_MAX = 512,
-    WORDS_MAX = 128, // of the agent's that are repeated
-    LATE_MS = 100,   // of a timer: this process stood still
+    WORDS_MAX = 128, // buffer size for an error message from the agent
+    LATE_MS = 100,   // a timer later than this means that the process was stalled
 };
 
 struct question {
@@ -28,50 +28,50 @@ struct question {
     uint64_t seq;
     enum serf_question kind;
     int64_t asked_ns;
-    uint64_t asked_ms; // of the loop's clock
+    uint64_t asked_ms; // loop clock
 };
 
 struct serf_rpc {
     struct serf_rpc_config config;
-    struct serf_lookup *lookup; // NULL: none is under way
+    struct serf_lookup *lookup; // the lookup in progress, or NULL
     uv_async_t lookup_done;
-    struct addrinfo *found;  // by the lookup
-    struct addrinfo numeric; // what needs none, and where it points to
+    struct addrinfo *found;  // result of the lookup
+    struct addrinfo numeric; // used for a numeric host; points to numeric_address
     struct sockaddr_storage numeric_address;
-    const struct addrinfo *address; // that is tried next
-    int connect_error;              // of the one before
+    const struct addrinfo *address; // next address to try
+    int connect_error;              // error of the previous address
     uv_tcp_t tcp;
     uv_connect_t connect;
-    uv_timer_t timer; // until when something should have happened
-    uint64_t due_ms;  // when the timer should act
-    uint64_t woke_ms; // when this process went on after it had stood still
+    uv_timer_t timer; // connect, response and keepalive timeouts
+    uint64_t due_ms;  // when the timer is due
+    uint64_t woke_ms; // when the process last resumed after a stall
     bool tcp_open;
-    int parts; // handles, which have to be closed before this can be freed
+    int parts; // open handles; the connection is freed at 0
     bool connected;
-    bool has_answered; // something that was understood
+    bool has_answered; // a valid response was received
     bool closing;
-    const char *broken; // why it will fail, as the timer will tell
-    // Down.
-    STAILQ_HEAD(questions, question) questions; // that are not answered
-    uint64_t seq;                               // the last number, without the 1 of streams
-    uint64_t probe;                             // the number of one that is under way; 0: none is
+    const char *broken; // pending error, which the timer reports
+    // Sending.
+    STAILQ_HEAD(questions, question) questions; // pending requests
+    uint64_t seq;                               // last sequence number, without a stream's low bit
+    uint64_t probe;                             // sequence number of the pending probe, or 0
     bool probe_again;
     uv_write_t write;
-    bool holds_sigpipe; // while it writes
+    bool holds_sigpipe; // SIGPIPE stays blocked until the write completes
     bool writing;
     msgpack_sbuffer unsent, flying;
-    msgpack_packer packer; // into the first
-    // Up.
-    uint64_t heard_ms;  // when anything came
-    uint64_t record_of; // the stream whose record comes next; 0: a header does
-    bool list_comes;    // next, of the members
-    uint64_t watch;     // the stream of their changes; 0: none
-    size_t wanted;      // bytes, before it is worth looking again
+    msgpack_packer packer; // writes to `unsent`
+    // Receiving.
+    uint64_t heard_ms;  // time of the last input
+    uint64_t record_of; // stream whose record body comes next, or 0 if a header comes next
+    bool list_comes;    // the member list comes next
+    uint64_t watch;     // ID of the membership stream, or 0
+    size_t wanted;      // bytes needed before parsing can continue
     size_t len;
-    uint8_t bytes[]; // message_max
+    uint8_t bytes[]; // message_max bytes
 };
 
-// --- The end -----------------------------------------------------------------------------------
+// --- Closing -------------------------------------------------------------------------------------
 
 static void part_has_ended(struct serf_rpc *rpc)
 {
@@ -125,7 +125,7 @@ static void fail(struct serf_rpc *rpc, const char *reason)
     }
 }
 
-// --- The timer: silence, and what could not be told before ---------------------------------------
+// --- Timeouts and deferred errors ----------------------------------------------------------------
 
 static void on_timer(uv_timer_t *timer);
 
@@ -137,7 +137,7 @@ static void set_timer(struct serf_rpc *rpc, uint64_t at_ms)
     uv_timer_start(&rpc->timer, on_timer, rpc->due_ms - now_ms, 0);
 }
 
-// From within a call nothing may be told.
+// Defers the error to the timer, because callbacks must not run inside a call from the owner.
 static void fail_soon(struct serf_rpc *rpc, const char *reason)
 {
     rpc->broken = reason;
@@ -151,8 +151,9 @@ static uint64_t later_of(uint64_t a, uint64_t b)
     return a > b ? a : b;
 }
 
-// A question that is asked while this is set has its time later. A process that stood still has not
-// read what came meanwhile, so the agent has its time anew.
+// A request sent while the timer is running has a later deadline, so sending need not reset the
+// timer. After a stall the process has not yet read the input that arrived meanwhile, so the
+// response timeout restarts.
 static void watch_answers(struct serf_rpc *rpc, uint64_t now_ms)
 {
     const struct question *oldest = STAILQ_FIRST(&rpc->questions);
@@ -184,7 +185,7 @@ static void on_timer(uv_timer_t *timer)
     }
 }
 
-// --- Down: questions -----------------------------------------------------------------------------
+// --- Sending requests ----------------------------------------------------------------------------
 
 static void flush(struct serf_rpc *rpc);
 
@@ -194,14 +195,14 @@ static void on_written(uv_write_t *write, int status)
     rpc->writing = false;
     thread_let_go_sigpipe(rpc->holds_sigpipe);
     rpc->holds_sigpipe = false;
-    explicit_bzero(rpc->flying.data, rpc->flying.size); // it may have had the key
+    explicit_bzero(rpc->flying.data, rpc->flying.size); // may contain the auth key
     msgpack_sbuffer_clear(&rpc->flying);
-    if (status == 0) { // else reading tells
+    if (status == 0) { // a write error is detected by on_read()
         flush(rpc);
     }
 }
 
-// Writes the buffer that is full; the other one fills meanwhile.
+// Double buffering: writes the filled buffer while new requests go to the other one.
 static void flush(struct serf_rpc *rpc)
 {
     if (rpc->writing || rpc->unsent.size == 0 || rpc->broken != NULL) {
@@ -213,7 +214,7 @@ static void flush(struct serf_rpc *rpc)
     uv_buf_t buffer = uv_buf_init(full.data, (unsigned)full.size);
     bool is_held = thread_hold_sigpipe();
     rpc->writing = uv_write(&rpc->write, (uv_stream_t *)&rpc->tcp, &buffer, 1, on_written) == 0;
-    // What the socket does not take at once the loop writes, until on_written().
+    // The loop writes any remainder later, so SIGPIPE must stay blocked until on_written().
     rpc->holds_sigpipe =
         is_held && rpc->writing && uv_stream_get_write_queue_size((uv_stream_t *)&rpc->tcp) > 0;
     thread_let_go_sigpipe(is_held && !rpc->holds_sigpipe);
@@ -222,7 +223,8 @@ static void flush(struct serf_rpc *rpc)
     }
 }
 
-// For the packer, which does not say what could not be written.
+// Write callback of the packer. Allocation failures are handled here because the results of the
+// pack calls are not checked.
 static int write_bytes(void *data, const char *bytes, size_t len)
 {
     struct serf_rpc *rpc = data;
@@ -238,14 +240,15 @@ static void pack_text(struct serf_rpc *rpc, const char *text)
     msgpack_pack_str_with_body(&rpc->packer, text, strlen(text));
 }
 
-// Streams have odd numbers, so that what comes of one that was stopped is still known as such.
+// Streams get odd sequence numbers, so that records of a stopped stream are still recognized as
+// stream records.
 static uint64_t next_seq(struct serf_rpc *rpc, enum serf_question kind)
 {
     rpc->seq += 2;
     return rpc->seq + (kind == SERF_STREAM);
 }
 
-// The first map of a question; `pairs` are in the second one.
+// Queues a request, and packs its header and the start of a body map with `pairs` entries.
 static uint64_t ask(struct serf_rpc *rpc, enum serf_question kind, const char *command,
                     unsigned pairs)
 {
@@ -277,7 +280,7 @@ void serf_rpc_handshake(struct serf_rpc *rpc)
     flush(rpc);
 }
 
-// With a file that cannot be read no key is said, and the agent refuses what follows.
+// If the file is unreadable, an empty key is sent and the agent rejects it.
 bool serf_rpc_auth(struct serf_rpc *rpc, const char *key, const char *file)
 {
     char secret[SECRET_MAX];
@@ -295,7 +298,7 @@ bool serf_rpc_auth(struct serf_rpc *rpc, const char *key, const char *file)
     return true;
 }
 
-// A comma would end the name.
+// A comma separates filters in the Type field, so a name with a comma cannot be filtered.
 uint64_t serf_rpc_stream(struct serf_rpc *rpc, const char *name)
 {
     static const char type[] = "user:";
@@ -378,9 +381,9 @@ void serf_rpc_probe(struct serf_rpc *rpc)
     }
 }
 
-// --- Up: answers and events ----------------------------------------------------------------------
+// --- Receiving responses and events --------------------------------------------------------------
 
-// Finds a key's value in a map with text keys. NULL: none of that type.
+// Looks up a string key in a map. Returns NULL if there is no value of the given type.
 static const msgpack_object *find(const msgpack_object *map, const char *key,
                                   msgpack_object_type type)
 {
@@ -414,7 +417,7 @@ static void take_answer(struct serf_rpc *rpc, const char *error)
     rpc->config.ops->answered(rpc->config.context, &answer);
 }
 
-// The agent's words go into logs and JSON.
+// Sanitizes the agent's error message, which ends up in logs and JSON.
 static void copy_words(char *words, size_t size, const msgpack_object_str *from)
 {
     size_t len = from->size < size ? from->size : size - 1;
@@ -433,7 +436,7 @@ static void fail_of_sense(struct serf_rpc *rpc)
          rpc->has_answered ? "the agent sends what is no answer" : "what answers is no Serf agent");
 }
 
-// Records of a stream have the stream's number, and a second map unless there is an error.
+// A stream record carries the stream's sequence number, and has a body unless it reports an error.
 static void take_header(struct serf_rpc *rpc, const msgpack_object *header)
 {
     char words[WORDS_MAX];
@@ -515,7 +518,7 @@ static void take_record(struct serf_rpc *rpc, const msgpack_object *record)
     const msgpack_object *time = find(record, "LTime", MSGPACK_OBJECT_POSITIVE_INTEGER);
     const msgpack_object *payload = find(record, "Payload", MSGPACK_OBJECT_BIN);
     if (payload == NULL) {
-        payload = find(record, "Payload", MSGPACK_OBJECT_STR); // as older agents write it
+        payload = find(record, "Payload", MSGPACK_OBJECT_STR); // older agents send a str
     }
     rpc->record_of = 0;
     if (name == NULL || time == NULL || payload == NULL) {
@@ -525,7 +528,7 @@ static void take_record(struct serf_rpc *rpc, const msgpack_object *record)
     event.name = name->via.str.ptr;
     event.name_len = name->via.str.size;
     event.time = time->via.u64;
-    event.payload = payload->via.bin.ptr; // of a str it is in the same place
+    event.payload = payload->via.bin.ptr; // bin and str have the same layout in the union
     event.len = payload->via.bin.size;
     rpc->config.ops->event(rpc->config.context, &event);
 }
@@ -596,7 +599,7 @@ static void on_read(uv_stream_t *stream, ssize_t count, const uv_buf_t *buffer)
     }
 }
 
-// --- The beginning -------------------------------------------------------------------------------
+// --- Connecting ----------------------------------------------------------------------------------
 
 static void on_connect(uv_connect_t *connect, int status)
 {

@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: MIT
-// A connection to the RPC port of a Serf agent: questions go down, answers and events come up.
+// A connection to a Serf agent's RPC port: sends requests ("questions") and receives responses
+// ("answers") and events.
 //
-// On the wire each message is a map in MessagePack, {Command, Seq} or {Error, Seq}, and most have a
-// second map behind it, with nothing around them: a reader that is wrong about that second map
-// reads the rest wrongly. All is checked before it is unpacked, and what is no answer ends the
-// connection. The connection keeps itself proven: an agent that does not answer within the patience
-// is given up.
+// Each message is a MessagePack header map, {Command, Seq} or {Error, Seq}, usually followed by a
+// body map. There is no framing, so a reader that misjudges whether a body follows misreads the
+// rest of the stream. All input is validated before it is unpacked, and an invalid response fails
+// the connection. The connection sends its own keepalives and fails if the agent does not respond
+// within `patience_ms`.
 #ifndef TRANSPORTS_SERF_RPC_H
 #define TRANSPORTS_SERF_RPC_H
 
@@ -28,74 +29,76 @@ enum serf_question {
 
 struct serf_answer {
     enum serf_question question;
-    uint64_t seq;      // the question's number; SERF_STREAM: what the stream is called
-    int64_t asked_ns;  // CLOCK_BOOTTIME
-    const char *error; // "" or what the agent says, in plain ASCII
+    uint64_t seq;      // request sequence number; for SERF_STREAM also the stream ID
+    int64_t asked_ns;  // time of the request, CLOCK_BOOTTIME
+    const char *error; // the agent's error message in printable ASCII, or ""
 };
 
 struct serf_event {
     uint64_t stream;
-    const char *name; // without a NUL
+    const char *name; // not NUL-terminated
     size_t name_len;
-    uint64_t time; // Lamport's
+    uint64_t time; // Lamport time
     const void *payload;
     size_t len;
 };
 
-// A tag that an agent has set which is alive.
+// A tag of a live agent.
 struct serf_tag {
-    const char *agent, *key, *text; // without a NUL
+    const char *agent, *key, *text; // not NUL-terminated
     size_t agent_len, key_len, text_len;
 };
 
-// All are called from the loop, and none after serf_rpc_close() but closed().
+// All callbacks run from the loop. After serf_rpc_close(), only closed() is called.
 struct serf_rpc_ops {
     void (*connected)(void *context);
-    // To each question one, in the order of the questions.
+    // Called once per request, in request order.
     void (*answered)(void *context, const struct serf_answer *answer);
     void (*event)(void *context, const struct serf_event *event);
-    // An agent has come, has gone, or has other tags now; after serf_rpc_watch().
+    // An agent joined, left or changed its tags. Requires serf_rpc_watch().
     void (*changed)(void *context);
-    // Each one, before a serf_rpc_members() is answered; not to close the connection in.
+    // Called for each tag, before answered() for serf_rpc_members(). Must not close the connection.
     void (*tag)(void *context, const struct serf_tag *tag);
-    // The connection has failed, and is to be closed.
+    // The connection has failed. The owner must call serf_rpc_close().
     void (*failed)(void *context, const char *reason);
     // The connection is closed and freed.
     void (*closed)(void *context);
 };
 
-struct serf_rpc_config { // what it points to lives as long
+struct serf_rpc_config { // pointers must outlive the connection
     struct uv_loop_s *loop;
     const struct serf_rpc_ops *ops;
     void *context;
     const char *host;
     int port;
-    uint64_t patience_ms; // for an answer; asks by itself after half of it
-    size_t message_max;   // bytes, of the agent's; more ends the connection
+    uint64_t patience_ms; // response timeout; a keepalive is sent after half this idle time
+    size_t message_max;   // bytes; a larger message from the agent fails the connection
 };
 
-// Begins to connect. NULL: no memory.
+// Starts connecting. Returns NULL when out of memory.
 struct serf_rpc *serf_rpc_open(const struct serf_rpc_config *config);
-// At once; closed() comes with one of the next rounds of the loop.
+// Closes immediately. closed() follows in a later loop iteration.
 void serf_rpc_close(struct serf_rpc *rpc);
 
-// The questions, once it is connected; they leave when the agent has taken those before. What
-// cannot be asked for lack of memory ends the connection.
+// The requests below require an established connection and are written in order. Running out of
+// memory for a request fails the connection.
 void serf_rpc_handshake(struct serf_rpc *rpc);
-// Says the key, or the one that stands in a file. False: there is neither.
+// Authenticates with the key in `file` if given, otherwise with `key`. Returns false, and sends
+// nothing, if both are NULL.
 bool serf_rpc_auth(struct serf_rpc *rpc, const char *key, const char *file);
-// User events of a name, or all of them, when it has a comma. Returns what the stream is called.
+// Subscribes to the user events called `name`, or to all user events if `name` contains a comma.
+// Returns the stream ID.
 uint64_t serf_rpc_stream(struct serf_rpc *rpc, const char *name);
 void serf_rpc_stop(struct serf_rpc *rpc, uint64_t stream);
-// The agents' coming and going; once a connection.
+// Subscribes to membership changes. Call once per connection.
 void serf_rpc_watch(struct serf_rpc *rpc);
 void serf_rpc_members(struct serf_rpc *rpc);
-// Sets a tag of this agent, or removes it: NULL. The agent answers when it has told others, which
-// may take it seconds, and answers nothing else until then.
+// Sets a tag on the agent, or removes the tag if `text` is NULL. The agent responds after
+// broadcasting the change, which can take seconds, and answers no other request until then.
 void serf_rpc_tag(struct serf_rpc *rpc, const char *key, const char *text);
 void serf_rpc_event(struct serf_rpc *rpc, const char *name, const void *payload, size_t len);
-// Something that changes nothing: it ends a stream that never was. One of these is under way at a
-// time; another one follows it then.
+// Sends a no-op request: a stop for a stream that does not exist. Only one probe is in flight at a
+// time; a probe requested meanwhile is sent after the response.
 void serf_rpc_probe(struct serf_rpc *rpc);
 
 #endif
