@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
-// The addresses of a broker's name. Any of them may be dead: the first that takes a connection is
-// used, beginning with the one that has worked.
+// The resolved addresses of a broker. Any address may be unreachable, so the first that accepts a
+// connection is used, starting with the address that worked last.
 #ifndef TRANSPORTS_MQTT_ADDRESS_H
 #define TRANSPORTS_MQTT_ADDRESS_H
 
@@ -15,29 +15,29 @@ struct mqtt_address {
     socklen_t len;
 };
 
-// Written by the functions below alone.
+// Modified only by the functions below.
 struct mqtt_addresses {
-    struct mqtt_address
-        list[MQTT_ADDRESSES_MAX]; // those of IPv4 first, as the Paho library chooses
+    struct mqtt_address list[MQTT_ADDRESSES_MAX]; // IPv4 first, as in Paho
     size_t count;
     size_t chosen;
-    bool works; // the chosen one did
+    bool works; // the last connect to the chosen address succeeded
 };
 
-// Looks a name up, which may take long. False: `why` says what went wrong.
+// Resolves a host name; may block for a long time. Returns false with an error message in `why`.
 bool mqtt_addresses_find(struct mqtt_addresses *addresses, const char *host, int port, char *why,
                          size_t why_size);
-// Chooses one to connect to; where there are several it tries them, for up to a second each.
-// Returns 0, or an errno when none takes a connection. `any`: else only the first can be used.
+// Chooses the address to connect to. If there are several and none is known to work, probes each
+// for up to a second. If `any` is false, only the first address is eligible. Returns 0, or an errno
+// if no address accepts a connection.
 int mqtt_addresses_choose(struct mqtt_addresses *addresses, bool any);
-// After a connect to the chosen one: where the broker did not answer, the next one has its turn.
+// Records the outcome of a connect. If the broker did not respond, moves on to the next address.
 void mqtt_addresses_note(struct mqtt_addresses *addresses, bool has_answered);
 
-// Connects and closes at once. Returns 0 or an errno.
+// Probes an address by connecting and closing at once. Returns 0 or an errno.
 int mqtt_address_try(const struct mqtt_address *address);
-// Connects within a second. Returns a socket that does not block, or -1 with an errno.
+// Connects with a timeout of one second. Returns a non-blocking socket, or -1 with errno set.
 int mqtt_address_connect(const struct mqtt_address *address);
-// Writes it as numbers.
+// Formats the address in numeric form.
 void mqtt_address_print(const struct mqtt_address *address, char *text, size_t size);
 
 #endif

@@ -57,19 +57,19 @@ void mqtt_connection_go_waiting(struct actor_transport *transport, uint64_t dela
                                 const char *reason)
 {
     mqtt_worker_hang_up(transport->worker);
-    transport->generation = 0; // what else it has told does not count
+    transport->generation = 0; // ignore further events of that connection
     mqtt_presence_down(transport->presence);
     forget_echoes(transport);
     mqtt_connection_set_state(transport, WAITING, jitter_around_ms(delay_ms));
     host_tell_down(&transport->config, &transport->told, reason);
 }
 
-// The connection stays: so the others can be told that this node has gone, and it costs less than
-// a new one each time.
+// The connection stays open: the node can still withdraw its presence, and resubscribing is cheaper
+// than reconnecting for each retry.
 void mqtt_connection_go_deaf(struct actor_transport *transport, const struct topic *topic)
 {
     char reason[HOST_REASON_MAX];
-    // 3.1.1 confirms also what may not be written.
+    // MQTT 3.1.1 acknowledges a publish even if the ACL denies it.
     const char *rights = transport->offer.terms.version == MQTT_5 ? "write there, but not read"
                                                                   : "not read there, or not write";
     snprintf(reason, sizeof reason,
@@ -101,13 +101,14 @@ bool mqtt_is_connected(const struct actor_transport *transport)
 static void subscribe_all(struct actor_transport *transport)
 {
     mqtt_connection_set_state(transport, SUBSCRIBING, SUBSCRIBE_MS);
-    mqtt_requests_prove(transport, PROOF_UNSUBSCRIBE); // to see whether the broker answers that
-    // A broker may refuse that.
+    mqtt_requests_prove(transport, PROOF_UNSUBSCRIBE); // tests whether the broker answers it
+    // The broker may refuse the presence subscription; the link comes up regardless.
     mqtt_worker_subscribe(transport->worker, mqtt_presence_filter(transport->presence), false);
     const struct topic *topic;
     GROUPS_EACH(topic, transport->groups)
     {
-        mqtt_worker_subscribe(transport->worker, topic->text, false); // else it times out
+        // On error, the state times out.
+        mqtt_worker_subscribe(transport->worker, topic->text, false);
     }
     mqtt_requests_flush_soon(transport);
     mqtt_connection_go_up_when_heard(transport);
@@ -118,12 +119,12 @@ void mqtt_connection_accepted(struct actor_transport *transport, const struct mq
     char found[HOST_REASON_MAX];
     transport->limits = item->limits;
     mqtt_offer_limit(&transport->offer, &transport->limits);
-    transport->proof = PROOF_SUBSCRIBE; // without an answer to that there is no link
+    transport->proof = PROOF_SUBSCRIBE; // every usable broker answers SUBSCRIBE
     transport->proof_ns = 0;
     transport->connected_ms = uv_now(transport->config.loop);
     snprintf(transport->broker_address, sizeof transport->broker_address, "%s", item->text);
     if (mqtt_offer_shorten(&transport->offer, item->limits.keepalive_s)) {
-        // The library keeps to what it was told, and the broker would drop us.
+        // Paho keeps the keepalive that it was given, so the broker would drop the connection.
         host_log(&transport->config, ACTOR_LOG_INFO,
                  "the broker wants a keepalive of %d s -> reconnecting", item->limits.keepalive_s);
         mqtt_worker_hang_up(transport->worker);
@@ -137,7 +138,8 @@ void mqtt_connection_accepted(struct actor_transport *transport, const struct mq
     subscribe_all(transport);
 }
 
-// A broker that does not answer may as well be none: then the host is told while this goes on.
+// A silent endpoint may not be a broker at all, so after a slow attempt the link is reported down
+// while negotiation continues.
 void mqtt_connection_failed(struct actor_transport *transport, const struct mqtt_item *item)
 {
     char reason[HOST_REASON_MAX];
@@ -172,8 +174,9 @@ static void warn_of_throws(struct actor_transport *transport, int code)
              transport->throws, cause);
 }
 
-// Two that throw each other off would do so for ever. How long a connection has to last to be a
-// good one grows with the delay: else the two would take turns.
+// Two clients with the same ID would disconnect each other forever, so short-lived connections get
+// a growing backoff. The lifetime that resets the backoff grows with the delay; otherwise the two
+// clients would just alternate.
 static uint64_t delay_after_loss(struct actor_transport *transport, int code)
 {
     uint64_t lasted_ms = uv_now(transport->config.loop) - transport->connected_ms;

@@ -8,7 +8,7 @@
 #include <stdio.h>
 
 enum {
-    ECHO_MS = 1000, // for a packet to come back, before this node greets again
+    ECHO_MS = 1000, // echo timeout, after which the node sends another probe
 };
 
 static void on_echo_due(uv_timer_t *timer);
@@ -17,7 +17,7 @@ void mqtt_hearing_watch(struct actor_transport *transport)
 {
     if (!uv_is_active((uv_handle_t *)&transport->hearing)) {
         uv_update_time(transport->config.loop);
-        uv_timer_start(&transport->hearing, on_echo_due, ECHO_MS + 1, 0); // it rounds down
+        uv_timer_start(&transport->hearing, on_echo_due, ECHO_MS + 1, 0); // libuv rounds down
     }
 }
 
@@ -35,8 +35,8 @@ int mqtt_hearing_publish(struct actor_transport *transport, struct topic *topic,
     return mqtt_requests_publish(transport, topic->text, bytes, len, manner);
 }
 
-// A node that only listens sends nothing, so nothing can come back. False: the greeting is too
-// large for the broker.
+// Sends a probe. A listen-only node sends nothing, so its topic counts as verified. Returns false
+// if the probe is too large for the broker.
 static bool greet(struct actor_transport *transport, struct topic *topic)
 {
     unsigned char packet[PACKET_MAX];
@@ -96,7 +96,7 @@ static void greet_unheard(struct actor_transport *transport)
     while (mqtt_is_connected(transport) && (topic = find_ungreeted(transport)) != NULL) {
         topic->is_greeted_later = false;
         if (!topic->hears) {
-            mqtt_hearing_greet(transport, topic); // the host may leave it, or close
+            mqtt_hearing_greet(transport, topic); // the host may leave the group or close
         }
     }
 }
@@ -109,12 +109,13 @@ static void greet_again(struct actor_transport *transport)
     {
         greet(transport, topic);
     }
-    if (transport->limits.qos == 0) { // else the broker confirms the greetings
+    if (transport->limits.qos == 0) { // with QoS 1 the probes are acknowledged
         mqtt_requests_prove(transport, transport->proof);
     }
 }
 
-// A missing packet of QoS 0 may be lost, withheld or slow. A greeting behind it tells which.
+// A QoS 0 packet without an echo may be lost, withheld or delayed. An acknowledged probe sent after
+// it distinguishes these cases.
 static void greet_behind_missing(struct actor_transport *transport, int64_t due_ns)
 {
     struct topic *topic;
@@ -126,7 +127,8 @@ static void greet_behind_missing(struct actor_transport *transport, int64_t due_
     }
 }
 
-// Whether a group that was joined while up is waited for; `for_long`: the broker does not answer.
+// Returns whether a group joined while the link was up is still unverified. With `for_long`, only
+// groups that have exceeded SUBSCRIBE_MS count.
 static bool is_subscribing(const struct actor_transport *transport, bool for_long)
 {
     bool any = transport->state == UP && transport->unheard > 0;
@@ -144,9 +146,9 @@ static bool is_subscribing(const struct actor_transport *transport, bool for_lon
     return false;
 }
 
-// Finds a topic that brings nothing back: the one that was joined first, so that the host is told
-// the same each time. What the broker has not confirmed is missing much later: the broker may be
-// slow, and a greeting would make it slower.
+// Finds a topic with an overdue echo. Picks the earliest joined, so that the reported reason is
+// stable. Unacknowledged packets get a much longer timeout, because the broker may just be slow and
+// a probe would add to its load.
 static const struct topic *find_deaf(const struct actor_transport *transport, int64_t due_ns)
 {
     int64_t long_due_ns = due_ns - SUBSCRIBE_MS * INT64_C(1000000);
@@ -161,8 +163,8 @@ static const struct topic *find_deaf(const struct actor_transport *transport, in
     return NULL;
 }
 
-// Greets again when a packet is missing: what comes is QoS 0, so one may be lost. The topic is deaf
-// when a greeting that the broker has confirmed does not come back either.
+// Sends another probe when an echo is missing, because subscriptions use QoS 0 and may lose a
+// packet. The link is send-only if an acknowledged probe is not echoed either.
 static void on_echo_due(uv_timer_t *timer)
 {
     struct actor_transport *transport = timer->data;
@@ -207,7 +209,7 @@ void mqtt_hearing_take_echo(struct actor_transport *transport, struct topic *top
         uv_timer_stop(&transport->hearing);
     }
     mqtt_connection_go_up_when_heard(transport);
-    if (sent_ns < oldest_ns) { // else another topic brings nothing back
+    if (sent_ns < oldest_ns) { // otherwise an older echo on another topic is still missing
         mqtt_hearing_prove(transport, sent_ns);
     }
 }

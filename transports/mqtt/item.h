@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
-// Items that the loop, the worker's thread and the Paho library pass to each other: requests with
-// their outcome, and news. The lists that hold them are the worker's.
+// Items exchanged between the loop, the worker thread and Paho: requests with their results, and
+// events. The worker owns the queues that hold the items.
 #ifndef TRANSPORTS_MQTT_ITEM_H
 #define TRANSPORTS_MQTT_ITEM_H
 
@@ -14,28 +14,28 @@
 struct mqtt_paho;
 
 enum {
-    MQTT_REASON_MAX = 256,        // bytes in the text of a connect
-    MQTT_MESSAGE_MAX = 64 * 1024, // sixteen times what a beacon may be (M2)
+    MQTT_REASON_MAX = 256,        // size of the text of a connect item
+    MQTT_MESSAGE_MAX = 64 * 1024, // 16 times the maximum beacon size (M2)
 };
 
 struct mqtt_broker {
     const char *host;
     int port;
     bool tls;
-    const char *path; // of a websocket, from its slash on; NULL: plain MQTT
-    const char *alpn; // a protocol that TLS asks for; NULL: none
+    const char *path; // WebSocket path with its leading slash; NULL for plain MQTT
+    const char *alpn; // TLS ALPN protocol, or NULL
     const char *client_id;
-    const char *user;                           // NULL: none
-    const char *password;                       // NULL: none
-    const char *password_file;                  // the password stands there; NULL: nowhere
-    const char *ca_file, *cert_file, *key_file; // of TLS; NULL: none
-    const char *will; // a topic that is cleared when the connection is lost
+    const char *user;                           // may be NULL
+    const char *password;                       // may be NULL
+    const char *password_file;                  // may be NULL
+    const char *ca_file, *cert_file, *key_file; // for TLS; may be NULL
+    const char *will;                           // will topic, cleared when the connection is lost
 };
 
-// Codes of the worker's own, for the end of a connection.
+// The worker's own reason codes for closing a connection.
 enum {
     MQTT_SILENT = -1000,  // too many requests were not answered
-    MQTT_NOT_READ = -1001 // the loop does not take its news
+    MQTT_NOT_READ = -1001 // the loop has stopped collecting events
 };
 
 enum mqtt_kind {
@@ -44,27 +44,28 @@ enum mqtt_kind {
     MQTT_UNSUBSCRIBE,
     MQTT_PUBLISH,
     MQTT_LOST,       // an established connection has ended
-    MQTT_UNANSWERED, // a request, `text` is its topic
-    MQTT_MESSAGE     // has arrived
+    MQTT_UNANSWERED, // a request timed out; `text` is its topic
+    MQTT_MESSAGE     // a message was received
 };
 
-// A request, which comes back with its outcome, or news. One block of malloc().
+// A request, which is returned with its result, or an event. A single malloc() block.
 struct mqtt_item {
     TAILQ_ENTRY(mqtt_item) entry;
-    const struct mqtt_paho *paho; // that was asked
+    const struct mqtt_paho *paho; // the connection that the request was submitted to
     enum mqtt_kind kind;
-    unsigned generation;     // of the connection
-    int code;                // 0: done; positive: the broker's reason; negative: the library's
-    int64_t sent_ns;         // CLOCK_BOOTTIME just before the library got it; 0: nobody confirms it
-    struct mqtt_terms terms; // connect: what is asked for,
-    struct mqtt_limits limits; // and what the broker allows
-    bool unanswered;           // connect: somebody took it, and gave no answer; else: given up
+    unsigned generation;       // identifies the connection
+    int code;                  // 0: success; positive: broker's reason code; negative: Paho's
+    int64_t sent_ns;           // CLOCK_BOOTTIME at submission; 0 if never acknowledged
+    struct mqtt_terms terms;   // connect: requested options
+    struct mqtt_limits limits; // connect: the broker's limits
+    bool unanswered;           // connect: TCP accepted, but no CONNACK; others: timed out
     bool retain;               // publish, message
     bool is_qos0;              // publish
-    bool no_local;        // subscribe: without what this node publishes, where MQTT 5 is spoken
-    unsigned expiry_s;    // publish: the broker forgets it then; 0: never
-    char *text;           // the topic; of a connect: the broker's address, or why it failed, or ""
-                          // where `code` says it
+    bool no_local;             // subscribe: MQTT 5 No Local option
+    unsigned expiry_s;         // publish: message expiry; 0 means never
+    // The topic. For a connect: the broker's address, an error message, or "" if `code` gives the
+    // reason.
+    char *text;
     unsigned char *bytes; // publish, message
     size_t len;
 };

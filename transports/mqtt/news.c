@@ -10,7 +10,7 @@
 #include <stdio.h>
 #include <string.h>
 
-// A failure of the library's is followed by the connection's end, which has its own news.
+// Paho errors are ignored here, because a connection loss event follows them.
 static void on_subscribed(struct actor_transport *transport, const struct mqtt_item *item)
 {
     struct topic *topic = mqtt_find_topic(transport, item->text);
@@ -35,7 +35,7 @@ static void on_published(struct actor_transport *transport, const struct mqtt_it
 {
     char reason[HOST_REASON_MAX];
     if (item->is_qos0) {
-        return; // it was written, and the broker has said nothing
+        return; // written to the socket, but not acknowledged
     }
     struct topic *topic = mqtt_find_topic(transport, item->text);
     if (item->code == 0 && topic != NULL) {
@@ -58,7 +58,7 @@ static void on_published(struct actor_transport *transport, const struct mqtt_it
     }
 }
 
-// The host may leave the group, or close.
+// A host callback may leave the group or close the transport.
 static void on_packet(struct actor_transport *transport, struct topic *topic,
                       const struct mqtt_item *item)
 {
@@ -69,7 +69,7 @@ static void on_packet(struct actor_transport *transport, struct topic *topic,
         mqtt_connection_set_hears(transport, topic, true);
         mqtt_connection_go_up_when_heard(transport);
     } else if (transport->state == UP) {
-        const char *name = item->text + (topic->link.name - topic->text); // the host may leave it
+        const char *name = item->text + (topic->link.name - topic->text); // outlives a leave()
         transport->config.host_ops->message(transport->config.host, name, item->bytes, item->len);
     }
 }
@@ -80,7 +80,7 @@ static void on_message(struct actor_transport *transport, const struct mqtt_item
                             item->retain)) {
         if (transport->state == SUBSCRIBING) {
             mqtt_connection_set_state(transport, SUBSCRIBING,
-                                      SUBSCRIBE_MS); // the broker has much to tell first
+                                      SUBSCRIBE_MS); // progress: extend timeout
         } else if (transport->state == UP && mqtt_presence_is_withheld(transport->presence) &&
                    mqtt_offer_leave5(&transport->offer)) {
             mqtt_connection_go_waiting(
@@ -91,7 +91,7 @@ static void on_message(struct actor_transport *transport, const struct mqtt_item
     }
     struct topic *topic = mqtt_find_topic(transport, item->text);
     if (topic == NULL) {
-        return; // left meanwhile
+        return; // the group was left meanwhile
     }
     if (!item->retain) {
         on_packet(transport, topic, item);
@@ -102,7 +102,7 @@ static void on_message(struct actor_transport *transport, const struct mqtt_item
     }
 }
 
-// J3: what the broker confirms proves nothing while something before it has not come back.
+// J3: an acknowledgement does not count while the echo of an earlier packet is missing.
 static void on_confirmed(struct actor_transport *transport, int64_t sent_ns)
 {
     if (transport->state == CLOSING) {
@@ -124,7 +124,7 @@ static void on_unsubscribed(struct actor_transport *transport, const struct mqtt
     }
 }
 
-// The request has given its place to others already.
+// The request has already released its slot in the send window.
 static void on_unanswered(struct actor_transport *transport, const struct mqtt_item *item)
 {
     if (mqtt_is_proof(item->text)) {
@@ -136,7 +136,7 @@ static void on_unanswered(struct actor_transport *transport, const struct mqtt_i
     }
 }
 
-// A refusal is an answer as well.
+// A refusal also shows that the broker is responding.
 static bool is_answer(const struct mqtt_item *item)
 {
     return item->sent_ns != 0 &&

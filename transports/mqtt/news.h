@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: MIT
-// Acts on the news of the worker: the broker's answers, and messages.
+// Handles events from the worker: broker responses and incoming messages.
 #ifndef TRANSPORTS_MQTT_NEWS_H
 #define TRANSPORTS_MQTT_NEWS_H
 
 #include "state.h"
 
-// Acts on one item of the worker, which stays the caller's. The host may leave or close in there.
+// Handles one item; the caller keeps ownership. A host callback may leave a group or close the
+// transport.
 void mqtt_news_take(struct actor_transport *transport, const struct mqtt_item *item);
 
 #endif

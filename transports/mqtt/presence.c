@@ -13,45 +13,45 @@
 #include <uv.h>
 
 enum {
-    EXPIRY_S = 7200,      // of a presence that is not refreshed ...
-    REFRESH_S = 3600,     // ... which it is after this time
-    DOUBT_MS = 5000,      // until somebody asks those that nobody has confirmed,
-    DOUBT_MORE_MS = 2000, // at a time of his own;
-    ANSWER_MS = 500,      // those asked answer within this time
-    DEFER_MS = 3000,      // by which another node's question defers this node's
-    PROMPT_MS = 500,      // for the broker to confirm that this node was not cut off
-    ECHO_MS = 1000,       // for a presence that the broker has confirmed to come back
+    EXPIRY_S = 7200,      // message expiry of an announcement
+    REFRESH_S = 3600,     // interval between announcements
+    DOUBT_MS = 5000,      // delay before unconfirmed nodes are queried
+    DOUBT_MORE_MS = 2000, // maximum jitter of that delay
+    ANSWER_MS = 500,      // maximum jitter before responding to a query
+    DEFER_MS = 3000,      // another node's query defers this node's query by this time
+    PROMPT_MS = 500,      // time limit for the acknowledgement that rules out a partition
+    ECHO_MS = 1000,       // echo timeout for an acknowledged announcement
     ABOUT_MAX = 4096,     // bytes
-    NAME_MAX_BYTES = 64,  // of a node
+    NAME_MAX_BYTES = 64,  // limit for a node name
     DOUBTS_MAX = 4096,
-    ASKED_MAX = 16, // nodes that one question names: each answer is heard by all
-    CROWD = 32,     // for each so many in doubt a node takes that time once more before it asks
+    ASKED_MAX = 16, // nodes per query; limited because every response goes to all nodes
+    CROWD = 32,     // query delays grow by one multiple per this many unconfirmed nodes
     QUOTED_MAX = 2 * NAME_MAX_BYTES + 2,
     TOPIC_MAX = 512,
 };
 
 struct doubt {
-    struct group key; // by which the index finds it
+    struct group key; // entry in the `doubted` index
     LIST_ENTRY(doubt) entry;
-    bool is_asked; // the last question has named it
+    bool is_asked; // named in the last query
     char name[];
 };
 
-// The stages of this node's question about those in doubt. A node that was cut off meanwhile would
-// take the living for dead: so it proves in the end that it was not.
+// The stages of a query to unconfirmed nodes. If this node were partitioned meanwhile, it would
+// mistake live nodes for dead, so the last stage verifies its own link.
 enum stage {
-    WAITING,   // perhaps somebody else asks
-    ASKING,    // the broker has not confirmed the question
-    LISTENING, // for the answers
-    PROVING    // that nothing is under way that the broker had to tell
+    WAITING,   // another node may query first
+    ASKING,    // the query is not yet acknowledged
+    LISTENING, // waiting for responses
+    PROVING    // verifying that no response is still in transit from the broker
 };
 
-// Whether the broker passes a presence on to the nodes that listen already.
+// Whether the broker forwards announcements to existing subscribers.
 enum delivery {
     DELIVERY_UNKNOWN,
     DELIVERY_SEEN,
-    DELIVERY_PROBED,  // this node's has not come back; a question was sent after it
-    DELIVERY_WITHHELD // a question has come, so the user may read there
+    DELIVERY_PROBED,  // this node's announcement was not echoed; a test query was sent
+    DELIVERY_WITHHELD // a query arrived, so read permission is not the cause
 };
 
 struct mqtt_presence {
@@ -61,19 +61,19 @@ struct mqtt_presence {
     void *context;
     void (*closed)(void *context);
     uv_timer_t refresh, doubt, answer, echo;
-    int handles; // open ones
+    int handles; // open handles
     bool is_up;
     enum delivery delivery;
     enum stage stage;
-    uint64_t verdict_ms;         // from a question until a silent node is reported gone
-    int64_t prove_ns;            // when that began
-    LIST_HEAD(, doubt) doubts;   // kept presences that nobody has confirmed
-    struct groups_index doubted; // the same by their names
-    char *about;                 // NULL: nothing yet
-    size_t prefix_len;           // of the topic, up to the name
-    char topic[TOPIC_MAX];       // this node's
+    uint64_t verdict_ms;         // time from a query until a silent node is reported gone
+    int64_t prove_ns;            // start of the PROVING stage
+    LIST_HEAD(, doubt) doubts;   // unconfirmed retained presences
+    struct groups_index doubted; // `doubts`, indexed by name
+    char *about;                 // this node's announcement, or NULL
+    size_t prefix_len;           // length of `topic` without the node name
+    char topic[TOPIC_MAX];       // PREFIX/@/NODE
     char all[TOPIC_MAX];         // PREFIX/@/+
-    char question[TOPIC_MAX];    // PREFIX/@/, as of no node: asks those that it names, or all
+    char question[TOPIC_MAX];    // PREFIX/@/: queries the listed nodes, or all
 };
 
 // --- This node -----------------------------------------------------------------------------------
@@ -90,7 +90,8 @@ static void on_refresh(uv_timer_t *timer)
     announce(timer->data);
 }
 
-// Sends a question to nobody. The same filter brings it back, but it is not retained.
+// Sends a test query with an empty list of nodes. The query matches the same filter as an
+// announcement but is not retained.
 static void on_echo_missing(uv_timer_t *timer)
 {
     struct mqtt_presence *p = timer->data;
@@ -119,12 +120,12 @@ void mqtt_presence_take_back(struct mqtt_presence *p)
     if (p->is_up && p->about != NULL) {
         p->send(p->context, p->topic, "", 0, true, 0);
     }
-    p->is_up = false; // not to be announced again, whoever asks
+    p->is_up = false; // prevents further announcements, even in response to a query
 }
 
-// --- The others ----------------------------------------------------------------------------------
+// --- Peers ---------------------------------------------------------------------------------------
 
-// Takes a doubt out of the list; the caller frees it.
+// Unlinks an entry, which may be NULL. The caller frees the entry.
 static struct doubt *take_doubt(struct mqtt_presence *p, struct doubt *doubt)
 {
     if (doubt != NULL) {
@@ -178,12 +179,12 @@ static void give_verdict(struct mqtt_presence *p)
 {
     struct doubt *doubt;
     while (p->is_up && (doubt = take_doubt(p, find_asked(p))) != NULL) {
-        forget_kept(p, doubt->name); // the host may close in there
+        forget_kept(p, doubt->name); // the host may close the transport
         free(doubt);
     }
 }
 
-// Writes a name as it stands in JSON; returns the length.
+// Writes a name as a JSON string. Returns the length.
 static size_t quote(char *quoted, const char *name)
 {
     size_t len = 0;
@@ -198,8 +199,8 @@ static size_t quote(char *quoted, const char *name)
     return len;
 }
 
-// Asks a few at a time: of a thousand that answered at once, each to all, a broker would be busy
-// for half a minute.
+// Queries a few nodes at a time. A thousand simultaneous responses, each sent to all nodes, would
+// occupy a broker for half a minute.
 static void ask(struct mqtt_presence *p)
 {
     char names[ASKED_MAX * (1 + QUOTED_MAX) + 1];
@@ -218,8 +219,8 @@ static void ask(struct mqtt_presence *p)
     p->send(p->context, p->question, names, len, false, 0);
 }
 
-// As many as are in doubt are about to ask as well, and one is enough for all; and where so many
-// come at once an answer takes longer.
+// Returns the factor by which delays are stretched. The unconfirmed nodes may all be about to query
+// too, although one query suffices, and responses take longer when many nodes start at once.
 static uint64_t crowd_times(const struct mqtt_presence *p)
 {
     return 1 + (uint64_t)p->doubted.count / CROWD;
@@ -264,15 +265,14 @@ void mqtt_presence_proved(struct mqtt_presence *p, int64_t sent_ns)
         return;
     }
     if (LIST_EMPTY(&p->doubts) || clock_now_ns() - p->prove_ns < PROMPT_MS * INT64_C(1000000)) {
-        ask_after(p, 0); // the next ones, if there are any
+        ask_after(p, 0); // schedule the next batch, if any
         give_verdict(p);
     } else {
         ask(p);
     }
 }
 
-// Whoever may publish there says what it likes, and a name is kept, and may get into a line of the
-// log.
+// Validates a node name from a topic. The name is untrusted input, is stored, and may be logged.
 static bool may_be_name(const char *name)
 {
     size_t len = 0;
@@ -282,8 +282,8 @@ static bool may_be_name(const char *name)
     return len <= NAME_MAX_BYTES && name[len] == '\0';
 }
 
-// All hear the answers, so a question of another puts this node's own off; in a crowd an answer
-// does too, and whoever comes.
+// Responses reach all nodes, so another node's query defers this node's query. When many nodes are
+// unconfirmed, any response or new announcement defers it too.
 static void put_question_off(struct mqtt_presence *p)
 {
     if (p->stage == WAITING && uv_is_active((uv_handle_t *)&p->doubt)) {
@@ -299,7 +299,7 @@ static void hear_peer(struct mqtt_presence *p, const char *name, const void *byt
         return;
     }
     memcpy(about, bytes, len);
-    if (strcmp(about, MQTT_GONE) == 0) { // a will, of one whose broker takes no empty ones
+    if (strcmp(about, MQTT_GONE) == 0) { // the will used with brokers that refuse empty wills
         if (kept) {
             clear(p, name);
         }
@@ -314,7 +314,8 @@ static void hear_peer(struct mqtt_presence *p, const char *name, const void *byt
     host_tell_peer(p->config, name, len > 0 ? about : NULL);
 }
 
-// Whether a question is for this node. One that names nobody is for all; older agents ask so.
+// Returns whether a query addresses this node. An empty query, as older agents send, addresses all
+// nodes.
 static bool is_asked(const struct mqtt_presence *p, const void *names, size_t len)
 {
     char own[QUOTED_MAX];
@@ -349,18 +350,18 @@ bool mqtt_presence_heard(struct mqtt_presence *p, const char *topic, const void 
         return false;
     }
     bool is_own = strcmp(topic, p->topic) == 0;
-    if (!kept || (is_own && p->is_up)) { // some brokers leave the flag as it was published
+    if (!kept || (is_own && p->is_up)) { // some brokers keep the retain flag on live messages
         p->delivery = DELIVERY_SEEN;
     }
     if (!is_own) {
         hear_peer(p, topic + p->prefix_len, bytes, len, kept);
     } else if (len == 0 || (len == strlen(MQTT_GONE) && memcmp(bytes, MQTT_GONE, len) == 0)) {
-        announce(p); // the will of an earlier process has cleared it
+        announce(p); // the will of an earlier process cleared the announcement
     }
     return true;
 }
 
-// --- From the start to the end -------------------------------------------------------------------
+// --- Lifecycle -----------------------------------------------------------------------------------
 
 struct mqtt_presence *mqtt_presence_new(const struct actor_transport_config *config,
                                         mqtt_presence_send_fn *send, mqtt_presence_prove_fn *prove,
@@ -423,7 +424,8 @@ const char *mqtt_presence_filter(const struct mqtt_presence *p)
 void mqtt_presence_up(struct mqtt_presence *p, bool is_kept, int keepalive_s)
 {
     p->is_up = true;
-    // A node that is cut off may lead for another keepalive, and "gone" starts its successor.
+    // A partitioned node may keep leading for another keepalive, and reporting it as gone starts
+    // its successor.
     p->verdict_ms = (uint64_t)keepalive_s * 1000 + ANSWER_MS + PROMPT_MS;
     announce(p);
     if (!is_kept) {

@@ -9,11 +9,11 @@
 #include <string.h>
 
 enum {
-    TOPICS_MANY = 200, // of 100 groups
+    TOPICS_MANY = 200, // 100 groups, with two topics each
     TOPIC_MAX = 512,
 };
 
-// Below a prefix: no node is called so, and nobody subscribes to it.
+// Appended to the prefix. No node has this name, and no other client subscribes to the topic.
 #define PROOF_TOPIC "/@/@/prove"
 
 static void on_requests(uv_idle_t *idle);
@@ -65,14 +65,14 @@ void mqtt_requests_prove(struct actor_transport *transport, enum proof proof)
     char topic[TOPIC_MAX];
     snprintf(topic, sizeof topic, "%s" PROOF_TOPIC, transport->config.prefix);
     switch (proof) {
-    case PROOF_UNSUBSCRIBE: // it never was subscribed to
+    case PROOF_UNSUBSCRIBE: // a no-op without a subscription
         mqtt_worker_unsubscribe(transport->worker, topic);
         break;
     case PROOF_PUBLISH:
         if (transport->limits.qos > 0) {
             mqtt_worker_publish(transport->worker, topic, "", 0, (struct mqtt_manner){0});
             break;
-        } // else nobody confirms it
+        } // QoS 0 is not acknowledged, so subscribe instead
         // fall through
     case PROOF_SUBSCRIBE:
     case PROOFS:

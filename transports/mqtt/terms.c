@@ -4,17 +4,19 @@
 #include <MQTTReasonCodes.h>
 #include <stdio.h>
 
-// A broker that was upgraded is found out at the first reconnect after this time.
+// The first reconnect after this interval requests all features again, to detect a broker upgrade.
 #define ASK_AGAIN_NS (600 * INT64_C(1000000000))
-// A broker that takes longer to answer is busy: then silence says little of what it speaks.
+// A broker that responds more slowly is overloaded, so its earlier silence says little about the
+// versions that it supports.
 #define LATE_NS INT64_C(1000000000)
 
 enum {
-    PATIENCE_FIRST_S = 3, // the library looks every 3 s
-    PATIENCE_LAST_S = 24, // for a broker that many ask at once
-    SUSPECT_WILL = 4, // connects without an answer, with both versions twice, before the will is,
-    SUSPECT_VERSION5 =
-        3 // and before MQTT 5 is, where it has worked: a broker that hangs says nothing
+    PATIENCE_FIRST_S = 3, // Paho checks every 3 s
+    PATIENCE_LAST_S = 24, // for a broker flooded with connects
+    SUSPECT_WILL = 4,     // unanswered connects, two per version, before dropping the will
+    // Unanswered connects before leaving MQTT 5 if it has worked before: a hung broker is silent
+    // too.
+    SUSPECT_VERSION5 = 3
 };
 
 void mqtt_offer_init(struct mqtt_offer *offer, int keepalive_s)
@@ -66,7 +68,7 @@ bool mqtt_is_login_refusal(int reason)
            reason == MQTTREASONCODE_NOT_AUTHORIZED;
 }
 
-// Reasons that brokers give when they dislike something in the packet. 3.1.1 has none for that.
+// Reason codes with which brokers reject the contents of a CONNECT. MQTT 3.1.1 defines none.
 static bool is_about_packet(int reason)
 {
     switch (reason) {
@@ -95,8 +97,9 @@ static const char *change_version(struct mqtt_offer *offer)
     return NULL;
 }
 
-// Some close the connection of a version that they do not know, or of a will that they do not
-// allow; others say nothing at all. So does whatever is no broker: then all is tried in turn.
+// Handles a connect without a response. Some brokers close the connection or stay silent when the
+// version or the will is unsupported, and so do servers that are not brokers. All combinations are
+// therefore tried in turn.
 static const char *change_silently(struct mqtt_offer *offer)
 {
     struct mqtt_terms *terms = &offer->terms;
@@ -116,7 +119,8 @@ static const char *change_silently(struct mqtt_offer *offer)
     return NULL;
 }
 
-// Only where MQTT 5 is asked for again: one that does not know it is soon asked in 3.1.1.
+// Doubles the timeout only when MQTT 5 is retried, so that the first fallback to 3.1.1 comes
+// quickly.
 static void be_patient(struct mqtt_terms *terms)
 {
     int more_s = 2 * terms->patience_s;
@@ -146,11 +150,12 @@ static const char *change_will(struct mqtt_offer *offer, int reason)
     case MQTT_WILL_NONE:
         break;
     }
-    terms->will = MQTT_WILL_EMPTY; // it was something else
+    terms->will = MQTT_WILL_EMPTY; // the will was not the cause
     return NULL;
 }
 
-// Some refuse who may not publish its will. That is tried once: wrong passwords may be counted.
+// Some brokers refuse the login if the user may not publish to the will topic. The fallback is
+// tried only once, because the broker may count failed logins.
 static const char *doubt_login(struct mqtt_offer *offer)
 {
     enum mqtt_will *will = &offer->terms.will;
@@ -225,7 +230,7 @@ bool mqtt_offer_learn(struct mqtt_offer *offer, int reason, size_t bytes)
         return true;
     }
     if (reason == MQTTREASONCODE_PACKET_TOO_LARGE && bytes > 0 && bytes <= offer->packet_max) {
-        offer->packet_max = bytes / 2; // so it takes a few attempts at most
+        offer->packet_max = bytes / 2; // halving converges in a few attempts
         return true;
     }
     return false;

@@ -11,11 +11,11 @@
 #include <string.h>
 
 enum {
-    HANDSHAKE_MS = 3000, // for each answer
-    VERDICT_MS = 500     // with TLS 1.3 a server refuses a client after the handshake
+    HANDSHAKE_MS = 3000, // timeout for each response
+    VERDICT_MS = 500     // wait for a rejection, which TLS 1.3 sends after the handshake
 };
 
-// Whether the server has asked for a certificate: OpenSSL calls this then, and there is none.
+// OpenSSL calls this when the server requests a client certificate and none is configured.
 static int on_certificate_wanted(SSL *ssl, X509 **certificate, EVP_PKEY **key)
 {
     bool *is_wanted = SSL_get_app_data(ssl);
@@ -48,7 +48,7 @@ static SSL *prepare(SSL_CTX *context, int fd, const char *host, bool *is_wanted)
     return ssl;
 }
 
-// Waits for what the last call wanted. False: that is not why it has failed, or nothing came.
+// Waits for the I/O that the last SSL call needs. Returns false on any other error, or on timeout.
 static bool is_worth_another(SSL *ssl, int result, int fd, int timeout_ms)
 {
     int error = SSL_get_error(ssl, result);
@@ -100,7 +100,7 @@ static const char *name_fault(const SSL *ssl, bool is_wanted, char *text, size_t
     return text;
 }
 
-// A server may judge this node's certificate, or that there is none, after the handshake.
+// A server may reject the client certificate, or its absence, only after the handshake.
 static const char *shake_hands(SSL *ssl, int fd, const bool *is_wanted, char *text, size_t size)
 {
     bool is_judged = SSL_get_certificate(ssl) != NULL;
@@ -117,12 +117,12 @@ static const char *shake_hands(SSL *ssl, int fd, const bool *is_wanted, char *te
             result = SSL_read(ssl, &byte, 1);
         }
         int error = SSL_get_error(ssl, result);
-        result = error == SSL_ERROR_WANT_READ ? 1 : result; // it does without
+        result = error == SSL_ERROR_WANT_READ ? 1 : result; // no rejection arrived
     }
     return result == 1 ? NULL : name_fault(ssl, *is_wanted, text, size);
 }
 
-// The files of this node. Returns what is wrong with one, in `text`, or NULL.
+// Loads the CA, certificate and key files. Returns an error message in `text`, or NULL on success.
 static const char *load_files(SSL_CTX *context, const struct mqtt_broker *broker, char *text,
                               size_t size)
 {

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
-// Names what is wrong with a broker's TLS. The Paho library tells little of it, so this makes a
-// handshake of its own, after one has failed.
+// Diagnoses TLS failures. Paho reports little detail, so after a failed connect this module
+// performs its own handshake.
 #ifndef TRANSPORTS_MQTT_TLS_H
 #define TRANSPORTS_MQTT_TLS_H
 
@@ -8,8 +8,9 @@
 
 #include <stddef.h>
 
-// Makes a handshake for this host on a socket that does not block, within some seconds. Returns a
-// sentence, in `text` or constant; NULL: nothing is wrong. `alpn` as OpenSSL has it; NULL: none.
+// Performs a handshake on a connected, non-blocking socket; may take several seconds. Returns an
+// error message, either static or in `text`, or NULL on success. `alpn` is in OpenSSL's wire
+// format, or NULL.
 const char *mqtt_tls_fault(int fd, const struct mqtt_broker *broker, const unsigned char *alpn,
                            size_t alpn_len, char *text, size_t size);
 

@@ -1,20 +1,20 @@
 // SPDX-License-Identifier: MIT
-// Sentences for the operator about what a broker does.
+// Error messages that describe a broker's behaviour to the operator.
 #ifndef TRANSPORTS_MQTT_WORDS_H
 #define TRANSPORTS_MQTT_WORDS_H
 
 #include <stddef.h>
 
-// The name of a reason that a broker gives.
+// Returns the name of an MQTT reason code.
 const char *mqtt_reason_name(int reason);
 
-// Why a connect was refused. `user`: that it was for; NULL: none.
+// Describes a refused connect. `user` is the login name, or NULL.
 void mqtt_describe_refusal(int reason, const char *user, char *text, size_t size);
 
-// Why a connection has ended, by the code that the worker tells.
+// Describes a lost connection, given the worker's code.
 void mqtt_describe_loss(int code, char *text, size_t size);
 
-// What is likely to end one connection after the other.
+// Describes the likely cause of repeated disconnects.
 void mqtt_describe_cause(int code, const char *client_id, char *text, size_t size);
 
 #endif

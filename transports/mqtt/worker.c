@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: MIT
-// The thread beside the loop, and what passes between the two.
+// The worker thread and its queues to and from the loop.
 //
-// Three kinds of threads meet here: the loop asks, the worker calls the library, and the library's
-// own threads tell. They share the lists under `lock`, which nobody holds while calling the
-// library, because its callbacks take it. A request goes requests -> in_flight -> news, and is then
-// the loop's, with its outcome; so an outcome never needs memory.
+// Three kinds of thread are involved: the loop queues requests, the worker calls Paho, and Paho's
+// threads run the callbacks. `lock` protects the shared queues. No thread holds the lock while
+// calling Paho, because the callbacks take it. A request moves from `requests` to `in_flight` to
+// `news` and returns to the loop with its result, so reporting a result never allocates.
 #include "worker.h"
 #include "paho.h"
 #include "transports/common/clock.h"
@@ -21,76 +21,76 @@
 #include <uv.h>
 
 enum {
-    PUBLISHES_LEAST = 256,           // may wait for their turn,
-    PUBLISHES_A_TOPIC = 4,           // or so many for each topic
-    MESSAGES_MAX = 4096,             // that wait for the loop
-    MESSAGE_BYTES_MAX = 4096 * 1024, // and their bytes
-    WINDOW = 16,                     // unconfirmed requests; of publishes the broker may allow less
-    WINDOW_QOS0 = 128,               // requests that are done as soon as they are written
-    UNANSWERED_MAX = 256,            // requests that a connection may leave unanswered
+    PUBLISHES_LEAST = 256,           // minimum capacity of the publish queue
+    PUBLISHES_A_TOPIC = 4,           // capacity per topic
+    MESSAGES_MAX = 4096,             // received messages queued for the loop
+    MESSAGE_BYTES_MAX = 4096 * 1024, // total size of those messages
+    WINDOW = 16,          // unacknowledged requests; the broker may allow fewer publishes
+    WINDOW_QOS0 = 128,    // window for QoS 0, which completes once written
+    UNANSWERED_MAX = 256, // timed-out requests after which the connection is closed
 };
 
-// A request that is not answered within this time gives its place to the next one,
+// Request timeout. A request that times out releases its slot in the window.
 #define ANSWER_NS (10 * INT64_C(1000000000))
-// and one within this time when a later one was answered.
+// Shorter timeout for a request that a later request has overtaken.
 #define PASSED_OVER_NS INT64_C(1000000000)
-// Gives the loop time after the whole process was stopped, before it is taken to hang.
+// Grace period before the loop is considered hung, in case the whole process was stopped.
 #define MOMENT_NS INT64_C(500000000)
-// News that are gathered wait so long for more.
+// Delay for batching events.
 #define GATHER_NS 3000000
 // Paho's sender is woken this long after the last request, and then at doubling intervals while
 // a request is unanswered (see mqtt_paho_wake_sender()).
 #define WAKE_FIRST_NS INT64_C(5000000)
 #define WAKE_LAST_NS INT64_C(500000000)
-// Others are told within this time that this node has gone.
+// Time limit for withdrawing this node's presence when the loop hangs.
 #define PARTING_NS INT64_C(1000000000)
 
 enum phase {
     IDLE,
     CONNECTING,
     CONNECTED,
-    PARTING, // connected, and the loop hangs
+    PARTING, // the loop hangs; withdrawing presence before disconnecting
     BROKEN
 };
 
 struct mqtt_worker {
     pthread_t thread;
     struct mqtt_broker broker;
-    struct mqtt_paho paho; // of the thread alone
+    struct mqtt_paho paho; // used by the worker thread
 
-    pthread_mutex_t lock; // guards the rest
+    pthread_mutex_t lock; // protects the remaining fields
     pthread_cond_t changed;
     struct uv_async_s *wake;
-    int gather_fd; // a timerfd that wakes the loop for news instead; -1: none
+    int gather_fd; // timerfd that wakes the loop when batching, or -1
     enum phase phase;
-    unsigned asked;      // the generation that the loop is at,
-    unsigned generation; // and the thread
+    unsigned asked;      // generation of the loop's latest connect request
+    unsigned generation; // generation of the worker's current connection
     struct mqtt_limits limits;
-    int64_t answered_ns; // when the last request was sent that has been answered
+    int64_t answered_ns; // send time of the newest answered request
     int64_t wake_ns;     // CLOCK_MONOTONIC, when the sender is woken next; 0: never
     int64_t wake_interval_ns;
-    size_t unconfirmed; // in in_flight, and not given up
-    size_t unanswered;  // in in_flight, and given up
-    size_t published;   // in in_flight: publishes of QoS 1, also those that are given up
-    size_t publishes;   // in requests,
+    size_t unconfirmed; // requests in in_flight that have not timed out
+    size_t unanswered;  // requests in in_flight that have timed out
+    size_t published;   // QoS 1 publishes in in_flight, including timed-out ones
+    size_t publishes;   // publishes in `requests`
     size_t publishes_max;
-    size_t messages; // in news
+    size_t messages; // messages in `news`
     size_t message_bytes;
     uint64_t overrun;
     struct mqtt_items requests;
     struct mqtt_items in_flight;
     struct mqtt_items news;
-    int64_t news_since_ns;     // CLOCK_MONOTONIC, when the first of them came; 0: there are none
-    int64_t patience_ns;       // how long they may wait
-    bool is_loop_doubted;      // the thread waits for it to come
-    struct mqtt_item *connect; // from its turn until its outcome is told
-    struct mqtt_item *lost;    // kept ready for the connection's end
-    int64_t end_by_ns;         // CLOCK_MONOTONIC; 0: nobody has asked for the end
+    int64_t news_since_ns;     // CLOCK_MONOTONIC time of the oldest item in `news`, or 0
+    int64_t patience_ns;       // how long the loop may leave `news` uncollected
+    bool is_loop_doubted;      // the worker is waiting out the loop's grace period
+    struct mqtt_item *connect; // the running connect, until its result is posted
+    struct mqtt_item *lost;    // preallocated MQTT_LOST event
+    int64_t end_by_ns;         // shutdown deadline, CLOCK_MONOTONIC; 0 if not requested
     bool ended;
     bool abandoned;
 };
 
-// Reads the clock by which `changed` waits.
+// Reads the clock that the condition variable `changed` uses.
 static int64_t monotonic_ns(void)
 {
     struct timespec now;
@@ -98,9 +98,9 @@ static int64_t monotonic_ns(void)
     return now.tv_sec * INT64_C(1000000000) + now.tv_nsec;
 }
 
-// --- Items and lists; the lock is held ---------------------------------------------------------
+// --- Items and queues; the caller holds the lock -------------------------------------------------
 
-// Has room for `len` bytes, and copies them unless `bytes` is NULL.
+// Allocates an item with space for `len` bytes, and copies `bytes` unless it is NULL.
 static struct mqtt_item *item_new(enum mqtt_kind kind, const char *text, const void *bytes,
                                   size_t len)
 {
@@ -141,7 +141,7 @@ static struct mqtt_item *remove_oldest(struct mqtt_items *items, enum mqtt_kind 
     return item;
 }
 
-// The loop hangs, or the whole process was stopped.
+// Returns true if the loop hangs or the whole process was stopped.
 static bool is_loop_late(const struct mqtt_worker *worker)
 {
     return worker->phase == CONNECTED && worker->news_since_ns != 0 &&
@@ -156,7 +156,8 @@ static void wake_loop(const struct mqtt_worker *worker)
     }
 }
 
-// News that come are what shows that a loop hangs: so nobody is woken to look after it.
+// Queues an item for the loop. A hung loop is detected here, as items arrive, so no watchdog timer
+// is needed.
 static void post(struct mqtt_worker *worker, struct mqtt_item *item)
 {
     bool is_first = worker->news_since_ns == 0;
@@ -171,7 +172,7 @@ static void post(struct mqtt_worker *worker, struct mqtt_item *item)
     }
 }
 
-// A loop that does not come loses the oldest messages, and never anything else.
+// If the loop falls behind, drops the oldest messages, but never results or connection events.
 static void make_room(struct mqtt_worker *worker, size_t len)
 {
     while (worker->messages >= MESSAGES_MAX ||
@@ -184,9 +185,9 @@ static void make_room(struct mqtt_worker *worker, size_t len)
     }
 }
 
-// --- What the library tells --------------------------------------------------------------------
-// The library tells of a connection's end several times, and in several ways: `phase` lets the
-// first through.
+// --- Paho callbacks ----------------------------------------------------------------------------
+// Paho may report the end of a connection several times and through different callbacks. `phase`
+// ensures that only the first report counts.
 
 static void on_connected(void *context, const struct mqtt_limits *limits)
 {
@@ -250,7 +251,7 @@ static void on_completed(void *context, struct mqtt_item *item, int code)
     }
     post(worker, item);
     if (worker->end_by_ns != 0 || worker->phase == PARTING || !TAILQ_EMPTY(&worker->requests)) {
-        pthread_cond_signal(&worker->changed); // else there is nothing to do for it
+        pthread_cond_signal(&worker->changed); // only if the worker has work to do
     }
     pthread_mutex_unlock(&worker->lock);
 }
@@ -283,7 +284,7 @@ static const struct mqtt_paho_ops paho_ops = {
     .arrived = on_arrived,
 };
 
-// --- The thread; it holds the lock but for the work --------------------------------------------
+// --- The worker thread; holds the lock except while calling Paho ---------------------------------
 
 static void give_up(struct mqtt_worker *worker, struct mqtt_item *item)
 {
@@ -303,7 +304,7 @@ static bool is_overdue(const struct mqtt_worker *worker, const struct mqtt_item 
     return waits_ns > (item->sent_ns < worker->answered_ns ? PASSED_OVER_NS : ANSWER_NS);
 }
 
-// Some brokers never answer some requests: those give their places back.
+// Some brokers never answer certain requests, so overdue requests release their window slots.
 static void give_up_old(struct mqtt_worker *worker)
 {
     struct mqtt_item *item = TAILQ_FIRST(&worker->in_flight);
@@ -314,9 +315,9 @@ static void give_up_old(struct mqtt_worker *worker)
     }
 }
 
-// Whether the connection takes another request now. Where the broker's limit is reached, the
-// library stops sending, and goes on after up to a second only. Nothing helps a connection that has
-// left too much unanswered but a new one.
+// Returns whether the connection can take another request now. The broker's Receive Maximum is
+// enforced here, because Paho stalls for up to a second when it reaches that limit. A connection
+// with too many unanswered requests cannot recover and is closed.
 static bool has_room(struct mqtt_worker *worker, const struct mqtt_item *next)
 {
     give_up_old(worker);
@@ -328,8 +329,8 @@ static bool has_room(struct mqtt_worker *worker, const struct mqtt_item *next)
            worker->unconfirmed < (next->is_qos0 ? WINDOW_QOS0 : WINDOW) && !is_full;
 }
 
-// The next request whose turn it is. The requests of a connection that has ended stand before the
-// one to connect anew, and are forgotten here: that is why nothing stale is ever sent.
+// Returns the next request that can be sent, or NULL. Requests for a closed connection precede the
+// next connect request in the queue and are discarded here, so stale packets are never sent.
 static struct mqtt_item *next_request(struct mqtt_worker *worker)
 {
     struct mqtt_item *item;
@@ -396,7 +397,7 @@ static void wake_sender(struct mqtt_worker *worker)
     pthread_mutex_lock(&worker->lock);
 }
 
-// A handle that has failed is done with: connecting anew on it would cost a second.
+// Destroys the failed handle, because reconnecting on the same handle would take an extra second.
 static void clean_up(struct mqtt_worker *worker)
 {
     struct mqtt_item *failed = worker->connect;
@@ -436,14 +437,14 @@ static void wait_for_change(struct mqtt_worker *worker)
         wait_until(worker, worker->wake_ns);
     } else if (worker->end_by_ns != 0) {
         wait_until(worker, worker->end_by_ns);
-    } else if (!TAILQ_EMPTY(&worker->requests)) { // there is no room, and perhaps never will be
+    } else if (!TAILQ_EMPTY(&worker->requests)) { // the window is full: poll for timeouts
         wait_until(worker, monotonic_ns() + PASSED_OVER_NS);
     } else {
         pthread_cond_wait(&worker->changed, &worker->lock);
     }
 }
 
-// Gives the loop a moment. Returns whether it has come.
+// Waits out the grace period. Returns true if the loop has resumed or shutdown was requested.
 static bool comes_after_all(struct mqtt_worker *worker)
 {
     int64_t until_ns = monotonic_ns() + MOMENT_NS;
@@ -455,8 +456,8 @@ static bool comes_after_all(struct mqtt_worker *worker)
     return !is_loop_late(worker) || worker->end_by_ns != 0;
 }
 
-// The program hangs, and the library would answer for it for ever. What its will would say is said
-// here, since an orderly end withdraws that.
+// Disconnects because the application hangs; Paho would otherwise keep the connection alive
+// forever. A clean disconnect discards the will, so the presence is cleared explicitly first.
 static void part(struct mqtt_worker *worker)
 {
     int64_t until_ns = monotonic_ns() + PARTING_NS;
@@ -537,7 +538,7 @@ static void *work(void *context)
     return NULL;
 }
 
-// --- What the loop calls -----------------------------------------------------------------------
+// --- Calls from the loop thread ------------------------------------------------------------------
 
 static bool copy_string(const char **copy, const char *text)
 {
@@ -611,7 +612,7 @@ static void ask(struct mqtt_worker *worker, struct mqtt_item *item)
 
 unsigned mqtt_worker_connect(struct mqtt_worker *worker, const struct mqtt_terms *terms)
 {
-    // Its text has the room of its bytes.
+    // The payload space follows `text` and serves as the buffer for the result text.
     struct mqtt_item *item = item_new(MQTT_CONNECT, "", NULL, MQTT_REASON_MAX);
     struct mqtt_item *lost = item_new(MQTT_LOST, "", NULL, 0);
     if (item == NULL || lost == NULL) {
@@ -708,7 +709,7 @@ void mqtt_worker_go(struct mqtt_worker *worker)
     bool asked = !TAILQ_EMPTY(&worker->requests);
     pthread_mutex_unlock(&worker->lock);
     if (asked) {
-        pthread_cond_signal(&worker->changed); // without the lock, which it would wait for at once
+        pthread_cond_signal(&worker->changed); // after unlocking, so the worker need not block
     }
 }
 
