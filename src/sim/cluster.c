@@ -9,7 +9,8 @@
 #include <assert.h>
 #include <string.h>
 
-// What is under way: a message to a member, perhaps with a snapshot, or the end of a transaction.
+// An item in flight: a message to a member, possibly with a snapshot, or the completion of a disk
+// transaction.
 struct parcel {
     bool is_stored;
     struct raft_message message;
@@ -19,32 +20,32 @@ struct parcel {
     struct kept_entry entries[];
 };
 
-// A call or a read that is not answered yet.
+// A pending call or read.
 struct asked {
-    uint64_t number, at; // the entry, or the ticket
+    uint64_t number, at; // `at`: log index of a call, or ticket of a read
     bool is_read;
 };
 
-struct held { // until what it shows is durable
+struct held { // a message delayed until transaction `after` is durable
     struct parcel *parcel;
     uint64_t after;
 };
 
 struct member {
-    struct raft *raft; // NULL: it is not up
+    struct raft *raft; // NULL while down
     void *memory, *heads, *bytes;
     uint32_t life;
     bool is_frozen, was_up;
     uint64_t id, led_term;
-    int64_t offset_ns; // its clock at true time 0
+    int64_t offset_ns; // clock reading at true time 0
     double rate;
     struct span flush;
-    double patience; // below 0: by chance
+    double patience; // see cluster_patience()
 
     struct disk disk;
     bool is_writing;
     struct write write;
-    bool has_snapshot, is_own; // for the next transaction
+    bool has_snapshot, is_own; // snapshot for the next transaction
     struct kept_snapshot snapshot;
     uint64_t stored_seq;
 
@@ -54,7 +55,7 @@ struct member {
     size_t asked_count, asked_room;
     struct held *held;
     size_t held_count, held_room;
-    struct parcel **inbox; // while it is frozen
+    struct parcel **inbox; // items that arrived while frozen
     size_t inbox_count, inbox_room;
     int64_t armed_ns;
 };
@@ -70,9 +71,9 @@ struct cluster {
     bool cut[CLUSTER_NODES_MAX][CLUSTER_NODES_MAX];
     int64_t delay_ns[CLUSTER_NODES_MAX][CLUSTER_NODES_MAX];
     int64_t last_ns[CLUSTER_NODES_MAX]
-                   [CLUSTER_NODES_MAX]; // when the newest message of a link arrives
+                   [CLUSTER_NODES_MAX]; // arrival time of each link's newest message
     struct raft_effects effects;
-    uint32_t drawing; // whose turn it is to draw
+    uint32_t drawing; // the node that draw() serves
 };
 
 static void tell(struct cluster *c, struct happening what)
@@ -87,7 +88,7 @@ static int64_t local_ns(const struct cluster *c, const struct member *m)
     return m->offset_ns + (int64_t)((double)c->now_ns * m->rate);
 }
 
-// Late enough that the member's clock shows so much then.
+// Converts local to true time, rounding up so that the member's clock has reached `at_ns`.
 static int64_t true_ns(const struct member *m, int64_t at_ns)
 {
     return at_ns == RAFT_NEVER ? RAFT_NEVER
@@ -188,7 +189,7 @@ static void release_held(struct cluster *c, uint32_t node)
     }
 }
 
-// The snapshot on the disk, or what this member has applied where there is none yet.
+// Sends the snapshot that is on the member's disk.
 static void send_snapshot(struct cluster *c, uint32_t node, uint64_t to)
 {
     struct member *m = &c->members[node];
@@ -204,7 +205,7 @@ static void send_snapshot(struct cluster *c, uint32_t node, uint64_t to)
     leave(c, node, parcel);
 }
 
-// --- The program ---------------------------------------------------------------------------------
+// --- The application -----------------------------------------------------------------------------
 
 uint64_t cluster_mix(uint64_t state, const struct raft_entry *entry)
 {
@@ -233,7 +234,7 @@ static void add_asked(struct member *m, struct asked asked)
     m->asked[m->asked_count++] = asked;
 }
 
-// Answers calls whose entry was applied, and forgets those that have lost their place.
+// Completes the calls whose entry was applied, and drops calls whose entry was overwritten.
 static void answer_calls(struct cluster *c, uint32_t node, uint64_t index,
                          const struct raft_entry *entry)
 {
@@ -264,7 +265,7 @@ static void apply(struct cluster *c, uint32_t node)
     }
 }
 
-// Reads up to the ticket have their answer; 0: none ever will.
+// Completes the reads up to `ticket`. Ticket 0 drops all pending reads.
 static void answer_reads(struct cluster *c, uint32_t node, uint64_t ticket)
 {
     struct member *m = &c->members[node];
@@ -347,7 +348,7 @@ static void carry_out(struct cluster *c, uint32_t node, const struct kept_snapsh
     const struct raft_effects *fx = &c->effects;
     for (uint32_t i = 0; i < fx->count; i++) {
         if (fx->items[i].type == RAFT_INSTALL) {
-            assert(snapshot != NULL); // it came with this step
+            assert(snapshot != NULL); // the snapshot is this step's input
             install(c, node, snapshot);
         }
     }
@@ -368,7 +369,7 @@ static void carry_out(struct cluster *c, uint32_t node, const struct kept_snapsh
     }
 }
 
-// The snapshot is on its way as soon as it is offered: whether it arrives the next probe shows.
+// A snapshot counts as sent as soon as it is offered. The next probe shows whether it arrived.
 static void end_offers(struct cluster *c, uint32_t node, const uint64_t *offered, uint32_t count)
 {
     for (uint32_t i = 0; i < count; i++) {
@@ -399,12 +400,12 @@ static void step(struct cluster *c, uint32_t node, struct raft_input input,
     end_offers(c, node, offered, offers);
 }
 
-// Timers that are due, then the disk, then the next timer.
+// Runs due timers, starts any disk write, and arms the next timer.
 static void settle(struct cluster *c, uint32_t node)
 {
     struct member *m = &c->members[node];
     for (int i = 0; m->raft != NULL && raft_deadline_ns(m->raft) <= local_ns(c, m); i++) {
-        assert(i < 1000); // else it never comes to rest
+        assert(i < 1000); // guards against a timer livelock
         step(c, node, (struct raft_input){.type = RAFT_IN_TIMER}, NULL);
     }
     if (c->config.compact > 0 && !m->is_writing &&
@@ -477,7 +478,7 @@ void cluster_run(struct cluster *c, int64_t until_ns)
     c->now_ns = until_ns > c->now_ns ? until_ns : c->now_ns;
 }
 
-// --- Deeds ---------------------------------------------------------------------------------------
+// --- Actions -------------------------------------------------------------------------------------
 
 void cluster_start(struct cluster *c, uint32_t node)
 {
@@ -547,7 +548,7 @@ void cluster_freeze(struct cluster *c, uint32_t node)
     c->members[node].is_frozen = true;
 }
 
-// What has arrived is read before a timer acts.
+// Delivers the queued input before any timer fires.
 void cluster_thaw(struct cluster *c, uint32_t node)
 {
     struct member *m = &c->members[node];
@@ -645,7 +646,7 @@ void cluster_hint_gone(struct cluster *c, uint32_t node, uint64_t id)
     ask(c, node, (struct raft_input){.type = RAFT_IN_GONE, .id = id});
 }
 
-// --- Questions -----------------------------------------------------------------------------------
+// --- Queries -------------------------------------------------------------------------------------
 
 int64_t cluster_now_ns(const struct cluster *c)
 {
@@ -701,7 +702,7 @@ int cluster_leader(const struct cluster *c)
     return leader;
 }
 
-// --- A cluster -----------------------------------------------------------------------------------
+// --- Lifecycle -----------------------------------------------------------------------------------
 
 static void found(const struct cluster_config *config, struct disk *disk)
 {

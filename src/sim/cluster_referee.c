@@ -7,13 +7,13 @@
 #include <stdio.h>
 #include <string.h>
 
-// A list of numbers; what was never set is 0.
+// A growable array whose unset elements read as 0.
 struct list {
     uint64_t *items;
     size_t room;
 };
 
-// What was found at a place of some log: the hash of all up to it, by index and term.
+// The hash of a log prefix, keyed by the index and term of its last entry.
 struct prefix {
     uint64_t index, term, state;
 };
@@ -28,11 +28,11 @@ struct cluster_referee {
 
     struct list leaders;                  // by term
     struct list votes[CLUSTER_NODES_MAX]; // by term
-    struct list states, committed_terms;  // by index: after it was applied first, and in which term
-    struct list terms;                    // of the entries
-    struct list floors;                   // by call or read: what was answered when it was asked
+    struct list states, committed_terms;  // by index: state hash and term when first applied
+    struct list terms;                    // by index: the entry's term
+    struct list floors;                   // by operation: highest completed index at its start
     uint64_t last, floor;
-    int64_t until_ns[CLUSTER_NODES_MAX]; // true time
+    int64_t until_ns[CLUSTER_NODES_MAX]; // end of each node's tag, in true time
     struct prefix prefixes[PREFIXES];
 };
 
@@ -91,7 +91,7 @@ static void rule(struct cluster_referee *r, const struct cluster *c, enum ruling
 
 // --- Elections -----------------------------------------------------------------------------------
 
-// RA2: each place of the new leader's log, and what others had there.
+// RA2: compares each prefix of the new leader's log with the logs of earlier leaders.
 static void check_prefixes(struct cluster_referee *r, const struct cluster *c,
                            const struct happening *what)
 {
@@ -127,7 +127,7 @@ static void check_leader(struct cluster_referee *r, const struct cluster *c,
     check_prefixes(r, c, what);
 }
 
-// RA5: a vote counts when it leaves, or with the candidate's questions.
+// RA5: a vote counts when it is sent. A candidate's own vote counts with its vote requests.
 static void check_vote(struct cluster_referee *r, const struct cluster *c,
                        const struct happening *what)
 {
@@ -144,7 +144,7 @@ static void check_vote(struct cluster_referee *r, const struct cluster *c,
     set(&r->votes[what->node], m->term, candidate);
 }
 
-// --- What is applied -----------------------------------------------------------------------------
+// --- Applied entries -----------------------------------------------------------------------------
 
 static void check_applied(struct cluster_referee *r, const struct cluster *c,
                           const struct happening *what)
@@ -162,9 +162,9 @@ static void check_applied(struct cluster_referee *r, const struct cluster *c,
     }
 }
 
-// --- What clients see ----------------------------------------------------------------------------
+// --- Client operations ---------------------------------------------------------------------------
 
-// RA7: whoever is tagged may answer reads at once, and must know all that was answered.
+// RA7: a tagged member may serve reads locally, so it must know every completed operation.
 static void check_tagged(struct cluster_referee *r, const struct cluster *c,
                          const struct happening *what)
 {

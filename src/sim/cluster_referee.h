@@ -1,20 +1,20 @@
 // SPDX-License-Identifier: MIT
-// Watches a strict group, and knows at every moment whether a promise of doc/strict.md was broken.
+// Checks the guarantees of doc/strict.md against the events of a simulated strict group.
 #ifndef SIM_CLUSTER_REFEREE_H
 #define SIM_CLUSTER_REFEREE_H
 
 #include "cluster.h"
 
 enum ruling {
-    RA0,  // a member has found a contradiction of what it had committed, and ended
-    RA1,  // one leader a term
-    RA2,  // logs that have the same entry are the same up to it
-    RA3,  // whoever leads has all that was committed in earlier terms
-    RA4,  // members apply the same, and come to the same state, by snapshots too
-    RA5,  // one vote a term, also across restarts
-    RA7,  // calls and reads see all that was answered before they were asked
-    RA8,  // no two are tagged at one time
-    RA12, // there is a leader soon after the last fault, and it stays
+    RA0,  // no member halts on a conflict with its committed entries
+    RA1,  // at most one leader per term
+    RA2,  // logs that share an entry are identical up to that entry
+    RA3,  // a leader has every entry committed in earlier terms
+    RA4,  // members apply the same entries and reach the same state, also via snapshots
+    RA5,  // one vote per term, also across restarts
+    RA7,  // calls and reads observe every operation that completed before they began
+    RA8,  // at most one member is tagged at a time
+    RA12, // a stable leader emerges soon after the last fault
     RULINGS,
 };
 
@@ -27,7 +27,8 @@ void cluster_referee_watch(struct cluster_referee *referee, const struct cluster
 void cluster_referee_rule(struct cluster_referee *referee, const struct cluster *cluster,
                           enum ruling ruling, const char *why);
 
-// The first promise that was broken; NULL: none. `why` is a sentence, `at_ns` true time.
+// Returns a description of the first violation, or NULL if there was none. Sets *ruling to the
+// violated rule and *at_ns to the true time of the violation.
 const char *cluster_referee_verdict(const struct cluster_referee *referee, enum ruling *ruling,
                                     int64_t *at_ns);
 const char *ruling_name(enum ruling ruling);
