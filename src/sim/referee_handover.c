@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// The hand-over that follows when the holder has gone, or has said that its turn is over (I15).
+// Checks the handover after the leader has died or announced the end of its turn (I15).
 #include "referee_state.h"
 
 static bool may_lead(const struct referee *r, int node)
@@ -16,8 +16,8 @@ static bool has_another(const struct referee *r, const struct island *island, in
     return i < r->seat_count;
 }
 
-// Expects that the node's turn is followed, if it spoke last and alone, in a steady group: there
-// all agree on the line.
+// Expects a successor if the node sent the last beacon, without a collision, in a stable group.
+// Only then do all nodes agree on the election order.
 static struct handover begin_handover(struct referee *r, int node)
 {
     const struct island *island = island_of(r, node);
@@ -66,7 +66,7 @@ struct handover handover_after(struct referee *r, const struct news *news)
     return none;
 }
 
-// An heir that is away cannot speak at once.
+// An absent successor cannot take over at once.
 static bool is_heir_there(const struct referee *r, struct name heir)
 {
     int i = 0;
@@ -76,7 +76,8 @@ static bool is_heir_there(const struct referee *r, struct name heir)
     return heir.len == 0 || (i < r->seat_count && may_lead(r, i));
 }
 
-// The beacon, which says that its sender can lead, may come after the word that it cannot.
+// The beacon, which implies that its sender can lead, may arrive after a later message that says
+// the opposite.
 static bool may_be_overtaken(const struct referee *r, const struct handover *handover,
                              const struct message *vers)
 {
@@ -114,9 +115,10 @@ static int64_t later(int64_t a, int64_t b)
     return a > b ? a : b;
 }
 
-// Returns by when somebody is tagged, if the others were told between `first_ns` and `last_ns`.
-// Place 0 speaks when it has been told, though not within a gap of the beacon. Place 1 waits a gap
-// longer; if it was told so much earlier the two beacons may cross, and the better one stands.
+// Returns the deadline for the next tag, if the other nodes were notified between `first_ns` and
+// `last_ns`. The first node in the election order sends its beacon once notified, but not within a
+// gap of the last beacon. The second node waits a gap longer. If the second node was notified that
+// much earlier, the two beacons may collide, and the better beacon wins.
 static int64_t followed_by_ns(const struct referee *r, int64_t spoke_ns, int64_t first_ns,
                               int64_t last_ns)
 {
@@ -128,11 +130,12 @@ static int64_t followed_by_ns(const struct referee *r, int64_t spoke_ns, int64_t
     if (late_ns - early_ns + spare_ns(r) > gap_ns - latency_ns) {
         by_ns += latency_ns;
     }
-    bool quiet = r->config.late_ns > params_slack_ns(params); // J4, before a beacon and a tag
+    bool quiet = r->config.late_ns > params_slack_ns(params); // J4: pause before beacon and tag
     return by_ns + spare_ns(r) + (quiet ? gap_ns / 5 : 0);
 }
 
-// Returns NEVER while somebody has not been told, or when nobody is left to lead.
+// Returns the deadline that follows from presence notifications, or NEVER if a candidate has not
+// been notified or no candidate remains.
 static int64_t hinted_by_ns(const struct referee *r, const struct island *island)
 {
     int64_t first_ns = NEVER, last_ns = 0;
@@ -148,8 +151,9 @@ static int64_t hinted_by_ns(const struct referee *r, const struct island *island
                : followed_by_ns(r, island->handover.spoke_ns, first_ns, last_ns);
 }
 
-// An heir leads as soon as it may speak, so a gap sooner than anybody else; unless another speaks
-// in its own time before it has read the word.
+// Returns the deadline that follows from the leader's own announcement. A named successor leads as
+// soon as it may send, a gap earlier than any other node, unless another node sends its regular
+// beacon before receiving the announcement.
 static int64_t said_by_ns(const struct referee *r, const struct island *island)
 {
     const struct handover *handover = &island->handover;

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// Parameters: who takes over whose, and whether all that hear each other come to have the same
+// Checks the adoption of parameters, and that connected nodes converge on the same parameters
 // (I16).
 #include "referee_state.h"
 
@@ -8,13 +8,13 @@ static bool has_set(const struct referee *r, int node, const struct params *para
     return r->seats[node].gap_ns > 0 && params_compare(&r->seats[node].params, params) == 0;
 }
 
-// Tells that the node takes part: it has said which parameters it has, and hears those of others.
+// Returns whether the node has reported its parameters and is ready.
 static bool takes_part(const struct referee *r, int node)
 {
     return r->seats[node].gap_ns > 0 && r->seats[node].ready_ns != NEVER;
 }
 
-// Tells that the node has just begun, and may not have heard anybody yet (J1).
+// Returns whether the node started so recently that it may not have heard any peer yet (J1).
 static bool is_newcomer(const struct referee *r, int node)
 {
     int64_t since_ns = r->now_ns - r->seats[node].began_ns;
@@ -26,7 +26,7 @@ static bool is_settled_in(const struct referee *r, int node)
     return takes_part(r, node) && !is_newcomer(r, node) && r->now_ns > r->seats[node].met_ns;
 }
 
-// Tells that the node runs with another by the parameters that it has.
+// Returns whether the node and another established node of its partition use the same parameters.
 static bool is_in_group(const struct referee *r, int node)
 {
     for (int i = 0; i < r->seat_count && is_settled_in(r, node); i++) {

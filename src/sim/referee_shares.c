@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: MIT
-// Shares: who has which index, and since when (I10, I12 to I14).
+// Checks the assignment of indexes, which divide work among the members (I10, I12 to I14).
 #include "referee_state.h"
 
 // --- I10: the roster -----------------------------------------------------------------------------
 
-// The time that a roster needs after a change: to find the holders, to settle, and for a node to be
-// tagged that tells of it.
+// Returns how long the roster may need after a change: to discover the members, to settle, and for
+// a node to be tagged and publish the view.
 static int64_t settling_ns(const struct referee *r)
 {
     const struct params *params = &r->config.params;
@@ -21,8 +21,8 @@ void expect_settled(struct referee *r, struct island *island)
     }
 }
 
-// Whether its index is one among those of its island: not while it is away or frozen, or has just
-// come.
+// Returns whether the node's index must be unique in its partition. Nodes that are cut off, frozen
+// or newly arrived are exempt.
 static bool shares(const struct referee *r, int node)
 {
     const struct seat *seat = &r->seats[node];
@@ -44,7 +44,7 @@ static void check_indices_on(struct referee *r, const struct island *island)
         if (other >= 0) {
             blame(r, INVARIANT_I10, "%s and %s both have index %u", name_at(r, other),
                   name_at(r, i), index);
-            r->seats[i].index = 0; // once is enough
+            r->seats[i].index = 0; // report only once
         }
         r->holders[index - 1] = i;
     }
@@ -61,9 +61,10 @@ void check_indices(struct referee *r)
     }
 }
 
-// --- I13, I14: whose the first place is, and the drain step --------------------------------------
+// --- I13, I14: ownership of index 1, and draining ------------------------------------------------
 
-// All have an index, and nothing changes.
+// Checks that index 1 respects the preferences. Called once all nodes have an index and the group
+// is stable.
 static void check_first(struct referee *r, const struct island *island, int64_t since_ns)
 {
     int first = 0;
@@ -72,7 +73,7 @@ static void check_first(struct referee *r, const struct island *island, int64_t 
         first++;
     }
     if (first == r->seat_count || !world_is_ready(r->world, first)) {
-        return; // it is away, or may never have said what it wishes
+        return; // the owner is absent, or may never have announced its preference
     }
     struct wish leader = world_wish(r->world, first);
     for (int i = 0; i < r->seat_count; i++) {
@@ -87,8 +88,8 @@ static void check_first(struct referee *r, const struct island *island, int64_t 
     }
 }
 
-// Whoever had no link may have been forgotten meanwhile, and have forgotten; and one that is
-// disabled may never have said what it wishes.
+// Some nodes are exempt: a node without a link may have been forgotten or have lost its own state,
+// and a disabled node may never have announced its preference.
 void see_view(struct referee *r, int node, const struct message *view)
 {
     int64_t since_ns = 0;
@@ -104,7 +105,7 @@ void see_view(struct referee *r, int node, const struct message *view)
     }
 }
 
-// Somebody says that another has left.
+// Records that some node reported the named node as having left.
 void see_leave(struct referee *r, struct name name)
 {
     for (int i = 0; i < r->seat_count; i++) {
@@ -114,7 +115,7 @@ void see_leave(struct referee *r, struct name name)
     }
 }
 
-// The same members in the same places have the same shares.
+// The same members in the same order have the same shares of the work.
 static uint64_t shares_hash(const struct members *members)
 {
     uint64_t hash = 1;
@@ -124,7 +125,7 @@ static uint64_t shares_hash(const struct members *members)
     return hash;
 }
 
-// Whether islands have met since then, or one came back to this one.
+// Returns whether partitions have merged, or a node has rejoined this partition, since `since_ns`.
 static bool has_met_since(const struct referee *r, const struct island *island, int64_t since_ns)
 {
     bool met = island->moved_ns != NEVER && island->moved_ns >= since_ns;
@@ -135,9 +136,9 @@ static bool has_met_since(const struct referee *r, const struct island *island, 
     return met;
 }
 
-// Where they have met since it got its index, what is waited for may have begun before; and who has
-// come later than somebody died may know nothing of it, nor of one that is disabled, nor of one
-// that died while the newcomer listened (J1).
+// Returns whether `node` must know that `owner` had an index. If partitions merged after the owner
+// got its index, the drain period may have begun earlier. A newcomer may also be unaware of a node
+// that died before it started, is disabled, or died during its initial listening period (J1).
 static bool knows_of(const struct referee *r, int node, int owner)
 {
     const struct seat *seat = &r->seats[owner], *knower = &r->seats[node];
@@ -148,7 +149,7 @@ static bool knows_of(const struct referee *r, int node, int owner)
            !has_met_since(r, &r->islands[seat->at], seat->settled_ns);
 }
 
-// Whoever is frozen or cut off gives its index up by the clock.
+// A frozen or cut-off node gives up its index by timeout, so it is not waited for.
 static void check_drained(struct referee *r, int node, const struct event *event)
 {
     bool is_claimed = !r->config.lossy && r->now_ns > r->seats[node].thawed_ns;
@@ -167,7 +168,7 @@ static void check_drained(struct referee *r, int node, const struct event *event
 
 // --- I12: an index in time -----------------------------------------------------------------------
 
-// Where nobody may be index 1, nobody has any; and one that is not ready may be forgotten (H4).
+// If no node is eligible for index 1, no node gets an index. An unready node may be forgotten (H4).
 static bool may_lead_any(const struct referee *r, const struct island *island)
 {
     bool any = false;
@@ -178,8 +179,8 @@ static bool may_lead_any(const struct referee *r, const struct island *island)
     return any;
 }
 
-// Tells that a node which should have an index has none. A node that was never enabled says
-// nothing: without presence nobody knows of it.
+// Returns whether a node that should have an index has none. A node that was never enabled sends
+// nothing, so without presence it is unknown to the group.
 static bool lacks_index(const struct referee *r, int node, const struct island *island,
                         int64_t since_ns)
 {
@@ -194,7 +195,7 @@ void check_settled(struct referee *r, struct island *island)
     }
     int64_t since_ns = island->settles_ns - settling_ns(r);
     if (!r->config.has_presence && !is_steady(r, island)) {
-        expect_settled(r, island); // not all know yet who is there
+        expect_settled(r, island); // the membership is not yet known to all nodes
         return;
     }
     island->settles_ns = NEVER;
@@ -216,7 +217,7 @@ void see_settled(struct referee *r, int node, const struct event *event)
     struct seat *seat = &r->seats[node];
     check_drained(r, node, event);
     seat->shares = shares_hash(&event->roster);
-    seat->owes_ns = NEVER; // it has an index
+    seat->owes_ns = NEVER; // a node with an index has nothing to drain
     seat->settled_ns = r->now_ns;
     if (seat->index > 0 || event->index == 0 || event->index > event->roster.count) {
         blame(r, INVARIANT_I5, "%s reports index %u of %d, and had %u", name_at(r, node),
@@ -233,7 +234,7 @@ void see_settling(struct referee *r, int node)
         blame(r, INVARIANT_I5, "%s reports twice that it is settling", name_at(r, node));
     }
     if (r->seats[node].index > 0) {
-        bool slept = r->seats[node].thawed_ns == r->now_ns; // and did nothing meanwhile
+        bool slept = r->seats[node].thawed_ns == r->now_ns; // work stopped at the freeze
         r->seats[node].owes_ns = slept ? r->seats[node].frozen_ns : r->now_ns;
     }
     r->seats[node].settling = true;

@@ -35,9 +35,9 @@ struct island *island_of(struct referee *r, int node)
     return &r->islands[world_island(r->world, node)];
 }
 
-// --- How long things may take --------------------------------------------------------------------
+// --- Time bounds ---------------------------------------------------------------------------------
 
-// Late timers of two nodes, and clocks that differ.
+// Returns the allowance for late timers on two nodes and for clock skew.
 int64_t spare_ns(const struct referee *r)
 {
     return 4 * r->config.late_ns + 2 * params_slack_ns(&r->config.params);
@@ -48,14 +48,14 @@ int64_t gaps_ns(const struct referee *r, int tenths)
     return r->config.params.gap_ns / 10 * tenths;
 }
 
-// I2
+// I2: the longest allowed time between two tags, extended to `cycles` cycles.
 int64_t pause_ns(const struct referee *r, int cycles)
 {
     return (cycles - 1) * r->config.params.cycle_ns +
            promise_turn_ns(&r->config.params, r->config.latency_max_ns) + 4 * r->config.late_ns;
 }
 
-// Without presence: how long two islands need to know of each other, and all to agree.
+// Returns how long two partitions need, without presence, to discover each other and converge.
 int64_t meeting_ns(const struct referee *r)
 {
     int cycles = r->config.latency_max_ns <= r->config.params.gap_ns / 2 ? 1 : 2;
@@ -63,16 +63,16 @@ int64_t meeting_ns(const struct referee *r)
            spare_ns(r);
 }
 
-// --- Who is there --------------------------------------------------------------------------------
+// --- Node state ----------------------------------------------------------------------------------
 
-// Tells that nobody hears the node, or that it hears nobody. Promises are about nodes that hear
+// Returns whether the node is cut off or send-only. The guarantees cover only nodes that can reach
 // each other.
 bool is_apart(const struct referee *r, int node)
 {
     return r->seats[node].cut_ns != NEVER || r->seats[node].deaf;
 }
 
-// Tells that the node takes part: it hears and is heard.
+// Returns whether the node is running and can both send and receive.
 bool is_present(const struct referee *r, int node)
 {
     return world_is_up(r->world, node) && !world_is_frozen(r->world, node) &&

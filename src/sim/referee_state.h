@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
-// The state that the referee's own files share: all that is seen of each node and island from
-// outside, how long things may take, and the checks. A check is called when its matter has changed.
+// Internals shared by the referee's files: the observed state of each node and partition, the time
+// bounds, and the checks. Each check is called when its inputs change.
 #ifndef SIM_REFEREE_STATE_H
 #define SIM_REFEREE_STATE_H
 
@@ -10,74 +10,74 @@
 
 enum { ISLANDS_MAX = 64, NOBODY = -1 };
 
-// The state of a node as it is seen from outside.
+// The externally observed state of a node.
 struct seat {
     bool tagged;
-    int64_t until_ns;         // of the tag, by the world's clock
-    uint64_t slot;            // of its last slot event
-    int64_t counts_ns;        // since when it counts for I1: when it has read what waited,
-    int64_t met_ns;           // and after it has met the others of its island
-    int64_t ready_ns;         // since when it could lead; NEVER: it cannot
-    bool unable;              // it runs, and cannot lead
-    int64_t cut_ns;           // since when it is cut off; NEVER: it is not
-    bool deaf;                // it hears nobody
-    bool owes_untag;          // it slept past the end of its tag
-    uint64_t ring, head;      // of its last slot event, hashed; 0: none yet
-    int64_t cycle_ns, gap_ns; // in force; 0: it has not said yet
-    struct params params;     // all of them
-    uint64_t slots_seen;      // of its island when it led last, or might first have
-    int64_t led_ns;           // its last tag
-    int64_t spoke_ns;         // its last beacon
-    int64_t told_ns;          // when it heard that the last holder has gone; NEVER: it has not
-    bool on_ring;             // in its own view
-    int at, side;             // its island, and the one before
-    bool recovered;           // since it came there
-    int64_t steady_ns;        // until when it is the steady leader; 0: it is not
-    int64_t promised_ns;      // the same, but it outlasts the process
-    int64_t reported_ns;      // when it reported that
-    int64_t epoch, epoch_ns;  // its last epoch, and when it began
-    uint32_t index;           // S2; 0: it has none
-    bool settling;            // as it has said last
-    uint64_t shares;          // S4: in which it had its last index, hashed
-    int64_t settled_ns;       // when it got that
-    int64_t began_ns;         // its process
-    int64_t linked_ns;        // when its link came back
+    int64_t until_ns;         // end of the tag, on the world's clock
+    uint64_t slot;            // from the last slot event
+    int64_t counts_ns;        // counts for I1 from this time, once queued input is read
+    int64_t met_ns;           // and from this time, once converged with its partition
+    int64_t ready_ns;         // eligible to lead since this time, or NEVER
+    bool unable;              // running, but not eligible to lead
+    int64_t cut_ns;           // cut off since this time, or NEVER
+    bool deaf;                // send-only: receives nothing
+    bool owes_untag;          // was frozen past the end of its tag
+    uint64_t ring, head;      // hashes from the last slot event, or 0
+    int64_t cycle_ns, gap_ns; // current values; 0 until reported
+    struct params params;     // all current parameters
+    uint64_t slots_seen;      // partition's slot count at the last tag or disturbance
+    int64_t led_ns;           // time of the last tag
+    int64_t spoke_ns;         // time of the last beacon
+    int64_t told_ns;          // when notified that the last leader is gone, or NEVER
+    bool on_ring;             // according to the node itself
+    int at, side;             // current and previous partition
+    bool recovered;           // reported `recover` since joining this partition
+    int64_t steady_ns;        // end of the steady leader's lease; 0 if not the leader
+    int64_t promised_ns;      // like steady_ns, but survives the death of the process
+    int64_t reported_ns;      // when that lease was reported
+    int64_t epoch, epoch_ns;  // last epoch, and when it began
+    uint32_t index;           // S2; 0 without an index
+    bool settling;            // as last reported
+    uint64_t shares;          // S4: hash of the roster in which it last had an index
+    int64_t settled_ns;       // when it got that index
+    int64_t began_ns;         // start of the process
+    int64_t linked_ns;        // when the link last came up
     int64_t frozen_ns, thawed_ns;
-    int64_t left_ns;    // when somebody last said that it has
-    int64_t gone_ns;    // when a transport last told somebody that it is gone; 0: never
-    int64_t touched_ns; // when something was done to it last
-    int64_t owes_ns;    // since when it has to stop what that gave it to do; NEVER: it need not
+    int64_t left_ns;    // when a peer last reported that this node left
+    int64_t gone_ns;    // when a transport last reported this node gone, or 0
+    int64_t touched_ns; // time of the last fault or action on this node
+    int64_t owes_ns;    // start of the node's drain period; NEVER if it has nothing to drain
 };
 
-// I15: a turn that is over before its time.
+// I15: a turn that ends early.
 struct handover {
-    int holder;       // NOBODY: nothing is expected
-    int64_t spoke_ns; // its beacon
-    int64_t said_ns;  // that its turn is over; NEVER: it has not
-    bool has_heir;    // and who leads until the next turn stands
+    int holder;       // the outgoing leader; NOBODY if no handover is expected
+    int64_t spoke_ns; // time of its beacon
+    int64_t said_ns;  // when it announced the end of its turn, or NEVER
+    bool has_heir;    // the announcement named a successor
 };
 
-// Nodes that hear each other.
+// A network partition: a set of nodes that can reach each other.
 struct island {
-    int64_t turn_ns;      // the last tag or renewal; NEVER: none yet
-    int64_t disturbed_ns; // the last time that something happened to a node
-    int64_t check_ns;     // I2: when to look
-    int64_t met_by_ns;    // I4: when it has to be one ring; NEVER: nothing is expected
-    int64_t moved_ns;     // when nodes came or went last
-    uint64_t turns;       // since then
-    bool tells;           // I4: both sides have taken so many turns that their rings tell of it
-    int64_t overlap_ns;   // I8: since when two are tagged; NEVER: they are not
-    uint64_t left_slot;   // when a node was gone last
-    int speaker;          // of the last beacon; NOBODY: there was none
+    int64_t turn_ns;      // time of the last tag or renewal, or NEVER
+    int64_t disturbed_ns; // time of the last fault or action on a node
+    int64_t check_ns;     // I2: time of the next check
+    int64_t met_by_ns;    // I4: deadline for forming one ring, or NEVER
+    int64_t moved_ns;     // when nodes last entered or left the partition
+    uint64_t turns;       // turns since moved_ns
+    bool tells;           // I4: both sides took enough turns to detect the merge
+    int64_t overlap_ns;   // I8: two nodes are tagged since this time, or NEVER
+    uint64_t left_slot;   // slot in which a node last dropped out
+    int speaker;          // sender of the last beacon, or NOBODY
     struct handover handover;
-    struct slots slots;     // all of them
-    struct slots steady;    // of the present time without disturbance
-    bool is_late;           // the present slot is: somebody kept silent before it
-    int64_t settles_ns;     // I10: by when everybody has an index
-    int64_t one_set_ns;     // I16: by when all have the same parameters
-    int64_t two_ns;         // I17: since when it has two steady leaders; NEVER: it does not
+    struct slots slots;     // all slots
+    struct slots steady;    // slots of the current undisturbed period
+    bool is_late;           // the current slot began late because a node stayed silent
+    int64_t settles_ns;     // I12: deadline for all nodes to have an index
+    int64_t one_set_ns;     // I16: deadline for the parameters to converge
+    int64_t two_ns;         // I17: two steady leaders since this time, or NEVER
     int64_t led_ns;         // I19: when a steady leader last reported its role, or the end of it
-    int64_t failover_by_ns; // I19: when the next one has to lead; NEVER: no failover is expected
+    int64_t failover_by_ns; // I19: deadline for the next steady leader, or NEVER
 };
 
 struct referee {
@@ -87,11 +87,11 @@ struct referee {
     int seat_count;
     struct island islands[ISLANDS_MAX];
     int island_count;
-    int64_t look_ns; // I10: when to look whether two have one index
+    int64_t look_ns; // I10: time of the next check for duplicate indexes
     struct views *views;
-    bool look_steady; // I17: somebody has become the steady leader
-    int *holders;     // of each index, while looking
-    int *tagged;      // nodes
+    bool look_steady; // I17: a node has become the steady leader
+    int *holders;     // scratch array: the owner of each index
+    int *tagged;      // the tagged nodes
     int tagged_count;
     int64_t begin_ns, now_ns;
     uint64_t violations;
@@ -133,14 +133,15 @@ void check_lease(struct referee *r, int node);
 void check_first_word(struct referee *r, int node, const struct event *event);
 
 // --- referee_handover.c ---
-// Returns what is expected after these news, which end what was. Call it before they count.
+// Returns the handover expected after this event, which replaces any earlier expectation. Call
+// before the event is applied.
 struct handover handover_after(struct referee *r, const struct news *news);
 void see_word(struct referee *r, int node, const struct message *vers);
 void see_told(struct referee *r, int node, int about);
 void check_handover(struct referee *r, struct island *island);
 
 // --- referee_sets.c ---
-// Notes the parameters that the node has from now on.
+// Records the node's new parameters.
 void see_set(struct referee *r, int node, const struct params *params);
 void expect_one_set(struct referee *r, struct island *island);
 void check_sets(struct referee *r, struct island *island);
@@ -157,7 +158,7 @@ void see_settling(struct referee *r, int node);
 // --- referee_steady.c ---
 void see_steady(struct referee *r, int node, int64_t until_ns, int64_t epoch);
 void see_unsteady(struct referee *r, int node);
-// Call it after something has happened to the node, before the island counts as disturbed.
+// Call after a fault or action on the node, before its partition is marked as disturbed.
 void expect_failover(struct referee *r, int node);
 void check_failover(struct referee *r, struct island *island);
 void check_steady_leaders(struct referee *r);

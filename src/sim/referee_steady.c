@@ -20,7 +20,7 @@ static bool is_reliable(const struct referee *r)
     return !r->config.lossy && r->config.misled_turns == 0;
 }
 
-// Whether the node had met all others of its island by then.
+// Returns whether the node had converged with the rest of its partition by `by_ns`.
 static bool has_met(const struct referee *r, int node, int64_t by_ns)
 {
     const struct seat *seat = &r->seats[node];
@@ -43,8 +43,8 @@ static bool counts(const struct referee *r, int node)
            has_met(r, node, r->now_ns);
 }
 
-// Programs beside a frozen or killed leader go by `until`. Only a presence notification may cut it
-// (L6), and a newcomer may not know of a lease that is longer than 2 gap (L1).
+// Applications of a frozen or killed leader rely on `until`. Only a presence notification may
+// shorten the lease (L6), and a newcomer may not know of a lease longer than 2 gap (L1).
 static bool is_owed_time(const struct referee *r, int old, int successor)
 {
     const struct seat *seat = &r->seats[old];
@@ -67,7 +67,7 @@ static void check_until(struct referee *r, int successor)
     }
 }
 
-// The next one after that node, or NOBODY.
+// Returns the next steady leader after node `after`, or NOBODY.
 static int find_leader(const struct referee *r, const struct island *island, int after)
 {
     int i = after + 1;
@@ -89,7 +89,7 @@ static void check_island(struct referee *r, struct island *island)
     if (r->now_ns - island->two_ns >= r->config.misled_turns * r->config.params.cycle_ns) {
         blame(r, INVARIANT_I17, "%s and %s are both the steady leader", name_at(r, first),
               name_at(r, second));
-        r->seats[second].steady_ns = 0; // once is enough
+        r->seats[second].steady_ns = 0; // report only once
     }
 }
 

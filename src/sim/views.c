@@ -3,12 +3,12 @@
 
 #include "memory.h"
 
-enum { KEPT = 64 }; // more than a group tells before all have heard of one
+enum { KEPT = 64 }; // more views than a group publishes before one reaches all nodes
 
 struct told {
-    int64_t view; // 0: none
+    int64_t view; // 0 for an unused entry
     uint64_t publisher;
-    int first; // node
+    int first; // the node with index 1
     int64_t at_ns;
 };
 
@@ -48,14 +48,15 @@ static bool names(const struct views *views, const struct members *members, int 
     return found;
 }
 
-// S3: whether the second may follow the first, who is there as well.
+// S3: returns whether `second` may take index 1 from `first` while `first` is still a member.
 static bool may_follow(const struct views *views, int first, int second)
 {
     struct wish before = world_wish(views->world, first), after = world_wish(views->world, second);
     return first == second || before.never || (after.preempt && after.prefer > before.prefer);
 }
 
-// A view follows one of those told before, but nobody knows which: one that allows it is enough.
+// Several views may have the preceding number, and the actual predecessor is unknown. The change is
+// legal if any of them allows it.
 static int find_robbed(const struct views *views, const struct message *view, int first,
                        int64_t *since_ns)
 {

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: MIT
-// The views that were told in a world, for the referee: to whom each gave index 1, and after whom.
+// A history of published views for the referee, which tracks the owner of index 1 from view to
+// view.
 #ifndef SIM_VIEWS_H
 #define SIM_VIEWS_H
 
@@ -10,8 +11,8 @@ struct views;
 struct views *views_new(const struct world *world);
 void views_free(struct views *views); // NULL is allowed
 
-// A view is told. The node from whom it takes index 1 though that one is there and may have it
-// (I13), or -1; `since_ns` is then when that one was given it.
+// Records a published view. If the view takes index 1 from an eligible node that is still a member
+// (I13), returns that node and sets *since_ns to when it was given the index. Otherwise returns -1.
 int views_see(struct views *views, const struct message *view, int64_t now_ns, int64_t *since_ns);
 
 #endif
