@@ -3,7 +3,7 @@
 
 #include "core/name.h"
 
-// SplitMix64: a counter with the golden ratio for its step, and a mixer.
+// SplitMix64: a counter that advances by the golden ratio, followed by a mixing function.
 uint64_t chance_bits(struct chance *chance)
 {
     chance->state += UINT64_C(0x9e3779b97f4a7c15);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// Chance that comes from a seed: the same numbers everywhere, whatever the compiler.
+// A seeded pseudo-random number generator that gives the same sequence with every compiler.
 #ifndef SIM_CHANCE_H
 #define SIM_CHANCE_H
 
@@ -7,15 +7,15 @@
 #include <stdint.h>
 
 struct chance {
-    uint64_t state; // the seed, to begin with
+    uint64_t state; // initialize with the seed
 };
 
 uint64_t chance_bits(struct chance *chance);
-// Evenly, 0 to `below` - 1; `below` is over 0.
+// Returns a uniform value from 0 to `below` - 1. `below` must be positive.
 uint64_t chance_below(struct chance *chance, uint64_t below);
-// Evenly, `low` to `high`.
+// Returns a uniform value from `low` to `high`, inclusive.
 int64_t chance_between(struct chance *chance, int64_t low, int64_t high);
-// True `share` of the time.
+// Returns true with probability `share`.
 bool chance_of(struct chance *chance, double share);
 
 #endif

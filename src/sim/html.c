@@ -14,10 +14,10 @@ enum { NOTES_MAX = 8 };
 
 struct html {
     const struct world *world;
-    uint64_t count; // of events
+    uint64_t count; // events recorded so far
     char *events[HTML_EVENTS_MAX];
     int64_t end_ns;
-    json_t *notes; // by name: the last decisions of each node since its last event
+    json_t *notes; // by node name: the latest decisions since the node's last event
 };
 
 struct html *html_new(void)
@@ -64,7 +64,7 @@ static json_t *name_json(struct name name)
     return json_stringn(name.text, name.len);
 }
 
-// Keeps an event with what it has beside its name, its node and its time.
+// Stores an event with its name, node, time and `details`. Takes ownership of `details`.
 static void keep(struct html *html, const struct news *news, const char *name, json_t *details)
 {
     json_t *event = json_pack("{s:s, s:s, s:f}", "event", name, "node",
@@ -96,7 +96,7 @@ static void note(struct html *html, const struct news *news)
                                       who.len > 0 ? who.text : "", who.len > 0 ? ")" : "")));
 }
 
-// The details of an event that the page shows; NULL: it does not show that one.
+// Returns the event's details for the page, or NULL if the page omits this type of event.
 static json_t *details_of(const struct html *html, const struct news *news)
 {
     const struct event *event = &news->effect->event;
@@ -123,7 +123,7 @@ static json_t *details_of(const struct html *html, const struct news *news)
     case EVENT_PING:
     case EVENT_SLOT:
     case EVENT_GOOD_NODE:
-    case EVENT_JOIN: // each node tells of each
+    case EVENT_JOIN: // too many: every node reports every other node
     case EVENT_LEAVE:
     case EVENT_DEAF:
     case EVENT_SETTLING:
@@ -145,7 +145,7 @@ static void keep_event(struct html *html, const struct news *news)
     json_object_set_new(details, "says", json_string(text));
     const char *node = world_name(html->world, news->node);
     json_object_set(details, "because", json_object_get(html->notes, node));
-    text[strcspn(text, " ")] = '\0'; // its name
+    text[strcspn(text, " ")] = '\0'; // the first word is the event name
     keep(html, news, text, details);
     json_object_del(html->notes, node);
 }
@@ -166,7 +166,8 @@ void html_news(struct html *html, const struct news *news)
 
 // --- The page ------------------------------------------------------------------------------------
 
-// JSON within a page: nothing in it may end the element that it stands in.
+// Writes JSON for embedding in HTML. '<' is escaped so that the data cannot close the script
+// element.
 static void put_json(const char *json, FILE *out)
 {
     for (; *json != '\0'; json++) {
@@ -185,7 +186,7 @@ static void put_run(const struct html *html, const struct html_head *head, FILE 
                             seconds(head->params.cycle_ns), "gap", seconds(head->params.gap_ns),
                             "end", seconds(html->end_ns));
     char *text = json_dumps(run, JSON_REAL_PRECISION(12));
-    text[strlen(text) - 1] = '\0'; // its events follow
+    text[strlen(text) - 1] = '\0'; // drop the closing brace to append the events
     put_json(text, out);
     fputs(", \"events\": [", out);
     uint64_t first = html->count > HTML_EVENTS_MAX ? html->count - HTML_EVENTS_MAX : 0;

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: MIT
-// A run as a page of its own: its timeline, what has happened, and the decisions behind that.
+// Renders a run as a self-contained HTML page: a timeline, the events, and the decisions behind
+// them.
 #ifndef SIM_HTML_H
 #define SIM_HTML_H
 
@@ -7,16 +8,16 @@
 
 #include <stdio.h>
 
-enum { HTML_EVENTS_MAX = 20000 }; // of a longer run the last ones
+enum { HTML_EVENTS_MAX = 20000 }; // a longer run keeps only its last events
 
 struct html;
 
 struct html *html_new(void);
 void html_free(struct html *html);
-void html_begin(struct html *html, const struct world *world); // of a run; forgets the last one
+void html_begin(struct html *html, const struct world *world); // discards the previous run
 void html_news(struct html *html, const struct news *news);
 
-// What the page says of the run beside its events.
+// Metadata of the run, shown on the page.
 struct html_head {
     const char *title;
     uint64_t seed;

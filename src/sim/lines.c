@@ -19,7 +19,7 @@ static void make_blank(char *text, size_t len)
     }
 }
 
-// Cuts a line into words.
+// Splits a line into words. Returns an error message, or NULL.
 static const char *cut(struct lines *lines, char *text)
 {
     text[strcspn(text, "#")] = '\0';

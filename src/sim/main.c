@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// actor-sim: what a group's settings promise, found out before it is rolled out.
+// actor-sim: simulates a group to show what its settings guarantee before deployment.
 #include "html.h"
 #include "options.h"
 #include "play.h"
@@ -18,7 +18,7 @@
 
 enum { STATUS_OK = 0, STATUS_BROKEN = 1, STATUS_USAGE = 2, PROGRESS_AFTER_S = 2 };
 
-// A line on a terminal that waits, renewed once a second.
+// Shows a progress line, updated once a second, if stderr is a terminal.
 static void show_progress(const struct options *options, uint64_t done)
 {
     static time_t started, shown;
@@ -39,7 +39,7 @@ static void end_progress(void)
     }
 }
 
-// Writes the run as a page. False, and it is told: the file cannot be written.
+// Writes the run as an HTML page. On failure, prints an error and returns false.
 static bool write_html(const struct options *options, const struct html *html,
                        const struct html_head *head)
 {
@@ -104,7 +104,7 @@ static int simulate(const struct options *options)
     return !is_written ? STATUS_USAGE : result.violations == 0 ? STATUS_OK : STATUS_BROKEN;
 }
 
-// --- A scenario --------------------------------------------------------------------------------
+// --- Scenarios -----------------------------------------------------------------------------------
 
 static void report_play(const struct options *options, const struct scenario *scenario,
                         const struct onlookers *onlookers, const struct outcome *outcome)
@@ -160,9 +160,9 @@ static int play_scenario(const struct options *options)
     return !is_written ? STATUS_USAGE : kept ? STATUS_OK : STATUS_BROKEN;
 }
 
-// --- A record ----------------------------------------------------------------------------------
+// --- Replaying a record --------------------------------------------------------------------------
 
-// A state that no node can have ends the engine by an assertion.
+// A record with an impossible state trips an assertion in the engine.
 static void on_abort(int signal)
 {
     static const char words[] = "actor-sim: the record has a state that no node can have\n";

@@ -9,33 +9,33 @@
 
 struct seat {
     uint64_t turns;
-    uint64_t head; // of its last slot event, hashed
+    uint64_t head; // hash of the ring's head in the node's last slot event
     bool full;
-    size_t total; // S2: of the members among whom it has an index; 0: it has none
+    size_t total; // S2: number of members when the node got its index; 0 without an index
 };
 
-// The figures of one run.
+// State of the current run.
 struct run {
     const struct world *world;
     struct params params;
-    struct slots slots; // since the rings are full; before, since the start
+    struct slots slots; // counted from the start, and reset when the rings are full
     uint64_t ring_full_slots;
     struct seat *seats;
     int seat_count;
-    int64_t healed_ns;  // islands have met, and are not one ring yet; NEVER: nothing of the kind
-    int64_t changed_ns; // who is there; NEVER: all have had an index since
+    int64_t healed_ns;  // when a partition healed, until there is one ring; otherwise NEVER
+    int64_t changed_ns; // last membership change, until all have an index; otherwise NEVER
 };
 
 struct measure {
     struct run run;
     struct terms tags, steady;
     uint64_t slots, beacons, collided, bytes, deliveries;
-    uint64_t ring_full_slots; // the most; UINT64_MAX: in some run it never was
+    uint64_t ring_full_slots; // maximum over all runs; UINT64_MAX if a run never got there
     double node_seconds, virtual_s;
     struct samples heals, settled, turns;
 };
 
-// --- Bytes (M1) ----------------------------------------------------------------------------------
+// --- Message sizes (M1) --------------------------------------------------------------------------
 
 static uint64_t head_bytes(uint64_t argument)
 {
@@ -47,7 +47,7 @@ static uint64_t text_bytes(size_t len)
     return head_bytes(len) + len;
 }
 
-// Numbers of members, without the zeros at the end.
+// Returns the size of a key with its list of per-member numbers. Trailing zeros are omitted.
 static uint64_t list_bytes(const char *key, const uint32_t *numbers, size_t count)
 {
     while (count > 0 && (numbers == NULL || numbers[count - 1] == 0)) {
@@ -60,7 +60,7 @@ static uint64_t list_bytes(const char *key, const uint32_t *numbers, size_t coun
     return bytes;
 }
 
-// Counts a view's number, whether it is settled, and its members.
+// Returns the size of the fields that are specific to a view.
 static uint64_t view_bytes(const struct message *m)
 {
     uint64_t bytes = 5 + head_bytes((uint64_t)m->view) + 9 + 8 + head_bytes(m->members.count);
@@ -97,7 +97,8 @@ static uint64_t lease_bytes(const struct message *m)
            (lease->forced ? 8 : 0) + (lease->confirm ? 6 : 0) + (lease->offer ? 7 : 0);
 }
 
-// Counts a message's bytes as CBOR: keys as PROTOCOL.md has them, `t` and its type in 7 bytes.
+// Returns a message's size in CBOR, with the keys of PROTOCOL.md. The key `t` and a four-letter
+// type take 7 bytes.
 static uint64_t message_bytes(const struct message *m)
 {
     uint64_t bytes = 1 + 7, node = 5 + text_bytes(m->node.len);
@@ -130,7 +131,7 @@ static uint64_t message_bytes(const struct message *m)
     case MESSAGE_WAIT:
         return bytes + node + lease_bytes(m);
     case MESSAGE_TELL:
-        break; // never of an engine
+        break; // never sent by an engine
     }
     return 0;
 }
@@ -155,7 +156,7 @@ static double seconds(int64_t ns)
 
 // --- Rings ---------------------------------------------------------------------------------------
 
-// Whether all that are there follow this head.
+// Returns whether all nodes that are up and not frozen follow this head.
 static bool is_one_ring(const struct run *run, uint64_t head)
 {
     for (int i = 0; i < run->seat_count; i++) {
@@ -216,7 +217,8 @@ static size_t count_up(const struct run *run, int island)
     return count;
 }
 
-// Whether everybody who runs has one, among those who run.
+// Returns whether every node that is up has an index, with a total equal to the number of nodes
+// that are up in its partition.
 static bool have_all_an_index(const struct run *run)
 {
     int island = -1;
@@ -246,7 +248,7 @@ static void see_settled(struct measure *m, const struct news *news)
     }
 }
 
-// --- News ----------------------------------------------------------------------------------------
+// --- Events --------------------------------------------------------------------------------------
 
 static void see_event(struct measure *m, const struct news *news)
 {
@@ -332,7 +334,7 @@ void measure_heal(struct measure *m, int64_t now_ns)
     m->run.healed_ns = now_ns;
 }
 
-// --- Runs and figures ----------------------------------------------------------------------------
+// --- Runs and statistics -------------------------------------------------------------------------
 
 void measure_begin(struct measure *m, const struct world *world, const struct params *params)
 {

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// Memory, or the end: a simulation without memory has nothing to say.
+// Allocation functions that exit the process when out of memory.
 #ifndef SIM_MEMORY_H
 #define SIM_MEMORY_H
 

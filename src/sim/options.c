@@ -8,17 +8,17 @@
 #include <string.h>
 #include <sys/random.h>
 
-// A number that every reader of JSON keeps.
+// Every JSON parser represents integers up to this limit exactly.
 #define SEED_MAX (UINT64_C(1) << 53)
 
 enum { SPLIT_MAX = 9999999 }; // cycles
 
 enum { SETTLE_MAX_S = 604800, DRAIN_MAX_S = 86400 }; // as for actord
 
-// Sets an option from its text. Returns the fault, or NULL.
+// Sets an option from its argument. Returns an error message, or NULL.
 typedef const char *set_fn(struct options *options, const char *text);
 
-// --- Reading what is written -------------------------------------------------------------------
+// --- Parsing values ------------------------------------------------------------------------------
 
 static const char *read_count(const char *text, uint64_t most, uint64_t *count)
 {
@@ -32,7 +32,7 @@ static const char *read_count(const char *text, uint64_t most, uint64_t *count)
     return NULL;
 }
 
-// Reads seconds up to `stop`, and goes on behind it.
+// Parses seconds up to `stop` or the end of the text, and advances *text past the delimiter.
 static const char *read_seconds(const char **text, char stop, int64_t *ns)
 {
     char *end;
@@ -90,7 +90,7 @@ static const char *set_ring(struct options *options, const char *text)
     return fault != NULL || size == 0 ? "must be 1 to 64" : NULL;
 }
 
-// A number alone is the shortest latency and the longest.
+// A single number sets both the minimum and the maximum.
 static const char *read_latency(const char *text, struct latency *latency)
 {
     const char *fault = read_seconds(&text, ':', &latency->min_ns);
@@ -255,10 +255,10 @@ static const char *set_help(struct options *options, const char *text)
 
 struct spec {
     const char *name;
-    const char *argument; // NULL: none
+    const char *argument; // placeholder in the help text; NULL for a flag
     set_fn *set;
-    const char *help; // what it is, bounds, default
-    bool plans;       // what a scenario settles itself
+    const char *help; // description, range and default
+    bool plans;       // cannot be combined with --scenario
 };
 
 static const struct spec specs[] = {

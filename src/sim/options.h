@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// The command line of actor-sim, from one table that also prints the help.
+// The command line of actor-sim. One table drives both parsing and the help text.
 #ifndef SIM_OPTIONS_H
 #define SIM_OPTIONS_H
 
@@ -9,16 +9,16 @@ struct options {
     struct plan plan;
     uint64_t seed; // of the first run
     uint64_t runs;
-    bool seeded; // by the command line
+    bool seeded; // the command line gave a seed
     bool json, trace, plot, help, version;
-    const char *scenario; // NULL: none
-    const char *html;     // where the run is written to as a page; NULL: nowhere
-    const char *replay;   // NULL: none
-    const char *planned;  // the last option that is of the plan; NULL: none
+    const char *scenario; // scenario file, or NULL
+    const char *html;     // output file for the HTML page, or NULL
+    const char *replay;   // record file, or NULL
+    const char *planned;  // last option given that conflicts with --scenario, or NULL
     char why[256];
 };
 
-// 0, or -1 with a sentence in `why`.
+// Returns 0, or -1 with an error message in `why`.
 int options_read(struct options *options, int argc, char **argv);
 void options_print_help(void);
 

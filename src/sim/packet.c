@@ -8,14 +8,14 @@
 struct packet {
     int references;
     enum input_type type;
-    uint64_t incarnation; // of a hint
-    uint64_t works;       // S4: after how many indices; 0: it is no such word
-    int64_t sent_ns;      // by its sender's clock
+    uint64_t incarnation; // of a presence notification
+    uint64_t works;       // S4: see packet_new_word(); 0 for other packets
+    int64_t sent_ns;      // on the sender's clock
     struct message message;
     uint8_t value[VALUE_MAX_BYTES];
     struct name *members;              // of a view
-    uint32_t *wishes, *waits, *away_s; // the same
-    char names[]; // of the node and those that it speaks of, of the history and the members
+    uint32_t *wishes, *waits, *away_s; // also of a view
+    char names[];                      // storage for all node names in the message
 };
 
 static struct name keep(char **at, struct name name)

@@ -9,7 +9,7 @@
 #include <stdarg.h>
 #include <string.h>
 
-// News of a whole play; more than a thousand cycles of a sound group of 64 have.
+// Limit on the events of a scenario. A healthy group of 64 nodes stays below it for 1000 cycles.
 #define NEWS_ENOUGH 20000000
 
 enum { USUAL = -2, SLICES_A_CYCLE = 8, RING_TEXT = HISTORY_MAX * (NAME_MAX_BYTES + 1) };
@@ -23,11 +23,11 @@ struct play {
     struct referee *referee;
     struct trace *trace;
     struct latency latency;
-    int64_t delays_ns[SCENARIO_NODES][SCENARIO_NODES]; // from, to; USUAL, or below 0: lost
-    char rings[SCENARIO_NODES][RING_TEXT];             // of the last slot events; "": none
-    int done;                                          // deeds
-    int first, last; // the next expectations, which look at the same events; last is behind them
-    bool seen[LINES_MAX]; // by an expectation of an event
+    int64_t delays_ns[SCENARIO_NODES][SCENARIO_NODES]; // [from][to]; USUAL, or -1 to drop messages
+    char rings[SCENARIO_NODES][RING_TEXT];             // from each node's last slot event, or ""
+    int done;                                          // number of actions executed
+    int first, last;      // half-open range of the next expectations, which see the same events
+    bool seen[LINES_MAX]; // by action: the expected event has occurred
     uint64_t news;
     bool failed;
     char text[TEXT_MAX];
@@ -49,9 +49,9 @@ __attribute__((format(printf, 2, 3))) static void fail(struct play *p, const cha
     }
 }
 
-// --- What is seen ------------------------------------------------------------------------------
+// --- Observing events ----------------------------------------------------------------------------
 
-// The next deeds that are expectations at one time.
+// Finds the next run of expectations that share one time.
 static void look_ahead(struct play *p)
 {
     const struct deed *deeds = p->scenario->deeds;
@@ -66,7 +66,7 @@ static void look_ahead(struct play *p)
     p->last = at;
 }
 
-// Whole words: "ping a" does not begin "ping ab".
+// Matches whole words: "ping a" is not a prefix of "ping ab".
 static bool begins(const char *line, const char *text)
 {
     size_t len = strlen(text);
@@ -139,7 +139,7 @@ static void watch(void *context, const struct news *news)
     check_promises(p);
 }
 
-// --- What is expected --------------------------------------------------------------------------
+// --- Expectations --------------------------------------------------------------------------------
 
 static bool is_tagged(const struct play *p, int node)
 {
@@ -181,7 +181,7 @@ static void expect_event(struct play *p, const struct deed *deed)
     }
 }
 
-// --- What is done ------------------------------------------------------------------------------
+// --- Actions -------------------------------------------------------------------------------------
 
 static int64_t choose_latency(void *context, int from, int to)
 {
@@ -211,7 +211,7 @@ static void heal(struct play *p)
     }
 }
 
-// From somebody who is in the world or not.
+// Injects a message. The sender need not be a node of the simulation.
 static void hear(struct play *p, const struct deed *deed)
 {
     struct message message = {.type = deed->message, .params = deed->params, .nonce = deed->nonce};
@@ -233,7 +233,7 @@ static void hear(struct play *p, const struct deed *deed)
     world_inject(p->world, &message);
 }
 
-// A deed on one node.
+// Applies an action to one node.
 static void act_on(struct play *p, const struct deed *deed, int node)
 {
     struct world *w = p->world;
@@ -352,9 +352,9 @@ static void act(struct play *p, const struct deed *deed)
     }
 }
 
-// --- A play ------------------------------------------------------------------------------------
+// --- Running a scenario --------------------------------------------------------------------------
 
-// By slices, so that a group that does more and more comes to an end.
+// Advances time in slices, so that the event limit can stop a runaway group.
 static void pass(struct play *p, int64_t until_ns)
 {
     int64_t slice_ns = p->scenario->params.cycle_ns / SLICES_A_CYCLE;
@@ -393,7 +393,7 @@ static int64_t longer_ns(int64_t a_ns, int64_t b_ns)
     return a_ns > b_ns ? a_ns : b_ns;
 }
 
-// With the longest of everything that is ever in use.
+// Configures the referee with the largest value that each setting takes during the scenario.
 static struct referee_config referee_config_of(const struct scenario *s)
 {
     struct referee_config config = {

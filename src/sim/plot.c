@@ -15,7 +15,7 @@ struct span {
 
 struct plot {
     const struct world *world;
-    char (*names)[NAME_MAX_BYTES + 1]; // of the nodes: the world may be gone when it is printed
+    char (*names)[NAME_MAX_BYTES + 1]; // copied, because the world may be freed before printing
     int nodes;
     int64_t column_ns, end_ns;
     struct span *spans;
@@ -106,7 +106,7 @@ void plot_news(struct plot *plot, const struct news *news)
     }
 }
 
-// Whether a node was tagged in the middle of a column.
+// Marks each column at whose midpoint the node was tagged.
 static void draw_node(const struct plot *plot, int node, int64_t first_ns, char line[COLUMNS + 1])
 {
     memset(line, '.', COLUMNS);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// Draws the times at which each node was tagged, as a picture made of letters.
+// Draws an ASCII chart of the times at which each node was tagged.
 #ifndef SIM_PLOT_H
 #define SIM_PLOT_H
 
@@ -11,9 +11,9 @@ struct plot;
 
 struct plot *plot_new(const struct params *params);
 void plot_free(struct plot *plot);
-void plot_begin(struct plot *plot, const struct world *world); // of a run; forgets the last one
+void plot_begin(struct plot *plot, const struct world *world); // discards the previous run
 void plot_news(struct plot *plot, const struct news *news);
-// The last cycles of the run, a line for each node, and one for the whole group.
+// Prints the last cycles of the run: one row per node, and one row for the whole group.
 void plot_print(struct plot *plot, FILE *out);
 
 #endif

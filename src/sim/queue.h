@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
-// A queue of coming events, by time. Events that are due at the same time come in the order in
-// which they were put in.
+// A priority queue of future events, ordered by time. Simultaneous events keep their insertion
+// order.
 #ifndef SIM_QUEUE_H
 #define SIM_QUEUE_H
 
@@ -10,9 +10,9 @@
 struct entry {
     int64_t at_ns;
     uint64_t order;
-    void *packet; // what arrives; NULL: a timer
+    void *packet; // NULL for a timer
     uint32_t node;
-    uint32_t life; // of the node: an earlier one is over
+    uint32_t life; // the node's incarnation; entries of an earlier incarnation are stale
 };
 
 struct queue {
@@ -22,7 +22,7 @@ struct queue {
 };
 
 void queue_put(struct queue *queue, struct entry entry);
-struct entry queue_take(struct queue *queue); // the next one; there must be one
+struct entry queue_take(struct queue *queue); // the earliest; the queue must not be empty
 void queue_free(struct queue *queue);
 
 #endif

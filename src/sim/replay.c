@@ -11,7 +11,7 @@ struct player {
     struct reader reader;
     struct step step;
     struct input input;
-    size_t drawn; // of the step's draws, and of those that are not there
+    size_t drawn; // random numbers requested in this step, including any beyond those recorded
     struct effects effects;
     char did[TEXT_EFFECTS_MAX];
 };
@@ -23,7 +23,7 @@ static uint32_t draw(void *context)
     return number < player->step.draw_count ? player->step.draws[number] : 0;
 }
 
-// --- What is printed -----------------------------------------------------------------------------
+// --- Output --------------------------------------------------------------------------------------
 
 static void print_input(const struct player *player, FILE *out)
 {
@@ -44,7 +44,7 @@ static void print_input(const struct player *player, FILE *out)
             (const char *)taken->bytes);
 }
 
-// Each line after the time, or after what stands for it.
+// Prints each line of `did` after the prefix `before`, which is a time or a diff marker.
 static void print_did(const char *before, const char *did, size_t len, FILE *out)
 {
     const char *end = did + len, *stop;
@@ -65,7 +65,7 @@ static void print_difference(const struct player *player, size_t len, FILE *out)
             engine_deadline_ns(player->reader.engine));
 }
 
-// --- Playing -------------------------------------------------------------------------------------
+// --- Replay --------------------------------------------------------------------------------------
 
 static bool play_step(struct player *player, FILE *out)
 {

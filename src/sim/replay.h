@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// A record of a node that ran (`actorctl record`), played again by the core of this build.
+// Replays the record of a real node (`actorctl record`) through the core of this build.
 #ifndef SIM_REPLAY_H
 #define SIM_REPLAY_H
 

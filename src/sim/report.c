@@ -15,7 +15,7 @@ static double collision_share(const struct figures *f)
     return f->slots > 0 ? (double)f->collided / (double)f->slots : 0;
 }
 
-// --- For people --------------------------------------------------------------------------------
+// --- Table ---------------------------------------------------------------------------------------
 
 static void print_spread(FILE *out, const char *label, const struct spread *spread,
                          const char *unit)
@@ -54,7 +54,7 @@ void report_table(const struct result *result, FILE *out)
     print_spread(out, "turns of a node", &f->turns, "");
 }
 
-// --- For programs ------------------------------------------------------------------------------
+// --- JSON ----------------------------------------------------------------------------------------
 
 static json_t *spread_json(const struct spread *spread)
 {

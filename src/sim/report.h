@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// The figures of all runs, as a table for people or as one JSON object.
+// Prints the statistics of all runs as a table or as one JSON object.
 #ifndef SIM_REPORT_H
 #define SIM_REPORT_H
 
@@ -11,7 +11,7 @@ struct result {
     uint64_t seed, runs;
     uint64_t violations;
     struct figures figures;
-    char hash[TRACE_HASH_HEX]; // of the trace; of more runs than one, of their hashes
+    char hash[TRACE_HASH_HEX]; // hash of the trace; with several runs, hash of their hashes
 };
 
 void report_table(const struct result *result, FILE *out);

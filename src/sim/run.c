@@ -7,10 +7,10 @@
 
 #include <inttypes.h>
 
-// More nodes than this do not all start at once: every start is heard by all.
+// Larger groups start staggered, because every start is broadcast to all nodes.
 enum { STARTS_AT_ONCE = 100, DOWN_CYCLES = 3 };
 
-// A broker confirms what it has: the default keepalive.
+// Lease for runs with a broker, which acknowledges packets: the default keepalive.
 #define LEASE_NS (5 * NS_PER_S)
 
 struct run {
@@ -20,7 +20,7 @@ struct run {
     struct world *world;
     struct referee *referee;
     struct trace *trace;
-    bool told; // of the first violation
+    bool told; // the first violation was printed
 };
 
 static void tell_violation(struct run *r, const struct violation *violation)
@@ -55,13 +55,13 @@ static int64_t after_cycles(const struct plan *plan, uint64_t cycles)
     return NS_PER_S + (int64_t)cycles * plan->params.cycle_ns;
 }
 
-// --- What is done to the group -------------------------------------------------------------------
+// --- Actions on the group ------------------------------------------------------------------------
 
 static void start_all(struct run *r)
 {
     const struct plan *plan = r->plan;
     char name[NAME_MAX_BYTES + 1];
-    int64_t pause_ns = plan->broker_ns > 0            ? plan->broker_ns // as fast as it takes them
+    int64_t pause_ns = plan->broker_ns > 0            ? plan->broker_ns // at the broker's rate
                        : plan->nodes > STARTS_AT_ONCE ? plan->params.cycle_ns / STARTS_AT_ONCE
                                                       : 0;
     for (int i = 0; i < plan->nodes; i++) {
@@ -84,7 +84,8 @@ static int leader(const struct world *world, bool steady)
     return -1;
 }
 
-// Some time in the cycle that begins now. Returns the node, or -1 when nobody leads.
+// Kills the leader at a random time in the cycle that starts now. Returns the node, or -1 if there
+// is no leader.
 static int kill_leader(struct run *r)
 {
     int64_t cycle_ns = r->plan->params.cycle_ns;
@@ -132,10 +133,11 @@ static void live(struct run *r)
 
 // --- A run ---------------------------------------------------------------------------------------
 
-// As little as they need: each of them has so much, and they may be ten thousand.
+// Returns the smallest sufficient node table size. Every node allocates a table, and there may be
+// 10,000 nodes.
 static uint32_t capacity(const struct plan *plan)
 {
-    bool is_large = plan->has_roster && plan->nodes > ENGINE_NODES_MIN; // all are members
+    bool is_large = plan->has_roster && plan->nodes > ENGINE_NODES_MIN; // a roster lists every node
     return is_large ? (uint32_t)plan->nodes : ENGINE_NODES_MIN;
 }
 

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
-// A run from its plan: a group starts, lives for some cycles, loses holders, falls apart and meets
-// again; the referee and the measure look on.
+// Executes one run from a plan: a group starts, runs for a number of cycles, loses leaders, and is
+// partitioned and healed. The referee checks the run and the observers record it.
 #ifndef SIM_RUN_H
 #define SIM_RUN_H
 
@@ -17,19 +17,19 @@ struct plan {
     struct params params;
     struct latency latency;
     double loss, duplicates;
-    int64_t broker_ns; // what each message keeps a broker busy; 0: there is none
+    int64_t broker_ns; // broker's service time per message; 0 means no broker
     struct hints hints;
     enum takeover takeover;
     bool has_roster;
     int64_t settle_ns, drain_ns;
-    uint64_t kill_every;          // cycles; 0: never
-    bool kill_steady;             // the steady leader, else the holder
-    uint64_t split_at, split_for; // cycles; 0: never
+    uint64_t kill_every;          // in cycles; 0 means never
+    bool kill_steady;             // kill the steady leader instead of the tagged node
+    uint64_t split_at, split_for; // in cycles; 0 means never
 };
 
 struct outcome {
     uint64_t violations;
-    struct violation first; // when there are any
+    struct violation first; // valid if violations > 0
     char hash[TRACE_HASH_HEX];
 };
 
@@ -41,8 +41,8 @@ struct onlookers {
     FILE *trace;
 };
 
-// The same plan and seed: the same outcome. At the first violation its last lines go to standard
-// error.
+// The same plan and seed give the same outcome. At the first violation, the end of the trace is
+// printed to standard error.
 void run(const struct plan *plan, uint64_t seed, const struct onlookers *onlookers,
          struct outcome *outcome);
 

@@ -1,16 +1,16 @@
 // SPDX-License-Identifier: MIT
-// Samples of a figure, and how they spread.
+// Collects samples of a metric and summarizes their distribution.
 #ifndef SIM_SAMPLES_H
 #define SIM_SAMPLES_H
 
 #include <stdint.h>
 
-struct samples { // zeroed: none
+struct samples { // zero-initialize before use
     double *items;
     uint64_t count, room;
 };
 
-struct spread { // of `count` samples; nothing else counts when there are none
+struct spread { // the statistics are valid only if count > 0
     uint64_t count;
     double min, median, p99, max;
 };

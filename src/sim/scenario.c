@@ -8,9 +8,9 @@
 #include <stdio.h>
 #include <string.h>
 
-enum { BEGIN_NS = NS_PER_S }; // of every world: its time when nothing has happened yet
+enum { BEGIN_NS = NS_PER_S }; // the time at which every simulation starts
 
-// The state of a node while the file is read: by it impossible deeds are found.
+// Node state that the parser tracks in order to reject impossible actions.
 enum {
     RUNNING = 1,
     FROZEN = 2,
@@ -21,15 +21,16 @@ enum {
 struct reader {
     struct scenario *scenario;
     struct lines lines;
-    int next; // word
+    int next; // index of the next word
     unsigned states[SCENARIO_NODES];
-    struct params params; // the last that were set
+    struct params params; // the most recently set parameters
     int64_t cycle_min_ns;
-    int64_t now_ns;    // of the last line that had a time; 0: none yet
-    unsigned settings; // that stand already, by their places in the table
+    int64_t now_ns;    // time of the last timed line, or 0
+    unsigned settings; // bit mask of the settings already given, by table position
 };
 
-// Keeps the fault of the line. Returns false, so that a reader can return it.
+// Stores an error message for the current line. Returns false, so that a parser can return the
+// result.
 __attribute__((format(printf, 2, 3))) static bool fail(struct reader *r, const char *format, ...)
 {
     va_list args;
@@ -108,7 +109,7 @@ static int find_node(const struct scenario *s, const char *name)
     return i < s->node_count ? i : -1;
 }
 
-// Reads one more node of the deed. The same node twice is a fault.
+// Parses the next node of an action. A duplicate node is an error.
 static bool read_node(struct reader *r, struct deed *deed)
 {
     const char *word = take(r);
@@ -125,7 +126,7 @@ static bool read_node(struct reader *r, struct deed *deed)
     return true;
 }
 
-// At least one, to the end of the line.
+// Parses one or more nodes, up to the end of the line.
 static bool read_nodes(struct reader *r, struct deed *deed)
 {
     bool read = read_node(r, deed);
@@ -135,7 +136,7 @@ static bool read_nodes(struct reader *r, struct deed *deed)
     return read;
 }
 
-// The names of a ring or history, which need not be nodes of the scenario.
+// Parses the names of a ring or history, which need not be nodes of the scenario.
 static bool read_names(struct reader *r, struct deed *deed)
 {
     char **words = r->lines.words;
@@ -200,7 +201,8 @@ static bool set_lease(struct reader *r)
     return read_time(r, &r->scenario->lease_ns);
 }
 
-// At once, or after so long, when it has to be noticed.
+// Parses the latency of presence notifications and, optionally, the time needed to detect a silent
+// node.
 static bool set_hints(struct reader *r)
 {
     struct hints *hints = &r->scenario->hints;
@@ -218,7 +220,7 @@ static bool set_takeover(struct reader *r)
                 word != NULL ? word : "");
 }
 
-// Whether views are told, and for how long nothing may have changed.
+// Enables views, with an optional settle time.
 static bool set_roster(struct reader *r)
 {
     r->scenario->has_roster = true;
@@ -256,7 +258,7 @@ static const struct setting {
 
 enum { SETTINGS = sizeof settings / sizeof *settings };
 
-// The line is over.
+// Checks that no words remain on the line.
 static bool end_line(struct reader *r, const char *usage)
 {
     return r->next == r->lines.count ||
@@ -276,7 +278,7 @@ static bool read_setting(struct reader *r, int place)
     return setting->read(r) && end_line(r, setting->usage);
 }
 
-// A broker takes whoever is silent for dead after one and a half keepalives.
+// By default a silent node is detected after 1.5 keepalives, as on an MQTT broker.
 static bool check_hints(struct reader *r)
 {
     struct scenario *s = r->scenario;
@@ -289,7 +291,7 @@ static bool check_hints(struct reader *r)
            fail(r, "the settings above: hints and their silence must be at most 10 cycles");
 }
 
-// V1.
+// Validates each node's initial cycle (V1).
 static bool check_cycles(struct reader *r)
 {
     struct scenario *s = r->scenario;
@@ -333,7 +335,7 @@ static bool check_settings(struct reader *r)
     return check_cycles(r) && check_hints(r);
 }
 
-// S3: in any order, to the end of the line.
+// S3: parses the preference keywords, in any order, up to the end of the line.
 static bool read_wish(struct reader *r, struct wish *wish)
 {
     while (r->next < r->lines.count) {
@@ -348,13 +350,13 @@ static bool read_wish(struct reader *r, struct wish *wish)
         } else if (take_if(r, "preempt")) {
             wish->preempt = true;
         } else {
-            return true; // the line ends wrongly
+            return true; // end_line() reports the unknown word
         }
     }
     return true;
 }
 
-// Whether the next word is a value; else what stands there is about something else.
+// Returns whether the next word is a value rather than a keyword.
 static bool value_is_next(const struct reader *r)
 {
     static const char *const others[] = {"disabled", "cycle", "prefer", "never", "preempt"};
@@ -399,7 +401,7 @@ static bool add_node(struct reader *r)
     return end_line(r, usage);
 }
 
-// --- Deeds -------------------------------------------------------------------------------------
+// --- Actions -------------------------------------------------------------------------------------
 
 static bool read_nothing(struct reader *r, struct deed *deed)
 {
@@ -413,7 +415,7 @@ static bool read_set(struct reader *r, struct deed *deed)
     return read_node(r, deed) && read_value(r, &deed->value);
 }
 
-// Reads one more node, to which nothing is done.
+// Parses a node that is an argument of the action, not a target, into deed->value.
 static bool read_other(struct reader *r, struct deed *deed)
 {
     bool read = read_node(r, deed);
@@ -466,14 +468,14 @@ static bool read_param(struct reader *r, struct deed *deed)
     return true;
 }
 
-// The parameters are those that the group has by then; without a nonce it is of a Python node.
+// The message carries the group's current parameters. Without a nonce, it imitates a Python node.
 static bool read_hear_vers(struct reader *r, struct deed *deed)
 {
     deed->message = MESSAGE_VERS;
     deed->params = r->params;
     bool of_ours = r->lines.count - r->next == 2;
     if (of_ours) {
-        const char *nonce = r->lines.words[--r->lines.count]; // so the name is the last word
+        const char *nonce = r->lines.words[--r->lines.count]; // makes the name the last word
         if (!word_is_count(nonce, NONCE_MAX, &deed->nonce) || deed->nonce == 0) {
             return fail(r, "a nonce is 1 to 2^53 - 1, not \"%.64s\"", nonce);
         }
@@ -573,7 +575,7 @@ static const struct verb {
     const char *name, *usage;
     bool (*read)(struct reader *r, struct deed *deed);
     enum deed_type type;
-    unsigned wanted, unwanted; // states of its nodes
+    unsigned wanted, unwanted; // node states that are required and forbidden
     unsigned sets, clears;
 } verbs[] = {
     {"start", "start NAME...", read_nodes, DEED_START, 0, RUNNING, RUNNING, 0},
@@ -606,7 +608,7 @@ static const struct verb {
 
 enum { VERBS = sizeof verbs / sizeof *verbs };
 
-// The lowest of the states, in words.
+// Returns the name of the lowest state bit that is set.
 static const char *state_word(unsigned states)
 {
     return states & RUNNING   ? "running"
@@ -630,7 +632,7 @@ static bool change_states(struct reader *r, const struct verb *verb, const struc
     return true;
 }
 
-// The settings and nodes are complete, before the first line with a time.
+// Parses the time of a line. The first timed line also ends and validates the settings and nodes.
 static bool read_moment(struct reader *r)
 {
     int64_t at_ns = 0;

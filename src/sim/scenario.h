@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
-// A scenario: accidents that shall happen to a group, read from a file; actor-sim(1) tells the
-// language. A scenario that was read can be played: nothing in it is out of bounds or out of order.
+// A scenario: a script of faults, actions ("deeds") and expectations for a group. actor-sim(1)
+// describes the file format. Parsing validates all bounds and the order of actions, so every parsed
+// scenario can be run.
 #ifndef SIM_SCENARIO_H
 #define SIM_SCENARIO_H
 
@@ -11,11 +12,12 @@
 enum {
     SCENARIO_NODES = 64,
     SCENARIO_BYTES = 65536,
-    SCENARIO_CYCLES = 1000,     // the longest
-    SCENARIO_DELAY_CYCLES = 10, // the longest time under way
+    SCENARIO_CYCLES = 1000,     // maximum duration
+    SCENARIO_DELAY_CYCLES = 10, // maximum latency
     SCENARIO_SKEW_PPM = 10000,
 };
 
+// Action types. Each comment lists the fields of `struct deed` that the type uses.
 enum deed_type {
     DEED_START, // nodes
     DEED_KILL,
@@ -27,23 +29,23 @@ enum deed_type {
     DEED_LINK_DOWN,
     DEED_LINK_UP,
     DEED_SPLIT,
-    DEED_HEAL, // everybody
+    DEED_HEAL, // no arguments
     DEED_SET,  // nodes[0], value
     DEED_ENABLE,
     DEED_DISABLE,
     DEED_PARAM,         // nodes[0], params
     DEED_HEAR,          // message, value, params, nonce, text: the names, newest first
-    DEED_GIVE,          // nodes[0], value: the node that is the heir
+    DEED_GIVE,          // nodes[0], value: the successor
     DEED_AWAY,          // nodes[0], span_ns
     DEED_DRAINED,       // nodes
-    DEED_HINT_GONE,     // nodes, value: the node that it is about
-    DEED_HINT_HERE,     // the same
+    DEED_HINT_GONE,     // nodes: the recipients, value: the subject node
+    DEED_HINT_HERE,     // as DEED_HINT_GONE
     DEED_LATENCY,       // latency
-    DEED_DELAY,         // from nodes[0] to the others, latency.max_ns; below 0: lost
-    DEED_USUAL,         // the same, as for all others
-    DEED_EXPECT_TAGGED, // nodes, and nobody else; with `not`: none of them
+    DEED_DELAY,         // from nodes[0] to the other nodes, latency.max_ns; negative drops messages
+    DEED_USUAL,         // nodes as for DEED_DELAY; restores the normal latency
+    DEED_EXPECT_TAGGED, // exactly these nodes; with `not`: none of them
     DEED_EXPECT_RING,   // nodes[0], text: the names, newest first
-    DEED_EXPECT_EVENT,  // nodes[0], text: how its line begins
+    DEED_EXPECT_EVENT,  // nodes[0], text: prefix of the event's trace line
 };
 
 struct deed {
@@ -52,7 +54,7 @@ struct deed {
     int64_t at_ns;
     uint8_t nodes[SCENARIO_NODES];
     int count;
-    int value; // below 0: null; or another node
+    int value; // a node's value (negative for null), or a node number
     bool not ;
     enum message_type message;
     struct latency latency;
@@ -69,7 +71,7 @@ struct scenario {
     int64_t late_ns, lease_ns;
     struct hints hints;
     enum takeover takeover;
-    bool has_roster; // else nobody tells views
+    bool has_roster; // nodes publish views
     int64_t settle_ns, drain_ns;
     uint64_t seed;
     struct {
@@ -77,21 +79,21 @@ struct scenario {
         int value;
         bool enabled;
         struct wish wish;
-        int64_t cycle_ns; // that it is to use when it starts; 0: that of the settings
+        int64_t cycle_ns; // the node's initial cycle; 0 uses the scenario's setting
     } nodes[SCENARIO_NODES];
     int node_count;
     struct deed *deeds;
     int deed_count;
     int64_t until_ns;
-    char *text; // that the deeds borrow from
+    char *text; // owns the strings that the actions point to
     char why[256];
 };
 
-// 0, or -1 with a sentence in `why`. scenario_free() is due in both cases.
+// Return 0, or -1 with an error message in `why`. Call scenario_free() in both cases.
 int scenario_read(struct scenario *scenario, const char *bytes, size_t len);
 int scenario_read_file(struct scenario *scenario, const char *path);
 void scenario_free(struct scenario *scenario);
 
-bool deed_expects(const struct deed *deed); // rather than does
+bool deed_expects(const struct deed *deed); // true for an expectation, false for an action
 
 #endif

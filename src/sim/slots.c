@@ -6,8 +6,8 @@ void slots_end(struct slots *slots)
     slots->is_over = true;
 }
 
-// Returns how long after the last slot the next one begins at the earliest. A lone node speaks a
-// gap and two slacks before its cycle ends, which is more than two gaps in a long cycle (D1).
+// Returns the minimum time between the starts of two slots. A lone node sends its beacon a gap and
+// two slacks before its cycle ends, which exceeds two gaps in a long cycle (D1).
 static int64_t least_ns(const struct params *params)
 {
     int64_t gap_ns = params->gap_ns, lone_ns = gap_ns + 3 * params_slack_ns(params);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// Slots as an onlooker counts them, by beacons alone.
+// Counts slots as an outside observer would, from beacons alone.
 #ifndef SIM_SLOTS_H
 #define SIM_SLOTS_H
 
@@ -10,15 +10,16 @@
 
 struct slots {
     uint64_t count, beacons, collided;
-    int64_t begun_ns; // the present one, when count > 0
+    int64_t begun_ns; // start of the current slot; valid if count > 0
     bool is_collided;
-    bool is_over; // before its time
+    bool is_over; // the current slot ended early
 };
 
-// The holder has ended: whoever speaks next begins a slot.
+// Records that the leader has exited, so the next beacon starts a new slot.
 void slots_end(struct slots *slots);
 
-// A beacon is sent. True when it begins a slot: all others of one slot come long before the next.
+// Records a beacon. Returns true if the beacon starts a new slot. Colliding beacons of one slot
+// arrive long before the next slot is due.
 bool slots_beacon(struct slots *slots, const struct params *params, int64_t now_ns);
 
 #endif

@@ -14,7 +14,7 @@ struct trace {
     FILE *out;
     crypto_hash_sha256_state hash;
     uint64_t lines;
-    char kept[TRACE_KEPT][KEPT_BYTES]; // of a longer line its beginning
+    char kept[TRACE_KEPT][KEPT_BYTES]; // long lines are truncated
     char line[LINE_MAX_BYTES];
 };
 
@@ -32,7 +32,7 @@ void trace_free(struct trace *trace)
     release(trace);
 }
 
-// The time in seconds with six digits, by hand: every line has one.
+// Formats the time in seconds with six decimals. Avoids printf because every line has a time.
 static size_t put_time(char *to, int64_t now_ns)
 {
     uint64_t us = (uint64_t)now_ns / 1000;
@@ -148,7 +148,7 @@ void trace_news(struct trace *trace, const struct news *news)
     if (news->type == NEWS_EFFECT) {
         size_t used = put_head(trace->line, news->now_ns, who);
         end_line(trace, used + text_effect(trace->line + used, news->effect));
-    } else if (news->type != NEWS_TOLD) { // what it makes of that shows
+    } else if (news->type != NEWS_TOLD) { // only the node's reaction is traced
         char text[2 + TRACE_DEED_MAX] = "* ";
         trace_deed(trace->world, news, text + 2);
         trace_say(trace, news->now_ns, who, text);

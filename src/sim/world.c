@@ -9,42 +9,42 @@
 #include <stdio.h>
 #include <string.h>
 
-// Lives count from 1.
+// Incarnations count from 1, so these values are free to mark queue entries of the network itself.
 #define LIFE_OF_CHECKS 0u
 #define LIFE_OF_BROKER UINT32_MAX
 
 struct member {
     char name[NAME_MAX_BYTES + 1];
     uint64_t nonce;
-    bool *told; // H1: by node: it was told last that this one is there
+    bool *told; // H1: by peer: the peer's last notification said that this node is present
     int told_room;
-    bool dropped;          // H1: the channel has given it up, and it will find its link down
+    bool dropped;          // H1: timed out by the network; the node will find its link down
     void *memory;          // of the engine
-    struct engine *engine; // NULL: not running
+    struct engine *engine; // NULL while not running
     uint8_t value[2];
     struct wish wish;
-    struct params params; // at its next start
+    struct params params; // used at the next start
     bool has_index;
-    uint64_t works; // S4: how many indices it has lost
+    uint64_t works; // S4: number of indexes that the node has lost
     bool enabled, frozen, cut, deaf, up;
     int island, part;
     int skew_ppm;
-    uint32_t life;           // what was on its way to an earlier one is lost
-    int64_t timer_ns;        // of the queue's earliest timer for this life; NEVER: none
-    struct packet **waiting; // while frozen
+    uint32_t life;           // incarnation; packets for an earlier incarnation are dropped
+    int64_t timer_ns;        // earliest queued timer of this incarnation, or NEVER
+    struct packet **waiting; // packets that arrived while frozen
     size_t waiting_count, waiting_room;
 };
 
 struct world {
     struct world_config config;
-    struct chance chance, view_chance; // of views: what else happens is the same without them
+    struct chance chance, view_chance; // separate, so that views do not alter the rest of a run
     struct queue queue;
     int64_t now_ns;
     struct member *nodes;
     int count, room;
     uint64_t deliveries;
-    int64_t broker_free_ns; // when it has passed on all that it has
-    struct effects effects; // of the last step; too large for a stack that is deep
+    int64_t broker_free_ns; // when the broker's queue will be empty
+    struct effects effects; // of the last step; too large for a deep call stack
 };
 
 static void tell(struct world *w, enum news_type type, int node, const struct effect *effect)
@@ -63,12 +63,12 @@ static int64_t local_ns(const struct member *member, int64_t world_ns)
            world_ns % 1000000 * member->skew_ppm / 1000000;
 }
 
-// The first moment at which the node's clock shows at least `wanted_ns`.
+// Returns the earliest world time at which the node's clock shows at least `wanted_ns`.
 static int64_t world_ns(const struct member *member, int64_t wanted_ns)
 {
     int64_t at_ns = wanted_ns;
     for (int i = 0; i < 3; i++) {
-        at_ns += wanted_ns - local_ns(member, at_ns); // to a nanosecond or two
+        at_ns += wanted_ns - local_ns(member, at_ns); // converges to within 1 or 2 ns
     }
     while (local_ns(member, at_ns) >= wanted_ns) {
         at_ns--;
@@ -97,7 +97,8 @@ static int64_t draw_latency(struct world *w, struct chance *chance, int from, in
     }
     int64_t span_ns = latency->max_ns - latency->min_ns;
     if (latency->tailed) {
-        // Halved again and again: half of all within 1/16 of the span, one in 16 beyond a half.
+        // Halves the span 0 to 4 times: most latencies are short, and about one in ten exceeds half
+        // the span.
         span_ns >>= (int)chance_below(chance, 5);
     }
     return latency->min_ns + chance_between(chance, 0, span_ns);
@@ -140,8 +141,8 @@ static void pass_on(struct world *w, int from, int island, struct packet *packet
     }
 }
 
-// Returns how long a message waits in the broker, and is passed on. What it need only confirm costs
-// it next to nothing.
+// Returns a packet's delay in the broker: queueing plus service time. A packet that is only
+// acknowledged, not forwarded, takes no service time.
 static int64_t queue_at_broker(struct world *w, bool is_for_all)
 {
     int64_t from_ns = w->broker_free_ns > w->now_ns ? w->broker_free_ns : w->now_ns;
@@ -149,7 +150,7 @@ static int64_t queue_at_broker(struct world *w, bool is_for_all)
     return w->broker_free_ns - w->now_ns;
 }
 
-// A broker passes on what it has in the order in which it came, and confirms it then.
+// The broker forwards packets in FIFO order and acknowledges each packet when forwarding it.
 static void give_to_broker(struct world *w, int from, struct packet *packet)
 {
     packet_send_at(packet, local_ns(&w->nodes[from], w->now_ns));
@@ -184,7 +185,7 @@ static void arm(struct world *w, int index)
         at_ns += chance_between(&w->chance, 0, w->config.late_ns);
     }
     if (at_ns >= member->timer_ns) {
-        return; // when the earlier one has come, this one is armed
+        return; // rearmed when the earlier timer fires
     }
     member->timer_ns = at_ns;
     queue_put(&w->queue,
@@ -201,7 +202,8 @@ static void tell_proof(struct world *w, int index, int64_t sent_ns)
     }
 }
 
-// Confirms packets at once, where no broker is slow: the round trip is short beside a lease.
+// Without a slow broker, packets are acknowledged at once, because a round trip is short compared
+// with the lease.
 static void prove(struct world *w, int index, bool is_asked)
 {
     if (w->config.broker_ns == 0) {
@@ -213,7 +215,7 @@ static void prove(struct world *w, int index, bool is_asked)
     }
 }
 
-// S4: the program of one that has lost its index stops.
+// S4: starts draining the application of a node that has lost its index.
 static void stop_work(struct world *w, int index)
 {
     struct member *member = &w->nodes[index];
@@ -282,7 +284,7 @@ static void step(struct world *w, int index, struct input input)
     arm(w, index);
 }
 
-// --- Hints (H1) ----------------------------------------------------------------------------------
+// --- Presence notifications (H1) -----------------------------------------------------------------
 
 static bool has_hints(const struct world *w)
 {
@@ -336,7 +338,8 @@ static bool is_connected(const struct member *member)
     return member->engine != NULL && member->up && !member->dropped;
 }
 
-// Tells of one node what has changed, and, to it, of the others; a fresh link knows nothing.
+// Notifies the peers of a change in one node's presence, and notifies that node of its peers. A new
+// link starts without any presence information.
 static void hint_changes(struct world *w, int index)
 {
     const struct member *member = &w->nodes[index];
@@ -361,7 +364,7 @@ static void hint_changes(struct world *w, int index)
     }
 }
 
-// A broker that takes its time tells first who is there, and then that the link is up.
+// A slow broker delivers the presence of the peers before the link comes up.
 static void find_link_up(struct world *w, int index)
 {
     if (w->config.broker_ns == 0) {
@@ -377,7 +380,7 @@ static void find_link_up(struct world *w, int index)
                                         .life = w->nodes[index].life});
 }
 
-// Silence is noticed later, and not at all where there are no hints.
+// Schedules the detection of a silent node. Without presence notifications there is no detection.
 static void look_later(struct world *w, int index)
 {
     if (has_hints(w)) {
@@ -387,7 +390,7 @@ static void look_later(struct world *w, int index)
     }
 }
 
-// The channel looks whether a node is still silent, or where it has moved to.
+// Checks whether a node is still silent or has changed partition, and notifies its peers.
 static void look(struct world *w, int index)
 {
     struct member *member = &w->nodes[index];
@@ -397,7 +400,7 @@ static void look(struct world *w, int index)
     hint_changes(w, index);
 }
 
-// Lets a node find that the channel has given it up meanwhile: it comes again.
+// If the network timed the node out meanwhile, the node now loses its link and reconnects.
 static void find_dropped(struct world *w, int index)
 {
     struct member *member = &w->nodes[index];
@@ -416,7 +419,7 @@ static int find_node(const struct world *w, struct name name)
     return index;
 }
 
-// Lets the node read a message or a hint.
+// Passes a message or a presence notification to the node.
 static void read_packet(struct world *w, int index, const struct packet *packet)
 {
     const struct input input = packet_input(packet);
@@ -583,9 +586,9 @@ void world_freeze(struct world *w, int index)
     look_later(w, index);
 }
 
-// Messages that waited are there at once. Chance decides whether they or the timer are seen first.
-// A2: the pump reads before a timer acts. That a timer may be first all the same shows what J4 is
-// for.
+// Returns whether the node was frozen past its deadline by more than the slack. On a thaw, queued
+// messages normally precede the timer (A2). After such an oversleep the order is random, so that a
+// timer that fires first exercises J4.
 static bool has_slept(const struct world *w, const struct member *member)
 {
     int64_t due_ns = engine_deadline_ns(member->engine);
@@ -638,7 +641,7 @@ void world_part(struct world *w, int index, int part)
 void world_link(struct world *w, int index, bool up)
 {
     struct member *member = &w->nodes[index];
-    begin_life(member); // nothing is kept for it meanwhile
+    begin_life(member); // packets in flight to the node are lost
     member->up = up;
     member->dropped = false;
     tell(w, up ? NEWS_LINK_UP : NEWS_LINK_DOWN, index, NULL);
@@ -712,7 +715,7 @@ void world_inject(struct world *w, const struct message *message)
     broadcast(w, -1, 0, message);
 }
 
-// --- What happens ------------------------------------------------------------------------------
+// --- Event loop ----------------------------------------------------------------------------------
 
 static void keep_waiting(struct member *member, struct packet *packet)
 {
@@ -723,7 +726,8 @@ static void keep_waiting(struct member *member, struct packet *packet)
     member->waiting[member->waiting_count++] = packet_take(packet);
 }
 
-// A program that has an index again, or is frozen, does not say so.
+// The report is dropped if the application is frozen, has an index again, or has started a newer
+// drain.
 static void say_drained(struct world *w, int index, uint64_t works)
 {
     const struct member *member = &w->nodes[index];
@@ -749,16 +753,16 @@ static void run_timer(struct world *w, int index)
     struct member *member = &w->nodes[index];
     member->timer_ns = NEVER;
     if (member->frozen) {
-        return; // its thaw runs it
+        return; // world_thaw() runs the timer
     }
     if (engine_deadline_ns(member->engine) > local_ns(member, w->now_ns)) {
-        arm(w, index); // put off meanwhile
+        arm(w, index); // the deadline was postponed
         return;
     }
     step(w, index, (struct input){.type = INPUT_TIMER});
 }
 
-// A node that is frozen, or has begun anew, does not read what is confirmed.
+// A frozen or stopped node does not receive the acknowledgement.
 static void run_broker(struct world *w, int from, struct packet *packet)
 {
     const struct member *member = &w->nodes[from];
@@ -803,7 +807,7 @@ void world_run(struct world *w, int64_t until_ns)
     w->now_ns = until_ns;
 }
 
-// --- What can be seen --------------------------------------------------------------------------
+// --- Queries -------------------------------------------------------------------------------------
 
 int64_t world_now_ns(const struct world *w)
 {
