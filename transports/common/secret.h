@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// Passwords that stand in a file, so that they can be changed while a transport runs.
+// Reads passwords from files, so that a password can change while a transport runs.
 #ifndef TRANSPORTS_COMMON_SECRET_H
 #define TRANSPORTS_COMMON_SECRET_H
 
