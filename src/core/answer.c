@@ -34,8 +34,9 @@ void answer_newcomer(struct engine *e, int place)
     if (e->answer.at_ns != NEVER) {
         return;
     }
-    // A hist from before the newcomer listened does not help it; but a storm of inits gets one hist
-    // a gap. The head counts its own hists only: another's may have been under way before as well.
+    // A hist sent before the newcomer began to listen does not help the newcomer, but a storm of
+    // `init` messages gets only one hist per gap. The head counts only its own hists, because
+    // another node's hist may also have been in flight before the newcomer listened.
     int64_t at_ns = e->now_ns + stagger_ns(e, place);
     int64_t hist_ns =
         head_is_me(e) ? e->answer.sent_ns : nodes_get(&e->nodes, e->turn.ring.ids[0])->hist_ns;
@@ -69,14 +70,14 @@ void answer_due(struct engine *e, struct effects *fx)
         return;
     }
     if (!is_ready(e)) {
-        answer_drop(e); // not any longer
+        answer_drop(e);
         return;
     }
     if (e->answer.old) {
         send_hist(e, &e->answer.ring, stored_value(&e->answer.value), fx);
     } else {
         if (e->say.introduce) {
-            say_vers(e, fx); // M1: who answers a newcomer says who it is
+            say_vers(e, fx); // M1: introduce this node to the newcomer first
         }
         send_hist(e, &e->turn.ring, head_value(e), fx);
     }
@@ -91,7 +92,8 @@ void answer_heard(struct engine *e, const struct message *m)
     }
     nodes_get(&e->nodes, head)->hist_ns = e->now_ns;
     const struct ring *mine = e->answer.old ? &e->answer.ring : &e->turn.ring;
-    // Another's hist may have been under way before the newcomer listened; this node's is not.
+    // The head still answers a newcomer: the other hist may have been sent before the newcomer
+    // listened.
     bool keeps = !e->answer.old && head_is_me(e);
     if (e->answer.at_ns != NEVER && ring_at(mine, 0) == head && !keeps) {
         answer_drop(e);

@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: MIT
 #include "delay.h"
 
-// D1, in thousandths of a gap. The second candidate is silent for certain only if it waits two
-// latencies longer than the first, since each one's clock starts when it heard the last beacon.
+// D1: offsets from the end of the cycle, in thousandths of a gap. Each node starts its timer when
+// it receives the last beacon, so the second candidate must wait two latencies longer than the
+// first to rule out a collision.
 static const int in_line[] = {0, 1500, 2000, 2250, 2350};
-// A Python node on the ring speaks between 7/8 and 1.
+// A Python node on the ring sends at an offset between 7/8 gap and 1 gap.
 static const int in_mixed_line[] = {0, 2000, 2200, 2300, 2350};
 
 enum {
@@ -13,10 +14,11 @@ enum {
     LAST_RESORT = 2400,
     LAST_RESORT_SPREAD = 200,
     AGAIN = 2700,
-    // Between the latest beacon of place 0 and the earliest of place 1, each off by a latency.
+    // Between the latest beacon of position 0 and the earliest of position 1, allowing one latency
+    // for each.
     SILENCE = 250,
     SILENCE_OF_PYTHON = 1000,
-    NOT_READY = 4600, // two latencies behind the last resort
+    NOT_READY = 4600, // two latencies after the fallback delay
 };
 
 static int64_t after_cycle(const struct params *params, int64_t thousandths)

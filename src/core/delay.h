@@ -1,34 +1,35 @@
 // SPDX-License-Identifier: MIT
-// How long a node waits after a beacon before it speaks (D1): the table, as pure functions. Each
-// returns the time from the last beacon on.
+// The delay table of D1, as pure functions. Each function returns how long a node waits before it
+// sends its own beacon, in nanoseconds from the last beacon.
 #ifndef CORE_DELAY_H
 #define CORE_DELAY_H
 
 #include "params.h"
 
 struct delay_line {
-    uint32_t place;      // in the line, from 0
-    bool willing;        // after one of ours, which ends its tag before the cycle does
-    bool python_in_line; // a Python node is on the ring or expected: keep clear of its times
+    uint32_t place;      // position in the election order, from 0
+    bool willing;        // the head is an actord node, whose tag ends before the cycle does
+    bool python_in_line; // a Python node is on the ring or expected: avoid its send times
 };
 
-// A node that stands in the line.
+// Delay of a node that has a position in the election order.
 int64_t delay_in_line(const struct params *params, const struct delay_line *line);
 
-// Anyone else, as the last resort; `spread` is evenly spread bits. One cycle more while two or more
-// of the ring are believed alive.
+// Fallback delay of all other nodes. `spread` is a uniformly distributed number that supplies
+// jitter. `ring_lives`, set while two or more ring members are believed alive, adds one cycle.
 int64_t delay_last_resort(const struct params *params, uint64_t spread, bool ring_lives);
 
-// The node that sent the last beacon, when nobody took over.
+// Delay of the last beacon's sender, for the case that no other node takes over.
 int64_t delay_again(const struct params *params);
 
-// The node that sent the last beacon, when it was alone: early enough that the new turn stands
+// Delay of the last beacon's sender when it is alone: short enough that the new turn takes effect
 // before the old tag ends (D2).
 int64_t delay_renewal(const struct params *params);
 
-// A node that is not ready, of the delay that it would have: behind all that are.
+// Extends `delay_ns` for a node that is not ready, so that all ready nodes send first.
 int64_t delay_not_ready(const struct params *params, int64_t delay_ns);
 
-int64_t delay_silence(const struct params *params, bool head_is_ours); // nobody was at place 0
+// Delay after which the node at position 0 counts as having missed its turn (E1).
+int64_t delay_silence(const struct params *params, bool head_is_ours);
 
 #endif

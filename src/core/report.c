@@ -6,7 +6,8 @@
 
 #include <string.h>
 
-// Most recover events in one gap: a flood of strangers is not reported one by one.
+// Limit on `recover` events per gap, so that a flood of unknown nodes does not flood the
+// application.
 enum { RECOVERS_MAX = 8 };
 
 void report_init(struct engine *e)
@@ -14,7 +15,7 @@ void report_init(struct engine *e)
     e->told.recover_ns = LONG_AGO_NS;
 }
 
-// I5: a collision may be decided one way and then back.
+// I5: a collision may be decided one way and then reversed, which would repeat the event.
 static bool slot_is_told(struct engine *e)
 {
     uint64_t hash = hash_mix(e->turn.slot);
@@ -39,7 +40,7 @@ void report_slot(struct engine *e, bool is_led, struct effects *fx)
     event->members = e->nodes.count;
 }
 
-// While this node has no value: those that could tell it more.
+// Reports the ready nodes on the ring, from which an application without a value can fetch data.
 static void report_good_nodes(struct engine *e, struct effects *fx)
 {
     struct ring good = {0};
@@ -48,7 +49,7 @@ static void report_good_nodes(struct engine *e, struct effects *fx)
         const struct node *node = nodes_get(&e->nodes, e->turn.ring.ids[i]);
         if (node->ready == READY_YES) {
             good.ids[good.count++] = e->turn.ring.ids[i];
-            hash += hash_mix(node->hash); // in whatever order
+            hash += hash_mix(node->hash); // independent of the order
         }
     }
     if (good.count > 0 && hash != e->told.good_nodes) {

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// Events about turns, each reported no more than once: slots (I5), good nodes, islands that meet.
+// Emits events about turns, without duplicates: slots (I5), good nodes and healed partitions.
 #ifndef CORE_REPORT_H
 #define CORE_REPORT_H
 
@@ -7,14 +7,16 @@
 
 void report_init(struct engine *e);
 
-// The present turn stands: `slot`, unless the same slot and ring were reported last.
+// Emits `slot` when the current turn takes effect, unless the last event had the same slot and
+// ring.
 void report_slot(struct engine *e, bool is_led, struct effects *fx);
 
-// Another's turn stands: `ping` and `slot`, and `good-node` when this node has no value.
+// Emits `ping` and `slot` when another node's turn takes effect, and `good-node` if this node has
+// no value.
 void report_turn_of_other(struct engine *e, struct effects *fx);
 
-// `recover`: two islands have met, whose rings were `mine` and the one of message m. Returns
-// whether it is reported: at most 8 times in one gap.
+// Emits `recover` for a healed partition whose rings were `mine` and the history of `m`. Returns
+// false if the rate limit of 8 events per gap suppressed the event.
 bool report_recover(struct engine *e, const struct message *m, const struct ring *mine,
                     bool is_replaced, struct effects *fx);
 

@@ -14,8 +14,8 @@
 #include "turn.h"
 #include "wait.h"
 
-// A beacon names this many, however small `splits` is: with fewer, a node that missed one cannot
-// see how it follows (F3).
+// Lower bound on `splits`. With fewer names, a node that missed a beacon could not connect the next
+// one to its ring (F3).
 enum { BEACON_NAMES_MIN = 4 };
 
 void speak_init(struct engine *e)
@@ -52,8 +52,8 @@ void speak_plan(struct engine *e)
     e->own.due_ns = later(due_ns, e->now_ns);
 }
 
-// D2: nobody who might lead has been heard of for a while. What a Python node is up to is not
-// known.
+// D2: whether no other node that could lead has been seen recently. Python nodes count as able to
+// lead, because their readiness is unknown.
 static bool leads_alone(const struct engine *e)
 {
     int64_t since_ns = e->now_ns - 2 * cycle_max_ns(e);
@@ -61,7 +61,9 @@ static bool leads_alone(const struct engine *e)
         const struct node *node = nodes_get(&e->nodes, id);
         bool counts =
             id != SELF && !is_out_of_turns(node) && (!node->ours || node->ready != READY_NO);
-        if (counts && node->seen_ns > since_ns) { // in no order: some are kept though old (H4)
+        // The list is not strictly sorted by time: old nodes that cannot be evicted are requeued
+        // (H4).
+        if (counts && node->seen_ns > since_ns) {
             return false;
         }
     }
@@ -84,21 +86,21 @@ static void send_beacon(struct engine *e, struct effects *fx)
     e->own.alone = leads_alone(e);
 }
 
-// W2: the head is held to have gone, or it could not lead any longer.
+// W2: whether this beacon cuts the head's turn short, because the head is considered gone or can no
+// longer lead.
 static bool is_before_time(const struct engine *e)
 {
     int64_t next_ns = e->turn.head.heard_ns + e->params.cycle_ns - e->params.gap_ns;
     return e->turn.ring.count > 0 && !head_is_me(e) && e->now_ns < next_ns;
 }
 
-// My turn.
 static void take_turn(struct engine *e, struct effects *fx)
 {
     setup_spoke(e);
     if (is_before_time(e)) {
         say_follows(e, fx);
     } else if (e->say.introduce) {
-        say_vers(e, fx); // first, so that they know by whom the turn is
+        say_vers(e, fx); // first, so that receivers know the beacon's sender
     }
     bool may_inherit = handover_may_inherit(e), is_heir = e->handover.heir == SELF;
     turn_own(e, fx);
@@ -112,7 +114,7 @@ static void take_turn(struct engine *e, struct effects *fx)
     roster_spoke(e, fx);
 }
 
-// An effect of this step may borrow the value of the present turn, which mine would overwrite.
+// Whether an effect of this step borrows the head's value, which a new turn would overwrite.
 static bool is_quoted(const struct engine *e, const struct effects *fx)
 {
     const uint8_t *value = e->turn.head.value.cbor;
@@ -128,7 +130,8 @@ static bool is_quoted(const struct engine *e, const struct effects *fx)
 
 void speak_due(struct engine *e, struct effects *fx)
 {
-    if (e->now_ns >= e->own.due_ns && !is_quoted(e, fx)) { // else in the next step, at once
+    // If the head's value is borrowed, the beacon goes out in an immediate next step.
+    if (e->now_ns >= e->own.due_ns && !is_quoted(e, fx)) {
         take_turn(e, fx);
         speak_plan(e);
     }

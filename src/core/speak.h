@@ -1,13 +1,19 @@
 // SPDX-License-Identifier: MIT
-// This node's own turns: when it speaks, if nothing is heard before (D1 to W1, H2), and its beacon.
+// Schedules and sends this node's beacons (D1, D2, W1, H2).
 #ifndef CORE_SPEAK_H
 #define CORE_SPEAK_H
 
 #include "state.h"
 
 void speak_init(struct engine *e);
-void speak_plan(struct engine *e);                    // anew, in every step
-void speak_due(struct engine *e, struct effects *fx); // a timer: its beacon, when its time has come
-void speak_not(struct engine *e);                     // before it is planned again
+
+// Recomputes the time of the next beacon; called in every step.
+void speak_plan(struct engine *e);
+
+// Sends the beacon if it is due.
+void speak_due(struct engine *e, struct effects *fx);
+
+// Cancels the beacon until the next speak_plan().
+void speak_not(struct engine *e);
 
 #endif

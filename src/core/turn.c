@@ -28,10 +28,10 @@ static uint32_t ring_size(const struct engine *e)
     return (uint32_t)params_ring_size(&e->params);
 }
 
-// --- What a turn does ----------------------------------------------------------------------------
+// --- Updating the ring ---------------------------------------------------------------------------
 
-// Makes all its names known, before the history becomes a ring. A new name may take the id of
-// another name of the history: then all are looked up again.
+// Adds the history's names to the node table before the history becomes a ring. Adding a name may
+// evict another name of the history and reuse its id, so all names are then looked up again.
 static void intern_history(struct engine *e, struct heard *h)
 {
     bool has_new = ring_find(&h->history, NODE_UNKNOWN) >= 0;
@@ -54,14 +54,14 @@ static void move_to_front(struct engine *e, node_id id)
     ring_turn(&e->turn.ring, id, ring_size(e));
 }
 
-// F2: the head's turn counts for nothing.
+// F2: undoes the head's turn, which has lost a collision.
 static void take_back_turn(struct engine *e)
 {
     e->turn.ring = e->turn.before;
     line_take_back_entry(e);
 }
 
-// A new turn, or another node's in the present one.
+// Without `is_new`, the new head replaces the loser of a collision in the current slot.
 static void start_turn(struct engine *e, bool is_new, struct effects *fx)
 {
     e->turn.head.follower = NODE_ABSENT;
@@ -91,7 +91,7 @@ static void hear_head(struct engine *e, const struct message *m)
     e->turn.stands_ns = e->now_ns + e->params.gap_ns;
 }
 
-// The history becomes the ring, filled up from the one that was.
+// Adopts the history as the ring, padded with nodes from the previous ring.
 static void take_history(struct engine *e, const struct heard *h)
 {
     struct ring rest = e->turn.ring;
@@ -104,8 +104,9 @@ static void take_history(struct engine *e, const struct heard *h)
            e->turn.before.count * sizeof *e->turn.before.ids);
 }
 
-// F3: the message's history goes before what this node knows. If it has my head, all before that
-// one have had turns, oldest first; if it names nobody, its sender alone has.
+// F3: the message's history overrides local knowledge. If the history contains the local head, the
+// newer entries are replayed as turns, oldest first. A history of only the sender counts as one
+// turn.
 static void follow_history(struct engine *e, struct heard *h, bool is_new, struct effects *fx)
 {
     int depth = ring_find(&h->history, ring_at(&e->turn.ring, 0));
@@ -124,7 +125,7 @@ static void follow_history(struct engine *e, struct heard *h, bool is_new, struc
     start_turn(e, is_new, fx);
 }
 
-// Takes the sender's ring, whatever this node knows.
+// Replaces the ring with the sender's, discarding the local ring.
 static void take_ring(struct engine *e, struct heard *h, struct effects *fx)
 {
     intern_history(e, h);
@@ -134,7 +135,8 @@ static void take_ring(struct engine *e, struct heard *h, struct effects *fx)
     start_turn(e, true, fx);
 }
 
-// F6: what the next beacon of its sender is judged by. A copy within a gap changes nothing.
+// F6: records the data for judging the sender's next beacon. A duplicate within a gap changes
+// nothing.
 static void note_beacon(struct engine *e, const struct heard *h, const struct verdict *verdict)
 {
     struct node *node = nodes_get(&e->nodes, h->sender);
@@ -150,7 +152,7 @@ void turn_take_ring(struct engine *e, const struct message *m, struct effects *f
     struct heard h;
     read_history(e, m, &h);
     if (!h.by_beacon) {
-        line_self_came(e, e->turn.slot + 1); // in the middle of a turn nobody can be expecting me
+        line_self_came(e, e->turn.slot + 1); // no node can expect this one yet in mid-turn
     }
     take_ring(e, &h, fx);
     if (h.by_beacon) {
@@ -175,7 +177,7 @@ void turn_own_sent(struct engine *e)
     e->turn.head.lone = e->own.last.lone;
 }
 
-// --- What is done about a verdict ----------------------------------------------------------------
+// --- Applying a verdict --------------------------------------------------------------------------
 
 static const enum note notes[] = {
     [FINDING_COPY] = NOTE_COPY,
@@ -191,7 +193,7 @@ static const enum note notes[] = {
 
 static void take_copy(struct engine *e, const struct heard *h, struct effects *fx)
 {
-    bool is_first = !e->turn.head.by_beacon; // a hist overtook it
+    bool is_first = !e->turn.head.by_beacon; // a hist overtook the beacon
     e->turn.head.heard_ns = e->now_ns;
     e->turn.head.by_beacon = true;
     if (is_first) {
@@ -201,7 +203,7 @@ static void take_copy(struct engine *e, const struct heard *h, struct effects *f
     e->turn.head.contents = contents_of(h->m);
 }
 
-// F4. The head stays in front; what its history tells besides is what this node knows.
+// F4: the head takes another turn. The rest of its history is already known here.
 static void go_on(struct engine *e, const struct heard *h, struct effects *fx)
 {
     move_to_front(e, h->sender);
@@ -210,7 +212,7 @@ static void go_on(struct engine *e, const struct heard *h, struct effects *fx)
     start_turn(e, true, fx);
 }
 
-// F6: as a head it counts as gone.
+// F6: a send-only head counts as gone.
 static void find_deaf(struct engine *e, node_id id, struct effects *fx)
 {
     presence_deaf(e, id, fx);
@@ -228,7 +230,7 @@ static void find_hearing(struct engine *e, node_id id, struct effects *fx)
     }
 }
 
-// Y1.
+// Y1: ends this node's tag or turn as the verdict requires.
 static void give_way(struct engine *e, const struct heard *h, const struct verdict *verdict,
                      struct effects *fx)
 {
@@ -247,8 +249,8 @@ static void give_way(struct engine *e, const struct heard *h, const struct verdi
     }
 }
 
-// F3: two islands have met. Both sides may report it; those of the side whose head does not stand
-// tell the other one of their ring.
+// F3: a partition has healed. Both sides may report the event. The side whose head was replaced
+// sends its old ring to the other side.
 static void report_meeting(struct engine *e, const struct heard *h, const struct ring *mine,
                            const struct stored_value *value, struct effects *fx)
 {
@@ -347,7 +349,7 @@ void turn_heard(struct engine *e, const struct message *m, struct effects *fx)
     wait_heard(e, &h);
 }
 
-// --- Other ---------------------------------------------------------------------------------------
+// --- Other inputs --------------------------------------------------------------------------------
 
 void turn_begins_anew(struct engine *e, node_id id, struct effects *fx)
 {
@@ -356,7 +358,8 @@ void turn_begins_anew(struct engine *e, node_id id, struct effects *fx)
     nodes_get(&e->nodes, id)->is_before_time = false;
 }
 
-// A node that takes no turns any longer shows by none that it hears; nor can it lead beside others.
+// A send-only node that has stopped taking turns cannot show by a beacon that it receives again. It
+// cannot become a second leader either, so its state is cleared.
 void turn_word_heard(struct engine *e, node_id id, struct effects *fx)
 {
     if (e->now_ns - nodes_get(&e->nodes, id)->deaf_ns > cycle_max_ns(e)) {

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// The ring and its head: what a turn of another, or of this node, does to them (F1 to F6).
+// Updates the ring and its head for each turn, whether this node's or another's (F1 to F6).
 #ifndef CORE_TURN_H
 #define CORE_TURN_H
 
@@ -7,21 +7,35 @@
 
 void turn_init(struct engine *e);
 
-// A beacon or hist of another. There must be a ring.
+// Handles another node's beacon or hist. The ring must not be empty.
 void turn_heard(struct engine *e, const struct message *m, struct effects *fx);
 
-// J1: the history of the first beacon or hist that is heard becomes the ring.
+// J1: adopts the history of the first received beacon or hist as the ring.
 void turn_take_ring(struct engine *e, const struct message *m, struct effects *fx);
 
-void turn_own(struct engine *e, struct effects *fx); // this node is about to speak
-void turn_own_sent(struct engine *e);                // its beacon has been sent, as e->own has it
-void turn_came(struct engine *e);                    // J1: what was known of turns is over
-// F6: a node that is known has said `init`, or anything else but a beacon or hist.
+// Starts this node's turn; call before sending the beacon.
+void turn_own(struct engine *e, struct effects *fx);
+
+// Call after the beacon has been sent and recorded in e->own.
+void turn_own_sent(struct engine *e);
+
+// J1: discards the ring when this node joins.
+void turn_came(struct engine *e);
+
+// F6: call for a known node's `init` and `vers`, respectively. Either may clear the node's
+// send-only state.
 void turn_begins_anew(struct engine *e, node_id id, struct effects *fx);
 void turn_word_heard(struct engine *e, node_id id, struct effects *fx);
-void turn_followed(struct engine *e, const struct message *m); // W2, in its `vers`
-void turn_fit_ring(struct engine *e);                          // V1: `nodes` may have become less
+
+// W2: records the sender of a `vers` whose `follows` names the head.
+void turn_followed(struct engine *e, const struct message *m);
+
+// V1: truncates the ring if `nodes` has shrunk.
+void turn_fit_ring(struct engine *e);
+
 void turn_drop_timer(struct engine *e);
-void turn_stands(struct engine *e, struct effects *fx); // a timer: another's turn stands
+
+// Reports another node's turn once its pending gap is over.
+void turn_stands(struct engine *e, struct effects *fx);
 
 #endif

@@ -28,7 +28,7 @@ static int64_t since_head_ns(const struct engine *e)
 
 struct beacon {
     struct value value;
-    bool lone; // it names nobody but its sender
+    bool lone; // the beacon names only its sender
     struct name sender;
 };
 
@@ -37,7 +37,7 @@ static struct beacon beacon_of(const struct message *m)
     return (struct beacon){m->value, m->history.count == 1, m->history.names[0]};
 }
 
-// Positive: a is better. Nothing but the two beacons is looked at, so that all who hear both agree.
+// Returns >0 if a is better. The result depends only on the two beacons, so all receivers agree.
 static int compare_beacons(const struct beacon *a, const struct beacon *b)
 {
     bool has_value = !value_is_null(a->value);
@@ -51,9 +51,9 @@ static int compare_beacons(const struct beacon *a, const struct beacon *b)
     return order != 0 ? order : name_compare(b->sender, a->sender);
 }
 
-// Whether a beacon is heard so soon after another that neither sender had heard the other when it
-// spoke. One that names the other's sender has followed it: in the time of the next turn, or
-// before, and then it has said so (W2; nodes of older rules do not).
+// Whether a beacon collides with an earlier one: it arrives so soon that neither sender had
+// received the other's beacon. A beacon that names the earlier sender is no collision if it comes
+// on schedule, or early and announced (W2; nodes with older rules do not announce).
 static bool has_crossed(const struct engine *e, const struct heard *h, int64_t since_ns,
                         bool names_sender, int64_t next_ns)
 {
@@ -62,22 +62,22 @@ static bool has_crossed(const struct engine *e, const struct heard *h, int64_t s
     return since_ns < crossing_ns(e) && !has_followed;
 }
 
-// X1: The head has followed a Python node, which speaks again when it has read the head's beacon.
-// That node held another to be the head, and will not give way.
+// X1: whether the head's predecessor is a Python node that sends again after it has received the
+// head's beacon. That node has chosen a different head and will not yield.
 static bool has_refused_head(const struct engine *e, const struct heard *h)
 {
     return !nodes_get(&e->nodes, h->sender)->ours && h->sender == ring_at(&e->turn.ring, 1) &&
            h->history.count > 1 && since_head_ns(e) >= e->params.gap_ns;
 }
 
-// X1: A Python node begins without listening, and the others of its kind compare its beacon by
-// value and name alone. So do we, else there would be two heads.
+// X1: a Python node starts without listening, and other Python nodes compare its beacon by value
+// and name only. actord nodes must do the same, or there would be two heads.
 static bool is_lone_python(const struct engine *e, const struct heard *h)
 {
     return !nodes_get(&e->nodes, h->sender)->ours && h->history.count == 1;
 }
 
-// Whether that beacon is better than what is heard.
+// Whether `beacon` is better than the received message.
 static bool is_better(const struct engine *e, struct beacon beacon, const struct heard *h)
 {
     struct beacon other = beacon_of(h->m);
@@ -85,9 +85,9 @@ static bool is_better(const struct engine *e, struct beacon beacon, const struct
     return compare_beacons(&beacon, &other) > 0;
 }
 
-// --- Y1: whether this node gives its turn up -----------------------------------------------------
+// --- Y1: whether this node yields its turn -------------------------------------------------------
 
-// F2: they have crossed, and this node's is the better one.
+// F2: whether the beacons collided and this node's beacon wins.
 static bool beats_other(const struct engine *e, const struct sent *sent, const struct heard *h)
 {
     struct beacon mine = {stored_value(&sent->value), sent->lone, e->config.name};
@@ -96,8 +96,8 @@ static bool beats_other(const struct engine *e, const struct sent *sent, const s
     return is_judged && !has_refused_head(e, h) && is_better(e, mine, h);
 }
 
-// A renewal is judged by both beacons: the new turn by the new one, the tag by both. A tag that was
-// inherited (H2) has no beacon of this node, and ends with any other's.
+// During a renewal, the new turn is judged by the new beacon, and the tag by both beacons. An
+// inherited tag (H2) has no beacon of its own, so any other node's beacon ends it.
 static void judge_hold(const struct engine *e, const struct heard *h, struct verdict *verdict)
 {
     bool is_pending = hold_is_pending(e), is_tagged = holds_tag(e);
@@ -116,7 +116,7 @@ static void judge_hold(const struct engine *e, const struct heard *h, struct ver
     }
 }
 
-// --- F: what becomes of the head -----------------------------------------------------------------
+// --- F1 to F6: the effect on the head ------------------------------------------------------------
 
 static bool begins_my_ring(const struct engine *e, const struct heard *h)
 {
@@ -125,8 +125,7 @@ static bool begins_my_ring(const struct engine *e, const struct heard *h)
                0;
 }
 
-// F4: what the head has sent already is heard again; or for the first time, when a hist overtook
-// it.
+// F4: whether the head's beacon is a duplicate, or arrives after a hist that overtook it.
 static bool is_copy(const struct engine *e, const struct heard *h)
 {
     bool is_same =
@@ -134,7 +133,8 @@ static bool is_copy(const struct engine *e, const struct heard *h)
     return is_same && since_head_ns(e) < e->params.gap_ns;
 }
 
-// F3: none of those that spoke before it are the last ones that this node knows of.
+// F3: whether the message comes from another partition: the local head is not among the
+// predecessors of its sender, and the second node of the local ring is not in its history.
 static bool is_island(const struct engine *e, const struct heard *h)
 {
     node_id head = e->turn.ring.ids[0], second = ring_at(&e->turn.ring, 1);
@@ -146,7 +146,7 @@ static bool is_island(const struct engine *e, const struct heard *h)
     return h->sender != second;
 }
 
-// The next turn begins two latencies earlier for a third node.
+// A third node may see the regular next turn begin up to two latencies before the end of the cycle.
 static bool has_crossed_head(const struct engine *e, const struct heard *h)
 {
     int64_t next_ns = head_is_me(e) ? willing_ns(e) : e->params.cycle_ns - 2 * e->params.gap_ns;
@@ -160,7 +160,7 @@ static bool head_is_better(const struct engine *e, const struct heard *h)
 {
     node_id id = e->turn.ring.ids[0];
     struct beacon head = {head_value(e), e->turn.head.lone, nodes_name(&e->nodes, id)};
-    bool is_told = !h->by_beacon || !e->turn.head.by_beacon; // a hist has the ring, not the beacon
+    bool is_told = !h->by_beacon || !e->turn.head.by_beacon; // a hist does not show `lone`
     bool is_lone = head.lone && !nodes_get(&e->nodes, id)->ours && h->before != id;
     if (is_told || is_lone) {
         head.lone = h->history.count == 1;
@@ -168,14 +168,14 @@ static bool head_is_better(const struct engine *e, const struct heard *h)
     return is_better(e, head, h);
 }
 
-// A Python node that knew nobody: the hist of a head that is better will tell it.
+// Whether a starting Python node loses to the head. The head's hist will inform that node.
 static bool is_worse_python(const struct engine *e, const struct heard *h)
 {
     return is_lone_python(e, h) && since_head_ns(e) <= cycle_max_ns(e) && head_is_better(e, h);
 }
 
-// F1: a node that cannot lead takes the head over only by following it, or when nobody leads. From
-// one that is pending it takes nothing.
+// F1: a node that cannot lead becomes the head only by following the head, or when no node leads.
+// It does not displace a pending node.
 static bool is_ignored(const struct engine *e, const struct heard *h)
 {
     bool follows = h->before == e->turn.ring.ids[0] && !hold_is_pending(e);
@@ -183,7 +183,8 @@ static bool is_ignored(const struct engine *e, const struct heard *h)
            since_head_ns(e) <= cycle_max_ns(e);
 }
 
-// A node that goes on sooner takes itself for alone (D2).
+// Whether the sender repeats its turn ahead of the regular schedule, as a node does that believes
+// it is alone (D2).
 static bool is_before_time(const struct engine *e, const struct heard *h)
 {
     const struct node *node = nodes_get(&e->nodes, h->sender);
@@ -191,9 +192,10 @@ static bool is_before_time(const struct engine *e, const struct heard *h)
            e->now_ns - node->spoke_ns < e->params.cycle_ns - e->params.gap_ns / 2;
 }
 
-// F6: it names nobody, and it took its last turn before anybody's time too, though this node had
-// said that it is there: had the other heard that, it would not take itself for alone (D2). It may
-// have begun anew while this node had no link. What comes within a gap may be a copy.
+// F6: a sender is send-only if its beacon names no other node and its previous turn was also early,
+// although this node had sent a `vers`. Had the `vers` arrived, the sender would not believe it is
+// alone (D2). A `vers` from before this node's link-up does not count, because the sender may have
+// restarted unnoticed. A beacon within a gap of the last may be a duplicate.
 static bool is_deaf(const struct engine *e, const struct heard *h)
 {
     const struct node *node = nodes_get(&e->nodes, h->sender);
@@ -206,8 +208,8 @@ static bool is_deaf(const struct engine *e, const struct heard *h)
     return is_ready(e) && h->history.count == 1 && node->is_before_time && is_told && !is_repeated;
 }
 
-// F6: it names nobody, and has not waited as a node does that is not alone: its own place comes 2.7
-// gap after the cycle. A deaf node on a busy host may miss its moment, and be a little late.
+// F6: the sender still names no other node and still sends early; a head that is not alone waits
+// cycle + 2.7 gap. The threshold allows for a send-only node that is slightly late on a busy host.
 static bool is_still_deaf(const struct engine *e, const struct heard *h)
 {
     const struct node *node = nodes_get(&e->nodes, h->sender);
@@ -260,7 +262,8 @@ struct verdict judge_beacon(const struct engine *e, const struct heard *h)
     }
     if (!is_head) {
         verdict.finding = judge_next(e, h, &verdict);
-        // A node that has no value itself is pending for nothing, and yields to one like it.
+        // A pending node without a value cannot lead, so it also yields to a beacon without a
+        // value.
         bool is_moved = verdict.finding == FINDING_NEXT || verdict.finding == FINDING_MET ||
                         verdict.finding == FINDING_CROSSED_LOST;
         verdict.yields |= is_moved && hold_is_pending(e);
@@ -270,7 +273,8 @@ struct verdict judge_beacon(const struct engine *e, const struct heard *h)
     return verdict;
 }
 
-// F5: of a turn that followed the one that mine followed, and that mine did not know of.
+// F5: whether the hist reveals a collision that this node missed and lost: a better turn with the
+// same predecessor as this node's pending turn.
 static bool must_obey(const struct engine *e, const struct heard *h)
 {
     bool follows_the_same =

@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: MIT
-// The meaning of a beacon or hist of another (Y1, P1, F1 to F6). It is decided here, and nothing is
-// changed; turn.c carries it out.
+// Conflict resolution: classifies another node's beacon or hist (Y1, P1, F1 to F6) without changing
+// any state. turn.c applies the verdict.
 #ifndef CORE_VERDICT_H
 #define CORE_VERDICT_H
 
 #include "state.h"
 
-// A message, with its history as ids. Names that are not known are NODE_UNKNOWN, which equals
-// nothing on a ring.
+// A received message with its history as node ids. Unknown names become NODE_UNKNOWN, which matches
+// no ring entry.
 struct heard {
     const struct message *m;
     bool by_beacon;
@@ -15,34 +15,34 @@ struct heard {
     struct ring history;
 };
 
-// The fate of the head. Each is a note of the log.
+// What the message means for the head. Each finding but FINDING_HIST is logged.
 enum finding {
-    FINDING_COPY,         // F4: a copy of the head's beacon
-    FINDING_AGAIN,        // F4: the head goes on after a turn of its own
-    FINDING_NEXT,         // F1: the next turn, or one after turns that were missed (F3)
-    FINDING_MET,          // F1, F3: the same, of an island that this node did not know
-    FINDING_CROSSED_WON,  // F2: two beacons have crossed, and the head's is better
-    FINDING_CROSSED_LOST, // F2: the new one is better
-    FINDING_NO_VALUE,     // F1: it cannot lead, and does not follow my head
-    FINDING_DEAF,         // F6: its sender does not hear me
-    FINDING_HIST,         // F5: a hist that tells nothing new, or an older turn
-    FINDING_HIST_TAKEN,   // F5: no beacon was heard for long, or mine was not known there
+    FINDING_COPY,         // F4: a duplicate of the head's beacon
+    FINDING_AGAIN,        // F4: the head takes another turn
+    FINDING_NEXT,         // F1: the next turn, possibly after missed turns (F3)
+    FINDING_MET,          // F1, F3: a turn from another partition
+    FINDING_CROSSED_WON,  // F2: a collision, won by the head
+    FINDING_CROSSED_LOST, // F2: a collision, won by the new beacon
+    FINDING_NO_VALUE,     // F1: the sender cannot lead and does not follow the head
+    FINDING_DEAF,         // F6: the sender is send-only
+    FINDING_HIST,         // F5: a hist with nothing new, or about an older turn
+    FINDING_HIST_TAKEN,   // F5: a hist adopted after a long silence or a missed collision
 };
 
 struct verdict {
     enum finding finding;
-    bool yields;         // Y1: this node gives its turn up
-    bool ends_tag;       // Y1: the tag that it has, but not the turn that it is pending for
-    bool is_willing;     // Y1: it keeps the tag beside the turn that begins
-    bool is_island;      // F3: neither knew the other's head
-    bool becomes_deaf;   // F6: its sender does not hear me, as this beacon shows
-    bool is_before_time; // its sender goes on before anybody's time: it takes itself for alone
+    bool yields;         // Y1: this node gives up its turn
+    bool ends_tag;       // Y1: this node ends its tag but keeps its pending turn
+    bool is_willing;     // Y1: this node keeps its tag while the next turn is pending
+    bool is_island;      // F3: a partition has healed; neither side knew the other's head
+    bool becomes_deaf;   // F6: this beacon shows that its sender is send-only
+    bool is_before_time; // the sender repeats its turn early, so it believes it is alone
 };
 
 // `h` borrows `m`.
 void read_history(const struct engine *e, const struct message *m, struct heard *h);
 
-// There must be a ring.
+// Both functions require a non-empty ring.
 struct verdict judge_beacon(const struct engine *e, const struct heard *h);
 struct verdict judge_hist(const struct engine *e, const struct heard *h);
 

@@ -15,7 +15,7 @@ void wait_came(struct engine *e)
     e->wait.came_ns = e->now_ns;
 }
 
-// A beacon that has no value is never tagged.
+// A beacon without a value never leads to a tag, so it causes no hold-off.
 void wait_heard(struct engine *e, const struct heard *h)
 {
     bool counts = h->by_beacon && h->sender != SELF && h->sender != NODE_UNKNOWN;
@@ -29,20 +29,21 @@ void wait_heard(struct engine *e, const struct heard *h)
     e->wait.last.heard_ns = e->now_ns;
 }
 
-// When a beacon of anybody else was heard last.
+// When the last beacon from a node other than `but` arrived.
 static int64_t other_heard_ns(const struct engine *e, node_id but)
 {
     return e->wait.last.who == but ? e->wait.before.heard_ns : e->wait.last.heard_ns;
 }
 
-// A beacon that was heard sooner was sent a gap before the head's. Its sender has given way by now.
+// A beacon that arrived earlier was sent at least a gap before the head's, so its sender has
+// yielded by now.
 bool wait_heard_alone(const struct engine *e)
 {
     return other_heard_ns(e, e->turn.ring.ids[0]) < e->turn.head.heard_ns - 2 * e->params.gap_ns;
 }
 
-// X1: Python nodes that start together may form two rings. A beacon of the other ring stands there,
-// though it has lost against the head's here. This node's tag begins a quarter gap after that turn.
+// X1: Python nodes that start together may form two rings. A beacon that lost to the head here may
+// have won in the other ring, so this node's tag begins a quarter gap after that turn ends.
 static int64_t python_rival_ns(const struct engine *e, node_id head)
 {
     int64_t after_ns = e->wait.last.heard_ns - e->turn.head.heard_ns;
@@ -54,7 +55,8 @@ static int64_t python_rival_ns(const struct engine *e, node_id head)
                      : LONG_AGO_NS;
 }
 
-// A head that is named by my beacon gives way whenever it reads that.
+// The head needs no hold-off if this node's beacon names it, because the head yields on receiving
+// that beacon.
 int64_t wait_end_ns(const struct engine *e)
 {
     node_id head = ring_at(&e->turn.ring, 0);
