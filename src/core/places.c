@@ -25,9 +25,9 @@ void places_move(struct engine *e, void *memory)
     memcpy(e->places.ids, from, e->places.count * sizeof *from);
 }
 
-// A Python node has no use for an index. The view's word is taken of those who are not known to
-// have left, and who were not heard since: a newcomer hears the others one by one, and whoever has
-// slept does not know who died meanwhile.
+// Python nodes do not use an index. The view decides for nodes that are not known to have left and
+// have been silent since: a newcomer learns of the others only one by one, and a node that was
+// suspended does not know which members died meanwhile.
 static bool is_member(const struct node *node)
 {
     if (node->is_away) {

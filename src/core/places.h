@@ -1,25 +1,38 @@
 // SPDX-License-Identifier: MIT
-// Members for the roster (S1), and their places in the present view.
+// Tracks which nodes count as members (S1), and their ranks ("places") in the current view.
 #ifndef CORE_PLACES_H
 #define CORE_PLACES_H
 
 #include "state.h"
 
-// The memory for the places of a view. A view that has come names as many as there is room for;
-// where the table is full, some of them are forgotten at once.
+// Returns the memory size in bytes for a view's ranks. A received view may add as many nodes as the
+// node table holds; if the table is full, some of them are evicted at once.
 size_t places_bytes(uint32_t room);
 void places_init(struct engine *e, void *memory);
 void places_move(struct engine *e, void *memory);
-void places_begin(struct engine *e, uint32_t count); // a view of so many: nobody has a place yet
-void places_take(struct engine *e, node_id id, uint32_t place); // from 1
-// Looks at one anew: it may have come, or gone. Returns whether it changed what this node sees.
-bool places_look_at(struct engine *e, node_id id);
-void places_watch(struct engine *e, node_id id, struct effects *fx); // and doubts the index if so
 
-// Whether there is a view, and all whom it names are known.
+// Starts a view of `count` members, with all ranks unassigned.
+void places_begin(struct engine *e, uint32_t count);
+
+// Assigns a rank, counted from 1.
+void places_take(struct engine *e, node_id id, uint32_t place);
+
+// Re-evaluates whether a node counts as a member. Returns true if that has changed.
+bool places_look_at(struct engine *e, node_id id);
+
+// Like places_look_at(), and gives up the index on a change.
+void places_watch(struct engine *e, node_id id, struct effects *fx);
+
+// Whether a view exists and all its members are in the node table.
 bool places_are_known(const struct engine *e);
-void places_deny_unnamed(struct engine *e);       // S1: a view is heard, whose word is taken
-void places_heard(struct engine *e, node_id id);  // it lives, whatever a view says
-void places_forget(struct engine *e, node_id id); // its place is given away
+
+// S1: adopts a received view's membership by excluding all nodes that the view does not list.
+void places_deny_unnamed(struct engine *e);
+
+// Lifts that exclusion, because the node has shown that it is alive.
+void places_heard(struct engine *e, node_id id);
+
+// Removes a node from the ranks before its eviction from the node table.
+void places_forget(struct engine *e, node_id id);
 
 #endif

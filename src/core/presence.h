@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
-// Presence of other nodes: as a transport hints (H1), as nodes say when they go, and as they
-// are heard.
+// The failure detector: tracks other nodes through presence notifications (H1), leave messages and
+// ordinary traffic.
 #ifndef CORE_PRESENCE_H
 #define CORE_PRESENCE_H
 
@@ -10,21 +10,35 @@ void presence_init(struct engine *e);
 void presence_gone(struct engine *e, const struct peer *peer, struct effects *fx);
 void presence_here(struct engine *e, const struct peer *peer, struct effects *fx);
 void presence_heard(struct engine *e, node_id id, const struct message *m, struct effects *fx);
-// Notes whether a node can lead, as a message of it tells.
+
+// Records whether a node can lead, according to the message.
 void presence_note_readiness(struct engine *e, node_id id, const struct message *m);
-// F6: a node turns out to be deaf to this one, or to hear it again.
+
+// F6: call when a node proves to be send-only ("deaf"), and when it receives again.
 void presence_deaf(struct engine *e, node_id id, struct effects *fx);
 void presence_hears(struct engine *e, node_id id, struct effects *fx);
-void presence_defended(struct engine *e, node_id id, struct effects *fx); // against a false hint
-// A good-bye. Returns whether fewer are waited for in the roster now (S4).
+
+// Reverses a false report that the node is gone.
+void presence_defended(struct engine *e, node_id id, struct effects *fx);
+
+// Handles a leave message. Returns true if the message also counts as a new drain confirmation
+// (S4).
 bool presence_left(struct engine *e, const struct message *m, struct effects *fx);
-void presence_silent(struct engine *e, node_id id, struct effects *fx);  // expected in vain (E1)
-void presence_expired(struct engine *e, node_id id, struct effects *fx); // it is not back (S5)
+
+// E1: call when a node has missed its expected turns.
+void presence_silent(struct engine *e, node_id id, struct effects *fx);
+
+// S5: call when a node has not returned from an announced absence.
+void presence_expired(struct engine *e, node_id id, struct effects *fx);
+
 // L1: the lease of a leader has timed out.
 void presence_timed_out(struct engine *e, node_id id, struct effects *fx);
-// Notes what a message of the group's channel tells of its sender, or of the head that a hist
-// speaks for: that it lives, whether it can lead, what it wishes.
+
+// Records what a message shows about its sender: liveness, readiness and preference. For a hist,
+// records only the readiness of the head that the hist describes.
 void presence_note_sender(struct engine *e, const struct message *m, struct effects *fx);
-void presence_forget_unseen(struct engine *e, struct effects *fx); // H4: one a step
+
+// H4: expires silent members, and evicts at most one long-unseen node per step.
+void presence_forget_unseen(struct engine *e, struct effects *fx);
 
 #endif

@@ -31,7 +31,8 @@ void publish_untagged(struct engine *e)
     e->publish.due_ns = NEVER;
 }
 
-// The holder publishes its own view at once. Those outside the ring may be many (M5).
+// The turn leader needs no answer timer, because it publishes anyway. Nodes outside the ring may be
+// numerous, so they add a random delay (M5).
 void publish_answer(struct engine *e)
 {
     int place = ring_find(&e->turn.ring, SELF);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// The settled roster (S1): views of who is there, numbered, published by the holder.
+// Membership views (S1): numbered member lists, published by the turn leader.
 #ifndef CORE_ROSTER_H
 #define CORE_ROSTER_H
 
@@ -7,10 +7,20 @@
 
 void roster_init(struct engine *e);
 void roster_heard(struct engine *e, const struct message *m, struct effects *fx);
-void roster_word_heard(struct engine *e, const struct message *m); // an `init` or a `vers`
-void roster_drained(struct engine *e);                             // S4: fewer are waited for
-void roster_spoke(struct engine *e, struct effects *fx);           // this node's turn has begun
-void roster_due(struct engine *e, struct effects *fx);             // a timer: to publish
-void roster_answer_due(struct engine *e, struct effects *fx);      // a timer: to tell a higher view
+
+// Handles an `init` or a `vers`.
+void roster_word_heard(struct engine *e, const struct message *m);
+
+// S4: call after a drain confirmation, which may let the view settle sooner.
+void roster_drained(struct engine *e);
+
+// Call after this node has sent its beacon.
+void roster_spoke(struct engine *e, struct effects *fx);
+
+// Publishes the view if that is due.
+void roster_due(struct engine *e, struct effects *fx);
+
+// Sends the scheduled answer to an outdated view if it is due.
+void roster_answer_due(struct engine *e, struct effects *fx);
 
 #endif

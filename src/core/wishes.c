@@ -3,7 +3,8 @@
 
 #include "publish.h"
 
-// A wish as one number, for views: what is preferred, and more of it.
+// Views encode a preference as one number: `prefer`, plus NUMBER_PREEMPT for `preempt`, or
+// NUMBER_NEVER.
 enum { NUMBER_PREEMPT = 128, NUMBER_NEVER = 255 };
 
 static uint32_t number_of(struct wish wish)

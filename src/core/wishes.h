@@ -1,19 +1,25 @@
 // SPDX-License-Identifier: MIT
-// The choice of index 1 (S3): the member that has it and may keep it, else as the members wish.
+// Chooses index 1 (S3): the incumbent if it may stay, otherwise by the members' preferences
+// ("wishes").
 #ifndef CORE_WISHES_H
 #define CORE_WISHES_H
 
 #include "state.h"
 
-// Notes a wish, heard of the node itself or of a view: the last one stands.
+// Records a node's preference, from the node itself or from a view. The latest report wins.
 void wishes_heard(struct engine *e, node_id id, struct wish wish);
-// Notes the wishes that the present view tells. Returns whether it is wrong about this node.
+
+// Records the preferences in the current view. Returns true if the view misstates this node's
+// preference.
 bool wishes_take(struct engine *e, const struct members *members);
-// Writes the wishes of the members, in their places. NULL: nobody wishes anything.
+
+// Writes the members' encoded preferences in rank order. Returns `numbers`, or NULL if all are
+// zero.
 const uint32_t *wishes_tell(const struct engine *e, uint32_t numbers[MEMBERS_MAX]);
 bool wishes_any(const struct node *node);
-// Finds the node that is to be index 1. Returns its place, or `count`: no node may be. With
-// `is_led` the first one is index 1 now.
+
+// Returns the position in `ids` of the node that should be index 1, or `count` if no node is
+// eligible. `is_led`: ids[0] is the incumbent.
 uint32_t wishes_first(const struct engine *e, const node_id *ids, uint32_t count, bool is_led);
 
 #endif
