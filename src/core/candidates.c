@@ -66,9 +66,9 @@ static bool is_talking(const struct engine *e, const struct node *node, int turn
            e->now_ns - node->word_ns <= turns_ago * cycle_max_ns(e);
 }
 
-// Whether a live member's last `turns` turns brought no view, or all members' together one more
-// than VIEWLESS_MAX. One turn is enough for a leader whose lease timed out here: its beacons arrive
-// and its beats do not.
+// Whether a live member's last `turns` turns brought no view, or all members together missed more
+// than VIEWLESS_MAX views. One turn is enough for a leader whose lease timed out here: its beacons
+// arrive and its heartbeats do not.
 static bool has_missed_views(const struct engine *e, int turns)
 {
     bool has_missed = false;
@@ -84,8 +84,9 @@ static bool has_missed_views(const struct engine *e, int turns)
     return has_missed || total > VIEWLESS_MAX;
 }
 
-// One missed view may come from a holder that died, and must not delay a failover. Before the first
-// leader nothing shows that the channel works, so one is enough then, for a turn.
+// One missed view may come from a turn leader that died, and must not delay a failover. Before the
+// first steady leader nothing shows that the channel works, so a single miss then blocks claims for
+// one turn.
 bool partition_is_likely(const struct engine *e)
 {
     return has_missed_views(e, e->epoch.of_beats == 0 ? 1 : 2);

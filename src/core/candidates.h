@@ -15,8 +15,8 @@ node_id best_other_candidate(const struct engine *e);
 // How many candidates claim before this node. The deputy is first; the last leader does not count.
 uint32_t candidate_rank(const struct engine *e);
 
-// S2: whether the views' channel, which also carries the lease, may be partitioned while beacons
-// still pass. The first function forbids a claim, the second ends the role.
+// S2: whether the view channel, which also carries lease messages, may be partitioned while beacons
+// still pass. A likely partition forbids a claim; a certain partition ends the role.
 bool partition_is_likely(const struct engine *e);
 bool partition_is_certain(const struct engine *e);
 

@@ -3,7 +3,8 @@
 
 #include "facts.h"
 
-// Two partitions that claim in the same microsecond draw the same epoch once in so many times.
+// Two partitions that claim in the same microsecond get the same epoch with probability
+// 1/EPOCH_SPREAD.
 enum { EPOCH_SPREAD = 1024 };
 
 void epoch_set_clock(struct engine *e, int64_t offset_us)

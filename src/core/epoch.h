@@ -5,10 +5,10 @@
 
 #include "state.h"
 
-// Sets the wall clock, as its distance from the engine's clock.
+// Sets the wall clock, as an offset from the engine's clock.
 void epoch_set_clock(struct engine *e, int64_t offset_us);
 
-// Notes an epoch that a leader has used, as a view, a `vers` or the program reports it.
+// Notes an epoch that a leader has used, as reported by a view, a `vers` or the application.
 void epoch_raise(struct engine *e, int64_t epoch);
 
 // Notes the epoch of a lease message that this node sent or received.

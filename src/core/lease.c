@@ -63,7 +63,7 @@ static uint32_t length_ms(const struct engine *e)
     return (uint32_t)((lease_length_ns(e) + NS_PER_MS - 1) / NS_PER_MS);
 }
 
-// L3: the margin of 2 % covers clocks that differ.
+// L3: the margin of 2 % covers clock drift.
 static int64_t end_ns(const struct engine *e)
 {
     int64_t length_ns = lease_length_ns(e);
@@ -99,7 +99,7 @@ static node_id choose_deputy(const struct engine *e)
     return is_lease_candidate(e, e->lease.successor) ? e->lease.successor : best_other_candidate(e);
 }
 
-// L3: the deputy waits a gap less than the others, so it may read a late beat too late.
+// L3: the deputy waits a gap less than the others, so a late heartbeat may not reach it in time.
 static bool is_late(const struct engine *e)
 {
     const struct renewal *counted = &e->lease.counted;
@@ -139,7 +139,7 @@ static bool counts(const struct engine *e, const struct renewal *renewal)
     return renewal->sent_ns != NEVER && is_acknowledged && (!renewal->is_late || is_confirmed);
 }
 
-// The deputy that matters is the one named by the message that the lease rests on.
+// The deputy that matters is the one named in the renewal on which the lease is based.
 static void take_renewal(struct engine *e, struct renewal renewal)
 {
     struct lease *lease = &e->lease;
@@ -296,8 +296,8 @@ void lease_expire(struct engine *e, struct effects *fx)
 
 // --- Hand-over ---------------------------------------------------------------------------------
 
-// The confirmation shows that the successor is alive before the service stops, and gives it the
-// recent timer that an heir needs.
+// The confirmation shows that the successor is alive before the service stops. It also gives the
+// successor the recent timer that it needs to lead at once (L5).
 void lease_move(struct engine *e, node_id successor)
 {
     struct lease *lease = &e->lease;
@@ -428,7 +428,7 @@ int64_t lease_due_ns(const struct engine *e)
         return NEVER;
     }
     if (!older_allows_lease(e)) {
-        return e->now_ns; // this node's own view has named another
+        return e->now_ns; // this node's own view has named another leader
     }
     int64_t at_ns = earlier(lease->send_ns, lease->confirm_by_ns);
     if (holds_lease(e)) {

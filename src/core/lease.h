@@ -7,13 +7,13 @@
 
 void lease_init(struct engine *e);
 
-// Starts a claim, or starts it again. An heir leads as soon as its claim counts (L5).
+// Starts or restarts a claim. A named successor (`is_heir`) leads as soon as its claim counts (L5).
 void lease_claim(struct engine *e, bool is_heir, struct effects *fx);
 
-// Ends the claim or the role at once and names no heir. Does nothing without either.
+// Ends the claim or the role at once and names no successor. Does nothing without either.
 void lease_abandon(struct engine *e, enum untag_reason reason, struct effects *fx);
 
-// Ends the role in order. A retained lease is renewed until lease_retain() lets it go (L7).
+// Ends the role gracefully. A retained lease is renewed until lease_retain() releases it (L7).
 void lease_step_down(struct engine *e, enum untag_reason reason, struct effects *fx);
 void lease_retain(struct engine *e, bool retains, struct effects *fx);
 

@@ -12,16 +12,16 @@ bool holds_lease(const struct engine *e);
 // reports `ready`: false (L7).
 bool lease_hides_unready(const struct engine *e);
 
-// The highest epoch of any beat that this node knows of; 0 if none.
+// The highest epoch of any heartbeat that this node knows of; 0 if none.
 int64_t highest_epoch(const struct engine *e);
 
 // Whether the lease state refers to the node, which must then stay in the node table.
 bool lease_refers_to(const struct engine *e, node_id id);
 
-// The end of this node's lease, or of its last acknowledgement (J3) if that comes first.
+// The end of this node's lease, or the expiry of the keepalive (J3) if that comes first.
 int64_t lease_until_ns(const struct engine *e);
 
-// The same for programs: 0 unless this node is the steady leader.
+// Like lease_until_ns(), but 0 unless this node is the steady leader.
 int64_t steady_until_ns(const struct engine *e);
 
 // The length of this node's lease under the parameters in force.

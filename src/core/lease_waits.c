@@ -5,7 +5,7 @@
 
 #include <stddef.h>
 
-// The nonce of a wait for an heir, whose process is not known.
+// The nonce of a wait for a named successor, whose process is not known.
 enum { HEIR_NONCE = 0 };
 
 static struct lease_wait no_wait(node_id who, uint64_t nonce)
@@ -32,7 +32,8 @@ static void end_wait(struct engine *e, struct lease_wait *wait)
     wait->is_leader = false;
 }
 
-// A wait that has to make room still counts, but can no longer end early.
+// When the table is full, the wait that ends first is evicted. That wait still counts, but can no
+// longer end early.
 static struct lease_wait *find_or_add(struct engine *e, node_id who, uint64_t nonce)
 {
     struct lease_wait *first = e->lease_waits.items;
@@ -56,7 +57,8 @@ static int64_t span_ns(const struct engine *e, const struct message *m, int64_t 
 
 // --- Messages ----------------------------------------------------------------------------------
 
-// L5: an heir's wait ends with the next leader's first beat, or when the heir declines or leaves.
+// L5: the wait for a successor ends with the next leader's first heartbeat, or when the successor
+// declines or leaves.
 static void end_heir_waits(struct engine *e, node_id sender, const struct message *m)
 {
     for (int i = 0; i < LEASE_WAITS_MAX; i++) {
@@ -102,7 +104,7 @@ bool lease_waits_heard(struct engine *e, node_id sender, const struct message *m
     return true;
 }
 
-// A leader that is heard now shows that no lease from before the last link-up is still running.
+// A current heartbeat shows that no lease from before the last link-up is still running.
 bool lease_waits_follow(struct engine *e, node_id sender, const struct message *beat)
 {
     struct lease_waits *waits = &e->lease_waits;
@@ -124,7 +126,7 @@ bool lease_waits_follow(struct engine *e, node_id sender, const struct message *
 void lease_waits_for_heir(struct engine *e, node_id heir, const struct message *release)
 {
     if (e->epoch.of_beats > release->epoch) {
-        return; // the heir's beat has overtaken the release
+        return; // the successor's heartbeat has overtaken the release
     }
     e->lease_waits.deputy = heir;
     if (heir == SELF) {
@@ -159,7 +161,8 @@ void lease_waits_gone(struct engine *e, node_id id, uint64_t incarnation)
 
 // --- The link ----------------------------------------------------------------------------------
 
-// A lease that began meanwhile is taken to be as long as the last one, or as the keepalive (J3).
+// A lease that began unnoticed is assumed to be as long as the last lease, but at most the
+// keepalive (J3).
 void lease_waits_resume(struct engine *e)
 {
     struct lease_waits *waits = &e->lease_waits;
@@ -234,7 +237,8 @@ int64_t lease_waits_timeout_ns(const struct engine *e)
     return at_ns;
 }
 
-// Where a link acknowledges, a node that has received nothing since may itself be cut off.
+// On a link with acknowledgements, a node that has received nothing after `since_ns` may itself be
+// disconnected.
 static bool link_has_worked(const struct engine *e, int64_t since_ns)
 {
     int64_t worked_ns = later(e->hold.proof_ns, e->index.heard_ns);

@@ -31,7 +31,8 @@ static int64_t lapse_ns(const struct engine *e)
     return 2 * (e->params.cycle_ns + e->params.gap_ns);
 }
 
-// Whether a transport reports presence. Without it only a leader's messages show that it lives.
+// Whether the transport reports presence. Without presence, only a leader's messages show that it
+// is alive.
 static bool has_presence(const struct engine *e)
 {
     uint32_t rank = 0;
@@ -67,13 +68,13 @@ static void take_support(struct engine *e, const struct message *view, bool says
     }
 }
 
-// The holder may not have read an older `vers` of the last two gaps.
+// The view's sender may not have received an older node's `vers` from the last two gaps.
 static bool may_trust_rules(const struct engine *e)
 {
     return e->now_ns - e->older.vers_ns >= 2 * e->params.gap_ns;
 }
 
-// The older node waits for this one from its own arrival at the earliest.
+// The older node's wait for this node starts, at the earliest, when the older node joins.
 static void become_mixed(struct engine *e)
 {
     if (e->older.all_use_lease) {
@@ -112,8 +113,8 @@ void older_may_lead(struct engine *e, node_id id)
     }
 }
 
-// A message that comes 2 gap after the new name was sent after that name had arrived. It stands in
-// for a lost resignation.
+// A message that arrives 2 gap after a new leader was named was sent after its sender had learned
+// that name. Such a message replaces a lost resignation.
 static bool has_ended(const struct engine *e, node_id id, const struct node *node)
 {
     bool has_read_name =
@@ -122,8 +123,8 @@ static bool has_ended(const struct engine *e, node_id id, const struct node *nod
            node->ready == READY_NO || has_read_name;
 }
 
-// A node that is reported as gone may be alive: `takeover` says for how long. Without presence a
-// leader answers each view that names it, so it has not read a name after its last message.
+// A node that is reported as gone may still lead; `takeover` says for how long. Without presence a
+// leader answers each view that names it, so its last message shows when it last read its name.
 static int64_t role_end_ns(const struct engine *e, const struct node *node, bool has_hints)
 {
     int64_t gap_ns = e->params.gap_ns;
@@ -139,7 +140,7 @@ int64_t older_wait_end_ns(const struct engine *e)
 {
     int64_t last_ns = LONG_AGO_NS;
     if (e->now_ns > e->older.waits_end_ns + e->params.gap_ns) {
-        return last_ns; // spares a look at every known node
+        return last_ns; // avoids scanning the node table
     }
     bool has_hints = has_presence(e);
     for (uint32_t rank = 0; rank < e->nodes.count; rank++) {
@@ -152,9 +153,10 @@ int64_t older_wait_end_ns(const struct engine *e)
     return last_ns;
 }
 
-// --- Whom the holder names ---------------------------------------------------------------------
+// --- Choosing the leader to name in a view -----------------------------------------------------
 
-// Without presence the named node answers each view. An isolated node cannot judge that.
+// Without presence the named node answers each view. This node can judge silence only while it
+// receives from other nodes.
 static bool is_silent(const struct engine *e, node_id id)
 {
     const struct node *node = nodes_get(&e->nodes, id);
@@ -171,8 +173,8 @@ static bool may_be_named(const struct engine *e, node_id id)
     return may_lead && nodes_get(&e->nodes, id)->place > 0 && !is_silent(e, id);
 }
 
-// In a mixed group the name decides, so it changes only when it must. Otherwise it follows the
-// beats, for the sake of an older node that joins.
+// In a mixed group the name decides who leads, so it changes only when necessary. Otherwise the
+// name follows the heartbeats, in case an older node joins.
 static node_id choose_name(const struct engine *e)
 {
     node_id leader = holds_lease(e)                  ? SELF
@@ -198,7 +200,7 @@ bool older_name_is_outdated(const struct engine *e)
     return group_is_mixed(e) && choose_name(e) != e->older.named;
 }
 
-// An older node that has just started takes no name for 2 gap.
+// An older node ignores leader names for 2 gap after it starts.
 int64_t older_repeat_ns(const struct engine *e)
 {
     if (!group_is_mixed(e) || e->older.named == NODE_ABSENT) {
@@ -210,10 +212,10 @@ int64_t older_repeat_ns(const struct engine *e)
     return e->now_ns < soon_ns ? soon_ns : e->now_ns < last_ns ? last_ns : NEVER;
 }
 
-// --- O2: the name that was read last -----------------------------------------------------------
+// --- O2: the most recently named leader --------------------------------------------------------
 
-// A view that may have waited in a queue (J4) came after the last beacon that was read in time.
-// Without presence older nodes count from this node's last beacon or `vers`.
+// A view that may have been queued (J4) arrived after the last beacon that was read promptly.
+// Without presence, older nodes count from this node's last beacon or `vers`.
 static void extend_limit(struct engine *e)
 {
     int64_t word_ns = later(e->own.last.at_ns, e->say.last_vers_ns);
@@ -224,7 +226,8 @@ static void extend_limit(struct engine *e)
         later(e->older.limit_ns, named_ns + lapse_ns(e) - params_slack_ns(&e->params));
 }
 
-// A resignation within a gap of the name may overtake the name, and is repeated at the next view.
+// A resignation sent within a gap of the view that named this node may overtake that view, so it is
+// repeated at the next view.
 static void resign(struct engine *e)
 {
     struct node *self = nodes_get(&e->nodes, SELF);
@@ -281,7 +284,8 @@ void older_complete_view(struct engine *e, struct message *view)
     take_name(e, who);
 }
 
-// Shows that this node lives, where no transport does. The answer precedes the longer limit.
+// Without presence, a `vers` shows that this node is alive. The `vers` must be sent before the
+// limit is extended.
 static void answer_name(struct engine *e, node_id holder, struct effects *fx)
 {
     bool is_reported = holder != NODE_UNKNOWN && nodes_get(&e->nodes, holder)->present;
@@ -301,7 +305,7 @@ static node_id member_at(const struct engine *e, const struct message *view, uin
     return place > 0 ? nodes_find(&e->nodes, view->members.names[place - 1]) : NODE_UNKNOWN;
 }
 
-// A view without `turn` is an older leader's hand-over, which only an older heir acts on.
+// A view without `turn` is an older leader's hand-over, which only an older successor acts on.
 void older_view_heard(struct engine *e, const struct message *view, bool is_lower,
                       struct effects *fx)
 {

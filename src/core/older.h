@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
-// Sharing a group with nodes of rules 3 and earlier, whose steady leader is the member that the
-// turn holder names in its views (O1 to O3). This file can go when those rules are dropped.
+// Compatibility with nodes of rules 3 and earlier, whose steady leader is the member that the turn
+// leader names in its views (O1 to O3). This file can go when those rules are dropped.
 #ifndef CORE_OLDER_H
 #define CORE_OLDER_H
 
@@ -12,23 +12,25 @@ void older_link_down(struct engine *e);
 // Notes an `init`, a `vers` or a lease message.
 void older_message_heard(struct engine *e, node_id sender, const struct message *m);
 
-// Notes a view of another node. `is_lower`: the present view is newer.
+// Notes a view from another node. `is_lower`: the current view is newer.
 void older_view_heard(struct engine *e, const struct message *view, bool is_lower,
                       struct effects *fx);
 
-// Fills in `steady` and `rules` of the view that this node publishes as the turn holder.
+// Fills in `steady` and `rules` of the view that this node publishes as the turn leader.
 void older_complete_view(struct engine *e, struct message *view);
 
-// Notes that a node may lead although no view that named it was read. `id` may be absent.
+// Notes that a node may be leading, even if no view naming it was received. `id` may be NODE_ABSENT
+// or NODE_UNKNOWN.
 void older_may_lead(struct engine *e, node_id id);
 
-// Whether, in a mixed group, the holder would name another leader than the last view did.
+// Whether, in a mixed group, this node would name a different steady leader than the last view did.
 bool older_name_is_outdated(const struct engine *e);
 
-// When the holder repeats a recent name, since a name counts only a gap after any other; or NEVER.
+// When the turn leader repeats a new leader's name, or NEVER. A name counts only a gap after any
+// other name.
 int64_t older_repeat_ns(const struct engine *e);
 
-// O2: whether this node may start a claim, and go on with one or with the role.
+// O2: whether this node may start a claim, and whether it may continue a claim or the role.
 bool older_allows_claim(const struct engine *e);
 bool older_allows_lease(const struct engine *e);
 

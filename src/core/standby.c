@@ -11,7 +11,7 @@
 
 #include <stddef.h>
 
-// L2: so many candidates after the first claim at fixed times.
+// L2: this many candidates after the first claim at fixed times; the rest use random delays.
 enum { RANKS_IN_ORDER = 4 };
 
 void standby_link_down(struct engine *e)
@@ -64,8 +64,8 @@ static bool may_inherit(const struct engine *e)
            lease_free_ns(e, false) <= e->now_ns;
 }
 
-// J4, J6: a node that woke late reads first, and one with a slow link adds no load. A claim that
-// lost is not repeated sooner than it would have been.
+// J4, J6: a node that woke late reads its backlog first, and a node with a slow link adds no load.
+// A claim that lost is not retried sooner than its regular repeat.
 static int64_t claim_ns(const struct engine *e, uint32_t rank)
 {
     int64_t gap_ns = e->params.gap_ns;
@@ -84,7 +84,7 @@ static uint32_t rank_of_claim(const struct engine *e)
     return group_is_mixed(e) ? 0 : candidate_rank(e);
 }
 
-// M5: the remaining candidates draw their delay once the first ones have had their time.
+// M5: the remaining candidates choose their random delay once the fixed claim times have passed.
 static void claim_due(struct engine *e, struct effects *fx)
 {
     struct standby *standby = &e->standby;
@@ -119,7 +119,8 @@ static bool preempts(const struct engine *e, node_id leader)
            e->config.wish.prefer > nodes_get(&e->nodes, leader)->wish.prefer;
 }
 
-// The deputy's timer of 0 s shows later that a release has not waited in its queue.
+// The deputy sets an immediate timer, which later proves that a release was not delayed in its
+// queue (L5).
 static void hear_beat(struct engine *e, node_id leader, const struct message *beat)
 {
     struct standby *standby = &e->standby;

@@ -47,7 +47,8 @@ void steady_fit(struct engine *e)
 
 // --- Messages ----------------------------------------------------------------------------------
 
-// A late message of an earlier process says nothing about the node, and neither does a `wait`.
+// Neither a delayed message from an earlier process nor a relayed `wait` shows that the node is
+// alive.
 static void note_sender(struct engine *e, node_id sender, const struct message *m,
                         struct effects *fx)
 {
@@ -68,8 +69,8 @@ static void follow(struct engine *e, node_id sender, const struct message *beat,
     }
 }
 
-// F6: a node that only sends must not keep the role from the nodes that hear each other. A node
-// that was taken for such a one by mistake still names a deputy.
+// F6: a send-only node must not withhold the role from the nodes that can communicate. A node that
+// was wrongly classified as send-only still names a deputy.
 static bool is_ignored(const struct engine *e, node_id sender, const struct message *m)
 {
     return nodes_get(&e->nodes, sender)->deaf_ns != 0 && m->type == MESSAGE_BEAT &&
@@ -117,7 +118,7 @@ void steady_heard(struct engine *e, const struct message *m, struct effects *fx)
 
 // --- Other inputs ------------------------------------------------------------------------------
 
-// L6. A claim that would wait longer than a forced one starts again.
+// L6: restarts a running claim as a forced claim if that shortens the wait.
 static void note_gone(struct engine *e, const struct peer *peer, struct effects *fx)
 {
     node_id id = nodes_find(&e->nodes, peer->name);

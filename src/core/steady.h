@@ -24,7 +24,7 @@ void steady_input(struct engine *e, const struct input *input, struct effects *f
 // V1: the parameters have changed.
 void steady_fit(struct engine *e);
 
-// Called before each input: ends what has run out by the clock.
+// Called before each input: ends an expired lease or hand-over.
 void steady_expire(struct engine *e, struct effects *fx);
 
 // Called after each input.
