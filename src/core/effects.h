@@ -1,24 +1,29 @@
 // SPDX-License-Identifier: MIT
-// Effects of a step, as data. Each function adds one to `fx`, which has room for all that a step
-// can cause, and returns it with nothing set but what is said here.
+// Builds the effects of a step. Each emit function that takes `fx` appends one effect; `fx` is
+// large enough for any step. The caller fills in the remaining fields of a returned message or
+// event.
 #ifndef CORE_EFFECTS_H
 #define CORE_EFFECTS_H
 
 #include "state.h"
 
-// A message of this node. Its value is null, its lists are empty.
+// Appends an outgoing message from this node, with a null value and empty lists.
 struct message *emit_send(const struct engine *e, struct effects *fx, enum message_type type);
 struct event *emit_event(struct effects *fx, enum event_type type);
 void emit_note(struct effects *fx, enum note note, struct name who);
 void emit_drop(struct effects *fx, enum drop reason);
-void emit_prove(struct effects *fx); // J3: ask the transport for a proof
 
-// Names the nodes of a ring.
+// J3: asks the transport for an acknowledgement that shows that the link works.
+void emit_prove(struct effects *fx);
+
+// Converts a ring of node ids to names, which are borrowed from the node table.
 void emit_ring(const struct engine *e, struct history *to, const struct ring *from);
-// Whether a beacon of this node has room for the name of its predecessor.
+
+// Whether this node's beacon fits into a packet when it includes the predecessor's name.
 bool beacon_has_room(const struct engine *e, node_id predecessor);
-// Names the nodes of a ring in a beacon or hist: at most `limit` names, and no more than fit into a
-// packet.
+
+// Fills in the history of a beacon or hist with at most `limit` names from the ring. The oldest
+// names are left out if the packet would be too large.
 void send_ring(const struct engine *e, struct message *m, const struct ring *ring, uint32_t limit);
 
 #endif

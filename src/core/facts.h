@@ -1,40 +1,76 @@
 // SPDX-License-Identifier: MIT
-// Questions about the state, which change nothing. All floors above ask them.
+// Read-only queries and derived times, shared by all higher layers of the core.
 #ifndef CORE_FACTS_H
 #define CORE_FACTS_H
 
 #include "state.h"
 
-bool is_ready(const struct engine *e);         // it has a value and is enabled
-bool is_linked(const struct engine *e);        // it listens or runs: what it says is heard
-bool is_python_set(const struct message *m);   // a `vers` that is a set of parameters only (M1)
-bool is_out_of_turns(const struct node *node); // H1: gone, by more than a lease timeout
-bool head_is_me(const struct engine *e);
-enum use use_of_params(const struct engine *e); // V1: who runs by those in force
-bool holds_tag(const struct engine *e);
-bool hold_is_pending(const struct engine *e); // for the first turn, or for another one (D2)
-bool link_owes(const struct engine *e);       // J6: it has not confirmed all that was said
-bool link_is_slow(const struct engine *e);    // J6: or not within a gap
-bool proof_is_stale(const struct engine *e);  // J3: the lease has run out
+// Whether this node can lead: it is enabled and has a value.
+bool is_ready(const struct engine *e);
 
-// The value that the head is worth in P1. There must be a head.
+// Whether the link is up and this node has not stopped.
+bool is_linked(const struct engine *e);
+
+// Whether the message is a `vers` without a nonce, which carries only parameters (M1).
+bool is_python_set(const struct message *m);
+
+// H1: whether the node is gone for a reason other than a lease timeout.
+bool is_out_of_turns(const struct node *node);
+
+bool head_is_me(const struct engine *e);
+
+// V1: how many nodes use the current parameters.
+enum use use_of_params(const struct engine *e);
+
+bool holds_tag(const struct engine *e);
+
+// Whether this node is pending, for a new tag or for a renewal (D2).
+bool hold_is_pending(const struct engine *e);
+
+// J6: whether an acknowledgement from the link is outstanding.
+bool link_owes(const struct engine *e);
+
+// J6: whether the outstanding or the last acknowledgement took longer than a gap.
+bool link_is_slow(const struct engine *e);
+
+// J3: whether the last acknowledgement is older than the keepalive.
+bool proof_is_stale(const struct engine *e);
+
+// The head's value for comparisons (P1); null if the head cannot lead. The ring must not be empty.
 struct value head_value(const struct engine *e);
 
-int64_t cycle_max_ns(const struct engine *e); // cycle + 2.5 gap: by then the line has spoken
-// Two that crossed are heard within 2 gap. A node that has heard a beacon waits for longer (W1):
-// the difference is for clocks.
-int64_t crossing_ns(const struct engine *e);   // 2.125 gap: later ones have not crossed (F2, Y1)
-int64_t uncrossing_ns(const struct engine *e); // 2.25 gap: how long a node waits (W1)
-// Y1: so long after its beacon a holder may keep its tag beside the next turn. Half of the slack is
-// for the clocks of the two.
-int64_t willing_ns(const struct engine *e);
-int64_t stagger_ns(const struct engine *e, int place);    // gap * (1 - 1/2^place): J1, F3, V1
-int64_t some_of(const struct engine *e, int64_t most_ns); // 0 to so much, by chance
-bool is_in_crowd(const struct engine *e);                 // M5
-int64_t by_chance_ns(const struct engine *e);             // 0 to a gap, in a crowd to more (M5)
-int64_t left_out_span_ns(const struct engine *e);         // M5: for all that the view does not name
+// Cycle + 2.5 gap: the time by which every position in the election order has been due.
+int64_t cycle_max_ns(const struct engine *e);
 
-uint64_t contents_of(const struct message *m); // F4, J5: value and history, hashed
+// 2.125 gap: the collision window (F2, Y1). Colliding beacons arrive within 2 gap; the rest allows
+// for clock error.
+int64_t crossing_ns(const struct engine *e);
+
+// 2.25 gap: the hold-off after another node's beacon (W1), which outlasts the collision window
+// despite clock error.
+int64_t uncrossing_ns(const struct engine *e);
+
+// Y1: the time after its own beacon from which a turn leader may keep its tag when the next beacon
+// arrives. Half of the slack allows for the two nodes' clock error.
+int64_t willing_ns(const struct engine *e);
+
+// Response delay by ring position: gap * (1 - 1/2^place) (J1, F3, V1).
+int64_t stagger_ns(const struct engine *e, int place);
+
+// A random time from 0 to `most_ns`.
+int64_t some_of(const struct engine *e, int64_t most_ns);
+
+// M5: whether the group is large, with 32 or more other nodes.
+bool is_in_crowd(const struct engine *e);
+
+// A random delay of up to one gap, or longer in a large group (M5).
+int64_t by_chance_ns(const struct engine *e);
+
+// M5: the period over which the nodes missing from the view spread their introductions.
+int64_t left_out_span_ns(const struct engine *e);
+
+// Hash of a message's value and history, for detecting duplicates (F4, J5).
+uint64_t contents_of(const struct message *m);
 
 inline int64_t earlier(int64_t a_ns, int64_t b_ns)
 {
@@ -47,6 +83,8 @@ inline int64_t later(int64_t a_ns, int64_t b_ns)
 }
 
 void store_value(struct stored_value *to, struct value from);
-struct value stored_value(const struct stored_value *value); // borrowed
+
+// The result borrows from `value`.
+struct value stored_value(const struct stored_value *value);
 
 #endif

@@ -33,10 +33,11 @@ void hear_new_params(struct engine *e, struct effects *fx)
     turn_fit_ring(e);
     hold_shorten(e);
     steady_fit(e);
-    index_doubt(e, fx); // the others may still count with the old ones
+    index_doubt(e, fx); // other nodes may still use the old parameters
 }
 
-// H2. A hint that the sender has gone may have come first: then this node has followed it already.
+// H2: a notification that the sender is gone may have arrived first, in which case this node has
+// already started the next turn.
 static void hear_heir(struct engine *e, const struct message *m)
 {
     if (handover_heard(e, m) && nodes_find(&e->nodes, m->node) == ring_at(&e->turn.ring, 1)) {
@@ -53,7 +54,7 @@ static void hear_vers(struct engine *e, const struct message *m, struct effects 
         hear_new_params(e, fx);
     }
     if (is_python_set(m)) {
-        join_python_heard(e); // with the cycle that it tells
+        join_python_heard(e); // uses the cycle just adopted
         return;
     }
     roster_word_heard(e, m);
@@ -77,7 +78,7 @@ static void hear_good_bye(struct engine *e, const struct message *m, struct effe
     }
 }
 
-// A message of the group's channel.
+// Handles a message from the group's main channel.
 static void hear_on_channel(struct engine *e, const struct message *m, struct effects *fx)
 {
     bool is_set = is_python_set(m);

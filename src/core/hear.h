@@ -1,15 +1,15 @@
 // SPDX-License-Identifier: MIT
-// Passes a message to each rule that it concerns, and the answers of these rules to the floors
-// above them.
+// Dispatches a received message to the rules that it concerns, and passes their results on to
+// higher layers.
 #ifndef CORE_HEAR_H
 #define CORE_HEAR_H
 
 #include "state.h"
 
-// Takes a message of another node. The link must be up.
+// Handles a message from another node. The link must be up.
 void hear_message(struct engine *e, const struct message *m, struct effects *fx);
 
-// V1: fits ring, tag, steady role and index to the parameters. Call it after they have changed.
+// V1: adapts ring, tag, steady role and index to changed parameters.
 void hear_new_params(struct engine *e, struct effects *fx);
 
 #endif

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
-// The parts of the state belong to other files. This one knows their members by a table, and writes
-// them where a new engine is made, before its first step.
+// Other files own the parts of the state (see state.h). This file accesses their fields through
+// tables, and writes them only while restoring an engine, before its first step.
 #include "image.h"
 
 #include "places.h"
@@ -8,23 +8,23 @@
 
 #include <string.h>
 
-// --- What there is -------------------------------------------------------------------------------
+// --- Field tables --------------------------------------------------------------------------------
 
-// The forms of a member's value.
+// How a field is encoded and validated.
 enum form {
-    FORM_NUMBER, // at most `most`, if that is not 0
-    FORM_SIGNED, // far from the ends of its type, so that one can reckon with it, or just `other`
+    FORM_NUMBER, // unsigned; at most `most`, unless `most` is 0
+    FORM_SIGNED, // small enough for arithmetic without overflow, or equal to `other`
     FORM_FLAG,
-    FORM_NODE, // an id of the table, or none
-    FORM_TEXT, // bytes as they are
+    FORM_NODE, // an id in the node table, NODE_ABSENT or NODE_UNKNOWN
+    FORM_TEXT, // raw bytes
 };
 
 struct member {
     const char *name;
     size_t offset;
     enum form form;
-    uint8_t size;  // of one number
-    uint16_t room; // 1, or for so many; there are as many as the number before them says
+    uint8_t size;  // bytes per element
+    uint16_t room; // array capacity, or 1; the preceding field holds an array's length
     uint64_t most;
     int64_t other;
 };
@@ -64,8 +64,8 @@ struct member {
 
 _Static_assert(LEASE_WAITS_MAX == 8, "the table below lists each wait");
 
-// Left out: what counted at the start alone (config.params, config.value, config.enabled), and what
-// has a memory of its own, and so a part of its own below: the nodes, and the places of the view.
+// Omits the initial settings (config.params, config.value, config.enabled). The node table and the
+// view's ranks have separate memory and are serialized separately below.
 static const struct member of_engine[] = {
     NUMBER(config.nonce, NONCE_MAX),
     FLAG(config.locked),
@@ -268,7 +268,7 @@ static const struct member of_engine[] = {
 #define PAST(path) ONE(struct node, path, FORM_SIGNED, 0, INT64_MIN)
 #define FLAG(path) ONE(struct node, path, FORM_FLAG, 1, 0)
 
-// Left out: what nodes_put_back() finds by itself.
+// Omits the fields that nodes_put_back() recomputes.
 static const struct member of_node[] = {
     TIME(seen_ns),
     NUMBER(ready, READY_NO),
@@ -329,9 +329,9 @@ uint64_t image_form(void)
     return hash_names(hash_names(0, of_engine, OF_ENGINE), of_node, OF_NODE);
 }
 
-// --- Numbers as bytes ----------------------------------------------------------------------------
+// --- Varints -------------------------------------------------------------------------------------
 
-// Seven bits a byte, the lowest first; the last byte is below 128.
+// Numbers are LEB128 varints: seven bits per byte, lowest first; the last byte is below 128.
 struct out {
     uint8_t *at, *end;
     bool is_full;
@@ -386,7 +386,7 @@ static const char *take_text(struct in *in, size_t len)
     return text;
 }
 
-// Small numbers below 0 are short too.
+// Zigzag encoding, which keeps small negative numbers short.
 static uint64_t fold(int64_t number)
 {
     return ((uint64_t)number << 1) ^ (number < 0 ? UINT64_MAX : 0);
@@ -397,7 +397,7 @@ static int64_t unfold(uint64_t number)
     return (int64_t)((number >> 1) ^ ((number & 1) != 0 ? UINT64_MAX : 0));
 }
 
-// --- Members -------------------------------------------------------------------------------------
+// --- Fields --------------------------------------------------------------------------------------
 
 static uint64_t load(const char *from, size_t size, bool is_signed)
 {
@@ -421,7 +421,7 @@ static uint64_t load(const char *from, size_t size, bool is_signed)
     }
 }
 
-// False: it has no room there.
+// Returns false if the number does not fit into `size` bytes.
 static bool store(char *to, size_t size, bool is_signed, uint64_t number)
 {
     uint8_t small = (uint8_t)number;
@@ -473,7 +473,7 @@ static void put_members(struct out *out, const void *from, const struct member *
     }
 }
 
-// Ids are below `used`, or stand for none.
+// Reads one element and returns whether it is valid. `used` bounds node ids.
 static bool take_one(struct in *in, char *to, const struct member *m, node_id used)
 {
     uint64_t number = take_number(in);
@@ -508,7 +508,7 @@ static void take_members(struct in *in, void *to, const struct member *members, 
     }
 }
 
-// --- Nodes, the oldest first ---------------------------------------------------------------------
+// --- Node table, least recently seen first -------------------------------------------------------
 
 static void put_nodes(struct out *out, const struct nodes *nodes)
 {
@@ -555,7 +555,7 @@ static void take_nodes(struct in *in, struct nodes *nodes, void *memory)
     in->is_bad |= nodes->free == SELF || nodes->used == SELF;
 }
 
-// --- The places of the view ----------------------------------------------------------------------
+// --- Ranks of the view ---------------------------------------------------------------------------
 
 static const struct member of_place = {.name = "place", .form = FORM_NODE, .size = sizeof(node_id)};
 
@@ -574,7 +574,7 @@ static void take_places(struct in *in, struct engine *e)
     }
 }
 
-// --- All of it -----------------------------------------------------------------------------------
+// --- Whole checkpoint ----------------------------------------------------------------------------
 
 size_t image_write(const struct engine *e, uint8_t *bytes, size_t size)
 {
@@ -585,7 +585,7 @@ size_t image_write(const struct engine *e, uint8_t *bytes, size_t size)
     return out.is_full ? 0 : (size_t)(out.at - bytes);
 }
 
-// A node's place and its id there are written together, and lead from one to the other.
+// Checks that each node's rank and the view's array of ids refer to each other.
 static bool places_agree(const struct engine *e)
 {
     uint32_t placed = 0;

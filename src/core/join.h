@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: MIT
-// Coming in quietly (J1), and two nodes of one name (J5).
+// Joining a group without disturbing the current turn (J1), and detecting duplicate node names
+// (J5).
 #ifndef CORE_JOIN_H
 #define CORE_JOIN_H
 
@@ -7,24 +8,43 @@
 
 void join_init(struct engine *e);
 void join_start(struct engine *e, struct effects *fx);
-void join_end(struct engine *e, enum phase phase); // no link, or stopped
-void join_took_ring(struct engine *e);             // it has heard a turn, and runs
+
+// Enters `phase` and cancels the join timers.
+void join_end(struct engine *e, enum phase phase);
+
+// Ends the listening phase because a turn was seen.
+void join_took_ring(struct engine *e);
+
 void join_spoke(struct engine *e);
-void join_listened(struct engine *e, struct effects *fx); // a timer: it may have heard nobody
-void join_woke(struct engine *e);                         // J4: it listens for longer
-void join_python_heard(struct engine *e); // a set of parameters: there are Python nodes
+
+// Ends the listening phase if it has timed out without a turn.
+void join_listened(struct engine *e, struct effects *fx);
+
+// J4: extends the listening phase after a suspend.
+void join_woke(struct engine *e);
+
+// Extends the listening phase because a Python node has sent its parameters.
+void join_python_heard(struct engine *e);
+
 void join_init_heard(struct engine *e);
-void join_init_due(struct engine *e, struct effects *fx); // a timer (M5)
-void join_asked(struct engine *e); // it has asked whether there are some, or another has
-void join_ask_due(struct engine *e, struct effects *fx); // a timer
+
+// M5: sends the delayed `init` if it is due.
+void join_init_due(struct engine *e, struct effects *fx);
+
+// Cancels the probe for Python nodes because another node has sent one.
+void join_asked(struct engine *e);
+
+// Sends the probe for Python nodes if it is due.
+void join_ask_due(struct engine *e, struct effects *fx);
+
 void join_drop_timers(struct engine *e);
 
-// J5: a message of this node's own name.
+// J5: the result of checking a message for this node's own name.
 enum join_own_name {
-    OWN_NAME_NO,     // it is not
-    OWN_NAME_SEEN,   // it is, and has been seen to
-    OWN_NAME_RIVAL,  // the same; the other takes turns: nothing is sent for 2 gap
-    OWN_NAME_SILENT, // the same; this node falls silent
+    OWN_NAME_NO,     // the message has another name
+    OWN_NAME_SEEN,   // own name; the message has been handled
+    OWN_NAME_RIVAL,  // handled; the duplicate takes turns, so send nothing for 2 gap
+    OWN_NAME_SILENT, // handled; this node must stop permanently
 };
 enum join_own_name join_own_name(struct engine *e, const struct message *m, struct effects *fx);
 

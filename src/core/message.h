@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
-// The messages of the wire (M1, S1), decoded. Everything in one is borrowed: from the packet that
-// it was read from, or from the engine that wants it sent.
+// Decoded wire messages (M1, S1). A message borrows all its data, from the received packet or from
+// the sending engine.
 #ifndef CORE_MESSAGE_H
 #define CORE_MESSAGE_H
 
@@ -8,7 +8,7 @@
 #include "params.h"
 #include "value.h"
 
-// M2: bounds before anything is stored.
+// M2: limits that are checked before anything is stored.
 enum {
     MESSAGE_MAX_BYTES = CORE_PACKET_MAX,
     MESSAGE_MAX_DEPTH = 8,
@@ -16,10 +16,10 @@ enum {
     MEMBERS_MAX = CORE_MEMBERS_MAX,
 };
 
-// The highest nonce: doubles tell all integers up to it apart.
+// The highest nonce: a double represents all integers up to this value exactly.
 #define NONCE_MAX ((UINT64_C(1) << 53) - 1)
 
-// The most that the number of a view may be.
+// The highest view number.
 #define VIEW_MAX (INT64_C(1) << 53)
 
 enum message_type {
@@ -27,17 +27,17 @@ enum message_type {
     MESSAGE_VERS,
     MESSAGE_PING,
     MESSAGE_HIST,
-    // In a channel of their own, since a Python node ends when it hears one:
+    // The remaining types use a separate channel, because they would make a Python node exit.
     MESSAGE_VIEW,    // S1
     MESSAGE_DRAINED, // S4
-    MESSAGE_TELL,    // S6: of programs to each other, and not for the engine
+    MESSAGE_TELL,    // S6: application data, not handled by the engine
     MESSAGE_CLAIM,   // L2: the sender wants to lead
     MESSAGE_BEAT,    // L3: the leader's heartbeat
     MESSAGE_RELEASE, // the sender neither leads nor claims
-    MESSAGE_WAIT,    // L1: the rest of a member's wait for `node`, for newcomers
+    MESSAGE_WAIT,    // L1: the remainder of a member's wait for `node`, for newcomers
 };
 
-// Whether the type travels in the views' channel, GROUP/@.
+// Whether the type travels in the view channel, GROUP/@.
 static inline bool message_is_beside(enum message_type type)
 {
     return type >= MESSAGE_VIEW;
@@ -54,15 +54,15 @@ static inline bool message_is_of_lease(enum message_type type)
 // The longest `for`: 2 cycle + 3 gap at their upper bounds, rounded up.
 enum { LEASE_MAX_MS = 200000000 };
 
-// What only a claim, beat, release or wait has.
+// Fields specific to `claim`, `beat`, `release` and `wait`.
 struct lease_fields {
-    int64_t seq;        // grows with each such message of one process
-    int64_t heard;      // release: the `seq` of the message that it answers; 0: none
-    uint32_t for_ms;    // the lease; in a release only beside `heir`
+    int64_t seq;        // grows with each lease message of a process
+    int64_t heard;      // release: the `seq` being answered; 0: none
+    uint32_t for_ms;    // lease duration; in a release only together with `heir`
     bool forced;        // claim: L6, the leader is reported as gone
-    bool confirm;       // beat: the deputy is to answer
+    bool confirm;       // beat: the deputy must answer
     bool offer;         // release: the sender asks for the role (L5)
-    struct name deputy; // beat; or none
+    struct name deputy; // beat: first node to take over, or none
 };
 
 struct history {
@@ -70,7 +70,7 @@ struct history {
     struct name names[HISTORY_MAX]; // newest first
 };
 
-// S3: what a node wishes of index 1. Who is never to have it prefers nothing.
+// S3: a node's preference for index 1 and the steady role. `never` overrides the other fields.
 struct wish {
     uint8_t prefer; // 0 to PREFER_MAX
     bool never;
@@ -79,31 +79,32 @@ struct wish {
 
 enum { PREFER_MAX = 100 };
 
-// The members of a view, in their places, and numbers of each of them; NULL: there are none.
+// The members of a view in rank order, with per-member arrays. A NULL array means all zeros.
 struct members {
     size_t count;
     const struct name *names;
-    const uint32_t *wishes; // S3
-    // S4, 0 or 1: its word is waited for. One more, the first, stands for all who are not named.
+    const uint32_t *wishes; // S3: encoded preferences
+    // S4: 1 if the member's drain confirmation is outstanding. An extra first element covers all
+    // nodes outside the view.
     const uint32_t *waits;
-    const uint32_t *away_s; // S5: how long it may still be away
+    const uint32_t *away_s; // S5: remaining announced absence
 };
 
 enum { AWAY_MAX_S = 604800 }; // a week
 
-// The rules that an actord node follows: 3 prove the turn safe, 4 add the lease. A node that names
-// none follows the oldest.
+// Protocol revisions of actord nodes: 3 makes the turn provably safe, 4 adds the lease. A node that
+// sends no revision follows the oldest rules.
 enum { RULES_SAFE_TURN = 3, RULES_LEASE = 4, RULES_PRESENT = RULES_LEASE, RULES_MAX = 1000000 };
 
-// V1: who runs by a set of parameters. A `vers` that does not tell counts as a group's, as those of
-// earlier nodes of ours do.
+// V1: how many nodes use a parameter set. A `vers` without this information, as older actord nodes
+// send it, counts as USE_GROUP.
 enum use {
     USE_GROUP, // several nodes
-    USE_LONE,  // one
-    USE_NONE,  // nobody yet: its sender listens
+    USE_LONE,  // only the sender
+    USE_NONE,  // no node yet: the sender is still listening
 };
 
-// Room for what a message has of each member.
+// Storage for the arrays of a struct members.
 struct members_room {
     struct name names[MEMBERS_MAX];
     uint32_t wishes[MEMBERS_MAX];
@@ -113,28 +114,28 @@ struct members_room {
 
 struct message {
     enum message_type type;
-    struct name node;       // but of hist; view: who has published it, whoever repeats it
+    struct name node;       // all types but hist; view: the original publisher
     struct params params;   // vers
-    enum use use;           // vers of one of ours: who runs by them
-    uint64_t nonce;         // vers of one of ours, tell, lease messages: 1 to NONCE_MAX; 0: none
-    bool unready;           // vers of one of ours: it cannot lead now
-    bool asks;              // the same: whether there are Python nodes (J1); the version is 0 then
-    bool left;              // the same: its last word
-    bool resigns;           // the same: O2, it has ended its role, since another node is named
-    struct name heir;       // the same: H2, the turn goes to this one; release: L5, the role does
-    struct name follows;    // the same: W2, whose turn its sender takes for over; or none
-    struct wish wish;       // the same
-    uint32_t away_s;        // the same: S5, it may be away for so long; 0: not
-    uint32_t rules;         // the same: which rules it follows, or 0; view: O1
+    enum use use;           // vers (actord): how many nodes use `params`
+    uint64_t nonce;         // vers (actord), tell, lease messages: 1 to NONCE_MAX; 0: none
+    bool unready;           // vers (actord): the sender cannot lead now
+    bool asks;              // vers (actord): probe for Python nodes (J1); the version is 0
+    bool left;              // vers (actord): the sender leaves the group
+    bool resigns;           // vers (actord): the sender has ended its steady role (O2)
+    struct name heir;       // successor; vers (actord): for the turn (H2); release: L5
+    struct name follows;    // vers (actord): head whose turn the sender ends (W2), or none
+    struct wish wish;       // vers (actord)
+    uint32_t away_s;        // vers (actord): announced absence (S5); 0: none
+    uint32_t rules;         // vers (actord): protocol revision, or 0; view: see O1
     struct value value;     // ping, hist
-    struct history history; // ping, hist: at least one
-    int64_t view;           // view: its number, 1 to VIEW_MAX; drained: up to this one
+    struct history history; // ping, hist: at least one name
+    int64_t view;           // view: number, 1 to VIEW_MAX; drained: last view covered
     bool settled;           // view
-    bool shared;            // view: S4, it was settled before
-    uint32_t turn;          // view: the place of the holder that tells it; 0: another tells it
-    uint32_t steady;        // the same: the place of the steady leader (O1); 0: none
-    struct members members; // view: at least one
-    const uint8_t *data;    // tell: what it says
+    bool shared;            // view: was settled earlier (S4)
+    uint32_t turn;          // view: the sender's rank if it has the turn, else 0
+    uint32_t steady;        // view: rank of the steady leader (O1); 0: none
+    struct members members; // view: at least one member
+    const uint8_t *data;    // tell: payload
     size_t data_len;
 #if CORE_HAS_LEASE
     int64_t epoch; // L8. Lease messages: the sender's; vers, view: the highest known; 0: none
@@ -142,32 +143,32 @@ struct message {
 #endif
 };
 
-// M2: why a packet changed nothing.
+// M2: why a packet was dropped.
 enum drop {
     DROP_NONE,
     DROP_TOO_LONG,  // over 4 KiB
     DROP_MALFORMED, // not one whole item of the encoding
     DROP_TRAILING,  // bytes after the map
-    DROP_NOT_A_MAP, //
-    DROP_KEY,       // a key that is not text, or stands twice; or over 64
-    DROP_ENCODING,  // an item of indefinite length, with a tag, or not UTF-8
-    DROP_TOO_DEEP,  // nested deeper than 8
-    DROP_TYPE,      // `t` missing or unknown, or in the wrong channel
-    DROP_MISSING,   // a key that the type needs
-    DROP_KIND,      // a value of a kind that the key cannot have
-    DROP_BOUNDS,    // a number or a set of parameters out of bounds
-    DROP_NAME,      // not a node's name
-    DROP_VALUE,     // over 256 bytes, a map, or not finite
-    DROP_HISTORY,   // empty, over 64, a name twice, or not headed by the sender
-    DROP_MEMBERS,   // none, over 512, a name twice, or more numbers than names
-    DROP_LOCKED,    // parameters, while ours are locked
-    DROP_OWN_NAME,  // from another node of this node's name
-    DROP_OVERRUN,   // not read in time
-    DROP_SEALED,    // and this node has no key
-    DROP_UNSEALED,  // and this node has one
-    DROP_SEAL,      // sealed with another key, or changed
-    DROP_AGAIN,     // sealed, and heard before
-    DROP_OLD,       // sealed, and too old, or of the future
+    DROP_NOT_A_MAP,
+    DROP_KEY,      // a non-text or duplicate key, or over 64 keys
+    DROP_ENCODING, // indefinite length, a CBOR tag, or invalid UTF-8
+    DROP_TOO_DEEP, // nested deeper than 8
+    DROP_TYPE,     // `t` missing or unknown, or in the wrong channel
+    DROP_MISSING,  // a required key is missing
+    DROP_KIND,     // a value has the wrong type for its key
+    DROP_BOUNDS,   // a number or a set of parameters out of bounds
+    DROP_NAME,     // invalid node name
+    DROP_VALUE,    // over 256 bytes, a map, or not finite
+    DROP_HISTORY,  // empty, over 64 names, a duplicate, or the sender is not first
+    DROP_MEMBERS,  // empty, over 512 names, a duplicate, or more numbers than names
+    DROP_LOCKED,   // new parameters, but the local set is locked
+    DROP_OWN_NAME, // from another node with this node's name
+    DROP_OVERRUN,  // the receive queue overflowed
+    DROP_SEALED,   // encrypted, but this node has no key
+    DROP_UNSEALED, // not encrypted, but this node has a key
+    DROP_SEAL,     // authentication failed: wrong key or modified packet
+    DROP_AGAIN,    // replay of an encrypted packet
+    DROP_OLD,      // encrypted, with a timestamp too far in the past or future
     DROP_COUNT
 };
 

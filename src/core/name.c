@@ -34,8 +34,8 @@ uint64_t name_hash(struct name name)
     return hash_mix(hash);
 }
 
-// The length of the character at text[0], or 0 when it is none (RFC 3629: shortest form only, no
-// surrogates, nothing beyond U+10FFFF).
+// Returns the length of the UTF-8 character at text[0], or 0 if it is invalid (RFC 3629: shortest
+// form only, no surrogates, nothing beyond U+10FFFF).
 static size_t character_length(const uint8_t *text, size_t len)
 {
     uint8_t first = text[0];
@@ -56,7 +56,7 @@ static size_t character_length(const uint8_t *text, size_t len)
 bool utf8_is_valid(const char *text, size_t len)
 {
     size_t at = 0;
-    while (at < len && (uint8_t)text[at] < 0x80) { // most texts are ASCII to their end
+    while (at < len && (uint8_t)text[at] < 0x80) { // fast path for ASCII
         at++;
     }
     while (at < len) {
@@ -69,7 +69,7 @@ bool utf8_is_valid(const char *text, size_t len)
     return true;
 }
 
-// U+0000 to U+001F, U+007F, and U+0080 to U+009F, which brokers refuse in a topic as well.
+// Control characters are U+0000 to U+001F and U+007F to U+009F. Brokers also reject them in topics.
 static bool begins_control(const char *text, size_t len)
 {
     uint8_t first = (uint8_t)text[0], second = len > 1 ? (uint8_t)text[1] : 0;
@@ -78,7 +78,7 @@ static bool begins_control(const char *text, size_t len)
 
 bool text_is_plain(const char *text, size_t len)
 {
-    size_t plain = 0; // printable ASCII, which most names are to their end
+    size_t plain = 0; // fast path: length of the printable ASCII prefix
     while (plain < len && text[plain] >= ' ' && text[plain] <= '~') {
         plain++;
     }
@@ -90,7 +90,7 @@ bool text_is_plain(const char *text, size_t len)
     return utf8_is_valid(text + plain, len - plain);
 }
 
-// Digits, letters, and the signs of host names. Most names need no second look.
+// Fast path: names made only of these characters, which cover host names, need no further checks.
 static bool is_usual_in_name(char c)
 {
     return (c >= '0' && c <= '~') || c == '-' || c == '.';

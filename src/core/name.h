@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// Names of nodes: what is allowed, how they sort, their hash.
+// Node names: validation, ordering and hashing.
 #ifndef CORE_NAME_H
 #define CORE_NAME_H
 
@@ -13,7 +13,7 @@
 // PROTOCOL.md, Words: a node's name is 1 to 64 bytes of UTF-8.
 enum { NAME_MAX_BYTES = CORE_NAME_MAX };
 
-// A borrowed name; it need not end in NUL. Length 0 stands for "no node".
+// A borrowed name, not necessarily NUL-terminated. Length 0 means "no node".
 struct name {
     const char *text;
     size_t len;
@@ -21,7 +21,7 @@ struct name {
 
 #define NAME_NONE ((struct name){NULL, 0})
 
-struct name name_of(const char *text); // of a string that ends in NUL
+struct name name_of(const char *text); // borrows a NUL-terminated string
 
 // UTF-8, no control characters, none of "/+#", 1 to 64 bytes.
 bool name_is_valid(struct name name);
@@ -32,15 +32,15 @@ inline bool name_is_none(struct name name)
     return name.len == 0;
 }
 
-// The last byte tells most names of a fleet apart, and spares a call.
+// Comparing the last byte first distinguishes most names in a fleet without calling memcmp().
 inline bool name_equal(struct name a, struct name b)
 {
     return a.len == b.len && (a.len == 0 || (a.text[a.len - 1] == b.text[a.len - 1] &&
                                              memcmp(a.text, b.text, a.len) == 0));
 }
 
-// The hash of E1: 64-bit FNV-1a, then the finaliser of MurmurHash3, so that names that differ in
-// their last digit alone spread as well.
+// The hash of E1: 64-bit FNV-1a, then the MurmurHash3 finaliser, so that names that differ only in
+// their last digit are also well distributed.
 uint64_t name_hash(struct name name);
 uint64_t hash_mix(uint64_t bits);
 

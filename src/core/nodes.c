@@ -41,7 +41,7 @@ struct name nodes_name(const struct nodes *nodes, node_id id)
     return (struct name){node->text, node->len};
 }
 
-// The rank of a name, or the one at which it would be.
+// Binary search: returns the name's position in `order`, or its insertion point.
 static inline uint32_t find_rank(const struct nodes *nodes, uint64_t hash, struct name name,
                                  bool *is_there)
 {
@@ -66,7 +66,7 @@ static inline uint32_t find_rank(const struct nodes *nodes, uint64_t hash, struc
     return high;
 }
 
-// Several rules look up the sender of one message, which is the newest node then.
+// Fast path: several rules look up the sender of the same message, which is then the newest node.
 node_id nodes_find(const struct nodes *nodes, struct name name)
 {
     if (nodes->newest != NODE_ABSENT && name_equal(nodes_name(nodes, nodes->newest), name)) {
@@ -111,7 +111,7 @@ static node_id take_place(struct nodes *nodes)
     return id;
 }
 
-// Puts a name that is not there into a free place.
+// Stores a new name in the free entry `id`.
 static void put_at(struct nodes *nodes, node_id id, struct name name, int64_t now_ns)
 {
     uint64_t hash = name_hash(name);

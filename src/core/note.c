@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// Decisions of the engine, and why a tag ends, in words: for the log, for events and traces.
+// Texts for the engine's decisions and reasons, used in logs, events and traces.
 #include "engine.h"
 
 static const char *const note_texts[] = {

@@ -58,7 +58,7 @@ int params_float_bytes(double seconds)
     return half ? 2 : 4;
 }
 
-// As their encodings sort: a longer float has the higher first byte.
+// Compares in the order of the CBOR encodings: a longer float has the higher first byte.
 static int compare_seconds(int64_t a_ns, int64_t b_ns)
 {
     double a = (double)a_ns / (double)NS_PER_S, b = (double)b_ns / (double)NS_PER_S;
@@ -66,7 +66,7 @@ static int compare_seconds(int64_t a_ns, int64_t b_ns)
     return order != 0 ? order : compare(a_ns, b_ns);
 }
 
-// Negative integers have the higher first byte; the only one is -1.
+// In CBOR, negative integers have the higher first byte. The only negative value allowed is -1.
 static int compare_nodes(int32_t a, int32_t b)
 {
     return compare(a < 0 ? INT32_MAX : a, b < 0 ? INT32_MAX : b);
@@ -90,7 +90,7 @@ int params_compare(const struct params *a, const struct params *b)
 
 int params_ring_size(const struct params *p)
 {
-    // A ring of one would not tell who came before.
+    // A ring of one could not name the head's predecessor.
     return p->nodes < 0 ? RING_MAX : p->nodes < 2 ? 2 : p->nodes;
 }
 

@@ -6,7 +6,7 @@ int64_t promise_turn_ns(const struct params *params, int64_t latency_ns)
     return params->cycle_ns + params->gap_ns / 10 * 37 + latency_ns + 2 * params_slack_ns(params);
 }
 
-// The one that follows speaks at most two latencies after the holder, and leads a gap later.
+// The successor sends its beacon at most two latencies after the leader's, and leads a gap later.
 int64_t promise_told_turn_ns(const struct params *params)
 {
     return 3 * params->gap_ns + params_slack_ns(params);
@@ -21,7 +21,7 @@ int64_t promise_killed_ns(const struct params *params, int64_t latency_ns)
     return claim_ns + settle_ns + latency_ns + params_slack_ns(params);
 }
 
-// Without a deputy the candidates claim one lease after they read the last beat.
+// Without a deputy the candidates claim one lease after they read the last heartbeat.
 int64_t promise_silent_ns(const struct params *params, int64_t lease_ns, int64_t latency_ns)
 {
     return lease_ns + promise_killed_ns(params, latency_ns);

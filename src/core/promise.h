@@ -1,19 +1,20 @@
 // SPDX-License-Identifier: MIT
-// How long it may take at most until somebody leads again: by the rules, for latencies of up to a
-// gap and nothing lost. The referee of the simulator goes by the same figures.
+// Upper bounds on failover time, assuming latencies of at most one gap and no packet loss. The
+// simulator checks its runs against the same bounds.
 #ifndef CORE_PROMISE_H
 #define CORE_PROMISE_H
 
 #include "params.h"
 
-// I2: from tag to tag, with messages under way for `latency_ns` at most.
+// I2: from one tag to the next, with latencies of at most `latency_ns`.
 int64_t promise_turn_ns(const struct params *params, int64_t latency_ns);
 
-// I15: from the death of a holder that the others are told of at once.
+// I15: from the death of a turn leader to the next tag, if the other nodes are notified at once.
 int64_t promise_told_turn_ns(const struct params *params);
 
-// I19: from the end of a steady leader until the next one. The first holds when the others are
-// notified at once, or the leader releases the role; the second when it only falls silent.
+// I19: from the end of a steady leader to the start of its successor. promise_killed_ns() applies
+// if the others are notified at once or the leader releases the role; promise_silent_ns() applies
+// if the leader only falls silent.
 int64_t promise_killed_ns(const struct params *params, int64_t latency_ns);
 int64_t promise_silent_ns(const struct params *params, int64_t lease_ns, int64_t latency_ns);
 

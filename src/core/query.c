@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// The functions of engine.h that ask an engine and change nothing.
+// The read-only queries of engine.h.
 #include "facts.h"
 #include "handover.h"
 #include "hold.h"
@@ -76,7 +76,7 @@ bool engine_is_enabled(const struct engine *e)
     return e->self.enabled;
 }
 
-// --- Room for names ------------------------------------------------------------------------------
+// --- Node table capacity -------------------------------------------------------------------------
 
 uint32_t engine_room(const struct engine *e)
 {
@@ -88,8 +88,8 @@ static bool is_new(const struct engine *e, struct name name)
     return !name_is_none(name) && nodes_find(&e->nodes, name) == NODE_UNKNOWN;
 }
 
-// A message names its sender, an heir and a head besides those in its lists. They are only looked
-// up when there might be too many.
+// Besides its lists, a message has up to three names: `node`, `heir` and `follows`. The names are
+// looked up only if the table might overflow.
 static size_t count_new(const struct engine *e, const struct message *m)
 {
     size_t most = 3 + m->history.count + m->members.count, count = 0;
@@ -116,7 +116,8 @@ uint32_t engine_room_for(const struct engine *e, const struct input *input)
     return count < e->nodes.capacity ? (uint32_t)count : e->nodes.capacity;
 }
 
-// A name that is new takes a place, and one that could be forgotten keeps its own.
+// Returns 1 if the name needs an entry beyond those already referenced: it is new, or its node
+// could otherwise be evicted.
 static int room_taken_by(const struct engine *e, struct name name)
 {
     node_id id = name_is_none(name) ? SELF : nodes_find(&e->nodes, name);

@@ -4,7 +4,7 @@
 #include <math.h>
 #include <string.h>
 
-// The head of an item (RFC 8949), read.
+// The decoded head of a CBOR item (RFC 8949).
 struct item {
     uint8_t major;     // 0 unsigned, 1 negative, 2 bytes, 3 text, 4 array, 7 simple or float
     uint8_t info;      // the low five bits of the first byte
@@ -16,10 +16,10 @@ struct item {
 enum { MAJOR_UINT, MAJOR_NINT, MAJOR_BYTES, MAJOR_TEXT, MAJOR_ARRAY, MAJOR_SIMPLE = 7 };
 enum { SIMPLE_FALSE = 20, SIMPLE_TRUE, SIMPLE_NULL, FLOAT_HALF = 25, FLOAT_SINGLE, FLOAT_DOUBLE };
 
-// The order of kinds (P1).
+// Value types in ascending order (P1).
 enum kind { KIND_NULL, KIND_FALSE, KIND_TRUE, KIND_NUMBER, KIND_BYTES, KIND_TEXT, KIND_ARRAY };
 
-// Bytes that cannot be read count as null, so the order is total whatever comes.
+// Malformed bytes count as null, so the order is total for any input.
 static inline struct item read_item(const uint8_t *at, const uint8_t *end)
 {
     struct item item = {MAJOR_SIMPLE, SIMPLE_NULL, 0, end, end};
@@ -95,12 +95,12 @@ static double float_of(const struct item *item)
     return value;
 }
 
-// A number, exactly: integers go from -2^64 to 2^64 - 1, which no double holds all of. The whole
-// part is magnitude with a sign where it fits, and `part` is what is left of a float.
+// An exact number: sign, integer magnitude and fraction. A double cannot represent all CBOR
+// integers, which range from -2^64 to 2^64 - 1.
 struct number {
-    bool negative;      // and not zero
-    bool huge;          // a float beyond all integers; then `part` holds it
-    uint64_t magnitude; // whole part of the absolute value; for -2^64: see `over`
+    bool negative;      // false for zero
+    bool huge;          // a float beyond 2^64; `part` holds its absolute value
+    uint64_t magnitude; // integer part of the absolute value, unless `over` is set
     bool over;          // the magnitude is 2^64
     double part;        // the fraction of the absolute value
 };
@@ -226,7 +226,7 @@ static int compare(const uint8_t *a, const uint8_t *a_end, const uint8_t *b, con
     return 0;
 }
 
-// Length 0 reads as null, and may come with no pointer at all.
+// An empty value reads as null, and its pointer may be NULL.
 static struct value readable(struct value value)
 {
     static const uint8_t null = 0xf6;

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// Values, which nodes attach to their beacons, and the order in which they win (P1).
+// The values that nodes attach to their beacons, and their order, which decides collisions (P1).
 #ifndef CORE_VALUE_H
 #define CORE_VALUE_H
 
@@ -9,7 +9,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-// M2: a value's encoding, and how deep arrays may nest in it (a message nests one map around).
+// M2: limits on a value's encoded size and array nesting. The message's map adds one level.
 enum { VALUE_MAX_BYTES = CORE_VALUE_MAX, VALUE_MAX_DEPTH = 7 };
 
 // A borrowed CBOR item (RFC 8949) that a codec has checked: definite lengths, no tags, no maps,
@@ -21,10 +21,10 @@ struct value {
 
 #define VALUE_NULL ((struct value){NULL, 0})
 
-bool value_is_null(struct value value); // "not ready"
+bool value_is_null(struct value value); // a null value means "not ready"
 
-// P1: null < false < true < numbers < byte strings < text < arrays; numbers by numeric value
-// whatever their encoding, arrays element by element. <0, 0, >0; total.
+// P1: a total order; returns <0, 0 or >0. null < false < true < numbers < byte strings < text <
+// arrays. Numbers compare by numeric value whatever their encoding, arrays element by element.
 int value_compare(struct value a, struct value b);
 
 #endif

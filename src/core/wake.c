@@ -30,8 +30,8 @@ bool wake_may_send(const struct engine *e)
     return e->now_ns >= e->wake.quiet_until_ns;
 }
 
-// J4: "send nothing for one gap": those that are in front have spoken meanwhile, and what they said
-// may still wait to be read.
+// J4: send nothing for one gap. Other nodes have taken turns meanwhile, and their messages may
+// still be queued.
 static void wake_late(struct engine *e, struct effects *fx)
 {
     emit_note(fx, NOTE_SUSPENDED, NAME_NONE);
@@ -46,8 +46,8 @@ static void wake_late(struct engine *e, struct effects *fx)
     join_woke(e);
 }
 
-// J4. A timer that is late by less may still have overtaken messages that wait to be read; then a
-// tenth of a gap is given to them before anything is said or led.
+// J4: even a slightly late timer may have overtaken queued messages. This node then allows a tenth
+// of a gap for reading them before it sends or leads.
 void wake_notice(struct engine *e, struct effects *fx)
 {
     int64_t late_ns = e->wake.armed_ns != NEVER ? e->now_ns - e->wake.armed_ns : 0;
