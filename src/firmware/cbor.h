@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
-// The part of libcbor that src/wire uses, for machines that have none: it stands in its place where
-// this directory is searched first. The tests of the codec run with it as well (tests/firmware).
+// A replacement for the subset of libcbor that src/wire uses, for targets without libcbor. Put this
+// directory first on the include path to use it. tests/firmware runs the codec tests against this
+// header too.
 #ifndef FIRMWARE_CBOR_H
 #define FIRMWARE_CBOR_H
 
@@ -112,7 +113,7 @@ static inline void cbor_tell(const struct cbor_callbacks *to, void *context, uns
     }
 }
 
-// One item, and none of what is in it.
+// Decodes one item, without the elements of an array or map.
 static inline struct cbor_decoder_result
 cbor_stream_decode(cbor_data source, size_t size, const struct cbor_callbacks *to, void *context)
 {
@@ -123,7 +124,7 @@ cbor_stream_decode(cbor_data source, size_t size, const struct cbor_callbacks *t
     }
     unsigned major = source[0] >> 5, more = source[0] & 31;
     size_t bytes = more < 24 ? 0 : (size_t)1 << (more - 24);
-    if (more == 31 && major != 0 && major != 1 && major != 6) { // of indefinite length, or its end
+    if (more == 31 && major != 0 && major != 1 && major != 6) { // indefinite length, or a break
         to->undefined(context);
         return (struct cbor_decoder_result){1, CBOR_DECODER_FINISHED};
     }
@@ -145,7 +146,7 @@ cbor_stream_decode(cbor_data source, size_t size, const struct cbor_callbacks *t
     return (struct cbor_decoder_result){1 + bytes + content, CBOR_DECODER_FINISHED};
 }
 
-// --- Writing: each returns the number of bytes, or 0 where there is no room ----------------------
+// --- Writing: each function returns the bytes written, or 0 if the buffer is too small -----------
 
 static inline size_t cbor_write(unsigned first, uint64_t number, size_t bytes, unsigned char *to,
                                 size_t size)
@@ -208,7 +209,7 @@ static inline size_t cbor_encode_double(double real, unsigned char *to, size_t s
     return cbor_write(0xfb, bits, 8, to, size);
 }
 
-// For numbers that a half holds exactly, and that are no smaller than 2^-14.
+// Only for zero and for numbers of magnitude 2^-14 or more that a half float represents exactly.
 static inline size_t cbor_encode_half(float real, unsigned char *to, size_t size)
 {
     int exponent;

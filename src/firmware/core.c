@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: MIT
-// The face of the core for those that have no libasyncactor: packets in and out, news by callback.
+// The core's interface for firmware without libasyncactor: packets go in and out, and events are
+// delivered by callback.
 #include "asyncactor/core.h"
 
 #include "core/engine.h"
@@ -33,7 +34,7 @@ size_t actor_core_bytes(unsigned nodes)
     return aligned(sizeof(struct actor_core)) + engine_bytes(room_for(nodes));
 }
 
-// --- Out -----------------------------------------------------------------------------------------
+// --- Effects -------------------------------------------------------------------------------------
 
 static void send_message(const struct actor_core *core, const struct message *message)
 {
@@ -107,7 +108,7 @@ static void step(struct actor_core *core, const struct input *input)
     }
 }
 
-// --- In ------------------------------------------------------------------------------------------
+// --- Inputs --------------------------------------------------------------------------------------
 
 static struct params params_of(const struct actor_core_config *config)
 {
@@ -117,7 +118,7 @@ static struct params params_of(const struct actor_core_config *config)
     return params;
 }
 
-// As CBOR: an integer.
+// Encodes `number` as a CBOR integer. `cbor` must hold 5 bytes.
 static struct value write_value(int number, uint8_t *cbor)
 {
     uint32_t size = number < 0 ? (uint32_t)(-1 - (int64_t)number) : (uint32_t)number;

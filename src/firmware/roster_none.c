@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
-// Groups without views, in the place of
-// src/core/{away,drain,index,places,publish,roster,steady,wishes}.c: nobody has an index here, nor
-// is anybody waited for. So the core is a third smaller.
+// Stubs that replace src/core/{away,drain,index,places,publish,roster,steady,wishes}.c in builds
+// without views. Such a build has no index, draining or steady leader, and its core is a third
+// smaller.
 #include "core/away.h"
 #include "core/drain.h"
 #include "core/index.h"

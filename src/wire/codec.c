@@ -8,7 +8,7 @@
 
 // --- Reading: items ----------------------------------------------------------------------------
 
-// Reads one item with all that is in it. `depth` is that of its surroundings.
+// Skips one item, including nested items. `depth` is the nesting depth of its container.
 static enum drop skip_item(struct reader *r, int depth)
 {
     enum drop drop = read_item(r);
@@ -19,7 +19,7 @@ static enum drop skip_item(struct reader *r, int depth)
         return DROP_TOO_DEEP;
     }
     bool is_map = r->item.kind == KIND_MAP;
-    // More than the bytes that are left cannot be there; this bounds the loop.
+    // Each element takes at least one byte, which bounds the loop.
     if (r->item.number > (uint64_t)(r->end - r->at)) {
         return DROP_MALFORMED;
     }
@@ -34,7 +34,7 @@ static enum drop skip_item(struct reader *r, int depth)
 
 // --- Reading: values ---------------------------------------------------------------------------
 
-// Reads one item that may be a value.
+// Reads one item and checks that it is a valid node value (M2).
 static enum drop read_value(struct reader *r, int depth, struct value *value)
 {
     const uint8_t *start = r->at;
@@ -179,10 +179,10 @@ enum {
     KEYS_NAMED = sizeof key_names / sizeof *key_names,
 };
 
-// More keys than this are no message; it bounds the search for one that stands twice.
+// Limit on the keys in a message, which bounds the search for duplicates.
 enum { KEYS_MAX = 64 };
 
-// S3: of a number that stands for a wish.
+// S3: the largest encoded preference.
 enum { WISH_MAX = UINT8_MAX };
 
 #if CORE_HAS_LEASE
@@ -193,7 +193,7 @@ typedef uint32_t key_set;
 
 #define BIT(key) ((key_set)1 << (key))
 
-// The keys that each type needs, in the order in which they are written before `t` (M1).
+// The required keys of each type, in the order in which they are written before `t` (M1).
 static const enum key init_keys[] = {KEY_NODE, KEY_COUNT};
 static const enum key vers_keys[] = {KEY_NODE,   KEY_VERSION, KEY_CYCLE,    KEY_GAP,  KEY_NODES,
                                      KEY_SPLITS, KEY_N_HOSTS, KEY_FORCE_IN, KEY_COUNT};
@@ -261,7 +261,7 @@ static enum drop read_number(struct reader *r, double *number)
     return isfinite(*number) ? DROP_NONE : DROP_BOUNDS;
 }
 
-// A whole number of at most 2^53 either way, up to which a double is exact.
+// Reads an integer within +/-2^53, the range in which a double is exact.
 static enum drop read_whole(struct reader *r, int64_t low, int64_t high, int64_t *whole)
 {
     double number;
@@ -355,7 +355,7 @@ static enum drop read_nonce(struct reader *r, uint64_t *nonce)
     return drop;
 }
 
-// J1: older than any set of parameters.
+// J1: the version of the probe for Python nodes, older than any real parameter set.
 enum { VERSION_ASKS = -1 };
 
 static enum drop read_version(struct reader *r, struct message *m)
@@ -375,7 +375,7 @@ static enum drop read_denial(struct reader *r, bool *is_false)
     return drop;
 }
 
-// Python nodes on Serf send 0.
+// Python nodes on Serf send the integer 0 instead of a boolean.
 static enum drop read_force_in(struct reader *r, bool *truth)
 {
     const struct reader at = *r;
@@ -393,10 +393,10 @@ static enum drop read_view(struct reader *r, int64_t *view)
     return read_whole(r, 1, VIEW_MAX, view);
 }
 
-// The size of a hash table of the names that were met: never more than half full.
+// Size of the hash set that detects duplicate member names; the set is at most half full.
 enum { NAMES_MET = 2 * MEMBERS_MAX };
 
-// Whether it had not been met before.
+// Adds names[at] to the hash set. Returns false for a duplicate.
 static bool meet(uint16_t met[NAMES_MET], const struct name *names, size_t at)
 {
     size_t place = name_hash(names[at]) % NAMES_MET;
@@ -408,7 +408,7 @@ static bool meet(uint16_t met[NAMES_MET], const struct name *names, size_t at)
     return is_new;
 }
 
-// The begin of an array of something for each member.
+// Reads the header of a per-member array with at most `most` elements.
 static enum drop read_count_of(struct reader *r, size_t most, size_t *count)
 {
     enum drop drop = read_item(r);
@@ -442,7 +442,7 @@ static enum drop read_members(struct reader *r, struct name *room, struct member
     return DROP_NONE;
 }
 
-// At most `most_count` numbers up to `most`; the zeros at the end may be left out.
+// Reads at most `most_count` numbers from 0 to `most`. Omitted trailing entries are zero.
 static enum drop read_numbers(struct reader *r, uint32_t most, size_t most_count, uint32_t *room,
                               const uint32_t **numbers)
 {
@@ -488,7 +488,8 @@ static enum drop read_place(struct reader *r, uint32_t *place)
     return drop;
 }
 
-// Outside of the channel of views its keys are strange ones, but for `steady`.
+// Reads a key of the view channel. In the main channel (`room` is NULL) these keys are skipped as
+// unknown, except `steady`.
 static enum drop read_beside(struct reader *r, enum key key, struct members_room *room,
                              struct message *m)
 {
@@ -535,7 +536,7 @@ static enum drop read_rules(struct reader *r, uint32_t *rules)
     return drop;
 }
 
-// V1: by how many nodes; two stand for any number.
+// V1: the number of nodes that use the parameters; 2 means two or more.
 static enum drop read_used(struct reader *r, enum use *use)
 {
     int64_t whole = 0;
@@ -545,7 +546,7 @@ static enum drop read_used(struct reader *r, enum use *use)
 }
 
 #if CORE_HAS_LEASE
-// Skips any other key. In the group's own channel only `epoch` is known.
+// Reads a lease key and skips any other key. In the main channel only `epoch` is known.
 static enum drop read_of_lease(struct reader *r, enum key key, bool is_beside, struct message *m)
 {
     struct lease_fields *lease = &m->lease;
@@ -636,8 +637,8 @@ static enum drop read_member(struct reader *r, enum key key, struct members_room
     }
 }
 
-// Whether an unknown key stands twice: the map is read again up to it. A packet's length bounds
-// that.
+// Detects a duplicate unknown key by rereading the map up to that key. The packet size bounds the
+// cost.
 static bool stood_before(const uint8_t *map, const uint8_t *key_at, struct name key)
 {
     struct reader r = {.at = map, .end = key_at};
@@ -690,7 +691,7 @@ static enum drop read_map(struct reader *r, struct members_room *room, struct me
     return DROP_NONE;
 }
 
-// Without the zeros at the end. NULL: there are none.
+// Returns the length of `numbers` without trailing zeros; 0 for NULL.
 static size_t count_numbers(const uint32_t *numbers, size_t count)
 {
     if (numbers == NULL) {
@@ -702,7 +703,7 @@ static size_t count_numbers(const uint32_t *numbers, size_t count)
     return count;
 }
 
-// Tells that a number is of a member that the view does not name.
+// Whether a rank or a per-member number refers to a position beyond the view's members.
 static bool has_stray_number(const struct message *m)
 {
     const struct members *members = &m->members;
@@ -739,7 +740,8 @@ static enum drop check_message(const struct message *m, key_set seen)
     return has_stray_number(m) ? DROP_MEMBERS : DROP_NONE;
 }
 
-// With `room` for members: what travels beside the group's channel. Without: anything else.
+// With `room`, accepts only messages of the view channel; with NULL, only those of the main
+// channel.
 static enum drop decode(const uint8_t *bytes, size_t len, struct members_room *room,
                         struct message *message)
 {
@@ -800,7 +802,7 @@ static size_t room(const struct writer *w)
     return (size_t)(w->end - w->at);
 }
 
-// The encoders of libcbor return 0 when there is no room.
+// libcbor's encoders return 0 when the buffer is too small.
 static void advance(struct writer *w, size_t written)
 {
     w->full |= written == 0;
@@ -832,7 +834,7 @@ static void write_int(struct writer *w, int64_t number)
     }
 }
 
-// The shortest float that keeps the value.
+// Writes the shortest float that represents the value exactly.
 static void write_seconds(struct writer *w, int64_t ns)
 {
     double seconds = (double)ns / (double)NS_PER_S;
@@ -908,7 +910,7 @@ static void write_of_view(struct writer *w, enum key key, const struct message *
     }
 }
 
-// Writes a key that a view has too, with another meaning.
+// Writes `steady` or `away`, which have a different meaning in a view.
 static void write_of_vers(struct writer *w, enum key key, const struct message *m)
 {
     if (key == KEY_STEADY) {
@@ -997,7 +999,7 @@ static void write_member(struct writer *w, enum key key, const struct message *m
     case KEY_USED:
         write_int(w, number_of(key, m));
         break;
-    case KEY_READY: // said when it is false
+    case KEY_READY: // written only when false
     case KEY_OVERRIDE:
     case KEY_LEFT:
     case KEY_NEVER:
@@ -1025,7 +1027,7 @@ static void write_member(struct writer *w, enum key key, const struct message *m
     }
 }
 
-// M1: a Python node ends when it hears of shorter times than these, unless it is told to override
+// M1: a Python node exits when it receives shorter times than these, unless the message overrides
 // its bounds.
 static bool needs_override(const struct params *p)
 {
@@ -1034,8 +1036,7 @@ static bool needs_override(const struct params *p)
 
 enum { MORE_KEYS_MAX = CORE_HAS_LEASE ? 24 : 17 };
 
-// Finds the keys that a message has beside those that its type needs, in this order; KEY_COUNT ends
-// the list.
+// Lists the optional keys that the message needs, in wire order. KEY_COUNT ends the list.
 static void find_more_keys(const struct message *m, enum key more[MORE_KEYS_MAX + 1])
 {
     bool is_vers = m->type == MESSAGE_VERS, is_view = m->type == MESSAGE_VIEW;

@@ -124,7 +124,7 @@ static void on_tag(void *item, uint64_t tag)
     on_refused(item);
 }
 
-// Every member is set: the decoder calls them without asking.
+// Every callback must be set: the decoder does not check for NULL.
 static const struct cbor_callbacks callbacks = {
     .uint8 = on_uint8,
     .uint16 = on_uint16,

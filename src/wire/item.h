@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
-// CBOR read one item at a time (libcbor's stream decoder), without allocation. What no packet of
-// ours may have, items of indefinite length, tags, text that is not UTF-8, is refused here (M2).
+// Reads CBOR one item at a time with libcbor's stream decoder, without allocation. Rejects what no
+// packet may contain (M2): indefinite lengths, tags and invalid UTF-8.
 #ifndef WIRE_ITEM_H
 #define WIRE_ITEM_H
 
@@ -20,7 +20,7 @@ enum kind {
 
 struct item {
     enum kind kind;
-    bool refused;    // indefinite, a tag, undefined
+    bool refused;    // indefinite length, a tag, or `undefined`
     uint64_t number; // KIND_UINT; KIND_NINT: -1 - number; counts of arrays and maps
     double real;     // KIND_FLOAT
     const uint8_t *bytes;
@@ -30,10 +30,10 @@ struct item {
 
 struct reader {
     const uint8_t *at, *end;
-    struct item item; // the last one read
+    struct item item; // the last item read
 };
 
-// Reads the next one; what is in an array or a map are items of their own.
+// Reads the next item. The elements of an array or map follow as separate items.
 enum drop read_item(struct reader *reader);
 
 #endif
