@@ -185,6 +185,11 @@ int actor_config_set_prefer(struct actor_config *config, int prefer)
     return accept_setting(&config->refusals, __func__);
 }
 
+int actor_config_prefer(const struct actor_config *config)
+{
+    return config != NULL ? config->wish.prefer : 0;
+}
+
 int actor_config_set_never(struct actor_config *config, bool never)
 {
     if (config == NULL) {

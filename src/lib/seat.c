@@ -149,6 +149,9 @@ static void carry_send(struct actor *actor, const struct message *message)
 {
     const struct actor_link *link = actor->link;
     uint8_t packet[MESSAGE_MAX_BYTES];
+    if (actor->withholds_offers && message->type == MESSAGE_RELEASE && message->lease.offer) {
+        return; // to the engine this is a lost request for the role
+    }
     size_t len = packet_encode(link, message, packet);
     if (len == 0) {
         link_log(link, ACTOR_LOG_ERROR, "%s: a message is too long to send", actor->group);

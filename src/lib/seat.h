@@ -65,6 +65,7 @@ struct seat_rule {
     int64_t (*until_ns)(const void *context); // this node leads until then; 0: it does not
     int (*hand_over)(void *context, const char *node);
     void (*enable)(void *context, bool enabled); // it may lead, or not
+    void (*release)(void *context);              // L7: a retained lease may go
 };
 
 struct actor {
@@ -86,6 +87,7 @@ struct actor {
     bool tells_raw;                       // the program wants each message
     bool is_unproven;                     // J3: the last turn did not stand, and the log knows
     bool retains_lease;                   // L7
+    bool withholds_offers;                // L10: preemption is suspended
     int64_t clock_offset_us;              // L8: the wall clock, as the engine knows it
     uint64_t term;                        // of a strict group, as last reported
     uint32_t others;                      // that are members

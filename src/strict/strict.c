@@ -69,6 +69,34 @@ static void tell_untag(struct actor_strict *s, const char *reason)
     }
 }
 
+static void tell_stopping(struct actor_strict *s, int64_t until_ns)
+{
+    s->is_stopping = until_ns != 0;
+    s->is_released &= s->is_stopping;
+    tell(s, (struct actor_event){.type = ACTOR_EVENT_STOPPING, .until_ns = until_ns});
+}
+
+// Raft may elect a member that is not to lead. The program is not told of that term.
+static void extend_role(struct actor_strict *s, int64_t until_ns)
+{
+    bool is_new = !s->is_tagged;
+    if (s->is_stopping) {
+        tell_stopping(s, until_ns);
+    } else if (!s->is_held && raft_tagged_until_ns(member_raft(s->member)) != 0) {
+        s->is_tagged = true;
+        tell_tag(s, is_new, until_ns);
+    }
+}
+
+static void end_role(struct actor_strict *s, const char *reason)
+{
+    s->is_handing_over = false;
+    tell_untag(s, reason);
+    if (s->is_stopping) {
+        tell_stopping(s, 0);
+    }
+}
+
 // Names a member; one that has said nothing yet by its id.
 struct name_text {
     char text[NODE_NAME_MAX];
@@ -130,11 +158,10 @@ static void on_told(void *context, const struct raft_effect *effect)
     switch (effect->type) {
     case RAFT_TAG:
     case RAFT_RENEW:
-        tell_tag(s, !s->is_tagged, effect->until_ns);
-        s->is_tagged = true;
+        extend_role(s, effect->until_ns);
         return;
     case RAFT_UNTAG:
-        tell_untag(s, reason_of(effect->why));
+        end_role(s, reason_of(effect->why));
         return;
     case RAFT_LEADER:
         follow_leader(s, effect->id);
@@ -165,7 +192,7 @@ static void on_failed(void *context, const char *why)
     struct actor_strict *s = context;
     s->has_failed = true;
     log_line(s, ACTOR_LOG_ERROR, why);
-    tell_untag(s, "stop");
+    end_role(s, "stop");
     tell(s, (struct actor_event){.type = ACTOR_EVENT_STRICT_FAILED, .reason = why});
 }
 
@@ -213,11 +240,33 @@ static void look_at_leader(struct actor_strict *s, int64_t now_ns)
     if (s->leader != 0 && has_leader && now_ns >= s->ping_ns) {
         tell_leader(s, now_ns);
     }
-    if (s->is_held && raft_tagged_until_ns(raft) != 0) {
-        member_input(s->member, (struct raft_input){.type = RAFT_IN_TRANSFER});
-    }
     if (s->leader != 0 || !has_leader) {
         member_wake(s->member, has_leader ? s->ping_ns : now_ns + s->config.election_ns);
+    }
+}
+
+// An orderly end of the role. While the lease is retained (L7), Raft goes on leading.
+static void step_down(struct actor_strict *s)
+{
+    int64_t until_ns = raft_tagged_until_ns(member_raft(s->member));
+    if ((!s->is_held && !s->is_handing_over && !s->is_stopping) || until_ns == 0) {
+        return;
+    }
+    if (s->is_tagged) {
+        s->is_stopping = s->actor->retains_lease;
+        tell_untag(s, "handover");
+        if (s->is_stopping) {
+            tell_stopping(s, until_ns);
+        }
+    }
+    if (s->is_stopping && !s->is_released) {
+        return;
+    }
+    uint64_t successor = s->is_handing_over ? s->successor : 0;
+    s->is_handing_over = false;
+    member_input(s->member, (struct raft_input){.type = RAFT_IN_TRANSFER, .id = successor});
+    if (s->is_stopping) {
+        tell_stopping(s, 0);
     }
 }
 
@@ -261,6 +310,7 @@ static void on_round(void *context, int64_t now_ns)
     queries_round(&s->queries, now_ns);
     caller_round(&s->caller, now_ns);
     look_at_leader(s, now_ns);
+    step_down(s);
     look_at_admin(s, now_ns);
     look_at_creation(s, now_ns);
     s->is_in_callback = false;
@@ -374,7 +424,7 @@ static void hear_link(void *context, bool up)
 static int64_t until_ns(const void *context)
 {
     const struct actor_strict *s = context;
-    return s->has_failed ? 0 : raft_tagged_until_ns(member_raft(s->member));
+    return !s->is_tagged || s->is_held ? 0 : raft_tagged_until_ns(member_raft(s->member));
 }
 
 static bool ask(struct actor_strict *s, struct question question, int64_t timeout_ns,
@@ -395,6 +445,18 @@ static bool ask(struct actor_strict *s, struct question question, int64_t timeou
     return false;
 }
 
+// `id` 0 stands for any.
+static bool is_other_voter(const struct actor_strict *s, uint64_t id)
+{
+    struct raft_members members = members_of(s);
+    bool is_found = false;
+    for (uint32_t i = 0; i < members.count; i++) {
+        is_found |= members.list[i].votes && members.list[i].id != member_id(s->member) &&
+                    (id == 0 || members.list[i].id == id);
+    }
+    return is_found;
+}
+
 static int hand_over(void *context, const char *node)
 {
     struct actor_strict *s = context;
@@ -404,6 +466,12 @@ static int hand_over(void *context, const char *node)
     }
     if (id == 0 && node[0] != '\0') {
         return ACTOR_EINVAL;
+    }
+    if (s->actor->retains_lease && is_other_voter(s, id)) {
+        s->is_handing_over = true;
+        s->successor = id;
+        member_wake(s->member, member_now_ns());
+        return ACTOR_OK;
     }
     struct raft_input input = {.type = RAFT_IN_TRANSFER, .id = id};
     return member_input(s->member, input) == RAFT_TAKEN ? ACTOR_OK : ACTOR_EINVAL;
@@ -416,11 +484,19 @@ static void enable(void *context, bool enabled)
     member_wake(s->member, member_now_ns());
 }
 
+static void release(void *context)
+{
+    struct actor_strict *s = context;
+    s->is_released = s->is_stopping;
+    member_wake(s->member, member_now_ns());
+}
+
 static const struct seat_rule rule = {.told = hear_told,
                                       .link_changed = hear_link,
                                       .until_ns = until_ns,
                                       .hand_over = hand_over,
-                                      .enable = enable};
+                                      .enable = enable,
+                                      .release = release};
 
 // --- Joining and leaving -------------------------------------------------------------------------
 
@@ -604,7 +680,7 @@ static void leave(struct actor_strict *s)
     if (!holds_locks) {
         caller_leave(&s->caller);
     }
-    tell_untag(s, "stop"); // before another one leads
+    end_role(s, "stop"); // before another one leads
     member_leave(s->member);
     queries_free(&s->queries);
     caller_close(&s->caller);
@@ -862,7 +938,7 @@ int actor_strict_solo(struct actor_strict *s)
     if (!member_go_solo(s->member)) {
         return ACTOR_ESTATE;
     }
-    tell_untag(s, "lease"); // it was the other cluster's
+    end_role(s, "lease"); // it was the other cluster's
     return ACTOR_OK;
 }
 

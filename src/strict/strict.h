@@ -43,8 +43,12 @@ struct actor_strict {
     uint64_t leader; // that was told; 0: none
     int64_t heard_ns, ping_ns;
     bool is_tagged, is_ready, is_lost, has_failed, is_in_callback;
-    bool has_created; // the cluster that was asked for
-    bool is_held;     // it is not to lead, and hands over
+    bool has_created;     // the cluster that was asked for
+    bool is_held;         // it is not to lead, and hands over
+    bool is_handing_over; // on request, to `successor`
+    uint64_t successor;   // 0: the best voter
+    bool is_stopping;     // L7: the role has ended, and the lease is retained
+    bool is_released;     // the program has let that lease go
 };
 
 #endif
