@@ -29,6 +29,7 @@ static void leave_changed(struct agent *agent, const struct settings *settings)
         if (seat->rests) {
             seat->settings = group;
             seat->rests = group != NULL;
+            seat_hold_back(seat, HELD_BY_DEPARTURE, false);
             continue;
         }
         const struct setting *changed =
@@ -54,6 +55,25 @@ static void join_new(struct agent *agent)
             log_say(ACTOR_LOG_ERROR, "group %s: not joined", settings->groups[i].name);
         }
     }
+}
+
+bool reload_must_wait(struct agent *agent, const struct settings *settings)
+{
+    const struct givens *before = agent->settings->givens;
+    bool must_wait = false;
+    if (givens_differ(before, settings->givens, NULL) != NULL) {
+        return false; // the restart waits for all groups
+    }
+    for (struct seat *seat = seat_next(agent, NULL); seat != NULL; seat = seat_next(agent, seat)) {
+        const char *name = seat->settings->name;
+        bool is_left = find_group(settings, name) == NULL ||
+                       givens_differ(before, settings->givens, name) != NULL;
+        if (is_left && seat_must_stop_first(seat)) {
+            seat_hold_back(seat, HELD_BY_DEPARTURE, true);
+            must_wait = true;
+        }
+    }
+    return must_wait;
 }
 
 enum reload reload(struct agent *agent, const struct settings *settings)

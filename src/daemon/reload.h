@@ -18,4 +18,8 @@ enum reload reload(struct agent *agent, const struct settings *settings);
 // Whether a seat still goes by these settings.
 bool reload_uses(struct agent *agent, const struct settings *settings);
 
+// Ends the steady role in each group that reload() would leave while its work is running. Returns
+// whether there is such a group; ask again when a lease has been released.
+bool reload_must_wait(struct agent *agent, const struct settings *settings);
+
 #endif

@@ -50,6 +50,19 @@ void seat_hold_back(struct seat *seat, enum held_back by, bool is_held)
     }
 }
 
+void seat_retain_lease(struct seat *seat)
+{
+    if (!seat->retains_lease && seat->actor != NULL) {
+        actor_retain_lease(seat->actor, true);
+    }
+    seat->retains_lease = true;
+}
+
+bool seat_must_stop_first(const struct seat *seat)
+{
+    return seat->is_stopping || (seat->retains_lease && seat->is_steady);
+}
+
 bool seat_has_turn(const struct seat *seat)
 {
     return !seat->rests && actor_tagged_until(seat->actor) != 0;

@@ -20,6 +20,12 @@ struct seat *seat_of(struct agent *agent, const char *group);
 void seat_hold_back(struct seat *seat, enum held_back by, bool is_held);
 bool seat_is_enabled(const struct seat *seat);
 
+// From now on an orderly end of the steady role waits for the sinks' work to stop. Before the group
+// is joined too.
+void seat_retain_lease(struct seat *seat);
+// Whether leaving the group now would let a successor start beside that work.
+bool seat_must_stop_first(const struct seat *seat);
+
 // Whether this node has the turn there, or is the steady leader.
 bool seat_has_turn(const struct seat *seat);
 bool seat_is_steady(const struct seat *seat);

@@ -8,11 +8,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-static void on_event(void *context, struct actor *actor, const struct actor_event *event)
+static void tell_sinks(struct seat *seat, const struct actor_event *event)
 {
-    struct seat *seat = context;
     char json[ACTOR_EVENT_JSON_MAX];
-    seat->actor = actor;
     if (actor_event_json(event, json, sizeof json) < 0) {
         log_say(ACTOR_LOG_ERROR, "%s: an event is too long: %s", event->group,
                 actor_event_name(event->type));
@@ -27,6 +25,39 @@ static void on_event(void *context, struct actor *actor, const struct actor_even
         seat->agent->end(seat->agent, STATUS_TROUBLE);
     } else if (event->type == ACTOR_EVENT_STRICT_FAILED) {
         seat->agent->end(seat->agent, STATUS_TROUBLE); // it has said why
+    }
+}
+
+// A node that departs is disabled until its work has stopped. Programs are told the real reason.
+static void tell_role_end(struct seat *seat, const struct actor_event *event)
+{
+    struct actor_event told = *event;
+    const char *reason_of_disabling = seat->settings->is_strict ? "handover" : "disabled";
+    if ((seat->held_back & HELD_BY_DEPARTURE) != 0 &&
+        strcmp(event->reason, reason_of_disabling) == 0) {
+        told.reason = "stop";
+    }
+    tell_sinks(seat, &told);
+}
+
+static void on_event(void *context, struct actor *actor, const struct actor_event *event)
+{
+    struct seat *seat = context;
+    bool is_unsteady = event->type == ACTOR_EVENT_UNSTEADY;
+    seat->actor = actor;
+    seat->is_steady = event->type == ACTOR_EVENT_STEADY || (seat->is_steady && !is_unsteady);
+    if (event->type == ACTOR_EVENT_STOPPING) {
+        seat->is_stopping = event->until_ns != 0;
+        if (seat->is_stopping) {
+            sinks_retained(seat, event->until_ns);
+        }
+    } else if (is_unsteady || event->type == ACTOR_EVENT_UNTAG) {
+        tell_role_end(seat, event);
+    } else {
+        tell_sinks(seat, event);
+    }
+    if (seat->retains_lease && (is_unsteady || event->type == ACTOR_EVENT_STOPPING)) {
+        seat->agent->await_stop(seat->agent);
     }
 }
 
@@ -47,9 +78,19 @@ static struct seat *find_free(struct agent *agent)
     return &agent->seats[i];
 }
 
-static int join_strict(struct seat *seat)
+// A new member may lead unless it is told otherwise.
+static int open_strict(struct seat *seat)
 {
     int error = actor_strict_new(&seat->strict, seat->actor, seat->settings->strict);
+    if (error == ACTOR_OK && !seat_is_enabled(seat)) {
+        actor_disable(seat->actor);
+    }
+    return error;
+}
+
+static int join_strict(struct seat *seat)
+{
+    int error = open_strict(seat);
     if (error != ACTOR_OK) {
         log_say(ACTOR_LOG_ERROR, "group %s: %s", seat->settings->name,
                 actor_strict_config_why(seat->settings->strict));
@@ -75,6 +116,8 @@ static int join_group(struct seat *seat)
     }
     if (error != ACTOR_OK) {
         sinks_part(seat);
+    } else if (seat->retains_lease) {
+        actor_retain_lease(seat->actor, true);
     }
     return error;
 }
@@ -115,7 +158,8 @@ void seats_leave(struct seat *seat)
 
 bool seats_rest(struct seat *seat, bool rests)
 {
-    if (rests == seat->rests) {
+    seat->wants_rest = rests && seat_must_stop_first(seat);
+    if (rests == seat->rests || seat->wants_rest) {
         return true;
     }
     if (rests) {
@@ -127,6 +171,21 @@ bool seats_rest(struct seat *seat, bool rests)
     }
     seat->rests = rests;
     return true;
+}
+
+bool seats_release_stopped(struct agent *agent)
+{
+    bool is_waiting = false;
+    for (struct seat *seat = seat_next(agent, NULL); seat != NULL; seat = seat_next(agent, seat)) {
+        if (seat->is_stopping && !sinks_are_stopping(seat)) {
+            actor_release_lease(seat->actor);
+        }
+        is_waiting |= seat->is_stopping;
+        if (seat->wants_rest) {
+            seats_rest(seat, true);
+        }
+    }
+    return is_waiting;
 }
 
 // --- Beginning anew ------------------------------------------------------------------------------
@@ -146,13 +205,13 @@ static int open_anew(const struct anew *anew)
     struct actor_strict_config *config = anew->seat->settings->strict;
     int error = actor_strict_config_reset(config, anew->backup);
     if (error == ACTOR_OK) {
-        error = actor_strict_new(&anew->seat->strict, anew->actor, config);
+        error = open_strict(anew->seat);
     }
     if (error != ACTOR_OK && anew->backup != NULL) {
         log_say(ACTOR_LOG_ERROR, "group %s: %s", anew->seat->settings->name,
                 actor_strict_config_why(config));
         actor_strict_config_reset(config, NULL);
-        actor_strict_new(&anew->seat->strict, anew->actor, config);
+        open_strict(anew->seat);
     }
     return error;
 }

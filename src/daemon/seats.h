@@ -14,6 +14,9 @@ void seats_say_leaving(struct seat *seat);
 // Leaves a group at once.
 void seats_leave(struct seat *seat);
 
+// Releases each retained lease whose work has stopped. Returns whether a lease is still retained.
+bool seats_release_stopped(struct agent *agent);
+
 // As struct agent has it.
 bool seats_rest(struct seat *seat, bool rests);
 bool seats_begin_anew(struct seat *seat, const char *backup, actor_answer_fn *on_over,

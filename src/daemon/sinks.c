@@ -2,9 +2,10 @@
 #include "sinks.h"
 
 static const struct sink *const sinks[] = {
-    &keeper_sink,    &scribe_sink, &redis_sink,  &notifier_sink,      &sync_sink,
-    &sync_port_sink, &print_sink,  &topics_sink, &homeassistant_sink, &service_sink,
-    &hooks_sink,     &health_sink, &api_sink,    &bloc_sink,          &epoch_file_sink,
+    &keeper_sink,        &scribe_sink,    &redis_sink, &notifier_sink,
+    &sync_sink,          &sync_port_sink, &print_sink, &topics_sink,
+    &homeassistant_sink, &service_sink,   &hooks_sink, &health_sink,
+    &runners_sink,       &api_sink,       &bloc_sink,  &epoch_file_sink,
 };
 
 enum { SINKS = sizeof sinks / sizeof *sinks };
@@ -38,6 +39,22 @@ bool sinks_join(struct seat *seat)
 void sinks_event(struct seat *seat, const struct actor_event *event, const char *json)
 {
     TELL(seat->agent, event, (self, seat, event, json))
+}
+
+void sinks_retained(struct seat *seat, int64_t until_ns)
+{
+    TELL(seat->agent, retained, (self, seat, until_ns))
+}
+
+bool sinks_are_stopping(const struct seat *seat)
+{
+    for (int i = 0; i < SINKS; i++) {
+        const void *self = seat->agent->sinks[i];
+        if (self != NULL && sinks[i]->is_stopping != NULL && sinks[i]->is_stopping(self, seat)) {
+            return true;
+        }
+    }
+    return false;
 }
 
 void sinks_told(struct seat *seat, const char *who, const void *payload, size_t len)

@@ -8,6 +8,8 @@
 enum status sinks_open(struct agent *agent);
 bool sinks_join(struct seat *seat);
 void sinks_event(struct seat *seat, const struct actor_event *event, const char *json);
+void sinks_retained(struct seat *seat, int64_t until_ns);
+bool sinks_are_stopping(const struct seat *seat);
 void sinks_told(struct seat *seat, const char *who, const void *payload, size_t len);
 void sinks_announced(struct agent *agent, const char *about);
 void sinks_listed(struct seat *seat);

@@ -64,6 +64,11 @@ static bool ask(struct news *news)
         snprintf(path, sizeof path, "/v1/events?group=%s", group != NULL ? group : "");
         curl_free(group);
     }
+    if (news->query != NULL) {
+        size_t len = strlen(path);
+        snprintf(path + len, sizeof path - len, "%c%s", news->group != NULL ? '&' : '?',
+                 news->query);
+    }
     news->multi = news->multi != NULL ? news->multi : curl_multi_init();
     if (news->multi == NULL || !request_open(&news->request, news->agent, path, news->why)) {
         return false;

@@ -19,11 +19,12 @@ enum news_state {
 
 typedef void news_fn(void *context, const struct json_t *event);
 
-// All zero at first, but the first six.
+// All zero at first, but the first seven.
 struct news {
     const struct agent *agent;
     const char *path;  // of another stream than that of events; NULL: that one
     const char *group; // NULL: all
+    const char *query; // more parameters for the stream of events; NULL: none
     bool catches_up;   // is told what has happened meanwhile, else how things stand
     news_fn *on_event;
     void *context;

@@ -18,6 +18,7 @@ static struct deadline deadline_of(const struct duty *duty, const struct role *r
 struct order duty_next(struct duty *duty, const struct role *role, int64_t now_ns)
 {
     struct order order = {.deadline = deadline_of(duty, role),
+                          .is_lock = role->kind == ROLE_LOCK,
                           .slot = role->slot,
                           .view = role->view,
                           .fence = role->fence,

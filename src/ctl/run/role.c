@@ -81,6 +81,14 @@ static void end(struct role *role, const json_t *event, int64_t now_ns)
     }
 }
 
+// The role has ended in order, and the agent renews the lease while the command stops.
+static void take_stopping(struct role *role, const json_t *event, int64_t now_ns)
+{
+    int64_t until_ns = time_of(event, "until");
+    (void)now_ns;
+    role->until_ns = until_ns != 0 ? until_ns : role->until_ns;
+}
+
 // The others may be told that this node is gone, as if its agent had died.
 static void take_link_down(struct role *role, const json_t *event, int64_t now_ns)
 {
@@ -115,13 +123,21 @@ static const struct {
     int kinds;
     void (*apply)(struct role *role, const json_t *event, int64_t now_ns);
 } changes[] = {
-    {"state", GROUP, take_state},  {"slot", GROUP, take_slot},
-    {"settled", GROUP, take_view}, {"settling", GROUP, take_view},
-    {"setup", GROUP, take_setup},  {"link-down", GROUP, take_link_down},
-    {"tag", TURN, begin},          {"renew", TURN, begin},
-    {"untag", TURN, end},          {"detag", TURN, end},
-    {"steady", STEADY, begin},     {"unsteady", STEADY, end},
-    {"lock", LOCK, begin},         {"unlock", LOCK, end},
+    {"state", GROUP, take_state},
+    {"slot", GROUP, take_slot},
+    {"settled", GROUP, take_view},
+    {"settling", GROUP, take_view},
+    {"setup", GROUP, take_setup},
+    {"link-down", GROUP, take_link_down},
+    {"tag", TURN, begin},
+    {"renew", TURN, begin},
+    {"untag", TURN, end},
+    {"detag", TURN, end},
+    {"steady", STEADY, begin},
+    {"unsteady", STEADY, end},
+    {"lock", LOCK, begin},
+    {"unlock", LOCK, end},
+    {"stopping", STEADY, take_stopping},
 };
 
 void role_event(struct role *role, const json_t *event, int64_t now_ns)

@@ -6,6 +6,7 @@
 #include "ctl/agent/news.h"
 #include "ctl/agent/place.h"
 #include "duty.h"
+#include "enrolment.h"
 #include "supervisor.h"
 #include "tree.h"
 
@@ -42,6 +43,8 @@ struct runner {
     struct news news;
     struct role role;
     struct duty duty;
+    struct enrolment enrolment;
+    const char *outcome; // for the agent, when the runner exits
     int signals, alarm;
     int64_t asked_ns;     // no later than the request for the current stream
     int64_t idle_ns;      // since when the runner has waited for the role
@@ -85,7 +88,9 @@ static void send_orders(struct runner *runner)
     struct order order;
     while ((order = duty_next(&runner->duty, &runner->role, alarm_now_ns())).kind != ORDER_NONE) {
         // The agent releases a lock when its connection closes, so the supervisor holds that open.
-        bool holds = order.kind == ORDER_START && runner->role.kind == ROLE_LOCK;
+        // The connection of a registered runner likewise stands for its command.
+        bool holds =
+            order.kind == ORDER_START && (order.is_lock || runner->enrolment.group[0] != '\0');
         bool is_sent = supervisor_order(&runner->supervisor, &order, holds ? runner->news.fd : -1);
         if (!is_sent && order.kind != ORDER_RENEW) {
             kill(runner->supervisor.pid, SIGKILL);
@@ -129,6 +134,10 @@ static void limit_waiting(struct runner *runner)
 
 static void do_duty(struct runner *runner)
 {
+    if (!runner->duty.is_leaving) {
+        enrolment_update(&runner->enrolment, &runner->agent, runner->role.is_held,
+                         runner->duty.is_running);
+    }
     send_orders(runner);
     alarm_clear(runner->alarm);
     if (runner->duty.is_running) {
@@ -165,6 +174,7 @@ static void on_event(void *context, const json_t *event)
         return;
     }
     role_event(&runner->role, event, now_ns);
+    enrolment_event(&runner->enrolment, event);
     // A lost lock is not requested again: another node may have done the work.
     if (runner->role.kind == ROLE_LOCK && is_event(event, "unlock")) {
         const char *reason = json_string_value(json_object_get(event, "reason"));
@@ -182,6 +192,7 @@ static void note_disconnect(struct runner *runner)
         give_up(runner, RUN_HELD, "the lock is lost: the agent has closed the connection");
     }
     runner->has_answer = false;
+    enrolment_disconnect(&runner->enrolment);
     role_disconnect(&runner->role, alarm_now_ns());
     runner->role.is_held &= runner->duty.is_running;
 }
@@ -257,6 +268,9 @@ static void note_end(struct runner *runner, const struct report *report)
     if (is_lock && was_stopped && !runner->duty.is_leaving) {
         give_up(runner, RUN_HELD, "the lock was not renewed in time, so the command was stopped");
     }
+    if (!was_stopped && !runner->duty.is_leaving) {
+        runner->outcome = report->status == 0 ? "finished" : "failed";
+    }
     if (!was_stopped || runner->duty.is_leaving || runner->settings->never_waits) {
         finish(runner, WIFEXITED(report->status) ? WEXITSTATUS(report->status)
                                                  : SIGNALED + WTERMSIG(report->status));
@@ -298,8 +312,8 @@ static void follow_role(struct runner *runner)
     do_duty(runner);
     while (!runner->has_ended) {
         note_state(runner, wait_for_news(runner));
+        take_signal(runner); // first, because a service manager signals the command too
         take_reports(runner);
-        take_signal(runner);
         if (!runner->has_ended) {
             do_duty(runner);
         }
@@ -325,6 +339,7 @@ static int watch_signals(void)
 static void part(struct runner *runner)
 {
     struct pollfd end = {.fd = runner->supervisor.fd, .events = POLLIN};
+    enrolment_end(&runner->enrolment, &runner->agent, runner->outcome);
     shutdown(end.fd, SHUT_WR);
     poll(&end, 1, PART_MS);
     close(end.fd);
@@ -340,7 +355,12 @@ int run_task(const struct agent *agent, const struct run_settings *settings)
         .role = {.kind = settings->kind, .gap_ns = settings->gap_ns},
         .duty = {.grace_ns = settings->grace_ns},
         .news = {.path = settings->lock, .group = settings->group, .on_event = on_event},
+        .outcome = "left",
         .idle_ns = alarm_now_ns()};
+    if (settings->kind == ROLE_STEADY) {
+        enrolment_init(&runner.enrolment, settings->grace_ns, settings->never_waits);
+        runner.news.query = runner.enrolment.query;
+    }
     runner.news.agent = &runner.agent;
     runner.news.context = &runner;
     prctl(PR_SET_CHILD_SUBREAPER, 1);

@@ -32,6 +32,7 @@ struct watch {
     struct deadline deadline;
     int64_t killed_ns; // the first SIGKILL; 0: none yet
     bool has_warned;
+    bool is_overdue; // the command was stopped for want of a renewal, not on an order
     struct report report;
 };
 
@@ -126,6 +127,20 @@ static void kill_all(struct watch *watch, int64_t now_ns)
     }
 }
 
+// The runner may be frozen. Ending its connection shows the agent that the command does not run; a
+// runner that is awake connects again.
+static void let_go(struct watch *watch)
+{
+    if (watch->held < 0) {
+        return;
+    }
+    if (watch->is_overdue && !watch->start.is_lock) {
+        shutdown(watch->held, SHUT_RDWR);
+    }
+    close(watch->held);
+    watch->held = -1;
+}
+
 // Orphans become children of this process, so no process is left when it has no child.
 static void reap(struct watch *watch)
 {
@@ -143,10 +158,7 @@ static void reap(struct watch *watch)
     } else if (pid < 0) {
         watch->is_busy = false;
         task_clean_up(watch->task);
-        if (watch->held >= 0) {
-            close(watch->held);
-            watch->held = -1;
-        }
+        let_go(watch);
         send_report(watch, watch->report);
     }
 }
@@ -160,7 +172,7 @@ static void carry_out(struct watch *watch, const struct order *order)
         watch->deadline = order->deadline;
         watch->report = (struct report){.kind = REPORT_ENDED, .status = TASK_NOT_STARTED << 8};
         watch->is_busy = true;
-        watch->has_warned = false;
+        watch->has_warned = watch->is_overdue = false;
         watch->killed_ns = 0;
         return;
     }
@@ -203,7 +215,7 @@ static void take_orders(struct watch *watch)
         watch->has_runner = false;
         // No runner is left to notice the death of the agent, so the command gets the same time.
         int64_t latest_ns = alarm_now_ns() + watch->deadline.gap_ns / 2;
-        if (watch->held < 0 && latest_ns < watch->deadline.until_ns) {
+        if (!watch->start.is_lock && latest_ns < watch->deadline.until_ns) {
             watch->deadline.until_ns = latest_ns;
         }
         carry_out(watch, &(struct order){.kind = ORDER_END, .deadline = watch->deadline});
@@ -219,6 +231,7 @@ static void keep_time(struct watch *watch)
 {
     int64_t now_ns = alarm_now_ns(), next_ns = 0;
     enum deed deed = deadline_deed(&watch->deadline, now_ns, &next_ns);
+    watch->is_overdue |= deed != DEED_NONE && watch->deadline.asked_ns == 0;
     if (deed == DEED_ASK) {
         ask_to_end(watch);
     } else if (deed == DEED_KILL) {

@@ -23,6 +23,7 @@ enum order_kind {
 struct order {
     enum order_kind kind;
     struct deadline deadline;
+    bool is_lock; // the role lasts for as long as the supervisor holds the connection
     int64_t slot, view, fence, epoch; // for the command's environment
 };
 
@@ -48,8 +49,8 @@ struct supervisor {
 // false, with errno, on failure.
 bool supervisor_start(struct supervisor *supervisor, const struct task *task, struct cage *cage);
 
-// Sends an order. The supervisor keeps a copy of `held_fd`, unless that is -1, until the command
-// has ended. Returns false if the order was not sent.
+// Sends an order. The supervisor keeps a copy of `held_fd`, the connection to the agent, unless
+// that is -1, until the command has ended. Returns false if the order was not sent.
 bool supervisor_order(const struct supervisor *supervisor, const struct order *order, int held_fd);
 
 // Reads a report. False: there is none, and `has_ended` says whether the supervisor has ended.

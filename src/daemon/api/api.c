@@ -5,6 +5,7 @@
 #include "feed.h"
 #include "guard.h"
 #include "metrics.h"
+#include "registration.h"
 #include "shared.h"
 #include "state.h"
 
@@ -14,6 +15,7 @@
 #include "daemon/directory/sheets.h"
 #include "daemon/http/stream.h"
 #include "daemon/seat.h"
+#include "daemon/sinks/runners.h"
 #include "page/page.h"
 #include "json/exact_json.h"
 
@@ -177,7 +179,7 @@ static void get_events(void *context, const struct request *request, struct answ
 {
     struct api *api = context;
     const char *group = request_query(request, "group");
-    const struct seat *seat = group != NULL ? find_seat(api, group, answer) : NULL;
+    struct seat *seat = group != NULL ? find_seat(api, group, answer) : NULL;
     bool has_missed = false;
     if (group != NULL && seat == NULL) {
         return;
@@ -188,8 +190,13 @@ static void get_events(void *context, const struct request *request, struct answ
         answer_refuse(answer, 503, "%d readers are there already", FEED_READERS_MAX);
         return;
     }
+    struct seat *followed = seat != NULL ? seat : seat_next_of_all(api->agent, NULL);
+    bool is_runner = registration_open(followed, request, stream);
     if (has_missed) {
         json_t *state = agent_json(api, seat);
+        if (is_runner) {
+            json_object_set_new(state, "registered", json_string(followed->settings->name));
+        }
         json_object_set_new(state, "event", json_string("state"));
         char *text = exact_json_dumps(state, 0);
         feed_tell(stream, text != NULL ? text : "{}");
@@ -293,7 +300,7 @@ static void control(struct api *api, const struct request *request, control_fn *
     if (seat == NULL) {
         return;
     }
-    if (seat->rests && carry_out != control_enabled) {
+    if (seat->rests && carry_out != control_enabled && carry_out != registration_report) {
         answer_refuse(answer, 409, "this node has left the group: enable it first");
         return;
     }
@@ -345,6 +352,11 @@ static void get_lock(void *context, const struct request *request, struct answer
     }
 }
 
+static void put_runner(void *context, const struct request *request, struct answer *answer)
+{
+    control(context, request, registration_report, answer);
+}
+
 static void post_call(void *context, const struct request *request, struct answer *answer)
 {
     control(context, request, shared_call, answer);
@@ -380,6 +392,7 @@ static const struct route routes[] = {
     {"PUT", "/v1/groups/*/epoch", put_epoch},
     {"PUT", "/v1/groups/*/drained", put_drained},
     {"PUT", "/v1/groups/*/parameters", put_parameters},
+    {"PUT", "/v1/groups/*/runner", put_runner},
     {"POST", "/v1/groups/*/tell", put_tell},
     {"GET", "/v1/groups/*/strict", get_strict},
     {"POST", "/v1/groups/*/strict", post_strict},
@@ -509,6 +522,11 @@ static enum status listen_everywhere(struct api *api)
     return STATUS_OK;
 }
 
+static void on_reader_left(void *agent, const struct stream *stream)
+{
+    runners_disconnect(agent, stream);
+}
+
 static enum status open_api(struct agent *agent, void **self)
 {
     struct api *api = calloc(1, sizeof *api);
@@ -516,7 +534,7 @@ static enum status open_api(struct agent *agent, void **self)
         return STATUS_TROUBLE;
     }
     api->agent = agent;
-    api->feed = feed_new(actor_link_loop(agent->link));
+    api->feed = feed_new(actor_link_loop(agent->link), on_reader_left, agent);
     *self = api;
     return api->feed != NULL ? listen_everywhere(api) : STATUS_TROUBLE;
 }

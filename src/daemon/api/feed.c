@@ -31,6 +31,8 @@ struct feed {
     struct entry entries[FEED_EVENTS_MAX];
     struct reader readers[FEED_READERS_MAX];
     uv_timer_t timer;
+    feed_left_fn *on_left;
+    void *context;
 };
 
 static void on_beat(uv_timer_t *timer)
@@ -48,13 +50,15 @@ static void on_beat(uv_timer_t *timer)
     }
 }
 
-struct feed *feed_new(uv_loop_t *loop)
+struct feed *feed_new(uv_loop_t *loop, feed_left_fn *on_left, void *context)
 {
     struct feed *feed = calloc(1, sizeof *feed);
     if (feed != NULL) {
         feed->begun = (uint64_t)now_utc_ms();
         uv_timer_init(loop, &feed->timer);
         feed->timer.data = feed;
+        feed->on_left = on_left;
+        feed->context = context;
     }
     return feed;
 }
@@ -137,6 +141,7 @@ static void on_ended(void *context, const struct stream *stream)
             feed->readers[i].stream = NULL;
         }
     }
+    feed->on_left(feed->context, stream);
 }
 
 // Returns the number of the event that comes after that identifier; false: it is not known here.

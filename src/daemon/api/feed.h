@@ -12,8 +12,11 @@ struct uv_loop_s;
 
 enum { FEED_EVENTS_MAX = 1000, FEED_READERS_MAX = 16 };
 
+// Called when the connection of a reader has ended.
+typedef void feed_left_fn(void *context, const struct stream *stream);
+
 // NULL without memory.
-struct feed *feed_new(struct uv_loop_s *loop);
+struct feed *feed_new(struct uv_loop_s *loop, feed_left_fn *on_left, void *context);
 
 // Ends the readers; its timer is closed when the loop runs next, and then all is freed.
 void feed_close(struct feed *feed);

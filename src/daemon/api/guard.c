@@ -94,19 +94,31 @@ static bool is_same(const char *a, const char *b)
     return differs == 0;
 }
 
-static bool has_token(const struct guard *guard, const struct request *request)
+static bool has_token(const struct agent *agent, const struct request *request)
 {
     static const char scheme[] = "Bearer ";
     const char *header = request_header(request, "Authorization");
     char token[TOKEN_MAX];
     bool is_right = header != NULL && strncasecmp(header, scheme, sizeof scheme - 1) == 0 &&
-                    read_token(guard->agent->settings->token_file, token) &&
+                    read_token(agent->settings->token_file, token) &&
                     is_same(header + sizeof scheme - 1, token);
     explicit_bzero(token, sizeof token);
     return is_right;
 }
 
 // --- Both ----------------------------------------------------------------------------------------
+
+static const struct sockaddr *peer_of(const struct request *request)
+{
+    return MHD_get_connection_info(request->connection, MHD_CONNECTION_INFO_CLIENT_ADDRESS)
+        ->client_addr;
+}
+
+bool guard_may_change(const struct agent *agent, const struct request *request)
+{
+    const struct sockaddr *peer = peer_of(request);
+    return (peer != NULL && peer->sa_family == AF_UNIX) || has_token(agent, request);
+}
 
 bool guard_admit(const void *context, const struct request *request, struct answer *answer)
 {
@@ -122,12 +134,10 @@ bool guard_admit(const void *context, const struct request *request, struct answ
                       host, guard->host);
         return false;
     }
-    const struct sockaddr *peer =
-        MHD_get_connection_info(request->connection, MHD_CONNECTION_INFO_CLIENT_ADDRESS)
-            ->client_addr;
+    const struct sockaddr *peer = peer_of(request);
     bool only_reads = strcmp(request->method, "GET") == 0;
     bool is_page = only_reads && strcmp(request->path, "/") == 0; // which asks for the token itself
-    if (is_page || (only_reads && is_loopback(peer)) || has_token(guard, request)) {
+    if (is_page || (only_reads && is_loopback(peer)) || has_token(guard->agent, request)) {
         return true;
     }
     answer_refuse(

@@ -17,6 +17,9 @@ void guard_init(struct guard *guard, const char *place, const struct agent *agen
 // A site's admit(): `guard` is a struct guard.
 bool guard_admit(const void *guard, const struct request *request, struct answer *answer);
 
+// Whether a GET that was admitted may also change something.
+bool guard_may_change(const struct agent *agent, const struct request *request);
+
 // The socket of an agent that was told no place: NODE.sock in the runtime directory, which is made
 // if it is not there.
 void guard_standard_place(char *place, size_t size, const char *node);

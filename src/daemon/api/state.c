@@ -3,6 +3,7 @@
 
 #include "daemon/base/now.h"
 #include "daemon/seat.h"
+#include "daemon/sinks/runners.h"
 
 #include <jansson.h>
 #include <stdio.h>
@@ -234,6 +235,8 @@ json_t *state_json(const struct state *state, const struct seat *seat)
     take_keys(group, state->settled, of_settled);
     uint64_t epoch = seat_is_steady(seat) ? state->own_epoch : actor_epoch(actor);
     json_object_set_new(group, "epoch", json_integer((json_int_t)epoch));
+    json_object_set_new(group, "runners", json_integer(runners_count(seat)));
+    json_object_set_new(group, "stopping", json_boolean(seat->is_stopping));
     json_object_set_new(group, "places", list_places(state));
     json_object_set_new(group, "strict", strict_json(seat));
     take_keys(parameters, state->setup, of_setup);

@@ -111,6 +111,15 @@ bool hook_queue_put(struct hook_queue *queue, enum actor_event_type type, const 
     return true;
 }
 
+bool hook_queue_has_unsteady(const struct hook_queue *queue, const struct waiting *taken)
+{
+    const struct waiting *event = TAILQ_FIRST(&queue->list);
+    while (event != NULL && event->type != ACTOR_EVENT_UNSTEADY) {
+        event = TAILQ_NEXT(event, entry);
+    }
+    return event != NULL || (taken != NULL && taken->type == ACTOR_EVENT_UNSTEADY);
+}
+
 struct waiting *hook_queue_take(struct hook_queue *queue)
 {
     struct waiting *event = TAILQ_FIRST(&queue->list);

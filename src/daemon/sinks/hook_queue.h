@@ -36,6 +36,9 @@ void hook_queue_clear(struct hook_queue *queue);
 bool hook_queue_put(struct hook_queue *queue, enum actor_event_type type, const char *json,
                     bool is_reassert);
 
+// Whether an `unsteady` waits, or is the event that was taken (NULL: none).
+bool hook_queue_has_unsteady(const struct hook_queue *queue, const struct waiting *taken);
+
 // Takes the oldest; free(). NULL: there is none.
 struct waiting *hook_queue_take(struct hook_queue *queue);
 

@@ -9,6 +9,7 @@
 #include "daemon/base/now.h"
 #include "daemon/base/utc.h"
 #include "daemon/http/client.h"
+#include "daemon/seat.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -25,7 +26,8 @@ struct group_hooks {
     struct roles roles;
     struct programs *programs;
     struct receivers *receivers;
-    uv_timer_t end; // runs while the last hooks have time
+    uv_timer_t end;     // runs while the last hooks have time
+    int64_t stop_by_ns; // the role waits no longer for the `unsteady` hooks
 };
 
 struct hooks {
@@ -58,6 +60,27 @@ static void reassert(struct group_hooks *group, const struct actor_event *event)
     }
 }
 
+// How long the `unsteady` hooks may take in all, behind one other hook; 0: there are none.
+static int64_t stop_time_ns(const struct group_settings *settings)
+{
+    int64_t sum_ns = 0, longest_ns = 0;
+    for (int i = 0; i < settings->hook_count; i++) {
+        const struct hook *hook = &settings->hooks[i];
+        int64_t its_ns = hook->task.timeout_ns + PROGRAM_GRACE_MS * INT64_C(1000000);
+        sum_ns += retell_is_for(hook->events, ACTOR_EVENT_UNSTEADY) ? its_ns : 0;
+        longest_ns = its_ns > longest_ns ? its_ns : longest_ns;
+    }
+    return sum_ns > 0 ? sum_ns + longest_ns : 0;
+}
+
+static bool is_stopping(const void *self, const struct seat *seat)
+{
+    const struct hooks *hooks = self;
+    const struct group_hooks *group = hooks->groups[seat->number];
+    return group != NULL && now_ns() < group->stop_by_ns &&
+           (programs_are_stopping(group->programs) || receivers_are_stopping(group->receivers));
+}
+
 static void on_event(void *self, struct seat *seat, const struct actor_event *event,
                      const char *json)
 {
@@ -65,6 +88,12 @@ static void on_event(void *self, struct seat *seat, const struct actor_event *ev
     struct group_hooks *group = hooks->groups[seat->number];
     if (group == NULL) {
         return;
+    }
+    if (event->type == ACTOR_EVENT_UNSTEADY) {
+        group->stop_by_ns = event->mono_ns + stop_time_ns(&group->settings);
+        if ((seat->held_back & HELD_BY_DEPARTURE) != 0) {
+            programs_hurry(group->programs);
+        }
     }
     bool must_reassert = roles_must_reassert(&group->roles, event);
     if (roles_event(&group->roles, event, json)) {
@@ -136,6 +165,9 @@ static void join(void *self, struct seat *seat, bool *has_memory)
     if (group == NULL) {
         *has_memory = false;
         return;
+    }
+    if (stop_time_ns(seat->settings) > 0) {
+        seat_retain_lease(seat);
     }
     group->owner = hooks;
     uv_timer_init(hooks->loop, &group->end);
@@ -253,6 +285,7 @@ static void stop(void *self)
 const struct sink hooks_sink = {.open = open_hooks,
                                 .join = join,
                                 .event = on_event,
+                                .is_stopping = is_stopping,
                                 .reload = on_reload,
                                 .leave = leave,
                                 .is_busy = is_busy,

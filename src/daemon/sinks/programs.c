@@ -17,7 +17,7 @@
 
 // How long a program has to end by itself after SIGTERM; how soon one is tried again that the
 // system had no room for; and both for the last ones of an agent.
-enum { GRACE_MS = 2000, AGAIN_MS = 1000, LAST_MS = 500, LAST_GRACE_MS = 200 };
+enum { GRACE_MS = PROGRAM_GRACE_MS, AGAIN_MS = 1000, LAST_MS = 500, LAST_GRACE_MS = 200 };
 
 struct programs {
     const struct group_settings *settings;
@@ -207,6 +207,19 @@ void programs_end(struct programs *programs, int64_t left_ms)
     if (programs->child != NULL) {
         child_limit(programs->child, LAST_MS, LAST_GRACE_MS);
     }
+}
+
+void programs_hurry(struct programs *programs)
+{
+    hook_queue_end(&programs->queue);
+    if (programs->child != NULL && programs->event->type != ACTOR_EVENT_UNSTEADY) {
+        child_limit(programs->child, LAST_MS, LAST_GRACE_MS);
+    }
+}
+
+bool programs_are_stopping(const struct programs *programs)
+{
+    return hook_queue_has_unsteady(&programs->queue, programs->event);
 }
 
 bool programs_are_busy(const struct programs *programs)

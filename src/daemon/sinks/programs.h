@@ -9,6 +9,8 @@
 struct uv_loop_s;
 struct programs;
 
+enum { PROGRAM_GRACE_MS = 2000 }; // from SIGTERM at its timeout to SIGKILL
+
 // The settings must outlive them. None is run before `wait_ms` have passed. NULL: there is no
 // memory.
 struct programs *programs_new(struct uv_loop_s *loop, const struct group_settings *settings,
@@ -22,6 +24,12 @@ void programs_tell(struct programs *programs, enum actor_event_type type, const 
 // of its roles are still run, and one that runs now has half a second.
 void programs_end(struct programs *programs, int64_t left_ms);
 bool programs_are_busy(const struct programs *programs);
+
+// The group will be left after the `unsteady` programs: as programs_end(), but those keep their
+// whole timeout.
+void programs_hurry(struct programs *programs);
+// Whether a program for `unsteady` runs or waits.
+bool programs_are_stopping(const struct programs *programs);
 
 // Kills what runs, and closes its handles of the loop. NULL is allowed.
 void programs_free(struct programs *programs);

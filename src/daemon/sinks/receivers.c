@@ -218,6 +218,15 @@ bool receivers_are_busy(const struct receivers *receivers)
     return are_busy;
 }
 
+bool receivers_are_stopping(const struct receivers *receivers)
+{
+    bool is_any = false;
+    for (const struct receiver *one = receivers->first; one != NULL; one = one->next) {
+        is_any |= one->event != NULL && hook_queue_has_unsteady(&one->queue, one->event);
+    }
+    return is_any;
+}
+
 void receivers_free(struct receivers *receivers)
 {
     while (receivers != NULL && receivers->first != NULL) {

@@ -23,6 +23,9 @@ void receivers_tell(struct receivers *receivers, enum actor_event_type type, con
 void receivers_end(struct receivers *receivers);
 bool receivers_are_busy(const struct receivers *receivers);
 
+// Whether a receiver has yet to answer an `unsteady`. One that has failed to is not waited for.
+bool receivers_are_stopping(const struct receivers *receivers);
+
 // Drops what is under way, and closes its handles of the loop. NULL is allowed.
 void receivers_free(struct receivers *receivers);
 

@@ -11,7 +11,7 @@ enum status { STATUS_OK = 0, STATUS_TROUBLE = 1, STATUS_USAGE = 2 };
 struct agent;
 
 // Those that may keep a node from taking turns; see seat.h.
-enum held_back { HELD_BY_PROGRAM = 1, HELD_BY_HEALTH = 2 };
+enum held_back { HELD_BY_PROGRAM = 1, HELD_BY_HEALTH = 2, HELD_BY_DEPARTURE = 4 };
 
 // A group that this agent takes part in.
 struct seat {
@@ -23,9 +23,14 @@ struct seat {
     bool rests;                  // it has left by its user's wish, and keeps its seat
     unsigned held_back;          // a set of enum held_back
     struct directory *directory; // who is where; NULL: before and after it takes part
+    // Stop before start (PROTOCOL.md L7).
+    bool retains_lease; // the group has runners or `unsteady` hooks
+    bool is_steady;     // by the last event
+    bool is_stopping;   // the role has ended, and the lease is retained
+    bool wants_rest;    // it rests as soon as the lease is released
 };
 
-enum { SINKS_MAX = 16 };
+enum { SINKS_MAX = 20 };
 
 struct agent {
     void *owner; // the daemon
@@ -37,7 +42,10 @@ struct agent {
     // Begins anew as a member of a strict group, or with a backup (NULL: none). False: not now.
     bool (*begin_anew)(struct seat *seat, const char *backup, actor_answer_fn *on_over,
                        void *context);
+    // The role of a group that retains its lease has ended: watches for its work to stop.
+    void (*await_stop)(struct agent *agent);
     const struct settings *settings;
+    struct runners *runners;
     struct actor_link *link;
     struct seat seats[GROUPS_MAX]; // see seat.h
     void *sinks[SINKS_MAX];        // what each of them has made, in the order of sinks.c
@@ -55,6 +63,10 @@ struct sink {
     void (*join)(void *self, struct seat *seat, bool *has_memory);
     // Something has happened in a group; `json` is the event's.
     void (*event)(void *self, struct seat *seat, const struct actor_event *event, const char *json);
+    // The steady role has ended, but no other node leads before `until_ns`.
+    void (*retained)(void *self, struct seat *seat, int64_t until_ns);
+    // Whether work of that role is still stopping; the sink limits the time itself.
+    bool (*is_stopping)(const void *self, const struct seat *seat);
     // Other settings are in force; those of this group are the same.
     void (*reload)(void *self, struct seat *seat);
     // Another agent's program has told something (actor_told_fn).
@@ -87,6 +99,7 @@ extern const struct sink homeassistant_sink; // its discovery topics
 extern const struct sink service_sink;       // the service manager
 extern const struct sink hooks_sink;         // programs and places that want to be told
 extern const struct sink health_sink;        // whether a service is fit to lead
+extern const struct sink runners_sink;       // commands that follow the steady role
 extern const struct sink api_sink;           // the local API
 extern const struct sink epoch_file_sink;    // the highest epoch, on disk
 extern const struct sink bloc_sink;          // places for bloc's clients

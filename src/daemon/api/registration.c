@@ -1,0 +1,88 @@
+// SPDX-License-Identifier: MIT
+#include "registration.h"
+
+#include "feed.h"
+#include "guard.h"
+
+#include "daemon/base/log.h"
+#include "daemon/sinks/runners.h"
+
+#include <jansson.h>
+#include <stdlib.h>
+#include <string.h>
+
+enum { GRACE_MAX_MS = 86400000 };
+
+static void send_event(void *stream, const char *json)
+{
+    feed_tell(stream, json);
+}
+
+static bool is_id(const char *id)
+{
+    size_t len = strspn(id, "0123456789abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ.-");
+    return len > 0 && len <= RUNNER_ID_MAX && id[len] == '\0';
+}
+
+// Returns why the runner is not registered, or NULL.
+static const char *add(struct seat *seat, const struct request *request, struct stream *stream)
+{
+    const char *grace = request_query(request, "grace");
+    char *end = NULL;
+    long long grace_ms = grace != NULL ? strtoll(grace, &end, 10) : -1;
+    if (grace != NULL &&
+        (end == grace || *end != '\0' || grace_ms < 0 || grace_ms > GRACE_MAX_MS)) {
+        return "grace must be 0 to 86400000 ms";
+    }
+    const struct runner_terms terms = {.id = request_query(request, "runner"),
+                                       .grace_ns = grace_ms * 1000000,
+                                       .is_once = request_query(request, "once") != NULL,
+                                       .connection = stream,
+                                       .send = send_event};
+    if (!is_id(terms.id)) {
+        return "its id must be 1 to 32 letters, digits, dots or hyphens";
+    }
+    if (!guard_may_change(seat->agent, request)) {
+        return "over TCP it needs --token-file";
+    }
+    return runners_add(seat, &terms) ? NULL : "there are too many";
+}
+
+// The stream is served in any case, because it is enough to keep a command within the lease.
+bool registration_open(struct seat *seat, const struct request *request, struct stream *stream)
+{
+    if (seat == NULL || request_query(request, "runner") == NULL) {
+        return false;
+    }
+    const char *why = add(seat, request, stream);
+    if (why != NULL) {
+        log_say(ACTOR_LOG_WARNING,
+                "group %s: cannot register a runner: %s -> the role does not wait for its command",
+                seat->settings->name, why);
+    }
+    return why == NULL;
+}
+
+void registration_report(struct seat *seat, const json_t *body, struct answer *answer)
+{
+    static const char *const states[] = {
+        [RUNNER_STARTED] = "started",   [RUNNER_STOPPED] = "stopped", [RUNNER_LEFT] = "left",
+        [RUNNER_FINISHED] = "finished", [RUNNER_FAILED] = "failed",
+    };
+    const char *id = json_string_value(json_object_get(body, "id"));
+    const char *state = json_string_value(json_object_get(body, "state"));
+    for (size_t i = 0; i < sizeof states / sizeof *states && id != NULL && state != NULL; i++) {
+        if (strcmp(states[i], state) != 0) {
+            continue;
+        }
+        if (runners_report(seat, id, (enum runner_report)i)) {
+            answer->body = strdup("{}");
+        } else {
+            answer_refuse(answer, 404, "this group has no runner %.32s", id);
+        }
+        return;
+    }
+    answer_refuse(answer, 400,
+                  "must be {\"id\": ID, \"state\": WORD} (allowed words: started, stopped, left, "
+                  "finished, failed)");
+}

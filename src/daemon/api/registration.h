@@ -1,0 +1,19 @@
+// SPDX-License-Identifier: MIT
+// The requests by which a runner registers with the agent and reports on its command (doc/api.md).
+#ifndef DAEMON_REGISTRATION_H
+#define DAEMON_REGISTRATION_H
+
+#include "daemon/http/server.h"
+#include "daemon/sinks/sink.h"
+
+struct json_t;
+struct stream;
+
+// Registers the reader of an event stream as a runner if its request asks for that, and may.
+// Returns whether it is one now. `seat` may be NULL.
+bool registration_open(struct seat *seat, const struct request *request, struct stream *stream);
+
+// A control_fn for {"id": ID, "state": WORD}.
+void registration_report(struct seat *seat, const struct json_t *body, struct answer *answer);
+
+#endif

@@ -1,0 +1,202 @@
+// SPDX-License-Identifier: MIT
+#include "placement.h"
+
+#include <stddef.h>
+#include <string.h>
+#include <sys/param.h>
+
+#define SECOND_NS INT64_C(1000000000)
+// The first back-off. It doubles with each further failure, up to 160 s.
+#define BACKOFF_NS (10 * SECOND_NS)
+// A command that has run for so long has succeeded.
+#define SUCCESS_NS (10 * SECOND_NS)
+// A member in back-off gets the role only after this pause, which limits the rate of hand-overs
+// when the command fails everywhere.
+#define LAST_RESORT_NS SECOND_NS
+
+enum { DOUBLINGS_MAX = 4 };
+
+// --- Other members -------------------------------------------------------------------------------
+
+static bool is_valid(const struct standby *standby, int64_t now_ns)
+{
+    return standby->runners > 0 && now_ns < standby->expires_ns;
+}
+
+static bool precedes(const struct standby *a, const struct standby *b, int64_t now_ns)
+{
+    int64_t a_free_ns = MAX(a->backoff_end_ns, now_ns), b_free_ns = MAX(b->backoff_end_ns, now_ns);
+    if (a_free_ns != b_free_ns) {
+        return a_free_ns < b_free_ns;
+    }
+    return a->runners != b->runners ? a->runners > b->runners : a->prefer > b->prefer;
+}
+
+void placement_forget(struct placement *placement, const char *node)
+{
+    for (int i = 0; i < STANDBYS_MAX; i++) {
+        if (strcmp(placement->standbys[i].node, node) == 0) {
+            placement->standbys[i] = (struct standby){0};
+        }
+    }
+}
+
+// A full table keeps the best members.
+void placement_hear(struct placement *placement, const struct standby *standby, int64_t now_ns)
+{
+    struct standby *worst = placement->standbys;
+    placement_forget(placement, standby->node);
+    for (int i = 1; i < STANDBYS_MAX && is_valid(worst, now_ns); i++) {
+        struct standby *other = &placement->standbys[i];
+        if (!is_valid(other, now_ns) || precedes(worst, other, now_ns)) {
+            worst = other;
+        }
+    }
+    if (is_valid(standby, now_ns) &&
+        (!is_valid(worst, now_ns) || precedes(standby, worst, now_ns))) {
+        *worst = *standby;
+    }
+}
+
+static int most_runners(const struct placement *placement, int64_t now_ns)
+{
+    int most = 0;
+    for (int i = 0; i < STANDBYS_MAX; i++) {
+        if (is_valid(&placement->standbys[i], now_ns)) {
+            most = MAX(most, placement->standbys[i].runners);
+        }
+    }
+    return most;
+}
+
+bool placement_has_standbys(const struct placement *placement, int64_t now_ns)
+{
+    return most_runners(placement, now_ns) > 0;
+}
+
+// --- This node -----------------------------------------------------------------------------------
+
+static bool lacks_runners(const struct placement *placement)
+{
+    return placement->runners + placement->finished == 0 ||
+           placement->runners < placement->expected;
+}
+
+static void forgive(struct placement *placement)
+{
+    placement->failures = 0;
+    placement->backoff_end_ns = 0;
+    placement->has_counted = false;
+}
+
+static void note_success(struct placement *placement, int64_t now_ns)
+{
+    if (placement->serving_ns != 0 && now_ns - placement->serving_ns >= SUCCESS_NS) {
+        forgive(placement);
+    }
+}
+
+static void update_times(struct placement *placement, int64_t now_ns)
+{
+    note_success(placement, now_ns);
+    if (!placement->is_leader) {
+        placement->serving_ns = placement->trouble_ns = 0;
+    } else if (!placement->has_failed && !lacks_runners(placement)) {
+        placement->serving_ns = placement->serving_ns != 0 ? placement->serving_ns : now_ns;
+    } else {
+        bool had_recovered =
+            placement->serving_ns != 0 && now_ns - placement->serving_ns >= LAST_RESORT_NS;
+        if (placement->trouble_ns == 0 || had_recovered) {
+            placement->trouble_ns = now_ns;
+        }
+        placement->serving_ns = 0;
+    }
+}
+
+void placement_set_leader(struct placement *placement, bool is_leader, int64_t now_ns)
+{
+    if (is_leader == placement->is_leader) {
+        return;
+    }
+    placement->is_leader = is_leader;
+    placement->has_failed = placement->has_counted = false;
+    placement->finished = 0;
+    for (int i = 0; i < STANDBYS_MAX; i++) {
+        placement->standbys[i].retry_ns = 0;
+    }
+    update_times(placement, now_ns);
+}
+
+void placement_set_runners(struct placement *placement, int runners, int64_t now_ns)
+{
+    if (runners > placement->runners) {
+        placement->has_failed = false;
+        placement->finished = MAX(placement->finished - (runners - placement->runners), 0);
+    }
+    placement->runners = runners;
+    placement->expected = MAX(placement->expected, runners);
+    update_times(placement, now_ns);
+}
+
+void placement_command_ended(struct placement *placement, bool has_failed, int64_t now_ns)
+{
+    note_success(placement, now_ns);
+    if (!has_failed) {
+        placement->finished += placement->is_leader;
+        placement->expected = MAX(placement->expected - 1, 0);
+        if (!placement->has_failed) {
+            forgive(placement);
+        }
+        return;
+    }
+    if (!placement->has_counted) {
+        placement->failures = MIN(placement->failures + 1, DOUBLINGS_MAX + 1);
+    }
+    placement->has_counted = true;
+    placement->has_failed = placement->is_leader;
+    placement->backoff_end_ns = now_ns + (BACKOFF_NS << (placement->failures - 1));
+    update_times(placement, now_ns);
+}
+
+// --- Verdicts ------------------------------------------------------------------------------------
+
+// Without a new failure the role moves only to more runners, or out of a back-off, so it cannot
+// circle.
+static bool is_improvement(const struct placement *placement, const struct standby *standby,
+                           int64_t now_ns)
+{
+    bool is_healthy = now_ns >= standby->backoff_end_ns;
+    if (placement->has_failed ||
+        (lacks_runners(placement) && standby->runners > placement->runners)) {
+        return is_healthy || now_ns - placement->trouble_ns >= LAST_RESORT_NS;
+    }
+    return is_healthy && now_ns < placement->backoff_end_ns &&
+           standby->runners >= placement->runners;
+}
+
+struct standby *placement_successor(struct placement *placement, int64_t now_ns)
+{
+    struct standby *best = NULL;
+    note_success(placement, now_ns);
+    for (int i = 0; i < STANDBYS_MAX && placement->is_leader; i++) {
+        struct standby *standby = &placement->standbys[i];
+        if (is_valid(standby, now_ns) && now_ns >= standby->retry_ns &&
+            is_improvement(placement, standby, now_ns) &&
+            (best == NULL || precedes(standby, best, now_ns))) {
+            best = standby;
+        }
+    }
+    return best;
+}
+
+bool placement_is_unsettled(const struct placement *placement, int64_t now_ns)
+{
+    return placement->is_leader && placement_has_standbys(placement, now_ns) &&
+           (placement->serving_ns == 0 || now_ns < placement->backoff_end_ns);
+}
+
+bool placement_may_preempt(const struct placement *placement, int64_t now_ns)
+{
+    return placement->failures == 0 &&
+           (!lacks_runners(placement) || most_runners(placement, now_ns) <= placement->runners);
+}

@@ -1,0 +1,40 @@
+// SPDX-License-Identifier: MIT
+// The runners (`actorctl run`) that have registered with this agent. The steady role waits for
+// their commands to stop, and moves to a member that can run them (PROTOCOL.md L7, L10).
+#ifndef DAEMON_RUNNERS_H
+#define DAEMON_RUNNERS_H
+
+#include "sink.h"
+
+enum { RUNNER_ID_MAX = 32 };
+
+struct runner_terms {
+    const char *id;   // 1 to RUNNER_ID_MAX bytes; a runner that reconnects uses the same
+    int64_t grace_ns; // less than 0: a gap
+    bool is_once;     // the runner does not wait for the role, and never moves it
+    void *connection;
+    void (*send)(void *connection, const char *json);
+};
+
+// Registers a runner for as long as its connection lasts. False: there is no room.
+bool runners_add(struct seat *seat, const struct runner_terms *terms);
+
+// A connection has ended. One that no runner has is ignored.
+void runners_disconnect(struct agent *agent, const void *connection);
+
+enum runner_report {
+    RUNNER_STARTED, // it has seen the role, and starts its command
+    RUNNER_STOPPED, // it has seen the end of the role, and its command is dead
+    // The runner exits, and its command is dead:
+    RUNNER_LEFT,     // on request
+    RUNNER_FINISHED, // the command has ended by itself with status 0
+    RUNNER_FAILED    // the command has ended by itself in another way
+};
+
+// False: the group has no such runner.
+bool runners_report(struct seat *seat, const char *id, enum runner_report report);
+
+// How many runners of the group are able to run their command.
+int runners_count(const struct seat *seat);
+
+#endif

@@ -1,0 +1,303 @@
+# SPDX-License-Identifier: MIT
+"""A service follows the steady role: stop before start, and failover (doc/services.md)."""
+
+import itertools
+import os
+import pathlib
+import signal
+import subprocess
+from collections.abc import Callable
+
+from case_strict import members
+from cases import case
+from clock import check, now, wait_until
+from ctl import Runner, ask, ctl, start_agent
+from processes import Node
+from world import Timing, World, side_by_side
+
+TIMING = Timing(2.0, 0.5)  # a lease of 1 s
+SLOW = 1.6  # seconds to stop: longer than the lease and a gap
+
+# Arguments: the log, the node, and the seconds that it needs after SIGTERM. SIGUSR1 crashes it.
+SERVICE = """
+note() { read -r at _ </proc/uptime; echo "$1 $node $at $$" >>"$log"; }
+log=$1 node=$2
+trap 'sleep $3; note stop; exit 0' TERM
+trap 'note stop; exit 1' USR1
+note start
+while :; do sleep 600 & wait; done
+"""
+
+
+class Service:
+    """One service of a group, which logs its starts and stops in their order."""
+
+    def __init__(self, world: World, name: str = "service") -> None:
+        self.world, self.log = world, world.dir / f"{name}.log"
+        self.log.touch()
+        self.runners: dict[str, Runner] = {}
+
+    def run(self, node: Node, *options: str, stop: float = 0.0) -> None:
+        """Returns when the agent knows of the runner."""
+        before = ask(node, "status")["groups"][0]["runners"]
+        command = ["sh", "-c", SERVICE, "sh", str(self.log), node.name, str(stop)]
+        self.runners[node.name] = Runner(self.world, node, "--grace", "20", *options, "--", *command)
+        self.world.wait("registration", 5, lambda: ask(node, "status")["groups"][0]["runners"] > before)
+
+    def lines(self) -> list[list[str]]:
+        return [line.split() for line in self.log.read_text().split("\n")[:-1]]
+
+    def history(self) -> list[str]:
+        return [f"{what} {node}" for what, node, *_ in self.lines()]
+
+    def await_history(self, *wanted: str) -> None:
+        self.world.wait(f"{wanted}", 10, lambda: len(self.history()) >= len(wanted))
+        check(self.history() == list(wanted), self.history())
+
+    def await_move(self, old: Node) -> None:
+        self.world.wait("a second start", 10, lambda: len(self.history()) >= 3)
+        first, second, third = self.history()[:3]
+        check((first, second) == (f"start {old.name}", f"stop {old.name}"), self.history())
+        check(third.startswith("start") and third != first, self.history())
+
+    def crash(self) -> None:
+        os.kill(int(self.lines()[-1][3]), signal.SIGUSR1)
+
+
+def await_leader(world: World, nodes: list[Node]) -> list[Node]:
+    """The nodes with the leader first, once all know each other."""
+    leader = world.await_event("steady", 10).node
+    world.await_event("settled", 20, node=leader)
+    return sorted(nodes, key=lambda node: node is not leader)
+
+
+def group(world: World, names: str = "ab", *options: str) -> list[Node]:
+    world.timing = TIMING
+    return await_leader(world, [start_agent(world, name, *options) for name in names])
+
+
+def strict_group(world: World, *options: str) -> list[Node]:
+    nodes = members(world, "abc", *options, election=1.0)
+    leader = world.await_event("steady", 10).node
+    return sorted(nodes, key=lambda node: node is not leader)
+
+
+def serve(world: World, nodes: list[Node], stop: float = 0.0, name: str = "service") -> Service:
+    service = Service(world, name)
+    for node in nodes:
+        service.run(node, stop=stop)
+    service.await_history(f"start {nodes[0].name}")
+    return service
+
+
+ENDS: dict[str, Callable[[Node], object]] = {
+    "stop": Node.terminate,
+    "disable": lambda node: ctl(node, "disable"),
+    "drain": lambda node: ctl(node, "disable", "--drain"),
+    "handover": lambda node: ctl(node, "handover", "--steady"),
+}
+
+
+def each_end(world: World, start: Callable[[World], list[Node]]) -> None:
+    names = iter(ENDS)
+
+    def one(inner: World) -> None:
+        name, nodes = next(names), start(inner)
+        service = serve(inner, nodes, SLOW)
+        ENDS[name](nodes[0])
+        service.await_move(nodes[0])
+        if name == "stop":
+            check(nodes[0].wait(5) == 0, "the agent has not exited in order")
+            check(inner.events("unsteady", node=nodes[0])[-1]["reason"] == "stop", "the reason")
+
+    side_by_side(world, len(ENDS), one)
+
+
+@case(seconds=10)
+def service_stops_first(world: World) -> None:
+    """At each orderly end a command that needs longer than the lease stops before the next starts."""
+    each_end(world, group)
+
+
+@case(seconds=10)
+def service_stops_first_strict(world: World) -> None:
+    """The same in a strict group."""
+    each_end(world, strict_group)
+
+
+@case(seconds=10)
+def service_grace_ends(world: World) -> None:
+    """A command that does not stop is killed after its grace, and only then the role moves."""
+    old, new = group(world)
+    service = Service(world)
+    service.run(old, "--grace", str(SLOW), stop=600)
+    service.run(new)
+    service.await_history(f"start {old.name}")
+    asked = now()
+    old.terminate()
+    began = world.await_event("steady", 10, node=new).mono
+    check(began - asked >= SLOW, f"the role has moved after {began - asked:.2f} s")
+    check(not service.runners[old.name].command(), "the command lives")
+
+
+@case(seconds=12)
+def service_hooks_stop_first(world: World) -> None:
+    """An `unsteady` hook may take longer than the lease and than the agent's other last hooks."""
+    service = Service(world)
+    hook = world.dir / "hook"
+    hook.write_text(
+        '#!/bin/sh\n[ "$ACTOR_REASON" = reassert ] && exit\nwhat=start\n'
+        '[ "$ACTOR_EVENT" = steady ] || { sleep 2.5; what=stop; }\n'
+        f'echo "$what $ACTOR_NODE" >>{service.log}\n'
+    )
+    hook.chmod(0o755)
+    old, _ = group(world, "ab", "--on", f"steady,unsteady={hook}")
+    old.terminate()
+    service.await_move(old)
+    check(old.wait(5) == 0, "the agent has not exited in order")
+
+
+def reload_with(world: World, setting: str) -> tuple[Node, Service]:
+    world.timing = TIMING
+    files = {name: world.dir / f"{name}.conf" for name in "ab"}
+    for file in files.values():
+        file.touch()
+    nodes = await_leader(world, [start_agent(world, name, "-c", str(file)) for name, file in files.items()])
+    service = serve(world, nodes, SLOW)
+    files[nodes[0].name].write_text(setting + "\n")
+    nodes[0].send(signal.SIGHUP)
+    nodes[0].left_at.append(world.await_event("unsteady", 5, node=nodes[0]).mono)
+    nodes[0].send(signal.SIGHUP)
+    service.await_move(nodes[0])
+    return nodes[0], service
+
+
+@case(seconds=14)
+def service_reloads(world: World) -> None:
+    """A reload that rejoins the group, or restarts the agent, waits for the command. The runner and
+    the agent's process name stay, and the runner serves again."""
+    settings = iter(("prefer = 5", "keepalive = 9"))
+
+    def one(inner: World) -> None:
+        old, service = reload_with(inner, next(settings))
+        new = next(node for node in inner.nodes if node is not old)
+        service.runners[new.name].process.terminate()
+        service.await_history(*(f"{what} {node.name}" for node in (old, new) for what in ("start", "stop")),
+                              f"start {old.name}")  # fmt: skip
+        name = pathlib.Path(f"/proc/{old.process.pid}/comm").read_text()
+        check(name == "actord\n", name)
+
+    side_by_side(world, 2, one)
+
+
+@case(seconds=10)
+def service_fails_over(world: World) -> None:
+    """The role skips a member without a runner, and follows a crash, and a runner that is stopped,
+    killed or frozen."""
+    faults: list[Callable[[Service, subprocess.Popen], None]] = [
+        lambda service, _: service.crash(),
+        lambda _, runner: runner.terminate(),
+        lambda _, runner: runner.kill(),
+        lambda _, runner: runner.send_signal(signal.SIGSTOP),
+    ]
+
+    def one(inner: World) -> None:
+        old, idle, new = group(inner, "abc")
+        service = serve(inner, [old, new])
+        faults.pop()(service, service.runners[old.name].process)
+        service.await_history(f"start {old.name}", f"stop {old.name}", f"start {new.name}")
+        check(not inner.events("steady", node=idle), "a member without a runner has led")
+
+    side_by_side(world, len(faults), one)
+
+
+@case(seconds=8)
+def service_fails_over_strict(world: World) -> None:
+    """A strict leader hands over to the voter that has a runner."""
+    old, _, new = strict_group(world)
+    service = serve(world, [old, new])
+    service.crash()
+    service.await_history(f"start {old.name}", f"stop {old.name}", f"start {new.name}")
+
+
+@case(seconds=10)
+def service_frozen_standby(world: World) -> None:
+    """The role comes back from a member whose runner never starts its command."""
+    old, new = group(world)
+    service = serve(world, [old, new])
+    service.runners[new.name].process.send_signal(signal.SIGSTOP)
+    ctl(old, "handover", "--steady", new.name)
+    service.await_history(f"start {old.name}", f"stop {old.name}", f"start {old.name}")
+
+
+@case(seconds=10)
+def service_of_two_commands(world: World) -> None:
+    """When one of two commands crashes, the other stops before both start elsewhere."""
+    nodes = group(world)
+    slow, crashing = serve(world, nodes, SLOW, "slow"), serve(world, nodes, name="crashing")
+    crashing.crash()
+    slow.await_move(nodes[0])
+    crashing.await_move(nodes[0])
+
+
+@case(seconds=8, long_lease=True)
+def service_moves_nothing(world: World) -> None:
+    """Status 0 leaves the role where it is, and so does a failed job of `--no-wait`."""
+    old, new = group(world)
+    service = serve(world, [old, new])
+    check(ctl(old, "run", "--no-wait", "--", "false").returncode == 1, "the job's status")
+    os.kill(int(service.lines()[0][3]), signal.SIGTERM)
+    check(service.runners[old.name].process.wait(10) == 0, "the runner's status")
+    wait_until(now() + 4 * TIMING.gap)
+    check(not world.events("unsteady"), "the role has moved")
+
+
+@case(seconds=12)
+def service_fails_everywhere(world: World) -> None:
+    """The nodes try in turn, about once a second."""
+    nodes = group(world)
+    runners = {node: Runner(world, node, "--", "false") for node in nodes}
+
+    def has_circled() -> bool:
+        for node, runner in runners.items():
+            if runner.process.poll() is not None:
+                runners[node] = Runner(world, node, "--", "false")
+        return len(world.events("unsteady")) >= 5
+
+    world.wait("five hand-overs", 15, has_circled)
+    ends = world.events("unsteady")[:5]
+    check(all(a.node is not b.node for a, b in itertools.pairwise(ends)), "not in turn")
+    check(ends[-1].mono - ends[0].mono >= 2, "the role races round")
+
+
+@case(seconds=12, long_lease=True)
+def service_suspends_preemption(world: World) -> None:
+    """A preferred node whose command has failed does not take the role back, with or without a runner."""
+    world.timing = Timing(1.0, 0.3)
+    old = start_agent(world, "a", "--prefer", "9", "--preempt")
+    world.await_event("steady", 10)
+    new = start_agent(world, "b")
+    world.await_event("steady-ping", 10, node=new)
+    service = serve(world, [old, new])
+    service.crash()
+    service.await_move(old)
+    wait_until(now() + 2.0)
+    service.run(old)
+    wait_until(now() + 2.0)
+    check(not world.events("unsteady", node=new), "the role was taken back")
+
+
+@case(seconds=8)
+def service_strict_unhealthy(world: World) -> None:
+    """A strict member with a failing check is never told `steady`, although Raft elects it."""
+    flag = world.dir / "healthy"
+    (node,) = members(world, "a", "--health", f"test -e {flag}", expect=1)
+    wait_until(now() + 1.5)
+    check(not world.events(("steady", "tag")), "it was told that it leads")
+    check(ctl(node, "is-leader").returncode == 1, "is-leader")
+    flag.touch()
+    world.await_event("steady", 5)
+    flag.unlink()
+    ended = world.await_event("unsteady", 5).mono
+    wait_until(now() + 1.5)
+    check(not world.events("steady", after=ended), "it was told again")
