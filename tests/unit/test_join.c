@@ -342,15 +342,17 @@ END_TEST
 static const struct {
     int lease_s;
     uint32_t announced;
-    bool answers, is_new;
+    enum { SILENT, READY, UNREADY } answer;
+    bool is_new;
     double listens_until;
 } present_members[] = {
-    {6, 1, false, false, 7},    // the lease
-    {20, 1, false, false, 11},  // the cycle is shorter
-    {6, 1, true, false, 4.75},  // the member answers
-    {6, 1, true, true, 7},      // only a later newcomer does
-    {6, 0, false, false, 4.75}, // nobody is announced
-    {0, 1, false, false, 4.75}, // a link without a lease
+    {6, 1, SILENT, false, 7},     // the lease
+    {20, 1, SILENT, false, 11},   // the cycle is shorter
+    {6, 1, READY, false, 7},      // the member is cut off after its `vers`
+    {6, 1, UNREADY, false, 4.75}, // the member cannot hold the turn
+    {6, 1, UNREADY, true, 7},     // only a later newcomer answers
+    {6, 0, SILENT, false, 4.75},  // nobody is announced
+    {0, 1, SILENT, false, 4.75},  // a link without a lease
 };
 
 START_TEST(j1_waits_out_the_tag_of_a_present_but_silent_member)
@@ -362,8 +364,10 @@ START_TEST(j1_waits_out_the_tag_of_a_present_but_silent_member)
     if (present_members[_i].is_new) {
         hear_init(s, "a");
     }
-    if (present_members[_i].answers) {
+    if (present_members[_i].answer == READY) {
         hear_vers(s, "a", 5);
+    } else if (present_members[_i].answer == UNREADY) {
+        hear_unready(s, "a");
     }
     for (int half = 3; half < 2 * present_members[_i].listens_until; half++) {
         at(s, half / 2.0);
