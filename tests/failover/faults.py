@@ -137,6 +137,7 @@ class Fault:
     apply: Callable[[Fleet, Member], Outcome]
     stop_seconds: float = NEVER_STOPS  # that the job needs after SIGTERM
     applies_to: Callable[[Row], bool] = lambda _row: True
+    has_check: bool = False  # the agents have a health check
 
 
 FAULTS = (

@@ -33,6 +33,19 @@ AS_NOBODY = (
     "--pdeathsig=KILL",
 )
 
+# Arguments: a prefix for its files, and the job. The job holds the lock for as long as it lives.
+HOOK = """#!/bin/sh
+base=$1; shift
+exec 9>"$base.lock"
+if [ "$ACTOR_EVENT" = steady ]; then
+    flock -n 9 || exit 0
+    setsid "$@" &
+    echo $! >"$base.pid"
+else
+    flock -n 9 || { kill "$(cat "$base.pid")"; flock 9; }
+fi
+"""
+
 
 @dataclasses.dataclass(frozen=True)
 class Row:
@@ -43,6 +56,7 @@ class Row:
     sizes: tuple[int, ...] = (2, 3, 5)
     options: tuple[str, ...] = ()  # of actord; {dir} and {name} are filled in
     advert: float = 0.0  # keepalived's interval
+    hooks: bool = False  # the agent's hooks start and stop the job, and there is no runner
 
 
 @dataclasses.dataclass(frozen=True)
@@ -102,6 +116,10 @@ class Member:
         self.log = directory / f"{self.name}.log"
         self.event_file = directory / f"{self.name}.events"
         self.event_file.touch()
+        self.config = directory / f"{self.name}.conf"
+        self.config.touch()
+        self.health_file = directory / f"{self.name}.healthy"
+        self.health_file.touch()
         self.agent: subprocess.Popen[bytes]
         self.runner: subprocess.Popen[bytes]
         self.serf: serf.Agent | None = None
@@ -130,6 +148,8 @@ class Fleet:
     def __init__(self, setup: Setup, row: Row, size: int, directory: pathlib.Path):
         self.setup, self.row, self.directory = setup, row, directory
         self.stop_seconds = 0.0  # that the job needs after SIGTERM
+        self.grace: float | None = None  # of the runners
+        self.has_check = False
         self.processes: list[subprocess.Popen[bytes]] = []
         self.lan = Lan(size + (row.transport == "mqtt"))
         self.members = [Member(host, directory) for host in self.lan.hosts[:size]]
@@ -193,9 +213,12 @@ class Fleet:
         else:
             url = "udp://239.255.77.77?iface=eth0"
         fields = {"dir": self.directory, "name": member.name, "size": len(self.members)}
+        hook = " ".join([f"{self.directory}/hook", f"{self.directory}/{member.name}", *self.job_command(member)])
         return [
             str(build / "actord"),
-            *("-c", str(self.directory / "empty.conf"), "-n", member.name),
+            *("-c", str(member.config), "-n", member.name),
+            *(("--on", f"steady,unsteady={hook}") if self.row.hooks else ()),
+            *(("--health", f"test -e {member.health_file}") if self.has_check else ()),
             *("-g", "g", "-t", url, "--listen", str(member.socket)),
             *("--events", "--raw", "--log", "info"),
             *(option.format(**fields) for option in self.row.options),
@@ -204,6 +227,10 @@ class Fleet:
     def start_agent(self, member: Member, build: pathlib.Path) -> None:
         member.started = now()
         command = self.agent_command(member, build)
+        if self.row.hooks and self.setup.unprivileged:
+            os.chown(self.directory / "key", NOBODY, NOBODY)
+            copy = self.directory / f"actord-{len(self.processes)}"
+            command[:1] = [*AS_NOBODY, copy_program(build / "actord", copy)]
         member.agent = self.spawn(member.host, command, member.log, member.event_file)
 
     def start_runner(self, member: Member, build: pathlib.Path) -> None:
@@ -213,8 +240,18 @@ class Fleet:
             member.socket.chmod(0o666)
             copy = self.directory / f"actorctl-{len(self.processes)}"
             command = [*AS_NOBODY, copy_program(build / "actorctl", copy)]
-        command += ["-s", str(member.socket), "run", "--", *self.job_command(member)]
-        member.runner = self.spawn(member.host, command, member.log)
+        command += ["-s", str(member.socket), "run"]
+        command += [] if self.grace is None else ["--grace", str(self.grace)]
+        member.runner = self.spawn(member.host, [*command, "--", *self.job_command(member)], member.log)
+
+    def ctl(self, member: Member, *words: str) -> None:
+        command = [str(self.setup.build / "actorctl"), "-s", str(member.socket), *words]
+        self.spawn(member.host, command, member.log)
+
+    @staticmethod
+    def reload(member: Member, settings: str) -> None:
+        member.config.write_text(settings.strip() + "\n")
+        member.agent.send_signal(signal.SIGHUP)
 
     def start_broker(self) -> None:
         config = self.directory / "mosquitto.conf"
@@ -242,7 +279,8 @@ class Fleet:
     def start(self, build: pathlib.Path | None = None) -> None:
         """Returns when the group has settled and the job runs."""
         build = build or self.setup.build
-        (self.directory / "empty.conf").touch()
+        (self.directory / "hook").write_text(HOOK)
+        (self.directory / "hook").chmod(0o755)
         (self.directory / "key").touch(0o600)
         (self.directory / "key").write_text(os.urandom(32).hex() + "\n")
         self.start_transport()
@@ -250,7 +288,8 @@ class Fleet:
         self.promise = read_promise(self.members[0].host.run(*check), self.row)
         for member in self.members:
             self.start_agent(member, build)
-            self.start_runner(member, build)
+            if not self.row.hooks:
+                self.start_runner(member, build)
         self.await_formed()
 
     # --- Observations ---

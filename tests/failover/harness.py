@@ -32,6 +32,8 @@ SAMPLE = (
     "mqtt-key/3/silent",
     "serf/3/silent",
     "strict/3/frozen",
+    "mqtt/2/term",
+    "udp/3/crash",
 )
 SAMPLE_PHASES = 4  # the sample stays in the first quarter of a turn, to end sooner
 STAGGER = 0.3  # seconds between the starts of two fleets; only the start needs the CPU
@@ -58,7 +60,7 @@ def run_side_by_side(setup: Setup, cells: list[Cell], count: int, phases: int, w
 
 def rerun_misses(setup: Setup, results: list[Result], phases: int) -> None:
     """A busy machine can cause a missed bound, so that trial gets one run alone. An overlap never does."""
-    misses = [i for i, r in enumerate(results) if r.problem and r.overlap == 0]
+    misses = [i for i, r in enumerate(results) if r.problem and r.overlap == 0 and r.cell.kind != "soak"]
     if len(misses) > RERUNS_MAX:
         print(f"# {len(misses)} misses: too many to rerun")
         return
@@ -99,9 +101,11 @@ def report(cells: list[Cell], results: list[Result]) -> bool:
 
 
 def run_cells(setup: Setup, options: argparse.Namespace) -> bool:
-    cells = trials.matrix()
+    cells = trials.matrix() + trials.services()
     if options.mode == "sample":
         cells = [cell for cell in cells if cell.name in SAMPLE]
+    elif options.mode == "soak":
+        cells = trials.soaks()
     else:  # the slow cells start first
         slow = trials.comparisons() + address.cells() if options.mode == "long" else []
         cells = slow + trials.upgrades() + cells
@@ -130,7 +134,7 @@ def run_mutants(setup: Setup, options: argparse.Namespace) -> bool:
     for mutant in builds.MUTANTS:
         if re.search(options.k, mutant.name):
             build = builds.mutated(mutant, setup.directory / mutant.name)
-            cells = [c for c in trials.matrix() if re.search(mutant.cells, c.name)]
+            cells = [c for c in trials.matrix() + trials.services() if re.search(mutant.cells, c.name)]
             count = options.trials or 3
             results = run_side_by_side(dataclasses.replace(setup, build=build), cells, count, count, options.jobs)
             caught = [
@@ -149,7 +153,7 @@ def run_mutants(setup: Setup, options: argparse.Namespace) -> bool:
 
 def main(description: str) -> int:
     parser = argparse.ArgumentParser(description=description, formatter_class=argparse.RawDescriptionHelpFormatter)
-    modes = ("sample", "all", "long", "mutants")
+    modes = ("sample", "all", "long", "soak", "mutants")
     parser.add_argument("mode", nargs="?", default="sample", choices=modes)
     parser.add_argument("-k", default="", metavar="REGEX", help="only these names")
     parser.add_argument("--trials", type=int, metavar="N", help="trials for each cell")

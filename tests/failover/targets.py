@@ -22,6 +22,14 @@ def judge(results: list[Result]) -> Iterator[tuple[str, bool, str]]:
         ]
         return summary(values) if values else None
 
+    def outages(kinds: str) -> list[float]:
+        """From the job's last sign of life to its first one elsewhere."""
+        return [
+            r.outcome.outage
+            for r in results
+            if isinstance(r.outcome, Outcome) and r.cell.row.transport != "serf" and re.fullmatch(kinds, r.cell.kind)
+        ]
+
     median = statistics.median
     vrrp = of("keepalived/3/silent", median)
     vrrp_fast = of("keepalived-fast/3/silent", median)
@@ -34,6 +42,9 @@ def judge(results: list[Result]) -> Iterator[tuple[str, bool, str]]:
         ("udp-false-failovers", of("udp/3/loss", max), 1, 0),
         ("mqtt-false-failovers", of("mqtt/3/loss", max), 1, 0),
     ]
+    if orderly := outages("term|disable|handover|check|reload|restart|runner"):
+        targets.append(("orderly-stop-median", median(orderly), 1, 0.1))
+    targets.append(("crash-worst", max(outages("crash"), default=None), 1, 3.0))
     for row in ("udp", "mqtt", "mqtt-key"):
         cells = rf"{row}/\d/silent"
         targets.append((f"{row}-silent-median", of(cells, median), 0.95, vrrp))

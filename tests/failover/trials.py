@@ -11,10 +11,12 @@ import zlib
 from collections.abc import Callable
 
 import builds
+import soak
 import timeline
 from clock import Failure, Skip, now
 from faults import FAULTS, Fault, Outcome, measure
 from fleet import FORMING, Fleet, KeepalivedFleet, Row, Setup
+from service_faults import SERVICE_FAULTS
 
 STRICT = ("--strict", "{dir}/{name}.db", "--strict-expect", "{size}")
 STRICT += ("--strict-voters", "{size}", "--strict-key", "{dir}/key")
@@ -28,6 +30,7 @@ ROWS = (
     Row("mqtt-key", "mqtt", options=("--key-file", "{dir}/key")),
     Row("strict", "mqtt", (3, 5), STRICT),
 )
+HOOK_ROWS = tuple(dataclasses.replace(row, name=f"{row.name}-hooks", hooks=True) for row in ROWS)
 LAN = Row("udp-lan", "udp", options=("--profile", "lan"))
 KEEPALIVED = Row("keepalived", "vrrp", advert=1.0)
 KEEPALIVED_FAST = Row("keepalived-fast", "vrrp", advert=0.1)
@@ -36,6 +39,7 @@ METERED = (
     Row("mqtt-metered", "mqtt", options=("--profile", "metered")),
 )
 
+GRACE = 10.0
 IDLE_SECONDS = 60.0
 LOSS_SECONDS = 600.0
 LOSS_PERCENT = 5.0
@@ -74,7 +78,8 @@ class Result:
 
 def fault_cell(row: Row, size: int, fault: Fault) -> Cell:
     def play(fleet: Fleet, number: int, count: int) -> Outcome:
-        fleet.stop_seconds = fault.stop_seconds
+        fleet.stop_seconds, fleet.has_check = fault.stop_seconds, fault.has_check
+        fleet.grace = GRACE if fault in SERVICE_FAULTS else None
         fleet.start()
         leader = fleet.leader()
         if size == 2 and number % 2 == 0:  # the hard case: the leader has the turn too
@@ -137,6 +142,21 @@ def matrix() -> list[Cell]:
     return [
         fault_cell(row, size, fault) for row in ROWS for size in row.sizes for fault in FAULTS if fault.applies_to(row)
     ]
+
+
+def services() -> list[Cell]:
+    """The smallest fleet of each row, and for `run` one of three, where the leader has a choice."""
+    return [
+        fault_cell(row, size, fault)
+        for row in (*ROWS, *HOOK_ROWS)
+        for size in sorted({row.sizes[0], row.sizes[0] if row.hooks else 3})
+        for fault in SERVICE_FAULTS
+        if fault.applies_to(row)
+    ]
+
+
+def soaks() -> list[Cell]:
+    return [Cell(row, 5, "soak", soak.play) for row in ROWS if row.name in ("udp", "mqtt", "strict")]
 
 
 def upgrades() -> list[Cell]:
