@@ -1,0 +1,160 @@
+// SPDX-License-Identifier: MIT
+// When a leader hands over for its runners, and to whom (L10).
+#include "daemon/sinks/placement.h"
+
+#include <check.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+#define S INT64_C(1000000000)
+
+static struct placement placement;
+static int64_t now_ns;
+
+static void hear(const char *node, int runners, int prefer, int64_t backoff_ns)
+{
+    struct standby standby = {.runners = runners,
+                              .prefer = prefer,
+                              .backoff_end_ns = now_ns + backoff_ns,
+                              .expires_ns = now_ns + 1000 * S};
+    snprintf(standby.node, sizeof standby.node, "%s", node);
+    placement_hear(&placement, &standby, now_ns);
+}
+
+static const char *successor(void)
+{
+    const struct standby *standby = placement_successor(&placement, now_ns);
+    return standby != NULL ? standby->node : "";
+}
+
+static void lead_with(int runners)
+{
+    placement_set_runners(&placement, runners, now_ns);
+    placement_set_leader(&placement, true, now_ns);
+}
+
+static void end_command(bool has_failed)
+{
+    placement_command_ended(&placement, has_failed, now_ns);
+    placement_set_runners(&placement, placement.runners - 1, now_ns);
+}
+
+static void reset(void)
+{
+    placement = (struct placement){0};
+    now_ns = 100 * S;
+}
+
+START_TEST(a_leader_without_a_runner_chooses_the_best_standby)
+{
+    lead_with(0);
+    ck_assert_str_eq(successor(), "");
+    hear("plain", 1, 0, 0);
+    hear("failed", 2, 99, 10 * S);
+    hear("preferred", 1, 5, 0);
+    ck_assert_str_eq(successor(), "preferred");
+    hear("preferred", 0, 5, 0);
+    ck_assert_str_eq(successor(), "plain");
+    now_ns += 1000 * S;
+    ck_assert_str_eq(successor(), "");
+}
+END_TEST
+
+START_TEST(only_a_lost_runner_counts_as_missing)
+{
+    hear("b", 2, 0, 0);
+    lead_with(1);
+    ck_assert_str_eq(successor(), "");
+    placement_set_runners(&placement, 2, now_ns);
+    placement_set_runners(&placement, 1, now_ns);
+    ck_assert_str_eq(successor(), "b");
+    hear("b", 1, 0, 0);
+    ck_assert_str_eq(successor(), "");
+}
+END_TEST
+
+START_TEST(status_0_moves_nothing)
+{
+    hear("b", 1, 0, 0);
+    lead_with(1);
+    end_command(false);
+    now_ns += 500 * S;
+    ck_assert_str_eq(successor(), "");
+}
+END_TEST
+
+START_TEST(quick_restarts_do_not_postpone_the_last_resort)
+{
+    hear("b", 1, 0, 100 * S);
+    lead_with(1);
+    for (int i = 0; i < 4; i++) {
+        end_command(true);
+        ck_assert_str_eq(successor(), "");
+        placement_set_runners(&placement, 1, now_ns);
+        now_ns += S / 4;
+    }
+    end_command(true);
+    ck_assert_str_eq(successor(), "b");
+}
+END_TEST
+
+START_TEST(the_backoff_doubles_until_the_command_succeeds)
+{
+    static const int seconds[] = {10, 20, 40, 80, 160, 160};
+    for (size_t i = 0; i < sizeof seconds / sizeof *seconds; i++) {
+        lead_with(1);
+        end_command(true);
+        ck_assert_int_eq(placement.backoff_end_ns - now_ns, seconds[i] * S);
+        placement_set_leader(&placement, false, now_ns);
+    }
+    lead_with(1);
+    hear("b", 1, 0, 0);
+    ck_assert_str_eq(successor(), "b");
+    ck_assert(!placement_may_preempt(&placement, now_ns));
+    now_ns += 10 * S;
+    ck_assert_str_eq(successor(), "");
+    ck_assert(placement_may_preempt(&placement, now_ns));
+}
+END_TEST
+
+START_TEST(a_node_without_a_runner_does_not_preempt_one_with)
+{
+    ck_assert(placement_may_preempt(&placement, now_ns));
+    hear("b", 1, 0, 0);
+    ck_assert(!placement_may_preempt(&placement, now_ns));
+    placement_set_runners(&placement, 1, now_ns);
+    ck_assert(placement_may_preempt(&placement, now_ns));
+}
+END_TEST
+
+START_TEST(a_full_table_keeps_the_best)
+{
+    lead_with(0);
+    for (int i = 0; i < 3 * STANDBYS_MAX; i++) {
+        char node[16];
+        snprintf(node, sizeof node, "n%d", i);
+        hear(node, 1, i == 50 ? 9 : i % 5, 0);
+    }
+    ck_assert_str_eq(successor(), "n50");
+}
+END_TEST
+
+int main(void)
+{
+    Suite *suite = suite_create("placement");
+    TCase *tests = tcase_create("placement");
+    tcase_add_checked_fixture(tests, reset, NULL);
+    tcase_add_test(tests, a_leader_without_a_runner_chooses_the_best_standby);
+    tcase_add_test(tests, only_a_lost_runner_counts_as_missing);
+    tcase_add_test(tests, status_0_moves_nothing);
+    tcase_add_test(tests, quick_restarts_do_not_postpone_the_last_resort);
+    tcase_add_test(tests, the_backoff_doubles_until_the_command_succeeds);
+    tcase_add_test(tests, a_node_without_a_runner_does_not_preempt_one_with);
+    tcase_add_test(tests, a_full_table_keeps_the_best);
+    suite_add_tcase(suite, tests);
+    SRunner *runner = srunner_create(suite);
+    srunner_run_all(runner, CK_NORMAL);
+    int failed = srunner_ntests_failed(runner);
+    srunner_free(runner);
+    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
+}
