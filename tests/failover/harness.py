@@ -15,6 +15,7 @@ import time
 
 import address
 import builds
+import role_ends
 import targets
 import trials
 from clock import Failure, Skip
@@ -153,7 +154,7 @@ def run_mutants(setup: Setup, options: argparse.Namespace) -> bool:
 
 def main(description: str) -> int:
     parser = argparse.ArgumentParser(description=description, formatter_class=argparse.RawDescriptionHelpFormatter)
-    modes = ("sample", "all", "long", "soak", "mutants")
+    modes = ("sample", "all", "long", "soak", "ends", "mutants")
     parser.add_argument("mode", nargs="?", default="sample", choices=modes)
     parser.add_argument("-k", default="", metavar="REGEX", help="only these names")
     parser.add_argument("--trials", type=int, metavar="N", help="trials for each cell")
@@ -170,7 +171,10 @@ def main(description: str) -> int:
     try:
         job = builds.job(directory)
         setup = Setup(ACTORD.parent, job, directory, options.unprivileged)
-        passed = (run_mutants if options.mode == "mutants" else run_cells)(setup, options)
+        if options.mode == "ends":
+            passed = verdict(*role_ends.judge(setup))
+        else:
+            passed = (run_mutants if options.mode == "mutants" else run_cells)(setup, options)
     except Failure as failure:
         passed = verdict("failover", False, str(failure))
     if passed:
