@@ -34,6 +34,7 @@ static json_t *fetch_groups(const struct agent *agent, const struct wishes *wish
     return group != NULL ? json_pack("{s:[o]}", "groups", group) : NULL;
 }
 
+// The columns INDEX and MEMBERS.
 static void add_share(struct table *table, const json_t *group)
 {
     char cell[CELL_MAX];
@@ -41,19 +42,18 @@ static void add_share(struct table *table, const json_t *group)
     json_int_t total = json_integer_value(json_object_get(group, "total"));
     snprintf(cell, sizeof cell, "%" JSON_INTEGER_FORMAT " of %" JSON_INTEGER_FORMAT, index, total);
     table_add(table, index > 0 ? cell : NULL);
+    snprintf(cell, sizeof cell, "%zu", 1 + json_array_size(json_object_get(group, "members")));
+    table_add(table, cell);
 }
 
 static void add_status(struct table *table, const json_t *group)
 {
-    char cell[CELL_MAX];
     table_add(table, word(group, "group"));
     table_add(table, word(group, "node"));
     table_add(table, word(group, "role"));
     table_add(table, word(group, "leader"));
     table_add(table, word(group, "steady"));
     add_share(table, group);
-    snprintf(cell, sizeof cell, "%zu", 1 + json_array_size(json_object_get(group, "members")));
-    table_add(table, cell);
 }
 
 typedef void add_fn(struct table *table, const json_t *group);
@@ -89,11 +89,66 @@ static enum status show(const struct agent *agent, const struct wishes *wishes, 
     return STATUS_OK;
 }
 
+static const char *verdict(const json_t *group, bool is_link_up)
+{
+    const char *role = word(group, "role");
+    return !is_link_up                                        ? "not connected"
+           : role != NULL && strcmp(role, "silent") == 0      ? "name in use"
+           : json_is_false(json_object_get(group, "enabled")) ? "disabled"
+           : word(group, "steady") == NULL                    ? "no leader"
+           : json_is_null(json_object_get(group, "value"))    ? "not ready"
+                                                              : "ok";
+}
+
+// The table for people. Scripts get the fields of add_status(), whose order is fixed.
+static void print_state(const json_t *state, const char *only_group)
+{
+    struct table table = {
+        .headings = {"GROUP", "STEADY", "LINK", "STATE", "NODE", "TURN", "INDEX", "MEMBERS"}};
+    const json_t *link = json_object_get(state, "link"), *group;
+    bool is_up = json_is_true(json_object_get(link, "up"));
+    size_t i;
+    json_array_foreach(json_object_get(state, "groups"), i, group)
+    {
+        const char *name = word(group, "group");
+        if (only_group == NULL || (name != NULL && strcmp(name, only_group) == 0)) {
+            table_add(&table, name);
+            table_add(&table, word(group, "steady"));
+            table_add(&table, is_up ? "up" : "down");
+            table_add(&table, verdict(group, is_up));
+            table_add(&table, word(group, "node"));
+            table_add(&table, word(group, "leader"));
+            add_share(&table, group);
+        }
+    }
+    table_print(&table, stdout, true);
+    table_free(&table);
+    if (!is_up && word(link, "reason") != NULL) {
+        printf("The link is down: ");
+        escape_print(stdout, word(link, "reason"));
+        putchar('\n');
+    }
+}
+
 enum status show_status(const struct agent *agent, const struct wishes *wishes)
 {
     struct table table = {
         .headings = {"GROUP", "NODE", "ROLE", "TURN", "STEADY", "INDEX", "MEMBERS"}};
-    return show(agent, wishes, &table, add_status);
+    if (wishes->is_json || !isatty(STDOUT_FILENO)) {
+        return show(agent, wishes, &table, add_status);
+    }
+    enum status status = STATUS_REFUSED;
+    json_t *state = fetch_groups(agent, wishes, &status); // refuses an unknown group
+    if (state != NULL && wishes->group != NULL) {
+        json_decref(state);
+        state = exchange(agent, "GET", "/v1/groups", NULL, &status); // has the link too
+    }
+    if (state == NULL) {
+        return status;
+    }
+    print_state(state, wishes->group);
+    json_decref(state);
+    return STATUS_OK;
 }
 
 // --- Members -------------------------------------------------------------------------------------
@@ -200,16 +255,6 @@ static void print_line(const json_t *event)
     fflush(stdout);
 }
 
-// The first event has what `status` shows.
-static void print_state(const json_t *state)
-{
-    struct table table = {
-        .headings = {"GROUP", "NODE", "ROLE", "TURN", "STEADY", "INDEX", "MEMBERS"}};
-    fill(&table, state, add_status);
-    table_print(&table, stdout, true);
-    table_free(&table);
-}
-
 static void on_event(void *context, const json_t *event)
 {
     const struct wishes *wishes = context;
@@ -218,7 +263,7 @@ static void on_event(void *context, const json_t *event)
         print_json(event);
     } else if (name != NULL && strcmp(name, "state") == 0) {
         if (isatty(STDOUT_FILENO)) {
-            print_state(event);
+            print_state(event, wishes->group);
         }
     } else if (name != NULL && word(event, "group") != NULL) {
         print_line(event);

@@ -2,10 +2,10 @@
 #include "sinks.h"
 
 static const struct sink *const sinks[] = {
-    &keeper_sink,        &scribe_sink,    &redis_sink, &notifier_sink,
-    &sync_sink,          &sync_port_sink, &print_sink, &topics_sink,
-    &homeassistant_sink, &service_sink,   &hooks_sink, &health_sink,
-    &runners_sink,       &api_sink,       &bloc_sink,  &epoch_file_sink,
+    &keeper_sink,     &scribe_sink,     &redis_sink,   &notifier_sink,      &sync_sink,
+    &sync_port_sink,  &print_sink,      &topics_sink,  &homeassistant_sink, &service_sink,
+    &hooks_sink,      &health_sink,     &runners_sink, &api_sink,           &bloc_sink,
+    &epoch_file_sink, &change_log_sink, &reaper_sink,
 };
 
 enum { SINKS = sizeof sinks / sizeof *sinks };

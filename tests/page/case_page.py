@@ -5,6 +5,7 @@ import json
 import math
 import os
 import pathlib
+import re
 import subprocess
 import time
 from typing import Any, Callable
@@ -103,23 +104,26 @@ def page_turns(world: World) -> None:
 
 @case(seconds=20, long_lease=True)
 def page_takeover(world: World) -> None:
-    """A leader that is killed is shown lost within a second, and how long it took to follow it."""
+    """A steady leader that is killed is shown lost within a second; its successor heads the page."""
     world.timing = NAMED
     shown = Shown(world)
-    viewer = shown.open()
+    leader = world.await_event("steady", 20).node
+    viewer = shown.open(next(name for name in "abc" if name != leader.name))
     world.await_all_tagged(list(shown.nodes.values()))
-    leader = world.await_event("ping", 10, after=now(), node=viewer)["leader"]
-    killed_at = shown.nodes[leader].kill()
-    world.wait("loss on the page", SIGHT, lambda: shown.state(leader).startswith("lost"))
+    world.wait("headline", 5, lambda: shown.browser.text("steady") == leader.name)
+    check(shown.browser.facts("health")["Last failover"][0] == "none", shown.browser.facts("health"))
+    killed_at = leader.kill()
+    world.wait("loss on the page", SIGHT, lambda: shown.state(leader.name).startswith("lost"))
     seen = now() - killed_at
-    check_time(seen < SIGHT + allowance(), f"{leader} was shown lost only after {seen:.2f} s")
+    check_time(seen < SIGHT + allowance(), f"{leader.name} was shown lost only after {seen:.2f} s")
     lost = world.await_event("leave", 1, after=killed_at, node=viewer)
-    heir = world.await_event(("tag", "ping"), 3, after=lost.mono, node=viewer)
-    took = heir.mono - lost.mono
-    world.wait("take-over", SIGHT, lambda: shown.browser.facts("health")["Last take-over"][0] != "none")
-    fact = shown.browser.facts("health")["Last take-over"][0]
-    check(fact == f"{took:.2f} s", f"the page says {fact}, the events {took:.3f} s")
-    world.note(f"shown lost after {seen:.2f} s, followed after {fact}")
+    successor = world.await_event("steady", 10, after=killed_at).node
+    took = world.await_event(("steady", "steady-ping"), 10, after=lost.mono, node=viewer).mono - lost.mono
+    world.wait("new headline", SIGHT, lambda: shown.browser.text("steady") == successor.name)
+    remark = shown.browser.facts("health")["Last failover"][1]
+    found = re.fullmatch(rf"{successor.name} after {leader.name}, ([\d.]+) s later", remark)
+    check(found and abs(float(found[1]) - took) < 0.06, f"the page says {remark}, the events {took:.3f} s")
+    world.note(f"shown lost after {seen:.2f} s; {remark}")
     shown.browser.picture("take-over")
     shown.check_quiet()
 
@@ -164,10 +168,11 @@ def page_troubles(world: World) -> None:
 
     proxy.cut()
     world.wait("cut", 8, lambda: browser.facts("health")["Link"][0] == "down")
+    check(browser.text("stream") == "Link down", f"without a link the page says {browser.text('stream')}")
     browser.picture("cut")
     proxy.heal()
     world.await_event("link-up", 10, after=now(), node=viewer)
-    world.wait("heal", 3, lambda: browser.facts("health")["Link"][0] == "up")
+    world.wait("heal", 3, lambda: browser.facts("health")["Link"][0] == "up" and browser.text("stream") == "Live")
     world.await_event("tag", 10, after=now())
     browser.picture("healed")
     shown.check_quiet()

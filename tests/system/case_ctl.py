@@ -73,7 +73,8 @@ def ctl_shows(world: World) -> None:
     check(fields[:2] == ["g", "a"] and fields[4:] == [group["steady"], f"{group['index']} of 2", "2"],
           f"{fields}; {group}")
     heading, line = on_terminal(ACTORCTL, "--socket", first.socket, "status")
-    check(heading.split()[0] == "GROUP" and line.index("a ") == heading.index("NODE"), heading + line)
+    check(heading.split()[:4] == ["GROUP", "STEADY", "LINK", "STATE"] and line[heading.index("NODE"):][:2] == "a "
+          and line.split()[:4] == ["g", group["steady"], "up", "ok"], heading + line)
     told = [line.split("\t") for line in ctl(second, "members").stdout.splitlines()]
     check([member[1] for member in told] == ["b", "a"], f"{told}")
     tags = [line.split("\t")[-1] for line in ctl(first, "members").stdout.splitlines()]

@@ -4,6 +4,7 @@ import json
 
 from cases import case
 from clock import check
+from mqtt import Tap
 from world import World
 
 
@@ -23,20 +24,37 @@ def events_to_broker(world: World) -> None:
     check(tap.on("actor/g/leader")[-1].payload == b"", "the leader is still named")
 
 
+def check_discovery(world: World, tap: Tap, nodes: int) -> None:
+    """Each node and each of the two leaders is an entity of its own, whose state topic gets messages."""
+    def entities() -> dict[str, dict]:
+        return {message.topic: json.loads(message.payload) for message in list(tap.heard)
+                if message.topic.startswith("homeassistant/")}
+
+    world.wait("descriptions", 5, lambda: len(entities()) == nodes + 2)
+    found = entities()
+    check(len({entity["unique_id"] for entity in found.values()}) == nodes + 2, f"identifiers collide: {found}")
+    check(len({entity["device"]["identifiers"][0] for entity in found.values()}) == nodes + 1, f"devices: {found}")
+    check(found["homeassistant/sensor/actor_g/config"]["unique_id"] == "actor_g", "an identifier of 0.2.0 has changed")
+    steady = found["homeassistant/sensor/actor_g/steady/config"]
+    check(steady["state_topic"] == "actor/g/steady" and steady["expire_after"] > world.timing.cycle, f"{steady}")
+    for entity in found.values():
+        world.wait(f"message on {entity['state_topic']}", 10, lambda e=entity: tap.on(e["state_topic"]))
+
+
 @case(seconds=3, long_lease=True)
 def home_assistant(world: World) -> None:
-    """Its discovery topics name the topics that there are."""
+    """The discovery topics name real topics, and names that differ in one odd character stay apart."""
     world.start_broker()
     tap = world.tap()
-    world.node("gw 1", "--homeassistant")
-    world.await_event("tag", 10)
+    for name in ("gw 1", "gw_1", "gw.1"):
+        world.node(name, "--homeassistant")
+    check_discovery(world, tap, 3)
 
-    def described(topic: str) -> dict:
-        found = tap.on(f"homeassistant/{topic}/config")
-        return json.loads(found[-1].payload) if found else {}
 
-    world.wait("descriptions", 5,
-               lambda: described("sensor/actor_g") and described("binary_sensor/actor_gw_1"))
-    for topic in ("sensor/actor_g", "binary_sensor/actor_gw_1"):
-        state = described(topic)["state_topic"]
-        world.wait(f"message on {state}", 5, lambda: tap.on(state))
+@case(seconds=3, long_lease=True)
+def home_assistant_elsewhere(world: World) -> None:
+    """Discovery follows --events-to."""
+    world.start_broker()
+    tap = world.tap()
+    world.node("a", "--homeassistant", "--events-to", world.url, url=f"local:{world.dir}/bus")
+    check_discovery(world, tap, 1)

@@ -91,7 +91,7 @@ def service_manager(world: World) -> None:
         return any(line.startswith(word) for at, line in told if at > after)
 
     world.wait("READY", 5, lambda: heard("READY=1"))
-    world.wait("STATUS", 10, lambda: heard("STATUS=g: this node leads"))
+    world.wait("STATUS", 10, lambda: heard("STATUS=g: steady leader a (this node); link up; 1 member; ok"))
     node.freeze()
     frozen_at = now()
     world.wait("end of the watchdog's food", 5, lambda: now() > frozen_at + 1)

@@ -13,6 +13,7 @@
 #include <string.h>
 #include <sys/mman.h>
 #include <sys/prctl.h>
+#include <sys/queue.h>
 #include <sys/wait.h>
 #include <unistd.h>
 #include <uv.h>
@@ -20,6 +21,7 @@
 enum { LOOK_MS = 20 }; // after SIGTERM: whether all of the group have gone
 
 struct child {
+    LIST_ENTRY(child) entry;
     uv_signal_t signal;
     uv_timer_t timer;
     int open_handles;
@@ -32,6 +34,8 @@ struct child {
     child_ended_fn *ended;
     void *context;
 };
+
+static LIST_HEAD(child_list, child) children = LIST_HEAD_INITIALIZER(children);
 
 // --- In the new process --------------------------------------------------------------------------
 
@@ -76,6 +80,7 @@ static void on_closed(uv_handle_t *handle)
 
 static void forget(struct child *child)
 {
+    LIST_REMOVE(child, entry);
     close(child->fault_fd);
     uv_close((uv_handle_t *)&child->signal, on_closed);
     uv_close((uv_handle_t *)&child->timer, on_closed);
@@ -112,7 +117,23 @@ static void on_signal(uv_signal_t *handle, int number)
     (void)number;
     if (!child->has_ended && waitpid(child->pid, &child->status, WNOHANG) == child->pid) {
         child->has_ended = true;
-        look(child);
+    }
+    look(child);
+}
+
+// A program of child_start() gets its own SIGCHLD callback, which finds the status stored here.
+void child_reap_all(void)
+{
+    int status;
+    pid_t pid;
+    while ((pid = waitpid(-1, &status, WNOHANG)) > 0) {
+        for (struct child *child = LIST_FIRST(&children); child != NULL;
+             child = LIST_NEXT(child, entry)) {
+            if (child->pid == pid && !child->has_ended) {
+                child->status = status;
+                child->has_ended = true;
+            }
+        }
     }
 }
 
@@ -218,6 +239,7 @@ int child_start(struct child **result, uv_loop_t *loop, const struct child_plan 
         return -ENOMEM;
     }
     *child = (struct child){.open_handles = 2, .grace_ms = plan->grace_ms, .pid = -1};
+    LIST_INSERT_HEAD(&children, child, entry);
     child->ended = ended;
     child->context = context;
     uv_signal_init(loop, &child->signal);

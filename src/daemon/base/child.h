@@ -52,4 +52,7 @@ struct child_text {
 };
 struct child_text child_text(const struct child_result *result);
 
+// Collects every child process that has ended, also those that child_start() did not start.
+void child_reap_all(void);
+
 #endif

@@ -1,11 +1,13 @@
 // SPDX-License-Identifier: MIT
 #include "log.h"
 
+#include "log_limit.h"
 #include "now.h"
 #include "output.h"
 #include "utc.h"
 
 #include <inttypes.h>
+#include <pthread.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -82,6 +84,17 @@ void log_line(void *context, enum actor_log_level level, const char *line)
     output_line(&output, &(struct line_stamp){0}, text);
 }
 
+// The library limits its own warnings, which come through log_line().
+static bool admit_warning(char *line, size_t size)
+{
+    static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
+    static struct log_limit limit;
+    pthread_mutex_lock(&lock);
+    bool is_admitted = log_limit_admit(&limit, line, size, now_ns());
+    pthread_mutex_unlock(&lock);
+    return is_admitted;
+}
+
 void log_say(enum actor_log_level level, const char *format, ...)
 {
     char line[LOG_LINE_MAX - 16];
@@ -89,7 +102,9 @@ void log_say(enum actor_log_level level, const char *format, ...)
     va_start(args, format);
     vsnprintf(line, sizeof line, format, args);
     va_end(args);
-    log_line(NULL, level, line);
+    if (level != ACTOR_LOG_WARNING || admit_warning(line, sizeof line)) {
+        log_line(NULL, level, line);
+    }
 }
 
 void log_finish(void)

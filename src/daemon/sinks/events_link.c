@@ -12,6 +12,9 @@ struct events_link {
     uv_poll_t poll;
     uv_timer_t timer;
     uv_prepare_t prepare;
+    bool was_up;
+    void (*on_up)(void *context);
+    void *context;
 };
 
 static void on_readable(uv_poll_t *poll, int status, int events)
@@ -32,6 +35,11 @@ static void on_timer(uv_timer_t *timer)
 static void on_prepare(uv_prepare_t *prepare)
 {
     struct events_link *link = prepare->data;
+    bool is_up = actor_link_is_up(link->link);
+    if (is_up && !link->was_up && link->on_up != NULL) {
+        link->on_up(link->context);
+    }
+    link->was_up = is_up;
     int timeout_ms = actor_link_timeout_ms(link->link);
     if (timeout_ms >= 0) {
         uv_timer_start(&link->timer, on_timer, (uint64_t)timeout_ms, 0);
@@ -50,7 +58,7 @@ static void join_loop(struct events_link *link, uv_loop_t *loop)
     uv_prepare_start(&link->prepare, on_prepare);
 }
 
-enum status events_link_open(struct events_link **result, const struct agent *agent)
+enum status events_link_open(struct events_link **result, struct agent *agent)
 {
     const struct settings *settings = agent->settings;
     if (settings->events_to == NULL) {
@@ -77,13 +85,19 @@ enum status events_link_open(struct events_link **result, const struct agent *ag
         join_loop(link, actor_link_loop(agent->link));
     }
     actor_link_config_free(config);
-    *result = link;
+    *result = agent->events_link = link;
     return error == ACTOR_OK ? STATUS_OK : error == ACTOR_ENOMEM ? STATUS_TROUBLE : STATUS_USAGE;
 }
 
 struct actor_link *events_link_of(struct events_link *link, const struct agent *agent)
 {
     return link != NULL ? link->link : agent->link;
+}
+
+void events_link_on_up(struct events_link *link, void (*on_up)(void *context), void *context)
+{
+    link->on_up = on_up;
+    link->context = context;
 }
 
 void events_link_stop(struct events_link *link)

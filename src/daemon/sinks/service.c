@@ -3,7 +3,8 @@
 #include "sink.h"
 
 #include "daemon/base/notify.h"
-#include "watch.h"
+#include "daemon/seat.h"
+#include "leader_track.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -11,14 +12,15 @@
 #include <uv.h>
 
 // An agent whose broker is away is as ready as it can be.
-enum { READY_AT_LAST_MS = 10000, STATUS_MAX = 160 };
+enum { READY_AT_LAST_MS = 10000, STATUS_MAX = 240 };
 
 struct service {
     struct agent *agent;
     uv_timer_t ready; // stopped: it has been said
     uv_timer_t watchdog;
     int open_handles;
-    struct watch watch; // of the first group
+    struct leader_track tracks[GROUPS_MAX];
+    int others[GROUPS_MAX]; // members besides this node
     char status[STATUS_MAX];
 };
 
@@ -51,7 +53,6 @@ static enum status open_service(struct agent *agent, void **self)
         return STATUS_OK;
     }
     service->agent = agent;
-    service->watch.vacant_ns = WATCH_NEVER;
     service->open_handles = 2;
     uv_timer_init(actor_link_loop(agent->link), &service->ready);
     uv_timer_init(actor_link_loop(agent->link), &service->watchdog);
@@ -65,17 +66,41 @@ static enum status open_service(struct agent *agent, void **self)
     return STATUS_OK;
 }
 
-// Says it when it is another than before.
-static void say_status(struct service *service, const char *group)
+static const char *verdict(struct service *service)
 {
-    const struct watch *watch = &service->watch;
+    const char *verdict = "ok";
+    struct agent *agent = service->agent;
+    for (const struct seat *seat = seat_next(agent, NULL); seat != NULL;
+         seat = seat_next(agent, seat)) {
+        if (service->tracks[seat->number].leader[0] == '\0') {
+            verdict = "a group has no steady leader";
+        }
+        if (!seat_is_enabled(seat)) {
+            return (seat->held_back & HELD_BY_HEALTH) != 0 ? "a health check fails"
+                                                           : "this node is disabled";
+        }
+    }
+    return verdict;
+}
+
+// Describes the first group; the verdict covers all groups.
+static void say_status(struct service *service)
+{
     char status[STATUS_MAX];
-    if (!actor_link_is_up(service->agent->link)) {
-        snprintf(status, sizeof status, "%s: the link is down", group);
+    const struct actor_link *link = service->agent->link;
+    const struct seat *seat = seat_next(service->agent, NULL);
+    if (seat == NULL) {
+        return;
+    }
+    const char *group = seat->settings->name, *leader = service->tracks[seat->number].leader;
+    int members = service->others[seat->number] + 1;
+    if (!actor_link_is_up(link)) {
+        snprintf(status, sizeof status, "%s: steady leader unknown; link down", group);
     } else {
-        snprintf(status, sizeof status, "%s: %s, %d other%s there", group,
-                 watch->holds ? "this node leads" : "another leads, or nobody", watch->others,
-                 watch->others == 1 ? " is" : "s are");
+        snprintf(status, sizeof status, "%s: %s%s%s; link up; %d member%s; %s", group,
+                 leader[0] != '\0' ? "steady leader " : "no steady leader", leader,
+                 strcmp(leader, actor_link_name(link)) == 0 ? " (this node)" : "", members,
+                 members == 1 ? "" : "s", verdict(service));
     }
     if (strcmp(status, service->status) != 0) {
         memcpy(service->status, status, sizeof status);
@@ -91,10 +116,18 @@ static void on_event(void *self, struct seat *seat, const struct actor_event *ev
     if (event->type == ACTOR_EVENT_LINK_UP) {
         say_ready(&service->ready);
     }
-    if (seat->number == 0) {
-        watch_event(&service->watch, event);
-        say_status(service, event->group);
-    }
+    leader_track_event(&service->tracks[seat->number], event);
+    service->others[seat->number] +=
+        (event->type == ACTOR_EVENT_JOIN) - (event->type == ACTOR_EVENT_LEAVE);
+    say_status(service);
+}
+
+static void join(void *self, struct seat *seat, bool *has_memory)
+{
+    struct service *service = self;
+    (void)has_memory;
+    service->tracks[seat->number] = (struct leader_track){0};
+    service->others[seat->number] = 0;
 }
 
 static void on_closed(uv_handle_t *handle)
@@ -112,4 +145,5 @@ static void stop(void *self)
     uv_close((uv_handle_t *)&service->watchdog, on_closed);
 }
 
-const struct sink service_sink = {.open = open_service, .event = on_event, .stop = stop};
+const struct sink service_sink = {
+    .open = open_service, .join = join, .event = on_event, .stop = stop};

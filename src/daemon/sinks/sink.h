@@ -47,8 +47,9 @@ struct agent {
     const struct settings *settings;
     struct runners *runners;
     struct actor_link *link;
-    struct seat seats[GROUPS_MAX]; // see seat.h
-    void *sinks[SINKS_MAX];        // what each of them has made, in the order of sinks.c
+    struct events_link *events_link; // of --events-to; NULL: none
+    struct seat seats[GROUPS_MAX];   // see seat.h
+    void *sinks[SINKS_MAX];          // what each of them has made, in the order of sinks.c
 };
 
 // Settings may be replaced while the agent runs: read them where they stand.
@@ -102,6 +103,8 @@ extern const struct sink health_sink;        // whether a service is fit to lead
 extern const struct sink runners_sink;       // commands that follow the steady role
 extern const struct sink api_sink;           // the local API
 extern const struct sink epoch_file_sink;    // the highest epoch, on disk
+extern const struct sink change_log_sink;    // changes of leader and members, in the log
+extern const struct sink reaper_sink;        // child processes that nobody waits for
 extern const struct sink bloc_sink;          // places for bloc's clients
 
 #endif

@@ -1,0 +1,25 @@
+// SPDX-License-Identifier: MIT
+// Limits how often the same log line is repeated. Pure: the time is an argument.
+#ifndef DAEMON_LOG_LIMIT_H
+#define DAEMON_LOG_LIMIT_H
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+enum { LOG_LIMIT_LINES = 64 };
+
+// All zero at first.
+struct log_limit {
+    struct log_repeat {
+        uint64_t hash;
+        int64_t seen_ns, logged_ns;
+        unsigned logged, suppressed;
+    } lines[LOG_LIMIT_LINES];
+};
+
+// Whether to log a line: three times, and then once a minute until it has been absent for a minute.
+// May append a remark to `line`, which has room for `size` bytes.
+bool log_limit_admit(struct log_limit *limit, char *line, size_t size, int64_t now_ns);
+
+#endif

@@ -1,0 +1,58 @@
+# SPDX-License-Identifier: MIT
+"""What the log records at the default level, and the agent as process 1."""
+import json
+import os
+import pathlib
+import subprocess
+
+from cases import case
+from clock import Skip, check
+from world import World
+
+
+@case(seconds=6)
+def log_of_failover(world: World) -> None:
+    """The survivor logs each change of member and leader once, with the reason."""
+    leader = world.node("a")
+    world.await_event("steady", 10, node=leader)
+    survivor = world.node("b", "--log", "notice")
+    quiet = world.node("c", "--log", "warning", "--never")
+    world.await_event("steady-ping", 10, node=survivor)
+    world.wait("both members", 10, lambda: len(world.events("join", node=survivor)) == 2)
+    leader.kill()
+    world.await_word(survivor, r"a is no longer the steady leader: connection lost")
+    world.await_event("steady", 10, node=survivor)
+    world.await_word(survivor, r"b \(this node\) is the steady leader, epoch \d+, after a \(connection lost\)")
+    for text in ("member a joined", "a is the steady leader", "member a left: connection lost"):
+        check(sum(f"notice: group g: {text}" in line for line in survivor.log) == 1, f"{text}: {survivor.log}")
+    check(not quiet.said("notice"), f"--log warning is ignored: {quiet.log}")
+
+
+@case(seconds=4, long_lease=True)
+def log_of_repeats(world: World) -> None:
+    """A hook that fails again and again is logged three times."""
+    runs = world.dir / "runs"
+    runs.touch()
+    node = world.node("a", *["--on", f"link-up=echo >>{runs}; exit 3"] * 8, "--on", "link-up=exit 4")
+    world.await_word(node, "status 4")
+    check(runs.read_text() == "\n" * 8 and sum("status 3" in line for line in node.log) == 3, f"{node.log}")
+
+
+@case(seconds=4, long_lease=True)
+def orphans_are_reaped(world: World) -> None:
+    """As process 1 the agent reaps what its health check leaves behind, and still gets the check's status."""
+    unshare = ("unshare", "--pid", "--kill-child", *(("--map-root-user",) if os.geteuid() else ()))
+    if subprocess.run([*unshare, "true"], capture_output=True, check=False).returncode != 0:
+        raise Skip("no PID namespace can be created")
+    runs = world.dir / "runs"
+    runs.touch()
+    node = world.node("a", "--health", json.dumps({"exec": ["sh", "-c", f"echo >>{runs}; sleep 0.01 &"], "interval": 0.1}),
+                      prefix=unshare)
+
+    def children(pid: int | str) -> list[str]:
+        return pathlib.Path(f"/proc/{pid}/task/{pid}/children").read_text().split()
+
+    world.await_event("tag", 10, node=node)
+    world.wait("15 checks", 10, lambda: len(runs.read_text()) >= 15)
+    left = children(children(node.process.pid)[0])
+    check(len(left) < 6, f"the agent has {len(left)} children")
