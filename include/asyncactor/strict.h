@@ -196,7 +196,8 @@ int actor_strict_change(struct actor_strict *strict, const char *node, enum acto
 int actor_strict_solo(struct actor_strict *strict);
 // Writes a snapshot as soon as it can.
 void actor_strict_snapshot(struct actor_strict *strict);
-// Copies this member's file while it runs. ACTOR_ESTATE: it has none.
+// Copies this member's file while it runs. ACTOR_ESTATE: it has none. The answer ACTOR_BAD has
+// the cause as a CBOR text.
 int actor_strict_backup(struct actor_strict *strict, const char *file, actor_answer_fn *on_over,
                         void *context);
 

@@ -60,6 +60,9 @@ static enum status tell_result(const json_t *answer, bool is_json, bool reads)
         print_json(answer);
     } else if (is_done) {
         print_answer(json_object_get(answer, "answer"), reads);
+    } else if (result != NULL && strcmp(result, "bad") == 0 &&
+               json_is_string(json_object_get(answer, "answer"))) {
+        return fail(STATUS_REFUSED, json_string_value(json_object_get(answer, "answer")));
     } else {
         return fail(STATUS_REFUSED, result != NULL ? result : "the answer is not that of an agent");
     }

@@ -951,3 +951,8 @@ void member_backup(struct member *m, const char *file, store_stored_fn *on_over,
     assert(m->store != NULL);
     store_backup(m->store, file, on_over, context);
 }
+
+const char *member_backup_why(const struct member *m)
+{
+    return store_why(m->store);
+}

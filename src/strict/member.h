@@ -85,5 +85,6 @@ void member_wake(struct member *member, int64_t at_ns);
 void member_compact(struct member *member);
 void member_backup(struct member *member, const char *file, store_stored_fn *on_over,
                    void *context);
+const char *member_backup_why(const struct member *member); // after a backup has failed
 
 #endif

@@ -6,6 +6,7 @@
 #include "letter.h"
 
 #include <arpa/inet.h>
+#include <cbor.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -953,7 +954,17 @@ static void on_copied(void *context, int error)
     struct actor_strict *s = context;
     actor_answer_fn *on_backup = s->on_backup;
     s->on_backup = NULL;
-    on_backup(s->backup_context, error == 0 ? ACTOR_DONE : ACTOR_BAD, NULL, 0, 0);
+    if (error == 0) {
+        on_backup(s->backup_context, ACTOR_DONE, NULL, 0, 0);
+        return;
+    }
+    uint8_t text[STRICT_WHY_MAX + 9];
+    char why[STRICT_WHY_MAX];
+    snprintf(why, sizeof why, "cannot write the backup: %s", member_backup_why(s->member));
+    size_t len = strlen(why);
+    size_t head = cbor_encode_string_start(len, text, sizeof text);
+    memcpy(text + head, why, len + 1);
+    on_backup(s->backup_context, ACTOR_BAD, text, head + len, 0);
 }
 
 int actor_strict_backup(struct actor_strict *s, const char *file, actor_answer_fn *on_over,

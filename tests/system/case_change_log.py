@@ -46,8 +46,8 @@ def orphans_are_reaped(world: World) -> None:
         raise Skip("no PID namespace can be created")
     runs = world.dir / "runs"
     runs.touch()
-    node = world.node("a", "--health", json.dumps({"exec": ["sh", "-c", f"echo >>{runs}; sleep 0.01 &"], "interval": 0.1}),
-                      prefix=unshare)
+    health = {"exec": ["sh", "-c", f"echo >>{runs}; sleep 0.01 &"], "interval": 0.1}
+    node = world.node("a", "--health", json.dumps(health), prefix=unshare)
 
     def children(pid: int | str) -> list[str]:
         return pathlib.Path(f"/proc/{pid}/task/{pid}/children").read_text().split()

@@ -6,7 +6,7 @@ import subprocess
 
 from cases import case
 from clock import check, deadline
-from ctl import ACTORCTL, require_ctl
+from ctl import ACTORCTL, require_ctl, start_agent
 from processes import ACTORD
 from world import World
 
@@ -110,3 +110,13 @@ def secret_files_as_saved(world: World) -> None:
         done = subprocess.run([ACTORCTL, "-s", place, "--token-file", world.dir / name, "enable"],
                               capture_output=True, text=True, timeout=deadline(10), check=False)
         check((done.returncode == 0) == is_accepted, f"{name}: {done.stderr}")
+
+
+@case(seconds=4)
+def backup_names_cause(world: World) -> None:
+    """A backup that cannot be written is refused with the system's reason."""
+    node = start_agent(world, "a", "--strict", str(world.dir / "a.db"), "--strict-expect", "1")
+    world.await_event("strict-ready", 15)
+    done = subprocess.run([ACTORCTL, "-s", node.socket, "strict", "backup", world.dir / "no/copy.db"],
+                          capture_output=True, text=True, timeout=deadline(10), check=False)
+    check(done.returncode != 0 and "No such file" in done.stderr, done.stderr)
