@@ -91,9 +91,10 @@ class Runner:
 
     def remove(self) -> None:
         """At the end of a case, in whatever state it is."""
-        for pid in self.marked():
-            try:
-                os.kill(pid, 9)
-            except ProcessLookupError:
-                pass
+        while pids := self.marked():  # a command that starts just now may fork after the scan
+            for pid in pids:
+                try:
+                    os.kill(pid, 9)
+                except ProcessLookupError:
+                    pass
         self.process.communicate()
