@@ -44,11 +44,12 @@ def margins(setup: Setup, number: int) -> list[float]:
     directory = setup.directory / f"ends{number}"
     directory.mkdir()
     directory.chmod(0o1777)
-    socket, events = directory / "a.sock", directory / "events"
+    socket, events, config = directory / "a.sock", directory / "events", directory / "empty.conf"
+    config.touch()
     user = AS_NOBODY if os.geteuid() == 0 else ()
     programs = [copy_program(setup.build / name, directory / name) for name in ("actord", "actorctl")]
     with contextlib.ExitStack() as stack:
-        options = ("-c", os.devnull, "-n", "a", "-g", "g", "-t", f"local:{directory}/bus", "--listen", socket)
+        options = ("-c", config, "-n", "a", "-g", "g", "-t", f"local:{directory}/bus", "--listen", socket)
         options += ("--cycle", 2, "--gap", 0.3, "--events", "--log", "error")
         agent = start(stack, *user, programs[0], *options, stdout=stack.enter_context(open(events, "wb")))
         job = (*WRAPPERS[number % len(WRAPPERS)], setup.job, directory / "job.a", LIFE)
