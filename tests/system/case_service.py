@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: MIT
 """A service follows the steady role: stop before start, and failover (doc/services.md)."""
 
+import http.client
 import itertools
 import os
 import pathlib
@@ -12,7 +13,7 @@ from case_strict import members
 from cases import case
 from clock import check, now, wait_until
 from ctl import Runner, ask, ctl, start_agent
-from processes import Node
+from processes import Node, free_port
 from world import Timing, World, side_by_side
 
 TIMING = Timing(2.0, 0.5)  # a lease of 1 s
@@ -301,3 +302,32 @@ def service_strict_unhealthy(world: World) -> None:
     ended = world.await_event("unsteady", 5).mono
     wait_until(now() + 1.5)
     check(not world.events("steady", after=ended), "it was told again")
+
+
+@case(seconds=3, long_lease=True)
+def service_registration(world: World) -> None:
+    """A registration that is malformed, or comes over TCP without the token, gets only the events."""
+    port, token = free_port(), world.dir / "token"
+    token.write_text("secret\n")
+    node = start_agent(world, "a", "--listen", f"127.0.0.1:{port}", "--token-file", str(token))
+
+    def ask_tcp(path: str, body: bytes | None = None, is_trusted: bool = True) -> http.client.HTTPResponse:
+        connection = http.client.HTTPConnection("127.0.0.1", port, timeout=10)
+        world.stack.callback(connection.close)
+        headers = {"Authorization": "Bearer secret"} if is_trusted else {}
+        connection.request("GET" if body is None else "PUT", path, body, headers)
+        return world.stack.enter_context(connection.getresponse())
+
+    def registers(query: str, is_trusted: bool = True) -> bool:
+        return b'"registered"' in ask_tcp(f"/v1/events?{query}", None, is_trusted).readline()
+
+    world.await_event("setup", 5)
+    check(not registers("runner=x", is_trusted=False), "without the token")
+    for query in ("runner=", "runner=a%22", "runner=" + "x" * 33, "runner=x&grace=-1", "runner=x&grace=1e9"):
+        check(not registers(query), query)
+    check(registers("runner=x&grace=0"), "with the token")
+    check(ask(node, "status")["groups"][0]["runners"] == 1, "the number of runners")
+    reports = {b"[]": 400, b'{"id": "x", "state": "?"}': 400, b'{"id": "y", "state": "left"}': 404}
+    for body, status in {**reports, b'{"id": "x", "state": "left"}': 200}.items():
+        check(ask_tcp("/v1/groups/g/runner", body).status == status, body)
+    check(ask(node, "status")["groups"][0]["runners"] == 0, "the runner has not left")

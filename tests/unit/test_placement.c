@@ -69,7 +69,9 @@ START_TEST(only_a_lost_runner_counts_as_missing)
     placement_set_runners(&placement, 1, now_ns);
     ck_assert_str_eq(successor(), "b");
     hear("b", 1, 0, 0);
+    placement_set_runners(&placement, 1, now_ns);
     ck_assert_str_eq(successor(), "");
+    ck_assert(!placement_is_unsettled(&placement, now_ns));
 }
 END_TEST
 

@@ -82,6 +82,14 @@ static bool lacks_runners(const struct placement *placement)
            placement->runners < placement->expected;
 }
 
+// A runner that no member has any longer was removed on purpose.
+static bool is_serving(const struct placement *placement, int64_t now_ns)
+{
+    return !placement->has_failed &&
+           (!lacks_runners(placement) ||
+            (placement->runners > 0 && most_runners(placement, now_ns) <= placement->runners));
+}
+
 static void forgive(struct placement *placement)
 {
     placement->failures = 0;
@@ -101,7 +109,7 @@ static void update_times(struct placement *placement, int64_t now_ns)
     note_success(placement, now_ns);
     if (!placement->is_leader) {
         placement->serving_ns = placement->trouble_ns = 0;
-    } else if (!placement->has_failed && !lacks_runners(placement)) {
+    } else if (is_serving(placement, now_ns)) {
         placement->serving_ns = placement->serving_ns != 0 ? placement->serving_ns : now_ns;
     } else {
         bool had_recovered =

@@ -86,13 +86,17 @@ static struct runner *next_runner(const struct seat *seat, struct runner *runner
     return NULL;
 }
 
+// A runner that has lost its connection counts until it expires, or a new one has taken its place.
 int runners_count(const struct seat *seat)
 {
-    int count = 0;
+    const struct group_runners *group = seat->agent->runners->groups[seat->number];
+    int count = 0, connected = 0;
     for (struct runner *one = next_runner(seat, NULL); one != NULL; one = next_runner(seat, one)) {
-        count += !one->is_once && !one->is_unresponsive;
+        bool is_able = !one->is_once && !one->is_unresponsive;
+        count += is_able;
+        connected += is_able && one->connection != NULL;
     }
-    return count;
+    return MAX(connected, MIN(count, group != NULL ? group->placement.runners : 0));
 }
 
 // --- Announcements -------------------------------------------------------------------------------
@@ -237,7 +241,6 @@ static struct runner *find(const struct seat *seat, const char *id)
     return runner;
 }
 
-// A runner that has lost its connection is replaced by a new one only when its command is dead.
 static struct runner *find_free(struct runners *runners)
 {
     for (struct runner *one = runners->list; one < runners->list + RUNNERS_MAX; one++) {
