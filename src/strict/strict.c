@@ -249,15 +249,15 @@ static void look_at_leader(struct actor_strict *s, int64_t now_ns)
 // An orderly end of the role. While the lease is retained (L7), Raft goes on leading.
 static void step_down(struct actor_strict *s)
 {
-    int64_t until_ns = raft_tagged_until_ns(member_raft(s->member));
-    if ((!s->is_held && !s->is_handing_over && !s->is_stopping) || until_ns == 0) {
+    int64_t end_ns = raft_tagged_until_ns(member_raft(s->member));
+    if ((!s->is_held && !s->is_handing_over && !s->is_stopping) || end_ns == 0) {
         return;
     }
     if (s->is_tagged) {
         s->is_stopping = s->actor->retains_lease;
         tell_untag(s, "handover");
         if (s->is_stopping) {
-            tell_stopping(s, until_ns);
+            tell_stopping(s, end_ns);
         }
     }
     if (s->is_stopping && !s->is_released) {

@@ -99,6 +99,8 @@ static const struct {
     {"node =\ncycle = 5\n", "x.conf:1: node: the value is missing"},
     {"node =\ncycle=5\n", "x.conf:1: node: the value is missing"},
     {"node =\n\ngroup g { }\n", "x.conf:1: node: the value is missing"},
+    {"include(a, b c)\n", "x.conf:1: must be include("},
+    {"include(a, \"\\9\")\n", "x.conf:1: invalid escape"},
     {"node=a;cycle=5\n", "x.conf:1: node: the value is missing, or needs quotes"},
     {"gap = 1\n/* cycle = 5\n", "x.conf:2: this comment is not closed"},
     {"gap = 1,5\n", "x.conf:1: unexpected , after the value of gap"},

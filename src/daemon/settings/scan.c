@@ -17,6 +17,9 @@ enum { DEPTH_MAX = 16, WORD_MAX = 64 };
 // What the next word is.
 enum position { KEY, TITLE, VALUE, ELEMENT };
 
+// What include( ) expects next.
+enum call { NO_CALL, ARGUMENT, SEPARATOR };
+
 struct scan {
     const char *name, *at;
     const char *last_brace; // "${" after it starts no variable; NULL: the text has no }
@@ -29,8 +32,9 @@ struct scan {
     char key[WORD_MAX]; // the latest
     bool is_in_task;    // in a section "on" or "check"
     char task_keys[128];
-    int depth;
     int opened[DEPTH_MAX]; // the lines of the open braces
+    int depth;
+    enum call call;
 };
 
 // Of several syntax errors only the first is reliable.
@@ -113,6 +117,7 @@ static void skip_block_comment(struct scan *scan)
     const char *end = strstr(scan->at + 2, "*/");
     if (end == NULL) {
         refuse(scan, scan->line, "this comment is not closed: */ is missing");
+        scan->at += strlen(scan->at);
         return;
     }
     while (scan->at < end + 2) {
@@ -144,6 +149,13 @@ static void copy_variable(struct scan *scan)
     }
 }
 
+// Digits after a backslash must be an octal number of one byte.
+static bool is_bad_escape(const char *at)
+{
+    size_t digits = strspn(at, "0123456789");
+    return digits > 3 || strspn(at, "01234567") < digits || (digits == 3 && at[0] > '3');
+}
+
 static void copy_quoted(struct scan *scan)
 {
     char quote = *scan->at;
@@ -155,6 +167,9 @@ static void copy_quoted(struct scan *scan)
             continue;
         }
         if (*scan->at == '\\') {
+            if (quote == '"' && is_bad_escape(scan->at + 1)) {
+                refuse(scan, scan->line, "invalid escape; write a backslash as \\\\");
+            }
             step(scan, true);
         }
         step(scan, true);
@@ -262,7 +277,8 @@ static void copy_word(struct scan *scan)
     bool is_quoted = *scan->at == '"' || *scan->at == '\'';
     if (is_typographic_quote(scan->at)) {
         refuse(scan, scan->line, "typographic quotes are not allowed; use \" or '");
-    } else if (scan->position == KEY && !is_quoted && !is_variable(scan)) {
+    }
+    if (scan->position == KEY && !is_quoted && !is_variable(scan)) {
         copy_key(scan);
     } else if (is_quoted) {
         if (scan->position == KEY) {
@@ -318,6 +334,21 @@ static void copy_punctuation(struct scan *scan)
     step(scan, true);
 }
 
+// libconfuse leaks the arguments of a call that has a syntax error.
+static void follow_call(struct scan *scan, bool is_word)
+{
+    char c = *scan->at;
+    if (scan->call == NO_CALL) {
+        scan->call = c == '(' ? ARGUMENT : NO_CALL;
+    } else if (c == ')') {
+        scan->call = NO_CALL;
+    } else if (scan->call == ARGUMENT ? is_word : c == ',') {
+        scan->call = is_word ? SEPARATOR : ARGUMENT;
+    } else {
+        refuse(scan, scan->line, "must be include(\"FILE\")");
+    }
+}
+
 static void scan_next(struct scan *scan)
 {
     const char *at = scan->at;
@@ -330,10 +361,12 @@ static void scan_next(struct scan *scan)
     } else if (*at == '\n' || (*at == ';' && scan->position == KEY)) {
         step(scan, false);
     } else {
-        if (strchr("{}(),=", *at) != NULL || starts(at, "+=")) {
-            copy_punctuation(scan);
-        } else {
+        bool is_word = strchr("{}(),=", *at) == NULL && !starts(at, "+=");
+        follow_call(scan, is_word);
+        if (is_word) {
             copy_word(scan);
+        } else {
+            copy_punctuation(scan);
         }
         fputc(' ', scan->out);
         scan->token_line = scan->line;
@@ -343,8 +376,11 @@ static void scan_next(struct scan *scan)
 static void scan_all(struct scan *scan)
 {
     scan->last_brace = strrchr(scan->at, '}');
-    while (*scan->at != '\0' && !scan->has_failed) {
+    while (*scan->at != '\0') {
         scan_next(scan);
+    }
+    if (scan->call != NO_CALL) {
+        refuse(scan, scan->token_line, "this ( is not closed: a ) is missing");
     }
     if (scan->position == VALUE) {
         refuse(scan, scan->token_line, "%s: the value is missing", scan->key);

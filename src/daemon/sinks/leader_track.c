@@ -15,7 +15,7 @@ const char *leader_track_reason(const char *reason)
         {"disabled", "disabled, not ready or unhealthy"},
         {"lease", "the lease was not renewed"},
         {"suspend", "the process was stalled"},
-        {"link", "the link is down"},
+        {"link", "this node is disconnected"},
         {"stop", "shutting down"},
     };
     for (size_t i = 0; reason != NULL && i < sizeof words / sizeof *words; i++) {
@@ -52,7 +52,7 @@ bool leader_track_event(struct leader_track *track, const struct actor_event *ev
     }
     if (type == ACTOR_EVENT_LINK_DOWN || type == ACTOR_EVENT_STRICT_LOST) {
         return change(track, "",
-                      type == ACTOR_EVENT_LINK_DOWN ? "the link is down" : "no majority");
+                      type == ACTOR_EVENT_LINK_DOWN ? "this node is disconnected" : "no majority");
     }
     return false;
 }
