@@ -171,10 +171,10 @@ def runner_waits_for_agent(world: World) -> None:
     require_ctl()
     witness, config = Witness(world), world.dir / "a.conf"
     environment = {**os.environ, "XDG_RUNTIME_DIR": str(world.dir), "ACTORCTL_SOCKET": ""}
+    (world.dir / "actord").mkdir()
     words = ["-g", "g", "run", "--grace", "0", *witness.command]
     runner = background(world, *words, env=environment, stderr=subprocess.PIPE)
     check(b"no agent's socket" in runner.stderr.readline(), "it does not say why it waits")
-    (world.dir / "actord").mkdir()
     config.write_text('tag = {"n=0"}\n')
     socket = str(world.dir / "actord" / "a.sock")
     node = world.node("a", "--listen", socket, "-c", str(config), url=world.start_broker().url)

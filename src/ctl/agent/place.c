@@ -2,60 +2,109 @@
 #include "place.h"
 
 #include <dirent.h>
+#include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
+enum { HTTP_OK = 200 };
+
+static const char system_directory[] = "/run/actord";
+
 struct search {
+    const char *directory;
+    bool asks;         // a socket counts only if its agent answers
+    const char *group; // that the agent must have then; NULL: any
     int count;
+    int error; // of opendir()
     char first[PLACE_MAX_BYTES];
     char names[WHY_MAX_BYTES / 2];
 };
 
-static void runtime_directory(char *directory, size_t size)
+static bool answers(struct agent *agent, const char *group)
 {
-    const char *user = getenv("XDG_RUNTIME_DIR");
-    snprintf(directory, size, "%s/actord", user != NULL ? user : "/run");
+    char path[PLACE_MAX_BYTES], why[WHY_MAX_BYTES];
+    long status = 0;
+    char *escaped = group != NULL ? curl_easy_escape(NULL, group, 0) : NULL;
+    snprintf(path, sizeof path, "/v1/groups%s%s", escaped != NULL ? "/" : "",
+             escaped != NULL ? escaped : "");
+    curl_free(escaped);
+    agent->patience_s = 1;
+    free(request_send(agent, "GET", path, NULL, &status, why));
+    return status == HTTP_OK;
 }
 
-static void note_socket(struct search *search, const char *directory, const char *name)
+static void note_socket(struct search *search, const char *name)
 {
+    struct agent agent = {0};
+    snprintf(agent.place, sizeof agent.place, "%.128s/%.108s", search->directory, name);
+    if (search->asks && !answers(&agent, search->group)) {
+        return;
+    }
     size_t used = strlen(search->names);
     snprintf(search->names + used, sizeof search->names - used, "%s%.108s", used > 0 ? ", " : "",
              name);
     if (search->count++ == 0) {
-        snprintf(search->first, sizeof search->first, "%s/%.108s", directory, name);
+        memcpy(search->first, agent.place, sizeof search->first);
     }
 }
 
-static void search_directory(struct search *search, const char *directory)
+static struct search search_directory(const char *directory, bool asks, const char *group)
 {
     DIR *opened = opendir(directory);
+    struct search search = {
+        .directory = directory, .asks = asks, .group = group, .error = opened == NULL ? errno : 0};
     const struct dirent *entry;
     while (opened != NULL && (entry = readdir(opened)) != NULL) {
         const char *end = strrchr(entry->d_name, '.');
         if (end != NULL && strcmp(end, ".sock") == 0) {
-            note_socket(search, directory, entry->d_name);
+            note_socket(&search, entry->d_name);
         }
     }
     if (opened != NULL) {
         closedir(opened);
     }
+    return search;
 }
 
+static void explain_absence(const struct search *search, char why[WHY_MAX_BYTES])
+{
+    if (search->error == EACCES) {
+        snprintf(why, WHY_MAX_BYTES,
+                 "cannot look for an agent's socket in %s: %s (use sudo, or join the group actord)",
+                 search->directory, strerror(search->error));
+    } else if (search->group != NULL) {
+        snprintf(why, WHY_MAX_BYTES,
+                 "there is no agent's socket for the group %.64s in %s (see --socket)",
+                 search->group, search->directory);
+    } else {
+        snprintf(why, WHY_MAX_BYTES, "there is no agent's socket in %s (see --socket)",
+                 search->directory);
+    }
+}
+
+// A login sets XDG_RUNTIME_DIR, but the host's service has its socket in /run. A user who has run
+// an agent has a directory there, and must not reach the service by accident while that agent is
+// down.
 static bool find_only_one(struct agent *agent, char why[WHY_MAX_BYTES])
 {
     char directory[PLACE_MAX_BYTES / 2];
-    struct search search = {0};
-    runtime_directory(directory, sizeof directory);
-    search_directory(&search, directory);
+    const char *user = getenv("XDG_RUNTIME_DIR");
+    snprintf(directory, sizeof directory, "%s/actord", user != NULL ? user : "/run");
+    struct search search = search_directory(directory, false, NULL);
+    if (search.error == ENOENT && user != NULL) {
+        search = search_directory(system_directory, true, agent->group);
+    } else if (search.count > 1 && agent->group != NULL) {
+        search = search_directory(directory, true, agent->group);
+    }
     if (search.count == 0) {
-        snprintf(why, WHY_MAX_BYTES, "there is no agent's socket in %s (see --socket)", directory);
+        explain_absence(&search, why);
     } else if (search.count > 1) {
-        snprintf(why, WHY_MAX_BYTES, "choose one of the agents in %s with --socket: %s", directory,
-                 search.names);
+        snprintf(why, WHY_MAX_BYTES, "choose one of the agents in %s with -g or --socket: %s",
+                 search.directory, search.names);
     }
     snprintf(agent->place, sizeof agent->place, "%s", search.first);
+    agent->is_searched = true;
     return search.count == 1;
 }
 

@@ -11,6 +11,8 @@ enum { WHY_MAX_BYTES = 512, PLACE_MAX_BYTES = 256 };
 struct agent {
     char place[PLACE_MAX_BYTES]; // a path has a slash
     const char *token_file;      // what stands there is shown to an agent at HOST:PORT; NULL: none
+    const char *group;           // chooses among several agents of this host; NULL: none
+    bool is_searched;            // the place is the result of a search, and may change
     long patience_s;             // for a whole answer; 0: 10 s
 };
 

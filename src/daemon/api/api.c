@@ -493,12 +493,21 @@ static int listen_at(struct api *api, const char *place, char *why, size_t why_s
     return error;
 }
 
-// A socket for actorctl: whoever has not asked for it can do without.
+// A socket for actorctl. A second agent of the same name, such as another instance of
+// actord@.service, adds its first group to the socket's name. The agent also works without a
+// socket.
 static void listen_at_standard_place(struct api *api)
 {
-    char place[256], why[256];
-    guard_standard_place(place, sizeof place, actor_link_name(api->agent->link));
-    if (listen_at(api, place, why, sizeof why) != 0) {
+    char place[256], why[256], name[160];
+    const char *node = actor_link_name(api->agent->link);
+    guard_standard_place(place, sizeof place, node);
+    int error = listen_at(api, place, why, sizeof why);
+    if (error == -EADDRINUSE) {
+        snprintf(name, sizeof name, "%s@%s", node, api->agent->settings->groups[0].name);
+        guard_standard_place(place, sizeof place, name);
+        error = listen_at(api, place, why, sizeof why);
+    }
+    if (error != 0) {
         log_say(ACTOR_LOG_INFO, "%s: %s -> actorctl cannot ask this agent (see --listen)", place,
                 why);
     }
