@@ -36,6 +36,8 @@ static const struct command commands[COMMANDS] = {
                            "exit with 0 if this node is the steady leader, else with 1", 0, 0},
     [COMMAND_VIP] = {"vip", "ADDRESS[/PREFIX] DEVICE",
                      "hold a floating IP address while this node is the steady leader", 2, 2},
+    [COMMAND_UNIT] = {"unit", "[--grace S] UNIT",
+                      "run a systemd unit only while this node is the steady leader", 1, 1},
     [COMMAND_CALL] = {"call", "KIND/NAME OPERATION [JSON...]",
                       "change something that a strict group shares", 2, MANY},
     [COMMAND_READ] = {"read", "KIND/NAME OPERATION [JSON...]", "read it", 2, MANY},
@@ -43,6 +45,7 @@ static const struct command commands[COMMANDS] = {
                       "run a command while this node holds a lock of a strict group", 1, MANY},
     [COMMAND_STRICT] = {"strict", "status|create|add|... [NODE...]",
                         "see and change who is in a strict group", 1, MANY},
+    [COMMAND_KEYGEN] = {"keygen", "[FILE]", "make a key for --key-file or --strict-key", 0, 1},
 };
 
 // --- Options -------------------------------------------------------------------------------------
@@ -185,6 +188,7 @@ static int second_command(const struct option_row *option)
 static bool belongs_to(const struct option_row *option, int command)
 {
     return option->command == ALL || option->command == command ||
+           (option->set == set_grace && command == COMMAND_UNIT) ||
            (command != ALL && second_command(option) == command);
 }
 

@@ -3,10 +3,12 @@
 #include "agent/place.h"
 #include "cmd_run.h"
 #include "inspect.h"
+#include "keygen.h"
 #include "share.h"
 #include "show.h"
 #include "steady_handover.h"
 #include "tell.h"
+#include "unit/cmd_unit.h"
 #include "vip/cmd_vip.h"
 
 #include <string.h>
@@ -47,6 +49,8 @@ static int carry_out(const struct agent *agent, const struct wishes *wishes)
 #else
         return (int)fail(STATUS_USAGE, "this build has no vip command: build it with libmnl");
 #endif
+    case COMMAND_UNIT:
+        return cmd_unit(agent, wishes);
     case COMMAND_CALL:
     case COMMAND_READ:
         return (int)share_call(agent, wishes);
@@ -54,6 +58,7 @@ static int carry_out(const struct agent *agent, const struct wishes *wishes)
         return cmd_lock(agent, wishes);
     case COMMAND_STRICT:
         return (int)share_strict(agent, wishes);
+    case COMMAND_KEYGEN: // needs no agent
     case COMMANDS:
         break;
     }
@@ -64,7 +69,7 @@ static int carry_out(const struct agent *agent, const struct wishes *wishes)
 static bool waits_for_agent(const struct wishes *wishes)
 {
     return (wishes->command == COMMAND_RUN && !wishes->never_waits) ||
-           wishes->command == COMMAND_VIP;
+           wishes->command == COMMAND_VIP || wishes->command == COMMAND_UNIT;
 }
 
 int main(int argc, char **argv)
@@ -87,6 +92,10 @@ int main(int argc, char **argv)
         puts("actorctl " PACKAGE_VERSION);
         return STATUS_OK;
     }
+    if (wishes.command == COMMAND_KEYGEN) {
+        return (int)keygen(wishes.count > 0 ? wishes.arguments[0] : NULL);
+    }
+    agent.group = wishes.group;
     agent.token_file = wishes.token_file;
     if (!place_find(&agent, wishes.socket, why) &&
         (agent.place[0] != '\0' || !waits_for_agent(&wishes))) {

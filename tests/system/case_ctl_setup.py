@@ -1,0 +1,67 @@
+# SPDX-License-Identifier: MIT
+"""actorctl on an operator's first day: making a key, and finding the right agent."""
+
+import os
+import re
+import subprocess
+
+from cases import case
+from clock import Skip, check, deadline
+from ctl import ACTORCTL, await_socket, require_ctl
+from world import World
+
+
+def actorctl(*arguments: object, prefix: tuple[str, ...] = (), **variables: str) -> subprocess.CompletedProcess:
+    environment = {**os.environ, "ACTORCTL_SOCKET": "", **variables}
+    command = [*prefix, ACTORCTL, *arguments]
+    return subprocess.run(command, env=environment, capture_output=True, text=True, timeout=deadline(10), check=False)
+
+
+@case(seconds=1)
+def ctl_keygen(world: World) -> None:
+    """Keys differ, the agent accepts them, and the file is private and never overwritten."""
+    require_ctl()
+    path = world.dir / "group.key"
+    check(actorctl("keygen", path).returncode == 0, "keygen fails")
+    key, printed = path.read_text(), actorctl("keygen").stdout
+    check(re.fullmatch(r"([0-9a-f]{64}\n){2}", key + printed) and key != printed, f"the keys are {key}{printed}")
+    check(path.stat().st_mode & 0o777 == 0o600, "others may read the key")
+    again = actorctl("keygen", path)
+    check(again.returncode == 1 and "File exists" in again.stderr and path.read_text() == key, f"{again}")
+    accepted = world.run("--check", "-t", "udp://239.255.77.77", "--key-file", str(path))
+    check(accepted.returncode == 0, f"{accepted}")
+
+
+@case(seconds=2)
+def ctl_finds_by_group(world: World) -> None:
+    """Two agents of one name get a socket each, and -g selects the right one."""
+    require_ctl()
+    url, runtime = world.start_broker().url, str(world.dir)
+    for group, socket in (("backup", "a.sock"), ("poll", "a@poll.sock")):
+        world.node("a", groups=(group,), url=url, prefix=("env", f"XDG_RUNTIME_DIR={runtime}"))
+        await_socket(world, world.dir / "actord" / socket)
+    for group in ("backup", "poll"):
+        done = actorctl("-g", group, "status", XDG_RUNTIME_DIR=runtime)
+        check(done.returncode == 0 and group in done.stdout, f"{done}")
+    done = actorctl("-g", "other", "status", XDG_RUNTIME_DIR=runtime)
+    check(done.returncode == 3 and "for the group other" in done.stderr, f"{done}")
+
+
+@case(seconds=2)
+def ctl_finds_the_service(world: World) -> None:
+    """After a login actorctl uses /run/actord, unless the user runs agents too. /run is the case's own."""
+    require_ctl()
+    if os.geteuid() != 0:
+        raise Skip("/run is replaced by root")
+    run, login = world.dir / "run", world.dir / "login"
+    (run / "actord").mkdir(parents=True)
+    login.mkdir()
+    (run / "actord" / "dead.sock").touch()
+    world.node("a", "--listen", str(run / "actord" / "a.sock"), url=world.start_broker().url)
+    await_socket(world, run / "actord" / "a.sock")
+    prefix = ("unshare", "--mount", "sh", "-c", 'mount --bind "$0" /run && exec "$@"', str(run))
+    done = actorctl("status", prefix=prefix, XDG_RUNTIME_DIR=str(login))
+    check(done.returncode == 0, f"{done}")
+    (login / "actord").mkdir()
+    done = actorctl("status", prefix=prefix, XDG_RUNTIME_DIR=str(login))
+    check(done.returncode == 3 and str(login) in done.stderr, f"{done}")
