@@ -1,0 +1,70 @@
+# SPDX-License-Identifier: MIT
+"""Builds the Debian packages, and the system that the guests boot."""
+
+import os
+import pathlib
+import platform
+import shutil
+import subprocess
+
+from clock import Failure
+from processes import ROOT
+
+RELEASE = "9246cc1"  # 0.2.0
+GUEST_PACKAGES = "systemd, systemd-sysv, dbus, polkitd, iproute2, iputils-ping, procps, curl, nginx"
+
+
+def shell(script: str, *arguments: object, cwd: pathlib.Path = ROOT) -> str:
+    command = ["bash", "-euo", "pipefail", "-c", script, "-", *map(str, arguments)]
+    done = subprocess.run(command, cwd=cwd, capture_output=True, text=True, check=False)
+    if done.returncode != 0:
+        raise Failure(f"{script}\n{done.stdout[-2000:]}{done.stderr[-2000:]}")
+    return done.stdout.strip()
+
+
+def build_package(directory: pathlib.Path, archive: str) -> pathlib.Path:
+    """`archive` is a command that prints the source as a tar file."""
+    shutil.rmtree(directory, ignore_errors=True)
+    (directory / "source").mkdir(parents=True)
+    shell(f'git() {{ command git -c safe.directory="$PWD" "$@"; }}; {archive} | tar -x -C "$1"', directory / "source")
+    options = f"nocheck noopt noautodbgsym parallel={os.cpu_count()}"
+    shell('DEB_BUILD_OPTIONS="$1" nice dpkg-buildpackage -us -uc -b -d', options, cwd=directory / "source")
+    return next(directory.glob("actord_*.deb"))
+
+
+def current_package(keep: pathlib.Path) -> pathlib.Path:
+    return build_package(keep / "current", "git ls-files | tar -c -T -")
+
+
+def released_package(keep: pathlib.Path) -> pathlib.Path:
+    built = next((keep / RELEASE).glob("actord_*.deb"), None)
+    return built or build_package(keep / RELEASE, f"git archive {RELEASE}")
+
+
+def guest_system(keep: pathlib.Path, package: pathlib.Path) -> pathlib.Path:
+    """A minimal system with the package's dependencies, since the guests reach no mirror."""
+    suite = platform.freedesktop_os_release()["VERSION_CODENAME"]
+    root = keep / suite
+    if not root.exists():
+        shell(
+            """mirror=$(apt-get indextargets --format '$(REPO_URI)' 'Label: Debian' | sed -n 1p)
+            rm -rf --one-file-system "$2.new"
+            unshare --mount debootstrap --variant=minbase "$1" "$2.new" "$mirror"
+            mv "$2.new" "$2" """,
+            suite,
+            root,
+        )
+    shell(
+        """cp /etc/hosts /etc/resolv.conf "$1/etc/"
+        apt-config dump | sed -nE '/^Acquire::(Check-|https?::Proxy)/p' >"$1/etc/apt/apt.conf.d/of-the-host"
+        printf '#!/bin/sh\\nexit 101\\n' | install /dev/stdin "$1/usr/sbin/policy-rc.d"
+        unshare --pid --fork --mount-proc="$1/proc" env -i PATH=/usr/sbin:/usr/bin DEBIAN_FRONTEND=noninteractive \\
+            chroot "$1" sh -c 'apt-get update && apt-get -y --no-install-recommends satisfy "$0"' \\
+            "$2, $(dpkg-deb --field "$3" Depends)"
+        rm -f "$1"/usr/sbin/policy-rc.d "$1"/etc/{hostname,machine-id}
+        touch "$1/etc/machine-id" """,
+        root,
+        GUEST_PACKAGES,
+        package,
+    )
+    return root
