@@ -121,14 +121,14 @@ def power_cut(site: Site) -> None:
 
 
 def orderly_ends(site: Site) -> None:
-    """a slow unit stops before the role moves: stop of the agent, stop of the role unit, shutdown"""
+    """a slow unit stops before the role moves: stop of the agent, the role unit or all units; shutdown"""
     (site.shared / "job").write_text(JOB)
     os.mkfifo(site.shared / "idle")
     for guest in site.guests:
         guest.write(f"/etc/systemd/system/{JOB_NAME}", JOB_UNIT)
     site.everywhere(f"systemctl enable '{JOB_NAME}'")
     site.leader().run(f"systemctl start '{JOB_NAME}'")
-    for unit in ("actord", "actord-role@web"):
+    for unit in ("actord", "actord-role@web", UNITS):
         old = site.job_leader()
         old.run(f"systemctl stop {unit}")
         site.await_job_moved(old, in_order=True)
@@ -229,7 +229,7 @@ def finding_agents(site: Site) -> None:
 def remove_and_purge(site: Site) -> None:
     """removal stops every unit, a purge leaves no file, and an agent without configuration says so"""
     guest = site.guests[0]
-    guest.run("apt-get remove -y actord")
+    guest.run("rm /etc/polkit-1/rules.d/actord.rules; apt-get remove -y actord")
     check(not guest.succeeds("pgrep '^actor(d|ctl)'"), "a process outlives its package")
     guest.run("test -e /etc/actord/actord.conf; apt-get purge -y actord")
     left = guest.run("find /etc /var/lib /run/actord* -name 'actord*' ! -path '/etc/systemd/system/*' || true")

@@ -14,7 +14,6 @@ static _Noreturn void become_systemctl(const struct systemctl_call *call, int ou
 {
     const char *words[SYSTEMCTL_UNITS_MAX + 6] = {"systemctl", "--no-ask-password", call->verb};
     size_t count = 3;
-    sigset_t none;
     if (call->option != NULL) {
         words[count++] = call->option;
     }
@@ -26,8 +25,7 @@ static _Noreturn void become_systemctl(const struct systemctl_call *call, int ou
     if (call->is_quiet) {
         dup2(output, STDERR_FILENO);
     }
-    sigemptyset(&none);
-    sigprocmask(SIG_SETMASK, &none, NULL);
+    signal(SIGTERM, SIG_IGN); // the runner signals all descendants, and a stop must go on
     execvp(words[0], (char *const *)words);
     dprintf(STDERR_FILENO, "actorctl: cannot run systemctl: %s\n", strerror(errno));
     _exit(1);

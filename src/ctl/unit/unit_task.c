@@ -146,6 +146,7 @@ static bool poll_units(struct units *units, struct poll_state *poll)
 static bool start_units(struct units *units)
 {
     struct poll_state poll = {.units = units};
+    sigset_t pending;
     units->count = 0;
     add_unit(&poll, units->name);
     if (!poll_units(units, &poll)) {
@@ -158,6 +159,9 @@ static bool start_units(struct units *units)
     }
     // An earlier failure must neither count as a new one nor use up the unit's start limit.
     call_for_all(units, (struct systemctl_call){.verb = "reset-failed", .is_quiet = true});
+    if (sigpending(&pending) == 0 && sigismember(&pending, SIGTERM) == 1) {
+        return true; // the role has ended meanwhile
+    }
     units->may_run = true;
     return systemctl_run(
         &(struct systemctl_call){.verb = "start", .option = "--no-block", .units = {units->name}});
