@@ -8,6 +8,7 @@ import subprocess
 from cases import case
 from clock import Skip, check, deadline
 from ctl import ACTORCTL, await_socket, require_ctl
+from processes import Node
 from world import World
 
 
@@ -32,19 +33,37 @@ def ctl_keygen(world: World) -> None:
     check(accepted.returncode == 0, f"{accepted}")
 
 
-@case(seconds=2)
+@case(seconds=6, long_lease=True)
 def ctl_finds_by_group(world: World) -> None:
-    """Two agents of one name get a socket each, and -g selects the right one."""
+    """Two agents of one name get a socket each, and -g selects the right one, also after its socket has changed."""
     require_ctl()
     url, runtime = world.start_broker().url, str(world.dir)
-    for group, socket in (("backup", "a.sock"), ("poll", "a@poll.sock")):
-        world.node("a", groups=(group,), url=url, prefix=("env", f"XDG_RUNTIME_DIR={runtime}"))
+
+    def start(group: str, socket: str) -> Node:
+        node = world.node("a", groups=(group,), url=url, prefix=("env", f"XDG_RUNTIME_DIR={runtime}"))
         await_socket(world, world.dir / "actord" / socket)
+        return node
+
+    agents = [start("backup", "a.sock"), start("poll", "a@poll.sock")]
     for group in ("backup", "poll"):
         done = actorctl("-g", group, "status", XDG_RUNTIME_DIR=runtime)
         check(done.returncode == 0 and group in done.stdout, f"{done}")
     done = actorctl("-g", "other", "status", XDG_RUNTIME_DIR=runtime)
     check(done.returncode == 3 and "for the group other" in done.stderr, f"{done}")
+    log = world.dir / "starts"
+    log.touch()
+    command = [ACTORCTL, "-g", "poll", "run", "--", "sh", "-c", 'echo >>"$0"; exec sleep 600', log]
+    environment = {**os.environ, "ACTORCTL_SOCKET": "", "XDG_RUNTIME_DIR": runtime}
+    runner = subprocess.Popen(command, env=environment, stderr=subprocess.DEVNULL)
+    world.stack.callback(runner.wait)
+    world.stack.callback(runner.kill)
+    world.wait("start of the command", 10, log.read_text)
+    for agent in reversed(agents):
+        agent.terminate()
+        agent.wait(5)
+    starts = log.read_text()
+    start("poll", "a.sock")
+    world.wait("start under the agent's new socket", 10, lambda: log.read_text() != starts)
 
 
 @case(seconds=2)

@@ -158,13 +158,15 @@ def thaw(pid: int) -> None:
 
 @case(seconds=8, long_lease=True)
 def vip_device_down(world: World) -> None:
-    """The address leaves a device without a carrier, and returns when the carrier does."""
+    """The address leaves a device that has no carrier or is down, and returns when the carrier does."""
     site = Site(world, "fd78::99/64", device="eth1")
     check("fd78::/64" in site.hosts[site.first].run("ip", "-6", "route"), "the subnet has no route")
     site.hosts[site.first].ip("link set cable down")
-    world.wait("removal", 5, lambda: not site.has_address(site.first))
+    site.await_holders(site.second)
+    site.hosts[site.second].ip("link set eth1 down")
+    site.await_holders()
     site.hosts[site.first].ip("link set cable up")
-    world.wait("a holder", 10, site.holders)
+    site.await_holders(site.first, seconds=15)
 
 
 @case(seconds=6, long_lease=True)

@@ -94,7 +94,7 @@ static bool find_only_one(struct agent *agent, char why[WHY_MAX_BYTES])
     struct search search = search_directory(directory, false, NULL);
     if (search.error == ENOENT && user != NULL) {
         search = search_directory(system_directory, true, agent->group);
-    } else if (search.count > 1 && agent->group != NULL) {
+    } else if ((search.count > 1 || agent->is_searched) && agent->group != NULL) {
         search = search_directory(directory, true, agent->group);
     }
     if (search.count == 0) {

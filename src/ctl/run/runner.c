@@ -221,6 +221,11 @@ static enum news_state wait_for_news(struct runner *runner)
     struct curl_waitfd others[] = {{.fd = runner->supervisor.fd, .events = CURL_WAIT_POLLIN},
                                    {.fd = runner->signals, .events = CURL_WAIT_POLLIN},
                                    {.fd = runner->alarm, .events = CURL_WAIT_POLLIN}};
+    // The group's agent may come back at another socket, if the host has several agents.
+    if (runner->told == NEWS_NOBODY && runner->agent.is_searched && runner->agent.group != NULL &&
+        !runner->duty.is_running && !news_is_open(&runner->news)) {
+        runner->agent.place[0] = '\0';
+    }
     if (runner->agent.place[0] == '\0' && !place_find(&runner->agent, NULL, runner->news.why)) {
         poll(NULL, 0, SEARCH_MS);
         return runner->agent.place[0] == '\0' ? NEWS_NOBODY : NEWS_REFUSED;
@@ -343,6 +348,8 @@ static void part(struct runner *runner)
     shutdown(end.fd, SHUT_WR);
     poll(&end, 1, PART_MS);
     close(end.fd);
+    close(runner->signals);
+    close(runner->alarm);
     cage_remove(&runner->cage);
     news_close(&runner->news);
 }
