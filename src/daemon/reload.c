@@ -46,10 +46,11 @@ static void leave_changed(struct agent *agent, const struct settings *settings)
     }
 }
 
-static void join_new(struct agent *agent)
+void reload_join(struct agent *agent)
 {
     const struct settings *settings = agent->settings;
-    for (int i = 0; i < settings->group_count; i++) {
+    agent->joins_later = agent->closing_members > 0;
+    for (int i = 0; i < settings->group_count && !agent->joins_later; i++) {
         if (seat_of(agent, settings->groups[i].name) == NULL &&
             seats_take(agent, &settings->groups[i]) != STATUS_OK) {
             log_say(ACTOR_LOG_ERROR, "group %s: not joined", settings->groups[i].name);
@@ -87,7 +88,7 @@ enum reload reload(struct agent *agent, const struct settings *settings)
     agent->settings = settings;
     actor_link_set_log_level(agent->link, settings->log_level);
     actor_link_read_keys(agent->link);
-    join_new(agent);
+    reload_join(agent);
     return RELOAD_DONE;
 }
 

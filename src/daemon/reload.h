@@ -22,4 +22,7 @@ bool reload_uses(struct agent *agent, const struct settings *settings);
 // whether there is such a group; ask again when a lease has been released.
 bool reload_must_wait(struct agent *agent, const struct settings *settings);
 
+// Joins the groups that reload() has put off, because a store was still being closed.
+void reload_join(struct agent *agent);
+
 #endif

@@ -146,10 +146,23 @@ void seats_say_leaving(struct seat *seat)
     sinks_leave(seat);
 }
 
+static void on_member_closed(void *context)
+{
+    struct agent *agent = context;
+    agent->closing_members--;
+    if (agent->joins_later) {
+        agent->await_stop(agent);
+    }
+}
+
 void seats_leave(struct seat *seat)
 {
     struct actor_strict *strict = seat->strict;
     seat->strict = NULL;
+    if (strict != NULL) {
+        seat->agent->closing_members++;
+        actor_strict_on_closed(strict, on_member_closed, seat->agent);
+    }
     actor_strict_free(strict);
     actor_free(seat->actor);
     sinks_part(seat);

@@ -191,6 +191,18 @@ def service_reloads(world: World) -> None:
     side_by_side(world, 2, one)
 
 
+@case(seconds=6)
+def service_reloads_strict(world: World) -> None:
+    """A strict member opens its store again after a reload, and its command runs again."""
+    file = world.dir / "a.conf"
+    file.touch()
+    (node,) = members(world, "a", "-c", str(file), expect=1, store=True, election=2.0)
+    service = serve(world, [node])
+    file.write_text("away = 1\n")
+    node.send(signal.SIGHUP)
+    service.await_history("start a", "stop a", "start a")
+
+
 @case(seconds=10)
 def service_fails_over(world: World) -> None:
     """The role skips a member without a runner, and follows a crash, and a runner that is stopped,

@@ -42,10 +42,13 @@ struct agent {
     // Begins anew as a member of a strict group, or with a backup (NULL: none). False: not now.
     bool (*begin_anew)(struct seat *seat, const char *backup, actor_answer_fn *on_over,
                        void *context);
-    // The role of a group that retains its lease has ended: watches for its work to stop.
+    // The role of a group that retains its lease has ended, or a strict member has closed: goes on
+    // with what has waited for that.
     void (*await_stop)(struct agent *agent);
     const struct settings *settings;
     struct runners *runners;
+    int closing_members; // of strict groups that were left; each still locks its store
+    bool joins_later;    // a reload waits for them
     struct actor_link *link;
     struct events_link *events_link; // of --events-to; NULL: none
     struct seat seats[GROUPS_MAX];   // see seat.h
