@@ -78,7 +78,9 @@ static const char *const good[] = {
     "prefix = \"a{b\"\n",
     "group g { value = \"[1, 2]\" }\n",
     "group g { locked = true never = false }\n",
+#ifdef HAVE_MQTT
     "transport = mqtt://broker.example:1883\n",
+#endif
     "tag = { \"site=north\", \"rack=3\" }\n",
 };
 

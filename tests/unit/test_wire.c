@@ -6,10 +6,12 @@
 #include "time_syscalls.h"
 
 #include <check.h>
+#include <errno.h>
 #include <fcntl.h>
 #include <malloc.h>
 #include <net/if.h>
 #include <netinet/in.h>
+#include <netinet/tcp.h>
 #include <sched.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -511,7 +513,7 @@ START_TEST(what_is_no_place_is_refused)
     }
     config.listen = wire_place(a.wire);
     ck_assert_int_eq(wire_new(&c.wire, &config, why, sizeof why), -1);
-    ck_assert_ptr_nonnull(strstr(why, "Address already in use"));
+    ck_assert_ptr_nonnull(strstr(why, strerror(EADDRINUSE)));
 }
 END_TEST
 
@@ -806,6 +808,17 @@ static bool own_network(void)
     return unshare(geteuid() == 0 ? CLONE_NEWNET : CLONE_NEWUSER | CLONE_NEWNET) == 0;
 }
 
+// qemu-user returns only the first four bytes.
+static bool has_tcp_info(void)
+{
+    struct tcp_info info;
+    socklen_t size = sizeof info;
+    int fd = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
+    ck_assert_int_eq(getsockopt(fd, IPPROTO_TCP, TCP_INFO, &info, &size), 0);
+    close(fd);
+    return size > sizeof(int);
+}
+
 static void set_cable(bool plugged)
 {
     struct ifreq request = {.ifr_name = "lo", .ifr_flags = (short)(plugged ? IFF_UP : 0)};
@@ -818,6 +831,10 @@ static void set_cable(bool plugged)
 // ended.
 START_TEST(a_host_that_vanishes_is_given_up_and_found_again)
 {
+    if (!has_tcp_info()) {
+        printf("skipped: this emulator has no TCP_INFO\n");
+        return;
+    }
     int before = open("/proc/self/ns/net", O_RDONLY | O_CLOEXEC);
     if (!own_network()) {
         printf("skipped: a network of its own is not allowed here\n");
