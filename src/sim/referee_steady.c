@@ -170,6 +170,8 @@ void expect_failover(struct referee *r, int node)
         if (i != node && is_on(r, i, island)) {
             has_successor |= may_lead(r, i) && r->seats[i].index > 0;
             has_absent |= r->seats[i].began_ns > 0 && !may_lead(r, i);
+        } else if (i != node) {
+            has_absent |= r->seats[i].began_ns > 0; // beyond a partition, and maybe still listed
         }
     }
     bool was_calm = r->now_ns - island->disturbed_ns > election_ns(r);
