@@ -15,6 +15,9 @@ void index_hears(struct engine *e);
 // Starts waiting for the view that the new turn should bring.
 void index_turn_begins(struct engine *e, struct effects *fx);
 
+// Resets the count of the node's turns that brought no view.
+void index_forget_misses(struct engine *e, node_id id);
+
 void index_view_heard(struct engine *e, const struct message *m);
 
 // Counts a missed view if the wait has timed out.

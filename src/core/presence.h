@@ -34,6 +34,9 @@ void presence_expired(struct engine *e, node_id id, struct effects *fx);
 // L1: the lease of a leader has timed out.
 void presence_timed_out(struct engine *e, node_id id, struct effects *fx);
 
+// L2: a view shows that the channel of its sender's heartbeats works.
+void presence_view_heard(struct engine *e, const struct message *view);
+
 // Records what a message shows about its sender: liveness, readiness and preference. For a hist,
 // records only the readiness of the head that the hist describes.
 void presence_note_sender(struct engine *e, const struct message *m, struct effects *fx);

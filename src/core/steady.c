@@ -5,6 +5,7 @@
 #include "effects.h"
 #include "epoch.h"
 #include "facts.h"
+#include "index.h"
 #include "known.h"
 #include "lease.h"
 #include "lease_facts.h"
@@ -114,6 +115,9 @@ void steady_heard(struct engine *e, const struct message *m, struct effects *fx)
     } else if (!is_python_set(m)) {
         epoch_raise(e, m->epoch);
     }
+    if (m->type == MESSAGE_VIEW) {
+        presence_view_heard(e, m);
+    }
 }
 
 // --- Other inputs ------------------------------------------------------------------------------
@@ -194,6 +198,7 @@ static void time_out_leader(struct engine *e, struct effects *fx)
     if (silent != NODE_ABSENT && !nodes_get(&e->nodes, silent)->gone) {
         emit_note(fx, NOTE_LEASE_EXPIRED, nodes_name(&e->nodes, silent));
         presence_timed_out(e, silent, fx);
+        index_forget_misses(e, silent); // L2: its outage explains them
     }
 }
 
