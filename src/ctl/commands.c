@@ -122,14 +122,10 @@ enum { OPTIONS = sizeof options / sizeof *options, FIRST = 256 };
 
 // --- Reading -------------------------------------------------------------------------------------
 
-// Makes what getopt_long() wants. Before a command, and behind `run`, which has another command
-// behind it, a "+" ends the options at the first other word.
-static void describe_options(int command, struct option described[OPTIONS + 1],
-                             char letters[2 * OPTIONS + 3])
+// Makes what getopt_long() wants. The "+" keeps it from reordering the words.
+static void describe_options(struct option described[OPTIONS + 1], char letters[2 * OPTIONS + 3])
 {
-    if (command == ALL || command == COMMAND_RUN || command == COMMAND_LOCK) {
-        *letters++ = '+';
-    }
+    *letters++ = '+';
     *letters++ = ':';
     for (int i = 0; i < OPTIONS; i++) {
         int has_argument = options[i].argument != NULL ? required_argument : no_argument;
@@ -169,11 +165,21 @@ static bool set_option(const struct option_row *option, struct wishes *wishes, c
     return *text != '\0';
 }
 
-// A value may be less than 0. Before its first call getopt_long() stands at 0, and begins at 1.
-static bool is_next_number(char **argv)
+// A negative number is an argument.
+static bool is_option(const char *word)
 {
-    const char *word = argv[optind > 0 ? optind : 1];
-    return word != NULL && word[0] == '-' && word[1] >= '0' && word[1] <= '9';
+    return word[0] == '-' && word[1] != '\0' && (word[1] < '0' || word[1] > '9');
+}
+
+// Returns whether an option is next. Arguments before it are collected from argv[1] on, and counted
+// in `skipped`. Before a command, and where another command follows, an argument ends the options.
+static bool seek_option(int argc, char **argv, int command, int *skipped)
+{
+    bool may_skip = command != ALL && command != COMMAND_RUN && command != COMMAND_LOCK;
+    while (may_skip && optind < argc && !is_option(argv[optind])) {
+        argv[++*skipped] = argv[optind++];
+    }
+    return optind < argc && is_option(argv[optind]);
 }
 
 // Returns the second command that takes an option, or ALL if there is none.
@@ -192,16 +198,17 @@ static bool belongs_to(const struct option_row *option, int command)
            (command != ALL && second_command(option) == command);
 }
 
-// Reads options. `command` is ALL before there is one.
+// Reads options, and leaves the arguments from `optind` on. `command` is ALL before there is one.
 static bool read_options(struct wishes *wishes, int argc, char **argv, int command, char *why,
                          size_t why_size)
 {
     struct option described[OPTIONS + 1];
     char letters[2 * OPTIONS + 3];
-    int found = 0;
-    describe_options(command, described, letters);
-    opterr = 0;
-    while (!is_next_number(argv) &&
+    int found = 0, skipped = 0;
+    describe_options(described, letters);
+    opterr = optind = 0;
+    getopt_long(1, argv, letters, described, NULL); // resets its state, and reads no word
+    while (seek_option(argc, argv, command, &skipped) &&
            (found = getopt_long(argc, argv, letters, described, NULL)) != -1) {
         const struct option_row *option = find_option(found);
         const char *word = argv[optind - 1];
@@ -222,7 +229,8 @@ static bool read_options(struct wishes *wishes, int argc, char **argv, int comma
             return false;
         }
     }
-    optind += optind == 0;
+    optind -= skipped;
+    memmove(argv + optind, argv + 1, (size_t)skipped * sizeof *argv);
     return true;
 }
 
@@ -258,7 +266,6 @@ static bool read_command(struct wishes *wishes, int argc, char **argv, char *why
 static bool read_lock(struct wishes *wishes, char *why, size_t why_size)
 {
     wishes->lock = wishes->arguments[0];
-    optind = 0;
     if (!read_options(wishes, wishes->count, wishes->arguments, COMMAND_LOCK, why, why_size)) {
         return false;
     }
@@ -273,7 +280,6 @@ static bool read_lock(struct wishes *wishes, char *why, size_t why_size)
 bool commands_read(struct wishes *wishes, int argc, char **argv, char *why, size_t why_size)
 {
     *wishes = (struct wishes){.grace_ns = -1};
-    optind = 0; // begins anew
     if (!read_options(wishes, argc, argv, ALL, why, why_size)) {
         return false;
     }
@@ -285,8 +291,7 @@ bool commands_read(struct wishes *wishes, int argc, char **argv, char *why, size
     }
     const struct command *command = &commands[wishes->command];
     argc -= optind;
-    argv += optind;
-    optind = 0; // behind the name of the command, which stands for that of the program
+    argv += optind; // the name of the command stands for that of the program
     if (!read_options(wishes, argc, argv, (int)wishes->command, why, why_size)) {
         return false;
     }

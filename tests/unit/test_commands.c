@@ -64,6 +64,24 @@ START_TEST(a_value_may_be_less_than_0)
 }
 END_TEST
 
+static const char *const negative[] = {
+    "actorctl --json call list/l set -1 -2.5",    "actorctl call list/l set -1 -2.5 --json",
+    "actorctl call list/l set --json -1 -2.5",    "actorctl call list/l -g g set -1 --json -2.5",
+    "actorctl call --json list/l set -- -1 -2.5", "actorctl call --json -- list/l set -1 -2.5",
+};
+
+START_TEST(negative_numbers_are_arguments_among_options)
+{
+    ck_assert_msg(read_line(negative[_i]), "%s", why);
+    ck_assert(wishes.is_json);
+    ck_assert_int_eq(wishes.count, 4);
+    const char *const wanted[] = {"list/l", "set", "-1", "-2.5", NULL};
+    for (size_t i = 0; i < sizeof wanted / sizeof *wanted; i++) {
+        ck_assert_pstr_eq(wishes.arguments[i], wanted[i]);
+    }
+}
+END_TEST
+
 static const struct {
     const char *line, *why;
 } bad[] = {
@@ -123,6 +141,8 @@ int main(void)
     tcase_add_test(tests, options_may_stand_before_and_behind_a_command);
     tcase_add_test(tests, what_run_starts_keeps_its_own_options);
     tcase_add_test(tests, a_value_may_be_less_than_0);
+    tcase_add_loop_test(tests, negative_numbers_are_arguments_among_options, 0,
+                        sizeof negative / sizeof *negative);
     tcase_add_loop_test(tests, a_fault_is_told_in_words, 0, sizeof bad / sizeof *bad);
     tcase_add_test(tests, each_word_is_completed_by_what_may_stand_there);
     suite_add_tcase(suite, tests);
