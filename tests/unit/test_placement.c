@@ -141,6 +141,31 @@ START_TEST(a_full_table_keeps_the_best)
 }
 END_TEST
 
+START_TEST(only_a_working_leader_refuses_a_node_without_a_runner)
+{
+    lead_with(0);
+    ck_assert(!placement_would_strand(&placement, "b", now_ns));
+    lead_with(2);
+    hear("c", 1, 0, 0);
+    ck_assert(placement_would_strand(&placement, "b", now_ns));
+    ck_assert(!placement_would_strand(&placement, "c", now_ns));
+    end_command(true);
+    ck_assert(!placement_would_strand(&placement, "b", now_ns));
+}
+END_TEST
+
+START_TEST(a_full_table_refuses_no_node)
+{
+    lead_with(1);
+    for (int i = 0; i < STANDBYS_MAX; i++) {
+        char node[16];
+        snprintf(node, sizeof node, "n%d", i);
+        hear(node, 1, 0, 0);
+    }
+    ck_assert(!placement_would_strand(&placement, "b", now_ns));
+}
+END_TEST
+
 int main(void)
 {
     Suite *suite = suite_create("placement");
@@ -153,6 +178,8 @@ int main(void)
     tcase_add_test(tests, the_backoff_doubles_until_the_command_succeeds);
     tcase_add_test(tests, a_node_without_a_runner_does_not_preempt_one_with);
     tcase_add_test(tests, a_full_table_keeps_the_best);
+    tcase_add_test(tests, only_a_working_leader_refuses_a_node_without_a_runner);
+    tcase_add_test(tests, a_full_table_refuses_no_node);
     suite_add_tcase(suite, tests);
     SRunner *runner = srunner_create(suite);
     srunner_run_all(runner, CK_NORMAL);

@@ -2,6 +2,7 @@
 #include "control.h"
 
 #include "daemon/seat.h"
+#include "daemon/sinks/runners.h"
 
 #include <jansson.h>
 #include <stdlib.h>
@@ -87,6 +88,14 @@ void control_steady(struct seat *seat, const json_t *body, struct answer *answer
     if (seat_is_steady(seat) && strcmp(node, actor_link_name(seat->agent->link)) == 0) {
         return;
     }
+    if (node[0] != '\0' && runners_would_strand(seat, node)) {
+        answer_refuse(answer, CONFLICT,
+                      "%.64s cannot take the steady role: this node runs the service, and knows of "
+                      "no waiting runner there. Check that it is an enabled member (see actorctl "
+                      "members), and start its runner",
+                      node);
+        return;
+    }
     int error = actor_hand_over_steady(seat->actor, node[0] != '\0' ? node : NULL);
     if (error == ACTOR_ESTATE) {
         answer_refuse(answer, CONFLICT,
@@ -95,8 +104,8 @@ void control_steady(struct seat *seat, const json_t *body, struct answer *answer
     } else if (error == ACTOR_EINVAL) {
         answer_refuse(
             answer, BAD,
-            "%.64s cannot take the steady role: it must be a member that may lead, and all "
-            "members must run release 0.3.0 or later (see actorctl members)",
+            "%.64s cannot take the steady role: it is not a member, is disabled or unhealthy, or "
+            "may not lead; or the group has a member of an older release (see actorctl members)",
             node[0] != '\0' ? node : "another node");
     } else {
         check(error, answer);

@@ -197,6 +197,21 @@ struct standby *placement_successor(struct placement *placement, int64_t now_ns)
     return best;
 }
 
+// A full table may have dropped the node's announcement.
+bool placement_would_strand(const struct placement *placement, const char *node, int64_t now_ns)
+{
+    int others = 0;
+    for (int i = 0; i < STANDBYS_MAX; i++) {
+        const struct standby *standby = &placement->standbys[i];
+        if (is_valid(standby, now_ns) && strcmp(standby->node, node) == 0) {
+            return false;
+        }
+        others += is_valid(standby, now_ns);
+    }
+    return placement->is_leader && placement->runners > 0 && !placement->has_failed &&
+           others < STANDBYS_MAX;
+}
+
 bool placement_is_unsettled(const struct placement *placement, int64_t now_ns)
 {
     return placement->is_leader && placement_has_standbys(placement, now_ns) &&

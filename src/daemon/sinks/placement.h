@@ -48,6 +48,9 @@ void placement_command_ended(struct placement *placement, bool has_failed, int64
 // The member that should get the role now, or NULL.
 struct standby *placement_successor(struct placement *placement, int64_t now_ns);
 
+// Whether this node leads with a working runner, and `node` is known to have none.
+bool placement_would_strand(const struct placement *placement, const char *node, int64_t now_ns);
+
 // Whether this node, as the leader, should look for a successor again soon.
 bool placement_is_unsettled(const struct placement *placement, int64_t now_ns);
 

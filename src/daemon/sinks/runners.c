@@ -99,6 +99,12 @@ int runners_count(const struct seat *seat)
     return MAX(connected, MIN(count, group != NULL ? group->placement.runners : 0));
 }
 
+bool runners_would_strand(const struct seat *seat, const char *node)
+{
+    const struct group_runners *group = seat->agent->runners->groups[seat->number];
+    return group != NULL && placement_would_strand(&group->placement, node, now_ns());
+}
+
 // --- Announcements -------------------------------------------------------------------------------
 
 static void announce_now(struct group_runners *group)

@@ -37,4 +37,7 @@ bool runners_report(struct seat *seat, const char *id, enum runner_report report
 // How many runners of the group are able to run their command.
 int runners_count(const struct seat *seat);
 
+// Whether a hand-over to `node` would stop a command that works here and cannot start there.
+bool runners_would_strand(const struct seat *seat, const char *node);
+
 #endif
