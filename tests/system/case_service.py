@@ -91,6 +91,11 @@ def serve(world: World, nodes: list[Node], stop: float = 0.0, name: str = "servi
     return service
 
 
+def hand_over(world: World, old: Node, new: Node) -> None:
+    """Asks again while the announcement of the new node's runner is on its way."""
+    world.wait("a hand-over", 10, lambda: "no waiting runner" not in ctl(old, "handover", "--steady", new.name).stderr)
+
+
 ENDS: dict[str, Callable[[Node], object]] = {
     "stop": Node.terminate,
     "disable": lambda node: ctl(node, "disable"),
@@ -239,8 +244,33 @@ def service_frozen_standby(world: World) -> None:
     old, new = group(world)
     service = serve(world, [old, new])
     service.runners[new.name].process.send_signal(signal.SIGSTOP)
-    ctl(old, "handover", "--steady", new.name)
+    hand_over(world, old, new)
     service.await_history(f"start {old.name}", f"stop {old.name}", f"start {old.name}")
+
+
+@case(seconds=8, long_lease=True)
+def service_handover_needs_runner(world: World) -> None:
+    """A hand-over to a member without a runner is refused, until that member has one."""
+    old, new = group(world)
+    service = serve(world, [old])
+    done = ctl(old, "handover", "--steady", new.name)
+    check(done.returncode == 1 and "no waiting runner" in done.stderr, done)
+    check(not world.events("unsteady"), "the role has moved")
+    service.run(new)
+    hand_over(world, old, new)
+    service.await_history(f"start {old.name}", f"stop {old.name}", f"start {new.name}")
+
+
+@case(seconds=6, long_lease=True)
+def service_stopped_job(world: World) -> None:
+    """A job of `--no-wait` that is stopped with the role gives status 75, although it exits with 0."""
+    (node,) = group(world, "a")
+    job = Service(world)
+    runner = Runner(world, node, "--no-wait", "--", "sh", "-c", SERVICE, "sh", str(job.log), node.name, "0")
+    job.await_history("start a")
+    ctl(node, "disable")
+    _, errors = runner.process.communicate(timeout=10)
+    check(runner.process.returncode == 75 and "the role has ended" in errors, (runner.process.returncode, errors))
 
 
 @case(seconds=10)

@@ -273,10 +273,13 @@ static void note_end(struct runner *runner, const struct report *report)
     if (is_lock && was_stopped && !runner->duty.is_leaving) {
         give_up(runner, RUN_HELD, "the lock was not renewed in time, so the command was stopped");
     }
+    if (runner->settings->never_waits && was_stopped && !runner->duty.is_leaving) {
+        give_up(runner, RUN_NOT_LEADER, "the role has ended, so the command was stopped");
+    }
     if (!was_stopped && !runner->duty.is_leaving) {
         runner->outcome = report->status == 0 ? "finished" : "failed";
     }
-    if (!was_stopped || runner->duty.is_leaving || runner->settings->never_waits) {
+    if (!was_stopped || runner->duty.is_leaving) {
         finish(runner, WIFEXITED(report->status) ? WEXITSTATUS(report->status)
                                                  : SIGNALED + WTERMSIG(report->status));
     }
