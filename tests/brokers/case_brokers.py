@@ -348,7 +348,7 @@ def add_case(name: str, program: str, command: Callable[[Foreign], Sequence[str]
         """Three agents on this broker."""
         world.timing = timing
         behave(world, Foreign(world, program, command))
-    CASES.append(Case(f"{name}_cycle{timing.cycle:.0f}", run, 45 * timing.cycle))
+    CASES.append(Case(f"{name}_cycle{timing.cycle:.0f}", run, 45 * timing.cycle, long_lease=timing is NAMED))
 
 
 for row in BROKERS:
