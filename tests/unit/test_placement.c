@@ -52,6 +52,10 @@ START_TEST(a_leader_without_a_runner_chooses_the_best_standby)
     hear("plain", 1, 0, 0);
     hear("failed", 2, 99, 10 * S);
     hear("preferred", 1, 5, 0);
+    now_ns += 2 * S - 1; // this node's own runner may still be starting
+    hear("preferred", 1, 5, 0);
+    ck_assert_str_eq(successor(), "");
+    now_ns++;
     ck_assert_str_eq(successor(), "preferred");
     hear("preferred", 0, 5, 0);
     ck_assert_str_eq(successor(), "plain");
@@ -137,6 +141,7 @@ START_TEST(a_full_table_keeps_the_best)
         snprintf(node, sizeof node, "n%d", i);
         hear(node, 1, i == 50 ? 9 : i % 5, 0);
     }
+    now_ns += 2 * S;
     ck_assert_str_eq(successor(), "n50");
 }
 END_TEST

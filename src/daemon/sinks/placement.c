@@ -13,6 +13,9 @@
 // A member in back-off gets the role only after this pause, which limits the rate of hand-overs
 // when the command fails everywhere.
 #define LAST_RESORT_NS SECOND_NS
+// Runners are often started on all hosts at once. A leader that has had none waits so long after
+// another member's first announcement for its own.
+#define START_NS (2 * SECOND_NS)
 
 enum { DOUBLINGS_MAX = 4 };
 
@@ -32,6 +35,24 @@ static bool precedes(const struct standby *a, const struct standby *b, int64_t n
     return a->runners != b->runners ? a->runners > b->runners : a->prefer > b->prefer;
 }
 
+static const struct standby *find(const struct placement *placement, const char *node,
+                                  int64_t now_ns)
+{
+    for (int i = 0; i < STANDBYS_MAX; i++) {
+        const struct standby *standby = &placement->standbys[i];
+        if (is_valid(standby, now_ns) && strcmp(standby->node, node) == 0) {
+            return standby;
+        }
+    }
+    return NULL;
+}
+
+bool placement_is_able(const struct placement *placement, const char *node, int64_t now_ns)
+{
+    const struct standby *standby = find(placement, node, now_ns);
+    return standby != NULL && now_ns >= standby->backoff_end_ns;
+}
+
 void placement_forget(struct placement *placement, const char *node)
 {
     for (int i = 0; i < STANDBYS_MAX; i++) {
@@ -45,6 +66,8 @@ void placement_forget(struct placement *placement, const char *node)
 void placement_hear(struct placement *placement, const struct standby *standby, int64_t now_ns)
 {
     struct standby *worst = placement->standbys;
+    const struct standby *before = find(placement, standby->node, now_ns);
+    int64_t known_ns = before != NULL ? before->known_ns : now_ns;
     placement_forget(placement, standby->node);
     for (int i = 1; i < STANDBYS_MAX && is_valid(worst, now_ns); i++) {
         struct standby *other = &placement->standbys[i];
@@ -55,6 +78,7 @@ void placement_hear(struct placement *placement, const struct standby *standby, 
     if (is_valid(standby, now_ns) &&
         (!is_valid(worst, now_ns) || precedes(standby, worst, now_ns))) {
         *worst = *standby;
+        worst->known_ns = known_ns;
     }
 }
 
@@ -174,6 +198,9 @@ static bool is_improvement(const struct placement *placement, const struct stand
                            int64_t now_ns)
 {
     bool is_healthy = now_ns >= standby->backoff_end_ns;
+    if (placement->expected == 0 && now_ns - standby->known_ns < START_NS) {
+        return false;
+    }
     if (placement->has_failed ||
         (lacks_runners(placement) && standby->runners > placement->runners)) {
         return is_healthy || now_ns - placement->trouble_ns >= LAST_RESORT_NS;
@@ -202,14 +229,10 @@ bool placement_would_strand(const struct placement *placement, const char *node,
 {
     int others = 0;
     for (int i = 0; i < STANDBYS_MAX; i++) {
-        const struct standby *standby = &placement->standbys[i];
-        if (is_valid(standby, now_ns) && strcmp(standby->node, node) == 0) {
-            return false;
-        }
-        others += is_valid(standby, now_ns);
+        others += is_valid(&placement->standbys[i], now_ns);
     }
     return placement->is_leader && placement->runners > 0 && !placement->has_failed &&
-           others < STANDBYS_MAX;
+           find(placement, node, now_ns) == NULL && others < STANDBYS_MAX;
 }
 
 bool placement_is_unsettled(const struct placement *placement, int64_t now_ns)

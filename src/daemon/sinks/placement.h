@@ -16,6 +16,7 @@ struct standby {
     int prefer;
     int64_t backoff_end_ns; // its command has failed, so others come first until then
     int64_t expires_ns;     // the announcement is void from then on
+    int64_t known_ns;       // since when it has had runners; set by placement_hear()
     int64_t retry_ns;       // a hand-over to it was tried, and is not repeated before then
 };
 
@@ -38,6 +39,9 @@ struct placement {
 void placement_hear(struct placement *placement, const struct standby *standby, int64_t now_ns);
 void placement_forget(struct placement *placement, const char *node);
 bool placement_has_standbys(const struct placement *placement, int64_t now_ns);
+
+// Whether that member has announced runners and no back-off.
+bool placement_is_able(const struct placement *placement, const char *node, int64_t now_ns);
 
 void placement_set_leader(struct placement *placement, bool is_leader, int64_t now_ns);
 void placement_set_runners(struct placement *placement, int runners, int64_t now_ns);

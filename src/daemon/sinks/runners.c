@@ -22,6 +22,7 @@ enum {
     ANSWER_MIN_MS = 2000,   // a runner has at least so long to confirm that it has the role
     LOOK_MS = 100,          // how often a leader without its runners looks for a successor
     MEMBERS_PER_CYCLE = 16, // larger groups announce less often
+    CALM_PERIODS = 30,      // and so much less often while the leader runs the service
     NUMBER_MAX = 2000000000 // in an announcement
 };
 
@@ -51,6 +52,7 @@ struct group_runners {
     int64_t move_ns;     // a hand-over is under way until then
     int announced;       // the number of runners in the last announcement
     int64_t announce_ns; // when the next one is due
+    int64_t sent_ns;     // when the last one was sent
     bool repeats;        // that one is news, and is sent twice in case it is lost
     bool is_suspended;   // preemption is
 };
@@ -113,6 +115,14 @@ static void announce_now(struct group_runners *group)
     group->repeats = true;
 }
 
+static bool leader_has_runners(const struct group_runners *group, const struct seat *seat,
+                               int64_t now)
+{
+    char leader[65];
+    return seat->is_steady || (actor_steady_leader(seat->actor, leader, sizeof leader) > 0 &&
+                               placement_is_able(&group->placement, leader, now));
+}
+
 // A node that cannot lead offers no runners. A group without runners sends nothing.
 static void announce(struct group_runners *group, const struct seat *seat, int64_t now)
 {
@@ -126,14 +136,21 @@ static void announce(struct group_runners *group, const struct seat *seat, int64
     const struct actor_params params = params_of(seat);
     int64_t period_ns =
         params.cycle_ns * (1 + actor_members(seat->actor, NULL, NULL) / MEMBERS_PER_CYCLE);
+    int64_t calm_ns = CALM_PERIODS * period_ns;
+    bool is_repetition = group->announce_ns >= group->sent_ns + period_ns; // not news
+    if (is_repetition && now < group->sent_ns + calm_ns && leader_has_runners(group, seat, now)) {
+        group->announce_ns = now + period_ns;
+        return;
+    }
     char text[160];
     int len =
         snprintf(text, sizeof text, "%s{\"count\":%d,\"prefer\":%d,\"backoff\":%d,\"for\":%d}",
                  mark, count, actor_config_prefer(seat->settings->config),
                  (int)(MAX(group->placement.backoff_end_ns - now, 0) / MS_NS),
-                 (int)MIN(4 * (period_ns / MS_NS), NUMBER_MAX));
+                 (int)MIN(4 * (calm_ns / MS_NS), NUMBER_MAX));
     actor_tell(seat->actor, text, (size_t)len);
     group->announced = count;
+    group->sent_ns = now;
     group->announce_ns = group->repeats ? now + params.gap_ns / 2
                          : count > 0    ? now + period_ns
                                         : NEVER;
@@ -394,7 +411,12 @@ static void on_told(void *self, struct seat *seat, const char *who, const void *
                               .expires_ns = now + number_of(json, "for") * MS_NS};
     json_decref(json);
     snprintf(standby.node, sizeof standby.node, "%s", who);
-    placement_hear(&runners->groups[seat->number]->placement, &standby, now);
+    struct group_runners *group = runners->groups[seat->number];
+    bool had_runners = leader_has_runners(group, seat, now);
+    placement_hear(&group->placement, &standby, now);
+    if (had_runners && !leader_has_runners(group, seat, now) && group->announced > 0) {
+        announce_now(group); // the leader may have missed or forgotten the last announcement
+    }
     review_soon(runners);
 }
 
