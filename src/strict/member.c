@@ -109,7 +109,9 @@ static void send_or_hold(struct member *m, const struct raft_effect *effect)
         return; // as if it were lost
     }
     size_t len = buffer_len(&m->letter);
-    if (effect->send.after <= m->stored_seq && STAILQ_EMPTY(&m->held)) {
+    // The successor may lead at once, so the program must first learn that its own role has ended.
+    bool follows_events = effect->send.message.type == RAFT_TIMEOUT_NOW;
+    if (effect->send.after <= m->stored_seq && STAILQ_EMPTY(&m->held) && !follows_events) {
         uv_buf_t body = uv_buf_init((char *)m->letter.bytes, (unsigned)len);
         wire_send(m->wire, to, FRAME_RAFT, &body, 1);
         return;
@@ -433,6 +435,7 @@ static void run(struct member *m)
     tell_news(m);
     m->wake_ns = INT64_MAX;
     if (!m->is_closing && !m->has_failed) {
+        send_held(m);
         m->config.face->round(m->config.context, boot_now_ns());
     }
     if (goes_on) {
@@ -803,6 +806,7 @@ void member_leave(struct member *m)
         step(m, (struct raft_input){.type = RAFT_IN_TIMER});
     }
     step(m, (struct raft_input){.type = RAFT_IN_STOP});
+    send_held(m);
     wire_flush(m->wire);
 }
 
