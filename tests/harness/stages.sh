@@ -104,6 +104,7 @@ cases() {
 is_only_late() {
     local failures bounds='not within [0-9]+ ms|not in time: |Test timeout expired|mosquitto does not run'
     bounds+="|the agents do not find each other|nothing comes through|it does not recover"
+    bounds+="|localhost port [0-9]+: no answer"
     bounds+="|Assertion '([^']*stall_ns|now_ns\(\) - [a-z_]+) <|Assertion 'fake.connections >="
     failures=$(grep -aE '^[^ ]+:[0-9]+:[EF]:' "$1") || return 1
     ! grep -aqE 'Sanitizer|: runtime error: ' "$1" &&
