@@ -171,11 +171,18 @@ START_TEST(a_full_table_refuses_no_node)
 }
 END_TEST
 
+static TCase *add_case(Suite *suite, const char *name)
+{
+    TCase *tests = tcase_create(name);
+    tcase_add_checked_fixture(tests, reset, NULL);
+    suite_add_tcase(suite, tests);
+    return tests;
+}
+
 int main(void)
 {
     Suite *suite = suite_create("placement");
-    TCase *tests = tcase_create("placement");
-    tcase_add_checked_fixture(tests, reset, NULL);
+    TCase *tests = add_case(suite, "L10: runners");
     tcase_add_test(tests, a_leader_without_a_runner_chooses_the_best_standby);
     tcase_add_test(tests, only_a_lost_runner_counts_as_missing);
     tcase_add_test(tests, status_0_moves_nothing);
@@ -185,7 +192,6 @@ int main(void)
     tcase_add_test(tests, a_full_table_keeps_the_best);
     tcase_add_test(tests, only_a_working_leader_refuses_a_node_without_a_runner);
     tcase_add_test(tests, a_full_table_refuses_no_node);
-    suite_add_tcase(suite, tests);
     SRunner *runner = srunner_create(suite);
     srunner_run_all(runner, CK_NORMAL);
     int failed = srunner_ntests_failed(runner);

@@ -498,11 +498,12 @@ static int listen_at(struct api *api, const char *place, char *why, size_t why_s
 // socket.
 static void listen_at_standard_place(struct api *api)
 {
-    char place[256], why[256], name[160];
+    char place[256], why[256];
     const char *node = actor_link_name(api->agent->link);
     guard_standard_place(place, sizeof place, node);
     int error = listen_at(api, place, why, sizeof why);
     if (error == -EADDRINUSE) {
+        char name[160];
         snprintf(name, sizeof name, "%s@%s", node, api->agent->settings->groups[0].name);
         guard_standard_place(place, sizeof place, name);
         error = listen_at(api, place, why, sizeof why);
