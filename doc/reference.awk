@@ -54,5 +54,5 @@ FNR <= 2 || /^#/ || /^extern "C"/ || (/^}$/ && code == "") { next }
 { code = code escaped($0) "\n" }
 END {
     tell_code()
-    print ".SH SEE ALSO\n.BR actord (8),\ndoc/guide.md of the source, which begins with what one wants to do"
+    print ".SH SEE ALSO\n.BR actord (8),\ndoc/library.md in the source tree"
 }

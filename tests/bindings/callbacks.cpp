@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
-// What asyncactor.hpp adds to the table of doc/guide.md: a callback that throws, one that ends its
-// own object, objects that end in any order, and a refusal as an exception. Ends with 0 when all is
-// well.
+// What asyncactor.hpp adds to the table of doc/library.md: a callback that throws, one that ends
+// its own object, objects that end in any order, and a refusal as an exception. Ends with 0 when
+// all is well.
 #include <asyncactor/asyncactor.hpp>
 
 #include <cstdlib>

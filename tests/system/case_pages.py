@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: MIT
 """Documents that promise something: what their commands print is compared, their C is a piece of a program
-in examples/, and the tests that their tables name are there.
+in examples/, and migrating.tsv names a test for each row of their tables.
 
 In a block `console` a line "HOST$ COMMAND" is run on that host, and the lines behind it are what it prints;
 "..." stands for anything. A command with & goes on: its lines are there by the end of the block."""
@@ -22,7 +22,7 @@ from world import World
 
 PROMPT = re.compile(r"(\w+)\$ (.*)")
 BLOCK = re.compile(r"^```(\w+)\n(.*?)^```$", re.DOTALL | re.MULTILINE)
-NOT_HERE = "not here"
+UNSUPPORTED = "not supported"
 
 
 @dataclasses.dataclass
@@ -38,10 +38,15 @@ class Step:
               f"{self.host}$ {self.command}\nprints: {text.strip()}\nand should: {wanted}")
 
 
-def blocks(page: str, kind: str) -> Iterator[str]:
-    text = (ROOT / "doc" / f"{page}.md").read_text()
-    found = [body for name, body in BLOCK.findall(text) if name == kind]
-    check(found, f"{page} has no block of {kind}")
+def section(title: str) -> str:
+    """The section of doc/migrating.md about one package."""
+    text = (ROOT / "doc/migrating.md").read_text()
+    return text.partition(f"\n## {title}\n")[2].partition("\n## ")[0]
+
+
+def blocks(title: str, kind: str) -> Iterator[str]:
+    found = [body for name, body in BLOCK.findall(section(title)) if name == kind]
+    check(found, f"{title} has no block of {kind}")
     return iter(found)
 
 
@@ -121,9 +126,9 @@ def examples() -> list[pathlib.Path]:
     return [ACTORD.parent / name for name in names]
 
 
-def play(world: World, page: str) -> None:
+def play(world: World, title: str) -> None:
     hosts = Hosts(world)
-    for block in blocks(page, "console"):
+    for block in blocks(title, "console"):
         going = []
         for step in steps(block):
             if step.command.endswith("&"):
@@ -139,14 +144,14 @@ def play(world: World, page: str) -> None:
 
 @case(seconds=15)
 def from_pysyncobj(world: World) -> None:
-    """The README's examples of PySyncObj, as doc/from-pysyncobj.md has them."""
-    play(world, "from-pysyncobj")
+    """The README's examples of PySyncObj, as doc/migrating.md has them."""
+    play(world, "PySyncObj")
 
 
 @case(seconds=15)
 def from_consensual(world: World) -> None:
-    """The README's example of consensual, as doc/from-consensual.md has it."""
-    play(world, "from-consensual")
+    """The README's example of consensual, as doc/migrating.md has it."""
+    play(world, "consensual")
 
 
 @case(seconds=8)
@@ -175,18 +180,21 @@ def tests() -> set[str]:
 
 @case(seconds=1)
 def pages_are_true(world: World) -> None:
-    """Each row of their tables names a test that shows it, or says that it is not here; C is that of the
+    """Each row of their tables has a test that shows it, or says that it is not supported; C is that of the
     examples."""
     del world
     known = tests()
     sources = [path.read_text() for path in (ROOT / "examples/strict").iterdir()]
-    for page in ("from-pysyncobj", "from-consensual"):
-        rows = [line for line in (ROOT / "doc" / f"{page}.md").read_text().splitlines()
+    shown_by = dict(line.split("\t") for line in (ROOT / "tests/system/migrating.tsv").read_text().splitlines()
+                    if not line.startswith("#"))
+    for title in ("PySyncObj", "consensual"):
+        rows = [line for line in section(title).splitlines()
                 if line.startswith("| ") and not line.startswith(("| ---", "| |"))]
-        check(len(rows) > 5, f"{page} has no table")
+        check(len(rows) > 5, f"{title} has no table")
         for row in rows[1:]:
-            named = re.findall(r"`(\w[\w-]*)`", row.rsplit("|", 2)[1])
-            check(named or NOT_HERE in row, f"no test shows this: {row}")
-            check(known.issuperset(named), f"there is no such test: {row}")
-        for block in blocks(page, "c"):
-            check(any(block in source for source in sources), f"{page}: not in examples/strict: {block}")
+            named = shown_by.pop(row.split("|")[1].strip(), "").split()
+            check(named or UNSUPPORTED in row, f"no test shows this: {row}")
+            check(known.issuperset(named), f"there is no such test: {named} for {row}")
+        for block in blocks(title, "c"):
+            check(any(block in source for source in sources), f"{title}: not in examples/strict: {block}")
+    check(not shown_by, f"migrating.tsv has rows that the page lacks: {list(shown_by)}")

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
-// What a program may do in a callback, as the table of doc/guide.md has it: each row does one thing
-// when this node is tagged, and sees what counts at once, and what comes after the callback.
+// What a program may do in a callback, as the table of doc/library.md has it: each row does one
+// thing when this node is tagged, and sees what counts at once, and what comes after the callback.
 #include "asyncactor/actor.h"
 #include "fake.h"
 #include "lib/seat.h"
