@@ -1,11 +1,10 @@
 // SPDX-License-Identifier: MIT
-// libasyncactor for C++17: objects that end what they have begun, functions of any kind as
-// callbacks, times of std::chrono. actor.h says what each call does; `c_link()` and `c_actor()`
-// lead there.
+// C++17 wrapper for libasyncactor: RAII objects, std::function callbacks and std::chrono times.
+// actor.h documents the underlying functions; `c_link()` and `c_actor()` return the C handles.
 //
-// A constructor that cannot do its work throws asyncactor::error. No exception leaves a callback:
-// what one throws is given to on_exception() of the link, which by default writes it to std::cerr,
-// and everything goes on.
+// A constructor that fails throws asyncactor::error. An exception from an event callback is passed
+// to the link's on_exception() handler, which by default writes it to std::cerr, and the loop
+// continues.
 #ifndef ASYNCACTOR_ASYNCACTOR_HPP
 #define ASYNCACTOR_ASYNCACTOR_HPP
 
@@ -26,7 +25,7 @@
 namespace asyncactor
 {
 
-using event = actor_event; // its texts last for the callback
+using event = actor_event; // strings are valid during the callback
 using std::chrono::nanoseconds;
 
 class error : public std::runtime_error
@@ -35,10 +34,11 @@ class error : public std::runtime_error
     error(int code, const std::string &why) : std::runtime_error(why), code_(code)
     {
     }
+    // Returns a value of enum actor_error.
     int code() const noexcept
     {
         return code_;
-    } // of enum actor_error
+    }
 
   private:
     int code_;
@@ -64,7 +64,7 @@ inline void write_exception(std::exception_ptr thrown)
     }
 }
 
-// --- Configurations: each call returns the same object, and may come in any order --------------
+// --- Configurations: setters can be chained in any order -----------------------------------------
 
 class link_config
 {
@@ -114,10 +114,11 @@ class link_config
         on_exception_ = std::move(handler);
         return *this;
     }
+    // Returns the C configuration, for settings that have no wrapper.
     actor_link_config *get() const noexcept
     {
         return config_.get();
-    } // for all other settings
+    }
 
   private:
     friend class link;
@@ -161,16 +162,17 @@ class group_config
         actor_config_set_enabled(get(), is_enabled);
         return *this;
     }
+    // Returns the C configuration, for settings that have no wrapper.
     actor_config *get() const noexcept
     {
         return config_.get();
-    } // for all other settings
+    }
 
   private:
     std::shared_ptr<actor_config> config_;
 };
 
-// --- The link ----------------------------------------------------------------------------------
+// --- Links ---------------------------------------------------------------------------------------
 
 class link
 {
@@ -189,10 +191,11 @@ class link
     {
         check(actor_link_run(c_link()));
     }
+    // Runs the event loop in a new thread.
     void start()
     {
         check(actor_link_start(c_link()));
-    } // on a thread of its own
+    }
     void stop()
     {
         actor_link_stop(c_link());
@@ -205,7 +208,7 @@ class link
     {
         return actor_link_is_up(c_link());
     }
-    // The next event of those actors that have no callback; nullptr: none has come in time.
+    // Returns the next event of the actors that have no callback, or nullptr on timeout.
     const event *next(nanoseconds timeout = nanoseconds(-1))
     {
         const event *next = nullptr;
@@ -219,7 +222,7 @@ class link
 
   private:
     friend class actor;
-    // It lives as long as its last actor, so the order in which objects end is free.
+    // Actors share ownership of this state, so links and actors may be destroyed in any order.
     struct inside {
         actor_link *link = nullptr;
         std::function<void(actor_log_level, const char *)> log;
@@ -236,18 +239,18 @@ class link
     {
         try {
             static_cast<inside *>(context)->log(level, line);
-        } catch (...) { // there is nobody to tell but the log
+        } catch (...) { // an exception from the log callback cannot be logged
         }
     }
     std::shared_ptr<inside> inside_;
 };
 
-// --- An actor ----------------------------------------------------------------------------------
+// --- Actors --------------------------------------------------------------------------------------
 
 class actor
 {
   public:
-    // Without a callback its events are those of link::next().
+    // Without a callback, events are queued for link::next().
     actor(const link &at, const group_config &config,
           std::function<void(actor &, const event &)> on_event = nullptr)
         : state_(std::make_shared<state>())
@@ -281,7 +284,7 @@ class actor
         leave();
     }
 
-    // Leaves the group; in its own callback too.
+    // Leaves the group. May be called from the actor's own callback.
     void leave() noexcept
     {
         if (state_ && state_->actor != nullptr) {
@@ -290,7 +293,8 @@ class actor
         state_.reset();
     }
 
-    // Whether this node has these roles (enum actor_roles) for so long: ask before each deed.
+    // Returns whether this node holds `roles` (enum actor_roles) for at least `time`. Call it
+    // before each action.
     bool may_act(unsigned roles, nanoseconds time = nanoseconds(0)) const noexcept
     {
         return actor_may_act(c_actor(), roles, time.count());
@@ -301,7 +305,8 @@ class actor
         actor_leader(c_actor(), name.data(), name.size());
         return name.data();
     }
-    std::pair<unsigned, unsigned> index() const // and of how many; 0: none
+    // Returns the index (0: none) and the number of members.
+    std::pair<unsigned, unsigned> index() const
     {
         uint32_t total = 0;
         unsigned index = actor_index(c_actor(), &total);
@@ -346,23 +351,24 @@ class actor
         std::function<void(asyncactor::actor &, const event &)> on_event;
         std::shared_ptr<asyncactor::link::inside> link;
     };
-    // The callback may end the object that it is of.
+    // Keeps a reference to the state, because the callback may destroy the actor.
     static void tell(void *context, ::actor *c_actor, const event *event) noexcept
     {
         std::shared_ptr<state> kept = static_cast<state *>(context)->shared_from_this();
-        kept->actor = c_actor; // the first event comes before actor_new() returns
+        kept->actor = c_actor; // the first event is emitted before actor_new() returns
         try {
             kept->on_event(*kept->self, *event);
         } catch (...) {
             try {
                 kept->link->on_exception(std::current_exception());
-            } catch (...) { // that was the last place to tell it
+            } catch (...) { // the handler itself has thrown; no other handler exists
             }
         }
     }
     static void add_name(void *context, const char *name, uint32_t) noexcept
     {
-        static_cast<std::vector<std::string> *>(context)->emplace_back(name); // there is room
+        // members() has reserved the vector's capacity.
+        static_cast<std::vector<std::string> *>(context)->emplace_back(name);
     }
     std::shared_ptr<state> state_;
 };

@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: MIT
-// One node's part in one group, and nothing else: for firmware, and for programs that have a
-// transport and a clock of their own. No memory is allocated, no clock is read, nothing is sent but
-// by a function of yours. It speaks to actord, libasyncactor and Python nodes over MQTT; it has
-// turns, and no index.
+// The protocol core for one node in one group, for firmware and for programs with their own
+// transport and clock. The core allocates no memory, reads no clock and sends only through a
+// callback. It interoperates with actord, libasyncactor and Python nodes over MQTT. It provides
+// turns (rotating leadership), but no index. The caller must serialize all calls on a core.
 //
-//     time and packets in -> a step -> packets and news out, and when to call again
+//     time and packets in -> one step -> packets, events and the next deadline out
 //
-// Link with libasyncactor-core.a. For a machine that it is not built for, compile src/core,
-// src/wire and src/firmware with your compiler: examples/firmware does so for a Cortex-M4.
+// Link with libasyncactor-core.a. For another target, compile src/core, src/wire and src/firmware
+// with its toolchain; examples/firmware does so for a Cortex-M4.
 #ifndef ASYNCACTOR_CORE_H
 #define ASYNCACTOR_CORE_H
 
@@ -21,50 +21,53 @@ extern "C" {
 
 struct actor_core;
 
+// Event types.
 enum actor_core_news {
-    ACTOR_CORE_LEADS,      // it is this node, until `until_ns`; again when it goes on
-    ACTOR_CORE_ENDS,       // it is this node no longer
-    ACTOR_CORE_FOLLOWS,    // it is `who`
-    ACTOR_CORE_JOIN,       // `who` is there
-    ACTOR_CORE_LEAVE,      // `who` is not, any longer
-    ACTOR_CORE_NAME_TAKEN, // another node has this name, and stays: this one is silent for good
+    ACTOR_CORE_LEADS,      // this node leads until `until_ns`; repeated on renewal
+    ACTOR_CORE_ENDS,       // this node no longer leads
+    ACTOR_CORE_FOLLOWS,    // `who` leads
+    ACTOR_CORE_JOIN,       // `who` has joined
+    ACTOR_CORE_LEAVE,      // `who` has left
+    ACTOR_CORE_NAME_TAKEN, // another node keeps this name; this node never sends again
 };
 
 struct actor_core_config {
-    const char *name;         // 1 to 64 bytes, unlike all others in the group
-    uint64_t number;          // by chance, 1 to 2^53 - 1, another one after each start
-    int64_t cycle_ns, gap_ns; // 0: 10 s and 1.5 s. The group's are taken over
-    int value;                // the highest one speaks first where two do at once
-    int64_t lease_ns;  // how old a proof may be while this node leads; 0: there are no proofs
-    bool hears_itself; // what is sent may come back
-    unsigned nodes;    // that `memory` has room for; more are forgotten
-    uint32_t (*draw)(void *context); // a number by chance, 0 to 2^32 - 1
-    // Sends a packet to the group, now. Calls nothing of this file.
+    const char *name;         // 1 to 64 bytes, unique in the group
+    uint64_t number;          // random, 1 to 2^53 - 1, different at each start
+    int64_t cycle_ns, gap_ns; // 0: 10 s and 1.5 s. The group's values are adopted
+    int value;                // in a collision, the higher value wins
+    int64_t lease_ns;  // a leader's limit on the age of the last acknowledged packet; 0: no limit
+    bool hears_itself; // the transport may echo this node's packets
+    unsigned nodes;    // capacity of `memory`; further nodes are forgotten
+    uint32_t (*draw)(void *context); // returns a random number, 0 to 2^32 - 1
+    // Sends a packet to the group immediately. Must not call the core.
     void (*send)(void *context, const void *packet, size_t len);
-    // Tells news; `who` (or NULL) lasts for the call. Calls nothing of this file.
+    // Receives an event. `who` may be NULL, and is valid during the call. Must not call the core.
     void (*tell)(void *context, enum actor_core_news news, const char *who, int64_t until_ns);
     void *context;
 };
 
-// The memory for so many nodes; there is a least number, which counts for less.
+// Returns the bytes of memory needed for `nodes` nodes. Small counts are rounded up to a minimum.
 size_t actor_core_bytes(unsigned nodes);
 
-// Begins, with the link down. `memory` is aligned as for any object, and the core's until it is
-// used no longer. NULL: something in the configuration is not allowed.
+// Initializes a core whose link is down. The caller owns `memory`, which must have
+// actor_core_bytes() bytes, be aligned for any type and stay valid while the core is in use.
+// Returns NULL if the configuration is invalid.
 struct actor_core *actor_core_init(void *memory, const struct actor_core_config *config);
 
-// Whatever happens. `now_ns` is of a clock that never goes back, and goes on in sleep.
+// Inputs: a link change, a received packet, an expired deadline. `now_ns` must come from a
+// monotonic clock that keeps running during sleep.
 void actor_core_link(struct actor_core *core, int64_t now_ns, bool is_up);
 void actor_core_hear(struct actor_core *core, int64_t now_ns, const void *packet, size_t len);
 void actor_core_timer(struct actor_core *core, int64_t now_ns);
-// The other end has confirmed what was sent then.
+// Reports that the transport has acknowledged the packet sent at `sent_ns`.
 void actor_core_proven(struct actor_core *core, int64_t now_ns, int64_t sent_ns);
-// Leaves in order: says good-bye. The last call.
+// Leaves the group and announces the departure. Must be the last call.
 void actor_core_leave(struct actor_core *core, int64_t now_ns);
 
-// When to call actor_core_timer() at the latest; INT64_MAX: not before something happens.
+// Returns the deadline for the next actor_core_timer(), or INT64_MAX if there is none.
 int64_t actor_core_due_ns(const struct actor_core *core);
-// Until when this node leads; 0: it does not.
+// Returns the time until which this node leads, or 0 if it does not lead.
 int64_t actor_core_leads_until_ns(const struct actor_core *core);
 
 #ifdef __cplusplus

@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: MIT
-// Strict groups: their members elect a leader by majority (Raft) instead of by beacons, and share
-// objects and locks. Nobody leads without a majority, and no two ever do.
+// Strict groups: the members form a Raft cluster, which elects a leader by majority and replicates
+// objects and locks. A leader needs a majority, and two members never lead at the same time.
 //
-// In order of use: configure, join with an actor, found the cluster once, then call, read and lock.
-// Threads, times, strings and errors are as in actor.h. Callbacks come from the link's loop, and
-// may call everything here but actor_strict_free() and actor_call_wait().
+// Create a configuration, attach it to an actor and bootstrap the cluster once; then call, read and
+// lock. Threads, times, strings and error codes follow actor.h, but handles and callbacks must not
+// be NULL unless stated otherwise. Callbacks run in the link's loop, and may call any function of
+// this header except actor_strict_free() and actor_call_wait().
 #ifndef ASYNCACTOR_STRICT_H
 #define ASYNCACTOR_STRICT_H
 
@@ -14,20 +15,20 @@
 extern "C" {
 #endif
 
-// What a call comes to. 0 and above: carried out, in one order for everybody.
+// The result of a call. 0 and above: the call was applied, in the same order on all members.
 enum actor_result {
     ACTOR_DONE = 0,
-    ACTOR_NONE = 1,       // there is no such key, place or element
-    ACTOR_EXISTS = 2,     // it is there already; the answer holds it
-    ACTOR_FULL = 3,       // the object, or what all may hold
-    ACTOR_HELD = 4,       // the lock is another's; the answer holds whose
-    ACTOR_BAD = 5,        // this object has no such operation, or not with these arguments
-    ACTOR_NO_LEADER = -1, // there was none within the timeout; not carried out
-    ACTOR_BUSY = -2,      // too much is under way; not carried out
-    ACTOR_DENIED = -3,    // this node is no member; not carried out
-    ACTOR_UNKNOWN = -4,   // there was no answer within the timeout; perhaps carried out
+    ACTOR_NONE = 1,       // no such key, position or element
+    ACTOR_EXISTS = 2,     // the item already exists; the response contains it
+    ACTOR_FULL = 3,       // the object's limit or the total memory limit is reached
+    ACTOR_HELD = 4,       // the lock is held; the response names the holder
+    ACTOR_BAD = 5,        // unknown operation or invalid arguments
+    ACTOR_NO_LEADER = -1, // no leader within the timeout; not applied
+    ACTOR_BUSY = -2,      // too many calls in progress; not applied
+    ACTOR_DENIED = -3,    // this node is not a member; not applied
+    ACTOR_UNKNOWN = -4,   // no response within the timeout; may have been applied
 };
-// The word for a result: "done", "no-leader", ...; static.
+// Returns the name of a result ("done", "no-leader", ...) as a static string.
 const char *actor_result_name(int result);
 
 // --- Joining -------------------------------------------------------------------------------------
@@ -35,147 +36,159 @@ const char *actor_result_name(int result);
 struct actor_strict;
 struct actor_strict_config;
 
-// A configuration with all defaults, or NULL without memory. Freed by the caller, any time after
-// actor_strict_new().
+// actor_strict_config_new() returns a default configuration, or NULL if memory runs out. The caller
+// owns the configuration and may free it any time after actor_strict_new().
 struct actor_strict_config *actor_strict_config_new(void);
 void actor_strict_config_free(struct actor_strict_config *config);
-// Tells why the last setter, or actor_strict_new(), has failed; owned by config.
+// Returns the message for the last error of a setter or of actor_strict_new(). `config` owns the
+// string.
 const char *actor_strict_config_why(const struct actor_strict_config *config);
 
-// The file that this member is kept in (SQLite). Default, and NULL: memory only; whoever starts
-// again is a new member then, and a majority that ends at one time takes everything with it.
+// Sets the SQLite file that stores this member's state. Default, and NULL: memory only. A member
+// without a file restarts as a new member, and all data is lost if a majority stops at once.
 int actor_strict_config_set_store(struct actor_strict_config *config, const char *file);
-// The next actor_strict_new() deletes what the store has, and begins as a new member; with
-// `backup`, of actor_strict_backup(), it founds a cluster with all that this file has.
+// Makes the next actor_strict_new() delete the stored state and start as a new member. If `backup`
+// names a file from actor_strict_backup(), the member bootstraps a new cluster from that file.
 int actor_strict_config_reset(struct actor_strict_config *config, const char *backup);
-// Where the other members reach this one: "ADDRESS:PORT", "[IPV6]:PORT" (port 0: any) or
-// "unix:PATH". Default: any port, of all addresses if there is a key, else of 127.0.0.1.
+// Sets the endpoint on which this member accepts other members: "ADDRESS:PORT", "[IPV6]:PORT" (port
+// 0: any) or "unix:PATH". Default: any port, on 0.0.0.0 if a key is set, else on 127.0.0.1.
 int actor_strict_config_set_listen(struct actor_strict_config *config, const char *place);
-// What the others are told of that, where it differs (NAT). Default: the addresses of this host.
+// Sets the endpoint to advertise if it differs from the listening endpoint (NAT). Default: the
+// addresses of this host.
 int actor_strict_config_set_address(struct actor_strict_config *config, const char *place);
-// 32 bytes that all members have. Without them only members on this host are met.
+// Sets the 32-byte key that all members share. Without a key, only members on this host can
+// connect.
 int actor_strict_config_set_key(struct actor_strict_config *config, const unsigned char key[32]);
-// The same from a file, whose first key it is: 64 hexadecimal digits a line. NULL: none.
+// Sets the key to the first key in a file with 64 hexadecimal digits per line. NULL: none.
 int actor_strict_config_set_key_file(struct actor_strict_config *config, const char *path);
-// How long a leader may be silent: 0.1 to 60 s, default 1 s. A new one comes after up to twice
-// that.
+// Sets the election timeout: 0.1 to 60 s, default 1 s. Replacing a silent leader takes up to twice
+// that time.
 int actor_strict_config_set_election(struct actor_strict_config *config, int64_t election_ns);
-// How many members are to vote: 1, 3 (default), 5 or 7. The others observe.
+// Sets the target number of voters: 1, 3 (default), 5 or 7. Further members are observers.
 int actor_strict_config_set_voters(struct actor_strict_config *config, int voters);
-// Whether this one may vote. Default: it may.
+// Sets whether this member may become a voter. Default: true.
 int actor_strict_config_set_votes(struct actor_strict_config *config, bool votes);
-// Founds the cluster when exactly so many nodes without one are there, and all expect as many, 1
-// to 7. Set it on fewer than twice as many nodes. Default, and 0: actor_strict_create() does.
+// Bootstraps the cluster when exactly `expect` nodes without a cluster are present and all expect
+// that number, 1 to 7. Set it on fewer than twice that many nodes. Default, and 0: wait for
+// actor_strict_create().
 int actor_strict_config_set_expect(struct actor_strict_config *config, int expect);
-// After how long a silent voter loses its vote to an observer, 1 s to 1 year; 0: never. Default 600
-// s.
+// Sets how long a voter may be silent before an observer replaces it: 1 s to 1 year, or 0 for
+// never. Default: 600 s.
 int actor_strict_config_set_replace(struct actor_strict_config *config, int64_t replace_ns);
-// What all objects may take together, 1 to 1024 MiB; the same for all members. Default 64 MiB.
+// Sets the memory limit for all objects together: 1 to 1024 MiB, default 64 MiB. Use the same limit
+// on all members.
 int actor_strict_config_set_memory(struct actor_strict_config *config, size_t bytes);
-// Tells of each change that this member has carried out, by the event `change`. Default: it does
-// not.
+// Emits a `change` event for each change that this member applies. Default: off.
 int actor_strict_config_set_changes(struct actor_strict_config *config, bool changes);
 
-// An object of the program's own. `apply` gives the same on every member: no clock, no chance, no
-// failing; what it cannot do is a result. `command` is a CBOR array: the operation and its
-// arguments. `answer` is one CBOR item, or nothing; *answer_len: room, then used. They may call
-// nothing here.
+// A custom replicated object. `apply` must be deterministic: it uses no clock and no randomness,
+// and reports a command that it cannot execute as a result. `command` is a CBOR array of the
+// operation and its arguments. `answer` receives one CBOR item or nothing; `*answer_len` is the
+// capacity on entry and the length on return. `peek` serves reads in the same way. These functions
+// must not call the library.
 struct actor_object_ops {
-    int version; // of its commands, from 0; never taken back
+    int version; // the command version, from 0; must never decrease
     int (*apply)(void *object, int version, const void *command, size_t len, void *answer,
                  size_t *answer_len);
-    int64_t (*bytes)(void *object); // what it takes, for the limit; NULL: nothing
-    // Return 0. `write` returns 0, `read` how many bytes there were: `len`, or fewer at the end.
+    int64_t (*bytes)(void *object); // memory use, counted against the limit; NULL: 0
+    // `save` writes a snapshot and `load` restores it; both return 0 on success. `write` returns 0
+    // on success. `read` returns the number of bytes read: `len`, or fewer at the end.
     int (*save)(void *object, int (*write)(void *to, const void *bytes, size_t len), void *to);
     int (*load)(void *object, int (*read)(void *from, void *bytes, size_t len), void *from);
     int (*peek)(void *object, const void *query, size_t len, void *answer, size_t *answer_len);
 };
-// Adds one; on all members the same ones, in the same order, at most 16. `ops` and `object` outlive
-// the member. Its calls name it as it is here.
+// Registers a custom object, which calls address by `name`. All members must register the same
+// objects in the same order, at most 16. `ops` and `object` must outlive the member.
 int actor_strict_config_add_object(struct actor_strict_config *config, const char *name,
                                    const struct actor_object_ops *ops, void *object);
 
 // Checks the store's path and the listening address without using them, so another process may run
 // the member. Do not call it while this process has the store open: closing the file would drop the
-// store's lock. ACTOR_EINVAL or ACTOR_EIO, with a `why` in config.
+// store's lock. Errors: ACTOR_EINVAL or ACTOR_EIO, with a message in actor_strict_config_why().
 int actor_strict_config_check(struct actor_strict_config *config);
 
-// Makes `actor`'s group a strict one: it sends no beacons from now on. Its events tag, renew, untag
-// and ping, steady, unsteady and steady-ping are of the leader by majority, with its term.
-// Everybody in the group has to do so. ACTOR_EINVAL, ACTOR_ENOMEM or ACTOR_EIO, with a `why` in
-// config; ACTOR_EUNSUPPORTED: this build has no libsodium. Blocks while the file is read.
+// Turns the actor's group into a strict group; all nodes of the group must do so. The actor stops
+// sending beacons. The events tag, renew, untag, ping, steady, unsteady and steady-ping then
+// describe the Raft leader and carry its term. Blocks while the store is read. The caller frees the
+// result with actor_strict_free(). Errors: ACTOR_EINVAL, ACTOR_ENOMEM or ACTOR_EIO (see
+// actor_strict_config_why()), ACTOR_ESTATE if the group is already strict, and ACTOR_EUNSUPPORTED
+// if the library was built without libsodium.
 int actor_strict_new(struct actor_strict **strict, struct actor *actor,
                      struct actor_strict_config *config);
-// Leaves at once; before the actor and the link are freed, whose loop has to run once more. NULL is
-// allowed. What is under way is answered before it returns, and no callback comes after that. Locks
-// that were not given up are free when their ttl is over.
+// Stops the member at once. Call it before freeing the actor and the link, and let the loop run
+// once more afterwards. Pending calls complete before this function returns, and only the callback
+// of actor_strict_on_closed() runs later. Locks that are still held expire with their TTL. NULL is
+// allowed.
 void actor_strict_free(struct actor_strict *strict);
-// Is called from the loop once actor_strict_free() has closed the store: only then may it be opened
-// again, moved or deleted.
+// Sets a callback that runs in the loop once actor_strict_free() has closed the store. Only then
+// may the file be reopened, moved or deleted.
 void actor_strict_on_closed(struct actor_strict *strict, void (*on_closed)(void *context),
                             void *context);
 
-// --- Calls: carried out once, however often leaders change ---------------------------------------
+// --- Calls: applied once, even across leader changes ---------------------------------------------
 
-// The answer is one CBOR item, or nothing (len 0), valid for the call. `index`: its place in the
-// log, which only grows: a lock's token.
+// Receives the result of a call. `answer` is one CBOR item, or empty (`len` 0), and is valid during
+// the callback. `index` is the call's log index, which only grows and is a lock's fencing token.
 typedef void actor_answer_fn(void *context, int result, const void *answer, size_t len,
                              uint64_t index);
-// Calls an operation of "KIND/NAME" (doc/objects.md), or of an object of the program's own.
-// `arguments` is a CBOR array; NULL: none. timeout_ns 0: none. The answer comes when a majority has
-// stored the call and this member has carried it out. ACTOR_EINVAL: it cannot be a call;
-// ACTOR_ENOMEM.
+// Calls an operation on the object "KIND/NAME" (doc/objects.md) or on a custom object. `arguments`
+// is a CBOR array, or NULL for none. A `timeout_ns` of 0 means no timeout. The callback runs when a
+// majority has stored the call and this member has applied it. Errors: ACTOR_EINVAL for a malformed
+// call, and ACTOR_ENOMEM.
 int actor_call(struct actor_strict *strict, const char *object, const char *operation,
                const void *arguments, size_t len, int64_t timeout_ns, actor_answer_fn *on_answer,
                void *context);
-// Waits no longer for what was called with `context`: the answer comes soon, as at the end of the
-// timeout. A call that stands in line leaves it.
+// Stops waiting for the calls that were made with `context`. Their callbacks run soon, as if the
+// timeout had expired. A blocked call leaves its wait queue.
 void actor_call_cancel(struct actor_strict *strict, const void *context);
 
 enum actor_read {
-    ACTOR_READ_SURE,  // as of now: the leader asks a majority
-    ACTOR_READ_LEASE, // as of now, by the leader's clock: one message less
-    ACTOR_READ_HERE,  // what this member has; actor_strict_age() tells how old that may be
+    ACTOR_READ_SURE,  // linearizable: the leader confirms with a majority
+    ACTOR_READ_LEASE, // current by the leader's lease, which saves the confirmation
+    ACTOR_READ_HERE,  // local and possibly stale; see actor_strict_age()
 };
-// Reads: as actor_call(), for operations that change nothing.
+// Runs a read-only operation at a consistency level. The other arguments are as for actor_call().
 int actor_read(struct actor_strict *strict, enum actor_read level, const char *object,
                const char *operation, const void *arguments, size_t len, int64_t timeout_ns,
                actor_answer_fn *on_answer, void *context);
-// How long ago this member last heard the leader, in ns; 0: it leads; -1: it never has.
+// Returns the nanoseconds since this member last heard from the leader: 0 on the leader itself, and
+// -1 if the member has never had a leader.
 int64_t actor_strict_age(const struct actor_strict *strict);
 
-// Runs the link's loop until the answer is there, or waits where a thread does
-// (actor_link_start()). Returns the result, or an error of actor_call().
-// *answer_len: room, then used; an answer that does not fit is left out. ACTOR_ESTATE: in a
-// callback.
+// Synchronous actor_call(). Runs the link's loop until the response arrives, or blocks if the link
+// has a thread (actor_link_start()). `*answer_len` is the capacity on entry and the length on
+// return; a response that does not fit is omitted. Returns the result, an error of actor_call(), or
+// ACTOR_ESTATE in a callback. Negative results and error codes share the same values.
 int actor_call_wait(struct actor_strict *strict, const char *object, const char *operation,
                     const void *arguments, size_t len, int64_t timeout_ns, void *answer,
                     size_t *answer_len, uint64_t *index);
 
-// Convert JSON to CBOR and back; numbers stay exact. Return the length, or ACTOR_EINVAL if the
-// input is malformed, the other format cannot hold it (NaN, say), or `size` is too small.
+// These functions convert between JSON and CBOR; numbers stay exact. They return the length, or
+// ACTOR_EINVAL if the input is malformed, the other format cannot represent it (NaN, for example),
+// or `size` is too small.
 int actor_json_to_cbor(const char *json, void *bytes, size_t size);
 int actor_cbor_to_json(const void *bytes, size_t len, char *json, size_t size);
 
 // --- Locks ---------------------------------------------------------------------------------------
 
-// `until_ns`: act no longer than this; told again each time that it moves. 0: the lock is lost, or
-// was not to be had, for `reason`: "held", "lease", "no-leader", ...
+// Reports the state of a lock. The application must stop acting by `until_ns`, and the callback
+// runs again whenever that time changes. `token` is the fencing token. If `until_ns` is 0, the lock
+// was lost or not acquired, for `reason`: "held", "lease", "no-leader", ...
 typedef void actor_lock_fn(void *context, const char *lock, int64_t until_ns, uint64_t token,
                            const char *reason);
-// Takes a lock, or (`wait`) stands in line for it. Whoever is silent for ttl_ns, 1 s to 1 h, loses
-// it. The actor's events `lock` and `unlock` tell of it, too. ACTOR_ESTATE: this node has it, or
-// asks for it already.
+// Acquires a lock, or with `wait` queues for it. A holder that is silent for `ttl_ns` (1 s to 1 h)
+// loses the lock. The actor also emits `lock` and `unlock` events. Returns ACTOR_EINVAL for an
+// invalid TTL, and ACTOR_ESTATE if this node already holds or has requested the lock.
 int actor_lock(struct actor_strict *strict, const char *lock, int64_t ttl_ns, bool wait,
                actor_lock_fn *on_lock, void *context);
-// Gives it up, or asks no longer. The function above is not called any more. ACTOR_ESTATE: it is
-// not ours.
+// Releases a lock or abandons the request. The lock's callback does not run again. Returns
+// ACTOR_ESTATE if this node neither holds nor has requested the lock.
 int actor_unlock(struct actor_strict *strict, const char *lock);
-// Until when this node holds a lock, as found by the clock now; 0: it does not.
+// Returns the time at which this node's lock expires, or 0 if the node does not hold the lock now.
 int64_t actor_locked_until(const struct actor_strict *strict, const char *lock);
 
-// Called for each change of an object or a lock that this member has carried out. NULL: no longer.
-// A member that is new or far behind loads a snapshot: the changes in it are not told.
+// Receives each change to an object or lock that this member applies. A new or lagging member loads
+// a snapshot, and the changes in the snapshot are not reported. Pass NULL to stop watching.
 typedef void actor_change_fn(void *context, const char *object, const char *key, uint64_t index);
 void actor_strict_watch(struct actor_strict *strict, actor_change_fn *on_change, void *context);
 
@@ -183,30 +196,31 @@ void actor_strict_watch(struct actor_strict *strict, actor_change_fn *on_change,
 
 enum actor_role { ACTOR_VOTER, ACTOR_OBSERVER, ACTOR_NO_MEMBER };
 
-// Founds a cluster with this node as its first voter, after it has listened for a second. The
-// result is ACTOR_EXISTS if there is one in this group, or this node is in one. ACTOR_ESTATE: that
-// is asked already.
+// Listens for an existing cluster for one second, then bootstraps a cluster with this node as its
+// first voter. The result is ACTOR_EXISTS if the group or this node already has a cluster. Returns
+// ACTOR_ESTATE if an earlier request is still pending.
 int actor_strict_create(struct actor_strict *strict, actor_answer_fn *on_answer, void *context);
-// Gives a node another role; the answer comes when that is committed. ACTOR_EINVAL: it is not
-// known.
+// Changes a node's role. The callback, which may be NULL, runs when the change is committed.
+// Returns ACTOR_EINVAL if the node is unknown, and ACTOR_ESTATE if too many requests are pending.
 int actor_strict_change(struct actor_strict *strict, const char *node, enum actor_role role,
                         int64_t timeout_ns, actor_answer_fn *on_answer, void *context);
-// Leaves the others, and founds a cluster with all that this member has: for when the majority is
-// lost for good. What only the others had stored is lost.
+// Leaves the cluster and bootstraps a single-member cluster from the local store. Use it when the
+// majority is permanently lost. Entries that only the other members have stored are lost.
 int actor_strict_solo(struct actor_strict *strict);
-// Writes a snapshot as soon as it can.
+// Requests a snapshot as soon as possible.
 void actor_strict_snapshot(struct actor_strict *strict);
-// Copies this member's file while it runs. ACTOR_ESTATE: it has none. The answer ACTOR_BAD has
-// the cause as a CBOR text.
+// Copies the store to `file` while the member runs. On failure the result is ACTOR_BAD, with the
+// cause as a CBOR text. Returns ACTOR_ESTATE if the member has no file or a backup is in progress.
 int actor_strict_backup(struct actor_strict *strict, const char *file, actor_answer_fn *on_over,
                         void *context);
 
-// Lets objects of the program's own have commands of this version: replace the programs one by one,
-// then ask for it. ACTOR_EINVAL: a member does not know the version yet, or has not said so.
+// Enables commands of `version` for custom objects. Upgrade the members one by one, then call this
+// function. `on_answer` may be NULL. Returns ACTOR_EINVAL unless every member has announced support
+// for the version.
 int actor_strict_set_version(struct actor_strict *strict, unsigned version, int64_t timeout_ns,
                              actor_answer_fn *on_answer, void *context);
 
-// Writes how things stand as a JSON object that ends in NUL. Returns its length, or ACTOR_EINVAL.
+// Writes the member's status as a NUL-terminated JSON object. Returns the length, or ACTOR_EINVAL.
 int actor_strict_status(const struct actor_strict *strict, char *json, size_t size);
 
 #ifdef __cplusplus

@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: MIT
-// The face of a transport: a broadcast channel for groups, and its news.
+// The transport interface. A transport provides a broadcast channel for each group and reports
+// events to its host, the link.
 //
-// A transport is a table of functions. All of them are called in the link's thread, and a transport
-// calls its host back in that thread only (one with threads of its own hands over through
-// uv_async_t). No function blocks. The built-in ones are peers of a user's own; doc/transports.md
-// tells how to write one, and how to test it.
+// A transport is a table of functions, none of which may block. The host calls them in the link's
+// thread, and the transport must call the host in that thread only; a transport with its own
+// threads hands over through uv_async_t. The built-in transports use this same interface.
+// doc/transports.md explains how to write and test a transport. Rule numbers refer to PROTOCOL.md.
 #ifndef ASYNCACTOR_TRANSPORT_H
 #define ASYNCACTOR_TRANSPORT_H
 
@@ -17,140 +18,145 @@ extern "C" {
 #endif
 
 struct uv_loop_s;
-struct actor_transport; // a transport's own; it embeds nothing of ours
+struct actor_transport; // defined by each transport; opaque to the host
 
-// Another node, as a transport knows it (PROTOCOL.md H1).
+// A presence notification about another node (PROTOCOL.md H1).
 struct actor_transport_peer {
     const char *name;
-    uint64_t incarnation; // of its link; 0: what it announced says it, or nobody knows
-    bool here;            // or gone
-    const char *about;    // what it announced, a JSON object; NULL: nothing known
+    uint64_t incarnation; // of the node's link; 0: see `about`, or unknown
+    bool here;            // false: the node is gone
+    const char *about;    // the node's announcement, a JSON object; NULL if unknown
 };
 
-// The way back: news for the host. `host` is the pointer from the configuration. News come from the
-// loop, never from inside a function of the transport; only log() may be called there too. Inside
-// any of them the host may call all of the transport's functions: it may leave the group of a
-// message that it is being told, or close. After close() there are no news but closed().
+// Callbacks from the transport to the host. `host` is the pointer from the configuration. The
+// transport must report events from the event loop, never from inside one of its own functions;
+// only log() may be called there. During a callback the host may call any transport function,
+// including leave() for the group of the current message, and close(). After close(), the only
+// event is closed().
 struct actor_transport_host_ops {
-    // The channel works: joined groups are subscribed. Called again after each down.
+    // The connection works and all joined groups are subscribed. Called again after each outage.
     void (*up)(void *host);
-    // The channel does not work; `reason` is a sentence without the URL. Called before the first up
-    // as well; and while it is down, once more for each reason unlike the last. The transport keeps
-    // trying.
+    // The connection does not work, and the transport keeps trying. `reason` is an error message
+    // without the URL. Also called before the first up(), and again whenever the reason changes.
     void (*down)(void *host, const char *reason);
-    // A packet for a group that is joined. One that is too long is dropped, or told as too long.
-    // `group` and `bytes` last for the call, and need not outlive it.
+    // Delivers a packet for a joined group. An oversized packet is either dropped or delivered with
+    // a length above the limit. `group` and `bytes` need only be valid during the call.
     void (*message)(void *host, const char *group, const void *bytes, size_t len);
-    // The other end has confirmed a packet that was sent at sent_ns (CLOCK_BOOTTIME); each is later
-    // than the one before.
+    // The server has acknowledged the packet sent at `sent_ns` (CLOCK_BOOTTIME). `sent_ns` must
+    // increase from call to call.
     void (*proof)(void *host, int64_t sent_ns);
-    // Messages that were dropped because this side did not read in time (M3).
+    // `count` messages were dropped because this node did not read them in time (M3).
     void (*overrun)(void *host, uint64_t count);
-    // The close() that was asked for is complete; the transport is freed. Without a close() it says
-    // that the transport has given up for good, and is freed.
+    // close() has completed and the transport is freed. Without a preceding close(), this call
+    // means that the transport has failed permanently and is freed.
     void (*closed)(void *host);
-    // A line for the log; levels as in actor.h.
+    // Logs a line. `level` is an enum actor_log_level (actor.h).
     void (*log)(void *host, int level, const char *line);
-    // Another node is there or not any longer, in this group; NULL: in all those that it announced.
-    // May come before up(), and late, and twice. `peer` and what it points at last for the call.
+    // Another node has arrived in or left `group`, or all its announced groups if `group` is NULL.
+    // A notification may precede up(), and may be late or repeated. `peer` and its strings need
+    // only be valid during the call.
     void (*peer)(void *host, const char *group, const struct actor_transport_peer *peer);
-    // Writes a greeting for a group that is joined: a packet that may be sent there at any time,
-    // and changes nothing at those that hear it. It is for a transport that has to see whether what
-    // it sends comes back; no two are equal. `packet` has room for 4096 bytes. Returns the length;
-    // 0 where this node only listens, and sends nothing. The host calls nothing in there.
+    // Writes a unique probe packet for a joined group (M4). A transport may send a probe at any
+    // time to test whether its packets come back; receivers change no state. `packet` must have
+    // space for 4096 bytes. Returns the length, or 0 if this node only listens and must not send.
+    // The host does not call the transport from this function.
     size_t (*greeting)(void *host, const char *group, void *packet);
-    // How long a packet may wait, in nanoseconds, while a transport gathers many to read at once
-    // (PROTOCOL.md M5). The answer changes with the groups and their gaps. The host calls nothing
-    // in there. NULL: no packet may wait.
+    // Returns how long a received packet may wait, in nanoseconds, while the transport batches
+    // reads (M5). The result changes with the joined groups and their gaps. The host does not call
+    // the transport from this function. NULL: packets must not wait.
     int64_t (*batch_ns)(void *host);
 };
 
-// A pair of those after the '?' of a URL, decoded.
+// A decoded key-value pair from the URL's query string.
 struct actor_transport_option {
     const char *key, *value;
 };
 
-// Settings that a transport is opened with; strings and options live as long as the transport.
+// The settings for open(). The host owns the strings and options, which outlive the transport.
 struct actor_transport_config {
     struct uv_loop_s *loop;
     const struct actor_transport_host_ops *host_ops;
     void *host;
-    const char *scheme;  // of the URL, e.g. "mqtt"
+    const char *scheme;  // the URL scheme, e.g. "mqtt"
     const char *address; // host name, or the path for "local:"; "" when the URL has none
     int port;            // 0 when the URL has none
-    const struct actor_transport_option *options; // closed by a NULL key
+    const struct actor_transport_option *options; // terminated by a NULL key
     const char *user;                             // NULL: none
     const char *password;                         // NULL: none
-    const char
-        *password_file; // its first line is the password, read anew at each connect; NULL: none
-    const char *ca_file, *cert_file, *key_file; // for TLS, PEM, read anew as well; NULL: none
-    const char *client_id;                      // on a broker; NULL: the transport chooses
-    const char *name;                           // this node
-    const char *prefix;                         // what the groups' names start with
-    uint64_t incarnation; // random, of this process: tells it from others of its name
+    // A file whose first line is the password; read it at each connect. NULL: none.
+    const char *password_file;
+    const char *ca_file, *cert_file, *key_file; // PEM, read at each connect; NULL: none
+    const char *client_id;                      // for a broker; NULL: the transport chooses
+    const char *name;                           // the name of this node
+    const char *prefix;                         // the prefix of all group names
+    uint64_t incarnation; // random; distinguishes this process from others with the same name
     int64_t keepalive_ns;
 };
 
-// How packets are written. Python nodes speak CBOR over MQTT, and MessagePack over Serf.
+// The packet encoding. Python nodes use CBOR on MQTT and MessagePack on Serf.
 enum actor_transport_encoding { ACTOR_TRANSPORT_CBOR, ACTOR_TRANSPORT_MSGPACK };
 
 struct actor_transport_ops {
     const char *const *schemes; // e.g. {"mqtt", "mqtts", NULL}
-    const char *const *options; // keys that a URL may have after its '?', as schemes; NULL: none
-    bool proves;                // proof() is called; without it there is no lease (J3)
-    bool echoes;                // may deliver what this node sent
-    bool ghosts;  // what a node announced may be told of when it has died; so only that
-                  // one is gone is a hint, and not that one is here
-    bool lingers; // the same, as long as nobody clears it; so that one is here is a hint once it
-                  // was heard, or others name it
+    const char *const *options; // the allowed URL query keys, NULL-terminated; NULL: none
+    bool proves;                // the transport calls proof(); if false, no lease applies (J3)
+    bool echoes;                // the transport may deliver this node's own packets
+    // An announcement may outlive its node indefinitely, so the host trusts only "gone"
+    // notifications.
+    bool ghosts;
+    // An announcement may outlive its node until it is cleared, so the host trusts a "here"
+    // notification only after a message from the node has arrived or a member list names it.
+    bool lingers;
     enum actor_transport_encoding encoding;
 
-    // Starts the transport, down. 0, or a negative errno with a sentence in `why`, for what can
-    // never work (an unwritable directory is tried again, a bad port is not); then nothing is left
-    // open, and closed() does not come.
+    // Creates the transport in the down state. Returns 0, or a negative errno with a message in
+    // `why`. Fail only for a configuration that can never work: a bad port is an error, but an
+    // unwritable directory is retried. After a failure nothing stays open and closed() is not
+    // called.
     int (*open)(struct actor_transport **transport, const struct actor_transport_config *config,
                 char *why, size_t why_size);
-    // Takes part in a group from now on, over reconnects too. 0 or a negative errno. A group is any
-    // name that PROTOCOL.md allows, or such a name and "/@", and is joined once until it is left.
-    // While up it may take until the other end knows.
+    // Subscribes to a group, also across reconnects. Returns 0 or a negative errno. `group` is a
+    // name that PROTOCOL.md allows, optionally followed by "/@", and is not joined again before
+    // leave(). The subscription may take effect after this call returns.
     int (*join)(struct actor_transport *transport, const char *group);
-    // Takes no part in a group any longer that it has joined. No more news of the group come.
+    // Unsubscribes from a joined group. No further events for the group may follow.
     void (*leave)(struct actor_transport *transport, const char *group);
-    // How many bytes a packet of this group may have at most; NULL: 4096, as PROTOCOL.md M2. Asked
-    // for when the group is joined, and each time that the link is up.
+    // Returns the maximum packet size for the group in bytes. Called on joining and each time the
+    // link comes up. NULL: 4096 (M2).
     size_t (*packet_max)(const struct actor_transport *transport, const char *group);
-    // The keepalive that the other end wants, asked for when the link is up; the shorter one
-    // counts, theirs or the configured. NULL: it wants none.
+    // Returns the keepalive that the server requires. Called when the link is up; the host uses the
+    // shorter of this and the configured keepalive. NULL: no requirement.
     int64_t (*keepalive_ns)(const struct actor_transport *transport);
-    // The address of the other end, as numbers, asked for when the link is up; "": nobody knows it.
-    // It lasts until the loop runs. NULL: the host of the URL, if that is written as numbers.
+    // Returns the server's numeric address, or "" if unknown. Called when the link is up. The
+    // string must stay valid until the loop runs again. NULL: the host uses the URL's address, if
+    // numeric.
     const char *(*other_end)(const struct actor_transport *transport);
-    // Broadcasts to a group that is joined. 0 or a negative errno: -ENOTCONN while down, -EMSGSIZE
-    // for more than packet_max. Nothing stale is ever sent: what was taken for a connection is
-    // forgotten when that is lost. What cannot be sent in time is dropped, and told of (M3).
+    // Broadcasts to a joined group. Returns 0 or a negative errno: -ENOTCONN while down, -EMSGSIZE
+    // above packet_max(). Stale packets must never be sent: discard the queue when the connection
+    // is lost, and drop and report packets that cannot be sent in time (M3).
     int (*send)(struct actor_transport *transport, const char *group, const void *bytes,
                 size_t len);
-    // Publishes to a topic; NULL where there are none. As send() otherwise.
+    // Publishes to a topic, under the same rules as send(). NULL if the transport has no topics.
     int (*publish)(struct actor_transport *transport, const char *topic, const void *bytes,
                    size_t len, bool retain);
-    // Publishes, for later subscribers too, if they come within `for_s` seconds. NULL: no such
-    // limit is known, and publish() is called.
+    // Publishes a retained message that expires after `for_s` seconds. NULL: the transport has no
+    // expiry, and the host calls publish() instead.
     int (*keep)(struct actor_transport *transport, const char *topic, const void *bytes, size_t len,
                 unsigned for_s);
-    // Lets the others know of this node, as a JSON object, now and after each up, until it leaves
-    // or its link is lost; what stands last in it may be left out where there is no room. NULL
-    // where nobody can be told.
+    // Announces this node with a JSON object, now and after each reconnect. The announcement lasts
+    // until the node leaves or loses its link. The object's last pairs may be omitted if space is
+    // short. NULL if the transport has no announcements.
     int (*announce)(struct actor_transport *transport, const char *about);
-    // Asks the other end for a confirmation soon, by something that others do not see. NULL where
-    // `proves` is false.
+    // Requests a prompt acknowledgement from the server, in a way that other nodes do not see. NULL
+    // if `proves` is false.
     void (*prove)(struct actor_transport *transport);
-    // Ends: delivers what was sent (`orderly`: for at most one second), then calls closed() from
-    // the loop, within half a second more, whatever the other end does. No other call comes after
-    // this.
+    // Closes the transport. With `orderly`, first delivers pending packets for at most one second.
+    // closed() must follow from the loop within another half second, even if the server does not
+    // respond. The host makes no further calls.
     void (*close)(struct actor_transport *transport, bool orderly);
 };
 
-// The built-in transport for a URL's scheme, or NULL when this build has none.
+// Returns the built-in transport for a URL scheme, or NULL if this build has none.
 const struct actor_transport_ops *actor_transport_find(const char *scheme);
 
 #ifdef __cplusplus
