@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: MIT
+// Deletes a store file for a reset, and copies a backup into its place for a restore.
 #include "anew.h"
 
 #include <errno.h>
@@ -40,7 +41,7 @@ static bool copy_file(const char *from, const char *to)
     return is_good;
 }
 
-// SQLite keeps two files beside the store.
+// SQLite's -wal and -shm files must be deleted together with the store.
 bool anew_prepare(const struct actor_strict_config *config, char *why, size_t why_size)
 {
     const char *store = config->store, *backup = config->backup;

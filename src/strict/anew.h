@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: MIT
-// What becomes of a store's file before it is opened: it may be wanted empty, or as a backup's
-// copy.
+// Resets or restores a store file before it is opened.
 #ifndef STRICT_ANEW_H
 #define STRICT_ANEW_H
 
 #include "strict_config.h"
 
-// Returns false when that fails, and `why` says what is wrong. The store must be closed.
+// If a reset was requested, deletes the store and copies the backup, if any, into its place. The
+// store must be closed. Returns false on failure, with a message in `why`.
 bool anew_prepare(const struct actor_strict_config *config, char *why, size_t why_size);
 
 #endif

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: MIT
+// Sends requests to the leader, and serves them on the leader.
 #include "asks.h"
 
 #include "letter.h"
@@ -12,7 +13,7 @@ void asks_init(struct asks *a, struct member *member,
     *a = (struct asks){.member = member, .on_reply = on_reply, .context = context};
 }
 
-// --- The leader's side ---------------------------------------------------------------------------
+// --- Serving requests on the leader --------------------------------------------------------------
 
 static void answer(struct asks *a, const struct asked *asked, enum raft_refusal refusal,
                    uint64_t index)
@@ -115,7 +116,7 @@ static void serve(struct asks *a, uint64_t from, const struct question *question
     }
 }
 
-// Takes out what is answered by that.
+// Responds to and removes all pending reads up to `ticket`.
 static void answer_reads(struct asks *a, uint64_t ticket, enum raft_refusal refusal)
 {
     for (uint32_t i = 0; i < a->count;) {
@@ -155,7 +156,7 @@ void asks_round(struct asks *a)
     }
 }
 
-// --- Whoever asks --------------------------------------------------------------------------------
+// --- Sending requests and receiving frames -------------------------------------------------------
 
 bool asks_send(struct asks *a, const struct question *question)
 {

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: MIT
+// Implements the CLOCK_BOOTTIME timer with a timerfd.
 #include "boot_timer.h"
 
 #include <errno.h>
@@ -48,7 +49,7 @@ void boot_timer_set(struct boot_timer *timer, int64_t at_ns)
         return;
     }
     timer->at_ns = at_ns;
-    int64_t set_ns = at_ns == INT64_MAX ? 0 : at_ns > 0 ? at_ns : 1; // 0 stops it
+    int64_t set_ns = at_ns == INT64_MAX ? 0 : at_ns > 0 ? at_ns : 1; // 0 disarms a timerfd
     struct itimerspec when = {
         .it_value = {.tv_sec = (time_t)(set_ns / NS_PER_S), .tv_nsec = (long)(set_ns % NS_PER_S)}};
     timerfd_settime(timer->fd, TFD_TIMER_ABSTIME, &when, NULL);

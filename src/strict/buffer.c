@@ -1,16 +1,17 @@
 // SPDX-License-Identifier: MIT
+// A FIFO byte buffer that grows by doubling and frees capacity that stays unused.
 #include "buffer.h"
 
 #include <stdlib.h>
 #include <string.h>
 
 enum {
-    ROOM_LEAST = 4096, // kept for good
-    CALM_MAX = 32,     // uses until memory goes back; a heartbeat is one
+    ROOM_LEAST = 4096, // the minimum capacity, which buffer_settle() never frees
+    CALM_MAX = 32,     // light uses, such as heartbeats, before memory is freed
 };
 
-// Moves what is there to the beginning, if that makes a quarter of the room free: so no byte is
-// moved often.
+// Makes space by moving the contents to the front. Requires the move to free a quarter of the
+// capacity, so that no byte is moved often.
 static bool has_room_moved(struct buffer *buffer, size_t len)
 {
     size_t there = buffer_len(buffer);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// Bytes that wait: added at the end, taken from the front. All zero at the beginning.
+// A growable FIFO byte buffer. A zero-initialized struct is an empty buffer.
 #ifndef STRICT_BUFFER_H
 #define STRICT_BUFFER_H
 
@@ -10,8 +10,8 @@
 struct buffer {
     uint8_t *bytes;
     size_t from, to, room;
-    size_t peak; // the most that was there since buffer_settle()
-    int calm;    // how often in a row a quarter of the room would have done
+    size_t peak; // the largest length since the last buffer_settle()
+    int calm;    // consecutive uses that needed less than a quarter of the capacity
 };
 
 static inline size_t buffer_len(const struct buffer *buffer)
@@ -19,18 +19,18 @@ static inline size_t buffer_len(const struct buffer *buffer)
     return buffer->to - buffer->from;
 }
 
-// The first byte; only when there is one.
+// Returns the first byte's address. The buffer must not be empty.
 static inline const uint8_t *buffer_front(const struct buffer *buffer)
 {
     return buffer->bytes + buffer->from;
 }
 
-// Makes the buffer longer. Returns where the new bytes are to be written; NULL: there is no memory.
+// Appends `len` uninitialized bytes and returns their address, or NULL if memory runs out.
 uint8_t *buffer_extend(struct buffer *buffer, size_t len);
-bool buffer_add(struct buffer *buffer, const void *bytes, size_t len); // false: there is no memory
+bool buffer_add(struct buffer *buffer, const void *bytes, size_t len); // false: out of memory
 void buffer_take(struct buffer *buffer, size_t len);
 
-// To be called whenever the buffer has been used: gives memory back that was not needed for long.
+// Call after each use. Frees an empty buffer whose capacity has long been mostly unused.
 void buffer_settle(struct buffer *buffer);
 void buffer_free(struct buffer *buffer);
 

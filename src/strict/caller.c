@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: MIT
+// Queues, sends and retries replicated calls within a session, and accepts them on the leader.
 #include "caller.h"
 
 #include "letter.h"
@@ -8,27 +9,28 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define PAUSE_NS INT64_C(10000000) // after a leader has taken something not
+#define PAUSE_NS INT64_C(10000000) // backoff after a call was rejected or could not be sent
 
 enum {
-    // A call confirms all before the first one that is pending, so that no more answers are kept.
+    // Each call acknowledges all calls before the oldest pending call, so this limit also bounds
+    // the responses that the members cache.
     PENDING_MAX = OBJECTS_CALLS_MAX,
     PENDING_BYTES = 4 * 1024 * 1024,
-    FRAME_BYTES = 256 * 1024, // of calls in one frame
+    FRAME_BYTES = 256 * 1024, // a frame of calls is sent once it reaches this size
 };
 
 struct pending {
     STAILQ_ENTRY(pending) next;
-    uint64_t number; // 0: it was never sent
-    uint64_t heard;  // the call that this one names as over, also when it is sent again
+    uint64_t number; // the sequence number; 0: never sent
+    uint64_t heard;  // the blocked call that this call acknowledges; unchanged on resend
     int64_t until_ns;
-    caller_fn *on_answer; // NULL: nobody waits any longer
+    caller_fn *on_answer; // NULL: the result is not wanted
     void *context;
     int result;
     uint64_t index;
     uint8_t *value;
     size_t value_len;
-    size_t object_len, operation_len, len; // texts end in 0
+    size_t object_len, operation_len, len; // both string lengths include the NUL
     uint8_t bytes[];
 };
 
@@ -59,7 +61,7 @@ void caller_close(struct caller *c)
     buffer_free(&c->frame);
 }
 
-// --- Calls that are over -------------------------------------------------------------------------
+// --- Completed calls -----------------------------------------------------------------------------
 
 static void finish(struct caller *c, struct pending *p, int result)
 {
@@ -69,7 +71,7 @@ static void finish(struct caller *c, struct pending *p, int result)
     STAILQ_INSERT_TAIL(&c->over, p, next);
 }
 
-// Callbacks may add more, also to this list.
+// Runs the callbacks of completed calls. A callback may append to the list.
 static void tell_over(struct caller *c)
 {
     struct pending *p;
@@ -84,14 +86,14 @@ static void tell_over(struct caller *c)
     }
 }
 
-// A call was answered, or never will be.
+// Unlinks a call and keeps `next` valid.
 static void take_out(struct caller *c, struct pending_list *list, struct pending *p)
 {
     c->next = c->next == p ? STAILQ_NEXT(p, next) : c->next;
     STAILQ_REMOVE(list, p, pending, next);
 }
 
-// Those that were sent, or (`are_sent` false) all others.
+// Completes either all sent calls or all unsent calls of a list, as `are_sent` selects.
 static void finish_all(struct caller *c, struct pending_list *list, bool are_sent, int result)
 {
     struct pending *after;
@@ -112,7 +114,7 @@ void caller_give_up(struct caller *c)
     tell_over(c);
 }
 
-// --- New ones ------------------------------------------------------------------------------------
+// --- New calls -----------------------------------------------------------------------------------
 
 static struct pending *new_pending(const struct caller_call *call)
 {
@@ -179,7 +181,7 @@ bool caller_call(struct caller *c, const struct caller_call *call)
     return true;
 }
 
-// --- Answers -------------------------------------------------------------------------------------
+// --- Responses -----------------------------------------------------------------------------------
 
 static struct pending *find(const struct pending_list *list, uint64_t number)
 {
@@ -224,7 +226,7 @@ static void keep_value(struct pending *p, const struct objects_answer *answer)
     }
 }
 
-// Until it is named, all members keep its answer.
+// All members cache a blocked call's response until a later call acknowledges it.
 static void note_heard(struct caller *c, uint64_t number)
 {
     if (c->heard_count < OBJECTS_WAITING_MAX) {
@@ -254,7 +256,7 @@ void caller_take_answer(struct caller *c, const struct objects_answer *answer)
         take_out(c, &c->calls, p);
         if (answer->result == OBJECTS_WAITING) {
             STAILQ_INSERT_TAIL(&c->waiting, p, next);
-            if (p->on_answer == NULL) { // its caller has given up meanwhile: it steps out of line
+            if (p->on_answer == NULL) { // the call has already timed out, so withdraw it
                 p->until_ns = c->due_ns = 0;
             }
             return;
@@ -279,7 +281,7 @@ void caller_again(struct caller *c)
     member_wake(c->member, member_now_ns());
 }
 
-// From that number on; 0: all.
+// The body is the number of the first call to resend; 0 means all calls.
 bool caller_refused(struct caller *c, const uint8_t *body, size_t len)
 {
     if (len != 8) {
@@ -306,7 +308,8 @@ static bool has_leader(const struct caller *c)
     return leader != 0 && (leads(c) || wire_is_up(member_wire(c->member), leader));
 }
 
-// A frame begins with the number of its first call; 0: it has others.
+// A frame starts with the number of its first call, or with 0 for session commands and resent
+// blocked calls.
 static bool send_frame(struct caller *c)
 {
     uint64_t leader = raft_leader(member_raft(c->member));
@@ -317,7 +320,8 @@ static bool send_frame(struct caller *c)
     return is_sent;
 }
 
-// Hands one command to the leader, at the latest with send_frame(). False: it is not taken now.
+// Proposes a command locally, or appends it to the frame that send_frame() sends to the leader.
+// Returns false if the command cannot be submitted now.
 static bool hand_over(struct caller *c, uint64_t number, const uint8_t *command, size_t len)
 {
     uint64_t index;
@@ -349,7 +353,7 @@ static void pause_sending(struct caller *c, int64_t now_ns)
     c->pause_ns = now_ns + PAUSE_NS;
 }
 
-// What a call is beside what it says stays the same when it is sent again.
+// Assigns the number and the acknowledgement once, so that a resent call repeats them.
 static void give_number(struct caller *c, struct pending *p)
 {
     if (p->number == 0) {
@@ -358,7 +362,7 @@ static void give_number(struct caller *c, struct pending *p)
     }
 }
 
-// From `next` on, in their order.
+// Sends the calls from `next` on, in order.
 static void send_calls(struct caller *c, int64_t now_ns)
 {
     struct pending *first = c->next;
@@ -433,12 +437,13 @@ static void send_all(struct caller *c, int64_t now_ns)
     }
 }
 
-// --- Time ----------------------------------------------------------------------------------------
+// --- Timeouts ------------------------------------------------------------------------------------
 
-// Whoever stands in line steps out of it; its answer then says whether it was its turn after all.
+// Removes a blocked call from its wait queue. The call's response then shows whether it was served
+// first.
 static void withdraw(struct caller *c, struct pending *p)
 {
-    uint8_t number[10] = {0x81, 0x1b}; // an array with one number
+    uint8_t number[10] = {0x81, 0x1b}; // CBOR: an array of one 64-bit integer
     number_put(number + 2, p->number, 8);
     p->until_ns = INT64_MAX;
     caller_call(c, &(struct caller_call){.object = (const char *)p->bytes,
@@ -447,8 +452,8 @@ static void withdraw(struct caller *c, struct pending *p)
                                          .len = sizeof number});
 }
 
-// A call that was sent keeps its number, and is sent again if it has to be; its caller knows no
-// more.
+// Reports a timeout for a call that was already sent. The call keeps its number and is still resent
+// if necessary, but its result is discarded.
 static void tell_unknown(struct pending *p)
 {
     struct caller_answer answer = {.result = CALLER_UNKNOWN, .number = p->number};
@@ -484,7 +489,7 @@ static void look_at_time(struct caller *c, int64_t now_ns)
     }
 }
 
-// cppcheck-suppress constParameter ; a function is none
+// cppcheck-suppress constParameter ; a function cannot be const
 void caller_hurry(struct caller *c, caller_fn *on_answer,
                   bool (*is_it)(const void *context, const void *wanted), const void *wanted)
 {
@@ -526,7 +531,7 @@ void caller_leave(struct caller *c)
     }
 }
 
-// --- The leader's side ---------------------------------------------------------------------------
+// --- Serving calls on the leader -----------------------------------------------------------------
 
 static void refuse(struct member *member, uint64_t to, uint64_t number)
 {
@@ -536,7 +541,7 @@ static void refuse(struct member *member, uint64_t to, uint64_t number)
     wire_send(member_wire(member), to, FRAME_CALLS_AGAIN, &body, 1);
 }
 
-// Calls are taken in their order, up to the first one that is refused.
+// Proposes the calls in order, and stops at the first refusal.
 bool caller_serve(struct member *member, uint64_t from, const uint8_t *body, size_t len)
 {
     uint64_t index, number = len >= 8 ? number_get(body, 8) : 0;

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
-// Calls of this node's programs: each is carried out once, however often leaders change (objects.h
-// tells how). Callbacks come from caller_round(), and may call everything here.
+// The client side of replicated calls. Each call is applied once, even across leader changes;
+// objects.h describes the sessions that ensure this. Callbacks run in caller_round() and
+// caller_give_up(), and may call any function of this header.
 #ifndef STRICT_CALLER_H
 #define STRICT_CALLER_H
 
@@ -9,15 +10,15 @@
 
 #include <sys/queue.h>
 
-// What a call has come to: a result of objects.h, or one of these.
+// Results of a call in addition to those of objects.h.
 enum caller_result {
-    CALLER_NO_LEADER = -1, // none within the time; not carried out
-    CALLER_BUSY = -2,      // too much is under way; not carried out
-    CALLER_DENIED = -3,    // this node is no member; not carried out
-    CALLER_UNKNOWN = -4,   // there was no answer in time: perhaps carried out, or still to be
+    CALLER_NO_LEADER = -1, // no leader within the timeout; not applied
+    CALLER_BUSY = -2,      // too many calls in progress; not applied
+    CALLER_DENIED = -3,    // this node is not a member; not applied
+    CALLER_UNKNOWN = -4,   // timed out; the call may have been applied, or may be later
 };
 
-// `value` is one CBOR item, or nothing; borrowed. `number` names the call.
+// `value` is one CBOR item or empty, and is borrowed. `number` is the call's sequence number.
 struct caller_answer {
     int result;
     const uint8_t *value;
@@ -30,7 +31,7 @@ struct caller_call {
     const char *object, *operation;
     const uint8_t *arguments; // a CBOR array; copied
     size_t len;
-    int64_t timeout_ns; // 0: without end
+    int64_t timeout_ns; // 0: no timeout
     caller_fn *on_answer;
     void *context;
 };
@@ -40,50 +41,50 @@ STAILQ_HEAD(pending_list, pending);
 
 struct caller {
     struct member *member;
-    const char *name;       // of this node
-    uint64_t session, mark; // 0: there is none
-    int64_t asked_ns;       // for the session
-    uint64_t number;        // of the last call that was sent
-    // Calls that had stood in line, and are over: each is to be named by one later call.
+    const char *name;       // the name of this node
+    uint64_t session, mark; // the session id, and the random tag of its open request; 0: none
+    int64_t asked_ns;
+    uint64_t number; // the sequence number of the last call sent
+    // Blocked calls that have completed. Each must be acknowledged by one later call.
     uint64_t heard[OBJECTS_WAITING_MAX];
     uint32_t heard_count;
-    int64_t patience_ns; // for an answer
-    // Calls without an answer, those that stand in line, and those that are over. Of the first
-    // `next` is to be sent next, and was perhaps sent before.
+    int64_t patience_ns; // the response timeout, after which calls are resent
+    // Calls that await a response, are blocked in a wait queue, or have completed. `next` is the
+    // next element of `calls` to send or resend.
     struct pending_list calls, waiting, over;
     struct pending *next;
-    size_t count, bytes; // of all that are not over
-    int64_t sent_ns;     // when calls were sent last
-    int64_t pause_ns;    // nothing is sent before
-    int64_t due_ns;      // when a caller may wait no longer
-    bool asks_waiting;   // those that stand in line are to be sent again
+    size_t count, bytes; // totals of all incomplete calls
+    int64_t sent_ns;     // when calls were last sent
+    int64_t pause_ns;    // backoff: nothing is sent before this time
+    int64_t due_ns;      // the earliest call timeout
+    bool asks_waiting;   // the blocked calls must be resent
     struct buffer frame;
 };
 
-// `patience_ns`: how long a leader may take to answer.
+// `patience_ns` is the time to wait for the leader's response before resending.
 void caller_init(struct caller *caller, struct member *member, const char *name,
                  int64_t patience_ns);
-// Answers all calls that are under way: they are unknown from now on, or were never sent.
+// Completes all pending calls: with CALLER_UNKNOWN if sent, else with CALLER_NO_LEADER.
 void caller_give_up(struct caller *caller);
-void caller_close(struct caller *caller); // no callback comes any more
+void caller_close(struct caller *caller); // frees all calls without running their callbacks
 
-// Returns false if it cannot be a call at all; then nothing comes.
+// Queues a call. Returns false, and runs no callback, if the call is malformed or memory runs out.
 bool caller_call(struct caller *caller, const struct caller_call *call);
 
-// The time of some calls is over now: those with `on_answer` for whose context `is_it` says so.
+// Expires the timeout of each call whose callback is `on_answer` and whose context matches `is_it`.
 void caller_hurry(struct caller *caller, caller_fn *on_answer,
                   bool (*is_it)(const void *context, const void *wanted), const void *wanted);
 
 void caller_take_answer(struct caller *caller, const struct objects_answer *answer);
-void caller_again(struct caller *caller); // calls or answers may have been lost
-// The leader has not taken calls, or the other node is no leader. Returns false if that is no such
-// frame.
+void caller_again(struct caller *caller); // resends all calls, after a possible loss
+// Handles FRAME_CALLS_AGAIN: the receiver has rejected calls or is not the leader. Returns false
+// for a malformed frame.
 bool caller_refused(struct caller *caller, const uint8_t *body, size_t len);
 void caller_round(struct caller *caller, int64_t now_ns);
-// Sends the end of the session, with its locks; to be called before the member is closed.
+// Asks the leader to end the session, which releases its locks. Call it before closing the member.
 void caller_leave(struct caller *caller);
 
-// Calls of another node have come. Returns false if they are none.
+// Handles FRAME_CALLS from another node. Returns false for a malformed frame.
 bool caller_serve(struct member *member, uint64_t from, const uint8_t *body, size_t len);
 
 #endif

@@ -10,7 +10,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-enum { HEAD_MAX = 9 }; // bytes of a CBOR item without its content
+enum { HEAD_MAX = 9 }; // the maximum size of a CBOR item's header
 
 struct out {
     uint8_t *bytes;
@@ -53,7 +53,8 @@ static size_t encode_head(const json_t *json, uint8_t head[HEAD_MAX])
     return cbor_encode_null(head, HEAD_MAX);
 }
 
-// Jansson's accessors treat a value of another type as empty, so at most one content is written.
+// Jansson's accessors treat a value of another type as empty, so only the matching content is
+// written.
 static void put_cbor(struct out *out, json_t *json)
 {
     uint8_t head[HEAD_MAX];

@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: MIT
+// The handshake and record encryption of the secure channel; channel.h describes the format.
 #include "channel.h"
 #include "number.h"
 
 #include <string.h>
 
-// Where the parts of a hello are.
+// Field offsets and sizes of a hello.
 enum {
     MAGIC_BYTES = 7,
     VERSION_AT = 7,
@@ -21,7 +22,7 @@ _Static_assert(TAG_BYTES >= crypto_generichash_BYTES_MIN, "as long as a tag must
 
 static const char magic[] = "actwire";
 
-// --- Greetings -----------------------------------------------------------------------------------
+// --- Hellos --------------------------------------------------------------------------------------
 
 void channel_greet(struct channel *c, const struct identity *own, const uint8_t *key)
 {
@@ -60,7 +61,7 @@ enum wire_drop channel_read_hello(const uint8_t *hello, const uint8_t *key, stru
 
 // --- Keys ----------------------------------------------------------------------------------------
 
-// One for what the dialler sends, and one for what it hears.
+// One key for each direction.
 struct keys {
     uint8_t of_dialler[crypto_secretstream_xchacha20poly1305_KEYBYTES];
     uint8_t of_listener[crypto_secretstream_xchacha20poly1305_KEYBYTES];

@@ -1,15 +1,15 @@
 // SPDX-License-Identifier: MIT
-// Two members prove to each other that they have the group's key, and seal what they say then.
+// The secure channel between two members: a handshake that proves knowledge of the group key,
+// followed by encrypted and authenticated records. Each side sends:
 //
-//   hello    80 bytes: "actwire", version, cluster, id, life, an X25519 key for this connection,
-//            and a BLAKE2b tag of all that by the group's key; the dialler greets first
-//   header   24 bytes, with which a stream of crypto_secretstream begins
-//   records  the length (4 bytes, the highest first) and a message of the stream; the first one is
-//            empty
+//     hello    80 bytes: "actwire", version, cluster, id, incarnation, an ephemeral X25519 key,
+//              and a BLAKE2b tag over these, keyed with the group key; the dialler sends first
+//     header   24 bytes that start a crypto_secretstream
+//     records  a 4-byte big-endian length and one stream message; the first record is empty
 //
-// The streams' keys are a BLAKE2b hash, by the group's key, of the X25519 secret and both hellos.
-// So a hello that was recorded, or is sent back to its author, gets an answer and opens nothing.
-// Nothing that a hello says is believed before the first record behind it has opened.
+// The stream keys are a BLAKE2b hash of the X25519 secret and both hellos, keyed with the group
+// key. A replayed or reflected hello therefore gets a response but yields no usable key. The
+// contents of a hello are trusted only after the first record has been authenticated.
 #ifndef STRICT_CHANNEL_H
 #define STRICT_CHANNEL_H
 
@@ -20,39 +20,40 @@
 enum {
     HELLO_BYTES = 80,
     HEADER_BYTES = crypto_secretstream_xchacha20poly1305_HEADERBYTES,
-    RECORD_MAX = 64 * 1024,                                          // with its length and seal,
-    RECORD_EXTRA = 4 + crypto_secretstream_xchacha20poly1305_ABYTES, // which take so much
+    RECORD_MAX = 64 * 1024,                                          // includes RECORD_EXTRA
+    RECORD_EXTRA = 4 + crypto_secretstream_xchacha20poly1305_ABYTES, // length and MAC
 };
 
 struct identity {
     uint64_t cluster, id;
-    uint64_t life; // random, of the process
+    uint64_t life; // the incarnation: random for each process
 };
 
 struct channel {
-    uint8_t hello[HELLO_BYTES]; // this member's
+    uint8_t hello[HELLO_BYTES]; // this member's hello
     uint8_t secret[crypto_box_SECRETKEYBYTES];
     uint8_t key_in[crypto_secretstream_xchacha20poly1305_KEYBYTES];
     crypto_secretstream_xchacha20poly1305_state in, out;
 };
 
-// Writes channel->hello.
+// Generates an ephemeral key pair and writes channel->hello.
 void channel_greet(struct channel *channel, const struct identity *own, const uint8_t *key);
 
-bool channel_is_hello(const uint8_t *bytes, size_t len); // as far as the first bytes tell
-// Returns what is wrong with the other member's hello; WIRE_DROPS: nothing.
+bool channel_is_hello(const uint8_t *bytes, size_t len); // checks the magic, even if partial
+// Verifies and parses the peer's hello. Returns the reason to reject it, or WIRE_DROPS if valid.
 enum wire_drop channel_read_hello(const uint8_t *hello, const uint8_t *key, struct identity *who);
 
-// Agrees on the keys after both hellos, and begins this member's stream. False: there is no such
-// X25519 key as the other hello has.
+// Derives the stream keys from both hellos, and writes the header of the outgoing stream. Returns
+// false if the peer's X25519 key is invalid.
 bool channel_meet(struct channel *channel, const uint8_t *hello, bool has_dialled,
                   const uint8_t *key, uint8_t header[HEADER_BYTES]);
-void channel_begin(struct channel *channel, const uint8_t header[HEADER_BYTES]); // the other's
+// Starts the incoming stream with the peer's header.
+void channel_begin(struct channel *channel, const uint8_t header[HEADER_BYTES]);
 
-size_t channel_record_size(const uint8_t *bytes, size_t len); // as pieces.size
-// Seals `len` bytes; the record has RECORD_EXTRA more.
+size_t channel_record_size(const uint8_t *bytes, size_t len); // see pieces.size
+// Encrypts `len` bytes into a record of `len` + RECORD_EXTRA bytes.
 void channel_seal(struct channel *channel, const uint8_t *bytes, size_t len, uint8_t *record);
-// Opens a record. False: the other member has not sent it, or not as the next one.
+// Decrypts a record. Returns false if it is forged, corrupted or out of order.
 bool channel_open(struct channel *channel, const uint8_t *record, size_t len, uint8_t *bytes);
 
 #endif

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: MIT
+// Discovery, bootstrap and automatic role changes for one member.
 #include "company.h"
 
 #include "letter.h"
@@ -13,9 +14,9 @@
 #define NS_PER_S INT64_C(1000000000)
 
 enum {
-    HELLO_S = 20,       // what was told is told again
-    GREETINGS = 3,      // a newcomer asks so often, since the first may come too soon
-    LEVEL_ENTRIES = 64, // so many behind is level
+    HELLO_S = 20,       // the interval between periodic hellos
+    GREETINGS = 3,      // requests for hellos after a start; the first may come too early
+    LEVEL_ENTRIES = 64, // a log that lags by at most this many entries is caught up
     ID_TEXT = 17,
 };
 
@@ -55,7 +56,7 @@ uint32_t company_version(const struct company *c, uint64_t id)
     return id == member_id(member_of(c)) ? c->config.version : one != NULL ? one->hello.version : 0;
 }
 
-// --- Saying hello --------------------------------------------------------------------------------
+// --- Discovery -----------------------------------------------------------------------------------
 
 static bool say_hello(struct company *c, bool asks)
 {
@@ -78,7 +79,7 @@ void company_link_up(struct company *c)
     member_wake(member_of(c), member_now_ns());
 }
 
-// Others may be told at the same time: it waits for up to 0.2 s, by chance.
+// A random delay of up to 0.2 s spreads out the nodes that respond to the same request.
 void company_changed(struct company *c)
 {
     int64_t at_ns = member_now_ns() + randombytes_uniform(200) * NS_PER_S / 1000;
@@ -139,7 +140,7 @@ void company_connected(struct company *c, uint64_t id, uint64_t cluster, bool is
     }
 }
 
-// --- Founding ------------------------------------------------------------------------------------
+// --- Bootstrap -----------------------------------------------------------------------------------
 
 bool company_sees_cluster(const struct company *c)
 {
@@ -190,7 +191,7 @@ bool company_hear_promise(struct company *c, uint64_t from, const uint8_t *body,
     return len == 8;
 }
 
-// Those without a cluster that expect as many as this node, and are connected.
+// Lists the connected nodes that have no cluster and the same `expect` as this node.
 static uint32_t list_founders(const struct company *c, uint64_t *ids)
 {
     uint32_t count = 0;
@@ -214,7 +215,7 @@ static void found(struct company *c, int64_t now_ns)
     }
     bool has_promised = member_promise(m) != 0;
     if (!has_promised && company_sees_cluster(c)) {
-        return; // it will be taken in
+        return; // the existing cluster will add this node
     }
     uint64_t cluster = founder_look(&c->founder, ids, list_founders(c, ids), member_promise(m));
     if (cluster != 0 && !has_promised) {
@@ -235,7 +236,7 @@ static void found(struct company *c, int64_t now_ns)
 
 // --- Roles ---------------------------------------------------------------------------------------
 
-// Since when a member's log has been level.
+// Updates and returns the time at which a member's log caught up; INT64_MAX while it lags.
 static int64_t level_since(struct company *c, uint64_t id, bool is_level, int64_t now_ns)
 {
     uint32_t i = 0;
@@ -256,7 +257,7 @@ static int64_t level_since(struct company *c, uint64_t id, bool is_level, int64_
     return c->level[i].since_ns;
 }
 
-// Whether somebody else of this name has come since.
+// Returns whether another node with the same name was heard more recently.
 static bool is_replaced(const struct company *c, const struct neighbour *one)
 {
     return one != NULL && neighbours_named(&c->others, one->name) != one;
@@ -271,7 +272,8 @@ static struct policy_node describe(struct company *c, const struct raft_member *
     int64_t heard_ns = now_ns;
     bool is_me = member->id == member_id(member_of(c));
     raft_progress(raft, member->id, &match, &heard_ns);
-    heard_ns = heard_ns > c->led_ns ? heard_ns : c->led_ns; // before, another would have heard it
+    // Silence counts only from this member's election; earlier messages went to another leader.
+    heard_ns = heard_ns > c->led_ns ? heard_ns : c->led_ns;
     bool is_level = is_me || match + LEVEL_ENTRIES >= raft_last(raft);
     int64_t since_ns = level_since(c, member->id, is_level, now_ns);
     bool is_here = is_me || now_ns - heard_ns < c->config.election_ns;
@@ -305,14 +307,14 @@ void company_members_changed(struct company *c, const struct raft_members *membe
             c->removed[at].id = c->members.list[i].id;
             c->removed[at].at_ns = member_now_ns();
             c->is_removed |=
-                c->members.list[i].id == member_id(member_of(c)); // by itself, as leader
+                c->members.list[i].id == member_id(member_of(c)); // a leader may remove itself
         }
     }
     c->members = *members;
 }
 
-// Whoever was removed says so itself, or that it wants to come back: what it said before does not
-// count.
+// Ignores a hello from before the node's removal. A later hello shows whether the node wants to
+// rejoin.
 static bool wants_in(const struct company *c, const struct neighbour *one)
 {
     for (uint32_t i = 0; i < REMOVED_MAX && i < c->removed_count; i++) {
@@ -344,7 +346,7 @@ static uint32_t list_nodes(struct company *c, const struct raft_members *members
     return count;
 }
 
-// A tenth of T apart, so that a fleet of newcomers is in soon.
+// Makes one change per tenth of the election timeout, so that many new nodes can join quickly.
 static void give_roles(struct company *c, int64_t now_ns)
 {
     bool is_committed;

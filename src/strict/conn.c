@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: MIT
+// The socket I/O and handshake state machine of one connection.
 #include "conn.h"
 
 #include <errno.h>
@@ -8,12 +9,12 @@
 #include <string.h>
 #include <unistd.h>
 
-// The system asks the other host of a silent connection for a sign of life: after 5 s, three times.
+// TCP keepalive: three probes, one second apart, after 5 s of silence.
 enum { IDLE_S = 5, IDLE_AGAIN_S = 1, IDLE_TIMES = 3 };
 
-enum { READS_A_ROUND = 8 }; // then other connections have their turn
+enum { READS_A_ROUND = 8 }; // limits reads per loop iteration, for fairness
 
-// --- The end -------------------------------------------------------------------------------------
+// --- Closing -------------------------------------------------------------------------------------
 
 static void on_closed(uv_handle_t *handle)
 {
@@ -83,7 +84,7 @@ static bool seal(struct conn *c, size_t len)
     return true;
 }
 
-// Gives the kernel what is sealed. Returns whether all of it was taken.
+// Writes encrypted bytes to the socket. Returns whether the kernel accepted all of them.
 static bool push(struct conn *c)
 {
     size_t len = buffer_len(&c->sealed);
@@ -91,7 +92,7 @@ static bool push(struct conn *c)
         return true;
     }
     ssize_t sent = send(c->fd, buffer_front(&c->sealed), len, MSG_NOSIGNAL | MSG_DONTWAIT);
-    // After a reset on_events() reads what has come, and then ends the connection.
+    // After a reset, on_events() reads the remaining input and then closes the connection.
     bool is_reset = sent < 0 && (errno == ECONNRESET || errno == EPIPE);
     if (sent < 0 && errno != EAGAIN && errno != EINTR && !is_reset) {
         conn_end(c, WIRE_DROPS, strerror(errno));
@@ -116,11 +117,11 @@ void conn_flush(struct conn *c)
     }
 }
 
-// Asks the kernel, and not for TCP_USER_TIMEOUT: that would also end the connection to a process
-// that does not read for as long.
+// Detects a dead host with TCP_INFO. TCP_USER_TIMEOUT is unsuitable, because it would also close
+// the connection to a process that merely does not read.
 static void look_for_host(struct conn *c)
 {
-    struct tcp_info info = {0}; // as it stays for the socket of a path
+    struct tcp_info info = {0}; // stays zero for a Unix socket
     socklen_t size = sizeof info;
     uint32_t silent_ms = 0, patience_ms = c->host->patience_ms;
     getsockopt(c->fd, IPPROTO_TCP, TCP_INFO, &info, &size);
@@ -132,7 +133,7 @@ static void look_for_host(struct conn *c)
     } else if (info.tcpi_unacked > 0 || conn_waiting(c) > 0) {
         c->deadline_ms = conn_now_ms() + patience_ms - silent_ms;
     } else {
-        c->deadline_ms = CONN_NEVER; // until something is sent
+        c->deadline_ms = CONN_NEVER; // the next send sets a new deadline
     }
 }
 
@@ -145,7 +146,7 @@ void conn_look(struct conn *c)
     }
 }
 
-// --- Greetings -----------------------------------------------------------------------------------
+// --- Handshake -----------------------------------------------------------------------------------
 
 static bool greet(struct conn *c)
 {
@@ -153,7 +154,7 @@ static bool greet(struct conn *c)
     return buffer_add(&c->sealed, c->channel.hello, HELLO_BYTES);
 }
 
-// Begins this member's stream. Its first record is empty, and proves the key to the other end.
+// Starts the outgoing stream with an empty record, which proves knowledge of the key.
 static bool prove(struct conn *c, const uint8_t *hello)
 {
     uint8_t header[HEADER_BYTES];
@@ -161,12 +162,12 @@ static bool prove(struct conn *c, const uint8_t *hello)
            buffer_add(&c->sealed, header, sizeof header) && seal(c, 0);
 }
 
-// A stranger gets a greeting too, so that both ends can tell what is wrong.
+// A rejected peer also receives a hello, so that both ends can report the cause.
 static void take_hello(struct conn *c, const uint8_t *hello)
 {
     enum wire_drop drop = channel_read_hello(hello, c->host->key, &c->who);
     if (drop == WIRE_DROPS && c->who.id == c->host->own.id) {
-        drop = WIRE_DROP_BROKEN; // the hello was sent back, or somebody has a copy of the store
+        drop = WIRE_DROP_BROKEN; // a reflected hello, or a peer with a copy of this store
     }
     bool is_wanted = c->wanted == 0 || c->wanted == c->who.id;
     if ((!c->has_dialled && !greet(c)) || (drop == WIRE_DROPS && is_wanted && !prove(c, hello))) {
@@ -237,7 +238,7 @@ static bool take_frame(void *context, uint8_t type, const uint8_t *body, size_t 
     return c->host->on_frame(c, type, body, len) && c->state == CONN_STANDS;
 }
 
-// Reads once. Returns whether more may be there.
+// Reads once. Returns whether more data may be available.
 static bool receive(struct conn *c)
 {
     static const struct pieces kind = {.size = size_of_piece, .take = take_piece};
@@ -258,7 +259,7 @@ static bool receive(struct conn *c)
     return c->state != CONN_ENDED && (size_t)len == sizeof c->host->read;
 }
 
-// --- The loop ------------------------------------------------------------------------------------
+// --- Socket events and setup ---------------------------------------------------------------------
 
 static int error_of(const struct conn *c)
 {
@@ -284,7 +285,7 @@ static void on_events(uv_poll_t *poll, int status, int events)
     struct conn *c = poll->data;
     int error = status < 0 || c->state == CONN_DIALS ? error_of(c) : 0;
     if (status < 0 || error != 0) {
-        // A leader that ends names its heir last, and may reset the connection behind that.
+        // A stopping leader's last frame names its successor, and a reset may follow it.
         while (c->state == CONN_STANDS && receive(c)) {
         }
         conn_end(c, WIRE_DROPS, strerror(error));
@@ -299,7 +300,7 @@ static void on_events(uv_poll_t *poll, int status, int events)
     }
 }
 
-// Small frames leave at once. Sockets of a path know none of this, and need none.
+// Disables Nagle's algorithm and enables keepalive. The calls fail harmlessly on a Unix socket.
 static void tune(int fd)
 {
     const int on = 1, idle = IDLE_S, again = IDLE_AGAIN_S, times = IDLE_TIMES;
@@ -360,7 +361,7 @@ struct conn *conn_dial(struct conn_host *host, const struct place *place, uint64
         c->state = CONN_DIALS;
         c->has_dialled = true;
         c->wanted = wanted;
-        // Half of the time, so that a host that comes back is asked soon.
+        // A short connect timeout makes sure that a host that comes back is retried soon.
         c->deadline_ms = conn_now_ms() + host->patience_ms / 2;
         watch(c, UV_WRITABLE);
     }

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// One connection: both ends greet, prove that they have the key, and then send frames.
+// One connection between two members: the handshake, then encrypted frames.
 #ifndef STRICT_CONN_H
 #define STRICT_CONN_H
 
@@ -12,71 +12,73 @@
 struct conn;
 
 enum conn_state {
-    CONN_DIALS,  // waits for the other end to answer,
-    CONN_GREETS, // for its hello,
-    CONN_HEARS,  // for the header of its stream,
-    CONN_PROVES, // for its first record, which opens only if both have the key
-    CONN_STANDS, // carries frames
+    CONN_DIALS,  // waiting for connect() to complete
+    CONN_GREETS, // waiting for the peer's hello
+    CONN_HEARS,  // waiting for the peer's stream header
+    CONN_PROVES, // waiting for the first record, which proves that the peer has the key
+    CONN_STANDS, // established; carries frames
     CONN_ENDED,
 };
 
-// What all connections of a wire share. Callbacks come from the loop; on_ended also from within
-// conn_end().
+// State and callbacks that all of a member's connections share. Callbacks run from the loop;
+// on_ended is also called from within conn_end().
 struct conn_host {
     uv_loop_t *loop;
     struct identity own;
     uint8_t key[WIRE_KEY_BYTES];
     uint32_t patience_ms;
-    void (*on_proven)(struct conn *conn); // conn->who is true from now on
+    void (*on_proven)(struct conn *conn); // conn->who is now authenticated
     bool (*on_frame)(struct conn *conn, uint8_t type, const uint8_t *body, size_t len);
-    // `drop`: this end has closed it for that. WIRE_DROPS: `why` has another reason.
+    // `drop` is the reason why this end rejected the peer. If it is WIRE_DROPS, `why` has the
+    // cause.
     void (*on_ended)(struct conn *conn, enum wire_drop drop, const char *why);
     void (*on_freed)(struct conn_host *host);
-    uint8_t read[RECORD_MAX], opened[RECORD_MAX]; // of the connection that is being read
+    uint8_t read[RECORD_MAX], opened[RECORD_MAX]; // scratch buffers for the current read
 };
 
 struct conn {
     LIST_ENTRY(conn) link;
-    LIST_ENTRY(conn) unsent; // the list of those that have something to send,
-    bool is_unsent;          // and whether this one is in it
+    LIST_ENTRY(conn) unsent; // entry in the list of connections with unflushed data
+    bool is_unsent;          // the connection is in that list
     struct conn_host *host;
     enum conn_state state;
     bool has_dialled;
-    uint64_t wanted;      // the member that was dialled; 0: anybody may be there
+    uint64_t wanted;      // the id of the dialled member; 0: any
     uint64_t deadline_ms; // when to call conn_look()
     struct identity who;
-    char place[PLACE_MAX]; // of the other end
+    char place[PLACE_MAX]; // the peer's endpoint
     int fd, events;
     uv_poll_t poll;
     struct channel channel;
-    struct buffer begun;         // a record that has come in part
-    struct frames frames;        // what the records have
-    struct buffer plain, sealed; // frames that leave, before and after sealing
+    struct buffer begun;         // a partially received record
+    struct frames frames;        // splits the decrypted bytes into frames
+    struct buffer plain, sealed; // outgoing frames, before and after encryption
 };
 
-#define CONN_NEVER UINT64_MAX // a deadline that is not set
+#define CONN_NEVER UINT64_MAX // no deadline is set
 
-// The time for deadlines. The loop's own may be old when a call comes from outside.
+// The clock for deadlines. The loop's cached time may be stale in a call from outside the loop.
 static inline uint64_t conn_now_ms(void)
 {
     return uv_hrtime() / 1000000;
 }
 
-// Begin a connection, which the caller puts into its list. NULL: errno says why not.
+// These functions create a connection, which the caller adds to its list. On failure they return
+// NULL and set errno.
 struct conn *conn_dial(struct conn_host *host, const struct place *place, uint64_t wanted);
 struct conn *conn_accept(struct conn_host *host, int fd, const struct place *place,
-                         uint32_t limit_ms); // takes the descriptor
+                         uint32_t limit_ms); // takes ownership of `fd`
 
 bool conn_send(struct conn *conn, uint8_t type, const uv_buf_t *parts, size_t count);
-void conn_flush(struct conn *conn); // to the kernel
+void conn_flush(struct conn *conn); // encrypts and writes as much as the kernel accepts
 size_t conn_waiting(const struct conn *conn);
 
-// Looks at a connection whose deadline has come. Ends it if it does not stand yet, or if the other
-// host has confirmed nothing of what was sent for `patience_ms`. A process that only does not read
-// is waited for: its host goes on to confirm.
+// Handles an expired deadline. Closes the connection if the handshake is incomplete, or if the
+// peer's host has acknowledged no data for `patience_ms`. A peer process that merely does not read
+// keeps its connection, because its host still acknowledges.
 void conn_look(struct conn *conn);
 
-// Ends a connection, unless it has ended. Its memory stays until the next round of the loop.
+// Closes a connection; idempotent. The struct stays valid until the next loop iteration.
 void conn_end(struct conn *conn, enum wire_drop drop, const char *why);
 
 #endif

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: MIT
+// Copies a database with SQLite's backup API into a temporary file, then renames the file.
 #include "copy.h"
 #include "fault.h"
 
@@ -10,13 +11,13 @@
 #include <string.h>
 #include <unistd.h>
 
-enum { PAGES = 128, WHY_BYTES = 320 }; // half a MiB at a time
+enum { PAGES = 128, WHY_BYTES = 320 }; // 128 pages are half a MiB
 
 struct copy {
     sqlite3 *to;
     sqlite3_backup *backup;
     char *file;
-    char *unfinished; // its name until it is whole
+    char *unfinished; // the temporary file name
     char why[WHY_BYTES];
 };
 
@@ -51,7 +52,7 @@ static int begin(struct copy *copy, sqlite3 *from)
     int code =
         sqlite3_open_v2(copy->unfinished, &copy->to,
                         SQLITE_OPEN_READWRITE | SQLITE_OPEN_CREATE | SQLITE_OPEN_NOMUTEX, NULL);
-    if (code == SQLITE_OK) { // nobody needs to take back what has no name yet
+    if (code == SQLITE_OK) { // a temporary file needs no rollback journal
         code = sqlite3_exec(copy->to, "PRAGMA journal_mode = OFF", NULL, NULL, NULL);
     }
     if (code != SQLITE_OK) {
@@ -61,10 +62,10 @@ static int begin(struct copy *copy, sqlite3 *from)
     return copy->backup == NULL ? fail(copy, sqlite3_errcode(copy->to)) : 0;
 }
 
-// The name is on the disk when the folder is.
+// A rename is durable only after the directory is flushed.
 static bool flush_folder(const struct copy *copy)
 {
-    const char *name = strrchr(copy->file, '/') + 1; // copy_new() has seen to a slash
+    const char *name = strrchr(copy->file, '/') + 1; // copy_new() ensures a slash
     char *path = strndup(copy->file, (size_t)(name - copy->file));
     int fd = path == NULL ? -1 : open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     bool flushed = fd >= 0 && fsync(fd) == 0;

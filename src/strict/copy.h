@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// A copy of a database that goes on changing, made a piece at a time. Each call blocks.
+// Incremental online backup of an SQLite database. Every call blocks.
 #ifndef STRICT_COPY_H
 #define STRICT_COPY_H
 
@@ -7,13 +7,13 @@
 
 struct copy;
 
-// NULL: there is no memory; all other calls take it, and fail.
+// Returns NULL if memory runs out. The other functions accept NULL, and copy_more() then fails.
 struct copy *copy_new(const char *file);
 
-// Copies the next pages. 1: there are more; 0: the file is there, and on the disk; -1: copy_why().
-// All changes of `from` have to go through the same handle.
+// Copies the next pages. Returns 1 if pages remain, 0 once the file is complete and durable, or -1
+// on error (see copy_why()). All writes to the source must go through the handle `from`.
 int copy_more(struct copy *copy, sqlite3 *from);
 const char *copy_why(const struct copy *copy);
-void copy_free(struct copy *copy); // removes what is not whole
+void copy_free(struct copy *copy); // deletes an incomplete file
 
 #endif

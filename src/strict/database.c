@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: MIT
+// The store's SQLite schema, statements and transactions.
 #include "database.h"
 #include "fault.h"
 
@@ -9,13 +10,13 @@
 #include <sys/stat.h>
 
 enum {
-    APPLICATION = 0x61637453, // "actS", in the head of the file
-    FORMAT = 1,               // of the tables
+    APPLICATION = 0x61637453, // "actS", the application id in the file header
+    FORMAT = 1,               // the schema version
     PART_BYTES = 256 * 1024,
-    WAL_PAGES = 1000, // as SQLite's own default
+    WAL_PAGES = 1000, // the checkpoint threshold; SQLite's default
     WHY_BYTES = 320,
-    // So many dead rows are removed by a transaction; also two entries for each that it adds, so
-    // that they become fewer.
+    // The obsolete rows that one transaction deletes. It also deletes two entries for each entry
+    // that it adds, so the backlog shrinks.
     DEAD_ENTRIES = 128,
     DEAD_PARTS = 2,
 };
@@ -45,7 +46,7 @@ static const char *const texts[STATEMENTS] = {
     [TRIM_PARTS] = "DELETE FROM part WHERE i < min(?1, (SELECT min(i) FROM part) + ?2)",
 };
 
-// A snapshot's parts begin with `first`, and have so many `bytes`. The parts before them are dead.
+// A snapshot's chunks start at row `first` of `part` and total `bytes`. Earlier rows are obsolete.
 static const char tables[] =
     "CREATE TABLE me (id INTEGER, cluster INTEGER, promise INTEGER, term INTEGER, vote INTEGER);"
     "CREATE TABLE log (i INTEGER PRIMARY KEY, term INTEGER, kind INTEGER, data BLOB);"
@@ -57,7 +58,7 @@ static const char tables[] =
     "PRAGMA user_version = 1;";
 _Static_assert(APPLICATION == 1633907795 && FORMAT == 1, "as in the tables");
 
-// The parts of a snapshot.
+// The location and size of a snapshot's chunks.
 struct parts {
     uint64_t first, bytes;
 };
@@ -68,9 +69,9 @@ struct database {
     bool is_broken;
     char why[WHY_BYTES];
     int wal_pages;
-    struct store_me me; // as it is in the file
-    uint64_t last;      // the last entry of the log
-    uint64_t snapshot;  // the last entry that the snapshot stands for
+    struct store_me me; // the values in the file
+    uint64_t last;      // the index of the last log entry
+    uint64_t snapshot;  // the last index that the snapshot covers
     struct parts parts, prepared;
     uint64_t next_part;
     bool has_dead;
@@ -78,7 +79,7 @@ struct database {
 
 // --- SQLite --------------------------------------------------------------------------------------
 
-// Returns whether a call of SQLite has worked. After the first one that has not, all others fail.
+// Returns whether an SQLite call succeeded. The first failure marks the database as broken.
 static bool check(struct database *d, int code)
 {
     if (code == SQLITE_OK || code == SQLITE_ROW || code == SQLITE_DONE) {
@@ -120,7 +121,7 @@ static void set_number(struct database *d, enum statement which, int place, uint
     sqlite3_bind_int64(d->statements[which], place, (sqlite3_int64)number);
 }
 
-// The bytes stay where they are until the statement has run.
+// SQLite does not copy `bytes`, which must stay valid until the statement has run.
 static void set_bytes(struct database *d, enum statement which, int place, const uint8_t *bytes,
                       size_t len)
 {
@@ -128,7 +129,8 @@ static void set_bytes(struct database *d, enum statement which, int place, const
                         SQLITE_STATIC);
 }
 
-// Finds the first row, which must be there. The caller finalizes the statement.
+// Runs a query and steps to its first row; a missing row means corruption. The caller finalizes the
+// statement.
 static sqlite3_stmt *find_row(struct database *d, const char *text)
 {
     sqlite3_stmt *statement = NULL;
@@ -161,7 +163,7 @@ static bool ask(struct database *d, const char *text, uint64_t *answer)
 
 // --- Opening -------------------------------------------------------------------------------------
 
-// For SQLite names like ":memory:" have a meaning of their own, unless a slash stands before them.
+// The "./" prefix keeps SQLite from interpreting special names such as ":memory:".
 static bool open_file(struct database *d, const char *file)
 {
     char *path = sqlite3_mprintf("%s%s", file[0] == '/' ? "" : "./", file);
@@ -175,15 +177,15 @@ static bool open_file(struct database *d, const char *file)
     return sqlite3_db_readonly(d->handle, "main") == 0 || check(d, SQLITE_READONLY);
 }
 
-// Tells SQLite whether to leave the file as it is when it closes it. That is for files of other
-// programs, and for those that have failed.
+// Controls the checkpoint on close, which must not modify another program's file or a failed file.
 static void leave_as_it_is(struct database *d, bool leave)
 {
     sqlite3_db_config(d->handle, SQLITE_DBCONFIG_NO_CKPT_ON_CLOSE, (int)leave, (int *)NULL);
 }
 
-// The lock lasts until the file is closed. Unless it is told not to, Debian's SQLite overwrites
-// what is deleted, and keeps in other folders what it would need to take a large transaction back.
+// Takes a lock that lasts until the file is closed. The pragmas override two defaults of Debian's
+// SQLite: overwriting deleted data, and writing the rollback data of large transactions to other
+// directories.
 static bool lock(struct database *d)
 {
     leave_as_it_is(d, true);
@@ -200,7 +202,7 @@ static bool recognize(struct database *d)
         return false;
     }
     if (objects == 0 && application == 0) {
-        chmod(sqlite3_db_filename(d->handle, "main"), S_IRUSR | S_IWUSR); // it may have secrets
+        chmod(sqlite3_db_filename(d->handle, "main"), S_IRUSR | S_IWUSR); // may hold secrets
         return run_text(d, tables);
     }
     if (application != APPLICATION) {
@@ -223,9 +225,9 @@ static int on_commit(void *context, sqlite3 *handle, const char *name, int pages
     return SQLITE_OK;
 }
 
-// A killed process may have written entries that it did not flush. They can be read, but would be
-// lost with the power, after this member has confirmed them. So all of the WAL is moved, which
-// flushes it.
+// A killed process may have left unflushed entries in the WAL. They are readable, so this member
+// would acknowledge them, but a power failure could still lose them. A full checkpoint flushes
+// them.
 static bool flush_what_was_left(struct database *d)
 {
     sqlite3_stmt *row = find_row(d, "PRAGMA journal_mode = WAL");
@@ -235,7 +237,7 @@ static bool flush_what_was_left(struct database *d)
         return row != NULL && refuse(d, "its file system does not let SQLite write ahead");
     }
     leave_as_it_is(d, false);
-    sqlite3_wal_hook(d->handle, on_commit, d); // in place of SQLite's own, which hides errors
+    sqlite3_wal_hook(d->handle, on_commit, d); // replaces auto-checkpoints, which hide errors
     return check(
         d, sqlite3_wal_checkpoint_v2(d->handle, NULL, SQLITE_CHECKPOINT_TRUNCATE, NULL, NULL));
 }
@@ -295,7 +297,7 @@ int database_open(struct database **database, const char *file, struct store_me 
         snprintf(why, why_size, "there is no memory");
         return -1;
     }
-    d->has_dead = true; // perhaps: the next transaction finds out
+    d->has_dead = true; // unknown until the next transaction checks
     if (open_file(d, file) && lock(d) && recognize(d) && run_text(d, "COMMIT") &&
         flush_what_was_left(d) && prepare_statements(d) && read_me(d, me) &&
         read_about_snapshot(d, snapshot) &&
@@ -323,7 +325,7 @@ void database_close(struct database *d)
 
 // --- Reading -------------------------------------------------------------------------------------
 
-// Reads a row of the log. False: no entry can follow on `index` like that.
+// Reads a log row. Returns false unless it is a valid entry that directly follows `index`.
 static bool read_entry(sqlite3_stmt *row, uint64_t index, struct store_entry *entry)
 {
     uint64_t kind = column(row, 2);

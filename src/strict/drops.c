@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: MIT
+// Counters and rate-limited log messages for rejected connections.
 #include "drops.h"
 
 #include <inttypes.h>

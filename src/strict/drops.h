@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// Connections that were closed here, counted by reason, and told once a minute.
+// Counts rejected connections by reason, and logs each reason at most once a minute.
 #ifndef STRICT_DROPS_H
 #define STRICT_DROPS_H
 
@@ -7,11 +7,11 @@
 
 struct drops {
     uint64_t counts[WIRE_DROPS];
-    uint64_t untold[WIRE_DROPS];  // since the last line
-    uint64_t next_ms[WIRE_DROPS]; // when the next one may come
+    uint64_t untold[WIRE_DROPS];  // rejections since the last log line
+    uint64_t next_ms[WIRE_DROPS]; // the earliest time of the next log line
 };
 
-// Counts one more. Returns whether `line` is to be logged now.
+// Counts a rejection. Returns true if it has written a message to `line` for the caller to log.
 bool drops_count(struct drops *drops, enum wire_drop drop, const char *place, uint64_t now_ms,
                  char *line, size_t size);
 

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: MIT
+// Maps SQLite result codes to error messages.
 #include "fault.h"
 
 #include <stdbool.h>
@@ -32,8 +33,8 @@ static const char *meaning_of(int code)
 
 void fault_print(sqlite3 *handle, int code, char *why, size_t why_size)
 {
-    int kind = code & 0xff; // the rest tells which call of the system it was
-    bool is_told = (sqlite3_errcode(handle) & 0xff) == kind; // else it was found here
+    int kind = code & 0xff; // the primary code; the high bits name the failed operation
+    bool is_told = (sqlite3_errcode(handle) & 0xff) == kind; // false: this program raised the error
     int error = kind == SQLITE_CANTOPEN || kind == SQLITE_IOERR ? sqlite3_system_errno(handle) : 0;
     snprintf(why, why_size, "%s (SQLite: %s%s%s)", meaning_of(kind),
              is_told ? sqlite3_errmsg(handle) : sqlite3_errstr(kind), error != 0 ? ", " : "",

@@ -1,12 +1,13 @@
 // SPDX-License-Identifier: MIT
-// What an error of SQLite means for whoever runs a member.
+// Translates SQLite errors into messages for the operator.
 #ifndef STRICT_FAULT_H
 #define STRICT_FAULT_H
 
 #include <sqlite3.h>
 #include <stddef.h>
 
-// Writes a sentence, and SQLite's own beside it. `code` is what a call with `handle` returned.
+// Writes an explanation followed by SQLite's own message. `code` is the result of a call on
+// `handle`.
 void fault_print(sqlite3 *handle, int code, char *why, size_t why_size);
 
 #endif

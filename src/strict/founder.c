@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: MIT
+// Chooses the member list for a bootstrap and counts the votes for it.
 #include "founder.h"
 
 #include <stddef.h>
@@ -12,7 +13,7 @@ void founder_init(struct founder *f, uint64_t id, uint32_t expect)
 uint64_t founder_name(const uint64_t *list, uint32_t count)
 {
     uint64_t hash = UINT64_C(0x9e3779b97f4a7c15) * (count + 1);
-    for (uint32_t i = 0; i < count; i++) { // as splitmix64
+    for (uint32_t i = 0; i < count; i++) { // the SplitMix64 mixing function
         hash ^= list[i] + UINT64_C(0x9e3779b97f4a7c15);
         hash = (hash ^ hash >> 30) * UINT64_C(0xbf58476d1ce4e5b9);
         hash = (hash ^ hash >> 27) * UINT64_C(0x94d049bb133111eb);
@@ -38,8 +39,8 @@ static void take_list(struct founder *f, const uint64_t *list, uint64_t cluster)
     }
 }
 
-// Looks for the list that was promised among all that this node could have seen: it has forgotten
-// which.
+// The store holds only the hash of the list that this node voted for. After a restart, the list is
+// recovered by trying every subset of the visible nodes.
 static bool find_promised(struct founder *f, const uint64_t *all, uint32_t count, uint64_t promise)
 {
     for (uint32_t chosen = 1; chosen < 1U << count; chosen++) {

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: MIT
-// A cluster that begins by itself: exactly N nodes without one, which all expect N, promise each
-// other the same list, each once in the life of its store. When all have promised, all begin with
-// that list. Pure. Two lists that have a node in common cannot both be promised by all of theirs.
+// Automatic cluster bootstrap, as pure logic. Exactly N nodes that have no cluster and all expect N
+// each cast a bootstrap vote ("promise") for the same member list. Once all N have voted, they
+// start a cluster with that list. A node votes only once in the lifetime of its store, so two lists
+// that share a node cannot both collect all their votes.
 #ifndef STRICT_FOUNDER_H
 #define STRICT_FOUNDER_H
 
@@ -12,24 +13,25 @@ enum { FOUNDERS_SEEN_MAX = 16 };
 struct founder {
     uint64_t id;
     uint32_t expect;                    // 1 to RAFT_VOTERS_MAX
-    uint64_t cluster;                   // the list that it is about, by its name; 0: none yet
-    uint64_t list[RAFT_VOTERS_MAX];     // in order
-    uint64_t promised[RAFT_VOTERS_MAX]; // who has promised it
+    uint64_t cluster;                   // the cluster id, a hash of `list`; 0: no list yet
+    uint64_t list[RAFT_VOTERS_MAX];     // member ids in ascending order
+    uint64_t promised[RAFT_VOTERS_MAX]; // the nodes that have voted for `list`
     uint32_t promised_count;
 };
 
 void founder_init(struct founder *founder, uint64_t id, uint32_t expect);
 
-// These others are there, without a cluster, and expect as many. `promise`: what this node has
-// promised already, or 0. Returns the cluster that is to be promised, or was; 0: nothing yet.
+// Chooses the member list. `others` are the connected nodes that have no cluster and the same
+// `expect`. `promise` is this node's existing vote, or 0. Returns the cluster id to vote for, or
+// already voted for; 0 if there is no list yet.
 uint64_t founder_look(struct founder *founder, const uint64_t *others, uint32_t count,
                       uint64_t promise);
 
-// A node has promised that cluster, durably: another, or this one.
+// Records the durable vote of node `id`, which may be this node.
 void founder_promised(struct founder *founder, uint64_t id, uint64_t cluster);
-bool founder_is_complete(const struct founder *founder); // it can begin
+bool founder_is_complete(const struct founder *founder); // all listed nodes have voted
 
-// Names a list, which is in order, by its contents. Never 0.
+// Hashes a sorted member list into a cluster id, which is never 0.
 uint64_t founder_name(const uint64_t *list, uint32_t count);
 
 #endif

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: MIT
+// Splits a byte stream into frames, and writes frames.
 #include "frames.h"
 #include "number.h"
 #include "wire.h"

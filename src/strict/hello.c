@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: MIT
+// The text format of hellos, and the table of discovered nodes.
 #include "hello.h"
 
 #include <inttypes.h>
@@ -6,7 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-// "strict 1 ID CLUSTER EXPECT VERSION FLAGS PLACE...", with ids as hexadecimal digits.
+// Format: "strict 1 ID CLUSTER EXPECT VERSION FLAGS ENDPOINT...", with hexadecimal ids.
 static const char begin[] = "strict 1 ";
 
 size_t hello_write(const struct hello *hello, char *text, size_t size)
@@ -18,7 +19,7 @@ size_t hello_write(const struct hello *hello, char *text, size_t size)
     size_t used = (size_t)len;
     for (int i = 0; i < PLACES_MAX && hello->places[i][0] != '\0'; i++) {
         if (used + strlen(hello->places[i]) + 2 > size) {
-            break; // whoever hears it tries the others
+            break; // receivers try the endpoints that fit
         }
         used += (size_t)snprintf(text + used, size - used, " %s", hello->places[i]);
     }
@@ -64,7 +65,7 @@ bool hello_read(struct hello *hello, const char *bytes, size_t len)
     return true;
 }
 
-// --- The others ----------------------------------------------------------------------------------
+// --- The table of discovered nodes ---------------------------------------------------------------
 
 struct neighbour *neighbours_find(const struct neighbours *all, uint64_t id)
 {

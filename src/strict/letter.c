@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: MIT
+// Encodes and decodes Raft messages and member lists. All integers are big-endian.
 #include "letter.h"
 
 #include "number.h"
@@ -52,7 +53,7 @@ bool letter_write(struct buffer *to, const struct raft *raft, const struct raft_
     return true;
 }
 
-// The first bytes of a message, but for its count of entries.
+// Decodes the message header, except for the entry count.
 static void read_head(struct raft_message *m, const uint8_t *bytes)
 {
     uint64_t numbers[7];

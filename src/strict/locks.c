@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: MIT
+// Acquires and releases locks, and renews them with session keepalives.
 #include "locks.h"
 
 #include "number.h"
@@ -14,9 +15,9 @@ enum { NAME_BYTES = OBJECTS_KEY_MAX + 1 };
 struct hold {
     struct locks *locks;
     char object[8 + NAME_BYTES]; // "lock/NAME"
-    int64_t ttl_ns, until_ns;    // 0: not yet
-    uint64_t token;              // 0: it was not given
-    bool is_unwanted;            // it was released before it was given
+    int64_t ttl_ns, until_ns;    // until_ns is 0 until a keepalive confirms the lock
+    uint64_t token;              // the fencing token; 0: not granted yet
+    bool is_unwanted;            // released before it was granted
     lock_fn *on_lock;
     void *context;
 };
@@ -59,7 +60,7 @@ static void forget(struct hold *hold)
     }
 }
 
-// Says that a lock is held no longer, if it ever was.
+// Notifies the observer that a lock has ended, if the lock was ever held.
 static void tell_end(const struct hold *last, const char *reason)
 {
     const struct locks *l = last->locks;
@@ -83,7 +84,7 @@ void locks_free(struct locks *l)
     }
 }
 
-// Whoever hears of it first may give it up at once.
+// The observer runs first and may release the lock, so the lock is looked up again.
 static void confirm(struct hold *hold, int64_t until_ns)
 {
     struct locks *l = hold->locks;
@@ -99,7 +100,7 @@ static void confirm(struct hold *hold, int64_t until_ns)
     }
 }
 
-// --- Taking and giving ---------------------------------------------------------------------------
+// --- Acquiring and releasing ---------------------------------------------------------------------
 
 static void give_back(struct locks *l, const char *object)
 {
@@ -125,7 +126,8 @@ static const char *reason_of(int result)
     }
 }
 
-// It counts from a sign that was sent before and is confirmed after this, or from the next one.
+// A granted lock becomes usable only when a keepalive is counted after this response. That
+// keepalive may have been sent earlier.
 static void on_answer(void *context, const struct caller_answer *answer)
 {
     struct hold *hold = context;
@@ -148,7 +150,7 @@ static void on_answer(void *context, const struct caller_answer *answer)
     member_wake(l->member, member_now_ns());
 }
 
-// [{"ttl": SECONDS, "wait": WAITS}]
+// Encodes the arguments [{"ttl": SECONDS, "wait": WAITS}] as CBOR.
 static size_t write_options(uint8_t *to, int64_t ttl_ns, bool waits)
 {
     static const uint8_t ttl[] = {0x81, 0xa2, 0x63, 't', 't', 'l', 0xfb};
@@ -198,7 +200,7 @@ bool locks_release(struct locks *l, const char *name)
         return false;
     }
     if (hold->token == 0) {
-        hold->is_unwanted = true; // when it comes, it goes back
+        hold->is_unwanted = true; // on_answer() releases the lock once it is granted
         return true;
     }
     struct hold last = *hold;
@@ -214,12 +216,12 @@ int64_t locks_until_ns(const struct locks *l, const char *name)
     return hold != NULL && hold->until_ns > member_now_ns() ? hold->until_ns : 0;
 }
 
-// --- Signs of life -------------------------------------------------------------------------------
+// --- Keepalives ----------------------------------------------------------------------------------
 
-// The leader confirms that the session lives, and does not say which locks it has. Whoever was cut
-// off while it stood in line hears late that a lock was its own, and this may be another's by then.
-// So a sign counts when this member has applied as much as the leader had, and for what is still
-// its own.
+// The leader's acknowledgement proves that the session is alive, but not which locks it holds. A
+// node that was partitioned while it waited may learn of a grant after the lock has passed to
+// another node. A keepalive therefore counts only once this member has reached the leader's applied
+// index, and only for locks whose token still matches.
 static void count_sign(struct locks *l)
 {
     if (!l->is_confirmed || l->is_counted || member_applied(l->member) < l->index) {
@@ -249,8 +251,8 @@ void locks_reply(struct locks *l, const struct reply *reply)
     count_sign(l);
 }
 
-// How often: three times within the shortest ttl; once a second for what else lives with the
-// session.
+// The keepalive interval: a third of the shortest TTL, and at most one second for the session's
+// other state. An unacknowledged keepalive is repeated after a quarter of that.
 static int64_t interval_ns(const struct locks *l)
 {
     int64_t interval = NS_PER_S;
@@ -270,14 +272,14 @@ static void sign(struct locks *l, int64_t now_ns)
               &(struct question){.ask = ASK_SIGN, .ticket = l->ticket, .id = l->caller->session});
 }
 
-// What is over is said first of all.
+// Reports expired locks before doing anything else.
 void locks_round(struct locks *l, int64_t now_ns)
 {
     int64_t next_ns = INT64_MAX;
     for (uint32_t i = l->count; i-- > 0 && i < l->count;) {
         struct hold *hold = l->list[i];
         if (hold->until_ns != 0 && hold->until_ns <= now_ns) {
-            give_back(l, hold->object); // others may not know that it is over
+            give_back(l, hold->object); // the cluster may still consider the lock held
             lose(hold, "lease");
         } else if (hold->until_ns != 0 && hold->until_ns < next_ns) {
             next_ns = hold->until_ns;

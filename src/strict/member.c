@@ -1,4 +1,6 @@
 // SPDX-License-Identifier: MIT
+// The replica's event loop: steps Raft, applies committed entries, persists the log, takes
+// snapshots and routes frames.
 #include "member.h"
 
 #include "boot_timer.h"
@@ -15,16 +17,16 @@
 enum {
     LOG_BYTES = 6 * 1024 * 1024,
     LOG_ENTRIES = 128 * 1024,
-    APPEND_BYTES = 256 * 1024, // of entries in a message
-    STORE_ENTRIES = 8192,      // in a transaction
+    APPEND_BYTES = 256 * 1024, // the maximum of entry bytes per message
+    STORE_ENTRIES = 8192,      // the maximum of entries per transaction
     COMPACT_BYTES = 1024 * 1024,
-    TAIL_BYTES = 1024 * 1024, // of the log that stay behind a snapshot
-    ROUNDS_MAX = 64,          // timers of src/raft in one round of the loop
+    TAIL_BYTES = 1024 * 1024, // the log tail that survives compaction
+    ROUNDS_MAX = 64,          // the maximum of Raft timer steps per loop iteration
     HANDLES = 3,
-    COMMAND_BYTES = 1024, // of the member's own
+    COMMAND_BYTES = 1024, // buffer size for the member's own expiry commands
 };
 
-// A frame that waits until what it shows is durable (doc/strict.md, Q1).
+// A frame that must wait until the state that it reveals is durable (doc/strict.md, Q1).
 struct held {
     STAILQ_ENTRY(held) next;
     uint64_t after, to;
@@ -46,13 +48,13 @@ struct member {
     struct shots shots;
 
     bool is_writing, has_failed, is_closing, wants_snapshot;
-    char why[256]; // it has failed; "": that was told
+    char why[256]; // the failure message; "" once reported
     struct raft_save save;
     uint64_t stored_seq, stored_promise;
-    bool has_news_of_me;      // the file does not have `me` as it is
-    uint64_t stored_snapshot; // the same of the file's
+    bool has_news_of_me;      // `me` has changes that are not in the file
+    uint64_t stored_snapshot; // the index of the snapshot in the file
     STAILQ_HEAD(held_list, held) held;
-    struct raft_effect *news; // for the face
+    struct raft_effect *news; // effects queued for the `told` callback
     size_t news_count, news_room;
 
     struct buffer letter;
@@ -76,10 +78,10 @@ int64_t member_now_ns(void)
 
 static void do_nothing(uv_idle_t *idle)
 {
-    (void)idle; // it is there: so the loop does not wait
+    (void)idle; // an active idle handle keeps the loop from blocking
 }
 
-// There is something to do when the loop has read what has come.
+// Schedules run() for after the loop's next I/O phase.
 static void be_due(struct member *m)
 {
     if (!m->is_closing) {
@@ -87,7 +89,7 @@ static void be_due(struct member *m)
     }
 }
 
-// Nothing more is done, and the program is told in the next round.
+// Stops the member for good. after_reading() reports the failure.
 static void fail(struct member *m, const char *why)
 {
     if (!m->has_failed) {
@@ -97,7 +99,7 @@ static void fail(struct member *m, const char *why)
     }
 }
 
-// --- What src/raft wants to be done --------------------------------------------------------------
+// --- Raft effects --------------------------------------------------------------------------------
 
 static void step(struct member *m, struct raft_input input);
 
@@ -106,7 +108,7 @@ static void send_or_hold(struct member *m, const struct raft_effect *effect)
     uint64_t to = effect->send.message.to;
     m->letter.from = m->letter.to = 0;
     if (!letter_write(&m->letter, m->raft, &effect->send.message)) {
-        return; // as if it were lost
+        return; // Raft treats this as a lost message
     }
     size_t len = buffer_len(&m->letter);
     // The successor may lead at once, so the program must first learn that its own role has ended.
@@ -195,7 +197,7 @@ static void carry_out(struct member *m, const struct raft_effect *effect)
         }
         shots_offer(&m->shots, effect->id);
         return;
-    case RAFT_INSTALL: // was done first
+    case RAFT_INSTALL: // step() has already installed the snapshot
         break;
     case RAFT_PARADOX:
         fail(m, effect->text);
@@ -217,7 +219,7 @@ static void carry_out(struct member *m, const struct raft_effect *effect)
     add_news(m, effect);
 }
 
-// The state is that of all committed entries before anything else is told.
+// Applies all committed entries before handling the other effects, so that they see current state.
 static void step(struct member *m, struct raft_input input)
 {
     if (m->has_failed) {
@@ -237,9 +239,9 @@ static void step(struct member *m, struct raft_input input)
     be_due(m);
 }
 
-// --- The disk ------------------------------------------------------------------------------------
+// --- Persistence ---------------------------------------------------------------------------------
 
-// Forgets what a snapshot stands for, but for that end.
+// Discards the log up to `index`, except for a tail that lagging members can catch up from.
 static void compact(struct member *m, uint64_t index)
 {
     uint64_t kept = 0, first = raft_first(m->raft);
@@ -281,7 +283,7 @@ static void on_stored(void *context, int error)
     note_stored(m);
 }
 
-// The entries of the next transaction, from `first` on. Returns their number.
+// Collects the entries for the next transaction, starting at `first`. Returns their count.
 static size_t choose_entries(struct member *m, uint64_t first)
 {
     size_t count = 0;
@@ -299,7 +301,7 @@ static size_t choose_entries(struct member *m, uint64_t first)
     return count;
 }
 
-// What a snapshot stands for is not written any more.
+// Starts a transaction. Entries that the snapshot covers are skipped.
 static void write_file(struct member *m)
 {
     struct store_snapshot snapshot; // store_write() copies it
@@ -346,8 +348,8 @@ static void save(struct member *m)
 
 // --- Snapshots -----------------------------------------------------------------------------------
 
-// When the log has grown beside what it comes to, or beside the memory that it has. Its end stays
-// behind a snapshot, for members that are a little slow.
+// Returns whether the log is due for compaction, relative to the size of the objects and to the
+// log's capacity. The tail that compaction retains is not counted.
 static bool is_log_long(const struct member *m)
 {
     uint64_t most = 4 * objects_bytes(m->objects);
@@ -366,7 +368,7 @@ static void look_at_log(struct member *m)
     }
     m->wants_snapshot = false;
     if (m->store == NULL && !is_wanted) {
-        compact(m, m->applied); // without a store a snapshot is only made for somebody
+        compact(m, m->applied); // without a store, snapshots exist only to be sent
         return;
     }
     struct raft_snapshot about;
@@ -374,7 +376,7 @@ static void look_at_log(struct member *m)
     shots_begin(&m->shots, &about);
 }
 
-// The leader's snapshot is taken in when this member is not busy with another.
+// Installs a received snapshot once no other snapshot or write is in progress.
 static void look_at_arrival(struct member *m)
 {
     struct shots_arrival *arrival = &m->shots.arrival;
@@ -387,7 +389,7 @@ static void look_at_arrival(struct member *m)
     }
 }
 
-// --- Rounds of the loop --------------------------------------------------------------------------
+// --- Loop iterations -----------------------------------------------------------------------------
 
 static void expire(struct member *m)
 {
@@ -404,7 +406,7 @@ static void expire(struct member *m)
 static void tell_news(struct member *m)
 {
     for (size_t i = 0; i < m->news_count && !m->is_closing; i++) {
-        struct raft_effect effect = m->news[i]; // more may come meanwhile
+        struct raft_effect effect = m->news[i]; // copied: the callback may grow the array
         m->config.face->told(m->config.context, &effect);
     }
     m->news_count = 0;
@@ -481,8 +483,8 @@ void member_wake(struct member *m, int64_t at_ns)
 
 // --- Connections ---------------------------------------------------------------------------------
 
-// A member that has no cluster yet belongs to that of the leader that writes to it: who writes has
-// taken it in. Returns whether it is of the same cluster.
+// A member without a cluster joins the sender's cluster, because a leader sends Raft traffic only
+// to nodes that it has added. Returns whether both are now in the same cluster.
 static bool enter_cluster(struct member *m, uint64_t from)
 {
     uint64_t cluster = wire_cluster(m->wire, from);
@@ -501,7 +503,7 @@ static bool hear_letter(struct member *m, uint64_t from, const uint8_t *body, si
         return false;
     }
     if (!enter_cluster(m, from)) {
-        return true; // it connects again, since it knows of a cluster now
+        return true; // ignored; the sender reconnects once it has a cluster
     }
     message.to = m->me.id;
     step(m, (struct raft_input){.type = RAFT_IN_MESSAGE, .message = &message});
@@ -559,7 +561,7 @@ static void on_log(void *context, int level, const char *text)
     m->config.face->log(m->config.context, level, text);
 }
 
-// --- Opening it ----------------------------------------------------------------------------------
+// --- Opening -------------------------------------------------------------------------------------
 
 static uint32_t draw(void *context)
 {
@@ -700,7 +702,7 @@ static bool make_parts(struct member *m)
                                     .on_change = on_change,
                                     .context = m};
     m->raft = malloc(raft_bytes());
-    m->heads = calloc(LOG_ENTRIES, raft_head_bytes()); // its pages are touched as they are used
+    m->heads = calloc(LOG_ENTRIES, raft_head_bytes()); // unused pages stay unmapped
     m->log = malloc(LOG_BYTES);
     m->to_store = malloc(STORE_ENTRIES * sizeof *m->to_store);
     m->objects = m->config.make_objects(m->config.context, &config);
@@ -778,7 +780,7 @@ int member_open(struct member **result, const struct member_config *config, char
     return 0;
 }
 
-// --- Closing it ----------------------------------------------------------------------------------
+// --- Closing -------------------------------------------------------------------------------------
 
 static void count_closed(struct member *m)
 {
@@ -815,7 +817,7 @@ void member_close(struct member *m, void (*on_closed)(void *context), void *cont
     m->is_closing = true;
     m->on_closed = on_closed;
     m->closed_context = context;
-    m->open_handles++; // the wire
+    m->open_handles++; // for the connection mesh
     wire_free(m->wire, on_part_closed);
     if (m->store != NULL) {
         m->open_handles++;
@@ -826,7 +828,7 @@ void member_close(struct member *m, void (*on_closed)(void *context), void *cont
     uv_close((uv_handle_t *)&m->stay_awake, on_handle_closed);
 }
 
-// --- Questions and deeds -------------------------------------------------------------------------
+// --- Getters and commands ------------------------------------------------------------------------
 
 uint64_t member_id(const struct member *m)
 {
@@ -912,8 +914,8 @@ bool member_found(struct member *m, uint64_t cluster, const uint64_t *ids, uint3
     return true;
 }
 
-// After a start a member does not know how much of its log is committed (it is never stored). So
-// all of it counts: a call that nobody has confirmed may be carried out.
+// The commit index is never stored, so a restarted member does not know it. The whole log is
+// therefore applied, which may include calls that were never acknowledged.
 static void apply_all(struct member *m)
 {
     while (m->applied < raft_last(m->raft)) {

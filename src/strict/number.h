@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// Numbers in bytes, the highest first.
+// Big-endian integer encoding.
 #ifndef STRICT_NUMBER_H
 #define STRICT_NUMBER_H
 

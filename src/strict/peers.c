@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: MIT
+// The peer table, a sorted array.
 #include "peers.h"
 #include "conn.h"
 
 #include <stdlib.h>
 #include <string.h>
 
-// Where a member is, or would be.
+// Binary search. Returns the position of `id`, or the position at which to insert it.
 static size_t find_place(const struct peers *peers, uint64_t id)
 {
     size_t from = 0, to = peers->count;

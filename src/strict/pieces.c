@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: MIT
+// Reassembles pieces that span several reads.
 #include "pieces.h"
 
 static size_t smaller(size_t a, size_t b)
@@ -6,7 +7,7 @@ static size_t smaller(size_t a, size_t b)
     return a < b ? a : b;
 }
 
-// Adds to the piece that has begun as many bytes as it needs, and takes it when it is whole.
+// Appends the missing bytes to the partial piece, and delivers the piece once it is complete.
 static bool complete(const struct pieces *pieces, void *context, struct buffer *begun,
                      const uint8_t **bytes, size_t *len)
 {

@@ -1,20 +1,20 @@
 // SPDX-License-Identifier: MIT
-// A stream of bytes that consists of pieces, each of which tells its own length. However the stream
-// is cut when it arrives, the pieces come whole; they are copied only where it was cut.
+// Reassembles self-delimiting pieces from a byte stream. Each piece is delivered whole, and is
+// copied only if it spans several reads.
 #ifndef STRICT_PIECES_H
 #define STRICT_PIECES_H
 
 #include "buffer.h"
 
 struct pieces {
-    // How long the piece is that begins with these bytes; more than `len` if they do not tell yet.
-    // 0: no piece begins so.
+    // Returns the length of the piece that starts with `bytes`: more than `len` if more bytes are
+    // needed to tell, or 0 if the bytes are invalid.
     size_t (*size)(void *context, const uint8_t *bytes, size_t len);
-    bool (*take)(void *context, const uint8_t *piece, size_t len); // false: no more are wanted
+    bool (*take)(void *context, const uint8_t *piece, size_t len); // false: stop reading
 };
 
-// Reads what has come, and keeps in `begun` the piece that is not whole. False: the stream is at
-// its end.
+// Consumes bytes and stores an incomplete last piece in `begun`. Returns false if the stream must
+// end: a piece is invalid, `take` has returned false, or memory has run out.
 bool pieces_read(const struct pieces *pieces, void *context, struct buffer *begun,
                  const uint8_t *bytes, size_t len);
 

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: MIT
+// Parses and formats endpoints, and opens listening sockets.
 #include "place.h"
 
 #include <errno.h>
@@ -33,7 +34,7 @@ static bool read_path(struct place *place, const char *path)
 static bool read_port(const char *text, int *port)
 {
     size_t len = strlen(text);
-    *port = atoi(text); // NOLINT(cert-err34-c): only digits, and few
+    *port = atoi(text); // NOLINT(cert-err34-c): the next line validates the digits
     return len > 0 && len <= 5 && strspn(text, "0123456789") == len && *port <= UINT16_MAX;
 }
 
@@ -104,7 +105,7 @@ static int open_socket(const struct place *place)
     return socket(place->address.ss_family, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
 }
 
-// A path becomes a socket for its user and group at most.
+// A Unix socket is accessible to its owner and group at most.
 static int bind_to(const struct place *place, bool listens)
 {
     const int on = 1;
@@ -126,7 +127,7 @@ static int bind_to(const struct place *place, bool listens)
     return -1;
 }
 
-// A socket that nobody listens at was left behind by a process that was killed.
+// Unlinks a Unix socket that refuses connections, which a killed process has left behind.
 static bool remove_dead(const struct place *place)
 {
     if (place->address.ss_family != AF_UNIX) {

@@ -1,28 +1,28 @@
 // SPDX-License-Identifier: MIT
-// Where a member can be reached: "ADDRESS:PORT", "[IPV6]:PORT" or "unix:PATH".
+// Member endpoints: "ADDRESS:PORT", "[IPV6]:PORT" or "unix:PATH".
 #ifndef STRICT_PLACE_H
 #define STRICT_PLACE_H
 
 #include <stdbool.h>
 #include <sys/socket.h>
 
-enum { PLACE_MAX = 128 }; // bytes of its text
+enum { PLACE_MAX = 128 }; // buffer size for an endpoint as text
 
 struct place {
     struct sockaddr_storage address;
     socklen_t len;
 };
 
-bool place_read(struct place *place, const char *text); // false: it is none
+bool place_read(struct place *place, const char *text); // false: invalid syntax
 void place_print(const struct place *place, char text[PLACE_MAX]);
-bool place_is_local(const struct place *place); // nobody on another host can be there
+bool place_is_local(const struct place *place); // loopback or a Unix socket
 
-// Listens there, also where a killed process has left its socket, and puts the port that was taken
-// into `place`. Returns a descriptor, or -1: errno.
+// Listens on the endpoint, replacing a stale Unix socket, and stores the bound port in `place`.
+// Returns the descriptor, or -1 with errno set.
 int place_open(struct place *place);
-void place_close(const struct place *place); // removes the socket of a path
+void place_close(const struct place *place); // unlinks a Unix socket
 
-// Returns the errno that place_open() would fail with if nobody listened there, or 0.
+// Returns the errno that place_open() would fail with, or 0. An endpoint in use is not an error.
 int place_probe(const struct place *place);
 
 #endif

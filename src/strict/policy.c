@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: MIT
+// Chooses the leader's next automatic membership change.
 #include "policy.h"
 
 #include <stddef.h>
 
 struct counts {
-    uint32_t voters, voters_here; // that vote, and are there
-    uint32_t successors;          // that could get a vote
+    uint32_t voters, voters_here; // all voters, and the reachable voters
+    uint32_t successors;          // observers that are eligible for promotion
 };
 
 static bool can_vote(const struct policy_node *node)
@@ -32,15 +33,15 @@ static bool is_given_up(const struct policy_node *node, int64_t replace_ns)
            (node->is_replaced || (replace_ns > 0 && node->silent_ns >= replace_ns));
 }
 
-// A voter that is gone gives its vote to another, which has to be there already; and those that are
-// left must be a majority of the old list and of the new one.
+// A dead voter is demoted only if a replacement is ready, and the reachable voters are a majority
+// of both the old and the new configuration.
 static bool may_lose_vote(const struct counts *counts)
 {
     return counts->successors > 0 && 2 * counts->voters_here > counts->voters;
 }
 
-// An even number of voters bears no more than the odd one below it. So the second of a pair has to
-// be there before the first gets its vote.
+// An even number of voters tolerates no more failures than the odd number below it. A promotion to
+// an even number therefore requires a second candidate.
 static bool may_gain_vote(const struct counts *counts, uint32_t voters)
 {
     bool gets_even = counts->voters % 2 == 1;
@@ -76,7 +77,7 @@ struct policy_step policy_next(const struct policy_node *nodes, uint32_t count, 
             return (struct policy_step){nodes[i].id, RAFT_VOTER};
         }
     }
-    // After the successor of the one before has its vote.
+    // Demotion comes last, so that the previously demoted voter is replaced first.
     gone = find(nodes, count, RAFT_VOTER, replace_ns);
     if (gone != NULL && may_lose_vote(&counts)) {
         return (struct policy_step){gone->id, RAFT_OBSERVER};

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: MIT
+// Batches reads, gets a read index from the leader, and serves the reads from the local state.
 #include "queries.h"
 
 #include <stdlib.h>
@@ -23,7 +24,7 @@ void queries_init(struct queries *q, struct member *member, struct asks *asks, i
     STAILQ_INIT(&q->waiting);
 }
 
-// Their callbacks may read again, in vain.
+// Detaches the list first, because callbacks may queue new reads. Such reads are never served.
 static void free_list(struct query_list *list)
 {
     struct query_list last = STAILQ_HEAD_INITIALIZER(last);
@@ -72,9 +73,9 @@ bool queries_add(struct queries *q, enum query_level level, const struct caller_
     return true;
 }
 
-// --- Answers -------------------------------------------------------------------------------------
+// --- Responses -----------------------------------------------------------------------------------
 
-// The callback may read again, which borrows the same value.
+// The value is borrowed from the objects, and the next read reuses its buffer.
 static void answer(struct queries *q, struct query *query)
 {
     struct caller_answer answer = {.index = member_applied(q->member)};
@@ -123,9 +124,9 @@ void queries_reply(struct queries *q, const struct reply *reply)
     member_wake(q->member, member_now_ns());
 }
 
-// --- Questions -----------------------------------------------------------------------------------
+// --- Requests to the leader ----------------------------------------------------------------------
 
-// One question for all that wait. It is sure if one of them has to be.
+// Sends one request for all new reads, at the strictest level among them.
 static void ask(struct queries *q, int64_t now_ns)
 {
     struct question question = {.ask = ASK_LEASE, .ticket = ++q->ticket};
@@ -162,7 +163,7 @@ static int64_t end_late(struct query_list *list, int64_t now_ns)
 void queries_round(struct queries *q, int64_t now_ns)
 {
     if (!STAILQ_EMPTY(&q->asked) && now_ns >= q->asked_ns + q->patience_ns) {
-        STAILQ_CONCAT(&q->fresh, &q->asked); // the leader has changed, or the reply is lost
+        STAILQ_CONCAT(&q->fresh, &q->asked); // the leader has changed, or the response was lost
     }
     if (!STAILQ_EMPTY(&q->fresh) && STAILQ_EMPTY(&q->asked) &&
         raft_leader(member_raft(q->member)) != 0) {

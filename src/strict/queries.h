@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
-// Reads of this node's programs, at three levels. Callbacks come from queries_round(), and may call
-// everything here.
+// The client side of reads, at three consistency levels. Callbacks run in queries_round() and
+// queries_free(), and may call any function of this header.
 #ifndef STRICT_QUERIES_H
 #define STRICT_QUERIES_H
 
@@ -8,9 +8,9 @@
 #include "caller.h"
 
 enum query_level {
-    QUERY_SURE,  // as of now: the leader asks a majority
-    QUERY_LEASE, // as of now, by the leader's clock
-    QUERY_HERE,  // what this member has
+    QUERY_SURE,  // linearizable: the leader confirms with a majority
+    QUERY_LEASE, // current by the leader's lease
+    QUERY_HERE,  // local and possibly stale
 };
 
 struct query;
@@ -20,16 +20,17 @@ struct queries {
     struct member *member;
     struct asks *asks;
     int64_t patience_ns;
-    struct query_list fresh, asked, waiting; // to be asked for; asked for; for the state
+    // Reads that need a read index, have requested it, or wait until it is applied.
+    struct query_list fresh, asked, waiting;
     uint64_t ticket;
     int64_t asked_ns;
 };
 
 void queries_init(struct queries *queries, struct member *member, struct asks *asks,
                   int64_t patience_ns);
-void queries_free(struct queries *queries); // no callback comes any more
+void queries_free(struct queries *queries); // completes pending reads with CALLER_NO_LEADER
 
-// Returns false without memory. What cannot be read is answered OBJECTS_BAD.
+// Queues a read. Returns false if memory runs out. An invalid read completes with OBJECTS_BAD.
 bool queries_add(struct queries *queries, enum query_level level, const struct caller_call *call);
 
 void queries_reply(struct queries *queries, const struct reply *reply);

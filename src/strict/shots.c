@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: MIT
+// Creates, sends and receives snapshots in chunks.
 #include "shots.h"
 
 #include "letter.h"
@@ -8,11 +9,11 @@
 #include <string.h>
 
 enum {
-    SLICE_BYTES = 256 * 1024, // of objects that are written in one round: about 1 ms
+    SLICE_BYTES = 256 * 1024, // serialized per loop iteration, in about 1 ms
     PART_BYTES = 64 * 1024,
-    WINDOW_BYTES = 512 * 1024, // that are on their way to a member
-    PART_HEAD_BYTES = 16,      // its offset, and the length of all
-    ABOUT_BYTES = 5 * 8 + 2,   // term, index, its term, sender, receiver, and the members' length
+    WINDOW_BYTES = 512 * 1024, // the maximum of unacknowledged bytes per member
+    PART_HEAD_BYTES = 16,      // the chunk's offset and the total length
+    ABOUT_BYTES = 5 * 8 + 2,   // term, index, index term, sender, receiver, member list length
 };
 
 void shots_free(struct shots *s)
@@ -21,7 +22,7 @@ void shots_free(struct shots *s)
     buffer_free(&s->arrival.bytes);
 }
 
-// --- Making one ----------------------------------------------------------------------------------
+// --- Creating a snapshot -------------------------------------------------------------------------
 
 static void forget_bytes(struct shots *s)
 {
@@ -63,7 +64,7 @@ static void on_prepared(void *context, int error)
     s->stage = SHOTS_PREPARED;
 }
 
-// The bytes are whole.
+// Passes the complete snapshot data to the store.
 static void prepare(struct shots *s)
 {
     s->is_whole = true;
@@ -125,7 +126,7 @@ void shots_stored(struct shots *s)
     end(s);
 }
 
-// --- Sending it ----------------------------------------------------------------------------------
+// --- Sending a snapshot --------------------------------------------------------------------------
 
 void shots_outdate(struct shots *s)
 {
@@ -181,7 +182,7 @@ bool shots_taken(struct shots *s, uint64_t id, const uint8_t *body, size_t len)
     return false;
 }
 
-// What the first part begins with.
+// Writes the metadata at the start of the first chunk.
 static size_t write_about(const struct shots *s, uint64_t to, uint8_t *head)
 {
     const uint64_t numbers[] = {s->term, s->about.index, s->about.term, s->id, to};
@@ -233,7 +234,7 @@ bool shots_run(struct shots *s)
     return s->stage == SHOTS_SAVING;
 }
 
-// --- Taking one in -------------------------------------------------------------------------------
+// --- Receiving a snapshot ------------------------------------------------------------------------
 
 static size_t read_about(struct shots_arrival *a, const uint8_t *bytes, size_t len)
 {
@@ -270,7 +271,8 @@ static bool begin_arrival(struct shots *s, uint64_t from, uint64_t total, const 
     return true;
 }
 
-// What is lost of that begins the snapshot anew.
+// Acknowledges the bytes received. If the connection loses the acknowledgement, the transfer
+// restarts.
 static void say_taken(const struct shots *s)
 {
     uint8_t taken[8];
@@ -293,7 +295,7 @@ bool shots_part(struct shots *s, uint64_t from, const uint8_t *body, size_t len)
         return false;
     }
     if (a->from != from || offset != buffer_len(&a->bytes) || len > a->total - offset) {
-        return true; // of one that was given up
+        return true; // a chunk of an abandoned transfer
     }
     if (!buffer_add(&a->bytes, body, len)) {
         return false;

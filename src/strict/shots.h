@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
-// Snapshots of a member: made in slices, kept in the store, sent to those that need one, and taken
-// in from the leader.
+// Raft snapshots: serializes them in slices, writes them to the store, sends them to lagging
+// members, and receives them from the leader.
 #ifndef STRICT_SHOTS_H
 #define STRICT_SHOTS_H
 
@@ -12,22 +12,22 @@
 
 enum shots_stage {
     SHOTS_IDLE,
-    SHOTS_SAVING,    // the objects are being written to memory
-    SHOTS_PREPARING, // the store has the bytes, or is getting them
-    SHOTS_PREPARED,  // the next transaction is to name it
+    SHOTS_SAVING,    // the objects are being serialized to memory
+    SHOTS_PREPARING, // the store is writing the data
+    SHOTS_PREPARED,  // the next transaction must commit the snapshot
     SHOTS_STORING,
 };
 
-// A member that gets a snapshot.
+// A member that a snapshot is being sent to.
 struct shots_receiver {
     uint64_t id;
-    uint64_t sent, taken; // bytes
+    uint64_t sent, taken; // bytes sent and acknowledged
 };
 
-// One that comes in.
+// A snapshot that is being received.
 struct shots_arrival {
     uint64_t from, total;
-    struct raft_message message; // as the leader sent it with the first part
+    struct raft_message message; // built from the header of the first chunk
     struct raft_snapshot about;
     struct buffer bytes;
 };
@@ -36,49 +36,50 @@ struct shots {
     struct objects *objects;
     struct store *store; // NULL: none
     struct wire *wire;
-    size_t bytes_max;  // of a snapshot that is taken in
-    uint64_t id, term; // of this member, for whoever gets one; set before shots_run()
+    size_t bytes_max;  // the size limit for a received snapshot
+    uint64_t id, term; // this member's id and term, for chunk headers; set before shots_run()
 
     enum shots_stage stage;
-    bool is_own; // else it was installed, and nothing may be stored before it
+    bool is_own; // false: an installed snapshot, which must be stored before anything else
     bool has_failed;
     struct raft_snapshot about;
     struct buffer bytes;
-    bool is_whole; // the bytes are, and can be sent
+    bool is_whole; // `bytes` is complete and can be sent
     struct shots_receiver receivers[RAFT_MEMBERS_MAX];
     uint32_t count;
     struct shots_arrival arrival;
 };
 
-void shots_free(struct shots *shots); // not while the store has the bytes
+void shots_free(struct shots *shots); // not while the store is writing the data
 
-// Begins one of the present state. Only when idle; whoever was getting the last one gets this.
+// Starts a snapshot of the current state. The stage must be SHOTS_IDLE. Transfers in progress
+// restart with the new snapshot.
 void shots_begin(struct shots *shots, const struct raft_snapshot *about);
-// Takes over one that was installed, and its bytes, or (NULL) writes the present state: so a
-// cluster is founded. Only when idle.
+// Adopts an installed snapshot and takes ownership of `bytes`. If `bytes` is NULL, serializes the
+// current state instead, as a bootstrap needs. The stage must be SHOTS_IDLE.
 void shots_install(struct shots *shots, const struct raft_snapshot *about, struct buffer *bytes);
 
-// Goes on with what is to be done. Returns whether it wants to be called in the next round, too.
+// Does the next slice of work. Returns true if it must run again in the next loop iteration.
 bool shots_run(struct shots *shots);
 
-// Whether the store has to wait for the snapshot.
+// Returns whether log writes must wait for the snapshot.
 bool shots_blocks(const struct shots *shots);
-// The next transaction names it, or has.
+// These functions mark the start and the end of the transaction that commits the snapshot.
 void shots_store(struct shots *shots);
 void shots_stored(struct shots *shots);
 
-void shots_outdate(struct shots *shots); // those who need one need a newer one
-// A member needs a snapshot; it gets the next one that is made, or this one.
+void shots_outdate(struct shots *shots); // the last snapshot is too old to send
+// Schedules sending the current or the next snapshot to a member.
 void shots_offer(struct shots *shots, uint64_t id);
-// Whether somebody waits for one that is not being made.
+// Returns whether a member waits for a snapshot that has not been started.
 bool shots_are_wanted(const struct shots *shots);
-// Forgets a member, since its connection is lost. Returns whether it was getting one.
+// Cancels the transfer to a disconnected member. Returns whether there was a transfer.
 bool shots_lost(struct shots *shots, uint64_t id);
-// A member has taken so many bytes. Returns whether it has all of them now.
+// Handles FRAME_PART_TAKEN. Returns whether the member has acknowledged the whole snapshot.
 bool shots_taken(struct shots *shots, uint64_t id, const uint8_t *body, size_t len);
 
-// A part has come: says how much was taken. Returns false when it is none. Then `arrival` may be
-// whole.
+// Handles and acknowledges FRAME_PART. Returns false for a malformed frame or if memory runs out.
+// Check shots_has_arrived() afterwards.
 bool shots_part(struct shots *shots, uint64_t from, const uint8_t *body, size_t len);
 bool shots_has_arrived(const struct shots *shots);
 

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: MIT
+// Runs the store's blocking database work on the libuv thread pool, one step at a time.
 #include "store.h"
 #include "copy.h"
 #include "database.h"
@@ -10,7 +11,7 @@
 
 enum { ROOM_KEPT = 256 * 1024, WHY_BYTES = 320 };
 
-// What the thread pool does, a piece at a time: each job that waits has its turn.
+// Jobs for the thread pool. Pending jobs take turns, one step each. MOVE is a WAL checkpoint.
 enum job { WRITE, PREPARE, MOVE, BACKUP, JOBS };
 enum progress { OVER, MORE, FAILED };
 
@@ -19,7 +20,7 @@ struct store {
     uv_work_t work;
     struct database *database;
     char why[WHY_BYTES];
-    enum job job; // under way, or the last one
+    enum job job; // the running job, or the last job that ran
     enum progress progress;
     bool works, closes;
     struct {
@@ -27,7 +28,7 @@ struct store {
         store_stored_fn *on_over;
         void *context;
     } jobs[JOBS];
-    // WRITE: a copy of the caller's, whose entries and their bytes are in `room`.
+    // WRITE: a copy of the caller's batch. `room` holds the entries and their payloads.
     struct store_batch batch;
     struct store_me me;
     struct store_snapshot snapshot;
@@ -42,7 +43,7 @@ struct store {
     void *close_context;
 };
 
-// --- In a thread of the pool ---------------------------------------------------------------------
+// --- In a pool thread ----------------------------------------------------------------------------
 
 static enum progress write_batch(struct store *s)
 {
@@ -84,7 +85,7 @@ static void work_at_end(uv_work_t *request)
     database_close(s->database);
 }
 
-// --- In the loop ---------------------------------------------------------------------------------
+// --- In the loop's thread ------------------------------------------------------------------------
 
 static void on_worked(uv_work_t *request, int status);
 
@@ -125,7 +126,7 @@ static void work_on(struct store *s)
     }
 }
 
-// Large batches are rare, and small ones need no memory of their own.
+// Frees the batch buffer only after one of the rare large batches; small batches reuse it.
 static void release(struct store *s)
 {
     if (s->job == WRITE && s->room_size > ROOM_KEPT) {
@@ -202,7 +203,7 @@ static bool has_room(struct store *s, size_t size)
     return size <= s->room_size;
 }
 
-// The heads of the entries come first, then their bytes.
+// The buffer holds the entry structs first, then their payloads.
 static void copy_entries(struct store *s, const struct store_batch *batch)
 {
     struct store_entry *entries = s->room;
@@ -238,7 +239,7 @@ void store_write(struct store *s, const struct store_batch *batch, store_stored_
     begin(s, WRITE, on_stored, context);
 }
 
-// --- The face ------------------------------------------------------------------------------------
+// --- Interface -----------------------------------------------------------------------------------
 
 int store_open(struct store **store, uv_loop_t *loop, const char *file, struct store_me *me,
                struct store_snapshot *snapshot, char *why, size_t why_size)

@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: MIT
-// What a member of a strict group keeps in a file of SQLite. Transactions run on the loop's thread
-// pool, and are flushed to the disk before their callbacks. All calls are for the loop's thread;
-// all callbacks come from the loop, never from within a call. A member without a file needs no
-// store.
+// A member's durable state in an SQLite file. Transactions run on the loop's thread pool and are
+// flushed to disk before their callbacks run. Call all functions in the loop's thread. Callbacks
+// run from the loop, never from within a call. A memory-only member has no store.
 #ifndef STRICT_STORE_H
 #define STRICT_STORE_H
 
@@ -13,9 +12,9 @@
 
 struct store;
 
-enum { STORE_MEMBERS_MAX = 1024 }; // bytes that tell who was a member at a snapshot
+enum { STORE_MEMBERS_MAX = 1024 }; // the maximum size of a snapshot's encoded member list
 
-// An entry of the log. `data` is borrowed.
+// A log entry. `data` is borrowed.
 struct store_entry {
     uint64_t index, term;
     uint8_t kind;
@@ -23,76 +22,75 @@ struct store_entry {
     size_t len;
 };
 
-// What the file says of its member. `id` 0: the file is new.
+// The member's identity and Raft state. An `id` of 0 means that the file is new.
 struct store_me {
-    uint64_t id, cluster; // random, of this member and of its cluster (0: none yet)
-    uint64_t promise;     // the cluster that it has promised to found with others; 0: none
+    uint64_t id, cluster; // the member id and the cluster id (0: no cluster yet)
+    uint64_t promise;     // the cluster of the member's bootstrap vote; 0: none
     uint64_t term, vote;
 };
 
-// What a snapshot stands for: all entries up to `index`. 0: there is no snapshot.
+// Metadata of a snapshot, which covers all entries up to `index`. Index 0: no snapshot.
 struct store_snapshot {
-    uint64_t index, term; // of its last entry
+    uint64_t index, term; // of the last entry covered
     uint8_t members[STORE_MEMBERS_MAX];
     size_t members_len;
 };
 
-// One transaction: all of it is stored, or nothing. What is not set stays as it is.
+// One atomic transaction. Fields that are NULL or 0 leave the stored data unchanged.
 struct store_batch {
     const struct store_me *me;
-    uint64_t from; // entries from here on are replaced by `entries`; 0: none are
+    uint64_t from; // `entries` replace the log from this index on; 0: nothing is replaced
     const struct store_entry *entries;
     size_t count;
-    // What the bytes of store_prepare() stand for. They replace the older snapshot, and the log's
-    // entries up to `index`. With index 0 there is no snapshot any more.
+    // Commits the data from store_prepare() as this snapshot, which replaces the older snapshot and
+    // the log entries up to its index. Index 0 deletes the snapshot.
     const struct store_snapshot *snapshot;
 };
 
-// `error`: 0, or -1, and store_why() says why. After an error of store_write() or store_prepare()
-// nobody knows what the disk has: the file is not touched again, and each later call fails as well.
+// `error` is 0, or -1 (see store_why()). After store_write() or store_prepare() has failed, the
+// state of the disk is unknown: the file is not touched again, and all later calls fail.
 typedef void store_stored_fn(void *context, int error);
 
-// Opens or makes the file, and flushes what a killed process has left in it. Blocks. On failure
-// returns -1, and `why` says what is wrong: a directory, a file of another program or of a newer
-// version, one that another process has open or that may not be written, a damaged one, a full
-// disk.
+// Opens or creates the file, and flushes any writes that a killed process left unflushed. Blocks.
+// Returns 0, or -1 with a message in `why` if the file is a directory, belongs to another program
+// or a newer version, is open in another process, is read-only or corrupt, or the disk is full.
 int store_open(struct store **store, uv_loop_t *loop, const char *file, struct store_me *me,
                struct store_snapshot *snapshot, char *why, size_t why_size);
 
-// Read the entries behind the snapshot in their order, and the snapshot's bytes. Both block, and
-// are to be called before the first write. Return -1 when the file is damaged: store_why().
+// These functions read the entries after the snapshot, in order, and the snapshot data. Both block
+// and must be called before the first write. They return -1 if the file is corrupt (see
+// store_why()).
 int store_read_log(struct store *store,
                    void (*on_entry)(void *context, const struct store_entry *entry), void *context);
 int store_read_snapshot(struct store *store,
                         void (*on_part)(void *context, const uint8_t *bytes, size_t len),
                         void *context);
 
-// Begins a transaction, for which all of `batch` is copied. Only one may be under way:
-// store_is_busy().
+// Copies `batch` and starts a transaction. Only one may be in progress; see store_is_busy().
 void store_write(struct store *store, const struct store_batch *batch, store_stored_fn *on_stored,
                  void *context);
 bool store_is_busy(const struct store *store);
 
-// Writes the bytes of a snapshot, which the caller leaves as they are until `on_prepared`. They are
-// written in pieces, between which transactions have their turn. They mean nothing until a batch
-// with a `snapshot` is stored; without one they are forgotten when others are prepared. Only one
-// snapshot may be under way, and meanwhile no batch may have a `snapshot`.
+// Writes snapshot data in chunks, interleaved with other transactions. `bytes` must stay unchanged
+// until `on_prepared` runs. The data takes effect only when a batch with a `snapshot` is stored;
+// until then, the next store_prepare() discards it. Only one call may be in progress, and no batch
+// may have a `snapshot` during that time.
 void store_prepare(struct store *store, const uint8_t *bytes, size_t len,
                    store_stored_fn *on_prepared, void *context);
 
-// Copies everything to a new file while transactions go on; the file appears when it is whole. A
-// failure leaves the store as it was. Only one copy may be under way.
+// Copies the store to a new file while transactions continue. The file appears only when complete,
+// and a failure does not affect the store. Only one backup may be in progress.
 void store_backup(struct store *store, const char *file, store_stored_fn *on_over, void *context);
 
-// Returns why something has failed last, in a sentence, with SQLite's own words beside it.
+// Returns the last error message, which includes SQLite's own text.
 const char *store_why(const struct store *store);
 
-// Ends the store. A transaction that is on its way to the disk still gets there. No callback comes
-// any more but `on_closed`; what was lent to the store is the caller's again then.
+// Closes the store. A running transaction still completes. The only later callback is `on_closed`,
+// after which the store no longer uses the caller's buffers.
 void store_close(struct store *store, void (*on_closed)(void *context), void *context);
 
-// Whether the file is an SQLite database that can be written, or can be created. Takes no lock, so
-// another process may have it open. False: `why` is the cause.
+// Returns whether the file is a writable SQLite database or can be created; if not, `why` has the
+// cause. Takes no lock, so another process may have the file open.
 bool store_check(const char *file, char *why, size_t why_size);
 
 #endif

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: MIT
+// Checks that a store file is usable, without opening it in SQLite.
 #include "store.h"
 
 #include <errno.h>

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: MIT
-// Where SQLite was left out, nothing can be opened, and so nothing else is called.
+// The store stub for builds without SQLite. Opening always fails, so the other functions are never
+// called.
 #include "store.h"
 
 #include <stdio.h>

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// The public calls of strict groups, and what a member's news are for a program.
+// The public API of strict groups, and the translation of Raft state into events.
 #include "strict.h"
 
 #include "anew.h"
@@ -37,7 +37,7 @@ static void tell(struct actor_strict *s, struct actor_event event)
     seat_tell(s->actor, &event);
 }
 
-// A leader by majority is both: whoever has the turn, and the steady one.
+// The Raft leader holds both the turn and the steady role.
 static void tell_tag(struct actor_strict *s, bool is_new, int64_t until_ns)
 {
     tell(s, (struct actor_event){.type = is_new ? ACTOR_EVENT_TAG : ACTOR_EVENT_RENEW,
@@ -77,7 +77,7 @@ static void tell_stopping(struct actor_strict *s, int64_t until_ns)
     tell(s, (struct actor_event){.type = ACTOR_EVENT_STOPPING, .until_ns = until_ns});
 }
 
-// Raft may elect a member that is not to lead. The program is not told of that term.
+// Raft may elect a member whose actor is disabled. The application gets no events for that term.
 static void extend_role(struct actor_strict *s, int64_t until_ns)
 {
     bool is_new = !s->is_tagged;
@@ -98,7 +98,7 @@ static void end_role(struct actor_strict *s, const char *reason)
     }
 }
 
-// Names a member; one that has said nothing yet by its id.
+// A member's name, or its id if it has not announced a name yet.
 struct name_text {
     char text[NODE_NAME_MAX];
 };
@@ -179,7 +179,7 @@ static void on_told(void *context, const struct raft_effect *effect)
         company_changed(&s->company);
         return;
     case RAFT_INSTALL:
-        caller_again(&s->caller); // answers may have been skipped
+        caller_again(&s->caller); // the snapshot may have skipped responses
         return;
     case RAFT_SEND:
     case RAFT_OFFER:
@@ -220,9 +220,9 @@ static void on_change(void *context, const char *object, const char *key, uint64
     }
 }
 
-// --- Rounds --------------------------------------------------------------------------------------
+// --- Loop iterations -----------------------------------------------------------------------------
 
-// Whether a leader is there, and for how long there was none.
+// Emits `strict-ready`, `strict-lost` and the periodic `ping`.
 static void look_at_leader(struct actor_strict *s, int64_t now_ns)
 {
     const struct raft *raft = member_raft(s->member);
@@ -246,7 +246,7 @@ static void look_at_leader(struct actor_strict *s, int64_t now_ns)
     }
 }
 
-// An orderly end of the role. While the lease is retained (L7), Raft goes on leading.
+// Ends the role gracefully. While the lease is retained (L7), this member remains the Raft leader.
 static void step_down(struct actor_strict *s)
 {
     int64_t end_ns = raft_tagged_until_ns(member_raft(s->member));
@@ -317,7 +317,7 @@ static void on_round(void *context, int64_t now_ns)
     s->is_in_callback = false;
 }
 
-// --- Frames and hellos ---------------------------------------------------------------------------
+// --- Callbacks of the member ---------------------------------------------------------------------
 
 static bool on_frame(void *context, uint64_t from, uint8_t type, const uint8_t *body, size_t len)
 {
@@ -338,7 +338,8 @@ static bool on_frame(void *context, uint64_t from, uint8_t type, const uint8_t *
     }
 }
 
-// A process that was killed has closed its connections: that is a hint.
+// A killed process closes its connections, so Raft takes a disconnect as a sign that the peer is
+// gone.
 static void on_connected(void *context, uint64_t id, uint64_t cluster, bool is_up)
 {
     struct actor_strict *s = context;
@@ -406,7 +407,7 @@ static void on_reply(void *context, const struct reply *reply)
     }
 }
 
-// --- The rule, for the actor ---------------------------------------------------------------------
+// --- Callbacks of the actor ----------------------------------------------------------------------
 
 static bool hear_told(void *context, const char *who, const void *bytes, size_t len)
 {
@@ -446,7 +447,7 @@ static bool ask(struct actor_strict *s, struct question question, int64_t timeou
     return false;
 }
 
-// `id` 0 stands for any.
+// An `id` of 0 matches any other voter.
 static bool is_other_voter(const struct actor_strict *s, uint64_t id)
 {
     struct raft_members members = members_of(s);
@@ -518,7 +519,7 @@ static struct objects *make_objects(void *context, const struct objects_config *
     return objects;
 }
 
-// Up to which version this program knows commands.
+// Returns the highest command version among the custom objects.
 static uint32_t own_version(const struct actor_strict_config *config)
 {
     int version = 0;
@@ -528,8 +529,8 @@ static uint32_t own_version(const struct actor_strict_config *config)
     return (uint32_t)version;
 }
 
-// Where others reach this member: what was given, or the host's addresses with the port that was
-// taken.
+// Chooses the endpoints to advertise: the configured endpoint, or for a wildcard listener the
+// host's IPv4 addresses with the bound port.
 static void choose_places(struct actor_strict *s, struct company_config *to)
 {
     const char *place = wire_place(member_wire(s->member)), *port = strrchr(place, ':');
@@ -551,8 +552,8 @@ static void choose_places(struct actor_strict *s, struct company_config *to)
             snprintf(to->places[used++], PLACE_TEXT_MAX, "%s%s", address, port);
         }
     }
-    if (used <
-        PLACES_MAX) { // for others on this host; elsewhere it is another member's, or nobody's
+    // Loopback serves peers on this host. On other hosts the dial fails or finds the wrong member.
+    if (used < PLACES_MAX) {
         snprintf(to->places[used], PLACE_TEXT_MAX, "127.0.0.1%s", port);
     }
     uv_free_interface_addresses(list, count);
@@ -593,12 +594,13 @@ static void open_company(struct actor_strict *s)
     company_init(&s->company, &config);
 }
 
-// Any thread may call, once the link runs on one of its own, which is to see what has changed.
+// Takes the link's lock, because any thread may call after actor_link_start(), and wakes the loop
+// so that it sees the changes.
 #define STRICT_HELD(s)           \
     LINK_HELD((s)->actor->link); \
     link_nudge(held)
 
-// All that works with the member.
+// Initializes the modules that depend on the member.
 static void stand_on_member(struct actor_strict *s)
 {
     int64_t patience_ns = 2 * s->config.election_ns;
@@ -632,7 +634,7 @@ int actor_strict_new(struct actor_strict **result, struct actor *actor,
     if (s->config.backup[0] != '\0') {
         member_go_solo(s->member);
     }
-    actor_disable(actor); // its engine only listens from now on
+    actor_disable(actor); // the beacon engine only listens from now on
     actor->rule = &rule;
     actor->rule_context = s;
     *result = s;
@@ -671,8 +673,9 @@ static void answer_all(struct actor_strict *s)
     }
 }
 
-// Gives up everything, and says so; then nothing stands on the member any more. What a lock
-// protects may go on for a moment: it is free when its ttl is over.
+// Completes all requests, ends the role and frees the modules that depend on the member. If locks
+// are held, the session stays open and the locks expire with their TTL, because the work that they
+// protect may continue briefly.
 static void leave(struct actor_strict *s)
 {
     answer_all(s);
@@ -681,7 +684,7 @@ static void leave(struct actor_strict *s)
     if (!holds_locks) {
         caller_leave(&s->caller);
     }
-    end_role(s, "stop"); // before another one leads
+    end_role(s, "stop"); // before a successor can lead
     member_leave(s->member);
     queries_free(&s->queries);
     caller_close(&s->caller);
@@ -701,7 +704,7 @@ void actor_strict_free(struct actor_strict *s)
 
 // --- Calls ---------------------------------------------------------------------------------------
 
-// A program's function, until its answer is there.
+// The application's callback for a pending call.
 struct answering {
     actor_answer_fn *on_answer;
     void *context;
@@ -781,7 +784,7 @@ int64_t actor_strict_age(const struct actor_strict *s)
 }
 
 struct waiting {
-    int fd; // written to when it is over; -1: the loop runs here
+    int fd; // an eventfd that signals completion; -1: this thread runs the loop
     bool is_over;
     int result;
     uint8_t *to;
@@ -939,7 +942,7 @@ int actor_strict_solo(struct actor_strict *s)
     if (!member_go_solo(s->member)) {
         return ACTOR_ESTATE;
     }
-    end_role(s, "lease"); // it was the other cluster's
+    end_role(s, "lease"); // the role belonged to the old cluster
     return ACTOR_OK;
 }
 

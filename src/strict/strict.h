@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// A member and all that stands on it, as one program has it.
+// The state behind the public handle of a strict group: the replica and its clients.
 #ifndef STRICT_STRICT_H
 #define STRICT_STRICT_H
 
@@ -11,16 +11,16 @@
 
 enum { ADMIN_MAX = 16 };
 
-// A question about members that waits for its reply.
+// An administrative request that awaits the leader's response.
 struct admin {
-    uint64_t ticket; // 0: none
+    uint64_t ticket; // 0: the slot is free
     int64_t until_ns;
     actor_answer_fn *on_answer;
     void *context;
 };
 
 struct actor_strict {
-    struct actor *actor; // NULL: it was freed, and its handles are being closed
+    struct actor *actor;
     struct actor_strict_config config;
     struct objects_own_ops own_ops[OWN_OBJECTS_MAX];
     char file[STRICT_PATH_MAX];
@@ -34,21 +34,21 @@ struct actor_strict {
     uint64_t ticket;
     actor_change_fn *on_change;
     void *change_context;
-    actor_answer_fn *on_created; // NULL: nobody has asked for a cluster
+    actor_answer_fn *on_created; // NULL: no bootstrap is requested
     void *created_context;
     actor_answer_fn *on_backup;
     void *backup_context;
-    void (*on_closed)(void *context); // NULL: nobody asks
+    void (*on_closed)(void *context); // may be NULL
     void *closed_context;
-    uint64_t leader; // that was told; 0: none
+    uint64_t leader; // the other member last reported as leader; 0: none
     int64_t heard_ns, ping_ns;
     bool is_tagged, is_ready, is_lost, has_failed, is_in_callback;
-    bool has_created;     // the cluster that was asked for
-    bool is_held;         // it is not to lead, and hands over
-    bool is_handing_over; // on request, to `successor`
+    bool has_created;     // the requested bootstrap has taken place
+    bool is_held;         // the actor is disabled, so a leader must hand over
+    bool is_handing_over; // a hand-over to `successor` was requested
     uint64_t successor;   // 0: the best voter
-    bool is_stopping;     // L7: the role has ended, and the lease is retained
-    bool is_released;     // the program has let that lease go
+    bool is_stopping;     // L7: the role has ended, but the lease is retained
+    bool is_released;     // the application has released that lease
 };
 
 #endif

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: MIT
+// The public setters of a strict member's configuration, with their defaults and bounds.
 #include "strict_config.h"
 
 #include <errno.h>

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// What actor_strict_config_set_*() have set.
+// The configuration of a strict member, as the actor_strict_config_*() functions set it.
 #ifndef STRICT_STRICT_CONFIG_H
 #define STRICT_STRICT_CONFIG_H
 
@@ -15,10 +15,10 @@ struct own_object {
 
 struct actor_strict_config {
     char store[STRICT_PATH_MAX]; // "": none
-    // For the next member alone: it begins without what the store has, or with what a backup has.
+    // For the next actor_strict_new() only: delete the store, and restore `backup` if it is set.
     bool is_reset;
     char backup[STRICT_PATH_MAX];  // "": none
-    char listen[128], address[80]; // "": by default
+    char listen[128], address[80]; // "": the default
     bool has_key, votes, changes;
     unsigned char key[32];
     int64_t election_ns, replace_ns;

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// Strict groups in a build without libsodium: there are none, and everybody is told so.
+// The stub of the strict API for builds without libsodium, in which strict groups are unsupported.
 #include "asyncactor/strict.h"
 
 struct actor_strict_config {

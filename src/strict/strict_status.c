@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// The status of a member as JSON.
+// Formats a member's status as JSON.
 #include "strict.h"
 
 #include <inttypes.h>

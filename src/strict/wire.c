@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: MIT
+// The connection mesh: listens, dials with backoff, and resolves duplicate connections.
 #include "wire.h"
 #include "conn.h"
 #include "drops.h"
@@ -14,26 +15,26 @@
 #include <unistd.h>
 
 enum {
-    STRANGERS_MAX = 64, // connections from others that have not proven their key
+    STRANGERS_MAX = 64, // the maximum of unauthenticated incoming connections
     STRANGER_MS = 5000,
-    PATIENCE_MS = 1000, // by default
+    PATIENCE_MS = 1000, // the default of patience_ms
     PATIENCE_LEAST_MS = 300,
-    PAUSE_MS = 50,        // before a lost connection is made anew
-    ACCEPTS_A_ROUND = 16, // then those that are there have their turn
-    FULL_PAUSE_MS = 1000, // when the system has no descriptor left
+    PAUSE_MS = 50,        // the initial reconnect backoff
+    ACCEPTS_A_ROUND = 16, // limits accepts per loop iteration, for fairness
+    FULL_PAUSE_MS = 1000, // the listener's pause when descriptors run out
     OWN_HANDLES = 3,
 };
 
 struct wire {
-    struct conn_host host;     // the first member: connections point to it
-    struct wire_config config; // `key` and `listen` were the caller's, and may be gone
+    struct conn_host host;     // must be first: callbacks cast it to the wire
+    struct wire_config config; // `key` and `listen` belong to the caller and may dangle
     bool has_key;
     struct place place;
     char place_text[PLACE_MAX];
-    int fd; // of the listener
+    int fd; // the listening socket
     uv_poll_t listener;
-    uint64_t listen_ms; // when a listener that has stopped goes on; CONN_NEVER: it has not stopped
-    bool is_full;       // the log has why it has stopped
+    uint64_t listen_ms; // when the paused listener resumes; CONN_NEVER: not paused
+    bool is_full;       // the cause of the pause has been logged
     uv_timer_t timer;
     uv_idle_t sender;
     int open_handles;
@@ -41,7 +42,7 @@ struct wire {
     struct drops drops;
     LIST_HEAD(conns, conn) conns;
     LIST_HEAD(unsent, conn) unsent;
-    void (*on_freed)(void *context); // set when the end has begun
+    void (*on_freed)(void *context); // non-NULL once wire_free() has been called
 };
 
 __attribute__((format(printf, 3, 4))) static void tell(const struct wire *w, int level,
@@ -63,7 +64,7 @@ static void drop(struct wire *w, enum wire_drop why, const char *place)
     }
 }
 
-// --- When to dial --------------------------------------------------------------------------------
+// --- Dialling ------------------------------------------------------------------------------------
 
 static uint64_t earlier(uint64_t a, uint64_t b)
 {
@@ -72,7 +73,7 @@ static uint64_t earlier(uint64_t a, uint64_t b)
 
 static void on_timer(uv_timer_t *timer);
 
-// Sets the one timer to whatever is due next.
+// Arms the single timer for the earliest deadline.
 static void set_timer(struct wire *w)
 {
     uint64_t due_ms = w->listen_ms, now_ms = conn_now_ms();
@@ -89,14 +90,14 @@ static void set_timer(struct wire *w)
     }
 }
 
-// The member with the lower id dials. The other one waits, and dials in the end: perhaps a firewall
-// lets through only what comes from its side.
+// The member with the lower id dials first. The other member dials later, in case a firewall allows
+// only that direction.
 static uint64_t pause_before(const struct wire *w, const struct peer *peer)
 {
     return w->host.own.id < peer->id ? peer->pause_ms : 2 * w->host.patience_ms;
 }
 
-// Plans the first attempt after a connection was lost, or before there was any.
+// Resets the backoff and schedules the first attempt.
 static void expect(const struct wire *w, struct peer *peer)
 {
     peer->next = 0;
@@ -105,8 +106,8 @@ static void expect(const struct wire *w, struct peer *peer)
     peer->dial_ms = peer->count > 0 ? conn_now_ms() + pause_before(w, peer) : CONN_NEVER;
 }
 
-// Plans the next attempt after one has failed: the next place, at once; after the last place a
-// pause, which is counted from when the failed attempt began.
+// Schedules the attempt after a failure: the next endpoint at once, or after the last endpoint a
+// backoff that counts from the start of the failed attempt.
 static void expect_elsewhere(const struct wire *w, struct peer *peer)
 {
     peer->dial_ms = conn_now_ms();
@@ -145,11 +146,11 @@ static void dial(struct wire *w, struct peer *peer)
     expect_elsewhere(w, peer);
 }
 
-// --- Connections that come and go ----------------------------------------------------------------
+// --- Connection events ---------------------------------------------------------------------------
 
-// Decides which of two connections to one member stays; the other member decides alike. A newer
-// connection replaces an older one, unless only the older one was dialled by the lower id. When the
-// other member has started anew, all its older connections are dead.
+// Chooses between two connections to one member; both ends reach the same decision. The newer
+// connection wins, unless only the older was dialled by the lower id. If the peer has restarted,
+// the older connection is dead and always loses.
 static bool replaces(const struct wire *w, const struct conn *newer, const struct conn *older)
 {
     bool is_lower = w->host.own.id < newer->who.id;
@@ -182,7 +183,7 @@ static void on_proven(struct conn *c)
         bool is_better = replaces(w, c, peer->up);
         conn_end(is_better ? peer->up : c, WIRE_DROPS, "another connection stays");
     }
-    if (c->state != CONN_STANDS) { // it was not the better one, or on_down() has ended it
+    if (c->state != CONN_STANDS) { // the connection lost the choice, or on_down() closed it
         return;
     }
     peer = peers_add(&w->peers, c->who.id);
@@ -203,7 +204,7 @@ static bool on_frame(struct conn *c, uint8_t type, const uint8_t *body, size_t l
     return w->config.on_frame(w->config.context, c->who.id, type, body, len);
 }
 
-// A member without a place and a connection need not be known.
+// Removes a peer that has neither endpoints nor connections.
 static void forget_stranger(struct wire *w, const struct peer *peer)
 {
     if (peer->count == 0 && peer->up == NULL && peer->dialling == NULL) {
@@ -247,7 +248,7 @@ static void on_ended(struct conn *c, enum wire_drop why, const char *text)
 
 // --- Listening -----------------------------------------------------------------------------------
 
-// Ends the oldest of too many connections that have not proven their key.
+// Closes the oldest unauthenticated connection if their limit is reached.
 static void make_room(struct wire *w)
 {
     struct conn *oldest = NULL;
@@ -255,7 +256,7 @@ static void make_room(struct wire *w)
     for (struct conn *c = LIST_FIRST(&w->conns); c != NULL; c = LIST_NEXT(c, link)) {
         if (!c->has_dialled && c->state < CONN_STANDS) {
             strangers++;
-            oldest = c; // the list begins with the newest
+            oldest = c; // the list is ordered newest first
         }
     }
     if (strangers >= STRANGERS_MAX) {
@@ -280,7 +281,8 @@ static void admit(struct wire *w, int fd, const struct place *from)
     }
 }
 
-// Without a pause the loop would spin: the caller who cannot be taken stays in the queue.
+// A connection that cannot be accepted stays in the backlog, so without a pause the loop would
+// spin.
 static void pause_listener(struct wire *w, const char *why)
 {
     if (!w->is_full) {
@@ -346,11 +348,11 @@ static void on_timer(uv_timer_t *timer)
 
 // --- Sending -------------------------------------------------------------------------------------
 
-// Sends what was asked for since the loop waited last. Comes before the loop waits again.
+// Also runs from an idle handle, so that queued frames are written before the loop blocks.
 void wire_flush(struct wire *w)
 {
     struct conn *c;
-    bool has_news = false; // for the timer
+    bool has_news = false; // a new deadline was set
     uv_idle_stop(&w->sender);
     while ((c = LIST_FIRST(&w->unsent)) != NULL) {
         LIST_REMOVE(c, unsent);
@@ -399,7 +401,8 @@ size_t wire_waiting(const struct wire *w, uint64_t to)
 
 // --- Members -------------------------------------------------------------------------------------
 
-// Reads places into `to`, which has room for all. Returns how many of them may be dialled.
+// Parses endpoints into `to`, which has capacity for `count`. Returns the number of usable
+// endpoints.
 static size_t read_places(const struct wire *w, const char *const *places, size_t count,
                           struct place *to)
 {
@@ -419,7 +422,7 @@ static size_t read_places(const struct wire *w, const char *const *places, size_
 
 void wire_know(struct wire *w, uint64_t id, const char *const *places, size_t count)
 {
-    struct place *read = calloc(count + 1, sizeof *read); // also for none
+    struct place *read = calloc(count + 1, sizeof *read); // + 1 avoids calloc(0)
     struct peer *peer = id != w->host.own.id && read != NULL ? peers_add(&w->peers, id) : NULL;
     if (peer == NULL) {
         free(read);
@@ -431,7 +434,7 @@ void wire_know(struct wire *w, uint64_t id, const char *const *places, size_t co
     if (peer->up == NULL && peer->dialling == NULL) {
         uint64_t before_ms = peer->dial_ms;
         expect(w, peer);
-        peer->dial_ms = earlier(peer->dial_ms, before_ms); // a wait that has begun goes on
+        peer->dial_ms = earlier(peer->dial_ms, before_ms); // never postpone a scheduled attempt
         if (w->host.own.id < id && peer->count > 0) {
             peer->dial_ms = conn_now_ms();
         }
@@ -447,7 +450,7 @@ void wire_forget(struct wire *w, uint64_t id)
         return;
     }
     struct conn *up = peer->up, *dialling = peer->dialling;
-    peers_remove(&w->peers, peer); // first, so that on_down() does not come
+    peers_remove(&w->peers, peer); // first, to suppress on_down()
     if (up != NULL) {
         conn_end(up, WIRE_DROPS, "");
     }
@@ -468,7 +471,7 @@ uint64_t wire_cluster(const struct wire *w, uint64_t id)
     return c != NULL ? c->who.cluster : 0;
 }
 
-// Finds a connection whose other end has not named this member's cluster.
+// Finds a connection whose peer has not named this member's cluster.
 static struct conn *find_unaware(const struct wire *w)
 {
     struct conn *c = LIST_FIRST(&w->conns);
@@ -487,7 +490,7 @@ void wire_set_cluster(struct wire *w, uint64_t cluster)
     }
 }
 
-// --- The wire ------------------------------------------------------------------------------------
+// --- Setup and teardown --------------------------------------------------------------------------
 
 const char *wire_place(const struct wire *w)
 {
@@ -543,7 +546,7 @@ static void set_up_host(struct wire *w)
     w->host.own = (struct identity){.cluster = config->cluster, .id = config->id};
     randombytes_buf(&w->host.own.life, sizeof w->host.own.life);
     w->host.patience_ms = patience_ms < PATIENCE_LEAST_MS ? PATIENCE_LEAST_MS : patience_ms;
-    if (config->key != NULL) { // without one, all members of this host have the key 0
+    if (config->key != NULL) { // without a key, all members use the all-zero key
         memcpy(w->host.key, config->key, WIRE_KEY_BYTES);
     }
 }

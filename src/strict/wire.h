@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: MIT
-// Connections between the members of a strict group, one for each pair: frames over TCP or unix
-// sockets, sealed by libsodium. All calls are for the loop's thread,
-// and may come from callbacks; no callback comes from within a call, but for those of
-// wire_set_cluster().
+// The connection mesh of a strict group: one connection per pair of members, which carries frames
+// over TCP or Unix sockets, encrypted with libsodium. Call all functions in the loop's thread;
+// callbacks may call them too. Callbacks never run from within a call, except wire_set_cluster()
+// and wire_flush().
 #ifndef STRICT_WIRE_H
 #define STRICT_WIRE_H
 
@@ -14,84 +14,85 @@
 struct wire;
 
 enum {
-    WIRE_FRAME_MAX = 1024 * 1024,     // bytes of a frame's body
-    WIRE_QUEUE_MAX = 4 * 1024 * 1024, // bytes that may wait for one member
+    WIRE_FRAME_MAX = 1024 * 1024,     // the maximum size of a frame body, in bytes
+    WIRE_QUEUE_MAX = 4 * 1024 * 1024, // the maximum of queued bytes per member
     WIRE_KEY_BYTES = 32,
 };
 
-// Why this end has closed a connection. Each is counted, and logged once a minute for each reason.
+// Why this end has rejected a connection. Each reason is counted, and logged once a minute.
 enum wire_drop {
-    WIRE_DROP_KEY,     // the other end has another key, or none where one is wanted
-    WIRE_DROP_FOREIGN, // the other end is of another cluster
-    WIRE_DROP_VERSION, // the other end speaks another version of this protocol
-    WIRE_DROP_BROKEN,  // what came is no greeting, too long, forged, or out of order
-    WIRE_DROP_SLOW,    // the other end has not proven its key within 5 s
-    WIRE_DROP_MANY,    // the same of 64 newer connections
+    WIRE_DROP_KEY,     // the peer's key is wrong or missing
+    WIRE_DROP_FOREIGN, // the peer belongs to another cluster
+    WIRE_DROP_VERSION, // the peer uses another protocol version
+    WIRE_DROP_BROKEN,  // the data is not a hello, or is oversized, forged or out of order
+    WIRE_DROP_SLOW,    // the peer did not authenticate within 5 s
+    WIRE_DROP_MANY,    // evicted by 64 newer unauthenticated connections
     WIRE_DROPS,
 };
 
 struct wire_config {
     uv_loop_t *loop;
-    uint64_t id;        // of this member; not 0
-    uint64_t cluster;   // 0: none yet, which meets any
-    const uint8_t *key; // WIRE_KEY_BYTES, copied. NULL: none, for loopback and unix sockets alone
+    uint64_t id;        // this member's id; never 0
+    uint64_t cluster;   // 0: no cluster yet, so peers of any cluster are accepted
+    const uint8_t *key; // WIRE_KEY_BYTES, copied. NULL allows only loopback and Unix sockets
     const char *listen; // "ADDRESS:PORT", "[IPV6]:PORT" (port 0: any), "unix:PATH"
-    // After how long a connection is made anew if the other host confirms nothing of what was sent.
-    // Attempts are at most so far apart. 0: 1,000; at least 300.
+    // A connection is reopened if the peer's host acknowledges no data for this long. Also bounds
+    // the reconnect backoff. 0 selects 1,000; the minimum is 300.
     uint32_t patience_ms;
     void *context;
-    // A connection to that member stands. Its cluster is 0 if it had none when it connected.
+    // A connection is established. `cluster` is 0 if the peer had no cluster when it connected.
     void (*on_up)(void *context, uint64_t id, uint64_t cluster);
-    // The connection has ended; what was sent last may be lost. A newer connection that replaces an
-    // older one is told as down and up.
+    // The connection has ended, and the last frames may be lost. A replaced connection is reported
+    // as on_down followed by on_up.
     void (*on_down)(void *context, uint64_t id);
-    // A frame has come. `body` is borrowed. Returns false if no member sends such a frame: the
-    // connection ends then, and counts as broken.
+    // Receives a frame. `body` is borrowed. Returning false rejects the frame, which closes the
+    // connection as WIRE_DROP_BROKEN.
     bool (*on_frame)(void *context, uint64_t from, uint8_t type, const uint8_t *body, size_t len);
-    // A member of another cluster, with the same key, was refused. Comes at each attempt.
+    // A member of another cluster, with the same key, was rejected. Called for each attempt.
     void (*on_foreign)(void *context, uint64_t id, uint64_t cluster);
-    // syslog's levels. May not call the wire.
+    // `level` is a syslog level. The callback must not call this module.
     void (*log)(void *context, int level, const char *text);
 };
 
-// Listens. Returns 0, or -1, and `why` says what is wrong and what is allowed.
+// Starts listening. Returns 0, or -1 with a message in `why`.
 int wire_new(struct wire **wire, const struct wire_config *config, char *why, size_t why_size);
 
-// Returns where the wire listens, as in the configuration, with the port that was taken.
+// Returns the listening endpoint, with the port that was actually bound.
 const char *wire_place(const struct wire *wire);
 
-// Takes over the cluster that this member is of from now on. Connections to members that have not
-// named it end, and are made anew, so that both ends know.
+// Sets this member's cluster id. Connections whose peer has not named that cluster are closed and
+// reopened, so that both ends learn the id.
 void wire_set_cluster(struct wire *wire, uint64_t cluster);
 
-// Tells where a member listens: places as wire_place() returns them. They are dialled in turn until
-// a connection stands, and again whenever it is lost. The member with the lower id dials, at once;
-// the other one after two seconds (twice `patience_ms`) without a connection. To be called again
-// whenever there is news of the member, since attempts then begin anew.
+// Sets a member's endpoints, in the format of wire_place(). They are dialled in turn until a
+// connection is established, and again after each loss. The member with the lower id dials at once;
+// the other dials after twice `patience_ms` without a connection. Call it for each new announcement
+// of the member, because that resets the backoff.
 void wire_know(struct wire *wire, uint64_t id, const char *const *places, size_t count);
 
-// Ends the connection to a member, and dials it no more. The member may still dial.
+// Closes the connection to a member and stops dialling it. The member may still connect.
 void wire_forget(struct wire *wire, uint64_t id);
 
 bool wire_is_up(const struct wire *wire, uint64_t id);
-uint64_t wire_cluster(const struct wire *wire,
-                      uint64_t id); // that it has named; 0: none, or not up
+// Returns the cluster that the peer has named, or 0 if it has none or is not connected.
+uint64_t wire_cluster(const struct wire *wire, uint64_t id);
 
-// Sends a frame whose body consists of `count` parts, which are copied. Returns false if there is
-// no connection, or too much waits. What is sent in one round of the loop leaves in one write.
+// Queues a frame whose body is a copy of the `count` parts. Returns false if there is no connection
+// or the queue is full. The frames of one loop iteration leave in one write.
 bool wire_send(struct wire *wire, uint64_t to, uint8_t type, const uv_buf_t *parts, size_t count);
-size_t wire_waiting(const struct wire *wire, uint64_t to); // bytes that the kernel has not taken
-void wire_flush(struct wire *wire); // writes now what was sent in this round: before wire_free()
+size_t wire_waiting(const struct wire *wire, uint64_t to); // bytes not yet passed to the kernel
+void wire_flush(struct wire *wire); // writes queued frames now; call it before wire_free()
 
 uint64_t wire_dropped(const struct wire *wire, enum wire_drop drop);
-const char *wire_drop_name(enum wire_drop drop); // one word, for a status
+const char *wire_drop_name(enum wire_drop drop); // a one-word name for status output
 
-// Closes everything. No callback comes any more but `on_closed`, from the loop, when no handle is
-// left.
+// Closes all connections and the listener. The only later callback is `on_closed`, from the loop,
+// once all handles are closed.
 void wire_free(struct wire *wire, void (*on_closed)(void *context));
 
-// Reads an address to listen at. False: it is invalid or needs a key, and `why` says which.
 struct place;
+// Parses a listening endpoint. Returns false, with a message in `why`, if the endpoint is invalid
+// or requires a key.
 bool wire_read_place(struct place *place, const char *text, bool has_key, char *why,
                      size_t why_size);
 
