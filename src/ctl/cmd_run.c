@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: MIT
+// `actorctl run`, `lock` and `is-leader`.
 #include "cmd_run.h"
 
 #include "agent/place.h"
@@ -24,7 +25,7 @@ static bool is_local(const struct agent *agent)
     return true;
 }
 
-// Returns a new reference to the group's status, or NULL with the exit status.
+// Returns a new reference to the group's status. On failure, returns NULL and sets `status`.
 static json_t *fetch_group(const struct agent *agent, const struct wishes *wishes,
                            enum status *status)
 {

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// The commands that follow a role or ask for it. Each returns the exit status.
+// The commands that follow or query a role. Each function returns the exit status.
 #ifndef CTL_CMD_RUN_H
 #define CTL_CMD_RUN_H
 

@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: MIT
+// Decodes UTF-8 and escapes the characters that could manipulate a terminal.
 #include "escape.h"
 
 #include <stdbool.h>
 #include <stdlib.h>
 
-// Returns the length of the first character, or 0 if it is not UTF-8.
+// Returns the byte length of the first character, or 0 if the bytes are not UTF-8.
 static size_t decode(const unsigned char *text, unsigned *code)
 {
     size_t len = text[0] < 0x80   ? 1

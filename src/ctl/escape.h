@@ -9,7 +9,7 @@
 // JSON valid, and a byte that is not UTF-8 as \ufffd. NULL prints nothing.
 void escape_print(FILE *out, const char *text);
 
-// Returns what escape_print() prints; the caller frees it. NULL: out of memory.
+// Returns the escaped text, which the caller frees, or NULL if memory runs out.
 char *escape_copy(const char *text);
 
 #endif

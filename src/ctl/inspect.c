@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: MIT
+// Fetches and prints the agent's diagnostics.
 #include "inspect.h"
 
 #include "escape.h"
@@ -37,7 +38,7 @@ enum status inspect_why(const struct agent *agent, const struct wishes *wishes)
     return STATUS_OK;
 }
 
-// The record is no JSON as a whole, but what is said when there is none is.
+// The record is not a JSON document, but an error response is.
 enum status inspect_record(const struct agent *agent, const struct wishes *wishes)
 {
     enum status status = STATUS_REFUSED;
@@ -63,7 +64,7 @@ enum status inspect_record(const struct agent *agent, const struct wishes *wishe
     return status;
 }
 
-// Reads digits, and passes over what is between them. A longer text is cut: no packet is so long.
+// Reads standard input without its white space. Truncates input that is longer than any packet.
 static void read_digits(char digits[DIGITS_MAX + 2])
 {
     int c;

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// Commands that look inside: why a node has its role, what it has taken in, what a packet says.
+// The diagnostic commands: explain a node's role, dump the flight recorder, decode a packet.
 #ifndef CTL_INSPECT_H
 #define CTL_INSPECT_H
 
@@ -10,7 +10,7 @@ enum status inspect_why(const struct agent *agent, const struct wishes *wishes);
 // Prints a record for actor-sim --replay.
 enum status inspect_record(const struct agent *agent, const struct wishes *wishes);
 
-// Prints a packet, given as hexadecimal digits, or "-": they come from standard input.
+// Decodes and prints a packet given in hexadecimal. The argument "-" selects standard input.
 enum status inspect_packet(const struct agent *agent, const struct wishes *wishes);
 
 #endif

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: MIT
+// Generates a 256-bit key and writes the key in hexadecimal.
 #include "keygen.h"
 
 #include <errno.h>

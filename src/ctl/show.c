@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: MIT
+// Formats groups, members and events as tables and lines.
 #include "show.h"
 
 #include "agent/news.h"
@@ -17,9 +18,9 @@ static const char *word(const json_t *object, const char *key)
     return json_string_value(json_object_get(object, key));
 }
 
-// --- How things stand ----------------------------------------------------------------------------
+// --- Status --------------------------------------------------------------------------------------
 
-// Returns an object with "groups": all, or the one that is wished for.
+// Returns an object whose "groups" array holds the selected group, or all groups.
 static json_t *fetch_groups(const struct agent *agent, const struct wishes *wishes,
                             enum status *status)
 {
@@ -34,7 +35,7 @@ static json_t *fetch_groups(const struct agent *agent, const struct wishes *wish
     return group != NULL ? json_pack("{s:[o]}", "groups", group) : NULL;
 }
 
-// The columns INDEX and MEMBERS.
+// Adds the columns INDEX and MEMBERS.
 static void add_share(struct table *table, const json_t *group)
 {
     char cell[CELL_MAX];
@@ -58,7 +59,7 @@ static void add_status(struct table *table, const json_t *group)
 
 typedef void add_fn(struct table *table, const json_t *group);
 
-// Adds each group of an answer.
+// Calls `add` for each group in the response.
 static void fill(struct table *table, const json_t *answer, add_fn *add)
 {
     const json_t *group;
@@ -100,7 +101,7 @@ static const char *verdict(const json_t *group, bool is_link_up)
                                                               : "ok";
 }
 
-// The table for people. Scripts get the fields of add_status(), whose order is fixed.
+// Prints the table for terminals. Scripts get the fields of add_status(), whose order is fixed.
 static void print_state(const json_t *state, const char *only_group)
 {
     struct table table = {
@@ -138,10 +139,10 @@ enum status show_status(const struct agent *agent, const struct wishes *wishes)
         return show(agent, wishes, &table, add_status);
     }
     enum status status = STATUS_REFUSED;
-    json_t *state = fetch_groups(agent, wishes, &status); // refuses an unknown group
+    json_t *state = fetch_groups(agent, wishes, &status); // fails for an unknown group
     if (state != NULL && wishes->group != NULL) {
         json_decref(state);
-        state = exchange(agent, "GET", "/v1/groups", NULL, &status); // has the link too
+        state = exchange(agent, "GET", "/v1/groups", NULL, &status); // includes the link's state
     }
     if (state == NULL) {
         return status;

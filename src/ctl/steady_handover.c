@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: MIT
+// Requests a hand-over of the steady role, and polls the group for the result.
 #include "steady_handover.h"
 
 #include <string.h>
@@ -19,7 +20,7 @@ static double number_of(const json_t *object, const char *key)
     return json_number_value(json_object_get(object, key));
 }
 
-// Whether `target` leads, or any other node than the agent's if `target` is empty.
+// Whether `target` leads or, if `target` is empty, any node other than the agent's.
 static bool has_moved(const json_t *group, const char *target)
 {
     const char *leader = text_of(group, "steady");

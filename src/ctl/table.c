@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: MIT
+// Collects the cells of a table, and computes the column widths.
 #include "table.h"
 
 #include "escape.h"
@@ -32,7 +33,7 @@ static size_t count_columns(const struct table *table)
     return columns;
 }
 
-// In characters of UTF-8.
+// Counts UTF-8 code points.
 static size_t width_of(const char *text)
 {
     size_t width = 0;

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// Rows of words: aligned under their headings for people, with tabs between them for programs.
+// Prints tables: aligned under headings for terminals, or tab-separated for scripts.
 #ifndef CTL_TABLE_H
 #define CTL_TABLE_H
 
@@ -9,18 +9,18 @@
 
 enum { TABLE_COLUMNS = 8 };
 
-// All zero at first, but the headings, of which the first NULL ends them.
+// Zero-initialize, then set the headings. The first NULL ends the headings.
 struct table {
     const char *headings[TABLE_COLUMNS + 1];
-    size_t count, room; // of cells
-    char **cells;       // row by row
+    size_t count, room; // the number and the capacity of `cells`
+    char **cells;       // in row-major order
 };
 
-// Appends a cell, with control characters escaped; NULL is shown as "-". Without memory the table
-// ends there.
+// Appends a cell, with control characters escaped. NULL and "" are shown as "-". The cell is
+// dropped if memory runs out.
 void table_add(struct table *table, const char *text);
 
-// Prints the whole rows.
+// Prints all complete rows.
 void table_print(const struct table *table, FILE *out, bool is_for_people);
 
 void table_free(struct table *table);

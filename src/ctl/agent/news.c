@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: MIT
+// Reads an agent's event stream through libcurl, and reconnects with backoff.
 #include "news.h"
 
 #include <jansson.h>
@@ -9,7 +10,7 @@
 enum { AGAIN_MIN_MS = 5, AGAIN_MAX_MS = 320, MISSING_MS = 2000, READS_MAX = 64 };
 enum { OK = 200, NOT_FOUND = 404 };
 
-// --- What comes ----------------------------------------------------------------------------------
+// --- Receiving -----------------------------------------------------------------------------------
 
 static void on_data(void *context, const char *data)
 {
@@ -44,7 +45,7 @@ static size_t on_bytes(char *bytes, size_t unit, size_t count, void *context)
     return sse_read(&news->sse, bytes, len, on_data, news) ? len : 0;
 }
 
-// --- Asking --------------------------------------------------------------------------------------
+// --- Connecting ----------------------------------------------------------------------------------
 
 static int on_socket(void *context, curl_socket_t fd, curlsocktype purpose)
 {
@@ -113,8 +114,8 @@ static void read_refusal(struct news *news)
     json_decref(refusal);
 }
 
-// An agent that stops or reloads has no groups for a while. A missing group is an error only if it
-// has never been seen and stays missing.
+// An agent that stops or reloads has no groups for a while. A missing group is fatal only if the
+// group stays missing and no event has ever arrived.
 static enum news_state judge_missing(struct news *news)
 {
     news->missing_ms = news->missing_ms != 0 ? news->missing_ms : now_ms();
@@ -124,9 +125,9 @@ static enum news_state judge_missing(struct news *news)
     return news->events > 0 ? NEWS_TROUBLE : NEWS_REFUSED;
 }
 
-// A stream that was there is asked for at once: either its agent has ended, which shows then, or it
-// has dropped a slow reader. While an agent ends it may still take a connection, and answer
-// nothing.
+// A stream that was established is requested again without backoff: either the agent has exited,
+// which the new request detects, or the agent has dropped a slow reader. An exiting agent may still
+// accept a connection and send no response.
 static enum news_state judge_end(struct news *news, CURLcode result)
 {
     long status = 0;
@@ -165,7 +166,7 @@ static enum news_state look_for_end(struct news *news)
     return state;
 }
 
-// Returns whether there were events.
+// Returns whether any event was delivered.
 static bool read_pending(struct news *news)
 {
     unsigned first = news->events, before = 0;

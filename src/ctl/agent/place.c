@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: MIT
+// Searches the runtime directories for an agent's socket.
 #include "place.h"
 
 #include <dirent.h>
@@ -13,10 +14,10 @@ static const char system_directory[] = "/run/actord";
 
 struct search {
     const char *directory;
-    bool asks;         // a socket counts only if its agent answers
-    const char *group; // that the agent must have then; NULL: any
+    bool asks;         // count a socket only if its agent responds
+    const char *group; // with `asks`: a group that the agent must have; NULL: any
     int count;
-    int error; // of opendir()
+    int error; // errno of opendir(), or 0
     char first[PLACE_MAX_BYTES];
     char names[WHY_MAX_BYTES / 2];
 };
@@ -83,9 +84,9 @@ static void explain_absence(const struct search *search, char why[WHY_MAX_BYTES]
     }
 }
 
-// A login sets XDG_RUNTIME_DIR, but the host's service has its socket in /run. A user who has run
-// an agent has a directory there, and must not reach the service by accident while that agent is
-// down.
+// A login sets XDG_RUNTIME_DIR, but the system service has its socket in /run. The search falls
+// back to /run only if the user has no actord directory: a user whose own agent is down must not
+// reach the service by accident.
 static bool find_only_one(struct agent *agent, char why[WHY_MAX_BYTES])
 {
     char directory[PLACE_MAX_BYTES / 2];

@@ -1,17 +1,18 @@
 // SPDX-License-Identifier: MIT
-// Where an agent is that nobody has named.
+// Determines the endpoint of the agent that actorctl talks to.
 #ifndef CTL_PLACE_H
 #define CTL_PLACE_H
 
 #include "request.h"
 
-// Takes what is given, else ACTORCTL_SOCKET of the environment, else the only socket in the user's
-// runtime directory or else in /run/actord; of several, the one whose agent has `agent->group`. A
-// repeated search always insists on that group. False, with a sentence in `why`: there is none, or
-// more than one, which are named. The place is then empty only if there is none.
+// Sets `agent->place` to `given`, else to $ACTORCTL_SOCKET, else to the only socket in the user's
+// runtime directory or in /run/actord. Among several sockets, selects the agent that has
+// `agent->group`; a repeated search always requires that group. Returns false, with a message in
+// `why`, if no socket or several sockets match. After a failed search, `agent->place` is empty only
+// if no socket matched.
 bool place_find(struct agent *agent, const char *given, char why[WHY_MAX_BYTES]);
 
-// Whether the agent is on this host, as far as its place tells.
+// Whether the agent's endpoint is a Unix socket or a loopback address.
 bool place_is_here(const struct agent *agent);
 
 #endif

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: MIT
+// HTTP requests through libcurl: options, bearer token and error messages.
 #include "request.h"
 
 #include <errno.h>
@@ -22,7 +23,7 @@ void request_add_header(struct request *request, const char *header)
     }
 }
 
-// Adds the first line of the file.
+// Sends the first line of the file as the bearer token.
 static bool add_token(struct request *request, const char *file, char why[WHY_MAX_BYTES])
 {
     static const char scheme[] = "Authorization: Bearer ";
@@ -84,7 +85,7 @@ void request_close(struct request *request)
     *request = (struct request){0};
 }
 
-// --- What went wrong -----------------------------------------------------------------------------
+// --- Errors --------------------------------------------------------------------------------------
 
 static long system_error(const struct request *request)
 {
@@ -112,7 +113,7 @@ void request_explain(const struct request *request, const struct agent *agent, C
     }
 }
 
-// --- A whole exchange ----------------------------------------------------------------------------
+// --- Blocking requests ---------------------------------------------------------------------------
 
 struct answer {
     size_t len;

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: MIT
+// Splits a byte stream into lines, and collects the `data` and `id` fields of each event.
 #include "sse.h"
 
 #include <stdlib.h>
@@ -24,7 +25,7 @@ static bool append(struct sse *sse, char byte)
     return true;
 }
 
-// Returns the value of a field in the present line, or NULL: the line has another one.
+// Returns the value of the field, or NULL if the line holds another field.
 static const char *value_of(const char *line, const char *field)
 {
     size_t len = strlen(field);
@@ -37,14 +38,14 @@ static const char *value_of(const char *line, const char *field)
 static void end_event(struct sse *sse, sse_event_fn *on_event, void *context)
 {
     if (sse->data_len > 0 && !sse->is_too_long) {
-        sse->text[sse->data_len - 1] = '\0'; // for the end of its last line
+        sse->text[sse->data_len - 1] = '\0'; // replaces the last newline
         on_event(context, sse->text);
     }
     sse->data_len = 0;
     sse->is_too_long = false;
 }
 
-// Data is moved to that of the lines before it, with an end of its own.
+// Appends the value and a newline to the data of the event's earlier lines.
 static void keep_data(struct sse *sse, const char *value)
 {
     size_t len = strlen(value);
@@ -74,7 +75,7 @@ bool sse_read(struct sse *sse, const char *bytes, size_t len, sse_event_fn *on_e
 {
     for (size_t i = 0; i < len; i++) {
         if (bytes[i] == '\r') {
-            continue; // is allowed before the end of a line, and JSON has none
+            continue; // may precede a newline, and never occurs in the agent's JSON
         }
         if (bytes[i] == '\n') {
             end_line(sse, on_event, context);

@@ -1,30 +1,30 @@
 // SPDX-License-Identifier: MIT
-// Reads events out of a text/event-stream that comes in pieces. It does no I/O.
+// An incremental parser of server-sent events (text/event-stream). The parser does no I/O.
 #ifndef CTL_SSE_H
 #define CTL_SSE_H
 
 #include <stdbool.h>
 #include <stddef.h>
 
-// A longer event than any that an agent makes is skipped.
+// An event above the limit is skipped. No agent produces so long an event.
 enum { SSE_EVENT_MAX_BYTES = 64 * 1024 * 1024, SSE_ID_MAX_BYTES = 64 };
 
-// All zero at first.
+// Zero-initialize before use.
 struct sse {
-    char *text; // of the present event: the line that is being read stands behind its data
+    char *text; // the data of the current event, followed by the current line
     size_t data_len, line_len, room;
     bool is_too_long;
-    char id[SSE_ID_MAX_BYTES]; // of the last event that had one, for Last-Event-ID; "": none had
+    char id[SSE_ID_MAX_BYTES]; // the last event ID received, for Last-Event-ID; "": none
 };
 
-// Hears the data of one event, which ends in NUL and lasts for the call.
+// Receives the data of one event. The data is NUL-terminated and valid only during the call.
 typedef void sse_event_fn(void *context, const char *data);
 
-// Reads what has come. False: there is no memory.
+// Parses the next bytes of the stream. Returns false if memory runs out.
 bool sse_read(struct sse *sse, const char *bytes, size_t len, sse_event_fn *on_event,
               void *context);
 
-// Forgets a piece of an event, whose stream has ended. The identifier stays.
+// Discards a partial event after the stream has ended. Keeps the last event ID.
 void sse_restart(struct sse *sse);
 
 void sse_free(struct sse *sse);

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: MIT
+// Wraps a timerfd on CLOCK_BOOTTIME.
 #include "alarm.h"
 
 #include <sys/timerfd.h>
@@ -21,7 +22,7 @@ int alarm_new(void)
 
 void alarm_set(int fd, int64_t at_ns)
 {
-    int64_t ns = at_ns > 0 ? at_ns : 1; // 0 would switch it off
+    int64_t ns = at_ns > 0 ? at_ns : 1; // 0 would disarm the timer
     const struct itimerspec at = {
         .it_value = {.tv_sec = (time_t)(ns / NS_PER_S), .tv_nsec = (long)(ns % NS_PER_S)}};
     timerfd_settime(fd, TFD_TIMER_ABSTIME, &at, NULL);

@@ -1,20 +1,19 @@
 // SPDX-License-Identifier: MIT
-// A timer that also counts the time in which the host sleeps.
+// A timer that keeps counting while the host is suspended.
 #ifndef CTL_ALARM_H
 #define CTL_ALARM_H
 
 #include <stdint.h>
 
-// A reading of CLOCK_BOOTTIME.
+// Reads CLOCK_BOOTTIME.
 int64_t alarm_now_ns(void);
 
-// Returns a descriptor that becomes readable at the time that is set; -1, with errno: there is
-// none.
+// Returns a descriptor that becomes readable when the timer expires, or -1 with errno.
 int alarm_new(void);
 
 void alarm_set(int fd, int64_t at_ns);
 
-// Makes it unreadable.
+// Disarms the timer and clears a pending expiry.
 void alarm_clear(int fd);
 
 #endif

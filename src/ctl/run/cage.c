@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: MIT
+// Creates, kills and removes a cgroup through the cgroup2 file system.
 #include "cage.h"
 
 #include <fcntl.h>
@@ -9,7 +10,7 @@
 
 enum { PATH_BYTES = 2048 };
 
-// Finds where control groups of version 2 are mounted: "DEVICE PLACE cgroup2 OPTIONS 0 0".
+// Finds the cgroup2 mount point in lines of the form "DEVICE MOUNT_POINT cgroup2 OPTIONS 0 0".
 static bool find_mount(char place[PATH_BYTES])
 {
     FILE *mounts = fopen("/proc/self/mounts", "re");
@@ -25,7 +26,7 @@ static bool find_mount(char place[PATH_BYTES])
     return is_found;
 }
 
-// Finds the one of this process: a line "0::PATH".
+// Finds this process's cgroup in the line "0::PATH".
 static bool find_own(char path[PATH_BYTES])
 {
     FILE *groups = fopen("/proc/self/cgroup", "re");
@@ -58,7 +59,7 @@ static void write_file(const struct cage *cage, const char *name, const char *te
 {
     int fd = cage->fd >= 0 ? openat(cage->fd, name, O_WRONLY | O_CLOEXEC) : -1;
     if (fd >= 0) {
-        // Where it fails the command runs and ends like one without a cage.
+        // After a failed write, the command is supervised as if no cgroup existed.
         (void)!write(fd, text, strlen(text));
         close(fd);
     }

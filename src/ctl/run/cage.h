@@ -1,27 +1,27 @@
 // SPDX-License-Identifier: MIT
-// A control group (version 2) of its own for a command, where this process may make one: the kernel
-// then ends all that is in it at once, whatever it has become.
+// A private cgroup (version 2) for a command, if this process may create one. The kernel kills all
+// processes of a cgroup at once, even those that have changed their user or session.
 #ifndef CTL_CAGE_H
 #define CTL_CAGE_H
 
 #include <stdbool.h>
 
 struct cage {
-    int fd; // of its directory; -1: there is none
+    int fd; // the cgroup's directory; -1: no cgroup
     char path[4096];
 };
 
-// Makes one below that of this process. `fd` stays -1 where there are none, or this user has no
-// right to.
+// Creates a child of this process's cgroup. `fd` is -1 if cgroups are unavailable or the user lacks
+// permission.
 void cage_make(struct cage *cage);
 
-// Moves this process into it. Nothing without one.
+// Moves this process into the cgroup. Does nothing without a cgroup.
 void cage_enter(const struct cage *cage);
 
-// Kills all that is in it. Nothing without one, or on a kernel before 5.14.
+// Kills all processes in the cgroup. Does nothing without a cgroup, or before Linux 5.14.
 void cage_kill(const struct cage *cage);
 
-// Removes it, when nothing is in it any longer.
+// Removes the cgroup, which must be empty.
 void cage_remove(struct cage *cage);
 
 #endif

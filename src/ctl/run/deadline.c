@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: MIT
+// Computes the times of SIGTERM and SIGKILL from the end of the role.
 #include "deadline.h"
 
 #include <stdbool.h>
@@ -7,7 +8,7 @@
 enum {
     // A busy machine fires timers late, and the kernel needs time to end many processes.
     KILL_EARLY_NS = 50000000,
-    // SIGKILL is repeated, because a process may have forked. The pause grows with the time spent.
+    // SIGKILL is repeated because a process may have forked. The interval grows over time.
     AGAIN_MIN_NS = 2000000,
     AGAIN_MAX_NS = 250000000
 };

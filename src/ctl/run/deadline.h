@@ -7,10 +7,10 @@
 
 // Times are readings of CLOCK_BOOTTIME.
 struct deadline {
-    int64_t until_ns;  // the command must be dead by then
+    int64_t until_ns;  // the command must be dead by this time
     int64_t gap_ns;    // scales the margins before `until_ns`
-    int64_t notice_ns; // at least so long between SIGTERM and the last moment for SIGKILL
-    int64_t grace_ns;  // at most so long between SIGTERM and SIGKILL
+    int64_t notice_ns; // the minimum time between SIGTERM and the last moment for SIGKILL
+    int64_t grace_ns;  // the maximum time between SIGTERM and SIGKILL
     int64_t asked_ns;  // when SIGTERM was sent; 0: not yet
 };
 
@@ -22,7 +22,7 @@ int64_t deadline_kill_ns(const struct deadline *deadline);
 
 enum deed { DEED_NONE, DEED_ASK, DEED_KILL };
 
-// Returns what is due now, and in `next_ns` when to look again if nothing happens.
+// Returns the action that is due now, and sets `next_ns` to the time of the next check.
 enum deed deadline_deed(const struct deadline *deadline, int64_t now_ns, int64_t *next_ns);
 
 #endif

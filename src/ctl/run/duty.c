@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: MIT
+// Decides when to start, renew and stop the command.
 #include "duty.h"
 
 static struct deadline deadline_of(const struct duty *duty, const struct role *role)
@@ -6,7 +7,7 @@ static struct deadline deadline_of(const struct duty *duty, const struct role *r
     struct deadline deadline = {.until_ns = role->until_ns,
                                 .gap_ns = role_gap_ns(role),
                                 .grace_ns = duty->grace_ns >= 0 ? duty->grace_ns : role->gap_ns};
-    // The grace comes before the planned end of a turn, as far as the turn has room.
+    // The grace period precedes the planned end of a turn, if the turn is long enough.
     if (role->kind == ROLE_TURN && !role->is_strict) {
         bool fits = role->turn_ns == 0 || deadline.grace_ns < role->turn_ns - deadline.gap_ns / 4;
         int64_t notice_ns = fits ? deadline.grace_ns : role->turn_ns / 2;
@@ -24,7 +25,7 @@ struct order duty_next(struct duty *duty, const struct role *role, int64_t now_n
                           .fence = role->fence,
                           .epoch = role->epoch};
     bool may_run = role->is_held && !duty->is_leaving;
-    // A command that keeps an old epoch would be fenced off, so it is restarted with the new one.
+    // A command with an old epoch would be fenced off, so it is restarted with the new epoch.
     bool is_stale = duty->epoch != 0 && role->epoch != 0 && role->epoch != duty->epoch;
     if (!duty->is_running) {
         if (may_run && now_ns < deadline_ask_ns(&order.deadline)) {

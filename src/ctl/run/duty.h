@@ -7,18 +7,18 @@
 #include "supervisor.h"
 
 struct duty {
-    int64_t grace_ns;         // less than 0: a gap of the group
-    bool is_leaving;          // the runner is to exit
-    bool is_running;          // the command, or a process that it has started
-    bool is_ending;           // the command was told to stop
-    struct deadline deadline; // that the supervisor was last given
-    int64_t epoch;            // that the command was started with
+    int64_t grace_ns;         // negative: use the group's gap
+    bool is_leaving;          // the runner is exiting
+    bool is_running;          // the command or one of its descendants is alive
+    bool is_ending;           // the command was ordered to stop
+    struct deadline deadline; // the deadline last sent to the supervisor
+    int64_t epoch;            // the epoch with which the command was started
 };
 
-// Returns the next order, which must be carried out. Call it until it returns ORDER_NONE.
+// Returns the next order, which the caller must send. Call repeatedly until ORDER_NONE.
 struct order duty_next(struct duty *duty, const struct role *role, int64_t now_ns);
 
-// The command and all processes that it has started have ended.
+// Records that the command and all its descendants have exited.
 void duty_ended(struct duty *duty);
 
 #endif

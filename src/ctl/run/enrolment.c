@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: MIT
+// Reports the state of a runner's command to the agent.
 #include "enrolment.h"
 
 #include "alarm.h"
@@ -10,7 +11,7 @@
 #include <string.h>
 #include <unistd.h>
 
-// The time keeps runners apart that have one pid in different containers.
+// The ID includes the time, because runners in different containers may have the same pid.
 void enrolment_init(struct enrolment *enrolment, int64_t grace_ns, bool is_once)
 {
     char grace[32] = "";
@@ -46,7 +47,7 @@ void enrolment_disconnect(struct enrolment *enrolment)
     enrolment->has_started = false;
 }
 
-// Returns whether the agent has answered.
+// Returns whether the agent has responded.
 static bool report(const struct enrolment *enrolment, const struct agent *agent, const char *state)
 {
     char path[256], body[96], why[WHY_MAX_BYTES];

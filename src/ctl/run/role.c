@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: MIT
+// Applies an agent's events to the local copy of the role.
 #include "role.h"
 
 #include <jansson.h>
@@ -7,9 +8,9 @@
 #include <string.h>
 #include <sys/param.h>
 
-enum { ROUNDING_NS = 1000000 }; // of times in JSON
+enum { ROUNDING_NS = 1000000 }; // tolerance for the rounding of times in JSON
 
-// Returns 0 for anything but a time.
+// Returns 0 if the key is missing or its value is not a valid time.
 static int64_t time_of(const json_t *object, const char *key)
 {
     double seconds = json_number_value(json_object_get(object, key));
@@ -81,7 +82,7 @@ static void end(struct role *role, const json_t *event, int64_t now_ns)
     }
 }
 
-// The role has ended in order, and the agent renews the lease while the command stops.
+// The role is being released, and the agent renews the lease while the command stops.
 static void take_stopping(struct role *role, const json_t *event, int64_t now_ns)
 {
     int64_t until_ns = time_of(event, "until");
@@ -89,7 +90,7 @@ static void take_stopping(struct role *role, const json_t *event, int64_t now_ns
     role->until_ns = until_ns != 0 ? until_ns : role->until_ns;
 }
 
-// The others may be told that this node is gone, as if its agent had died.
+// The other nodes may be notified that this node is gone, as if its agent had died.
 static void take_link_down(struct role *role, const json_t *event, int64_t now_ns)
 {
     (void)event;
@@ -166,7 +167,7 @@ void role_disconnect(struct role *role, int64_t now_ns)
 
 int64_t role_gap_ns(const struct role *role)
 {
-    // The shortest lease is 2 gap, so this leaves the gap of such a group as it is.
+    // The shortest lease is 2 gap, so a group with that lease keeps its configured gap.
     return role->span_ns > 0 ? MIN(role->gap_ns, role->span_ns / 5 * 3) : role->gap_ns;
 }
 

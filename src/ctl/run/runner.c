@@ -1,4 +1,6 @@
 // SPDX-License-Identifier: MIT
+// The runner's loop: reads the agent's events, sends orders to the supervisor, and enforces the
+// deadline a second time.
 #include "runner.h"
 
 #include "alarm.h"
@@ -44,15 +46,15 @@ struct runner {
     struct role role;
     struct duty duty;
     struct enrolment enrolment;
-    const char *outcome; // for the agent, when the runner exits
+    const char *outcome; // reported to the agent when the runner exits
     int signals, alarm;
     int64_t asked_ns;     // no later than the request for the current stream
-    int64_t idle_ns;      // since when the runner has waited for the role
-    enum news_state told; // the last trouble with the agent that was logged
+    int64_t idle_ns;      // when the runner began to wait for the role
+    enum news_state told; // the last logged error state of the stream
     bool has_answer;      // the current stream has delivered an event
-    bool has_started;     // the current ORDER_START has led to a process
+    bool has_started;     // the current ORDER_START has created a process
     pid_t group;          // the command's process group; 0: none
-    int failure;          // the exit status whatever the command's is; 0: none
+    int failure;          // an exit status that overrides the command's; 0: none
     bool has_ended;
     int status;
 };
@@ -68,7 +70,7 @@ static void finish(struct runner *runner, int status)
     runner->status = runner->failure != 0 ? runner->failure : status;
 }
 
-// Stops the command, and then exits with this status. `why` may be NULL.
+// Makes the runner stop the command and then exit with `status`. `why` may be NULL.
 static void give_up(struct runner *runner, int status, const char *why)
 {
     if (runner->failure == 0) {
@@ -87,8 +89,9 @@ static void send_orders(struct runner *runner)
 {
     struct order order;
     while ((order = duty_next(&runner->duty, &runner->role, alarm_now_ns())).kind != ORDER_NONE) {
-        // The agent releases a lock when its connection closes, so the supervisor holds that open.
-        // The connection of a registered runner likewise stands for its command.
+        // The agent releases a lock when its connection closes, so the supervisor keeps the
+        // connection open. The connection of a registered runner likewise shows that the command
+        // may be running.
         bool holds =
             order.kind == ORDER_START && (order.is_lock || runner->enrolment.group[0] != '\0');
         bool is_sent = supervisor_order(&runner->supervisor, &order, holds ? runner->news.fd : -1);
@@ -98,7 +101,7 @@ static void send_orders(struct runner *runner)
     }
 }
 
-// The second timer, in case the supervisor is late or frozen.
+// Backs up the supervisor's timer, in case the supervisor is late or frozen.
 static void enforce_deadline(struct runner *runner)
 {
     int64_t next_ns = deadline_kill_ns(&runner->duty.deadline), now_ns = alarm_now_ns();
@@ -160,7 +163,7 @@ static bool is_event(const json_t *event, const char *wanted)
     return name != NULL && strcmp(name, wanted) == 0;
 }
 
-// A start waits until all pending events are read, because the next one may end the role.
+// A start waits until all pending events are read, because a later event may end the role.
 static void on_event(void *context, const json_t *event)
 {
     struct runner *runner = context;
@@ -185,7 +188,8 @@ static void on_event(void *context, const json_t *event)
     }
 }
 
-// An agent that has only dropped the stream still holds the role, and says so on the next stream.
+// An agent that has only dropped the stream still holds the role, and reports it on the next
+// stream.
 static void note_disconnect(struct runner *runner)
 {
     if (runner->role.kind == ROLE_LOCK && runner->role.is_held) {
@@ -238,7 +242,7 @@ static enum news_state wait_for_news(struct runner *runner)
 
 // --- The supervisor ------------------------------------------------------------------------------
 
-// The supervisor's processes have become children of this process.
+// Kills the processes of a dead supervisor, which have become children of this process.
 static void replace_supervisor(struct runner *runner)
 {
     pid_t pid = 0;
@@ -328,7 +332,7 @@ static void follow_role(struct runner *runner)
     }
 }
 
-// SIGPIPE is blocked so that a closed standard error cannot end the runner.
+// SIGPIPE is blocked so that a closed standard error cannot kill the runner.
 static int watch_signals(void)
 {
     sigset_t ends, blocked;

@@ -12,27 +12,27 @@
 
 struct run_settings {
     enum role_kind kind;
-    const char *group;  // NULL: the agent's first
+    const char *group;  // NULL: the agent's first group
     const char *lock;   // ROLE_LOCK: the path of the lock's stream
     int64_t gap_ns;     // ROLE_LOCK: the group's gap, which that stream does not report
-    int64_t grace_ns;   // less than 0: a gap of the group
+    int64_t grace_ns;   // negative: use the group's gap
     int64_t timeout_ns; // the longest wait for the role; 0: unlimited
     bool never_waits;   // run the task once if the node has the role now, else exit
     struct task task;
 };
 
 enum {
-    RUN_HELD = 1,        // the lock was not to be had, or was lost
-    RUN_NO_AGENT = 3,    // as for the other commands
+    RUN_HELD = 1,        // the lock was not granted, or was lost
+    RUN_NO_AGENT = 3,    // the same status as in the other commands
     RUN_NOT_LEADER = 75, // EX_TEMPFAIL
-    RUN_TROUBLE = 125    // as in env and timeout
+    RUN_TROUBLE = 125    // the same status as in env(1) and timeout(1)
 };
 
-// Why a runner refuses an agent that fails role_shares_clock().
+// The error message for an agent that fails role_shares_clock().
 extern const char run_other_clock[];
 
-// Returns the exit status: the task's, if the task has ended by itself. An agent without a place is
-// looked for until its socket appears.
+// Returns the exit status, which is the task's if the task has exited by itself. If the agent has
+// no endpoint yet, the runner searches until a socket appears.
 int run_task(const struct agent *agent, const struct run_settings *settings);
 
 #endif

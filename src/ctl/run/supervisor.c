@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: MIT
+// The supervisor process, and the runner's end of the socket to that process.
 #include "supervisor.h"
 
 #include "alarm.h"
@@ -17,7 +18,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-enum { SURVIVAL_NS = 500000000 }; // a process that outlives SIGKILL for so long is reported
+enum { SURVIVAL_NS = 500000000 }; // a process that outlives SIGKILL this long is reported
 
 struct watch {
     const struct task *task;
@@ -28,11 +29,11 @@ struct watch {
     bool has_runner;
     bool is_busy;       // an ORDER_START has not been answered by REPORT_ENDED
     struct order start; // ORDER_START while the start is pending
-    pid_t pid;          // of the command; 0: it has ended
+    pid_t pid;          // the command's pid; 0: the command has exited
     struct deadline deadline;
-    int64_t killed_ns; // the first SIGKILL; 0: none yet
+    int64_t killed_ns; // the time of the first SIGKILL; 0: none yet
     bool has_warned;
-    bool is_overdue; // the command was stopped for want of a renewal, not on an order
+    bool is_overdue; // the command was stopped by its deadline, not by an order
     struct report report;
 };
 
@@ -70,7 +71,7 @@ static void set_environment(const struct watch *watch)
     }
 }
 
-// The child reports its own pid, so the runner knows it even if the supervisor stops right now.
+// The child reports its own pid, so the runner learns the pid even if the supervisor freezes now.
 static _Noreturn void become_command(const struct watch *watch, pid_t supervisor)
 {
     setsid();
@@ -127,8 +128,8 @@ static void kill_all(struct watch *watch, int64_t now_ns)
     }
 }
 
-// The runner may be frozen. Ending its connection shows the agent that the command does not run; a
-// runner that is awake connects again.
+// Releases the connection to the agent. After a missed deadline the runner may be frozen, so the
+// connection is shut down to show the agent that the command has stopped. A live runner reconnects.
 static void let_go(struct watch *watch)
 {
     if (watch->held < 0) {
@@ -141,7 +142,7 @@ static void let_go(struct watch *watch)
     watch->held = -1;
 }
 
-// Orphans become children of this process, so no process is left when it has no child.
+// Orphans become children of this process, so having no child means that no descendant is left.
 static void reap(struct watch *watch)
 {
     int status = 0;
@@ -203,7 +204,7 @@ static ssize_t receive_order(struct watch *watch, struct order *order)
     return len;
 }
 
-// Reads all waiting orders before it starts the command: a later order may cancel the start.
+// Reads all pending orders before starting the command: a later order may cancel the start.
 static void take_orders(struct watch *watch)
 {
     struct order order;
@@ -213,7 +214,8 @@ static void take_orders(struct watch *watch)
     }
     if (len == 0 || errno != EAGAIN) {
         watch->has_runner = false;
-        // No runner is left to notice the death of the agent, so the command gets the same time.
+        // No runner is left to notice the agent's death, so the command gets half a gap, as in
+        // role_disconnect().
         int64_t latest_ns = alarm_now_ns() + watch->deadline.gap_ns / 2;
         if (!watch->start.is_lock && latest_ns < watch->deadline.until_ns) {
             watch->deadline.until_ns = latest_ns;
@@ -240,7 +242,7 @@ static void keep_time(struct watch *watch)
     alarm_set(watch->alarm, next_ns);
 }
 
-// Runs for as long as the runner does, and then until the command has ended.
+// Runs until both the runner and the command have exited.
 static void keep_watch(struct watch *watch)
 {
     while (watch->has_runner || watch->is_busy) {

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
-// A process between the runner and its command, which ends the command in time whatever happens to
-// the runner. It has a session of its own, so signals for the runner's session do not reach it.
+// A process between the runner and its command, which stops the command in time even if the runner
+// dies or freezes. The supervisor has its own session, so signals for the runner's session miss it.
 #ifndef CTL_SUPERVISOR_H
 #define CTL_SUPERVISOR_H
 
@@ -16,7 +16,7 @@ enum order_kind {
     ORDER_NONE,
     ORDER_START, // start the command, which is not running
     ORDER_RENEW, // the deadline has moved, in either direction
-    ORDER_END,   // send SIGTERM, and SIGKILL after the grace
+    ORDER_END,   // send SIGTERM, and SIGKILL after the grace period
     ORDER_KILL   // send SIGKILL now; the only order without a deadline
 };
 
@@ -28,15 +28,15 @@ struct order {
 };
 
 enum report_kind {
-    REPORT_STARTED, // missing if the role had ended before the command could start
+    REPORT_STARTED, // omitted if the role had ended before the command could start
     REPORT_REAPED,  // the command's own process has ended, so its pid may be reused
-    REPORT_ENDED    // all its processes have ended; answers every ORDER_START
+    REPORT_ENDED    // all the command's processes have ended; follows every ORDER_START
 };
 
 struct report {
     enum report_kind kind;
-    pid_t pid;      // STARTED: of the command and of its process group; 0: fork() failed
-    int status;     // ENDED: of the command, as from wait()
+    pid_t pid;      // STARTED: the command's pid and process group; 0: fork() failed
+    int status;     // ENDED: the command's wait() status
     bool was_asked; // ENDED: the command did not end by itself
 };
 
@@ -49,11 +49,12 @@ struct supervisor {
 // false, with errno, on failure.
 bool supervisor_start(struct supervisor *supervisor, const struct task *task, struct cage *cage);
 
-// Sends an order. The supervisor keeps a copy of `held_fd`, the connection to the agent, unless
-// that is -1, until the command has ended. Returns false if the order was not sent.
+// Sends an order, and returns false on failure. `held_fd` is the connection to the agent, or -1;
+// the supervisor keeps a duplicate open until the command has ended.
 bool supervisor_order(const struct supervisor *supervisor, const struct order *order, int held_fd);
 
-// Reads a report. False: there is none, and `has_ended` says whether the supervisor has ended.
+// Reads a report without blocking. Returns false if none is pending; `has_ended` then shows whether
+// the supervisor has exited.
 bool supervisor_report(const struct supervisor *supervisor, struct report *report, bool *has_ended);
 
 #endif

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: MIT
+// The task that executes a command line.
 #include "task.h"
 
 #include <errno.h>

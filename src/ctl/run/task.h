@@ -6,12 +6,12 @@
 struct task {
     // Runs in a child process for as long as the role lasts. Returns the exit status.
     int (*run)(const void *context);
-    // Undoes what a killed `run` has left behind. May be called repeatedly; NULL: nothing to undo.
+    // Cleans up after a killed `run`. May be called repeatedly. NULL: no cleanup is needed.
     void (*clean_up)(const void *context);
     const void *context;
 };
 
-// A task that executes a command, whose words end in NULL.
+// Returns a task that executes `command`, a NULL-terminated argument vector.
 struct task task_of_command(char *const *command);
 
 void task_clean_up(const struct task *task);

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: MIT
+// Walks a process tree through /proc.
 #include "tree.h"
 
 #include <dirent.h>
@@ -11,7 +12,7 @@
 #include <string.h>
 #include <unistd.h>
 
-// Bounds one walk, against a command that forks as fast as it is killed.
+// Bounds one walk, in case a command forks as fast as its processes are killed.
 enum { PROCESSES_MAX = 65536 };
 
 struct walk {
@@ -19,7 +20,7 @@ struct walk {
     int signal;
     struct survivor survivor;
     size_t count, room;
-    pid_t *pids; // that have been signalled, in that order
+    pid_t *pids; // the processes signalled so far, in order
 };
 
 static bool has_visited(const struct walk *walk, pid_t pid)
@@ -32,7 +33,7 @@ static bool has_visited(const struct walk *walk, pid_t pid)
     return false;
 }
 
-// Without memory the process's children are missed; they are found when they have become orphans.
+// If memory runs out, the process's children are missed. A later walk finds them as orphans.
 static void remember(struct walk *walk, pid_t pid)
 {
     if (walk->count == walk->room && walk->room < PROCESSES_MAX) {

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: MIT
+// Validates the unit's name, and runs the unit task while this node leads.
 #include "cmd_unit.h"
 
 #include "ctl/agent/place.h"

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: MIT
+// Starts systemctl as a child process, and reads its output line by line.
 #include "systemctl.h"
 
 #include <errno.h>
@@ -25,7 +26,7 @@ static _Noreturn void become_systemctl(const struct systemctl_call *call, int ou
     if (call->is_quiet) {
         dup2(output, STDERR_FILENO);
     }
-    signal(SIGTERM, SIG_IGN); // the runner signals all descendants, and a stop must go on
+    signal(SIGTERM, SIG_IGN); // the runner signals all descendants, and a stop must continue
     execvp(words[0], (char *const *)words);
     dprintf(STDERR_FILENO, "actorctl: cannot run systemctl: %s\n", strerror(errno));
     _exit(1);

@@ -1,4 +1,6 @@
 // SPDX-License-Identifier: MIT
+// Starts, polls and stops systemd units.
+//
 // The units' processes belong to systemd, so the runner's SIGKILL reaches only this task. The task
 // therefore lists the units in shared memory, from which the runner and its supervisor kill them.
 #include "unit_task.h"
@@ -15,10 +17,10 @@
 #include <time.h>
 #include <unistd.h>
 
-// The pause between two polls doubles: the control groups appear soon after the start.
+// The polling interval starts short and doubles: the cgroups appear soon after the start.
 enum { POLL_MIN_NS = 50000000, POLL_MAX_NS = 999999999, PATH_BYTES = 1024 };
 
-// The task may be killed at any moment, so a text counts only once the atomic beside it is set.
+// The task may be killed at any moment, so a string is valid only once its atomic is set.
 struct units {
     const char *name;
     atomic_bool may_run; // from before the start until systemd has stopped the units
@@ -90,7 +92,7 @@ static void note_cgroup(struct unit *unit, const char *path)
     }
 }
 
-// A failed oneshot moves no role, or every node would repeat the job for ever.
+// A failed oneshot unit causes no hand-over, or the nodes would repeat the job forever.
 static void end_paragraph(struct poll_state *poll)
 {
     if (poll->is_failed && !poll->is_oneshot) {
@@ -123,7 +125,7 @@ static void on_property(void *context, char *line)
     }
 }
 
-// Extends the list by the units that are PartOf= or BindsTo= a listed one, until it is complete.
+// Adds the units that are PartOf= or BindsTo= a listed unit, until the list is complete.
 static bool poll_units(struct units *units, struct poll_state *poll)
 {
     bool has_answer = true;
@@ -157,7 +159,7 @@ static bool start_units(struct units *units)
                 SYSTEMCTL_UNITS_MAX);
         return false;
     }
-    // An earlier failure must neither count as a new one nor use up the unit's start limit.
+    // An earlier failure must neither count as a new failure nor use up the unit's start limit.
     call_for_all(units, (struct systemctl_call){.verb = "reset-failed", .is_quiet = true});
     if (sigpending(&pending) == 0 && sigismember(&pending, SIGTERM) == 1) {
         return true; // the role has ended meanwhile
@@ -167,7 +169,7 @@ static bool start_units(struct units *units)
         &(struct systemctl_call){.verb = "start", .option = "--no-block", .units = {units->name}});
 }
 
-// Returns false when a unit fails, and true at the signal.
+// Returns false when a unit fails, and true on SIGTERM.
 static bool watch_units(struct units *units, const sigset_t *stop)
 {
     struct timespec pause = {.tv_nsec = POLL_MIN_NS};
@@ -182,7 +184,7 @@ static bool watch_units(struct units *units, const sigset_t *stop)
     return true;
 }
 
-// systemctl waits only for the units that it is given, so it is given all of them.
+// systemctl waits only for the units on its command line, so the stop names all units.
 static int run_units(const void *context)
 {
     struct units *units = (struct units *)context;
@@ -197,8 +199,8 @@ static int run_units(const void *context)
     return is_well ? 0 : 1;
 }
 
-// cgroup.kill acts at once, however busy systemd is. The stop keeps Restart= from undoing it, and
-// `systemctl kill` covers units that are still starting, and systems without cgroup.kill.
+// cgroup.kill acts at once, however busy systemd is. The stop keeps Restart= from undoing the kill,
+// and `systemctl kill` covers units that are still starting, and systems without cgroup.kill.
 static void kill_units(const void *context)
 {
     struct units *units = (struct units *)context;

@@ -7,9 +7,9 @@
 
 #include <stdbool.h>
 
-enum { UNIT_NAME_BYTES = 256 }; // systemd's limit, with the final zero
+enum { UNIT_NAME_BYTES = 256 }; // systemd's limit, including the NUL
 
-// Returns false, with errno, if there is no memory. The memory lasts as long as the process.
+// Returns false, with errno, if memory runs out. The task's memory is never freed.
 bool unit_task_create(struct task *task, const char *name);
 
 #endif

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: MIT
+// Checks the address and the device, and runs the vip task while this node leads.
 #include "cmd_vip.h"
 
 #include "ctl/agent/place.h"
@@ -38,8 +39,8 @@ static bool refuse(const struct vip *vip, const char *what, int error)
     return false;
 }
 
-// Reports now what would otherwise show only at a failover. The removal tests the permission, and
-// clears an address that a killed actorctl has left behind.
+// Reports errors that would otherwise appear only at a failover. The removal tests the permission,
+// and clears an address that a killed actorctl has left behind.
 static bool prepare(struct vip *vip)
 {
     struct netdev device;

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: MIT
+// Parses and compares IP prefixes.
 #include "ip_prefix.h"
 
 #include <arpa/inet.h>

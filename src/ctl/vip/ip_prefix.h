@@ -8,13 +8,13 @@
 
 struct ip_prefix {
     uint8_t family;    // AF_INET or AF_INET6
-    uint8_t size;      // of the address in bytes: 4 or 16
-    uint8_t length;    // of the prefix in bits
+    uint8_t size;      // address size in bytes: 4 or 16
+    uint8_t length;    // prefix length in bits
     uint8_t bytes[16]; // in network order
 };
 
-// Parses ADDRESS[/LENGTH]; the default length covers the whole address. Returns NULL, or why the
-// text is not a unicast address of a host.
+// Parses ADDRESS[/LENGTH]; the default length covers the whole address. Returns NULL, or an error
+// message if the text is not a unicast address of a host.
 const char *ip_prefix_parse(struct ip_prefix *prefix, const char *text);
 
 // Whether the prefix covers only its own address.

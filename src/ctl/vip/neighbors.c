@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: MIT
+// Builds and sends gratuitous ARP requests and unsolicited neighbour advertisements.
 #include "neighbors.h"
 
 #include <arpa/inet.h>
@@ -12,7 +13,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-enum { ND_HOP_LIMIT = 255 }; // receivers drop neighbour discovery with any other
+enum { ND_HOP_LIMIT = 255 }; // receivers drop neighbour discovery with any other hop limit
 
 // Neither socket receives anything.
 int neighbors_open(const struct ip_prefix *address)

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// Tells the neighbours on a link which hardware address an IP address has now.
+// Announces the new hardware address of an IP address to the neighbours on a link.
 #ifndef CTL_NEIGHBORS_H
 #define CTL_NEIGHBORS_H
 

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: MIT
+// The rtnetlink requests for devices and addresses.
 #include "netdev.h"
 
 #include <errno.h>
@@ -96,9 +97,9 @@ int netdev_keep_secondaries(const struct netdev *device)
 
 struct survey {
     const struct ip_prefix *address;
-    unsigned index;   // of the device that has_subnet is about
+    unsigned index;   // the device to which has_subnet refers
     bool has_address; // on any device
-    bool has_subnet;  // an address with the same prefix
+    bool has_subnet;  // the device has an address with the same prefix
 };
 
 struct entry {
@@ -172,8 +173,8 @@ static void begin_change(union request *request, uint16_t type, uint16_t flags,
     mnl_attr_put(&request->header, IFA_ADDRESS, address->size, address->bytes);
 }
 
-// Duplicate address detection would delay the failover by a second. A prefix route that the host
-// has anyway is left alone: Linux would give that route the short lifetime of this address.
+// Duplicate address detection would delay the failover by a second. An existing prefix route is
+// left alone: Linux would give that route the short lifetime of this address.
 static uint32_t ipv6_flags(const struct netdev *device, const struct ip_prefix *address)
 {
     struct survey survey = {.address = address, .index = device->index};

@@ -8,7 +8,7 @@
 
 #include <net/ethernet.h>
 
-// The kernel's lifetime of an added address. Agents recognize a floating address by so short a
+// The lifetime of an added address in the kernel. Agents recognize a floating address by this short
 // lifetime (src/lib/floating.c).
 enum { NETDEV_LIFETIME_S = 1 };
 
@@ -28,11 +28,11 @@ int netdev_check_unused(const struct ip_prefix *address);
 // Adds the address for NETDEV_LIFETIME_S, or restarts that lifetime.
 int netdev_add_address(const struct netdev *device, const struct ip_prefix *address);
 
-// An address that is absent is no error.
+// Succeeds if the address is already absent.
 int netdev_remove_address(const struct netdev *device, const struct ip_prefix *address);
 
-// Sets promote_secondaries. Without it, Linux removes all IPv4 addresses of a subnet together with
-// the one that was added first.
+// Sets promote_secondaries. Without that option, removing the first IPv4 address of a subnet makes
+// Linux remove all the others.
 int netdev_keep_secondaries(const struct netdev *device);
 
 #endif

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: MIT
+// Adds, renews, announces and removes the floating address.
 #include "vip_task.h"
 
 #include "ctl/run/alarm.h"
@@ -15,15 +16,16 @@
 enum {
     // A renewal also restores a deleted address, and notices a device that has gone down.
     RENEW_NS = 300000000,
-    // The pause between announcements doubles up to the maximum. Announcements never end: the
-    // holder cannot see a partition heal that had cut off only clients, or that moved no member.
+    // The interval between announcements doubles up to the maximum. Announcements never end: the
+    // leader cannot detect the end of a partition that cut off only clients, or changed no
+    // membership.
     ANNOUNCE_MIN_NS = 25000000,
     ANNOUNCE_MAX_NS = 2000000000
 };
 
 struct announcements {
     int64_t next_ns, pause_ns;
-    int error; // of the last one
+    int error; // the result of the last announcement
 };
 
 void vip_log(const struct vip *vip, const char *what, int error)
