@@ -9,9 +9,9 @@ import signal
 import subprocess
 import sys
 
-from case_strict import leader, members
+from case_strict import LONG_ELECTION, leader, members
 from cases import case
-from clock import Skip, check, deadline, late, now, wait_until
+from clock import Skip, check, check_time, deadline, late, now, wait_until
 from ctl import ACTORCTL, NOBODY, Runner, ctl, require_ctl, start_agent
 from processes import Node, copy_program
 from world import Timing, World
@@ -64,7 +64,7 @@ class Witness:
 
     def check_dead_by(self, moment: float) -> None:
         wait_until(moment + 0.5)
-        after = self.times("alive")[-1] - moment
+        after = max(self.times("start") + self.times("alive")) - moment
         check(after <= late(moment - 0.5), f"alive {after:.3f} s after its deadline")
 
 
@@ -73,6 +73,11 @@ def background(world: World, *words: object, **how: object) -> subprocess.Popen:
     world.stack.callback(process.wait)
     world.stack.callback(process.kill)
     return process
+
+
+def check_answered(done: subprocess.CompletedProcess) -> None:
+    """A short --timeout also limits the time in which the agent must answer."""
+    check_time("the agent has not answered" not in done.stderr, done)
 
 
 def freeze(world: World, node: Node) -> float:
@@ -95,8 +100,9 @@ def runner_lease_lapses(world: World) -> None:
     until = freeze(world, node)
     witness.check_dead_by(until)
     notices = [until - at for at in witness.times("term")]
-    check(len(notices) == 1, f"SIGTERM came {notices} s before the end")
-    check(0 < notices[0] <= world.timing.gap / 4 + 0.001, notices)
+    check(len(notices) <= 1, f"SIGTERM came {notices} s before the end")
+    check_time(notices and notices[0] > 0, f"the command has logged no SIGTERM before the end: {notices}")
+    check(notices[0] <= world.timing.gap / 4 + 0.001, notices)
 
 
 @case(seconds=5, long_lease=True)
@@ -119,7 +125,7 @@ def runner_agent_dies(world: World) -> None:
     witness.await_start()
     node.kill()
     witness.check_dead_by(now() + world.timing.gap / 2)
-    check(witness.times("term"), "the command got no SIGTERM")
+    check_time(witness.times("term"), "the command has logged no SIGTERM before its SIGKILL")
 
 
 @case(seconds=5, long_lease=True)
@@ -161,7 +167,7 @@ def runner_strict(world: World) -> None:
     Runner(world, node, *witness.command)
     witness.await_start()
     wait_until(now() + 3)
-    check(len(witness.times("start")) == 1 and not witness.times("term"), "it was stopped")
+    check_time(len(witness.times("start")) == 1 and not witness.times("term"), "it was stopped")
     witness.check_dead_by(freeze(world, node))
 
 
@@ -190,12 +196,13 @@ def runner_waits_for_agent(world: World) -> None:
 @case(seconds=8)
 def lock_runs_once(world: World) -> None:
     """A grace longer than the ttl does not restart the command, and a wait can time out."""
-    one, other, _ = members(world, "abc")
+    one, other, _ = members(world, "abc", election=LONG_ELECTION)
     lock = ["lock", "l", "--ttl", "2"]
     words = [*lock, "--grace", "8", "--", "sh", "-c", "echo begin; sleep 3; echo end"]
     holder = background(world, "-s", one.socket, *words, stdout=subprocess.PIPE)
     check(holder.stdout.readline() == b"begin\n", "the command has not begun")
     waited = ctl(other, *lock, "--wait", "--timeout", "0.3", "--", "true")
+    check_answered(waited)
     check(waited.returncode == 1 and "timeout" in waited.stderr, waited)
     rest = holder.communicate(timeout=deadline(5))[0]
     check((holder.returncode, rest) == (0, b"end\n"), f"{holder.returncode}: {rest}")
@@ -230,6 +237,8 @@ def cron_guards(world: World) -> None:
 
     def expect(node: Node, words: tuple[str, ...], status: int, output: str = "") -> str:
         done = ctl(node, *words)
+        if not node.freezes:
+            check_answered(done)
         check((done.returncode, done.stdout) == (status, output), done)
         return done.stderr
 

@@ -9,15 +9,16 @@ import signal
 import subprocess
 from collections.abc import Callable
 
-from case_strict import members
+from case_strict import LONG_ELECTION, members
 from cases import case
 from clock import check, now, wait_until
 from ctl import Runner, ask, ctl, start_agent
 from processes import Node, free_port
 from world import Timing, World, side_by_side
 
-TIMING = Timing(2.0, 0.5)  # a lease of 1 s
-SLOW = 1.6  # seconds to stop: longer than the lease and a gap
+TIMING = Timing(2.0, 0.5)
+LEASE = 2.5  # outlasts a stall of 1 s, at which the default lease would stop the command
+SLOW = 3.1  # seconds to stop: longer than the lease and a gap
 
 # Arguments: the log, the node, and the seconds that it needs after SIGTERM. SIGUSR1 crashes it.
 SERVICE = """
@@ -72,13 +73,18 @@ def await_leader(world: World, nodes: list[Node]) -> list[Node]:
     return sorted(nodes, key=lambda node: node is not leader)
 
 
-def group(world: World, names: str = "ab", *options: str) -> list[Node]:
+def set_timing(world: World) -> None:
     world.timing = TIMING
+    world.lease_options = world.lease_options or ("--lease", str(LEASE))
+
+
+def group(world: World, names: str = "ab", *options: str) -> list[Node]:
+    set_timing(world)
     return await_leader(world, [start_agent(world, name, *options) for name in names])
 
 
 def strict_group(world: World, *options: str) -> list[Node]:
-    nodes = members(world, "abc", *options, election=1.0)
+    nodes = members(world, "abc", *options, election=LONG_ELECTION)
     leader = world.await_event("steady", 10).node
     return sorted(nodes, key=lambda node: node is not leader)
 
@@ -153,7 +159,7 @@ def service_hooks_stop_first(world: World) -> None:
     hook = world.dir / "hook"
     hook.write_text(
         '#!/bin/sh\n[ "$ACTOR_REASON" = reassert ] && exit\nwhat=start\n'
-        '[ "$ACTOR_EVENT" = steady ] || { sleep 2.5; what=stop; }\n'
+        f'[ "$ACTOR_EVENT" = steady ] || {{ sleep {SLOW}; what=stop; }}\n'
         f'echo "$what $ACTOR_NODE" >>{service.log}\n'
     )
     hook.chmod(0o755)
@@ -164,7 +170,7 @@ def service_hooks_stop_first(world: World) -> None:
 
 
 def reload_with(world: World, setting: str) -> tuple[Node, Service]:
-    world.timing = TIMING
+    set_timing(world)
     files = {name: world.dir / f"{name}.conf" for name in "ab"}
     for file in files.values():
         file.touch()
@@ -341,7 +347,8 @@ def service_strict_unhealthy(world: World) -> None:
     flag.touch()
     world.await_event("steady", 5)
     flag.unlink()
-    ended = world.await_event("unsteady", 5).mono
+    ended = world.wait("end of the role, other than by a stall", 5, lambda: [
+        event.mono for event in world.events("unsteady") if event["reason"] != "lease"])[0]
     wait_until(now() + 1.5)
     check(not world.events("steady", after=ended), "it was told again")
 

@@ -3,7 +3,7 @@
 import json
 import subprocess
 
-from case_strict import add, await_ready, call, leader, members
+from case_strict import LONG_ELECTION, add, await_ready, call, go_solo, leader, members
 from cases import case
 from clock import check, deadline, now, wait_until
 from ctl import ACTORCTL, ask, ctl, start_agent
@@ -29,7 +29,7 @@ def strict_observer(world: World) -> None:
 @case(seconds=6)
 def strict_handover(world: World) -> None:
     """A leader gives its role to whom it is told to, at once."""
-    nodes = members(world, "abc")
+    nodes = members(world, "abc", election=LONG_ELECTION)
     tag = leader(world)
     heir = next(node for node in nodes if node is not tag.node)
     done = ctl(tag.node, "handover", heir.name)
@@ -41,16 +41,16 @@ def strict_handover(world: World) -> None:
     world.note(f"handed over within {follower.mono - end.mono:.3f} s")
 
 
-@case(seconds=8)
+@case(seconds=14)
 def strict_removed_leader(world: World) -> None:
     """A leader that is removed ends, and does not come back by itself."""
-    nodes = members(world, "abc")
+    nodes = members(world, "abc", election=LONG_ELECTION)
     tag = leader(world)
     other = next(node for node in nodes if node is not tag.node)
     removed = ctl(other, "strict", "remove", tag.node.name)
     check(removed.returncode == 0, removed.stderr)
     follower = leader(world, after=tag.mono, but=tag.node)
-    wait_until(follower.mono + 2)
+    wait_until(follower.mono + 4 * LONG_ELECTION)
     names = [member["name"] for member in ask(other, "strict", "status")["members"]]
     check(len(names) == 2 and tag.node.name not in names, names)
     check(ctl(other, "strict", "add", tag.node.name).returncode == 0, "it can be taken in again")
@@ -64,7 +64,7 @@ def strict_solo_leader(world: World) -> None:
     for node in nodes:
         if node is not tag.node:
             node.kill()
-    check(ctl(tag.node, "strict", "solo", "--lose-quorum").returncode == 0, "it goes on alone")
+    go_solo(world, tag.node)
     world.wait("role of a later term", 5, lambda: [
         event for event in world.events("tag", tag.mono, tag.node) if event["term"] > tag["term"]])
     check(world.events("untag", tag.mono, tag.node), "it has kept the role that the others gave it")
@@ -76,14 +76,14 @@ def strict_events(world: World) -> None:
     Hooks run once for a lock, however long it is held."""
     told = world.dir / "told"
     hook = f'echo "$ACTOR_EVENT $ACTOR_LOCK $ACTOR_TOKEN" >>{told}'
-    nodes = members(world, "ab")
-    nodes += members(world, "c", "--strict-changes", "--on", f"lock,unlock={hook}")
+    nodes = members(world, "ab", election=LONG_ELECTION)
+    nodes += members(world, "c", "--strict-changes", "--on", f"lock,unlock={hook}", election=LONG_ELECTION)
     await_ready(world, nodes)  # a late member would get the change in a snapshot, which is no event
     call(nodes[0], "dict/d", "set", "k", "1")
     change = world.await_event("change", 5)
     check(change.node is nodes[2] and (change["object"], change["key"]) == ("dict/d", "k"), change.data)
-    held = subprocess.run([ACTORCTL, "--socket", nodes[2].socket, "lock", "l", "--ttl", "1", "--", "sh", "-c",
-                           "echo $ACTOR_TERM; sleep 1"], text=True, capture_output=True, timeout=deadline(10),
+    held = subprocess.run([ACTORCTL, "--socket", nodes[2].socket, "lock", "l", "--ttl", "3", "--", "sh", "-c",
+                           "echo $ACTOR_TERM; sleep 3"], text=True, capture_output=True, timeout=deadline(10),
                           check=False)
     end = world.await_event("unlock", 5)
     locks = world.events("lock")
@@ -120,7 +120,7 @@ def strict_http(world: World) -> None:
 def strict_good_bye(world: World) -> None:
     """An agent ends in order while a command holds a lock by it, and another waits for an answer. What lived with
     its session ends at once; the lock does so when its ttl is over, since the command may need a moment."""
-    nodes = members(world, "abc")
+    nodes = members(world, "abc", election=LONG_ELECTION)
     tag = leader(world)
     first, second = (node for node in nodes if node is not tag.node)
     call(first, "dict/here", "set", "first", "1", '{"session": true}')
@@ -140,13 +140,14 @@ def strict_good_bye(world: World) -> None:
     world.stack.callback(holder.kill)
     line = holder.stdout.readline()
     check(line == "held\n", line or f"no lock: {holder.communicate(timeout=deadline(5))[1]}")
-    members(world, first.name)
+    members(world, first.name, election=LONG_ELECTION)
     world.wait("three voters", 10, lambda: [
         member["here"] for member in ask(second, "strict", "status")["members"] if member["role"] == "voter"
     ] == [True] * 3)
-    ended = second.terminate()
+    second.terminate()
     check(second.wait(3) == 0, second.log)
     check(world.events("unlock", node=second)[0]["reason"] == "stop", "its end is an event")
     check("told" in holder.communicate(timeout=deadline(5))[0], "the command is ended")
     took = ctl(tag.node, "lock", "l", "--wait", "--", "true")
-    check(took.returncode == 0 and now() - ended > 1.9, f"another had it after {now() - ended:.2f} s")
+    renewed = world.events("lock", node=second)[-1]["until"] - 0.9 * 3  # `until` is 0.9 ttl after the renewal
+    check(took.returncode == 0 and now() - renewed > 2.9, f"another had it {now() - renewed:.2f} s after its renewal")

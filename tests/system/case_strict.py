@@ -14,6 +14,7 @@ from processes import Event, Node
 from world import World
 
 ELECTION = 0.5
+LONG_ELECTION = 2.0  # for a case that needs its leader to stay when the machine stalls
 KEY = "6b" * 32 + "\n"
 
 
@@ -49,6 +50,15 @@ def add(node: Node, number: int = 1) -> int:
     return done["answer"]
 
 
+def go_solo(world: World, node: Node) -> None:
+    """A member refuses while it writes to its store."""
+    def has_answered() -> list:
+        done = ctl(node, "strict", "solo", "--lose-quorum")
+        return [] if "try again" in done.stderr else [done]
+    done, = world.wait("idle store", 5, has_answered)
+    check(done.returncode == 0, done)
+
+
 @case(seconds=8)
 def strict_shares(world: World) -> None:
     """Three begin by themselves, in any order. All see what one has changed; a dead leader is followed, and
@@ -70,7 +80,7 @@ def strict_shares(world: World) -> None:
     check(follower["term"] > tag["term"], "a term only grows")
     back = start_agent(world, tag.node.name, "--strict", "none", "--strict-expect", "3", "--election", str(ELECTION))
     world.await_event("strict-ready", 10, node=back)
-    check(ask(back, "read", "--read", "here", "counter/c", "get")["answer"] == 4, "it has the state")
+    world.wait("the state", 5, lambda: ask(back, "read", "--read", "here", "counter/c", "get")["answer"] == 4)
 
 
 def wakings(node: Node) -> int:
@@ -174,11 +184,11 @@ def strict_lock(world: World) -> None:
 @case(seconds=12)
 def strict_members(world: World) -> None:
     """One founds it, others observe and get votes in pairs; one that was removed is a member no longer."""
-    nodes = members(world, "a", expect=0)
+    nodes = members(world, "a", expect=0, election=LONG_ELECTION)
     world.await_event("link-up", 5)
     check(ctl(nodes[0], "strict", "create").returncode == 0, "it can be founded")
     leader(world)
-    nodes += members(world, "bcd", expect=0)
+    nodes += members(world, "bcd", expect=0, election=LONG_ELECTION)
     again = ctl(nodes[1], "strict", "create")
     check(again.returncode == 1, "a second cluster must not be")
 
@@ -252,7 +262,7 @@ def strict_disaster(world: World) -> None:
         node.kill()
     lost = now()
     check(ctl(nodes[0], "strict", "solo").returncode == 2, "what may be lost must be said")
-    check(ctl(nodes[0], "strict", "solo", "--lose-quorum").returncode == 0, "it goes on alone")
+    go_solo(world, nodes[0])
     alone = leader(world, after=lost)
     check(alone.node is nodes[0] and add(nodes[0]) == 3, "with all it has")
     old = members(world, "b", store=True)[0]
