@@ -118,7 +118,8 @@ def sync_mixed(world: World) -> None:
     world.wait("all of them", 12, lambda: all(available(scribe) == everybody for scribe in scribes))
     check(all(set(consumer.heard) == {"b", "c"} for consumer in consumers),
           "an old one was not called")
-    check(all(all(consumer.answered.values()) for consumer in consumers), "a call was not answered")
+    world.wait("answer to each call", INTERVAL + 2, lambda: all(
+        consumer.answered.get(place) for consumer in consumers for place in consumer.known))
     died = consumers[1].die()
     rest = {**everybody, "old-1": False}
     world.wait("end of one", INTERVAL + 2, lambda: all(

@@ -11,7 +11,7 @@ import threading
 from typing import Any, Iterator
 
 from cases import case
-from clock import check, now
+from clock import check, check_time, now
 from processes import Node, redirected
 from world import Timing, World
 
@@ -78,7 +78,8 @@ def check_gaps(events: list[dict[str, Any]]) -> None:
     """For each group one event, lost, that counts what is missing there."""
     lost = {event["group"]: event["count"] for event in events if event["event"] == "lost"}
     check(sorted(lost) == sorted(MANY), f"only these groups have lost events: {lost}")
-    check(sum(event["event"] == "lost" for event in events) == len(lost), "some were told of that twice")
+    # The buffer overflows again if the agent's writer is slow to report the losses.
+    check_time(sum(event["event"] == "lost" for event in events) == len(lost), "some were told of that twice")
     for group, count in lost.items():
         slots = [event["slot"] for event in events if (event["event"], event["group"]) == ("slot", group)]
         missing = slots[-1] - len(slots)  # they begin with 1

@@ -7,7 +7,7 @@ import subprocess
 from cases import case
 from clock import check, deadline
 from ctl import ACTORCTL, require_ctl, start_agent
-from processes import ACTORD
+from processes import ACTORD, free_port
 from world import World
 
 KEY = "AB" * 32
@@ -101,8 +101,7 @@ def secret_files_as_saved(world: World) -> None:
         (world.dir / name).write_bytes(text.encode())
     done = run(world, "strict = none strict-key = saved.key", "--check")
     check(done.returncode == 0, done.stderr)
-    with socket.create_server(("127.0.0.1", 0)) as server:
-        place = f"127.0.0.1:{server.getsockname()[1]}"
+    place = f"127.0.0.1:{free_port()}"
     world.node("a", "--listen", place, "--token-file", str(world.dir / "saved.token"),
                "--key-file", str(world.dir / "saved.key"))
     world.await_event("tag", 10)

@@ -34,9 +34,12 @@ def await_said(world: World, by: Sequence[Node], kind: str, reason: Optional[str
 
 def check_said(world: World, by: Sequence[Node], member: str, after: float, *expected: str) -> None:
     """Since then they have said these reasons of it, and nothing else."""
-    for node in by:
-        told = [event["reason"] for event in world.events(("join", "leave"), after, node)
+    def reasons(node: Node) -> list[str]:
+        return [event["reason"] for event in world.events(("join", "leave"), after, node)
                 if event["member"] == member]
+    world.wait(f"{expected} of {member}", 5, lambda: all(len(reasons(node)) >= len(expected) for node in by))
+    for node in by:
+        told = reasons(node)
         check(told == list(expected), f"{node.name} says of {member}: {told}")
 
 
@@ -103,8 +106,7 @@ def restarted_beside_frozen(world: World) -> None:
     again = world.node("a", "--keepalive", "1")
     world.await_all_tagged([again], after=frozen)
     wait_until(frozen + MISSED_MAX)
-    log = world.broker.log.read_text()
-    check("exceeded timeout" in log, "the broker has not missed the old one")
+    check_time("exceeded timeout" in world.broker.log.read_text(), "the broker has not missed the old one")
     check_said(world, nodes[1:], "a", frozen)
     killed = again.kill()
     told = await_said(world, nodes[1:], "leave", "lost", "a", killed)

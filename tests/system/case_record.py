@@ -7,8 +7,9 @@ from typing import Any
 
 import case_serf
 from api import ask
+from case_presence import await_said
 from cases import case
-from clock import Skip, check, deadline
+from clock import Skip, check, check_time, deadline
 from processes import ACTORD, Node
 from world import NAMED, World
 
@@ -37,12 +38,15 @@ def replay(path: pathlib.Path) -> subprocess.CompletedProcess:
 def check_events_are_there(node: Node, text: str) -> None:
     """What the node has told of its turns is what the core has decided again, at the same times."""
     decided = [line.split()[:2] for line in text.splitlines()]
-    told = [event for event in list(node.events) if event.kind in ("tag", "untag", "ping")]
     last = float(decided[-2][0])
-    for event in told:
-        is_there = any(words[1] == event.kind and abs(float(words[0]) - event.mono) < 0.05
-                       for words in decided[:-1])
-        check(is_there or event.mono > last, f"{node.name}: {event.kind} at {event.mono} is missing")
+    for kind in ("tag", "untag", "ping"):
+        times = [float(words[0]) for words in decided[:-1] if words[1] == kind]
+        told = [event.mono for event in list(node.events) if event.kind == kind and event.mono <= last]
+        check(len(told) <= len(times), f"{node.name}: {kind} at {told}, but in the replay at {times}")
+        for mono, at in zip(told, times):
+            why = f"{node.name}: {kind} at {mono}, but in the replay at {at}"
+            check(at - mono < 0.05, why)
+            check_time(mono - at < 0.05, why)  # an event is stamped on delivery, after the decision
 
 
 def check_record(world: World, node: Node) -> str:
@@ -65,7 +69,8 @@ def record_of_a_take_over(world: World) -> None:
         raise Skip("this build has no actor-sim")
     world.timing = NAMED
     world.start_broker()
-    _, left = take_over(world)
+    dead, left = take_over(world)
+    await_said(world, left, "leave", "lost", dead.name, 0)
     for node in left:
         text = check_record(world, node)
         # Told that the dead one is there it decides otherwise.
@@ -111,6 +116,5 @@ def why_of_a_take_over(world: World) -> None:
     lost = f"{dead.name} was lost (its connection) -> its turn is free"
     for node in left:
         world.wait(f"reason why {node.name} leads or follows", 5, lambda one=node: tells_all(one))
-    leaders = [node for node in left if any(
-        sentence.startswith("the turn is this node's") for sentence in sentences(node)[-4:])]
-    check(leaders, f"nobody says that it leads: {[sentences(node) for node in left]}")
+    world.wait("node that says that it leads", world.timing.turn_max, lambda: any(
+        sentence.startswith("the turn is this node's") for node in left for sentence in sentences(node)[-4:]))

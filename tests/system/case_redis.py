@@ -58,7 +58,7 @@ def start_redis(world: World, *options: str) -> Redis:
 def live_through(world: World, shelf: Shelf, trouble: Callable[[], None]) -> None:
     """The turns go on, and memory stays as it is."""
     world.wait("directory", 10, shelf.is_right)
-    before, kb = world.next_tag(), shelf.a.resident_kb()
+    before, kb = world.await_turns(1, after=now())[0], shelf.a.resident_kb()
     trouble()
     world.check_turns(before.mono - 0.001, now())
     grown = shelf.a.resident_kb() - kb

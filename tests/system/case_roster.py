@@ -30,6 +30,11 @@ def place(world: World, node: Node) -> Optional[Event]:
     return told[-1] if told and told[-1].kind == "settled" else None
 
 
+def settled_at(world: World, node: Node) -> float:
+    """When the node last took an index, which a stall may have cost it since."""
+    return world.events("settled", 0, node)[-1].mono
+
+
 def await_places(world: World, nodes: Sequence[Node]) -> dict[str, int]:
     """Until each has its own."""
     def all_have() -> Optional[list[Event]]:
@@ -94,13 +99,13 @@ def roster(world: World) -> None:
     rest = [node for node in nodes if node is not victim]
     killed = victim.kill()
     after = await_places(world, rest)
-    took = max(place(world, node).mono for node in rest) - killed
+    took = max(settled_at(world, node) for node in rest) - killed
     world.note(f"settled {took:.2f} s after a kill")
     check_time(took <= settled_max(world), f"after {took:.2f} s; allowed are {settled_max(world):.2f}")
     first = next(name for name, index in before.items() if index == 1)
     check(after[first] == 1, f"{first} had place 1, and now has {after[first]}")
     told = world.wait("settled roster", 5, lambda: [
-        data for data in (as_json(heard) for heard in tap.on("actor/g/roster") if heard.payload)
+        data for data in (as_json(heard) for heard in tap.on("actor/g/roster", killed) if heard.payload)
         if data["settled"] and len(data["members"]) == 3])[0]
     told = {member["node"]: member["index"] for member in told["members"]}
     check(told == after, f"published are {told}, and the places are {after}")
@@ -126,7 +131,7 @@ def lose_one(world: World, count: int) -> float:
     first = next(name for name, index in before.items() if index == 1)
     check(after[first] == 1, f"{first} had place 1, and now has {after[first]}")
     check_exclusive(world)
-    return max(place(world, node).mono for node in rest) - killed
+    return max(settled_at(world, node) for node in rest) - killed
 
 
 @case(seconds=70, long_lease=True)
@@ -219,7 +224,7 @@ def drain(world: World) -> None:
     check(not early, f"a has not stopped, and there is {early}")
     said = nodes[0].send(signal.SIGUSR1)
     await_places(world, [*nodes, newcomer])
-    took = max(place(world, node).mono for node in [*nodes, newcomer]) - said
+    took = max(settled_at(world, node) for node in [*nodes, newcomer]) - said
     world.note(f"settled {took:.2f} s after the last word")
     check(min(event.mono for event in world.events("settled", gave_up)) > said, "it was not waited for")
 
@@ -231,10 +236,10 @@ def drain(world: World) -> None:
     world.wait("place of each", settled_max(world) + DRAIN + world.timing.rescue_max,
                lambda: all(place(world, node) for node in rest))
     await_places(world, rest)
-    took = min(place(world, node).mono for node in rest) - killed
+    took = min(settled_at(world, node) for node in rest) - killed
     world.note(f"and {took:.2f} s after a death")
     check(took >= settle_min(world) + DRAIN, f"after {took:.2f} s")
-    latest = max(place(world, node).mono for node in rest) - killed
+    latest = max(settled_at(world, node) for node in rest) - killed
     check_time(latest <= settled_max(world) + DRAIN, f"one that had died cost {latest:.2f} s")
     check_exclusive(world)
 
@@ -251,7 +256,7 @@ def away(world: World) -> None:
     world.await_turns(3, after=now())
     b = world.node("b", "--away", "1")
     check(await_places(world, [a, b, c]) == before, f"the places were {before}")
-    back = place(world, b).mono
+    back = settled_at(world, b)
     moved = [event.data for node in (a, c)
              for event in world.events(("settling", "leave", "join"), ended, node)]
     check_time(not moved or world.was_held_up(ended, back), f"a restart has moved {moved}")

@@ -9,7 +9,7 @@ import threading
 from typing import Callable, Iterator
 
 from cases import case
-from clock import check, late, now, wait_until
+from clock import check, check_time, late, now, wait_until
 from ctl import Runner, ctl, start_agent
 from processes import Node
 from world import World, side_by_side
@@ -108,6 +108,9 @@ def live_through(world: World, number: int, end: End, is_at_once: bool) -> float
     start = now()
     end(world, node, runner)
     node.may_end = True
+    if not is_at_once:
+        check_time(now() - world.events("steady", node=node)[-1].mono < world.timing.cycle - world.timing.gap,
+                   f"{end.__name__}: a renewal was due, and may have reached the runner alone")
     until = now() + GRACE if is_at_once else last_until(world, node)
     alive = looked = now()
     while runner.command():
@@ -162,7 +165,8 @@ def run_status(world: World) -> None:
         ended = ctl(node, "-g", "g", "run", "--", "sh", "-c", command)
         check(ended.returncode == status, f"{command}: {ended.returncode}; {ended.stderr}")
     ended = ctl(node, "run", "--turn", "--", "sh", "-c", "echo $ACTOR_UNTIL $ACTOR_SLOT $ACTOR_VIEW")
-    until, slot, view = map(float, ended.stdout.split())
+    until, slot, view = map(float, ended.stdout.split()[:3])  # the end of a turn may restart the command
+    world.await_turns(1, after=now())  # all earlier events have been read by then
     known = {event["slot"]: event["until"] for event in world.events(("tag", "renew"))}
     check(abs(known[slot] - until) < 0.002, f"slot {slot} until {until}; there were {known}")
     check(view >= 0, f"view {view}")
@@ -176,7 +180,7 @@ def run_follows(world: World) -> None:
     """The command runs on the node that has the role, and there again when that has it again. TERM to the
     runner ends both, with the status of the command."""
     nodes = [start_agent(world, name) for name in "ab"]
-    runners = [Runner(world, node, "--", "sh", "-c", "trap 'exit 3' TERM; while :; do sleep 0.05; done")
+    runners = [Runner(world, node, "--", "sh", "-c", "trap 'exit 3' TERM; while :; do sleep 60 & wait; done")
                for node in nodes]
 
     def running() -> list[int]:
@@ -188,11 +192,13 @@ def run_follows(world: World) -> None:
         first = world.wait("command", 8, running)[0]
         ctl(nodes[first], "disable")
         world.wait("command on the other", 8, lambda other=1 - first: running() == [other])
+    world.wait("trap of the command", 5, lambda: len(runners[1 - first].command()) > 1)  # set before `sleep`
     for runner, status in sorted(((runner, 3 if runner.command() else 0) for runner in runners),
                                  key=lambda pair: pair[1]):
         runner.process.terminate()
         check(runner.process.wait(10) == status, f"{runner.process.returncode} instead of {status}")
-    check(not any(runner.marked() for runner in runners), "processes are left")
+    check(not any(runner.command() for runner in runners), "processes are left")
+    world.wait("end of the supervisors", 1, lambda: not any(runner.marked() for runner in runners))
 
 
 @case(seconds=8, long_lease=True)
@@ -207,6 +213,7 @@ def run_returns(world: World) -> None:
     node = start_agent(world, "a")
     second = world.wait("command again", 5, runner.command)
     check(first != second, f"the same: {first}")
+    world.await_event("steady", 5, after=now(), node=node)  # the supervisor has gone to sleep by then
     os.kill(runner.supervisor(), signal.SIGSTOP)
     until = last_until(world, node)
     wait_until(until + 1)  # later than the next word of its end says
@@ -238,4 +245,5 @@ def run_turns(world: World) -> None:
                 beats.append((float(line), node.name))
     places = [name for name, _ in itertools.groupby(name for _, name in sorted(beats))]
     world.note(f"{begun} commands, one after the other")
-    check(begun >= 6 and len(places) <= begun, f"{begun} commands have run in {places}")
+    check(len(places) <= begun, f"{begun} commands have run in {places}")
+    check_time(begun >= 6, f"only {begun} commands have run")

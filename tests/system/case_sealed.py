@@ -25,8 +25,8 @@ def sealed_group(world: World) -> None:
     tap = world.tap("actor/g", "actor/g/@")
     begin = now()
     world.await_turns(3, after=begin)
-    heard = [message for message in list(tap.heard) if message.payload[:1] == b"\xc1"]
-    check(len(heard) >= 6, f"{len(heard)} sealed packets were heard")
+    heard = world.wait("6 sealed packets", 1, lambda: len(sealed := [
+        message for message in list(tap.heard) if message.payload[:1] == b"\xc1"]) >= 6 and sealed)
     check(not any(b"history" in message.payload for message in list(tap.heard)), "it can be read")
     world.await_turns(3, after=now())
     for message in heard:

@@ -6,7 +6,7 @@ import case_faults
 import case_turns
 import referee
 from case_presence import await_said, check_said
-from case_udp import await_own_turns, check_one_rotation
+from case_udp import await_own_turns, check_ended_by_link, check_one_rotation
 from cases import case
 from clock import allowance, check, check_time, late, now, wait_until
 from lan import Host, Lan
@@ -198,8 +198,7 @@ def kill_agent_serf(world: World) -> None:
     killed = agent.kill()
     down = world.await_event("link-down", DOWN, after=killed, node=holder)
     check_time(down.mono - killed < DOWN + late(killed, down.mono), f"it says so after {down.mono - killed:.2f} s")
-    end = world.await_event("untag", DOWN, after=killed, node=holder)
-    check(end["reason"] == "link", f"the tag ended by {end.data}")
+    check_ended_by_link(world.await_event("untag", DOWN, after=killed, node=holder), down)
     world.note(f"link-down after {1000 * (down.mono - killed):.0f} ms")
     check_others_go_on(world, holder, killed)
     at = now()

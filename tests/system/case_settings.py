@@ -47,7 +47,8 @@ def settings_reload(world: World) -> None:
         event.group for event in world.events("tag", after=begin)})
     check("kept" not in stopped(begin) and not world.events("setup", begin, group="kept"),
           "the group that is the same has lost its role")
-    begin = reload(steady, "the new settings are in force")
+    reload(steady, "the new settings are in force")
+    begin = now()
     world.wait("turn", 5, lambda: world.events(("tag", "renew"), after=begin + 1))
     check({event.group for event in world.events(("tag", "renew"), after=begin + 1)} == {"kept"},
           "a group that was taken out is still there")
@@ -93,6 +94,8 @@ def service_manager(world: World) -> None:
     world.wait("READY", 5, lambda: heard("READY=1"))
     world.wait("STATUS", 10, lambda: heard("STATUS=g: steady leader a (this node); link up; 1 member; ok"))
     node.freeze()
+    manager.sendto(b"FROZEN", path)  # queued behind the agent's last datagram
+    world.wait("FROZEN", 5, lambda: heard("FROZEN"))
     frozen_at = now()
     world.wait("end of the watchdog's food", 5, lambda: now() > frozen_at + 1)
     check(not heard("WATCHDOG=1", frozen_at + 0.3), "a loop that is stopped is fed")
@@ -102,4 +105,4 @@ def service_manager(world: World) -> None:
     world.wait("RELOADING", 5, lambda: heard("RELOADING=1") and heard("MONOTONIC_USEC="))
     node.terminate()
     node.wait(5)
-    check(heard("STOPPING=1"), "it does not say that it stops")
+    world.wait("STOPPING", 1, lambda: heard("STOPPING=1"))

@@ -28,6 +28,8 @@ def turn_until_frozen(world: World) -> None:
     check_time(not old.times("term"), "the command was stopped during its turn")
 
     asked = ask(first, "status")["groups"][0]["until"]
+    world.wait(f"event with the API's `until` {asked}", 1, lambda: any(
+        abs(e["until"] - asked) < 0.002 for e in list(first.events) if e.kind in TURN))
     first.freeze()
     world.wait("the next command", BROKER_NOTICES + 5, lambda: new.times("start"))
     overlap = old.times("alive")[-1] - new.times("start")[0]
@@ -36,5 +38,4 @@ def turn_until_frozen(world: World) -> None:
     reports = [event for event in first.events if event.kind in TURN]
     check(any(map(moves_until, reports)), "the turn was never extended")
     check(all(e["until"] - e.mono <= KEEPALIVE for e in reports), "an `until` is beyond the keepalive")
-    check(any(abs(e["until"] - asked) < 0.002 for e in reports), f"no event has the API's `until` {asked}")
     check(not hook_log.exists(), "an extension ran the hook of a new turn")

@@ -31,8 +31,11 @@ def count_beacons(world: World, tap: Union[Tap, SerfTap], turns: Sequence[Event]
     slots = len(stamps) - 1
     beacons = [ping for ping in tap.pings(topic, after=stamps[0]) if ping.at < stamps[-1]]
     world.note(f"{len(beacons)} beacons in {slots} slots")
-    check(slots <= len(beacons) <= allowed * slots,
-          f"{len(beacons)} beacons in {slots} slots; at most {allowed} a slot are allowed")
+    check_time(slots <= len(beacons), f"only {len(beacons)} beacons of {slots} slots have arrived in time")
+    # A node that is held up drops its pending turn (J4), which costs a beacon.
+    verify = check_time if world.was_held_up(stamps[0], stamps[-1]) else check
+    verify(len(beacons) <= allowed * slots,
+           f"{len(beacons)} beacons in {slots} slots; at most {allowed} a slot are allowed")
 
 
 @case(seconds=115, long_lease=True)
@@ -129,14 +132,16 @@ def check_group_topic(world: World, tap: Tap, after: float, until: float) -> Non
 
 def check_leader_topic(world: World) -> None:
     """PREFIX/GROUP/leader is retained."""
+    since = world.events(TURN)[-2].mono
     late = world.tap("actor/g/leader")
     first = world.wait("retained leader", 2, lambda: late.on("actor/g/leader"))[0]
     check(first.retained, "the leader topic is not retained")
     leader = as_json(first)
     missing = {"node", "slot", "since", "until", "for"} - leader.keys()
     check(not missing, f"the leader topic lacks {' '.join(missing)}")
-    recent = [tag.node.name for tag in world.events(TURN)[-2:]]
-    check(leader["node"] in recent, f"the leader is said to be {leader['node']}, not of {recent}")
+    turn = world.wait(f"turn that matches {leader}", 2, lambda: [
+        tag for tag in world.events(TURN) if (tag.node.name, tag["slot"]) == (leader["node"], leader["slot"])])[-1]
+    check(turn.mono >= since, f"the retained leader is outdated: {leader}")
 
 
 @case(seconds=15, long_lease=True)
@@ -151,7 +156,7 @@ def topics_wanted(world: World) -> None:
     world.await_turns(6, after=start)
     slots = {as_json(heard)["node"] for heard in tap.on("actor/g/event")}
     check(slots == {"a", "b"}, f"actor/g/event is told by {slots}")
-    leaders = {as_json(heard)["node"] for heard in tap.on("actor/g/leader")}
+    leaders = {as_json(heard)["node"] for heard in tap.on("actor/g/leader") if heard.payload}
     check(leaders == {"a", "b"}, f"actor/g/leader is told by {leaders}")
     own = {heard.topic for heard in tap.heard if "/event/" in heard.topic}
     check(own == {"actor/g/event/a"}, f"nodes tell on {' '.join(own)}")

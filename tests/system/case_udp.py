@@ -106,13 +106,19 @@ def freeze_holder_udp(world: World) -> None:
     case_faults.freeze_holder_on(world)
 
 
+def check_ended_by_link(end: Event, down: Event) -> None:
+    """The link must have gone down during the turn, which a late notification prevents."""
+    is_over = end["reason"] in ("end", "suspend") and end.mono < down.mono
+    check_time(not is_over, f"the turn was over before the link went down: {end.data}")
+    check(end["reason"] == "link", f"the tag ended by {end.data}")
+
+
 def check_off(world: World, holder: Node, at: float, within: float, words: str) -> None:
     """It says so, and leads no longer; the others go on."""
     down = world.await_event("link-down", within, after=at, node=holder)
     check(words in down["reason"], f'"{words}" is not in the reason: {down.data}')
     check_time(down.mono - at < within + late(at, down.mono), f"it says so after {down.mono - at:.2f} s")
-    end = world.await_event("untag", within, after=at, node=holder)
-    check(end["reason"] == "link", f"the tag ended by {end.data}")
+    check_ended_by_link(world.await_event("untag", within, after=at, node=holder), down)
     heir = world.await_event("tag", world.timing.rescue_max, after=at, but=holder)
     allowed = world.timing.cycle + 2.6 * world.timing.gap
     check_time(heir.mono - at < allowed + world.excuse(at, heir.mono),
@@ -202,6 +208,7 @@ def check_one_rotation(world: World, nodes: list[Node], healed: float) -> None:
         for node in nodes:
             told = [slot for slot in world.events("slot", turn.mono - timing.gap, node)
                     if slot.mono < turn.mono + timing.gap]
+            check_time(told, f"{node.name} does not report the turn of {turn.node.name} within a gap")
             check([slot["leader"] for slot in told] == [turn.node.name],
                   f"{turn.node.name} leads, and {node.name} says {[slot.data for slot in told]}")
     world.await_all_tagged(nodes, after=until)
@@ -230,9 +237,9 @@ def split_udp(world: World) -> None:
     sides, apart = (nodes[:2], nodes[2:]), now()
     for side in sides:
         await_own_turns(world, side, apart)
+    healing = now()  # the sides may meet before heal() returns
     lan.heal()
-    healed = now()
-    check_one_rotation(world, nodes, healed)
+    check_one_rotation(world, nodes, now())
     for side in sides:
-        check(any(world.events("recover", healed, node) for node in side),
+        check(any(world.events("recover", healing, node) for node in side),
               f"none of {' '.join(node.name for node in side)} reports that the islands have met")

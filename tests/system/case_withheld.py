@@ -18,10 +18,10 @@ REASON = "the broker takes what is published to actor/g and does not send it bac
 class Rules:
     """Those of a broker. Each node is the user of its name; those in `deaf` may write only."""
 
-    def __init__(self, world: World, names: str) -> None:
+    def __init__(self, world: World, names: str, deaf: str = "") -> None:
         self.file = world.dir / "rules"
         self.names = names
-        self.write("")
+        self.write(deaf)
         self.broker: Broker = world.start_broker("allow_anonymous true", f"acl_file {self.file}")
         world.urls = {name: f"mqtt://{name}@127.0.0.1:{self.broker.port}" for name in names}
 
@@ -57,8 +57,7 @@ def await_return(world: World, rules: Rules, nodes: list[Node]) -> None:
 def refused_beside_two(world: World, names: str) -> None:
     """d may write and not read; they start in this order, "+" waits until those before it have found
     out where they stand."""
-    rules = Rules(world, "abd")
-    rules.deafen("d")
+    rules = Rules(world, "abd", deaf="d")
     nodes: dict[str, Node] = {}
     for part in names.split("+"):
         for name in part:
