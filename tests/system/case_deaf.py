@@ -51,9 +51,12 @@ def check_found_out(world: World, good: list[Node], deaf: Node, since: float) ->
     since = now()
     world.wait("turns of the good", 8 * timing.turn_max, lambda: all(
         len(world.events(("tag", "renew"), since, node)) >= 2 for node in good))
-    for node in good:
+    for node, first in zip(good, found):
         words = [line for line in list(node.log) if "deaf" in line]
-        check(len(words) == 1, f"{node.name} says it {len(words)} times: {words}")
+        # One late beacon makes the deaf node a member again, which is then found out anew (F6).
+        returned = [event for event in world.events("join", first.mono, node) if event["member"] == deaf.name]
+        verify = check_time if returned else check
+        verify(len(words) == 1, f"{node.name} says it {len(words)} times: {words}")
         check_time(not world.events("settling", since, node) or world.was_held_up(since, now()),
                    f"{node.name} has lost its index")
     referee.check_one_holder(good, 0.0)

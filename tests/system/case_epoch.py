@@ -8,7 +8,7 @@ import signal
 import time
 
 from cases import case
-from clock import check, deadline, now
+from clock import check, check_time, deadline, now
 from ctl import ask, ctl, start_agent
 from processes import Node
 from world import World
@@ -58,6 +58,14 @@ def await_leader(world: World, nodes: list[Node]) -> Node:
     return world.events("steady")[-1].node
 
 
+def hand_over(node: Node, *target: str) -> dict:
+    """The group after the hand-over. The leader keeps its role unless the successor confirms in two gaps (L5)."""
+    done = ctl(node, "--json", "handover", "--steady", *target)
+    check_time("has not moved" not in done.stderr, done.stderr)
+    check(done.returncode == 0, f"{done}")
+    return json.loads(done.stdout)
+
+
 @case(seconds=10)
 def steady_handover(world: World) -> None:
     """The command returns when the role has moved, and refuses what cannot be done."""
@@ -69,10 +77,10 @@ def steady_handover(world: World) -> None:
         done = ctl(node, "handover", "--steady", name)
         check(done.returncode == 1 and words in done.stderr, f"{name}: {done}")
     before = ask(leader, "status")["groups"][0]["epoch"]
-    moved = ask(leader, "handover", "--steady", target.name)
+    moved = hand_over(leader, target.name)
     check(moved["steady"] == target.name and moved["epoch"] > before, f"after epoch {before}: {moved}")
     check(ctl(target, "is-leader").returncode == 0, "the target does not lead")
-    moved = ask(target, "handover", "--steady")
+    moved = hand_over(target)
     check(moved["steady"] not in (None, target.name), f"without a name: {moved}")
 
 
@@ -91,6 +99,7 @@ def epoch_reported_and_stored(world: World) -> None:
     first = world.await_event("steady", 10)["epoch"]
     world.wait("12 heartbeats", 20, lambda: len(world.events("steady")) >= 12)
     published = [json.loads(one.payload)["event"] for one in tap.on("actor/g/event/a")].count("steady")
+    check_time(not world.events("unsteady"), "the lease has lapsed, so there is more than one epoch")
     check(1 <= published <= 6, f"{published} of 12 steady events were published")
 
     for wrong in ("1.5", "-1", str(2**53)):
@@ -100,7 +109,7 @@ def epoch_reported_and_stored(world: World) -> None:
     world.wait("one hook for each epoch", 5, lambda: told.read_text().split() == [str(first), str(raised)])
     world.wait("the retained epoch", 5, lambda: json.loads(tap.on("actor/g/steady")[-1].payload)["epoch"] == raised)
     world.wait("the stored epoch", 5, lambda: stored.exists() and int(stored.read_text()) == raised)
-    check(ask(node, "status")["groups"][0]["epoch"] == raised, "the API has another epoch")
+    world.wait("the epoch in the API", 5, lambda: ask(node, "status")["groups"][0]["epoch"] == raised)
 
     node.terminate()
     node.wait(5)

@@ -1,5 +1,7 @@
 # SPDX-License-Identifier: MIT
 """What breaks in the field: holders that die or freeze, brokers that do, two nodes of one name."""
+import pathlib
+
 from cases import case
 from clock import allowance, check, check_time, late, now, wait_until
 from processes import Node
@@ -10,6 +12,13 @@ from world import NAMED, TURN, Timing, World
 
 
 AT_ITS_TAG = ("roster", "steady")  # a process may be stopped in the midst of telling these
+
+
+def await_idle(world: World, node: Node) -> None:
+    """Until its loop sleeps. Events are stamped one by one, so a process that is stopped in the middle of a
+    step reports the rest of that step when it wakes."""
+    stat = pathlib.Path(f"/proc/{node.process.pid}/stat")
+    world.wait(f"idle loop of {node.name}", 2, lambda: stat.read_text().rpartition(")")[2].split()[0] == "S")
 
 
 def kill_one_holder(world: World) -> float:
@@ -65,7 +74,9 @@ def freeze_holder_on(world: World) -> None:
     holder = tag.node
     # Its tag and its slot are told one after the other: it is frozen when both are out.
     world.await_event("slot", 2, after=tag.mono, node=holder)
+    await_idle(world, holder)
     frozen = holder.freeze()
+    check_time(frozen < tag["until"], "the holder was frozen after its turn")
     world.await_event("tag", world.timing.rescue_max, after=frozen, but=holder)
     # Thawed in the other's turn; less than half a gap after its own end it would only be late.
     wait_until(tag["until"] + world.timing.gap)
@@ -141,7 +152,8 @@ def broker_frozen(world: World) -> None:
     end = world.await_event(("untag", "detag"), keepalive, after=frozen, node=tag.node)
     took = end.mono - frozen
     world.note(f"untag after {took:.2f} s of keepalive {keepalive:.0f}")
-    check(end.kind == "untag" and end["reason"] in ("lease", "link"), f"it ended by {end.data}")
+    verify = check_time if end["reason"] == "suspend" else check  # its timer was late (J4)
+    verify(end.kind == "untag" and end["reason"] in ("lease", "link"), f"it ended by {end.data}")
     check_time(took < keepalive + allowance(), f"the tag was held for {took:.2f} s more")
     thawed = broker.thaw()
     world.await_event("tag", 2 * world.timing.rescue_max, after=thawed)

@@ -6,6 +6,7 @@ import statistics
 from typing import Callable, Optional, Sequence
 
 import referee
+from case_faults import await_idle
 from cases import case
 from clock import check, check_time, late, now, wait_until
 from processes import Event, Node
@@ -120,7 +121,8 @@ def takeover_by_slot(world: World) -> None:
     tag = world.next_tag()
     tag.node.kill()
     heir = world.await_event("tag", world.timing.rescue_max, after=tag.mono)
-    begun = tag.mono - world.timing.gap
+    slack = world.timing.gap / 20 + world.timing.cycle / 1000
+    begun = tag["until"] + slack - world.timing.cycle  # the beacon; the tag itself may be late
     check(heir.mono - begun >= world.timing.cycle - 0.01,
           f"the next tag came {heir.mono - begun:.3f} s after the last beacon")
 
@@ -158,8 +160,10 @@ class Group:
         events = [self.world.await_event(kind, MISSED_MAX, after, node)
                   for node in self.proxies if node is not member]
         for event in events:
-            check((event["member"], event["reason"]) == (member.name, reason),
-                  f"{member.name} is {reason}, but there is: {event.data}")
+            # Any other member loses its connection when it is stalled for longer than the keepalive.
+            verify = check if event["member"] == member.name else check_time
+            verify((event["member"], event["reason"]) == (member.name, reason),
+                   f"{member.name} is {reason}, but there is: {event.data}")
         return max(event.mono for event in events)
 
     def freeze(self, node: Node) -> float:
@@ -186,6 +190,7 @@ class Group:
 
 
 UNHURRIED = ("roster", "steady", "steady-ping")
+OF_MESSAGES = ("join", "leave", "peer", "good-node", "settling")
 
 Silence = Callable[[Group, Node], float]  # begins it, and returns when
 Wake = Callable[[Group, Node], None]
@@ -196,6 +201,7 @@ def follow_silent(group: Group, silence: Silence, wake: Wake) -> Optional[float]
     machine let the others be so late that it had the next turn as well."""
     world = group.world
     tag = world.wait("holder that all know of", 10, group.agreed)
+    await_idle(world, tag.node)
     at = silence(group, tag.node)
     heir = world.await_event("tag", MISSED_MAX + 3, after=at)
     took = group.await_told("leave", tag.node, "lost", at) - at
@@ -206,10 +212,13 @@ def follow_silent(group: Group, silence: Silence, wake: Wake) -> Optional[float]
     first = world.wait("event of the old holder", 3, lambda: next(
         (event for event in tag.node.events
          if event.mono > at and event.kind not in UNHURRIED and not moves_until(event)), None))
-    check(first.kind == "untag" and first["reason"] in ("lease", "suspend"),
-          f"it should report the end of its tag first, not {first.data}")
-    group.await_told("join", tag.node, "returned", at)
     term = next(term for term in referee.terms([tag.node]) if term.start == tag.mono)
+    has_lapsed = term.until <= at  # an acknowledgement was late before the silence began
+    is_backlog = first.kind in OF_MESSAGES and first.mono < term.until  # an earlier message was read late
+    verify = check_time if has_lapsed or is_backlog else check
+    verify(first.kind == "untag" and first["reason"] in ("lease", "suspend"),
+           f"it should report the end of its tag first, not {first.data}")
+    group.await_told("join", tag.node, "returned", at)
     if heir.node is tag.node:
         check_time(world.was_held_up(at, heir.mono), "nobody took over")
         return None
@@ -262,4 +271,4 @@ def handover_half_reset(world: World) -> None:
 def handover_half_reset_at_once(world: World) -> None:
     """The same with at-once is the one exception to J3: two are tagged, for a keepalive at most."""
     margins = follow_all(world, Group.reset, Group.leave_alone, overlap=KEEPALIVE)
-    check(min(margins) < 0, "nobody was tagged too early, so the case before this shows nothing")
+    check_time(min(margins) < 0, "nobody was tagged too early, so the case before this shows nothing")

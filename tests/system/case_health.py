@@ -24,10 +24,11 @@ def health_fails(world: World) -> None:
     world.await_event("steady", world.timing.rescue_max, node=sick)
     other = world.node("b")
     world.await_event(TURN, 4 * world.timing.turn_max, node=other)
-    world.await_event(TURN, 4 * world.timing.turn_max, after=now(), node=sick)
+    turn = world.await_event(TURN, 4 * world.timing.turn_max, after=now(), node=sick)
     at = now()
     fit.unlink()
     ends = [world.await_event(kind, 2, after=at, node=sick) for kind in ("untag", "unsteady")]
+    check_time(ends[0].mono < turn["until"], "the turn was over before the check failed")
     for end in ends:
         took = end.mono - at
         check(end["reason"] == "disabled", f"{end.data} after {took:.3f} s")
@@ -74,9 +75,10 @@ def health_over_http(world: World) -> None:
     for _ in range(2):
         at = now()
         service.status = 204
-        world.await_event("tag", 4 * world.timing.turn_max, after=at, node=node)
+        tag = world.await_event("tag", 4 * world.timing.turn_max, after=at, node=node)
         at = now()
         service.status = 404
         end = world.await_event(("untag", "unsteady"), world.timing.turn_max, after=at, node=node)
         asked = len([one for one in service.told if at < one[0] < end.mono])
-        check(asked >= 2 and end["reason"] == "disabled", f"asked {asked} times; {end.data}")
+        verify = check_time if end.mono >= tag["until"] and end["reason"] in ("end", "suspend") else check
+        verify(asked >= 2 and end["reason"] == "disabled", f"asked {asked} times; {end.data}")

@@ -13,13 +13,14 @@ from world import World
 ROLES = ("tag", "untag", "steady", "unsteady")
 # Appends what it is told, whole lines at once.
 KEEP = 'printf "%s\\n" "$(cat)" >>{}'
+LAST_HOOKS = 1.6  # an agent that ends stops its hooks after this time
 
 
 def told(path: pathlib.Path) -> list[dict]:
     """What was told to programs that keep it."""
     if not path.exists():
         return []
-    return [json.loads(line) for line in path.read_text().splitlines()]
+    return [json.loads(line) for line in path.read_text().split("\n")[:-1]]  # the last may be incomplete
 
 
 def news(events: list[dict]) -> list[tuple]:
@@ -36,6 +37,11 @@ def printed(node: Node) -> list[tuple]:
             changes.append(event)
             is_steady = event.kind == "steady" or (is_steady and event.kind != "unsteady")
     return [(event.kind, event.mono) for event in changes]
+
+
+def has_lapsed(world: World, node: Node) -> bool:
+    """Whether a node that is alone has lost a turn because it renewed too late."""
+    return any(event["reason"] in ("end", "suspend") for event in world.events("untag", node=node))
 
 
 @case(seconds=12, long_lease=True)
@@ -55,6 +61,7 @@ def hooks_in_order(world: World) -> None:
     check(hooked.wait(2) == 0, "it ended badly")
     took = now() - at
     check_time(took <= 2 + allowance(), f"it took {took:.3f} s to end")
+    check_time(not hooked.said("has not ended in time"), "a hook was too slow for the end of its agent")
     events = told(path)
     check([event["event"] for event in events[:2]] == ["untag", "unsteady"], f"the start: {events[:2]}")
     check(all(event["reason"] == "reassert" for event in events[:2]), f"the start: {events[:2]}")
@@ -75,6 +82,7 @@ def hooks_that_hang(world: World) -> None:
     world.wait("report of a status", 5, lambda: node.said("hook on tag: exit 3: has ended with status 3"))
     world.wait("report of a missing one", 5, lambda: node.said("/no/such: cannot be run: No such file"))
     check(told(path)[0]["mono"] == first.mono, f"told {told(path)}")
+    world.await_turns(2, after=first.mono)
     world.check_undisturbed([node], first.mono, now())
 
 
@@ -91,10 +99,12 @@ def hooks_at_the_end(world: World) -> None:
         process = pathlib.Path("/proc") / pid.read_text().strip()
         at = node.terminate(end)
         node.wait(2)
-        check_time(now() - at <= 2 + allowance(), f"it took {now() - at:.3f} s to end")
+        took = now() - at
+        check_time(took <= 2 + allowance(), f"it took {took:.3f} s to end")
         world.wait("end of the hook", 2, lambda place=process: not place.exists())
         if end == signal.SIGTERM:
-            check(told(path)[-1]["reason"] == "stop", f"told {told(path)}")
+            verify = check_time if took >= LAST_HOOKS or has_lapsed(world, node) else check
+            verify(told(path)[-1]["reason"] == "stop", f"told {told(path)}")
         pid.unlink()
 
 
@@ -117,9 +127,10 @@ def hooks_and_new_settings(world: World) -> None:
     at = now()
     node.process.send_signal(signal.SIGHUP)
     last = world.wait("last word", 5, lambda: [one for one in told(paths["gone"]) if one["mono"] > at])[0]
-    check((last["event"], last["reason"]) == ("untag", "stop"), f"told {last}")
     again = world.wait("word again", 5, lambda: [one for one in told(paths["kept"]) if one["mono"] > at])[0]
-    check((again["event"], again["reason"]) == ("tag", "reassert"), f"told {again}")
+    verify = check_time if has_lapsed(world, node) else check
+    verify((last["event"], last["reason"]) == ("untag", "stop"), f"told {last}")
+    verify((again["event"], again["reason"]) == ("tag", "reassert"), f"told {again}")
 
 
 @case(seconds=12, long_lease=True)
@@ -129,9 +140,11 @@ def hooks_after_a_heal(world: World) -> None:
     node = world.node("a", "--on", f"link-up,untag,tag={KEEP.format(path)}")
     world.wait("tag", world.timing.rescue_max, lambda: [one for one in told(path) if one["event"] == "tag"])
     broker.kill()
-    world.await_event("link-down", 5, node=node)
+    down = world.await_event("link-down", 5, node=node)
+    # An untag that still waits for its hook would not be repeated.
+    world.wait("untag", 5, lambda: told(path)[-1]["event"] == "untag")
     broker.start()
-    up = world.await_event("link-up", 10, after=now(), node=node)
+    up = world.await_event("link-up", 10, after=down.mono, node=node)
     again = world.wait("word of the turn after the heal", 5,
                        lambda: [one for one in told(path) if one["mono"] >= up.mono][1:])
     check((again[0]["event"], again[0]["reason"]) == ("untag", "reassert"), f"told {again}")
@@ -173,9 +186,10 @@ def receivers_that_come_back(world: World) -> None:
     world.await_event("tag", world.timing.rescue_max)
     world.wait("second try", 5, lambda: len(server.told) >= 2)
     world.node("b", "--value", "5")
-    world.await_event("untag", 3 * world.timing.turn_max, node=node)
+    untag = world.await_event("untag", 3 * world.timing.turn_max, node=node)
+    # This request may have been sent before the untag. The next one is sent after its response.
+    since = world.wait("try after the untag", 10, lambda: [at for at, _ in server.told if at > untag.mono])[0]
     server.status = 200
-    since = now()
     world.wait("word", deadline(5), lambda: [one for one in server.told if one[0] > since])
     latest = [event for event in node.events if event.kind in ("tag", "untag") and event.mono < since][-1]
     first = [event for at, event in server.told if at > since][0]

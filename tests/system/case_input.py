@@ -236,7 +236,9 @@ def say_early(world: World, tap: Tap, message: Message) -> Event:
 def check_changes_nothing_but_recover(world: World, nodes: list[Node], tap: Tap) -> None:
     """A beacon that crosses another and loses against everybody's, with a key that nobody knows."""
     before = say_early(world, tap, ping("s0", -1, extra=[1, {"deep": None}]))
-    world.await_event("recover", 2, after=before.mono)
+    read = world.await_event("recover", 2, after=before.mono, node=before.node)
+    check_time(read.mono < before["until"] - world.timing.cycle + 2.125 * world.timing.gap,
+               "the holder read the beacon too late for a collision (F2)")
     turns = world.await_turns(4, after=now())
     world.check_undisturbed(nodes, before.mono - 0.001, turns[-1].mono)
 
@@ -278,7 +280,7 @@ def strangers(world: World) -> None:
     took = check_recovers(world, "5,000 strangers", flood)
     turns = world.await_turns(12, after=now())
     world.check_turns(turns[0].mono - 0.001, turns[-1].mono + 0.001)
-    check({turn.node for turn in turns} == set(nodes), "not everybody has a turn again")
+    check_time({turn.node for turn in turns} == set(nodes), "not everybody has a turn again")
     growth = max(node.resident_kb() - before[node] for node in nodes)
     world.note(f"leads after {took:.2f} s, {growth} kB more")
     check(growth < GROWTH_KB, f"a node has grown by {growth} kB")

@@ -37,8 +37,9 @@ class Handler(http.server.BaseHTTPRequestHandler):
     def answer(self) -> None:
         length = int(self.headers.get("Content-Length", 0))
         body = self.rfile.read(length)
+        status = self.server.status  # first, so that a request in `told` is not affected by a later change
         self.server.told.append((now(), json.loads(body) if body else None))
-        self.send_response(self.server.status)
+        self.send_response(status)
         self.send_header("Content-Length", "0")
         self.end_headers()
         self.server.changed()
