@@ -134,11 +134,12 @@ class Client:
         check((status, told) == (200, {}), f"DELETE is answered by {status} {told}")
 
 
-def are_right(clients: Sequence[Client]) -> bool:
-    """Each has a place of its own, from 1 to how many there are."""
+def right_indexes(clients: Sequence[Client]) -> dict[Client, int]:
+    """The index of each client, if each has a place of its own, from 1 to how many there are; else empty."""
     total = len(clients)
-    return sorted(client.place or (0, 0) for client in clients) == [
-        (index, total) for index in range(1, total + 1)]
+    places = {client: client.place or (0, 0) for client in clients}
+    are_right = sorted(places.values()) == [(index, total) for index in range(1, total + 1)]
+    return {client: place[0] for client, place in places.items()} if are_right else {}
 
 
 def check_exclusive(clients: Sequence[Client]) -> None:

@@ -225,12 +225,17 @@ def api_metrics(world: World) -> None:
     """What Prometheus reads is in its format; promtool says so where it is there."""
     listening(world, "a")
     world.await_turns(2)
-    status, text = ask(place_of(world, "a"), "/metrics")
-    check(status == 200, f"status {status}")
+
+    def leader_metrics() -> str:
+        """A stalled node is without the turn for a while, also when it is alone."""
+        status, text = ask(place_of(world, "a"), "/metrics")
+        check(status == 200, f"status {status}")
+        return text if 'actord_leader{group="g"} 1' in text else ""
+
+    text = world.wait("turn in the metrics", world.timing.rescue_max, leader_metrics)
     sample = re.compile(r'actord_[a-z_]+(\{[a-z]+="[^"]*"(,[a-z]+="[^"]*")*\})? [-+.e0-9]+')
     for line in text.splitlines():
         check(line.startswith("# ") or sample.fullmatch(line), f"no sample: {line}")
-    check('actord_leader{group="g"} 1' in text, "it leads")
     promtool = shutil.which("promtool")
     if promtool is not None:
         done = subprocess.run([promtool, "check", "metrics"], input=text, text=True,
@@ -288,7 +293,7 @@ def api_haproxy(world: World) -> None:
     world.wait("steady leader", 20, lambda: world.events("steady"))
     world.wait("leader alone in the rotation", 5,
                lambda: all(served_by_leader() for _ in range(2 * len(ports))))
-    first = served_by_leader()
+    first = world.wait("answer of the leader", 5, served_by_leader)
     nodes[first].kill()
     killed_at = now()
     world.wait("next leader in the rotation", 3, lambda: served_by_leader() not in ("", first))

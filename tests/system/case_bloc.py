@@ -11,7 +11,7 @@ import threading
 import time
 from typing import Optional, Sequence
 
-from bloc import HEADER, Balancer, Client, are_right, ask, check_exclusive
+from bloc import HEADER, Balancer, Client, ask, check_exclusive, right_indexes
 from case_roster import place, settled_max
 from cases import case
 from clock import ALLOWANCE, Skip, allowance, check, check_time, late, now, wait_until
@@ -38,6 +38,8 @@ class Service:
         world.stack.callback(self.balancer.close)
         self.clients: list[Client] = []
         self.gone: list[Client] = []
+        # As await_right() last found them. Client.place is None again after any slow response.
+        self.indexes: dict[Client, int] = {}
         world.stack.callback(self.end_clients)
 
     def options(self, name: str) -> list[str]:
@@ -66,14 +68,14 @@ class Service:
 
     def take_client(self) -> Client:
         """One that has a place in the middle."""
-        client = next(client for client in self.clients if client.place[0] == 2)
+        client = next(client for client in self.clients if self.indexes[client] == 2)
         self.clients.remove(client)
         self.gone.append(client)
         return client
 
     def await_right(self, seconds: float) -> float:
         """Until all have their places; returns when."""
-        self.world.wait("right places of all", seconds, lambda: are_right(self.clients))
+        self.indexes = self.world.wait("right places of all", seconds, lambda: right_indexes(self.clients))
         return now()
 
     def await_doubt(self, before: Sequence[int]) -> None:
@@ -112,11 +114,11 @@ def kill_actords(service: Service) -> None:
 
 
 def change_clients(service: Service) -> None:
-    places = {client.id: client.place[0] for client in service.clients}
+    before = service.indexes
     doubts = service.doubts()
     service.start_clients(1)
     service.recover("client comes", SETTLE + 4 * INTERVAL, now(), doubts)
-    check(all(client.place[0] == places.get(client.id, len(places) + 1)
+    check(all(service.indexes[client] == before.get(client, len(before) + 1)
               for client in service.clients), "who was there has another index when one has come")
     client, doubts = service.take_client(), service.doubts()
     client.die()
@@ -250,7 +252,8 @@ def bloc_strangers(world: World) -> None:
             b"Content-Length: 10000000\r\n\r\n" + b"z" * 1000000)
     with socket.create_connection(("127.0.0.1", port)) as one:
         one.settimeout(5)
-        one.sendall(body)
+        with contextlib.suppress(ConnectionError):  # the server responds and closes before the body ends
+            one.sendall(body)
         check(one.recv(12) == b"HTTP/1.1 413", "who sends a long body is not told so")
     told = ask(port, "GET", "/index", {HEADER: "x"})
     check(told == (200, {"status": "SETTLING"}), f"another is told {told}")
@@ -426,7 +429,7 @@ def bloc_slow(world: World) -> None:
     left = [one for one in slow if not is_ended(one)]
     for one in slow:
         one.close()
-    check(not left, f"{len(left)} slow ones are still there after {now() - begun:.0f} s")
+    check_time(not left, f"{len(left)} slow ones are still there after {now() - begun:.0f} s")
     check_time(longest <= 0.5 + ALLOWANCE + late(world.start), f"another was answered after {longest:.2f} s")
 
 
@@ -470,7 +473,8 @@ def bloc_haproxy(world: World) -> None:
     service.balancer.ports = [port]  # from now on it is the one that is asked
     service.start_clients(2)
     service.await_right(settled_max(world) + world.timing.rescue_max + SETTLE + 5)
-    check(service.clients[0].place[1] == 2, "a check counts as a session")
+    total = world.wait("place of a client", SETTLE + 2, lambda: service.clients[0].place)[1]
+    check(total == 2, "a check counts as a session")
     proxy.close()
     down = world.await_event("link-down", 5, node=service.nodes[2])
     wait_until(down.mono + 2)

@@ -10,7 +10,7 @@ from clock import Skip, check
 from world import World
 
 
-@case(seconds=6)
+@case(seconds=6, long_lease=True)
 def log_of_failover(world: World) -> None:
     """The survivor logs each change of member and leader once, with the reason."""
     leader = world.node("a")

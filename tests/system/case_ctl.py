@@ -11,7 +11,7 @@ from typing import Callable
 import cbor
 from cases import case
 from clock import check, deadline, now
-from ctl import ACTORCTL, ask, ctl, require_ctl, start_agent
+from ctl import ACTORCTL, ask, await_socket, ctl, require_ctl, start_agent
 from processes import ROOT, Node
 from world import World
 
@@ -69,7 +69,13 @@ def ctl_shows(world: World) -> None:
     """status and members: a table on a terminal, else fields with tabs, or JSON; the first of two nodes."""
     first, second = start_agent(world, "a"), start_agent(world, "b", "--tag", "rack=7")
     group = await_status(world, first, "index", lambda group: group["total"] == 2 and group["steady"])
-    fields = ctl(first, "status").stdout.rstrip("\n").split("\t")
+
+    def settled_fields() -> list[str]:
+        """The index lapses when a stalled node drops its turn."""
+        found = ctl(first, "status").stdout.rstrip("\n").split("\t")
+        return found if found[5:6] != ["-"] else []
+
+    fields = world.wait("status with an index", 10, settled_fields)
     check(fields[:2] == ["g", "a"] and fields[4:] == [group["steady"], f"{group['index']} of 2", "2"],
           f"{fields}; {group}")
     heading, line = on_terminal(ACTORCTL, "--socket", first.socket, "status")
@@ -170,6 +176,8 @@ def ctl_finds(world: World) -> None:
 
     check("there is no agent's socket" in status().stderr, f"{status()}")
     first, second = (start_agent(world, name, "--listen", str(directory / f"{name}.sock")) for name in "ab")
+    for name in "ab":
+        await_socket(world, directory / f"{name}.sock")
     check(re.search(r"choose one .*: ([ab]).sock, (?!\1)[ab].sock", status().stderr), f"{status()}")
     check("\ta\t" in status(ACTORCTL_SOCKET=str(first.socket)).stdout, "not that of the environment")
     second.terminate()

@@ -197,12 +197,14 @@ def check_stop(node: Node, number: int) -> None:
     check(last.kind in ("untag", "detag"), f"{node.name} ended without a word: {last.data}")
 
 
-def check_last_word(tap: Tap, node: Node) -> None:
-    """The untag of a node that stops is on its topic too."""
+def check_last_word(world: World, tap: Tap, turn: Event) -> None:
+    """The untag of a node that stops in this turn is on its topic too."""
+    node = turn.node
     last = [event.data for event in node.events if event.kind == "untag"][-1]
-    check(last["reason"] == "stop", f"{node.name} was tagged and ended by {last}")
-    told = [json.loads(heard.payload) for heard in tap.on(f"actor/g/event/{node.name}")]
-    check(last in told, f"this is not on its topic: {last}")
+    verify = check_time if last["mono"] >= turn["until"] else check  # the signal came after the turn
+    verify(last["reason"] == "stop", f"{node.name} was tagged and ended by {last}")
+    world.wait(f"{last} on its topic", 2, lambda: any(
+        json.loads(heard.payload) == last for heard in tap.on(f"actor/g/event/{node.name}")))
 
 
 @case(seconds=20)
@@ -215,10 +217,9 @@ def stop(world: World) -> None:
     world.await_all_tagged(nodes)
     for number in (signal.SIGTERM, signal.SIGINT, signal.SIGTERM):
         start = now()
-        holder = world.await_event(TURN, 2 * world.timing.rescue_max, after=start).node
-        check_stop(holder, number)
-        world.wait("last word", 2, lambda node=holder: tap.on(f"actor/g/event/{node.name}"))
-        check_last_word(tap, holder)
+        turn = world.await_event(TURN, 2 * world.timing.rescue_max, after=start)
+        check_stop(turn.node, number)
+        check_last_word(world, tap, turn)
     world.wait("cleared leader", 2, lambda: not tap.on("actor/g/leader")[-1].payload)
     tap.publish("marker", b"1", retain=True)
     newcomer = world.tap("actor/g/leader", "marker")
@@ -267,8 +268,8 @@ def check_clean(world: World, nodes: Iterable[Node]) -> None:
     for node in nodes:
         status = node.wait(10)
         report = "\n".join(line for line in node.log if line.startswith("=="))
-        check(status == 0 and (not report or world.was_held_up(ended, now())),
-              f"{node.name}: status {status}\n{report}")
+        check(status == 0, f"{node.name}: status {status}\n{report}")
+        check_time(not report or world.was_held_up(ended, now()), f"{node.name}: a thread ended late\n{report}")
 
 
 @case(seconds=40)

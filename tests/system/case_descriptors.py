@@ -13,11 +13,11 @@ def closed_descriptors(world: World) -> None:
     """Started without standard input, output, error, or all of them: nothing else takes their place, and
     the agent leads."""
     world.start_broker()
-    tap = world.tap("actor/g/leader")
+    tap = world.tap("actor/+/leader")
     for closed in ((0,), (1,), (2,), (0, 1, 2)):
-        told = len(tap.heard)
-        node = world.node("a", prefix=redirected(" ".join(f"{number}>&-" for number in closed)))
-        world.wait("leader", 5, lambda: len(tap.heard) > told)
+        group = "g" + "".join(map(str, closed))  # the last messages of the previous agent may still arrive
+        node = world.node("a", groups=[group], prefix=redirected(" ".join(f"{number}>&-" for number in closed)))
+        world.wait("leader", 5, lambda: any(heard.payload for heard in tap.on(f"actor/{group}/leader")))
         for number in closed:
             place = os.readlink(f"/proc/{node.process.pid}/fd/{number}")
             check(place == "/dev/null", f"without {closed} {number} is {place}")

@@ -28,6 +28,7 @@ CHANGES = int(os.environ.get("CHANGES", "6"))
 TOLD = 1.0  # by when all others have written a change down
 TOLD_BY_SERF = 3.0
 MISSED = 0.5  # until one that is killed is away
+QUIET = 0.2  # without a change of addresses, after which an agent announces them at once
 DOCKER = "172.17.0.1"
 
 
@@ -50,6 +51,10 @@ class Scribe:
     @property
     def hosts(self) -> pathlib.Path:
         return self.world.dir / f"{self.node.name}.hosts"
+
+    def read_hosts(self) -> str:
+        """Another thread writes this file than the sheet. Empty until the first write."""
+        return self.hosts.read_text() if self.hosts.exists() else ""
 
     def in_file(self, name: str) -> dict[str, Any]:
         if not self.sheet.exists():
@@ -236,10 +241,12 @@ def directory_flaps(world: World) -> None:
     with contextlib.closing(Connection(scribes[0].redis.path)) as listener:
         listener.ask("SUBSCRIBE", "actor:g:peers")
         begun = now()
-        for flap in range(50):
-            wait_until(begun + 0.1 * flap)
+        spans = []
+        for flap in range(51):
+            wait_until(begun + 0.1 * min(flap, 49))
+            start = now()
             lan.host(2).ip(f"address {'del' if flap % 2 else 'add'} 10.98.0.2/32 dev eth0")
-        lan.host(2).ip("address add 10.98.0.2/32 dev eth0")
+            spans.append((start, now()))
         allowed = 1 + max(5, round(now() - begun))  # a busy machine flaps for longer
         await_all(world, "last address of b", scribes, "b",
                   lambda one: "10.98.0.2" in one["addresses"], now(), 2)
@@ -251,8 +258,10 @@ def directory_flaps(world: World) -> None:
     ends.set()
     watcher.join()
     world.note(f"{len(written) - 1} writings of the file, {len(counts)} of the Redis")
-    check(len(written) - 1 <= allowed, f"the file was written {len(written) - 1} times")
-    check(len(counts) <= allowed, f"the Redis was written {len(counts)} times")
+    pause = max(end - start for (start, _), (_, end) in zip(spans, spans[1:]))
+    verify = check_time if pause >= QUIET else check  # each such pause allows one more announcement
+    verify(len(written) - 1 <= allowed, f"the file was written {len(written) - 1} times")
+    verify(len(counts) <= allowed, f"the Redis was written {len(counts)} times")
 
 
 # --- Who goes ----------------------------------------------------------------------------------
@@ -267,8 +276,10 @@ def kill_and_miss(world: World) -> None:
     took = await_all(world, "loss of c", scribes, "c", lambda one: not one["available"], killed,
                      MISSED)
     world.note(f"missed after {took:.2f} s")
-    hosts = scribes[0].hosts.read_text()
-    check(" c\n" not in hosts, f"it is still a host: {hosts}")
+    world.wait("hosts file without c", MISSED,
+               lambda: scribes[0].hosts.exists() and " c\n" not in scribes[0].read_hosts())
+    took = now() - killed
+    check_time(took <= MISSED + allowance(), f"c was a host for {took:.2f} s; allowed are {MISSED}")
 
 
 @case(seconds=6, long_lease=True)
@@ -327,9 +338,10 @@ def directory_forgets(world: World) -> None:
     """Who has been away for long enough is no longer there; the API tells the same as the file."""
     path = world.dir / "api.sock"
     heard = world.dir / "heard"
+    b = world.node("b", "--address", "10.1.2.3", "--tag", "site=north")
+    world.await_event("link-up", 5, node=b)  # else a may read a message of b before its address
     a = start_scribe(world, "a", "--forget", "1", "--listen", str(path), "--uuid", "u-a", "--on",
                      f'peer=echo "$ACTOR_MEMBER $ACTOR_IP $ACTOR_HERE" >>{heard}', has_redis=False)
-    b = world.node("b", "--address", "10.1.2.3", "--tag", "site=north")
     found = world.wait("word of b", 10, lambda: a.in_file("b"))
     check((found["ip"], found["tags"]) == ("10.1.2.3", {"site": "north"}), f"b is {found}")
     world.wait("link", 5, lambda: read_sheet(a.sheet)["link"] == "up")
@@ -338,9 +350,10 @@ def directory_forgets(world: World) -> None:
     check(status == 200 and {**told, "written": ""} == {**sheet, "written": ""}, f"told: {told}")
     check((told["self"], told["link"]) == ("u-a", "up"), f"told: {told}")
     check(ask(path, "/v1/groups/h/peers")[0] == 404, "there is a group h")
-    world.wait("line of b", 2, lambda: "10.1.2.3 b\n" in a.hosts.read_text())
+    world.wait("line of b", 2, lambda: "10.1.2.3 b\n" in a.read_hosts())
     b.kill()
     world.wait("end of b", 5, lambda: a.in_file("b") == {})
+    world.wait("hook on the end of b", 5, lambda: heard.exists() and heard.read_text().endswith("false\n"))
     check(heard.read_text() == "b 10.1.2.3 true\nb 10.1.2.3 false\n", f"told: {heard.read_text()}")
 
 
@@ -350,6 +363,7 @@ def directory_unwritable(world: World) -> None:
     place = world.dir / "missing"
     node = world.node("a", "--peers", f"{place}/peers.json", "--hosts", f"{place}/hosts")
     world.wait("complaint", 5, lambda: node.said("peers.json cannot be written: No such file"))
+    world.await_word(node, "hosts cannot be written: No such file")
     world.await_event("tag", 10)
     place.mkdir()
     world.wait("file", 8, (place / "peers.json").exists)
@@ -402,7 +416,7 @@ def directory_whole(world: World) -> None:
     for name in names:
         announce(name, 0)
     tap.publish("actor/g", *(cbor.encode({"node": name, "t": "init"}) for name in names))
-    world.wait("all members", 10, lambda: len(a.redis.peers()) == MEMBERS + 1 and
+    world.wait("all members", 10, lambda: len(a.redis.peers()) == MEMBERS + 1 and a.sheet.exists() and
                len(read_sheet(a.sheet)["peers"]) == MEMBERS + 1)
     connection = Connection(a.redis.path)
     world.stack.callback(connection.close)

@@ -21,7 +21,7 @@ def events_to_broker(world: World) -> None:
     check(node.wait(5) == 0, "a bad end")
     world.wait("last events", 5, lambda: any(
         json.loads(message.payload)["event"] == "untag" for message in tap.on("actor/g/event/a")))
-    check(tap.on("actor/g/leader")[-1].payload == b"", "the leader is still named")
+    world.wait("cleared leader", 5, lambda: tap.on("actor/g/leader")[-1].payload == b"")
 
 
 def check_discovery(world: World, tap: Tap, nodes: int) -> None:

@@ -6,7 +6,7 @@ from typing import Any, Optional
 
 from case_roster import await_places
 from cases import case
-from clock import allowance, check, now, wait_until
+from clock import allowance, check, check_time, now, wait_until
 from processes import Node
 from world import NAMED, World
 
@@ -65,7 +65,7 @@ def kept_killed(world: World) -> None:
     leader = kept(world, TOPICS[0]).get(TOPICS[0])
     check(leader is None or left_s(leader) < 0, f"this is still kept: {leader}")
     wait_until(killed + 3 * NAMED.cycle + allowance())
-    check(not kept(world, *TOPICS), f"this is still kept: {kept(world, *TOPICS)}")
+    check_time(not kept(world, *TOPICS), f"this is still kept: {kept(world, *TOPICS)}")
 
 
 @case(seconds=15, long_lease=True)
@@ -74,8 +74,10 @@ def kept_ended(world: World) -> None:
     nodes = await_group(world, "abc")
     for number, node in enumerate(nodes):
         check(kept(world, TOPICS[1]), f"after {number} ends nobody is told who is there")
-        node.terminate()
+        asked = node.terminate()
         node.wait(3)
+        for other in nodes[number + 1:]:  # the last one must know that it is alone
+            world.await_event("leave", 2, asked, other)
     check(not kept(world, *TOPICS), f"this is still kept: {kept(world, *TOPICS)}")
 
 
@@ -116,6 +118,8 @@ def kept_of_another(world: World) -> None:
     frozen = old.freeze()
     world.await_event("tag", 2 * world.timing.rescue_max, frozen, but=old)
     tag = world.await_event("tag", 2 * world.timing.rescue_max, now(), but=old)
+    world.wait("the new name is kept", 2,
+               lambda: kept(world, TOPICS[0]).get(TOPICS[0], {}).get("node") == tag.node.name)
     old.terminate()
     old.thaw()
     old.wait(3)
