@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: MIT
+// The public setters of a group's configuration, their validation, and the derived times.
 #include "actor_config.h"
 #include "core/promise.h"
 #include "json.h"
@@ -7,7 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define SETTLE_MAX_NS (604800 * NS_PER_S) // a week: more than any cycle needs
+#define SETTLE_MAX_NS (604800 * NS_PER_S) // a week, which suffices for the longest cycle
 
 #define LEASE_BOUNDS "lease must be 2 gap to 2 cycle + 2 gap"
 
@@ -22,7 +23,7 @@ struct actor_config *actor_config_new(void)
     strcpy(config->group, "default");
     config->params = params_default;
     config->enabled = true;
-    config->value_len = 1; // the integer 0
+    config->value_len = 1; // the CBOR integer 0
     return config;
 }
 
@@ -50,8 +51,8 @@ int actor_config_set_group(struct actor_config *config, const char *group)
     return accept_setting(&config->refusals, __func__);
 }
 
-// Takes a parameter over if it is within bounds by itself. Cycle and gap are compared with each
-// other by actor_new(), since they may be set in any order.
+// Accepts a parameter that is within its own bounds. Cycle and gap may be set in any order, so
+// actor_config_check() compares them later.
 static int set_params(struct actor_config *config, const char *setter, const struct params *changed)
 {
     struct params alone = *changed;
@@ -346,7 +347,7 @@ static const char *settle_fault(const struct actor_config *config)
                : NULL;
 }
 
-// Settings that are compared with each other may be set in any order.
+// Checks the constraints between settings, which may have been set in any order.
 static const char *config_fault(const struct actor_config *config)
 {
     const char *fault = params_fault(&config->params);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// The configuration of an actor, as the setters of the public face fill it.
+// The configuration of an actor, filled by the public setters.
 #ifndef LIB_ACTOR_CONFIG_H
 #define LIB_ACTOR_CONFIG_H
 
@@ -7,12 +7,12 @@
 #include "core/engine.h"
 #include "link_config.h"
 
-// Written by the setters alone, and `refusals` by whoever refuses it.
+// Only the setters write the settings. Any call that rejects the configuration writes `refusals`.
 struct actor_config {
     char group[NAME_MAX_BYTES + 1];
     struct params params;
     bool locked, enabled, raw, recorded;
-    int64_t settle_ns; // 0: as the parameters have it
+    int64_t settle_ns; // 0: derived from the parameters
     int64_t lease_ns;  // or ACTOR_LEASE_LONGEST, ACTOR_LEASE_SHORTEST
     struct wish wish;
     int64_t drain_ns;

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: MIT
+// Lists the host's addresses, and debounces rtnetlink notifications of changes.
 #include "addresses.h"
 
 #include "floating.h"
@@ -14,7 +15,7 @@
 
 enum { ADDRESSES_MAX = 16, SETTLE_MS = 200, ROUNDS_MAX = 5 };
 
-// --- Which -------------------------------------------------------------------------------------
+// --- Listing -----------------------------------------------------------------------------------
 
 static json_t *address_of(const struct ifaddrs *interface, const struct floating *floating)
 {
@@ -55,11 +56,12 @@ json_t *addresses_list(void)
     return list;
 }
 
-// --- When they change --------------------------------------------------------------------------
+// --- Watching for changes ----------------------------------------------------------------------
 
 static void on_news(uv_poll_t *poll, int status, int events);
 
-// Returns whether there was any. What has changed is looked up anew, whatever it was.
+// Discards pending notifications, and returns whether there were any. Their content is irrelevant,
+// because all addresses are read again.
 static bool drop_news(const struct addresses *addresses)
 {
     char news[8192];
@@ -70,7 +72,7 @@ static bool drop_news(const struct addresses *addresses)
     return had_some;
 }
 
-// Waits until no more changes come, for a second at most: some hosts change their routes all day.
+// Waits until the changes stop, but at most a second: some hosts change their routes constantly.
 static void on_settled(uv_timer_t *timer)
 {
     struct addresses *addresses = timer->data;
@@ -82,7 +84,7 @@ static void on_settled(uv_timer_t *timer)
     addresses->changed(addresses->context);
 }
 
-// The socket is not watched meanwhile, so that a thousand changes wake nobody a thousand times.
+// The socket is not polled during the wait, so a burst of changes causes few wake-ups.
 static void on_news(uv_poll_t *poll, int status, int events)
 {
     struct addresses *addresses = poll->data;
@@ -94,7 +96,8 @@ static void on_news(uv_poll_t *poll, int status, int events)
     uv_timer_start(&addresses->settle, on_settled, SETTLE_MS, SETTLE_MS);
 }
 
-// News that were dropped are no error, which would end the poll: those that wait are reason enough.
+// An overflow must not raise ENOBUFS, which would end the poll. The queued notifications suffice to
+// trigger a refresh.
 static bool open_for_news(int fd, const struct sockaddr_nl *groups)
 {
     const int on = 1;

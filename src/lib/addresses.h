@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// The addresses of this host, and when they or its routes change.
+// Lists this host's IP addresses, and watches for changes of addresses and routes.
 #ifndef LIB_ADDRESSES_H
 #define LIB_ADDRESSES_H
 
@@ -7,14 +7,15 @@
 
 struct json_t;
 
-// The addresses of the interfaces that are up, except loopback, link-local and floating addresses.
+// Returns a new JSON array with the addresses of the interfaces that are up, except loopback,
+// link-local and floating addresses.
 struct json_t *addresses_list(void);
 
 struct addresses {
     uv_poll_t poll;
-    uv_timer_t settle; // changes come several at a time
-    int fd;            // -1: the kernel does not tell
-    int rounds;        // of waiting for more
+    uv_timer_t settle; // merges a burst of changes
+    int fd;            // the rtnetlink socket; -1: changes are not reported
+    int rounds;        // how often `settle` was extended
     void (*changed)(void *context);
     void *context;
 };

@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: MIT
+// A recursive lock built from two mutexes.
 #include "entry.h"
 
 #include <stddef.h>
 
-// Its address tells this thread from all others.
+// The address of this variable identifies the thread.
 static _Thread_local char self;
 
 void entry_share(struct entry *entry)

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
-// The way into a link: one thread at a time, once the link has a thread of its own. Before that it
-// belongs to one thread, and nothing is locked.
+// The recursive lock of a link. The lock does nothing until the link starts its own thread, because
+// only one thread uses the link before that.
 #ifndef LIB_ENTRY_H
 #define LIB_ENTRY_H
 
@@ -9,15 +9,15 @@
 #include <stdbool.h>
 
 struct entry {
-    bool is_shared; // set once, before there is another thread
-    // Whoever waits holds `queue`, so that the one that has just left does not overtake it.
+    bool is_shared; // set once, before the second thread starts
+    // A waiting thread holds `queue`, so the thread that has just unlocked cannot overtake it.
     pthread_mutex_t queue, inside;
-    _Atomic(const void *) who; // the thread that is inside; NULL: none
-    int depth;                 // how often it has come in: a callback may call anything
+    _Atomic(const void *) who; // the owning thread; NULL: none
+    int depth;                 // the recursion depth: a callback may call the library
 };
 
 void entry_share(struct entry *entry);
-void entry_close(struct entry *entry); // nobody is inside, or will be
+void entry_close(struct entry *entry); // no thread may hold the lock, now or later
 
 void entry_in(struct entry *entry);
 void entry_out(struct entry *entry);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// The table of errors, and the version.
+// The messages for error codes, and the library's version.
 #include "asyncactor/actor.h"
 
 const char *actor_strerror(int error)

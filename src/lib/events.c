@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: MIT
+// Converts the engine's events to struct actor_event, and maps its notes to log levels.
 #include "events.h"
 #include "json.h"
 #include "link.h"
@@ -9,9 +10,9 @@
 
 enum { VALUE_JSON_MAX = 4096 };
 
-// --- What the engine tells -----------------------------------------------------------------------
+// --- Events of the engine ------------------------------------------------------------------------
 
-// Room for an event's strings: the engine's names need not end in NUL.
+// Scratch space for an event's strings, because the engine's names are not NUL-terminated.
 struct strings {
     size_t used;
     char text[(2 * HISTORY_MAX + 2) * (NAME_MAX_BYTES + 1)];
@@ -40,7 +41,7 @@ static struct actor_names keep_all(struct strings *strings, const char **names,
     return (struct actor_names){history->count, names};
 }
 
-// All of a view fits into a packet.
+// A view fits into one packet, so its names fit into `strings`.
 static struct actor_names keep_members(struct strings *strings, const struct members *members)
 {
     for (size_t i = 0; i < members->count; i++) {
@@ -210,7 +211,7 @@ void events_tell_other(const struct listener *to, struct actor_event *event)
     deliver_event(to, event);
 }
 
-// --- What the link tells -------------------------------------------------------------------------
+// --- Events of the link --------------------------------------------------------------------------
 
 void events_tell_raw(const struct listener *to, const uint8_t *cbor, size_t len)
 {
@@ -243,7 +244,7 @@ void events_tell_link(const struct listener *to, bool up, const char *url, const
     deliver_event(to, &event);
 }
 
-// --- What is logged ------------------------------------------------------------------------------
+// --- Log levels ----------------------------------------------------------------------------------
 
 enum actor_log_level events_level(enum note note)
 {
@@ -264,7 +265,7 @@ enum actor_log_level events_level(enum note note)
         return ACTOR_LOG_NOTICE;
     case NOTE_MET:
         return ACTOR_LOG_INFO;
-    case NOTE_OWN_NAME: // its drop is logged
+    case NOTE_OWN_NAME: // the dropped packet is logged instead
     case NOTE_JOIN_LISTEN:
     case NOTE_JOIN_FIRST:
     case NOTE_JOIN_RING:

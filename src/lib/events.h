@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
-// Events of the engine and of the link, as a program gets them: with the text of names and values,
-// by callback.
+// Delivers the events of the engine and the link to the application's callback, with names and
+// values as text.
 #ifndef LIB_EVENTS_H
 #define LIB_EVENTS_H
 
@@ -9,45 +9,46 @@
 
 #include <stdatomic.h>
 
-// Where the events of an actor go, and what stands in each of them. Set once.
+// The destination of an actor's events, and the fields common to all of them. Set once.
 struct listener {
-    struct actor *actor; // for the callback
+    struct actor *actor; // passed to the callback
     const char *group, *node;
-    actor_event_fn *on_event; // NULL: nobody listens
+    actor_event_fn *on_event; // NULL: events are discarded
     void *context;
-    const _Atomic int64_t *until_ns; // of the turn, the steady role and the index
+    const _Atomic int64_t *until_ns; // three deadlines: turn, steady role, index
 };
 
 // CLOCK_REALTIME, in milliseconds since 1970.
 int64_t events_time_ms(void);
 
-// Tells an event of the engine, from among the effects of a step. `members`: how many there are
-// now, this node included; `was_steady`: it was the steady leader before.
+// Delivers an event from the effects of an engine step. `members` is the current number of members,
+// including this node. `was_steady` shows whether this node was the steady leader before the event.
 void events_tell(const struct listener *to, const struct event *event, uint32_t members,
                  bool was_steady);
 
 // The `until` of a turn that is planned to last until `ends_ns` (J3).
 int64_t events_turn_until_ns(const struct listener *to, int64_t ends_ns);
 
-// Tells an event of which all is known but who reports it, and when.
+// Fills in the event's group, node and times, and delivers the event.
 void events_tell_other(const struct listener *to, struct actor_event *event);
 
-// Knowledge about another node. No text but `ip` is NULL.
+// The metadata of another node. Only `ip` may be NULL.
 struct events_peer {
     const char *node;
-    bool here; // as a member, or else not any longer; ...
+    bool here; // the node is a member
     const char *ip, *uuid;
     const char *addresses, *tags; // as JSON
-    int64_t since_ms;             // ... since then
+    int64_t since_ms;             // when the node joined or left
 };
 
-// Tells that what is known of a node has changed.
+// Delivers a `peer` event.
 void events_tell_peer(const struct listener *to, const struct events_peer *peer);
 
-// Tells that the link is up, or why it is down. Not while the effects of a step are carried out.
+// Delivers `link-up`, or `link-down` with the reason. Must not be called while the effects of a
+// step are being applied.
 void events_tell_link(const struct listener *to, bool up, const char *url, const char *reason);
 
-// Tells of a message that was heard, as CBOR. One that is too long as JSON is left out.
+// Delivers a received CBOR message as a `raw` event, unless its JSON form is too long.
 void events_tell_raw(const struct listener *to, const uint8_t *cbor, size_t len);
 
 // The level at which a note of the engine is logged.

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: MIT
+// Recognizes floating addresses by their short lifetime.
 #include "floating.h"
 
 #include <linux/rtnetlink.h>
@@ -8,8 +9,8 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-// `actorctl vip` and examples/vip add an address for a second at a time. getifaddrs() does not
-// report lifetimes, so this file reads them from rtnetlink.
+// `actorctl vip` and examples/vip add an address with a lifetime of one second. getifaddrs() does
+// not report lifetimes, so this file reads them from rtnetlink.
 enum { LIFETIME_MAX_S = 1, REPLY_BYTES = 8192 };
 
 static void note_address(struct floating *floating, const char *payload, size_t size)

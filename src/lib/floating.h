@@ -12,13 +12,13 @@ enum { FLOATING_MAX = 256 };
 struct floating {
     size_t count;
     struct floating_address {
-        unsigned interface; // the index
+        unsigned interface; // the interface index
         sa_family_t family;
         unsigned char bytes[sizeof(struct in6_addr)];
     } addresses[FLOATING_MAX];
 };
 
-// Asks the kernel. The list is empty if the kernel does not answer.
+// Reads the list from the kernel. The list is empty if the kernel does not respond.
 void floating_read(struct floating *floating);
 
 // Returns the index of the interface that holds this floating address, or 0 for any other address.

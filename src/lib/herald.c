@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: MIT
+// The timer for announcements of this node's metadata.
 #include "herald.h"
 
 enum { TIMES = 3, PAUSE_MS = 700, SPREAD_MS = 1000 };

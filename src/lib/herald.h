@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
-// When this node tells what it announces by packets of its own, where its transport tells nobody
-// (PROTOCOL.md S6).
+// Schedules the packets that announce this node's metadata, for transports that cannot carry the
+// metadata themselves (PROTOCOL.md S6).
 #ifndef LIB_HERALD_H
 #define LIB_HERALD_H
 
@@ -9,22 +9,22 @@
 
 struct herald {
     uv_timer_t timer;
-    int left; // times that it is to be told yet
+    int left; // the number of announcements still to send
     void (*tell)(void *context);
     void *context;
 };
 
-// `tell` is called from the loop alone.
+// `tell` sends an announcement, and is called only from the event loop.
 void herald_open(struct herald *herald, uv_loop_t *loop, void (*tell)(void *context),
                  void *context);
 void herald_close(struct herald *herald);
 
-// What is announced has changed, or the link has come up: it is told soon, and twice more, since
-// packets may be lost.
+// Schedules an announcement now, and two repeats against packet loss. Called when the metadata has
+// changed or the link has come up.
 void herald_announce(struct herald *herald);
 
-// Somebody has come who does not know it yet. All others tell it as well, each at a moment of its
-// own within a second, which `random` chooses.
+// Schedules one announcement for a node that has just joined. All members do so, and `random`
+// spreads their packets over a second.
 void herald_meet(struct herald *herald, uint32_t random);
 
 #endif

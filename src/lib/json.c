@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: MIT
+// Converts values between JSON and CBOR, and serializes events as JSON.
 #include "json.h"
 
 #include "asyncactor/actor.h"
@@ -70,7 +71,7 @@ static bool write_integer(struct writer *w, json_int_t number)
                                : cbor_encode_uint((uint64_t)number, w->at, room(w)));
 }
 
-// As Python nodes do; and MessagePack makes it no longer.
+// Always a double, as Python nodes write it. The MessagePack form is then no longer than the CBOR.
 static bool write_real(struct writer *w, double real)
 {
     return wrote(w, cbor_encode_double(real, w->at, room(w)));
@@ -124,7 +125,7 @@ int json_value_to_cbor(const char *json, uint8_t *buffer, size_t size, size_t *l
 
 // --- CBOR to JSON ------------------------------------------------------------------------------
 
-// Jansson's integers are signed, so a larger one from another kind of node becomes a double.
+// Jansson's integers are signed, so a larger integer from another implementation becomes a double.
 static json_t *build_integer(uint64_t number, bool is_negative)
 {
     if (number > INT64_MAX) {
@@ -187,7 +188,7 @@ static json_t *build(struct reader *reader)
     return NULL;
 }
 
-// Consumes `item`.
+// Releases the reference to `item`.
 static int dump(json_t *item, char *buffer, size_t size)
 {
     int len = exact_json_write(item, JSON_COMPACT, buffer, size);
@@ -205,7 +206,7 @@ int json_value_from_cbor(const uint8_t *cbor, size_t len, char *buffer, size_t s
 
 struct out {
     char *buffer;
-    size_t size, used; // `used` beyond `size`: it did not fit
+    size_t size, used; // `used` >= `size`: the output was truncated
 };
 
 __attribute__((format(printf, 2, 3))) static void put(struct out *out, const char *format, ...)
@@ -244,13 +245,13 @@ static void put_int(struct out *out, const char *key, int64_t number)
     put(out, ", \"%s\": %" PRId64, key, number);
 }
 
-// Exactly: a double would lose digits.
+// Formats from integers, because a double would lose digits.
 static void put_seconds(struct out *out, const char *key, int64_t ns)
 {
     put(out, ", \"%s\": %" PRId64 ".%09" PRId64, key, ns / 1000000000, ns % 1000000000);
 }
 
-// Parameters, without the zeros at the end.
+// Writes seconds without trailing zeros.
 static void put_parameter(struct out *out, const char *key, int64_t ns)
 {
     put(out, ", \"%s\": %s", key, decimal_short((double)ns / 1e9, 15).text);
@@ -266,7 +267,7 @@ static void put_names(struct out *out, const char *key, const struct actor_names
     put(out, "]");
 }
 
-// A moment in UTC.
+// Writes an ISO 8601 timestamp in UTC.
 static void put_time(struct out *out, const char *key, int64_t time_ms)
 {
     time_t seconds = (time_t)(time_ms / 1000);
@@ -342,7 +343,7 @@ static void put_peer(struct out *out, const struct actor_event *event)
     put_time(out, "since", event->since_ms);
 }
 
-// Of this node's own turn.
+// Writes the fields of an event about this node's turn.
 static void put_turn(struct out *out, const struct actor_event *event)
 {
     if (event->type == ACTOR_EVENT_TAG) {
@@ -364,7 +365,7 @@ static void put_turn(struct out *out, const struct actor_event *event)
     }
 }
 
-// Of what the members of a strict group share.
+// Writes the fields of an event about a strict group's lock or object.
 static void put_shared(struct out *out, const struct actor_event *event)
 {
     put_text(out, event->type == ACTOR_EVENT_CHANGE ? "object" : "lock", event->object);
@@ -434,7 +435,7 @@ static void put_strict_members(struct out *out, const struct actor_event *event)
     put_names(out, "observers", &event->roster);
 }
 
-// The name of each event, and what writes its own keys; all events have some in common.
+// For each event type: its name, and the function that writes its specific fields.
 static const struct {
     const char *name;
     void (*put)(struct out *out, const struct actor_event *event);

@@ -1,4 +1,6 @@
 // SPDX-License-Identifier: MIT
+// Connects a transport to the groups that share it: timer, transport callbacks, announcements,
+// opening and closing.
 #include "link.h"
 #include "seal.h"
 
@@ -14,7 +16,7 @@
 #include <time.h>
 #include <unistd.h>
 
-// --- Small things ------------------------------------------------------------------------------
+// --- Clock and log -----------------------------------------------------------------------------
 
 int64_t link_now_ns(void)
 {
@@ -37,12 +39,12 @@ void link_log(const struct actor_link *link, enum actor_log_level level, const c
     bool was_busy = link_begin_call(called);
     link->config.log(link->config.log_context, level, line);
     link_end_call(called, was_busy);
-    if (!was_busy && !TAILQ_EMPTY(&link->asking)) { // else whoever is called settles
+    if (!was_busy && !TAILQ_EMPTY(&link->asking)) { // else the outer call runs link_settle()
         uv_async_send(&called->nudge);
     }
 }
 
-// --- Who is inside -------------------------------------------------------------------------------
+// --- Locking and re-entrancy ---------------------------------------------------------------------
 
 struct actor_link *link_enter(const struct actor_link *link)
 {
@@ -103,7 +105,7 @@ static void set_timer(struct actor_link *link, int64_t at_ns)
     struct itimerspec spec = {0};
     link->timer_ns = at_ns;
     if (at_ns != NEVER) {
-        // Zero would disarm it.
+        // Zero would disarm the timer.
         int64_t set_ns = at_ns > 0 ? at_ns : 1;
         spec.it_value.tv_sec = (time_t)(set_ns / NS_PER_S);
         spec.it_value.tv_nsec = (long)(set_ns % NS_PER_S);
@@ -111,7 +113,7 @@ static void set_timer(struct actor_link *link, int64_t at_ns)
     timerfd_settime(link->timer_fd, TFD_TIMER_ABSTIME, &spec, NULL);
 }
 
-// A timer that is due already is set again after it has acted.
+// An expired timer is re-armed only after it has been handled.
 static void arm_timer(struct actor_link *link)
 {
     const struct link_seat *next = seats_next_due(&link->seats);
@@ -121,7 +123,7 @@ static void arm_timer(struct actor_link *link)
     }
 }
 
-// After each call of a seat that may have changed it.
+// Must follow each call into a group that may have changed the group's deadline.
 static void note_deadline(struct actor_link *link, struct link_seat *seat)
 {
     seats_set_due(&link->seats, seat, seat->ops->deadline_ns(seat));
@@ -133,25 +135,24 @@ static void step(struct actor_link *link, struct link_seat *seat, const struct i
     note_deadline(link, seat);
 }
 
-// --- Before a timer acts -------------------------------------------------------------------------
+// --- Reading before a timer fires ----------------------------------------------------------------
 //
-// A process that was stopped for a while, or held up by its program, finds its timers due and what
-// the others have said meanwhile in its sockets. All of that is read before a timer acts. libuv
-// runs its own timers before it looks at sockets, and a descriptor that is ready first is dealt
-// with first; so whoever is due looks whether anything else of the loop is ready: a socket, or the
-// news of a thread (uv_async_t). If so, the loop goes round once more, and again, since a transport
-// may take only so many packets at once and others come meanwhile. In most cases nothing is ready,
-// and this costs one call of the kernel and no wake-up.
+// A process that was paused, or blocked by the application, finds expired timers together with
+// unread packets. The packets must be processed before a timer fires. libuv runs its timers before
+// it polls sockets, and handles descriptors in the order in which they became ready. An expired
+// timer therefore checks whether any other descriptor of the loop is ready: a socket, or a wake-up
+// from a thread (uv_async_t). If so, the timer waits for another loop iteration and checks again,
+// because a transport may read a limited batch and more packets may arrive. Usually nothing is
+// ready, and the check costs one system call and no wake-up.
 //
-// Packets that a thread of the transport has not read yet cannot be seen from here. A timer that is
-// late shows that the process may have been stopped, and such a thread with it: then it gets a
-// moment first.
+// The check cannot see packets that a transport's thread has not read yet. A late timer suggests
+// that the process was paused, including that thread, so the timer first waits for MOMENT_NS.
 
-// An endless stream of packets must not keep a timer from acting for ever.
+// An endless stream of packets must not delay a timer forever.
 enum { ROUNDS_MAX = 256 };
 
-#define LATE_NS (NS_PER_S / 10)   // more than a loop takes for a round
-#define MOMENT_NS (NS_PER_S / 50) // more than a thread takes for what waits in its socket
+#define LATE_NS (NS_PER_S / 10)   // longer than a normal loop iteration
+#define MOMENT_NS (NS_PER_S / 50) // enough for a thread to drain its socket
 
 static bool is_anything_ready(const struct actor_link *link)
 {
@@ -167,7 +168,7 @@ static void act_on_timers(struct actor_link *link, int64_t now_ns)
             seat->ops->step(seat, &(struct input){.type = INPUT_TIMER, .now_ns = now_ns});
         }
         int64_t next_ns = seat->ops->deadline_ns(seat);
-        // One that is due again at once acts when the others have.
+        // A group that is due again at once waits until the other groups have run.
         seats_set_due(&link->seats, seat, next_ns > now_ns ? next_ns : now_ns + 1);
     }
     if (link->all_told) {
@@ -184,7 +185,7 @@ static void on_awake(uv_idle_t *idle)
 
 static void on_round_over(uv_check_t *check);
 
-// The time is taken before the look: what had arrived by then is read.
+// The clock is read before the check, so all packets that arrived by `now_ns` have been read.
 static void act_or_read(struct actor_link *link)
 {
     int64_t now_ns = link_now_ns();
@@ -234,7 +235,7 @@ static void on_timer(uv_poll_t *poll, int status, int events)
 
 static void announce_what_is_new(struct actor_link *link);
 
-// --- What the transport tells ------------------------------------------------------------------
+// --- Transport callbacks -----------------------------------------------------------------------
 
 bool link_is_open(const struct actor_link *link)
 {
@@ -256,7 +257,7 @@ static void shut_down(struct actor_link *link)
     close_transport(link, true);
 }
 
-// Tells the actors of a change; its own callbacks may cause the next one.
+// Reports a change of the link's state to all groups. Their callbacks may cause another change.
 static void spread_news(struct actor_link *link)
 {
     while (link->news && link_is_open(link)) {
@@ -275,7 +276,7 @@ static void run_requests(struct actor_link *link)
     if (seat != NULL) {
         TAILQ_REMOVE(&link->asking, seat, asking);
         seat->is_asking = false;
-        if (seat->ops->run_requests(seat)) { // else it has gone
+        if (seat->ops->run_requests(seat)) { // false: the group was freed
             note_deadline(link, seat);
         }
     }
@@ -324,7 +325,7 @@ static void on_up(void *host)
     link->all_told = false;
     peers_link_up(&link->peers);
     link_log(link, ACTOR_LOG_NOTICE, "link is up: %s", link->url_text);
-    announce_node(link); // its address may be another one, now that the other end is known
+    announce_node(link); // the route to the other end may select another local address
     if (link->ops->announce == NULL) {
         herald_announce(&link->herald);
     }
@@ -353,8 +354,8 @@ static void on_message(void *host, const char *group, const void *bytes, size_t 
     link_settle(link);
 }
 
-// All others hear of it when they have something to do. A seat that waits again for the next one
-// has its turn then.
+// Only the groups that wait for this acknowledgement are woken; the others learn of it at their
+// next step. A group that waits again during this call is served by the next acknowledgement.
 static void on_proof(void *host, int64_t sent_ns)
 {
     struct actor_link *link = host;
@@ -414,8 +415,8 @@ static size_t on_greeting(void *host, const char *group, void *packet)
     return seat != NULL ? seat->ops->greeting(seat, group, packet) : 0;
 }
 
-// M5: a tenth of the shortest gap. A gap above the default counts as the default: leases and the
-// end of a link wait for answers too.
+// M5: a tenth of the shortest gap. A gap above the default counts as the default, because leases
+// and the link's shutdown wait for responses too.
 static int64_t on_batch(void *host)
 {
     const struct actor_link *link = host;
@@ -440,7 +441,7 @@ static const struct actor_transport_host_ops host_ops = {
     .batch_ns = on_batch,
 };
 
-// --- The other agents ----------------------------------------------------------------------------
+// --- Announcements and presence ------------------------------------------------------------------
 
 static json_t *groups_of(const struct actor_link *link)
 {
@@ -476,7 +477,7 @@ static void announce_node(struct actor_link *link)
     }
 }
 
-// Once for all groups that are joined in one round of the loop.
+// Sends one announcement for all groups that are joined or left in one loop iteration.
 static void announce_soon(struct actor_link *link)
 {
     link->is_unannounced = true;
@@ -574,7 +575,7 @@ static void on_all_told(void *context)
     struct actor_link *link = context;
     link->all_told = true;
     if (link->stage == LINK_TIMER_SET) {
-        start_reading(link); // else it is done with what is due already
+        start_reading(link); // else the timer that is already due handles `all_told`
     }
 }
 
@@ -601,7 +602,7 @@ int actor_peer_about(const struct actor_link *link, const char *node, char *json
     return peers_about(&link->peers, node, json, size);
 }
 
-// --- Seats ---------------------------------------------------------------------------------------
+// --- Groups --------------------------------------------------------------------------------------
 
 bool link_add_seat(struct actor_link *link, struct link_seat *seat)
 {
@@ -657,7 +658,7 @@ static int refuse_option(const struct actor_transport_ops *ops, const char *key,
     return ACTOR_EINVAL;
 }
 
-// What was asked for can never work, or the system lacks something that it may have later.
+// Separates a temporary lack of resources from errors that a retry cannot fix.
 static int error_of(int opened)
 {
     switch (opened) {
@@ -718,7 +719,8 @@ static int open_transport(struct actor_link *link, char *why, size_t why_size)
             return refuse_option(link->ops, option->key, why, why_size);
         }
     }
-    // What is not sealed anybody may say: only a node that was heard is there.
+    // Presence notifications are not authenticated, so an encrypted link trusts only packets to
+    // show that a node is present.
     link->peers.ghosts = link->ops->ghosts || link->seal != NULL;
     link->peers.lingers = link->ops->lingers;
     return error_of(link->ops->open(&link->transport, &to, why, why_size));
@@ -756,7 +758,7 @@ static void close_loop(struct actor_link *link)
     if (link->timer_fd >= 0) {
         uv_close((uv_handle_t *)&link->timer, NULL);
     }
-    // A loop that was stopped while it did not run does nothing at its first round.
+    // After uv_stop() on a loop that was not running, the first uv_run() does nothing.
     for (int i = 0; i < 2 && uv_loop_alive(&link->loop); i++) {
         uv_run(&link->loop, UV_RUN_NOWAIT);
     }
@@ -884,7 +886,7 @@ void link_close(struct actor_link *link)
     free_link(link);
 }
 
-// --- Questions, and what goes beside the beacons -----------------------------------------------
+// --- Getters and publishing --------------------------------------------------------------------
 
 const char *actor_link_name(const struct actor_link *link)
 {

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: MIT
+// The public setters of a link's configuration, and their validation.
 #include "link_config.h"
 
 #include <arpa/inet.h>
@@ -71,7 +72,7 @@ int actor_link_config_set_name(struct actor_link_config *config, const char *nam
     return accept_setting(&config->refusals, __func__);
 }
 
-// Whether there is such a transport is seen by actor_link_new(), since that may be set later.
+// actor_link_config_check() looks up the scheme, because a custom transport may be set later.
 int actor_link_config_set_url(struct actor_link_config *config, const char *text)
 {
     char why[WHY_MAX];
@@ -118,14 +119,14 @@ int actor_link_config_set_login(struct actor_link_config *config, const char *us
         return refuse(&config->refusals, __func__, "user and password must be under %zu bytes each",
                       sizeof config->user);
     }
-    explicit_bzero(config->password, sizeof config->password); // a longer one leaves no end
+    explicit_bzero(config->password, sizeof config->password); // erases a longer old password
     memcpy(config->user, user, strlen(user) + 1);
     memcpy(config->password, password, strlen(password) + 1);
     config->has_login = true;
     return accept_setting(&config->refusals, __func__);
 }
 
-// Sets the path at that place of the configuration.
+// Sets the path member at `offset` in the configuration.
 static int set_file(struct actor_link_config *config, const char *setter, size_t offset,
                     const char *path)
 {
@@ -218,10 +219,11 @@ int actor_link_config_set_tag(struct actor_link_config *config, const char *key,
     memcpy(config->tags[i].key, key, key_len + 1);
     memcpy(config->tags[i].text, text, text_len + 1);
     config->tag_count += i == config->tag_count;
-    return ACTOR_OK; // which does not mend another tag that was refused
+    return ACTOR_OK; // an accepted tag does not clear the rejection of another tag
 }
 
-// What looks like an address must be one: an interface that is not there yet may come.
+// Accepts an IP address or an interface name. Text that looks like an address must be valid, but
+// the interface need not exist yet.
 static bool is_address(const char *text)
 {
     struct in6_addr address;
@@ -296,7 +298,7 @@ void actor_link_config_set_log(struct actor_link_config *config, enum actor_log_
     config->log_context = context;
 }
 
-// A transport of the program's is there for the schemes that it names alone.
+// A custom transport handles only the schemes that it lists.
 static bool serves(const struct actor_transport_ops *ops, const char *scheme)
 {
     const char *const *known = ops != NULL ? ops->schemes : NULL;

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
-// The loop of a link: run by the program, beside its own loop, or by a thread; and events for a
-// program that wants no callbacks.
+// Runs a link's event loop: in the application's thread, embedded in another loop, or in its own
+// thread. Also provides events without callbacks.
 #include "link.h"
 
 #include <errno.h>
@@ -17,13 +17,13 @@ static void let_go(struct actor_link *link)
     entry_out(&link->entry);
 }
 
-// Whether the program is in a callback, which the loop waits for.
+// Whether the caller is inside a callback or the running loop, which must not be re-entered.
 static bool is_called(const struct actor_link *link)
 {
     return link->busy || link->runs;
 }
 
-// --- Run by the program --------------------------------------------------------------------------
+// --- Run by the application ----------------------------------------------------------------------
 
 static void run(struct actor_link *link, uv_run_mode mode)
 {
@@ -68,7 +68,7 @@ void actor_link_stop(struct actor_link *link)
 {
     if (link != NULL) {
         LINK_HELD(link);
-        link->stops = true; // the thread
+        link->stops = true; // ends the link's thread
         uv_stop(&link->loop);
         link_nudge(link);
     }
@@ -93,7 +93,7 @@ int actor_link_timeout_ms(struct actor_link *link)
     if (link == NULL || is_called(link) || link->has_thread) {
         return 0;
     }
-    // Handles that were started outside the loop are not watched before it has run once.
+    // libuv watches a handle that was started outside the loop only after one iteration.
     uv_update_time(&link->loop);
     run(link, UV_RUN_NOWAIT);
     return link->state != LINK_CLOSED ? uv_backend_timeout(&link->loop) : 0;
@@ -118,7 +118,7 @@ void *actor_link_loop(struct actor_link *link)
 
 // --- Run by a thread -----------------------------------------------------------------------------
 
-// Others may come in meanwhile.
+// Releases the lock while waiting, so other threads can call the library.
 static void wait_for_more(struct actor_link *link)
 {
     int timeout_ms = uv_backend_timeout(&link->loop);
@@ -148,7 +148,8 @@ static void run_alone(void *context)
     let_go(link);
 }
 
-// Signals are the program's. libuv sizes the stack by RLIMIT_STACK; musl's default is only 128 KiB.
+// The thread blocks all signals, which belong to the application. libuv sizes the stack by
+// RLIMIT_STACK; musl's default is only 128 KiB.
 static int start_thread(struct actor_link *link)
 {
     sigset_t all, before;
@@ -176,7 +177,7 @@ int actor_link_start(struct actor_link *link)
     return error;
 }
 
-// --- Its end -------------------------------------------------------------------------------------
+// --- Freeing -------------------------------------------------------------------------------------
 
 void actor_link_free(struct actor_link *link)
 {
@@ -223,7 +224,7 @@ int actor_link_events_fd(struct actor_link *link)
     return fd >= 0 ? fd : ACTOR_ESTATE;
 }
 
-// Returns 1, 0 when there is none yet, or an error.
+// Returns 1 for an event, 0 if the queue is empty, or an error.
 static int take_event(struct actor_link *link, const struct actor_event **event)
 {
     LINK_HELD(link);
@@ -235,7 +236,7 @@ static int take_event(struct actor_link *link, const struct actor_event **event)
     return *event != NULL ? 1 : !is_over ? 0 : link->error != ACTOR_OK ? link->error : ACTOR_ESTATE;
 }
 
-// Waits until something may have come, or until that time. Whoever has no thread runs the loop
+// Waits until an event may be available, or until `until_ns`. A link without a thread runs its loop
 // here.
 static void wait_until(struct actor_link *link, int64_t until_ns)
 {

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: MIT
+// Copies events into the queue, and drops or merges events when the queue overflows.
 #include "mailbox.h"
 
 #include <stdlib.h>
@@ -9,7 +10,7 @@
 struct letter {
     TAILQ_ENTRY(letter) entry, plain;
     struct actor_event event;
-    const char *names[]; // of its lists; then comes the text of all
+    const char *names[]; // the entries of the event's lists, followed by all strings
 };
 
 // --- Copies --------------------------------------------------------------------------------------
@@ -28,7 +29,7 @@ static size_t sizes_of(const struct actor_names *names)
     return size;
 }
 
-// Room for what is copied next.
+// The next free positions in a copy's allocation.
 struct room {
     const char **names;
     char *text;
@@ -86,9 +87,9 @@ static struct letter *copy_event(const struct actor_event *event)
     return letter;
 }
 
-// --- What may go ---------------------------------------------------------------------------------
+// --- Overflow ------------------------------------------------------------------------------------
 
-// Roles, each of which begins, may go on, and ends.
+// The states whose events must stay consistent. Each state begins, may be renewed, and ends.
 enum role { NO_ROLE, THE_LINK, THE_TURN, THE_STEADY_ROLE, THE_INDEX, A_LOCK, FOR_GOOD };
 enum word { BEGINS, GOES_ON, ENDS };
 
@@ -119,7 +120,7 @@ static struct news news_of(const struct letter *letter)
         return (struct news){THE_INDEX, BEGINS};
     case ACTOR_EVENT_SETTLING:
         return (struct news){THE_INDEX, ENDS};
-    case ACTOR_EVENT_LOCK: // or it goes on, which looks the same
+    case ACTOR_EVENT_LOCK: // a grant cannot be distinguished from a renewal
         return (struct news){A_LOCK, GOES_ON};
     case ACTOR_EVENT_UNLOCK:
         return (struct news){A_LOCK, ENDS};
@@ -170,15 +171,15 @@ static bool is_same(const char *a, const char *b)
     return a == b || (a != NULL && b != NULL && strcmp(a, b) == 0);
 }
 
-// Of the same group, and of the same lock.
+// Whether the event concerns `role` in the same group as `other` and, for a lock, the same lock.
 static bool is_about(const struct letter *letter, enum role role, const struct letter *other)
 {
     return news_of(letter).role == role && is_same(letter->event.group, other->event.group) &&
            (role != A_LOCK || is_same(letter->event.object, other->event.object));
 }
 
-// Leaves out what the program need not see, since more has happened to the role. Returns whether
-// there was such a thing.
+// Merges an event with the next event of its role, or drops the events that have become obsolete.
+// Returns whether an event was dropped.
 static bool shorten(struct mailbox *mailbox, struct letter *letter)
 {
     struct news news = news_of(letter);
@@ -203,8 +204,8 @@ static bool shorten(struct mailbox *mailbox, struct letter *letter)
     return true;
 }
 
-// Of too many the oldest goes that says nothing of a role; else something of the role that the last
-// one speaks of. So each group has little to say in the end.
+// Drops the oldest event that concerns no role. Without such an event, compacts the events of the
+// newest event's role, so that few events remain for each group.
 static void keep_bounded(struct mailbox *mailbox, const struct letter *last)
 {
     struct letter *plain = TAILQ_FIRST(&mailbox->plain), *letter;
@@ -221,7 +222,7 @@ static void keep_bounded(struct mailbox *mailbox, const struct letter *last)
     }
 }
 
-// --- In and out ----------------------------------------------------------------------------------
+// --- Queue operations ----------------------------------------------------------------------------
 
 void mailbox_open(struct mailbox *mailbox)
 {

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
-// Events that wait for the program: copies, in their order, and at most so many. Of a program that
-// does not come in time the events go first that say nothing of a role; then a role's begin
-// together with its end, so that a tag is never seen without its untag.
+// A bounded queue of event copies for the application. On overflow, events that concern no role are
+// dropped first. Then the start and the end of a role are dropped together, so the application
+// never sees a `tag` without its `untag`.
 #ifndef LIB_MAILBOX_H
 #define LIB_MAILBOX_H
 
@@ -9,33 +9,33 @@
 
 #include <sys/queue.h>
 
-enum { MAILBOX_MAX = 1000 }; // and more only where so many groups have something to say of roles
+enum { MAILBOX_MAX = 1000 }; // exceeded only by role events that cannot be merged
 
-struct letter; // an event, with all that it points at
+struct letter; // an event with copies of all its strings and lists
 TAILQ_HEAD(letters, letter);
 
 struct mailbox {
     struct letters letters;
-    struct letters plain; // those of them that say nothing of a role
+    struct letters plain; // the queued events that concern no role
     unsigned count;
-    uint32_t skipped;     // since the last one that was put in
-    int fd;               // readable while there are some; -1: there is none yet
-    struct letter *taken; // what the program reads
+    uint32_t skipped;     // events dropped since the last insertion
+    int fd;               // an eventfd, readable while events are queued; -1: not created yet
+    struct letter *taken; // the event that the application is reading
 };
 
 void mailbox_open(struct mailbox *mailbox);
 void mailbox_close(struct mailbox *mailbox);
 
-// The descriptor that is readable while events wait. -1: there are none left.
+// Returns a descriptor that is readable while events are queued, or -1 if none can be created.
 int mailbox_fd(struct mailbox *mailbox);
 
-// Keeps a copy of an event. Where there is no memory, the next one says that it was skipped.
+// Queues a copy of the event. If memory runs out, the next event counts this event as skipped.
 void mailbox_put(struct mailbox *mailbox, const struct actor_event *event);
 
-// No events come any longer: whoever waits for the descriptor is to look.
+// Wakes a reader that polls the descriptor, because no more events will arrive.
 void mailbox_end(struct mailbox *mailbox);
 
-// Takes the oldest event, which lasts until the next call. NULL: there is none.
+// Removes and returns the oldest event, which is valid until the next call. NULL: empty queue.
 const struct actor_event *mailbox_take(struct mailbox *mailbox);
 
 #endif

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: MIT
+// Selects the local address by interface or by route.
 #include "own_address.h"
 
 #include "floating.h"
@@ -13,9 +14,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-enum {
-    PREFER_PUBLIC = 2
-}; // IPV6_PREFER_SRC_PUBLIC of linux/in6.h, which the system's headers lack
+enum { PREFER_PUBLIC = 2 }; // IPV6_PREFER_SRC_PUBLIC; libc lacks this part of linux/in6.h
 
 union address {
     struct sockaddr any;
@@ -30,7 +29,7 @@ static bool print_address(const union address *address, char text[INET6_ADDRSTRL
     return inet_ntop(address->any.sa_family, bytes, text, INET6_ADDRSTRLEN) != NULL;
 }
 
-// --- Of an interface -----------------------------------------------------------------------------
+// --- By interface --------------------------------------------------------------------------------
 
 static bool is_of(const struct floating *floating, const struct ifaddrs *one, const char *interface,
                   int family)
@@ -42,7 +41,7 @@ static bool is_of(const struct floating *floating, const struct ifaddrs *one, co
            (family == AF_INET || !IN6_IS_ADDR_LINKLOCAL(&address->v6.sin6_addr));
 }
 
-// The first one, of IPv4 if there is one.
+// Finds the interface's first IPv4 address, or else its first IPv6 address.
 static bool find_on_interface(const struct floating *floating, const char *interface,
                               char text[INET6_ADDRSTRLEN])
 {
@@ -62,7 +61,7 @@ static bool find_on_interface(const struct floating *floating, const char *inter
     return is_found;
 }
 
-// --- Of a route ----------------------------------------------------------------------------------
+// --- By route ------------------------------------------------------------------------------------
 
 static bool read_address(const char *text, union address *address)
 {
@@ -83,8 +82,8 @@ static bool is_loopback(const union address *address)
                                              : IN6_IS_ADDR_LOOPBACK(&address->v6.sin6_addr);
 }
 
-// Asks the kernel which address it would speak from. Connecting such a socket sends nothing. An
-// address of IPv6 that changes each day for privacy is no address to be reached at.
+// Asks the kernel for the source address of a route; connecting a UDP socket sends nothing. Avoids
+// temporary IPv6 privacy addresses, which change daily.
 static bool find_source(const union address *to, union address *from)
 {
     const int public = PREFER_PUBLIC;
@@ -110,7 +109,7 @@ static bool find_by_route(const struct floating *floating, const char *other_end
     if (!read_address(other_end, &to) || !find_source(&to, &from) || is_loopback(&from)) {
         return false;
     }
-    // The kernel's choice is the floating address when that is the oldest one of its subnet.
+    // The kernel selects a floating address if that is the oldest address of its subnet.
     unsigned index = floating_interface(floating, &from.any);
     if (index != 0) {
         char interface[IF_NAMESIZE];
@@ -120,10 +119,10 @@ static bool find_by_route(const struct floating *floating, const char *other_end
     return print_address(&to, there) && print_address(&from, text) && strcmp(there, text) != 0;
 }
 
-// --- All of it -----------------------------------------------------------------------------------
+// --- Selection -----------------------------------------------------------------------------------
 
-// Of a host that knows no way to the world. Where two interfaces have addresses, as where there are
-// containers, nobody can tell which one is meant.
+// The fallback for a host without a default route. Gives no result if several interfaces have
+// addresses, as on a host with containers.
 static void take_only_interface(const struct floating *floating, char text[INET6_ADDRSTRLEN])
 {
     char name[IF_NAMESIZE] = "";
@@ -146,7 +145,7 @@ static void take_only_interface(const struct floating *floating, char text[INET6
 
 void own_address_find(const struct own_address_hints *hints, char text[INET6_ADDRSTRLEN])
 {
-    // Addresses for documentation, which nobody has: the routes to them are the default ones.
+    // No host has these documentation addresses, so they select the default routes.
     static const char *const world[] = {"198.51.100.1", "2001:db8::1"};
     union address chosen;
     struct floating floating;

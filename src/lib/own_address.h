@@ -1,21 +1,21 @@
 // SPDX-License-Identifier: MIT
-// The one address of this host that a node announces: the address by which others reach it.
+// Selects the address that this node announces, at which other nodes can reach the host.
 #ifndef LIB_OWN_ADDRESS_H
 #define LIB_OWN_ADDRESS_H
 
 #include <netinet/in.h>
 
-// Where to look for it. No text is NULL; "": nothing is known of that.
+// Inputs of the selection. No member may be NULL; "" means unknown.
 struct own_address_hints {
-    const char *chosen;    // by the user: an address, or the name of an interface
-    const char *interface; // of the link
-    const char *other_end; // of the link: an address as numbers; anything else does not count
+    const char *chosen;    // configured by the user: an address or an interface name
+    const char *interface; // the link's interface
+    const char *other_end; // the link's remote address; ignored unless numeric
 };
 
-// Writes the address as text: the chosen one; else that of the interface; else the source address
-// of the route to the other end, or to the world where that is this host too. Without a default
-// route that of the only interface counts. "": there is none now. Sends nothing. A
-// floating address is the result only if the user has chosen it.
+// Writes the first available of: the configured address, the interface's address, the source
+// address of the route to the other end (unless that is this host), the source address of the
+// default route, and the address of the only interface. Writes "" if none is available. Sends no
+// packet. Selects a floating address only if the user has configured it.
 void own_address_find(const struct own_address_hints *hints, char text[INET6_ADDRSTRLEN]);
 
 #endif

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: MIT
+// Combines the codec, MessagePack translation and encryption, and computes size limits.
 #include "packet.h"
 #include "seal.h"
 #include "wire/codec.h"
@@ -8,7 +9,7 @@
 #include <string.h>
 #include <time.h>
 
-// F3.
+// F3: the number of history names that must fit into a beacon.
 enum { NAMES_MIN = 4 };
 
 size_t packet_max(const struct actor_link *link, const char *group)
@@ -75,8 +76,8 @@ size_t packet_encode(const struct actor_link *link, const struct message *messag
     return len;
 }
 
-// Nobody is called like that, so what is said of it changes nothing: that it has left, and has
-// stopped its work. The parameters are older than any that somebody has chosen.
+// No node has the probe's name, so reporting that the node has left or drained changes nothing. The
+// default parameters are older than any configured version.
 size_t packet_greeting(const struct actor_link *link, bool is_view, uint64_t number,
                        uint8_t *packet)
 {
@@ -92,9 +93,9 @@ size_t packet_greeting(const struct actor_link *link, bool is_view, uint64_t num
     return packet_encode(link, &greeting, packet);
 }
 
-// --- What fits ---------------------------------------------------------------------------------
+// --- Size limits -------------------------------------------------------------------------------
 
-// The head of `data` grows with it, and is at most so long.
+// The maximum size of the length prefix of `data`.
 enum { DATA_HEAD_BYTES = 3 };
 
 size_t packet_tell_max(const struct actor_link *link, const char *group)

@@ -1,36 +1,37 @@
 // SPDX-License-Identifier: MIT
-// Packets of a link: messages in the encoding of its transport, no longer than that takes.
+// Encodes and decodes a link's packets, in the transport's encoding and within its size limit.
 #ifndef LIB_PACKET_H
 #define LIB_PACKET_H
 
 #include "link.h"
 #include "record/taken.h"
 
-// How long a packet of this group may be.
+// Returns the maximum length of a packet in this group, before encryption.
 size_t packet_max(const struct actor_link *link, const char *group);
 
-// Reads one; from the channel of views, where nothing else may come, or from the group's own. The
-// packet becomes CBOR, if it is not. Both borrow from it and the link until the next one is read.
+// Decrypts and decodes a packet from the view channel or the group's channel. Afterwards `heard`
+// holds plain CBOR. `heard` and `message` borrow from the packet and the link until the next call.
 enum drop packet_decode(struct actor_link *link, const char *channel, struct heard *heard,
                         struct message *message);
 
-// Makes a packet ready to be sent in a channel: seals it where the link has keys. Returns its
-// length.
+// Encrypts a packet in place for a channel, if the link has keys. Returns the new length, or 0 if
+// the result would be too long.
 size_t packet_seal(const struct actor_link *link, const char *channel, uint8_t *packet, size_t len);
 
-// Writes a message into MESSAGE_MAX_BYTES of room. Returns its length, or 0 where they are too few.
+// Encodes a message into MESSAGE_MAX_BYTES. Returns the length, or 0 if the message does not fit.
 size_t packet_encode(const struct actor_link *link, const struct message *message, uint8_t *packet);
 
-// Writes a greeting into MESSAGE_MAX_BYTES of room (M4): for the channel of views, or for the
-// group's own. `number` tells it from all others, and is 1 to NONCE_MAX. Returns its length.
+// Encodes a probe (M4) for the view channel or the group's channel into MESSAGE_MAX_BYTES.
+// `number`, from 1 to NONCE_MAX, makes the probe unique. Returns the length.
 size_t packet_greeting(const struct actor_link *link, bool is_view, uint64_t number,
                        uint8_t *packet);
 
-// How much a program may tell the others at once in this group.
+// Returns the maximum payload of actor_tell() in this group.
 size_t packet_tell_max(const struct actor_link *link, const char *group);
 
-// Whether what a node must say fits: its `vers`, and a beacon with this value and as many names as
-// it must have (F3), taken to be as long as its own. 0, or -1 with a sentence that has the sum.
+// Checks that the node's mandatory messages fit into a packet: its `vers`, and a beacon with this
+// value and the minimum history (F3), assuming names as long as the node's own. Returns 0, or -1
+// with a message that itemizes the size.
 int packet_check(const struct actor_link *link, const char *group, struct value value, char *why,
                  size_t why_size);
 

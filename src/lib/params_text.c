@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: MIT
+// Lists the differences between two sets of parameters.
 #include "params_text.h"
 #include "record/decimal.h"
 

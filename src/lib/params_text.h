@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// Parameters in words, for the log.
+// Formats a group's parameters for the log.
 #ifndef LIB_PARAMS_TEXT_H
 #define LIB_PARAMS_TEXT_H
 
@@ -7,10 +7,10 @@
 
 #include <stddef.h>
 
-enum { PARAMS_TEXT_MAX = 160 }; // all of them, and the NUL
+enum { PARAMS_TEXT_MAX = 160 }; // enough for all parameters and the NUL
 
-// Writes what `params` has otherwise than `other`, with units: "cycle 600 s, nodes 7". The version
-// says nothing of how a group behaves, and is left out. "" when all else is the same.
+// Writes the parameters that differ from `other`, with units: "cycle 600 s, nodes 7". Writes "" if
+// none differ. Omits the version, which does not affect the group's behaviour.
 void params_text(const struct params *params, const struct params *other,
                  char text[PARAMS_TEXT_MAX]);
 

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: MIT
+// Stores the metadata of other nodes, and derives presence notifications for the groups.
 #include "peers.h"
 #include "core/message.h"
 #include "own_address.h"
@@ -9,27 +10,28 @@
 #include <stdlib.h>
 #include <string.h>
 
-// Bounds on what strangers can make us keep.
+// Bounds the memory that other nodes can make this node use.
 enum { PEERS_MAX = 4096 };
 
-// The knowledge about a node: what it announced, as text, since 4 KiB of it may take 66 as values;
-// its incarnation, of that; after which down it was told (-1: it is in doubt; -2: it has told so
-// itself); whether another
-// process of its name was told of before, and not that it is gone; and whether it may be believed
-// (H1).
+// The keys of a node's entry in `known`:
+//   text         its announcement, unparsed: 4 KiB of JSON may take 66 KiB as Jansson values
+//   incarnation  from the announcement
+//   link         `downs` at the last report, or IN_DOUBT, or BY_ITSELF (announced in a packet)
+//   twice        another process with this name was reported, and never reported as gone
+//   heard        the announcement is trusted to show that the node is present (H1)
 #define TEXT_KEY "text"
 #define INCARNATION_KEY "incarnation"
 #define LINK_KEY "link"
 #define TWICE_KEY "twice"
 #define HEARD_KEY "heard"
-#define GROUPS_KEY "groups" // in which it is, where a transport tells that of each
+#define GROUPS_KEY "groups" // the node's groups, if the transport reports presence per group
 
 enum { IN_DOUBT = -1, BY_ITSELF = -2 };
 
-// By then whoever is there has been told of, after a link has come up or there was doubt.
+// The time in which the transport reports all present nodes, after a link-up or a doubt.
 enum { TOLD_WITHIN_MS = 5000 };
 
-// --- What this one announces -------------------------------------------------------------------
+// --- This node's metadata ----------------------------------------------------------------------
 
 static json_t *tags_of(const struct actor_link_config *config)
 {
@@ -50,7 +52,7 @@ static const char *option_of(const struct url *url, const char *key)
     return "";
 }
 
-// Returns NULL where there is none.
+// Returns NULL if the host has no suitable address.
 static const char *find_own_address(const struct peers *peers, char text[INET6_ADDRSTRLEN])
 {
     const struct own_address_hints hints = {
@@ -62,7 +64,7 @@ static const char *find_own_address(const struct peers *peers, char text[INET6_A
     return text[0] != '\0' ? text : NULL;
 }
 
-// The items that others need most stand first.
+// The most important fields come first.
 int peers_announce(struct peers *peers, uint64_t incarnation, json_t *groups)
 {
     char ip[INET6_ADDRSTRLEN];
@@ -86,9 +88,9 @@ static void on_addresses_changed(void *context)
     peers->ops->addresses_changed(peers->context);
 }
 
-// --- What others announce ----------------------------------------------------------------------
+// --- Other nodes' metadata ---------------------------------------------------------------------
 
-// A new reference; NULL: it is no JSON object.
+// Returns a new reference, or NULL if the text is not a JSON object.
 static json_t *parse(const char *text)
 {
     json_error_t error;
@@ -100,13 +102,13 @@ static json_t *parse(const char *text)
     return about;
 }
 
-// Its announcement, out of the knowledge about a node.
+// Parses the announcement in a node's entry. Returns a new reference, or NULL.
 static json_t *about_of(const json_t *known)
 {
     return parse(json_string_value(json_object_get(known, TEXT_KEY)));
 }
 
-// A member of the knowledge, or of an announcement.
+// Accepts an entry or an announcement. Returns 0 for a missing or invalid incarnation.
 static uint64_t incarnation_of(const json_t *about)
 {
     json_int_t number = json_integer_value(json_object_get(about, INCARNATION_KEY));
@@ -139,7 +141,7 @@ static void give_hint(const struct peers *peers, struct peers_hint hint)
     peers->ops->hint(peers->context, &hint);
 }
 
-// A node that has left a group stays in the others.
+// Notifies only the groups that the announcement lists.
 static void hint_here(const struct peers *peers, const char *name, const json_t *about)
 {
     if (!peers->ghosts) {
@@ -163,7 +165,7 @@ static void forget(struct peers *peers, const char *name)
 {
     uint64_t incarnation = incarnation_of(json_object_get(peers->known, name));
     give_hint(peers, (struct peers_hint){.name = name, .incarnation = incarnation});
-    json_object_del(peers->known, name); // whoever is told of it may ask what it was
+    json_object_del(peers->known, name); // last: the notified groups may read the entry
 }
 
 static bool was_told(const struct peers *peers, const json_t *known)
@@ -190,7 +192,7 @@ void peers_forget_untold(struct peers *peers)
     char name[NAME_MAX_BYTES + 1];
     const char *untold;
     while ((untold = find_untold(peers)) != NULL) {
-        snprintf(name, sizeof name, "%s", untold); // it goes with its entry
+        snprintf(name, sizeof name, "%s", untold); // the key is freed with the entry
         forget(peers, name);
     }
 }
@@ -201,8 +203,8 @@ static void on_all_told(uv_timer_t *timer)
     peers->ops->all_told(peers->context);
 }
 
-// H1: who tells that a node is gone may not tell which process. If there is another of its name,
-// that one says so again.
+// H1: a "gone" notification may not identify the process. If two processes had this name, the entry
+// is only marked as doubtful, and a surviving process announces itself again.
 static void forget_or_doubt(struct peers *peers, const char *name)
 {
     json_t *known = json_object_get(peers->known, name);
@@ -216,7 +218,8 @@ static void forget_or_doubt(struct peers *peers, const char *name)
     }
 }
 
-// Nodes that went while this link was down were told of then, or never.
+// Whether two processes share the name. An entry from before the link went down does not count,
+// because the notification of that process's exit may have been missed.
 static bool is_twice(const struct peers *peers, const json_t *old, const json_t *new)
 {
     uint64_t before = incarnation_of(old), now = incarnation_of(new);
@@ -227,14 +230,14 @@ static bool is_twice(const struct peers *peers, const json_t *old, const json_t 
            json_is_true(json_object_get(old, TWICE_KEY));
 }
 
-// H1: what a broker has kept, or a bridge delivers again, may be of a process that has died.
+// H1: a record that a broker has retained, or a bridge redelivers, may belong to a dead process.
 static bool is_heard(const struct peers *peers, const json_t *old, const json_t *new)
 {
     return !peers->lingers || (json_is_true(json_object_get(old, HEARD_KEY)) &&
                                incarnation_of(old) == incarnation_of(new));
 }
 
-// Whether it says something else of itself, but for its process and its groups.
+// Whether the metadata has changed, apart from the incarnation and the groups.
 static bool differs(const json_t *known, const json_t *new)
 {
     static const char *const keys[] = {"ip", "uuid", "tags", "addresses"};
@@ -248,7 +251,8 @@ static bool differs(const json_t *known, const json_t *new)
     return differs;
 }
 
-// A new reference to what was announced; NULL: it is no JSON object, or there are too many.
+// Stores an announcement, and returns a new reference to its parsed form. Returns NULL if the text
+// is not a JSON object or the table is full.
 static json_t *keep(struct peers *peers, const char *name, const char *text)
 {
     json_t *about = parse(text);
@@ -293,8 +297,8 @@ void peers_heard(struct peers *peers, struct name name)
     }
 }
 
-// A hint about a group counts for that group alone. Whoever is told that a node has gone may ask
-// what it was, so it is known until it has gone from the last one.
+// A notification for a group affects only that group. The entry stays until the node has left its
+// last group, because the notified group may read the metadata.
 static void take_in_group(struct peers *peers, const char *group,
                           const struct actor_transport_peer *peer)
 {
@@ -316,7 +320,7 @@ static void take_in_group(struct peers *peers, const char *group,
     json_decref(about);
 }
 
-// Whether it is another node; what is known of it has a place then.
+// Whether `name` is the valid name of another node. Also creates the table on first use.
 static bool is_another(struct peers *peers, const char *name)
 {
     if (peers->known == NULL) {
@@ -325,7 +329,7 @@ static bool is_another(struct peers *peers, const char *name)
     return name_is_valid(name_of(name)) && strcmp(name, peers->config->name) != 0;
 }
 
-// The one whose news is oldest makes room: nobody tells that a node has gone.
+// A full table evicts its oldest entry, because no transport reports these nodes as gone.
 void peers_take(struct peers *peers, const char *name, const char *text)
 {
     if (!is_another(peers, name)) {
@@ -388,8 +392,8 @@ void peers_introduce(struct peers *peers, const char *group)
     }
 }
 
-// Searches the text as peers_announce() writes it, which spares a crowd the parsing of all
-// announcements. A name that JSON escapes is missed.
+// Searches the text as peers_announce() writes it, which avoids parsing every announcement of a
+// large group. Misses a group name that JSON escapes.
 static bool seems_to_take_part(const json_t *known, const char *quoted_group)
 {
     const char *text = json_string_value(json_object_get(known, TEXT_KEY));
@@ -431,7 +435,7 @@ int peers_about(const struct peers *peers, const char *node, char *json, size_t 
     return len < size ? (int)len : ACTOR_EINVAL;
 }
 
-// --- A link that comes back ----------------------------------------------------------------------
+// --- Reconnection, opening and closing -----------------------------------------------------------
 
 void peers_link_up(struct peers *peers)
 {

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// The other agents on a link, as its transport tells of them (H1), and what this one announces.
+// The other nodes on a link, as reported by the transport (H1), and this node's own metadata.
 #ifndef LIB_PEERS_H
 #define LIB_PEERS_H
 
@@ -12,29 +12,28 @@
 
 struct json_t;
 
-// News that another node is there, or gone, for the actors that it concerns.
+// A presence notification: another node is present or gone.
 struct peers_hint {
     const char *name;
-    uint64_t incarnation; // 0: not known
+    uint64_t incarnation; // 0: unknown
     bool here;
-    const char *group;          // of this one alone; NULL: see the next
-    const struct json_t *about; // of the groups that this says; NULL: of all
+    const char *group;          // the only group concerned; NULL: see `about`
+    const struct json_t *about; // lists the groups concerned; NULL: all groups
 };
 
-// Consequences of what the other agents tell. Called from the loop, and from the functions below
-// that say so.
+// Callbacks into the link. They are called from the loop, and from the functions below.
 struct peers_ops {
     // Announces this node through the transport. Returns 0 or a negative errno.
     int (*announce)(void *context, const char *about);
-    // An address of this host has changed: this node is to be announced again.
+    // An address of this host has changed, so this node must be announced again.
     void (*addresses_changed)(void *context);
-    // A hint for the engines.
+    // Passes a presence notification to the engines.
     void (*hint)(void *context, const struct peers_hint *hint);
-    // All that are there have been told of by now: peers_forget_untold() is due.
+    // The transport has had time to report all present nodes: peers_forget_untold() is due.
     void (*all_told)(void *context);
-    // The address of the link's other end, as numbers; "": not known.
+    // Returns the numeric address of the link's other end, or "" if unknown.
     const char *(*other_end)(void *context);
-    // A node has announced something else than before; hints of that come later.
+    // A node's metadata has changed. Any presence notification follows this call.
     void (*changed)(void *context, const char *node);
 };
 
@@ -42,64 +41,63 @@ struct peers {
     const struct peers_ops *ops;
     void *context;
     const struct actor_link_config *config;
-    bool ghosts, lingers; // of the transport; set before it is opened
-    bool has_unheard;     // some of these were told of, and are not hinted of yet
-    struct json_t *known; // by name: what each has announced, and when that was told
+    bool ghosts, lingers; // as in actor_transport_ops; set before the transport opens
+    bool has_unheard;     // a reported node may still await its first packet
+    struct json_t *known; // one entry for each node, by name
     uint64_t downs;
     uv_timer_t timer;
-    char *announced; // the last that was
+    char *announced; // this node's last announcement
     struct addresses addresses;
 };
 
-// Starts to watch the addresses of this host. What is pointed at lives as long.
+// Starts watching this host's addresses. The pointers must stay valid until peers_close().
 void peers_open(struct peers *peers, uv_loop_t *loop, const struct actor_link_config *config,
                 const struct peers_ops *ops, void *context);
-// Forgets all, calling nothing. The loop has to run once more until its handles are closed.
+// Frees all entries without callbacks. The loop must run once more to close the handles.
 void peers_close(struct peers *peers);
 
-// Announces what this agent is and takes part in, by ops->announce(), unless that is what was
-// announced last; after each change. Takes over `groups`, an array of their names. Returns 0 or a
-// negative errno.
+// Announces this node's metadata through ops->announce(), unless the metadata is unchanged. Takes
+// ownership of `groups`, an array of group names. Returns 0 or a negative errno.
 int peers_announce(struct peers *peers, uint64_t incarnation, struct json_t *groups);
 
-// Takes in what the transport tells: of one group, or of all (NULL). Gives the hints that follow.
+// Handles a transport's presence report for one group, or for all groups if `group` is NULL, and
+// emits the resulting notifications.
 void peers_told(struct peers *peers, const char *group, const struct actor_transport_peer *peer);
 
-// Takes what a node has told of itself by a packet, where the transport tells nothing: it is known
-// then, and no hint.
+// Stores metadata that a node has sent in a packet (S6). Emits no presence notification.
 void peers_take(struct peers *peers, const char *name, const char *about);
 
-// Forgets one that had told of itself, since nobody else tells that it has gone.
+// Removes an entry stored by peers_take(), which the transport will never report as gone.
 void peers_leave(struct peers *peers, struct name name);
 
-// Takes in that a node was heard, or that others name it; what was told of it gives its hint now.
-// Only needed while `has_unheard`.
+// Records that a node's packet has arrived or a view lists the node, and emits the notification
+// that was held back. Needed only while `has_unheard` is set.
 void peers_heard(struct peers *peers, struct name name);
 
-// Gives hints of all known agents that take part in a group, for an actor that is new there.
+// Emits a notification for each known member of a group that this node has just joined.
 void peers_introduce(struct peers *peers, const char *group);
 
-// Estimates how many agents of a group the transport has told of since the link was last down,
-// heard or not (M5).
+// Estimates how many members of a group the transport has reported since the link was last down,
+// including those that have sent no packet yet (M5).
 uint32_t peers_count(const struct peers *peers, const char *group);
 
-// The link has come up: the transport tells of all that are there, and all_told() comes soon.
+// The link is up: the transport reports all present nodes, and all_told() follows after a delay.
 void peers_link_up(struct peers *peers);
-// The link has gone down: whoever is known has to be told of again after the next up.
+// The link is down: each known node must be reported again after the next link-up.
 void peers_link_down(struct peers *peers);
 
-// Takes those for gone that were not told of since the link came up, or are in doubt, and gives
-// hints of that.
+// Removes the nodes that were not reported since the link came up, or are in doubt, and emits
+// "gone" notifications.
 void peers_forget_untold(struct peers *peers);
 
-// Whether a hint is for the actor of that group.
+// Whether a notification concerns the group.
 bool peers_hint_concerns(const struct peers_hint *hint, const char *group);
 
-// Reads what a node has announced: a new reference to a JSON object; NULL: nothing is known of it.
+// Returns a new reference to a node's metadata, a JSON object, or NULL if the node is unknown.
 struct json_t *peers_read(const struct peers *peers, const char *node);
 
-// Writes what a node has announced, a JSON object. Returns its length, or ACTOR_EINVAL: nothing is
-// known of it, or there is no room.
+// Writes a node's metadata as a JSON object. Returns the length, or ACTOR_EINVAL if the node is
+// unknown or `size` is too small.
 int peers_about(const struct peers *peers, const char *node, char *json, size_t size);
 
 #endif

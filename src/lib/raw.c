@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: MIT
+// Converts arbitrary CBOR to JSON, with a limit on the depth.
 #include "raw.h"
 
 #include "wire/item.h"

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// Packets as JSON, whatever they say: for people and programs that want to see the wire.
+// Converts any packet to JSON without interpreting it, for debugging and for the `raw` event.
 #ifndef LIB_RAW_H
 #define LIB_RAW_H
 
@@ -7,8 +7,8 @@
 #include <stddef.h>
 #include <stdint.h>
 
-// Writes a packet of CBOR. Bytes become text of hexadecimal digits. False: it is none, it is nested
-// too deep, or `size` is too small.
+// Writes a CBOR packet as JSON; byte strings become hexadecimal text. Returns false if the packet
+// is malformed or nested too deeply, or if `size` is too small.
 bool raw_json(const uint8_t *cbor, size_t len, char *json, size_t size);
 
 #endif

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: MIT
+// Maintains the list of a configuration's failed setters.
 #include "refusals.h"
 
 #include "asyncactor/actor.h"

@@ -1,30 +1,31 @@
 // SPDX-License-Identifier: MIT
-// Setters of a configuration that were refused. Many programs do not look at what a setter returns,
-// and would run with a default in the place of what they have asked for; so a configuration cannot
-// be used until each of these was called again with something that is allowed.
+// Records the failed setters of a configuration. Many applications ignore a setter's result, and
+// would silently run with a default. A configuration is therefore unusable until each failed setter
+// has been called again with a valid value.
 #ifndef LIB_REFUSALS_H
 #define LIB_REFUSALS_H
 
 enum { WHY_MAX = 512, REFUSALS_MAX = 32 };
 
-// All zero at first.
+// Zero-initialize before use.
 struct refusals {
-    char why[WHY_MAX];                 // of the last call that was refused
-    const char *setters[REFUSALS_MAX]; // whose last call was refused, the first one first
+    char why[WHY_MAX];                 // the message of the last failed call
+    const char *setters[REFUSALS_MAX]; // setters whose last call failed, oldest first
     int count;
-    char first_why[WHY_MAX]; // "": the first one was mended since
+    char first_why[WHY_MAX]; // the message of setters[0]; "": no longer known
 };
 
-// Refuses what a setter was given; NULL: another call. Returns ACTOR_EINVAL.
+// Records a failed setter and its message. With `setter` NULL, records only the message. Returns
+// ACTOR_EINVAL.
 int refuse(struct refusals *refusals, const char *setter, const char *format, ...)
     __attribute__((format(printf, 3, 4)));
-// The same for an argument that is NULL. `refusals` may be, where there is no configuration.
+// Like refuse(), for a NULL argument. `refusals` is NULL if the configuration itself is NULL.
 int refuse_null(struct refusals *refusals, const char *setter);
 
-// Accepts what a setter was given. Returns ACTOR_OK.
+// Clears the setter's earlier failure. Returns ACTOR_OK.
 int accept_setting(struct refusals *refusals, const char *setter);
 
-// Returns ACTOR_OK, or ACTOR_EINVAL with a `why` that names the setter that was refused first.
+// Returns ACTOR_OK, or ACTOR_EINVAL with a `why` that names the first setter that failed.
 int refusals_check(struct refusals *refusals);
 
 #endif

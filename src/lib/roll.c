@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: MIT
+// Builds `peer` events from untrusted metadata.
 #include "roll.h"
 
 #include <arpa/inet.h>
@@ -6,9 +7,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-// --- What may be believed of an announcement -----------------------------------------------------
+// --- Validating metadata -------------------------------------------------------------------------
 
-// Returns the text if it is an address, else NULL.
+// Returns the text if it is an IP address, else NULL.
 static const char *read_ip(const json_t *item)
 {
     struct in6_addr unused;

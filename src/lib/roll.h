@@ -1,24 +1,24 @@
 // SPDX-License-Identifier: MIT
-// The members of a group and since when they are there, for the event that tells what is known of
-// each: `peer`.
+// Tracks when each member of a group joined, and emits the `peer` events.
 #ifndef LIB_ROLL_H
 #define LIB_ROLL_H
 
 #include "events.h"
 #include "peers.h"
 
-// All zero at first.
+// Zero-initialize before use.
 struct roll {
-    struct json_t *since; // by name: milliseconds since 1970; NULL: nobody is there
+    struct json_t *since; // join times by name, in ms since 1970; NULL: no member yet
 };
 
 void roll_free(struct roll *roll);
 
-// Takes an event of the engine, after it was told. Tells of a node that has joined or left.
+// Emits a `peer` event if the engine's event is a join or a leave. Call after delivering that
+// event.
 void roll_event(struct roll *roll, const struct listener *to, const struct peers *peers,
                 const struct event *event);
 
-// Tells that a node has announced something else, if it is a member.
+// Emits a `peer` event for changed metadata, if the node is a member.
 void roll_changed(const struct roll *roll, const struct listener *to, const struct peers *peers,
                   const char *node);
 

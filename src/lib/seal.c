@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: MIT
+// Packet encryption: key files, the packet format and replay protection.
 #include "seal.h"
 
 #include <ctype.h>
@@ -8,8 +9,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-// The first byte is that of no map, neither in CBOR nor in MessagePack. Then comes the nonce: who
-// has sealed (8 bytes), the number of the packet (8), the time in seconds (4), chance (4).
+// An encrypted packet begins with a byte that starts no map in CBOR or MessagePack. The nonce
+// follows: the sender's incarnation (8 bytes), a sequence number (8), the time in seconds (4), and
+// a random number (4).
 enum {
     SEALED = 0xc1,
     NONCE_BYTES = crypto_aead_xchacha20poly1305_ietf_NPUBBYTES,
@@ -21,15 +23,15 @@ enum {
 };
 _Static_assert(SEAL_BYTES == 1 + NONCE_BYTES + TAG_BYTES, "what a seal takes");
 
-// What has been heard of those that speak: enough for 2,048 of them in one channel each. A packet
-// that comes up to 63 numbers late is known by its bit.
+// Replay protection tracks up to 2,048 pairs of sender and channel. A bitmap accepts packets that
+// arrive up to 63 sequence numbers late.
 enum { SPEAKERS_MAX = 2048, WINDOW = 64, AGE_MAX_S = 300 };
 
 struct speaker {
-    uint64_t who; // 0: none
+    uint64_t who; // from name_speaker(); 0: unused
     uint64_t newest;
-    uint64_t seen; // bit i: newest - i
-    uint64_t used; // when, by a count of packets
+    uint64_t seen; // bit i: sequence number `newest` - i was received
+    uint64_t used; // the value of `opened` at the last use, for eviction
 };
 
 struct seal {
@@ -116,7 +118,7 @@ void seal_free(struct seal *seal)
     free(seal);
 }
 
-// --- Sealing -------------------------------------------------------------------------------------
+// --- Encryption ----------------------------------------------------------------------------------
 
 static void put(uint8_t *to, uint64_t number, int bytes)
 {
@@ -134,7 +136,7 @@ static uint64_t get(const uint8_t *from, int bytes)
     return number;
 }
 
-// A packet counts in its own channel alone.
+// Writes the associated data, which binds a packet to its channel.
 static size_t print_about(const struct seal_mark *mark, char about[ABOUT_MAX])
 {
     int len = snprintf(about, ABOUT_MAX, "%s/%s", mark->prefix, mark->channel);
@@ -159,7 +161,7 @@ size_t seal_packet(struct seal *seal, const struct seal_mark *mark, uint8_t *pac
     return 1 + NONCE_BYTES + (size_t)sealed_len;
 }
 
-// --- Opening -------------------------------------------------------------------------------------
+// --- Decryption ----------------------------------------------------------------------------------
 
 bool seal_is_on(const uint8_t *bytes, size_t len)
 {
@@ -182,7 +184,7 @@ static bool decrypt(const struct seal *seal, const struct seal_mark *mark, const
     return is_open;
 }
 
-// The place of a speaker, or of the one that has been silent for longest.
+// Returns the sender's entry. An unknown sender replaces the least recently used entry.
 static struct speaker *find_speaker(struct seal *seal, uint64_t who)
 {
     struct speaker *found = &seal->speakers[0];
@@ -195,14 +197,14 @@ static struct speaker *find_speaker(struct seal *seal, uint64_t who)
             found = speaker;
         }
         if (speaker->who == 0) {
-            break; // none comes after
+            break; // all later entries are unused too
         }
     }
     *found = (struct speaker){.who = who};
     return found;
 }
 
-// Notes the number of a packet. False: it has been heard.
+// Records a sequence number. Returns false for a replay, or a number older than the window.
 static bool is_new(struct seal *seal, uint64_t who, uint64_t number)
 {
     struct speaker *speaker = find_speaker(seal, who);
@@ -219,7 +221,7 @@ static bool is_new(struct seal *seal, uint64_t who, uint64_t number)
     return !was_seen;
 }
 
-// Tells the channels of a speaker apart: each has numbers of its own.
+// Hashes the sender with the channel, so each channel has its own replay window.
 static uint64_t name_speaker(const struct seal_mark *mark, uint64_t incarnation)
 {
     uint64_t hash = incarnation;

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
-// Sealed packets (PROTOCOL.md, Sealed groups): nobody without the key can read one, change one, or
-// say it again. XChaCha20-Poly1305 of libsodium.
+// Authenticated encryption of packets, with replay protection ("sealed" packets).
+// Uses libsodium's XChaCha20-Poly1305.
 #ifndef LIB_SEAL_H
 #define LIB_SEAL_H
 
@@ -10,31 +10,32 @@
 #include <stddef.h>
 #include <stdint.h>
 
-enum { SEAL_BYTES = 41 }; // a sealed packet is so much longer
+enum { SEAL_BYTES = 41 }; // the overhead of encryption
 
 struct seal;
 
-// Reads the keys: 64 hexadecimal digits a line, at most 8 lines. The first one seals, all open. 0,
-// or -1 with a sentence in `why`; then `*seal` stays as it was. It may be there already: then only
-// its keys are replaced.
+// Reads a file of up to 8 keys, each a line of 64 hexadecimal digits. The first key encrypts, and
+// all keys decrypt. Allocates `*seal` if that is NULL, and otherwise replaces only the keys.
+// Returns 0, or -1 with a message in `why` and `*seal` unchanged.
 int seal_read(struct seal **seal, const char *path, char *why, size_t why_size);
 void seal_free(struct seal *seal);
 
-// A moment, and who speaks in which channel.
+// The context of a packet: the local link, the channel and the current time.
 struct seal_mark {
-    uint64_t incarnation; // of this link
+    uint64_t incarnation; // this link's incarnation
     const char *prefix, *channel;
-    int64_t time_s;    // since 1970
-    bool hears_itself; // what this link has sealed comes back to it, once
+    int64_t time_s;    // seconds since 1970
+    bool hears_itself; // the transport echoes this link's packets once
 };
 
-// Seals a packet in its place, where there is room for SEAL_BYTES more. Returns its length.
+// Encrypts a packet in place; the buffer needs SEAL_BYTES of spare capacity. Returns the new
+// length.
 size_t seal_packet(struct seal *seal, const struct seal_mark *mark, uint8_t *packet, size_t len);
 
-// Whether a packet looks sealed.
+// Whether a packet has the marker and the minimum length of an encrypted packet.
 bool seal_is_on(const uint8_t *bytes, size_t len);
 
-// Opens one into MESSAGE_MAX_BYTES of room.
+// Authenticates and decrypts into MESSAGE_MAX_BYTES at `packet`. Rejects replayed and old packets.
 enum drop seal_open(struct seal *seal, const struct seal_mark *mark, const uint8_t *bytes,
                     size_t len, uint8_t *packet, size_t *packet_len);
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// In a build without libsodium nothing is sealed.
+// Replaces seal.c in a build without libsodium: loading keys fails.
 #include "seal.h"
 
 #include <stdio.h>

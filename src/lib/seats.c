@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: MIT
+// The list, hash table and binary heap of a link's groups.
 #include "seats.h"
 
 #include "core/name.h"
@@ -8,9 +9,9 @@
 
 enum { ROOM_FIRST = 4 };
 
-// --- By group ------------------------------------------------------------------------------------
+// --- Hash table by name --------------------------------------------------------------------------
 
-// No group has a slash in its name.
+// A group's name contains no slash.
 static struct name group_of(const char *channel)
 {
     return (struct name){channel, strcspn(channel, "/")};
@@ -47,7 +48,7 @@ struct link_seat *seats_find(const struct seats *seats, const char *channel)
     return seat;
 }
 
-// --- By time -------------------------------------------------------------------------------------
+// --- Heap by deadline ----------------------------------------------------------------------------
 
 static bool is_before(struct seat_due a, struct seat_due b)
 {
@@ -103,9 +104,9 @@ struct link_seat *seats_next_due(const struct seats *seats)
     return seats->count > 0 ? seats->due[0].seat : NULL;
 }
 
-// --- All of them ---------------------------------------------------------------------------------
+// --- Adding and removing -------------------------------------------------------------------------
 
-// Both tables are one block.
+// The hash table and the heap share one allocation.
 static bool make_room(struct seats *seats)
 {
     uint32_t room = seats->room > 0 ? 2 * seats->room : ROOM_FIRST;

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: MIT
-// The seats of a link: in the order in which they were taken, by their group, and by when the first
-// of them is due. So a packet, a timer and a proof find those that they concern, however many
-// others there are.
+// The groups of a link, indexed by insertion order, by name and by deadline. A packet or a timer
+// therefore finds its group without scanning the others.
 #ifndef LIB_SEATS_H
 #define LIB_SEATS_H
 
@@ -9,50 +8,50 @@
 #include <stdint.h>
 #include <sys/queue.h>
 
-struct link_seat_ops; // link.h
+struct link_seat_ops; // defined in link.h
 
-// An actor, as its link sees it; its first member. It sets `ops` and `group`, and the rest is the
-// link's.
+// The link's view of an actor, and the first member of struct actor. The actor sets `ops` and
+// `group`; the link owns the other members.
 struct link_seat {
     const struct link_seat_ops *ops;
     const char *group;
-    struct link_seat *next;       // in the order in which they were taken
-    struct link_seat **at;        // what points at this one there
-    struct link_seat *next_alike; // whose group has the same place in the table
-    uint64_t number;              // of two that are due at one time the lower acts first
+    struct link_seat *next;       // in insertion order
+    struct link_seat **at;        // the list pointer that points to this entry
+    struct link_seat *next_alike; // the next entry in the hash bucket
+    uint64_t number;              // breaks ties between deadlines: the lower runs first
     int64_t due_ns;
     uint32_t due_place;
     bool is_asking, is_awaiting;
-    int64_t awaits_ns; // a proof of what was sent then
+    int64_t awaits_ns; // the send time for which an acknowledgement is awaited
     TAILQ_ENTRY(link_seat) asking, awaiting;
 };
 TAILQ_HEAD(link_seat_list, link_seat);
 
-// An entry of the heap. It repeats the seat's keys, which spares a cache miss for each comparison.
+// A heap entry. Copying the group's keys here avoids a cache miss for each comparison.
 struct seat_due {
     int64_t at_ns;
     uint64_t number;
     struct link_seat *seat;
 };
 
-// All zero at first, but for `last`, which points at `first`.
+// Zero-initialize, then point `last` at `first`.
 struct seats {
     struct link_seat *first, **last;
-    struct link_seat **by_group; // `room` lists
-    struct seat_due *due;        // a heap: none is due before the one at 0
-    uint32_t count, room;        // a power of two, or 0
-    uint64_t taken;              // ever
+    struct link_seat **by_group; // a hash table with `room` buckets
+    struct seat_due *due;        // a min-heap of deadlines
+    uint32_t count, room;        // `room` is a power of two, or 0
+    uint64_t taken;              // the number of groups ever added
 };
 
-// Adds a seat that is not due. False: there is no memory, and nothing has changed.
+// Adds a group without a deadline. Returns false, and changes nothing, if memory runs out.
 bool seats_add(struct seats *seats, struct link_seat *seat);
 void seats_remove(struct seats *seats, struct link_seat *seat);
-void seats_free(struct seats *seats); // their tables; they are the callers'
+void seats_free(struct seats *seats); // frees the tables; the caller owns the groups
 
-// The seat of a group, or of the channel "GROUP/..."; NULL: there is none.
+// Finds a group by its name or by a channel "GROUP/...". Returns NULL if the group is unknown.
 struct link_seat *seats_find(const struct seats *seats, const char *channel);
 
 void seats_set_due(struct seats *seats, struct link_seat *seat, int64_t at_ns);
-struct link_seat *seats_next_due(const struct seats *seats); // NULL: there is none
+struct link_seat *seats_next_due(const struct seats *seats); // NULL: no groups
 
 #endif

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: MIT
+// Transcodes between MessagePack and CBOR with msgpack-c and libcbor.
 #include "translate.h"
 #include "msgpack/scan.h"
 #include "wire/item.h"
@@ -14,7 +15,7 @@ struct writer {
     size_t room;
 };
 
-// The encoders of libcbor return 0 when there is no room, which there always is.
+// libcbor's encoders return 0 if the buffer is full, which TRANSLATE_CBOR_MAX rules out.
 static void advance(struct writer *w, size_t written)
 {
     w->at += written;
@@ -53,7 +54,7 @@ static bool write_map(struct writer *w, const msgpack_object_map *map)
     return true;
 }
 
-// False for what CBOR packets may not have either: a type of somebody's own.
+// Returns false for an extension type, which has no equivalent in a CBOR packet.
 static bool write_object(struct writer *w, const msgpack_object *object)
 {
     switch (object->type) {
@@ -124,7 +125,7 @@ struct packet {
     size_t len, size;
 };
 
-// For the packer: -1 ends it.
+// The packer's write callback. Returning -1 aborts the packing.
 static int add(void *context, const char *bytes, size_t len)
 {
     struct packet *packet = context;
@@ -142,7 +143,7 @@ static int pack_item(msgpack_packer *packer, const struct item *item)
     case KIND_UINT:
         return msgpack_pack_uint64(packer, item->number);
     case KIND_NINT:
-        // Less than int64_t holds cannot be told in MessagePack.
+        // MessagePack cannot represent integers below INT64_MIN.
         return item->number > INT64_MAX ? -1
                                         : msgpack_pack_int64(packer, -1 - (int64_t)item->number);
     case KIND_FLOAT:

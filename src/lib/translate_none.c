@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: MIT
-// In place of translate.c, in a build without MessagePack: a link that needs it is refused when it
-// is opened.
+// Replaces translate.c in a build without MessagePack: opening a link that needs MessagePack fails.
 #include "translate.h"
 
 bool translate_is_there(void)

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: MIT
+// Emits a `renew` event when the safe end of this node's turn moves.
 #include "turn_report.h"
 
 void turn_report_event(struct turn_report *report, const struct listener *to,

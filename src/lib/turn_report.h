@@ -6,7 +6,7 @@
 
 #include "events.h"
 
-// The turn as last reported. All zero while this node has none.
+// The turn as last reported. All zero while this node has no turn.
 struct turn_report {
     uint64_t slot;
     int64_t until_ns, ends_ns;
@@ -16,7 +16,7 @@ struct turn_report {
 void turn_report_event(struct turn_report *report, const struct listener *to,
                        const struct event *event);
 
-// Delivers a `renew` with the reason "until" if `until` has moved. Call it after each step.
+// Delivers a `renew` with the reason "until" if `until` has moved. Must follow each step.
 void turn_report_update(struct turn_report *report, const struct listener *to);
 
 #endif

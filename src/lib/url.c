@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: MIT
+// Splits a link's URL into scheme, login, host, port and options.
 #include "url.h"
 #include "core/name.h"
 
@@ -8,7 +9,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-// Shows no more of the URL than what is before its first colon: a password must not reach a log.
+// The message shows only the text before the first colon: a password must not reach a log.
 static int fail(char *why, size_t why_size, const char *text, const char *problem)
 {
     snprintf(
@@ -29,7 +30,8 @@ static int hex_digit(char c)
     return c >= 'a' && c <= 'f' ? c - 'a' + 10 : -1;
 }
 
-// Copies a part of a URL, with %XX decoded; -1 when it does not fit or ends in a broken %.
+// Copies a part of a URL and decodes %XX. Returns -1 if the part is too long, or has a bad escape
+// or %00.
 static int copy_part(char *to, size_t size, const char *from, size_t len)
 {
     size_t used = 0;
@@ -65,7 +67,8 @@ static int parse_port(const char *text, size_t len, int *port)
     return *port >= 1 && *port <= 65535 ? 0 : -1;
 }
 
-// "HOST[:PORT]", where HOST may be an IPv6 address in brackets.
+// Parses "HOST[:PORT]", where HOST may be a bracketed IPv6 address. Returns NULL or an error
+// message.
 static const char *parse_host(struct url *url, const char *text, size_t len)
 {
     const char *end = text + len;
@@ -141,8 +144,8 @@ static bool has_path(const struct url *url)
     return strcmp(url->scheme, "ws") == 0 || strcmp(url->scheme, "wss") == 0;
 }
 
-// The path of a websocket is kept as an option, the first one, and as it is written, since a server
-// gets it so. Returns what follows it.
+// Stores a WebSocket path as the first option, undecoded because the server expects that form.
+// Returns the rest of the text.
 static const char *parse_path(struct url *url, const char *text, const char **problem)
 {
     size_t len = strcspn(text, "?#");
@@ -159,7 +162,7 @@ static const char *parse_path(struct url *url, const char *text, const char **pr
     return text + (*text == '/');
 }
 
-// Keeps the whole URL, whose login ends at `at` (NULL: there is none), for logs and events.
+// Stores the URL without its password, for logs and events. `at` is the login's '@', or NULL.
 static void keep_text(struct url *url, const char *authority, const char *at)
 {
     const char *colon = at != NULL ? memchr(authority, ':', (size_t)(at - authority)) : NULL;

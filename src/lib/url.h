@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// Where a group meets, as a URL.
+// Parses the URL that selects a link's transport and endpoint.
 #ifndef LIB_URL_H
 #define LIB_URL_H
 
@@ -7,16 +7,16 @@
 
 enum { URL_OPTIONS_MAX = 8 };
 
-#define URL_PATH "path" // the key of an option that is written as a path, with websockets
+#define URL_PATH "path" // the option that holds a WebSocket URL's path
 
-// A pair after the '?'.
+// A query parameter.
 struct url_option {
     char key[16];
     char value[64];
 };
 
 struct url {
-    char text[1024]; // as it was given, without the password
+    char text[1024]; // the original text, without the password
     char scheme[16];
     char user[128]; // "": none
     char password[128];
@@ -26,8 +26,8 @@ struct url {
     struct url_option options[URL_OPTIONS_MAX];
 };
 
-// Reads "SCHEME:[PATH]" or "SCHEME://[USER[:PASSWORD]@]HOST[:PORT][?KEY=VALUE[&KEY=VALUE]...]";
-// with ws and wss a path may stand before the '?'. 0, or -1 with a sentence.
+// Parses "local:[PATH]" or "SCHEME://[USER[:PASSWORD]@]HOST[:PORT][?KEY=VALUE[&KEY=VALUE]...]".
+// With ws and wss, a path may precede the '?'. Returns 0, or -1 with a message in `why`.
 int url_parse(const char *text, struct url *url, char *why, size_t why_size);
 
 #endif

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: MIT
+// Turns the engine's events and notes into the sentences of actor_why().
 #include "why.h"
 #include "record/decimal.h"
 
@@ -7,10 +8,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-// A name in a sentence: "%.*s".
+// Expands to the arguments for "%.*s".
 #define NAME(name) (int)(name).len, (name).text
 
-// A call's share of `why`.
+// The history and the timestamp for the current call.
 struct story {
     struct why *why;
     struct why_time at;
@@ -88,7 +89,7 @@ static const char *why_gone(enum member_reason reason)
     return "?";
 }
 
-// H2: what becomes of the turn of a leader that was lost.
+// H2: describes when the turn of a lost leader becomes free.
 static const char *free_turn(enum takeover takeover)
 {
     switch (takeover) {
@@ -111,7 +112,7 @@ static void say_gone(const struct story *story, const struct event *event)
         had_turn ? free_turn(takeover) : "it is no member any longer");
 }
 
-// The event is repeated with each heartbeat.
+// The event repeats with each heartbeat, so only a change of leader is recorded.
 static void say_steady(const struct story *story, struct name who, bool is_me)
 {
     char *steady = story->why->steady;
@@ -182,7 +183,7 @@ static void take_event(const struct story *story, const struct event *event)
     case EVENT_SLOT:
     case EVENT_GOOD_NODE:
     case EVENT_RECOVER:
-    case EVENT_DEAF: // its note says more
+    case EVENT_DEAF: // NOTE_DEAF has more detail
     case EVENT_ROSTER:
     case EVENT_STOPPING:
         break;
@@ -191,11 +192,11 @@ static void take_event(const struct story *story, const struct event *event)
 
 // --- Notes ---------------------------------------------------------------------------------------
 
-// Those that lead to another leader than the order of the line, or to none; the others have no
-// words.
+// Sentences for the notes that explain a departure from the election order, or a missing leader.
+// The other notes are not recorded.
 static const struct {
     enum why_topic topic;
-    bool has_name; // it comes before the words
+    bool has_name; // the node's name precedes the words
     const char *words;
 } of_notes[] = {
     [NOTE_JOIN_LISTEN] = {WHY_LINK, false, "the link is up -> this node listens before it speaks"},
@@ -240,7 +241,7 @@ static const struct {
                            "did not answer the hand-over -> this node keeps the role"},
 };
 
-// Whether the turn is that of the node which the note names; it is told as an event a gap later.
+// Whether the note gives the turn to the node that it names. The event follows one gap later.
 static bool begins_turn(enum note note)
 {
     return note == NOTE_JOIN_RING || note == NOTE_NEXT || note == NOTE_AGAIN ||
@@ -261,7 +262,7 @@ static void take_note(const struct story *story, enum note note, struct name who
     }
 }
 
-// --- All of it -----------------------------------------------------------------------------------
+// --- Recording and reading -----------------------------------------------------------------------
 
 void why_take(struct why *why, struct why_time at, const struct effect *effect, int64_t gap_ns)
 {
@@ -286,7 +287,7 @@ void why_take_link_down(struct why *why, struct why_time at, const char *reason)
     why->steady[0] = '\0';
 }
 
-// The first one after that number; NULL: there is none.
+// Returns the first entry after `number`, or NULL.
 static const struct why_reason *next_reason(const struct why *why, uint64_t number)
 {
     const struct why_reason *next = NULL;

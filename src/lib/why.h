@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
-// What has led to the present role of a node, in sentences. Of each topic the last ones are kept,
-// so that a turn after the other does not push out why a node left.
+// A history of sentences that explain a node's current role. Each topic keeps its own latest
+// entries, so frequent turns cannot evict the reason why a node left.
 #ifndef LIB_WHY_H
 #define LIB_WHY_H
 
@@ -12,33 +12,33 @@ enum why_topic { WHY_LINK, WHY_MEMBERS, WHY_TURN, WHY_STEADY, WHY_INDEX, WHY_TOP
 enum { WHY_KEPT = 6, WHY_SENTENCE_MAX = 256 };
 
 struct why_reason {
-    uint64_t number; // from 1 on, in their order
+    uint64_t number; // the sequence number, from 1
     int64_t time_ms, mono_ns;
     char sentence[];
 };
 
-// All zero at first, but `takeover`; what it keeps is freed by why_free().
+// Zero-initialize, then set `takeover`. Release with why_free().
 struct why {
-    enum takeover takeover; // as the engine was told
+    enum takeover takeover; // as configured in the engine
     uint64_t count;
-    char leader[NAME_MAX_BYTES + 1]; // another node that has begun the last turn; "": none
-    char steady[NAME_MAX_BYTES + 1]; // the same of the steady leader; this node: "."
+    char leader[NAME_MAX_BYTES + 1]; // the other node that began the last turn; "": none
+    char steady[NAME_MAX_BYTES + 1]; // the steady leader; ".": this node; "": none
     uint32_t counts[WHY_TOPICS];
-    struct why_reason *kept[WHY_TOPICS][WHY_KEPT]; // NULL: none, or there was no memory
+    struct why_reason *kept[WHY_TOPICS][WHY_KEPT]; // ring buffers; NULL: unused, or out of memory
 };
 
 void why_free(struct why *why);
 
-// When something has happened: CLOCK_REALTIME and CLOCK_BOOTTIME.
+// A timestamp on CLOCK_REALTIME and on CLOCK_BOOTTIME.
 struct why_time {
     int64_t time_ms, mono_ns;
 };
 
-// Takes an effect of a step. `gap_ns` is the group's.
+// Records an effect of an engine step. `gap_ns` is the group's gap.
 void why_take(struct why *why, struct why_time at, const struct effect *effect, int64_t gap_ns);
 void why_take_link_down(struct why *why, struct why_time at, const char *reason);
 
-// Tells what is kept, in its order.
+// Calls `tell` for each entry, oldest first.
 void why_tell(const struct why *why, actor_reason_fn *tell, void *context);
 
 #endif
