@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
-// The core alone, over plain libmosquitto: no thread, no loop of others. It takes turns with
-// actords and with programs that use libasyncactor in the same group.
+// Runs the protocol core directly on libmosquitto, without a thread or an event library. The
+// program takes turns with the actord and libasyncactor nodes of the same group.
 //
 //     cc core.c $(pkg-config --cflags asyncactor) -lasyncactor-core -lmosquitto -lm -o core
 //     ./core my-name localhost 1883
@@ -21,7 +21,7 @@ enum { IN_FLIGHT = 64 };
 struct node {
     struct mosquitto *broker;
     struct actor_core *core;
-    int64_t sent_ns[IN_FLIGHT]; // by the number of the message
+    int64_t sent_ns[IN_FLIGHT]; // send times, indexed by MQTT message ID
 };
 
 static int64_t now_ns(void)
@@ -31,7 +31,7 @@ static int64_t now_ns(void)
     return now.tv_sec * S + now.tv_nsec;
 }
 
-// --- What the core wants -------------------------------------------------------------------------
+// --- Callbacks of the core -----------------------------------------------------------------------
 
 static uint32_t draw(void *context)
 {
@@ -62,7 +62,7 @@ static void tell(void *context, enum actor_core_news news, const char *who, int6
     fflush(stdout);
 }
 
-// --- What the broker tells -----------------------------------------------------------------------
+// --- Callbacks of libmosquitto -------------------------------------------------------------------
 
 static void on_connect(struct mosquitto *broker, void *context, int reason)
 {

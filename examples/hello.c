@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
-// Says whose turn it is. Run it twice, with different names: cc hello.c $(pkg-config --cflags
-// --libs asyncactor)
+// Prints each event and the turn's leader. Run two copies with different names.
+//     cc hello.c $(pkg-config --cflags --libs asyncactor) -o hello && ./hello my-name
 #include <asyncactor/actor.h>
 #include <stdio.h>
 

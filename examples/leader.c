@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// A whole program that takes its turns in a group: says when it is "it", and when it no longer is.
+// Takes turns in a group, and prints when this node gains or loses the turn.
 //
 //     cc leader.c $(pkg-config --cflags --libs asyncactor) -o leader && ./leader my-name
 #include <asyncactor/actor.h>

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// A program on libuv: its own handles live in the link's loop. Ctrl-C leaves the group in order.
+// Adds the program's own libuv handles to the link's loop. Ctrl-C leaves the group gracefully.
 //
 //     cc libuv.c $(pkg-config --cflags --libs asyncactor libuv) -o libuv && ./libuv my-name
 #include <asyncactor/actor.h>
@@ -21,7 +21,7 @@ static void on_event(void *context, struct actor *actor, const struct actor_even
 static void on_signal(uv_signal_t *handle, int number)
 {
     (void)number;
-    actor_link_shutdown(handle->data); // actor_link_run() returns after it
+    actor_link_shutdown(handle->data); // makes actor_link_run() return
 }
 
 int main(int argc, char **argv)
@@ -44,7 +44,7 @@ int main(int argc, char **argv)
     error = actor_link_run(link);
     uv_close((uv_handle_t *)&interrupt, NULL);
     actor_free(actor);
-    actor_link_free(link); // which lets the handle close
+    actor_link_free(link); // runs the loop once more, which closes the handle
     actor_config_free(group);
     actor_link_config_free(node);
     return error == 0 ? 0 : 1;

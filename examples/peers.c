@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: MIT
-// A transport of a user's own, as doc/transports.md tells it: UDP to a short list of peers. All use
-// one port, and each names the others:
+// A custom transport (see doc/transports.md): UDP to a short list of peers. All nodes use the same
+// port, and each node lists the others:
 //
 //     actor_link_config_set_transport(config, &peers_transport);
 //     actor_link_config_set_url(config, "peers://10.0.0.1:7001?to=10.0.0.2,10.0.0.3");
 //
-// A datagram is "PREFIX/GROUP", NUL and the packet. Whoever reaches the port may take part.
+// A datagram is "PREFIX/GROUP", NUL and the packet. Senders are not authenticated.
 #include "peers.h"
 
 #include <errno.h>
@@ -18,12 +18,12 @@ enum { NODES_MAX = 64, GROUPS_MAX = 64, GROUP_BYTES = 67, PACKET_MAX = 4096, HEA
 
 struct actor_transport {
     struct actor_transport_config config;
-    uv_poll_t poll; // of fd
+    uv_poll_t poll; // watches fd
     int fd;
     bool is_up;
     size_t node_count;
-    struct sockaddr_in nodes[NODES_MAX];  // the first is our own
-    char groups[GROUPS_MAX][GROUP_BYTES]; // "": a free place
+    struct sockaddr_in nodes[NODES_MAX];  // nodes[0] is this node
+    char groups[GROUPS_MAX][GROUP_BYTES]; // "": an unused entry
 };
 
 static char *find_group(struct actor_transport *t, const char *name)
@@ -35,7 +35,7 @@ static char *find_group(struct actor_transport *t, const char *name)
     return i < GROUPS_MAX ? t->groups[i] : NULL;
 }
 
-// News come from the loop alone, and last: the host may leave or close inside them.
+// Calls the host only from the loop, and last: the host may leave or close inside the call.
 static void on_ready(uv_poll_t *poll, int status, int events)
 {
     struct actor_transport *t = poll->data;
@@ -56,7 +56,7 @@ static void on_ready(uv_poll_t *poll, int status, int events)
     }
 }
 
-// The parts of a URL are too short for more than 64 addresses.
+// The length limits of a URL keep the list below NODES_MAX addresses.
 static bool read_url(struct actor_transport *t, const struct actor_transport_config *config)
 {
     char all[512], *rest = all;
@@ -131,7 +131,7 @@ static void on_closed(uv_handle_t *poll)
 static void peers_close(struct actor_transport *t, bool orderly)
 {
     uv_close((uv_handle_t *)&t->poll, on_closed);
-    (void)orderly; // what was sent is on its way already
+    (void)orderly; // sent datagrams need no flush
 }
 
 const struct actor_transport_ops peers_transport = {

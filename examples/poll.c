@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
-// A program with a loop of its own: poll() waits for its descriptors and for the link's. Here a
-// line on the standard input becomes this node's value, and "quit" leaves the group in order.
+// Embeds the link in the program's own poll() loop. Each line on standard input becomes this node's
+// value, and "quit" leaves the group gracefully.
 //
 //     cc poll.c $(pkg-config --cflags --libs asyncactor) -o poll && ./poll my-name
 #include <asyncactor/actor.h>
@@ -21,7 +21,7 @@ static void on_event(void *context, struct actor *actor, const struct actor_even
     }
 }
 
-// False: there is no more to read.
+// Returns false at the end of the input.
 static bool read_line(struct actor_link *link, struct actor *actor)
 {
     char line[256];

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
-// Splits work: of 100 things each node takes those that are its own, by its index and how many
-// nodes there are. Whoever has no index stops what it does.
+// Shards work: each node selects its share of 100 items from its index and the number of nodes. A
+// node without an index stops working.
 //
 //     cc share.c $(pkg-config --cflags --libs asyncactor) -o share && ./share my-name
 #include <asyncactor/actor.h>
@@ -27,7 +27,7 @@ static void on_event(void *context, struct actor *actor, const struct actor_even
     } else if (event->type == ACTOR_EVENT_SETTLING) {
         printf("stopping\n");
         fflush(stdout);
-        actor_drained(actor); // it has stopped: the others need not wait
+        actor_drained(actor); // the work has stopped, so the other nodes need not wait
     }
 }
 

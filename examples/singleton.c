@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
-// A job that runs on one machine of many: every two seconds, on the steady leader alone. The
-// library has a thread of its own; this one does the work, and asks before each piece of it.
+// Runs a job every two seconds, only on the steady leader. The library runs in its own thread; the
+// main thread checks the lease before each job.
 //
 //     cc singleton.c $(pkg-config --cflags --libs asyncactor) -o singleton && ./singleton my-name
 #include <asyncactor/actor.h>
@@ -8,7 +8,7 @@
 #include <stdio.h>
 #include <unistd.h>
 
-#define JOB_NS (INT64_C(500) * 1000000) // it takes no longer
+#define JOB_NS (INT64_C(500) * 1000000) // the longest that a job may take
 
 static void do_job(int number)
 {

@@ -1,15 +1,15 @@
 // SPDX-License-Identifier: MIT
-// The core on a Cortex-M4 without an operating system. Three nodes live in the memory of one board
-// and hear each other; the clock is a number. They elect a leader a hundred times, and the program
-// prints who it was. `make` here builds it, `make run` runs it in qemu. On a real board there is
-// one node, send() gives packets to a radio or a cable, and the clock is the board's.
+// Runs the protocol core on a bare-metal Cortex-M4. Three nodes exchange packets in the memory of
+// one board, on a simulated clock. The program prints the leader of each of 100 turns. `make` in
+// this directory builds the image, and `make run` runs it in QEMU. A real board would run one node,
+// use its own clock, and pass packets from send() to a radio or a cable.
 #include <asyncactor/core.h>
 
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-// As the limits in the Makefile have it.
+// These values must fit the limits in the Makefile.
 enum { NODES = 3, TURNS = 100, PACKETS = 64, PACKET_BYTES = 512 };
 
 static struct board {
@@ -19,7 +19,7 @@ static struct board {
     int leads;
 } boards[NODES];
 
-// Packets on their way: sent in a step, heard after it.
+// Packets in flight: sent during a step, and delivered after that step.
 static struct {
     const struct board *from;
     size_t len;

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// What a Cortex-M4 begins with; qemu's board mps2-an386 has memory where board.ld says.
+// The vector table of a Cortex-M4. board.ld describes the memory of QEMU's mps2-an386 board.
 #include <stdint.h>
 
 extern uint32_t stack_top[];

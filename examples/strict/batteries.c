@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// Two counters and a dict that all members share: batteries NAME, beside the other members.
+// Uses two replicated counters and a dict. Run `batteries NAME` alongside the other members.
 #include "member.h"
 
 #include <stdio.h>
@@ -15,7 +15,7 @@ static void on_answer(void *context, int result, const void *answer, size_t len,
     }
 }
 
-// Goes on at once; the answer comes later.
+// Returns at once; on_answer() receives the result.
 static void set_later(const struct member *member, const char *arguments)
 {
     unsigned char bytes[100];

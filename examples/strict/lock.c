@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// Does something while it holds a lock that all members share: lock NAME, beside the other members.
+// Acts while holding a distributed lock. Run `lock NAME` alongside the other members.
 #include "member.h"
 
 #include <stdio.h>
@@ -8,15 +8,15 @@
 
 struct wish {
     struct actor_link *link;
-    int64_t until_ns; // 0: it was not to be had
+    int64_t until_ns; // 0: the lock was not granted
 };
 
-// Comes again with each sign of life, and once when the lock is lost.
+// Called for the grant, for each renewal, and once when the lock is refused or lost.
 static void on_lock(void *context, const char *lock, int64_t until_ns, uint64_t token,
                     const char *reason)
 {
     struct wish *wish = context;
-    (void)token; // for whatever the lock protects: it only grows
+    (void)token; // a fencing token for the protected resource; it only increases
     if (until_ns == 0) {
         printf("%s is not mine: %s\n", lock, reason);
     }
@@ -28,7 +28,7 @@ int main(int argc, char **argv)
 {
     struct member member = demo_join(argc > 1 ? argv[1] : "lock", "demo", NULL);
     struct wish wish = {.link = member.link};
-    // Whoever gives no sign of life for 75 s loses it.
+    // The lock expires after 75 s without a keepalive from its holder.
     actor_lock(member.strict, "testLockName", 75 * NS_PER_S, false, on_lock, &wish);
     actor_link_run(member.link); // until on_lock() stops it
     if (wish.until_ns != 0) {

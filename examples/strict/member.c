@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: MIT
+// Joins a strict group, calls operations, and leaves.
 #include "member.h"
 
 #include <stdio.h>
@@ -22,7 +23,7 @@ struct member demo_join(const char *name, const char *group, struct actor_strict
     config = config != NULL ? config : actor_strict_config_new();
     end_unless(link != NULL && seat != NULL && config != NULL ? ACTOR_OK : ACTOR_ENOMEM, "");
     end_unless(actor_link_config_set_name(link, name), actor_link_config_why(link));
-    // Members on several hosts meet elsewhere, and need a key:
+    // Members on different hosts need a network transport and a key:
     //   actor_link_config_set_url(link, "mqtt://broker.example");
     //   actor_strict_config_set_key_file(config, "/etc/actord/demo.key");
     end_unless(actor_link_new(&member.link, link), actor_link_config_why(link));
@@ -40,7 +41,7 @@ void demo_leave(struct member *member)
 {
     actor_strict_free(member->strict);
     actor_link_shutdown(member->link);
-    actor_link_run(member->link); // until what was said is delivered
+    actor_link_run(member->link); // until all outgoing messages are delivered
     actor_free(member->actor);
     actor_link_free(member->link);
 }

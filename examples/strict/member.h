@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// What the examples of strict groups have in common: joining, calling, leaving.
+// Helpers shared by the examples of strict groups.
 #ifndef EXAMPLES_STRICT_MEMBER_H
 #define EXAMPLES_STRICT_MEMBER_H
 
@@ -11,19 +11,19 @@ struct member {
     struct actor_strict *strict;
 };
 
-// Joins a group on the local bus under this name. Takes `config`, which may be NULL. Where that
-// cannot be it says why, and ends the program.
+// Joins a group on the local bus under this name. Takes ownership of `config`, which may be NULL.
+// On failure, prints the error and exits.
 struct member demo_join(const char *name, const char *group, struct actor_strict_config *config);
 
-// Says good-bye, so that its locks are free at once.
+// Leaves the group gracefully, which releases the member's locks at once.
 void demo_leave(struct member *member);
 
 struct answer {
-    int result;     // of enum actor_result
-    char json[500]; // "null": there is none
+    int result;     // an enum actor_result
+    char json[500]; // the returned value; "null": none
 };
 
-// Calls an operation, whose arguments are a JSON array, and waits for the answer.
+// Calls an operation and waits for the response. `arguments` is a JSON array.
 struct answer demo_call(const struct member *member, const char *object, const char *operation,
                         const char *arguments);
 

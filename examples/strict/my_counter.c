@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
-// A type of the program's own that all members have: my_counter NAME, on three hosts. Each counts
-// once, and tells when all have counted.
+// A custom replicated type. Run `my_counter NAME` three times, with different names. Each member
+// increments the counter once, and reports when all members have done so.
 #include "member.h"
 
 #include <stdio.h>
@@ -12,7 +12,7 @@ struct my_counter {
     int64_t count;
 };
 
-// Is called on all members, for the same calls in the same order. A command is a CBOR array.
+// Runs on every member, with the same commands in the same order. A command is a CBOR array.
 static int apply(void *object, int version, const void *command, size_t len, void *answer,
                  size_t *answer_len)
 {
@@ -41,7 +41,7 @@ static void tell(const struct my_counter *counter)
     }
 }
 
-// A member that comes late gets a snapshot in the place of the calls that it has missed.
+// A member that joins late loads a snapshot instead of the commands that it has missed.
 static int load(void *object, int (*read)(void *from, void *bytes, size_t len), void *from)
 {
     if (read(from, object, sizeof(struct my_counter)) != sizeof(struct my_counter)) {
@@ -64,7 +64,7 @@ int main(int argc, char **argv)
     static const struct actor_object_ops ops = {.apply = apply, .save = save, .load = load};
     struct my_counter counter = {0};
     struct actor_strict_config *config = actor_strict_config_new();
-    actor_strict_config_set_expect(config, MEMBERS); // they begin when all are there
+    actor_strict_config_set_expect(config, MEMBERS); // bootstrap once all members are present
     actor_strict_config_add_object(config, "my-counter", &ops, &counter);
     struct member member = demo_join(argc > 1 ? argv[1] : "my_counter", "counting", config);
     actor_strict_watch(member.strict, on_change, &counter);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// Two nodes in one process, which found a cluster, share a command, and part again.
+// Two nodes in one process bootstrap a cluster, replicate a command, and separate again.
 #include "member.h"
 
 #include <poll.h>
@@ -11,9 +11,9 @@
 enum { NODES = 2 };
 
 static struct member nodes[NODES];
-static int processed[NODES]; // how many commands each has carried out
+static int processed[NODES]; // the number of commands that each node has applied
 
-// --- The program's own loop, in which both run ---------------------------------------------------
+// --- One event loop for both nodes ---------------------------------------------------------------
 
 static void run_once(void)
 {
@@ -41,7 +41,7 @@ static void on_answer(void *context, int result, const void *answer, size_t len,
     *(int *)context = result;
 }
 
-// --- What can be asked of a node -----------------------------------------------------------------
+// --- Blocking operations -------------------------------------------------------------------------
 
 static int solo(const struct member *node)
 {
@@ -68,7 +68,7 @@ static int enqueue(const struct member *node, int number)
     return result;
 }
 
-// Until the other one has been heard of there is nobody to give a role to.
+// Retries until the other node is known: only a known node can be given a role.
 static int change(const struct member *node, const char *other, enum actor_role role)
 {
     int result = PENDING;
@@ -96,7 +96,7 @@ static int process(void *object, int version, const void *command, size_t len, v
     return ACTOR_DONE;
 }
 
-// Whoever comes later is given what the commands have come to.
+// A node that joins later receives this snapshot.
 static int save(void *object, int (*write)(void *to, const void *bytes, size_t len), void *to)
 {
     return write(to, object, sizeof(int));
