@@ -9,7 +9,7 @@
 enum { WHY_MAX_BYTES = 512, PLACE_MAX_BYTES = 256 };
 
 struct agent {
-    // the endpoint: a socket path, which contains a slash, or HOST:PORT
+    // The endpoint: a socket path, which contains a slash, or HOST:PORT.
     char place[PLACE_MAX_BYTES];
     const char *token_file; // holds the bearer token, which is sent only over TCP; NULL: none
     const char *group;      // selects among several agents on this host; NULL: none
