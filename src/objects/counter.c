@@ -33,13 +33,12 @@ static int add(struct call *call)
 }
 
 static const struct operation operations[] = {
-    {{"counter", "get", .reads = true, .what = "Its number, which is 0 at first."}, get},
+    {{"counter", "get", .reads = true, .what = "Returns the value, initially 0."}, get},
     {{"counter", "set", .least = 1, .count = 1, .arguments = {OBJECTS_NUMBER},
-      .what = "Gives it a number, and answers it."},
+      .what = "Sets the value and returns it."},
      set},
     {{"counter", "add", .least = 1, .count = 1, .arguments = {OBJECTS_NUMBER},
-      .what = "Adds a number, which may be below 0, and answers the sum; `full` where it has not "
-              "64 bits."},
+      .what = "Adds a signed number and returns the sum; `full` on 64-bit overflow."},
      add},
 };
 

@@ -111,16 +111,17 @@ static int withdraw(struct call *call)
 
 static const struct operation operations[] = {
     {{"lock", "held", .reads = true,
-      .what = "Who holds it: the node, the token, and how many wait; `none` where it is free."},
+      .what = "Returns the holder's node, its token and the number of waiters; `none` if free."},
      held},
     {{"lock", "take", .count = 1, .arguments = {OBJECTS_TAKE_LOCK},
-      .what = "Takes the lock, for 10 s after the last sign of life if nothing else is said. Where "
-              "another one has it: `held`, or waits in line."},
+      .what = "Acquires the lock, with a default `ttl` of 10 s. If another session holds it: "
+              "`held`, or blocks with `wait`."},
      take},
-    {{"lock", "release", .what = "Gives it up, to the next in line; `held` where it is another's."},
+    {{"lock", "release",
+      .what = "Releases the lock to the next waiter; `held` if another session holds it."},
      release},
     {{"lock", "withdraw", .least = 1, .count = 1, .arguments = {OBJECTS_NUMBER},
-      .what = "Ends the wait of an earlier call of the same session, which is answered `none`."},
+      .what = "Cancels this session's waiting call NUMBER, which then returns `none`."},
      withdraw},
 };
 

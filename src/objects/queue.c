@@ -185,40 +185,40 @@ static int clear_all(struct call *call)
     return OBJECTS_DONE;
 }
 
-#define ROWS(kind)                                                                               \
-    {{kind, "size", .reads = true, .what = "How many values there are."}, size},                 \
-        {{kind, "waiting", .reads = true, .what = "How many calls of `take` wait for one."},     \
-         waiting},                                                                               \
-        {{kind, "first", .reads = true, .what = "The value that `take` would take."}, first},    \
-        {{kind, "all", .reads = true, .count = 2, .arguments = {OBJECTS_FROM, OBJECTS_COUNT},    \
-          .what = "All values, or some of them, the first one first; `full` as of a list."},     \
-         all},                                                                                   \
-        {{kind, "take", .count = 1, .arguments = {OBJECTS_TAKE_WAIT},                            \
-          .what = "Removes the first value, and answers it. Where there is none it says so, or " \
-                  "waits in line for one."},                                                     \
-         take},                                                                                  \
-        {{kind, "withdraw", .least = 1, .count = 1, .arguments = {OBJECTS_NUMBER},               \
-          .what = "Ends the wait of an earlier call of the same session, which is answered "     \
-                  "`none`."},                                                                    \
-         withdraw},                                                                              \
-        {{kind, "limit", .least = 1, .count = 1, .arguments = {OBJECTS_COUNT},                   \
-          .what = "Limits the number of values; 0: by memory alone."},                           \
-         limit},                                                                                 \
-    {                                                                                            \
-        {kind, "clear", .what = "Removes all values."}, clear_all                                \
+#define ROWS(kind)                                                                                \
+    {{kind, "size", .reads = true, .what = "Returns the number of values."}, size},               \
+        {{kind, "waiting", .reads = true, .what = "Returns the number of waiting `take` calls."}, \
+         waiting},                                                                                \
+        {{kind, "first", .reads = true, .what = "Returns the first value without removing it."},  \
+         first},                                                                                  \
+        {{kind, "all", .reads = true, .count = 2, .arguments = {OBJECTS_FROM, OBJECTS_COUNT},     \
+          .what = "Returns values in queue order; `full` as for a list's `all`."},                \
+         all},                                                                                    \
+        {{kind, "take", .count = 1, .arguments = {OBJECTS_TAKE_WAIT},                             \
+          .what =                                                                                 \
+              "Removes and returns the first value. If empty: `none`, or blocks with `wait`."},   \
+         take},                                                                                   \
+        {{kind, "withdraw", .least = 1, .count = 1, .arguments = {OBJECTS_NUMBER},                \
+          .what = "Cancels this session's waiting call NUMBER, which then returns `none`."},      \
+         withdraw},                                                                               \
+        {{kind, "limit", .least = 1, .count = 1, .arguments = {OBJECTS_COUNT},                    \
+          .what = "Limits the number of values; 0 removes the limit."},                           \
+         limit},                                                                                  \
+    {                                                                                             \
+        {kind, "clear", .what = "Removes all values."}, clear_all                                 \
     }
 
 static const struct operation queue_operations[] = {
     {{"queue", "put", .is_many = true, .least = 1, .count = 1, .arguments = {OBJECTS_VALUE},
-      .what = "Adds values at the end; `full` where not all of them have room."},
+      .what = "Appends values; `full` unless all of them fit."},
      put},
     ROWS("queue"),
 };
 
 static const struct operation pqueue_operations[] = {
     {{"pqueue", "put", .least = 2, .count = 2, .arguments = {OBJECTS_PRIORITY, OBJECTS_VALUE},
-      .what = "Adds a value behind all that have this priority or a lower number; `full` where it "
-              "has no room."},
+      .what = "Inserts a value after all with the same or a lower priority number; `full` at the "
+              "limit."},
      put_by_priority},
     ROWS("pqueue"),
 };

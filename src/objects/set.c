@@ -120,23 +120,22 @@ static int take(struct call *call)
 
 static const struct operation operations[] = {
     {{"set", "has", .reads = true, .least = 1, .count = 1, .arguments = {OBJECTS_VALUE},
-      .what = "Whether the value is there."},
+      .what = "Returns whether the value is in the set."},
      has},
-    {{"set", "size", .reads = true, .what = "How many values there are."}, size},
+    {{"set", "size", .reads = true, .what = "Returns the number of values."}, size},
     {{"set", "all", .reads = true, .count = 2, .arguments = {OBJECTS_FROM, OBJECTS_COUNT},
-      .what = "All values, or some of them, in the order in which they were added; `full` as of a "
-              "list."},
+      .what = "Returns values in insertion order; `full` as for a list's `all`."},
      all},
     {{"set", "put-all", .least = 1, .count = 1, .arguments = {OBJECTS_LIST},
-      .what = "Replaces all values, and answers how many there are."},
+      .what = "Replaces all values and returns the new size."},
      put_all},
     {{"set", "add", .is_many = true, .least = 1, .count = 1, .arguments = {OBJECTS_VALUE},
-      .what = "Adds values, and answers how many are new; `exists` where none is."},
+      .what = "Adds values and returns how many were new; `exists` if none was."},
      add},
     {{"set", "remove", .least = 1, .count = 1, .arguments = {OBJECTS_VALUE},
-      .what = "Removes the value; `none` where it is not there."},
+      .what = "Removes the value; `none` if it is absent."},
      remove_value},
-    {{"set", "take", .what = "Removes the value that was added first, and answers it."}, take},
+    {{"set", "take", .what = "Removes and returns the oldest value."}, take},
     {{"set", "clear", .what = "Removes all values."}, clear_all},
 };
 
