@@ -145,7 +145,7 @@ static void carry_event(struct actor *actor, const struct event *event)
     }
 }
 
-static void carry_send(struct actor *actor, const struct message *message)
+static void carry_send(struct actor *actor, const struct message *message, int64_t now_ns)
 {
     const struct actor_link *link = actor->link;
     uint8_t packet[MESSAGE_MAX_BYTES];
@@ -160,6 +160,11 @@ static void carry_send(struct actor *actor, const struct message *message)
     const char *channel = message_is_beside(message->type) ? actor->views : actor->group;
     len = packet_seal(link, channel, packet, len);
     actor->beacons_sent += message->type == MESSAGE_PING;
+    if (message->type == MESSAGE_PING) {
+        actor->beacon = (struct send_window){now_ns, link_now_ns()};
+    } else if (message->type == MESSAGE_CLAIM || message->type == MESSAGE_BEAT) {
+        actor->renewal = (struct send_window){now_ns, link_now_ns()};
+    }
     int error = link->ops->send(link->transport, channel, packet, len);
     if (error != 0) {
         link_log(link, ACTOR_LOG_INFO, "%s: not sent: %s", actor->group, strerror(-error));
@@ -171,13 +176,13 @@ static struct why_time present_time(void)
     return (struct why_time){events_time_ms(), link_now_ns()};
 }
 
-static void carry_effect(struct actor *actor, const struct effect *effect)
+static void carry_effect(struct actor *actor, const struct effect *effect, int64_t now_ns)
 {
     struct actor_link *link = actor->link;
     why_take(&actor->why, present_time(), effect, engine_params(actor->engine)->gap_ns);
     switch (effect->type) {
     case EFFECT_SEND:
-        carry_send(actor, &effect->send);
+        carry_send(actor, &effect->send, now_ns);
         break;
     case EFFECT_EVENT:
         carry_event(actor, &effect->event);
@@ -260,7 +265,7 @@ static void carry_effects(struct actor *actor, int64_t now_ns)
     for (uint32_t i = 0; i < link->effects.count; i++) {
         enum effect_type type = link->effects.items[i].type;
         needs_proof |= type == EFFECT_SEND || type == EFFECT_PROVE;
-        carry_effect(actor, &link->effects.items[i]);
+        carry_effect(actor, &link->effects.items[i], now_ns);
     }
     turn_report_update(&actor->turn, &actor->listener);
     link_end_call(link, was_busy);
@@ -295,8 +300,11 @@ static void step_with(struct actor *actor, const struct input *input, const stru
 static void tell_proof(struct actor *actor, int64_t now_ns)
 {
     struct actor_link *link = actor->link;
-    if (link->proven_ns > actor->proof_ns) {
-        struct input proof = {.type = INPUT_PROOF, .sent_ns = link->proven_ns};
+    if (link->proven_ns > actor->acknowledged_ns) {
+        struct input proof = {.type = INPUT_PROOF};
+        actor->acknowledged_ns = link->proven_ns;
+        proof.sent_ns = send_window_correct(actor->beacon, link->proven_ns);
+        proof.sent_ns = send_window_correct(actor->renewal, proof.sent_ns);
         proof.now_ns = link->proof_came_ns < now_ns ? link->proof_came_ns : now_ns;
         actor->proof_ns = proof.sent_ns;
         step_with(actor, &proof, NULL);
@@ -342,7 +350,7 @@ static void announce(struct link_seat *seat, const char *about)
                                  .data = (const uint8_t *)text,
                                  .data_len = (size_t)len};
     if (actor->views[0] != '\0' && !actor->silent) {
-        carry_send(actor, &tell);
+        carry_send(actor, &tell, link_now_ns());
     }
 }
 
@@ -782,7 +790,7 @@ int seat_take(struct actor *actor, struct actor_link *link, struct actor_config 
         error = ACTOR_ENOMEM;
     }
     if (error == ACTOR_OK) {
-        actor->proof_ns = link->proven_ns;
+        actor->proof_ns = actor->acknowledged_ns = link->proven_ns;
         actor->asked[actor->asked_count++] = REQUEST_BEGIN;
     }
     return error;

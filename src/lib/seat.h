@@ -9,6 +9,7 @@
 #include "link.h"
 #include "record/recorder.h"
 #include "roll.h"
+#include "send_window.h"
 #include "turn_report.h"
 #include "why.h"
 
@@ -93,6 +94,8 @@ struct actor {
     uint32_t others;                      // that are members
     int64_t proof_ns;                     // J3: the last proof that the engine was told of,
     int64_t said_ns;                      // and when it last did something that has one
+    int64_t acknowledged_ns;              // the link's time behind `proof_ns`
+    struct send_window beacon, renewal;   // of the last beacon, and the last claim or heartbeat
     uint8_t asked[REQUESTS], asked_count; // the first one first
     struct orders *orders;                // NULL: there are none
     // By enum actor_roles, until when; 0: not. Read by any thread. What the program has given up

@@ -49,6 +49,10 @@ static void add_vers(const struct message *m)
         m->left ? " left" : "");
 }
 
+static int64_t now_ns(void);
+
+static int64_t beacon_ns, renewal_ns; // when the last beacon, and claim or heartbeat, was sent
+
 static int noting_send(struct actor_transport *transport, const char *group, const void *bytes,
                        size_t len)
 {
@@ -59,6 +63,11 @@ static int noting_send(struct actor_transport *transport, const char *group, con
         is_beside ? codec_decode_view(bytes, len, &room, &m) : codec_decode(bytes, len, &m);
     (void)transport;
     ck_assert_int_eq(drop, DROP_NONE);
+    if (m.type == MESSAGE_PING) {
+        beacon_ns = now_ns();
+    } else if (m.type == MESSAGE_CLAIM || m.type == MESSAGE_BEAT) {
+        renewal_ns = now_ns();
+    }
     add(sent, "%s", group);
     if (m.type == MESSAGE_VERS) {
         add_vers(&m);
@@ -617,6 +626,48 @@ static void wake_in_time(void)
     actor_link_dispatch(node);
 }
 
+// Acknowledges everything until the next packet of a kind is sent. Then acknowledges that packet,
+// or only one that was sent a moment before it.
+static void acknowledge_next(const int64_t *packet_ns, bool is_own)
+{
+    const int64_t moment_ns = 2000; // two readings of the stopped clock
+    int64_t last_ns = *packet_ns;
+    for (int step = 0; step < 100 && *packet_ns == last_ns; step++) {
+        opened.host_ops->proof(opened.host, now_ns());
+        sent[0] = told[0] = '\0';
+        wake_in_time();
+    }
+    ck_assert_int_ne(*packet_ns, last_ns);
+    opened.host_ops->proof(opened.host, *packet_ns - (is_own ? 0 : moment_ns));
+}
+
+// J3
+START_TEST(a_turn_needs_the_acknowledgement_of_its_own_beacon)
+{
+    noting.proves = true;
+    come_up();
+    acknowledge_next(&beacon_ns, _i);
+    for (int step = 0; step < 100 && now_ns() < beacon_ns + 2 * S; step++) {
+        wake_in_time();
+    }
+    ck_assert_int_eq(strstr(told, "g tag") != NULL, _i);
+}
+END_TEST
+
+// L3
+START_TEST(a_renewal_needs_the_acknowledgement_of_its_own_heartbeat)
+{
+    noting.proves = true;
+    ck_assert_int_eq(actor_config_set_lease(config, 3 * S), ACTOR_OK); // below the keepalive
+    come_up();
+    for (int renewals = 0; renewals < 20; renewals++) {
+        acknowledge_next(&renewal_ns, true);
+    }
+    acknowledge_next(&renewal_ns, _i);
+    ck_assert_int_eq(strstr(told, "g steady\n") != NULL, _i);
+}
+END_TEST
+
 // Alone, it is tagged when it has listened and nobody has spoken.
 static void come_up_and_lead(void)
 {
@@ -813,6 +864,8 @@ static TCase *instant_tests(void)
     tcase_add_test(tests, a_slot_counts_members_and_no_other_names);
     tcase_add_test(tests, what_may_linger_is_believed_when_a_view_names_it);
     tcase_add_test(tests, turns_that_do_not_stand_are_one_line_in_the_log);
+    tcase_add_loop_test(tests, a_turn_needs_the_acknowledgement_of_its_own_beacon, 0, 2);
+    tcase_add_loop_test(tests, a_renewal_needs_the_acknowledgement_of_its_own_heartbeat, 0, 2);
     tcase_add_test(tests, a_value_is_told_as_it_was_set);
     tcase_add_test(tests, an_index_counts_until_it_is_given_up);
     tcase_add_test(tests, a_confirmation_lets_it_count_for_longer);
