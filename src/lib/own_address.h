@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: MIT
-// Selects the address that this node announces, at which other nodes can reach the host.
+// Selects the address that this node announces, at which other nodes can reach the host. A list
+// of all addresses would include unreachable ones, such as that of Docker's bridge.
 #ifndef LIB_OWN_ADDRESS_H
 #define LIB_OWN_ADDRESS_H
 

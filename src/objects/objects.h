@@ -146,7 +146,8 @@ size_t objects_command_version(uint8_t *buffer, size_t size, uint32_t version);
 // --- Leases (TTLs) of locks, dict entries and sessions -----------------------------------------
 // Only the leader tracks expiry times, which are not part of the replicated state, and proposes a
 // command when a lease expires. All times must come from one monotonic clock that keeps running
-// while the host is suspended.
+// while the host is suspended. Members never compare clocks: a new leader restarts all leases, so
+// a lease may end late but never early.
 
 // Declares this member the leader and restarts all leases. The member must have applied the first
 // entry of its `term` (at least 1), so that every proposal of an earlier leader is either applied
@@ -162,7 +163,8 @@ void objects_set_time(struct objects *objects, int64_t now_ns);
 // Records a keepalive ("sign") of a session, which renews the session's leases; a call also counts
 // as a keepalive. The leader may acknowledge the keepalive, and thereby let the node hold its locks
 // longer, only if the function returns true. Returns false if the session is unknown, one of its
-// leases is expiring, or this member is not the leader.
+// leases is expiring, or this member is not the leader. Acknowledging during an expiry would let
+// the node keep using a lock that is passing to the next holder.
 bool objects_sign(struct objects *objects, uint64_t session, int64_t now_ns);
 int64_t objects_due_ns(struct objects *objects); // next lease expiry; INT64_MAX: none
 // Writes the command that ends one expired lease and returns its length. Call repeatedly until the

@@ -30,7 +30,8 @@ enum {
 #define SECOND_NS INT64_C(1000000000)
 #define UNCONFIRMED "the broker does not confirm subscriptions"
 
-// No-op requests that the broker acknowledges. For each type, some brokers never respond.
+// No-op requests that the broker acknowledges; Paho has no call that sends a PINGREQ. For each
+// type, some brokers never respond.
 enum proof {
     PROOF_UNSUBSCRIBE, // invisible to other clients, and free for the broker
     PROOF_SUBSCRIBE,   // costs the broker a little memory

@@ -323,6 +323,8 @@ static void tell_changes(struct serf_presence *p)
     }
 }
 
+// Requests the whole member list. Membership events only trigger this request: they arrive a second
+// late, and the list covers all five event types.
 static void ask_who_is_there(struct serf_presence *p)
 {
     p->relist = p->listing;

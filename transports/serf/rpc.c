@@ -377,7 +377,7 @@ void serf_rpc_probe(struct serf_rpc *rpc)
 {
     rpc->probe_again = rpc->probe != 0;
     if (rpc->probe == 0) {
-        rpc->probe = stop(rpc, 0);
+        rpc->probe = stop(rpc, 0); // a no-op with a short response: stream 0 does not exist
     }
 }
 

@@ -59,7 +59,9 @@ int udp_open_socket(const struct udp_meeting *meeting, const struct udp_place *p
 // named, routes. Call udp_find_place() for the new state. Returns -1 and sets errno on failure.
 int udp_open_news(const struct udp_meeting *meeting);
 
-// Returns whether the sender is on one of the interface's subnets.
+// Returns whether the sender is on one of the interface's subnets. Requiring a TTL of 255 would
+// prove that a datagram is local, but datagrams sent with that TTL could leave the LAN. Routers do
+// not forward multicast by default, and should filter forged internal source addresses.
 bool udp_is_neighbour(const struct udp_place *place, const union udp_address *from);
 
 #endif
