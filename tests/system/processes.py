@@ -40,8 +40,8 @@ class Process:
     def kill(self) -> float:
         self.may_end = True
         at = self.send(signal.SIGKILL)
+        self.ended_at = now()  # not after wait(): a successor may lead before this thread runs again
         self.process.wait()
-        self.ended_at = now()
         note_delay(at)  # its connections stay open until the system has freed its memory
         return at
 
@@ -131,8 +131,10 @@ class Broker(Process):
         self.may_end = False
         end = now() + deadline(5)
         while not self.listens():
-            if self.process.poll() is not None or now() > end:
+            if self.process.poll() is not None:
                 raise Failure(f"mosquitto does not run: {self.log.read_text().strip()}")
+            if now() > end:
+                raise Late(f"mosquitto does not listen: {self.log.read_text().strip()}")
             time.sleep(0.01)
         return now()
 
