@@ -264,7 +264,7 @@ class World:
     def check_turns(self, after: float, before: float) -> None:
         """I2: from tag to tag."""
         stamps = [event.mono for event in self.events(TURN, after) if event.mono < before]
-        check(len(stamps) > 1, "no turns were seen there")
+        check_time(len(stamps) > 1, "no turns were seen there")
         longest = max(later - earlier - self.excuse(earlier - self.timing.gap, later)
                       for earlier, later in zip(stamps, stamps[1:]))
         check_time(longest <= self.timing.turn_max,
