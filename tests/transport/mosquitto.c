@@ -82,7 +82,7 @@ void mosquitto_remove(struct mosquitto *broker)
     run_program((const char *const[]){"rm", "-r", broker->directory, NULL});
 }
 
-// Every program that uses this fixture links Paho, and does what doc/brokers.md asks of such a
+// Every program that uses this fixture links Paho, and does what doc/transports.md asks of such a
 // program: Paho's threads would otherwise write to a trace buffer that is being freed.
 __attribute__((constructor)) static void disable_paho_tracing(void)
 {

@@ -2,7 +2,7 @@
 // The sessions of bloc's clients, known to all actords of a group: which live, and which place each
 // has. Each actord hears of its clients and tells the others; the steady leader of the group's
 // roster makes a table of places, and the others answer by it. Pure: time is an argument, and what
-// is to be told goes to a function. doc/bloc.md says why no two clients hold one place.
+// is to be told goes to a function. doc/directory.md says why no two clients hold one place.
 #ifndef DAEMON_SESSIONS_H
 #define DAEMON_SESSIONS_H
 

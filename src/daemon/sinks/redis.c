@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 // The directory of each group in a Redis, for programs that share it. All of it is written in one
 // transaction, so that a reader never sees a part; what programs write beside it is read now and
-// then. doc/from-scheduler.md has the keys.
+// then. doc/directory.md has the keys.
 #include "sink.h"
 
 #include "daemon/base/log.h"
