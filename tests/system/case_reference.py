@@ -1,0 +1,219 @@
+# SPDX-License-Identifier: MIT
+"""The reference pages list exactly what the code has, and the links between the documents work.
+
+The cases read the tables of doc/events.md and doc/api.md, and the C sources. They start no process."""
+import pathlib
+import re
+from typing import Iterator
+
+from cases import case
+from clock import check
+from processes import ROOT
+from world import World
+
+STRING = r'"(?:[^"\\]|\\.)*"'
+TOKEN = re.compile(rf"{STRING}|'(?:[^'\\]|\\.)'|\w+|.", re.DOTALL)
+FENCED_BLOCK = re.compile(r"^```.*?^```$", re.DOTALL | re.MULTILINE)
+MANUAL = ("README.md", "PROTOCOL.md", "ARCHITECTURE.md", "CONTRIBUTING.md", "doc/*.md")
+PAGES = (*MANUAL, "bindings/*/*.md", "tests/*/*.md")
+MAN_PAGES = ("doc/*.[1-8]", "doc/*.[1-8].in")
+
+
+def compare(subject: str, documented: set, implemented: set) -> None:
+    check(implemented, f"{subject}: nothing found in the code; adapt the pattern in {__file__}")
+    check(documented == implemented, f"{subject}: not documented: {sorted(implemented - documented)}; "
+                                     f"not in the code: {sorted(documented - implemented)}")
+
+
+def files(*patterns: str) -> list[pathlib.Path]:
+    return sorted(path for pattern in patterns for path in ROOT.glob(pattern))
+
+
+# --- Markdown ------------------------------------------------------------------------------------
+
+
+def section(page: str, title: str) -> str:
+    """The text between a heading and the next heading of any level."""
+    found = re.search(rf"^#+ {title}\n(.*?)(?=^#|\Z)", (ROOT / page).read_text(), re.DOTALL | re.MULTILINE)
+    check(found, f"{page} has no section {title}")
+    return found[1]
+
+
+def rows(text: str) -> list[list[str]]:
+    """The cells of each table row that starts with a code span."""
+    return [[cell.strip() for cell in line.split("|")[1:-1]] for line in text.splitlines() if line.startswith("| `")]
+
+
+def spans(text: str) -> set[str]:
+    return set(re.findall(r"`([^`]+)`", text))
+
+
+def table(title: str) -> dict[str, set[str]]:
+    """Maps each name in the first column of a table in doc/events.md to the names in the second."""
+    return {name: spans(row[1]) for row in rows(section("doc/events.md", title)) for name in spans(row[0])}
+
+
+def anchors(page: pathlib.Path) -> set[str]:
+    headings = re.findall(r"^#+ (.*)", FENCED_BLOCK.sub("", page.read_text()), re.MULTILINE)
+    return {re.sub(r"[^\w -]", "", heading.lower()).replace(" ", "-") for heading in headings}
+
+
+def links(page: pathlib.Path, text: str) -> Iterator[tuple[pathlib.Path, str]]:
+    """The target and anchor of each link within the source tree."""
+    prose = re.sub(r"`[^`\n]*`", "", FENCED_BLOCK.sub("", text))
+    for url in re.findall(r"\]\(([^)\s]+)\)", prose):
+        if not re.match(r"\w+:", url):
+            path, _, anchor = url.partition("#")
+            yield (page.parent / path).resolve() if path else page, anchor
+
+
+# --- C -------------------------------------------------------------------------------------------
+
+
+def code(*patterns: str) -> str:
+    """The sources without their comment lines."""
+    return "".join(re.sub(r"(?m)^ *//.*", "", path.read_text()) for path in files(*patterns))
+
+
+def body(text: str, function: str) -> str:
+    found = re.search(rf"[ *]{function}\([^;{{]*\)\n{{\n(.*?)^}}", text, re.DOTALL | re.MULTILINE)
+    check(found, f"the code has no function {function}")
+    return found[1]
+
+
+def calls(text: str, function: str) -> Iterator[list[str]]:
+    """The arguments of each call of a function."""
+    for call in re.finditer(rf"{function}\(", text):
+        arguments, depth = [""], 0
+        for token in TOKEN.finditer(text, call.end()):
+            depth += (token[0] in "({[") - (token[0] in ")}]")
+            if depth < 0:
+                break
+            if depth == 0 and token[0] == ",":
+                arguments.append("")
+            else:
+                arguments[-1] += token[0]
+        yield [argument.strip() for argument in arguments]
+
+
+def packed_objects(text: str) -> Iterator[dict[str, str]]:
+    """For each json_pack() of an object: its outer keys, and the C expression of each value."""
+    for layout, *arguments in calls(text, "json_pack"):
+        members, depth, position = {}, 0, 0
+        for item in re.findall(r"s:|[a-zA-Z+#%{}]", layout) if layout.startswith('"{') else ():
+            depth += (item == "{") - (item == "}")
+            if item == "s:" and depth == 1:
+                members[arguments[position].strip('"')] = "".join(arguments[position + 1:position + 2])
+            position += item not in "{}"
+        yield members
+
+
+def added_keys(text: str) -> set[str]:
+    return {call[1].strip('"') for call in calls(text, "json_object_set_new")}
+
+
+def written_keys(text: str, function: str) -> set[str]:
+    """The keys that a put_*() function of the event encoder can write, with those of its callees."""
+    source = body(text, function)
+    keys = set(re.findall(r'\\"(\w+)\\":', source))
+    for callee in set(re.findall(r"\b(put_\w+)\(", source)):
+        for call in calls(source, callee):
+            keys |= set(re.findall(r'"(\w+)"', call[1])) or written_keys(text, callee)
+    return keys
+
+
+def stream_events() -> dict[str, set[str]]:
+    """The keys of the events that the daemon builds itself."""
+    daemon, api = code("src/daemon/api/*.c", "src/daemon/sinks/*.c"), code("src/daemon/api/*.c")
+    events = {name: set() for name in re.findall(r'"event",\s+json_string\("([\w-]+)"\)', daemon)}
+    for members in packed_objects(daemon):
+        if re.fullmatch(r'"[\w-]+"', members.get("event", "")):
+            events[members["event"].strip('"')] = set(members)
+    events["lost"] |= set(re.findall(r'\\"(\w+)\\":', body(code("src/daemon/sinks/print.c"), "tell_lost")))
+    events["state"] |= added_keys(body(api, "get_events")).union(*packed_objects(body(api, "agent_json")))
+    for name in re.findall(r'\btell\(holding, "([\w-]+)"', api):
+        events[name] = next(set(members) for members in packed_objects(api) if {"event", "lock"} <= set(members))
+    return events
+
+
+# --- Cases ---------------------------------------------------------------------------------------
+
+
+@case(seconds=1)
+def reference_events(world: World) -> None:
+    """doc/events.md lists each event and its fields. Events that share an encoder are compared together."""
+    del world
+    encoder = code("src/lib/json.c")
+    writers = dict(re.findall(r'\[ACTOR_EVENT_\w+\] = \{"([\w-]+)", (\w+)\}', encoder))
+    common, documented = set(table("Common fields")), table("Group events")
+    compare("common fields", common, written_keys(encoder, "actor_event_json"))
+    compare("group events", set(documented), set(writers))
+    for writer in set(writers.values()):
+        names = sorted(name for name in writers if writers[name] == writer)
+        fields = common.union(*(documented[name] for name in names))
+        compare(f"fields of {names}", fields, common | (set() if writer == "NULL" else written_keys(encoder, writer)))
+
+    built, streamed = stream_events(), table("Stream events")
+    compare("stream events", set(streamed), set(built) - set(writers))
+    for name, keys in built.items():
+        if name in streamed:
+            compare(f"fields of {name}", streamed[name] | {"event"}, keys)
+        else:
+            check(keys <= common | documented[name], f"the daemon's {name} has undocumented fields: {sorted(keys)}")
+
+
+@case(seconds=1)
+def reference_topics(world: World) -> None:
+    """doc/events.md lists each MQTT topic, and the fields of the retained messages."""
+    del world
+    source = code("src/daemon/sinks/*.c", "transports/mqtt/*.c", "src/lib/seat.h")
+    formats = [call[2] for call in calls(source, "snprintf") if re.search("topic|question", call[0])]
+    macros = dict(re.findall(rf"#define (\w+) ({STRING})", source))
+    texts = ["".join(macros.get(token, token).strip('" \n') for token in TOKEN.findall(expression))
+             for expression in (*formats, '"%s/%s" VIEWS_SUFFIX')]
+    topics = {re.sub("(%s)+", "*", text) for text in texts if "/" in text}
+    titles = ("MQTT topics", "Retained state", "Presence", "Home Assistant")
+    compare("topics", {re.sub("[A-Z]+", "*", topic) for title in titles for topic in table(title)}, topics)
+
+    retained = code("src/daemon/sinks/kept.c")
+    compare("fields of the retained state", set().union(*table("Retained state").values()),
+            added_keys(retained).union(*packed_objects(retained)))
+    compare("fields of the presence", set().union(*table("Presence").values()),
+            set().union(*packed_objects(body(code("src/lib/peers.c"), "peers_announce"))))
+
+
+@case(seconds=1)
+def reference_api(world: World) -> None:
+    """doc/api.md lists each route, and each metric with its type."""
+    del world
+    api, method = code("src/daemon/api/*.c"), "(GET|PUT|POST|DELETE|PATCH)"
+    mentioned = re.findall(rf"`{method} (/[^`?\[ ]*)", (ROOT / "doc/api.md").read_text())
+    compare("routes", {(verb, re.sub("[A-Z]+", "*", path)) for verb, path in mentioned},
+            set(re.findall(rf'\{{"{method}",\s+"(/[^"]*)"', api)))
+    metrics = re.findall(r'"(\w+)",\s+"(counter|gauge|histogram|summary)"', api)
+    compare("metrics", {(row[0].strip("`"), row[1]) for row in rows(section("doc/api.md", "Metrics"))},
+            {(f"actord_{name}", kind) for name, kind in metrics})
+
+
+@case(seconds=1)
+def reference_links(world: World) -> None:
+    """Each Markdown link leads to a file and heading, and each page that a man page names exists."""
+    del world
+    broken = [f"{page.relative_to(ROOT)} -> {target}#{anchor}"
+              for page in files(*PAGES) for target, anchor in links(page, page.read_text())
+              if not target.exists() or (anchor and target.suffix == ".md" and anchor not in anchors(target))]
+    broken += [f"{page.relative_to(ROOT)} -> {name}" for page in files(*MAN_PAGES)
+               for name in re.findall(r"doc/[\w-]+\.md", page.read_text().replace("\\-", "-"))
+               if not (ROOT / name).exists()]
+    check(not broken, "broken links:\n" + "\n".join(broken))
+
+
+@case(seconds=1)
+def reference_contents(world: World) -> None:
+    """The README's table links to every page."""
+    del world
+    readme = ROOT / "README.md"
+    contents = "\n".join(line for line in section("README.md", "Documentation").splitlines() if line.startswith("|"))
+    reached = {readme} | {target for target, _ in links(readme, contents)}
+    missing = [str(page.relative_to(ROOT)) for page in files(*MANUAL, *MAN_PAGES) if page not in reached]
+    check(not missing, f"the README's table lacks {missing}")
