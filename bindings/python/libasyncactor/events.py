@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: MIT
-"""Events, a class each; their members are the keys that actord(8) lists."""
+"""Events, a class each; their members are the keys that doc/events.md lists."""
 from __future__ import annotations
 
 import dataclasses
