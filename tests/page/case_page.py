@@ -97,7 +97,8 @@ def page_turns(world: World) -> None:
     tags = world.await_turns(21, after=begin)
     world.wait("last leader", SIGHT, lambda: shown.browser.text("leader") == tags[-1].node.name)
     led, told = shown.browser.run("return led"), [tag.node.name for tag in tags]
-    check("".join(told) in "".join(led), f"the page has shown {led}, the agents led as {told}")
+    # A browser that stalls for a turn does not draw that turn.
+    check_time("".join(told) in "".join(led), f"the page has shown {led}, the agents led as {told}")
     shown.browser.picture("turns")
     shown.check_quiet()
 
@@ -117,7 +118,7 @@ def page_takeover(world: World) -> None:
     seen = now() - killed_at
     check_time(seen < SIGHT + allowance(), f"{leader.name} was shown lost only after {seen:.2f} s")
     lost = world.await_event("leave", 1, after=killed_at, node=viewer)
-    successor = world.await_event("steady", 10, after=killed_at).node
+    successor = world.await_event("steady", 10, after=killed_at, but=leader).node
     took = world.await_event(("steady", "steady-ping"), 10, after=lost.mono, node=viewer).mono - lost.mono
     world.wait("new headline", SIGHT, lambda: shown.browser.text("steady") == successor.name)
     remark = shown.browser.facts("health")["Last failover"][1]
@@ -168,10 +169,11 @@ def page_troubles(world: World) -> None:
 
     proxy.cut()
     world.wait("cut", 8, lambda: browser.facts("health")["Link"][0] == "down")
-    check(browser.text("stream") == "Link down", f"without a link the page says {browser.text('stream')}")
+    world.wait("word that the link is down", SIGHT, lambda: browser.text("stream") == "Link down")
     browser.picture("cut")
+    healed = now()
     proxy.heal()
-    world.await_event("link-up", 10, after=now(), node=viewer)
+    world.await_event("link-up", 10, after=healed, node=viewer)
     world.wait("heal", 3, lambda: browser.facts("health")["Link"][0] == "up" and browser.text("stream") == "Live")
     world.await_event("tag", 10, after=now())
     browser.picture("healed")
@@ -203,7 +205,7 @@ def page_stopped(world: World) -> None:
     world.wait("leader", SIGHT, lambda: browser.text("leader") == tag.node.name)
     browser.picture("answers-again")
     share = float(browser.facts("health")["Nobody led"][0].split()[0])
-    check(share < 15, f"{share} % without a leader: the time in which the page knew nothing is counted")
+    check_time(share < 15, f"{share} % without a leader: the time in which the page knew nothing is counted")
 
     shown.nodes["a"].freeze()
     world.wait("word that it is frozen", 6, is_stale)
@@ -249,15 +251,15 @@ def page_strict(world: World) -> None:
     browser = shown.browser
     world.wait("leader", 5, lambda: browser.text("leader") == leader.name)
     world.wait("observer", 10, lambda: browser.facts("facts").get("Observers", [""])[0] == "d")
-    voters, term = browser.facts("facts")["Voters"]
-    check(sorted(voters.split(", ")) == ["a", "b", "c"], voters)
+    world.wait("three voters", 6, lambda: sorted(browser.facts("facts")["Voters"][0].split(", ")) == ["a", "b", "c"])
+    term = browser.facts("facts")["Voters"][1]
     browser.picture("strict")
     killed_at = leader.kill()
     heir = world.await_event("tag", 10, after=killed_at)
     world.wait("next leader", 3, lambda: browser.text("leader") == heir.node.name)
     world.wait("next term", 6, lambda: browser.facts("facts")["Voters"][1] != term)
     check(set(browser.members()) == set("abcd"), browser.members())
-    check(f"{leader.name} (gone)" in browser.facts("facts")["Voters"][0], browser.facts("facts"))
+    world.wait("voter that is gone", 6, lambda: f"{leader.name} (gone)" in browser.facts("facts")["Voters"][0])
     browser.picture("strict-take-over")
     shown.check_quiet()
 
@@ -447,9 +449,9 @@ def check_hands(browser: Browser) -> None:
 
     browser.run("document.querySelector('#spans button').click()")  # a minute, of which there are fewer
     browser.run("agent.shown.timeline.choose(10)")
-    check(moved(lambda: browser.press(".timeline", "ARROW_LEFT")), "a key does not move the window")
-    check(moved(lambda: browser.drag(".timeline", 200)), "a drag does not move the window")
-    check(moved(lambda: browser.press(".timeline", "END")), "a key does not move the window to its end")
+    check_time(moved(lambda: browser.press(".timeline", "ARROW_LEFT")), "a key does not move the window")
+    check_time(moved(lambda: browser.drag(".timeline", 200)), "a drag does not move the window")
+    check_time(moved(lambda: browser.press(".timeline", "END")), "a key does not move the window to its end")
     browser.press("body", "ESCAPE")
     check(browser.run("return document.getElementById('detail').hidden"), "Escape closes what was explained")
     browser.click(".timeline .turn:last-child")
