@@ -62,7 +62,9 @@ class Served:
 
     def kill_client(self) -> float:
         """The one that has place 2."""
-        victim = self.clients.pop([index for index, _ in self.places()].index(2))
+        victim = self.world.wait(f"client of {self.label} with place 2", 10, lambda: next(
+            (client for client, (index, _) in zip(self.clients, self.places()) if index == 2), None))
+        self.clients.remove(victim)
         return victim.kill()
 
 
@@ -95,8 +97,9 @@ class Actords(Served):
         world.stack.callback(self.balancer.close)
 
     def leader(self) -> Node:
-        places = {node: self.world.events("settled", 0, node)[-1] for node in self.nodes}
-        return next(node for node, event in places.items() if event["index"] == 1)
+        def is_first(node: Node) -> bool:
+            return any(event["index"] == 1 for event in self.world.events("settled", 0, node)[-1:])
+        return self.world.wait("agent with place 1", 10, lambda: next(filter(is_first, self.nodes), None))
 
 
 @case(seconds=30)

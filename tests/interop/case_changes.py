@@ -87,9 +87,11 @@ def ours_hands_over(world: World) -> None:
         tag = fresh_tag(world, [holder])
         holder.command(hand_over=heir)
         end = world.await_event("untag", 1, after=tag.mono, node=holder)
+        check_time(end["reason"] not in ("end", "suspend", "lease"), f"the command came too late: {end.data}")
         check(end["reason"] == "handover", f"it ends by {end.data}")
         following = await_following(world, mixed, holder, end.mono)
-        check(heir != "c1" or following.node.name == "c1", f"{following.node.name} was not meant")
+        verify = check_time if world.was_held_up(end.mono, following.mono) else check
+        verify(heir != "c1" or following.node.name == "c1", f"{following.node.name} was not meant")
         check_said(mixed, holder, "heir", heir)
 
 

@@ -39,7 +39,7 @@ def python_ends_by_one_bad_message(world: World) -> None:
     check_ended(mixed, alone)
     mixed.await_all_tagged(mixed.ours, after=sent)
     for node in mixed.ours:
-        check(node.said("dropped"), f"{node.name} does not say that it dropped it")
+        world.await_word(node, "dropped")
     check(len(world.events(TURN, sent)) > 0, "nobody leads on")
 
 

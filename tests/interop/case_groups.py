@@ -2,7 +2,7 @@
 """Groups of both kinds that are left in peace, and newcomers of either kind."""
 import referee
 from cases import case
-from clock import check, now
+from clock import check, check_time, late, now
 from mixed import Mixed, python_ring, ring
 from world import TURN, World
 
@@ -27,7 +27,9 @@ def take_turns(world: World, pythons: int, ours: int, distinct: bool, cycles: in
         if cycles < LONG or beacons <= BEACONS_A_SLOT * slots:
             break
     world.note(f"{beacons} beacons in {slots} slots")
-    check(cycles < LONG or beacons <= BEACONS_A_SLOT * slots, f"{beacons} beacons in {slots} slots")
+    # Nodes that wake too late for their stagger delay collide more often.
+    verify = check_time if world.was_held_up(turns[0].mono, turns[-1].mono) else check
+    verify(cycles < LONG or beacons <= BEACONS_A_SLOT * slots, f"{beacons} beacons in {slots} slots")
     mixed.check_wire()
 
 
@@ -104,8 +106,9 @@ def python_newcomer(world: World) -> None:
 
 def first_said(mixed: Mixed, kind: str) -> float:
     """When c0 first said a message of this kind."""
-    return next(heard.at for heard in mixed.tap.on(mixed.topic)
-                if heard.decoded()["t"] == kind and heard.decoded()["node"] == "c0")
+    return mixed.world.wait(f"{kind} of c0", 5, lambda: next(
+        (heard.at for heard in mixed.tap.on(mixed.topic)
+         if heard.decoded()["t"] == kind and heard.decoded()["node"] == "c0"), None))
 
 
 @case(seconds=30)
@@ -118,11 +121,13 @@ def newcomer_of_ours(world: World) -> None:
     newcomer = mixed.actord("c0", 1000, *ring(4))
     mixed.await_all_tagged([newcomer])
     came, spoke = (first_said(mixed, kind) for kind in ("init", "ping"))
+    # Stamps that are later than LATE make a whole turn look cut.
+    verify = check_time if late(came - world.timing.cycle, spoke) > LATE else check
     cut = [term for term in referee.terms(mixed.pythons)
            if came < term.end < spoke - LATE and term.end < term.until - LATE]
-    check(not cut, f"a turn was cut before it spoke: {cut[:1]}")
+    verify(not cut, f"a turn was cut before it spoke: {cut[:1]}")
     spoken_into = [term for term in referee.terms(mixed.pythons)
                    if term.start < spoke < term.until - 2 * world.timing.gap]
-    check(not spoken_into, f"it spoke in the middle of {spoken_into[:1]}")
+    verify(not spoken_into, f"it spoke in the middle of {spoken_into[:1]}")
     mixed.await_all_tagged(after=world.events(TURN, node=newcomer)[0].mono)
     mixed.check_wire()

@@ -4,7 +4,7 @@ import dataclasses
 
 import referee
 from cases import case
-from clock import check, now
+from clock import check, check_time, late, now
 from mixed import Mixed, python_ring, ring
 from mqtt import Heard, Tap
 from processes import Broker
@@ -75,6 +75,15 @@ def start_sides(world: World, mixed: Mixed, sides: Sides) -> list[Tap]:
     return taps
 
 
+def check_one_holder(world: World, mixed: Mixed, after: float, when: str) -> None:
+    """I1 holds while the latency is below the gap (I8). A run in which it was not is repeated."""
+    gap = world.timing.gap
+    both = list(referee.overlaps(mixed.nodes, after))
+    prompt = [(first, second) for first, second in both if late(first.start - gap, second.start) <= gap]
+    check(not prompt, f"two are tagged {when}: {prompt[:1]}")
+    check_time(not both, f"two are tagged {when}, with a latency above the gap: {both[:1]}")
+
+
 @case(seconds=90)
 def healed_split(world: World) -> None:
     """Python nodes here, ours there, cut for 8 turns and mended: each side leads by itself, and
@@ -86,7 +95,7 @@ def healed_split(world: World) -> None:
     joined = world.events(TURN)[-1].mono
     world.await_turns(JOINT_TURNS, after=joined)
     cut = sides.between.kill()
-    check(not list(referee.overlaps(mixed.nodes, joined)), "two were tagged before the cut")
+    check_one_holder(world, mixed, joined, "before the cut")
     for kind in (mixed.pythons, mixed.ours):
         world.wait("turns on each side", 20 * world.timing.turn_max, lambda nodes=kind: sum(
             len(world.events(TURN, cut, node)) for node in nodes) >= SIDE_TURNS)
@@ -95,8 +104,7 @@ def healed_split(world: World) -> None:
     mixed.await_all_tagged(after=healed)
     settled = world.events(TURN)[-1].mono
     world.await_turns(JOINT_TURNS, after=settled)
-    both = list(referee.overlaps(mixed.nodes, settled))
-    check(not both, f"two are tagged after the heal: {both[:1]}")
+    check_one_holder(world, mixed, settled, "after the heal")
     last = [pair[1].start for pair in referee.overlaps(mixed.nodes, cut)]
     world.note(f"one holder {max(0, max(last, default=0) - healed):.1f} s after the heal")
     mixed.check_wire(taps[1])

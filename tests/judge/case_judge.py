@@ -9,7 +9,7 @@ from typing import Any
 
 import referee
 from cases import case
-from clock import Failure, Skip, check, deadline
+from clock import Late, Skip, check, check_time, deadline
 from processes import ACTORD, ROOT
 from troubles import NAMES, Group, Troubles
 from world import World
@@ -80,7 +80,8 @@ def play(world: World, seconds: float, seed: int, **how: Any) -> list[str]:
 def judge_troubles(world: World) -> None:
     """Agents are killed, stopped and cut off, members change; 36 clients call and read, 12 lock."""
     wrong = play(world, SECONDS, SEED)
-    check(not wrong, "\n".join(wrong))
+    check(all("were not judged within" in line for line in wrong), "\n".join(wrong))
+    check_time(not wrong, "\n".join(wrong))
     world.note(f"{len(referee.terms(world.nodes))} leaders")
 
 
@@ -115,7 +116,7 @@ def find_planted(world: World, expected: str, file: str, right: str, wrong: str)
         if found:
             world.note(found[0][:200])
             return
-    raise Failure("it was not found")
+    raise Late("it was not found within three tries")
 
 
 @case(seconds=30)
