@@ -369,6 +369,7 @@ START_TEST(a_group_that_falls_silent_is_told_as_down)
         host_prove(&a); // which the broker confirms
         hosts_run_for(100);
     }
+    ck_assert_msg(a.downs > 0, "not in time: the link stays up");
     ck_assert(contains(a.reasons, "published to actor/g and does not send it back"));
 }
 END_TEST
@@ -463,7 +464,7 @@ START_TEST(a_program_that_hangs_loses_its_link)
         host_say(&b, "g", "beacon");
         hosts_run_for(100);
     }
-    ck_assert_msg(contains(b.peers, "-a"), "%s", b.peers);
+    ck_assert_msg(contains(b.peers, "-a"), "not in time: a is still there: %s", b.peers);
     a.frozen = false;
     RUN_UNTIL(contains(a.reasons, "this program hung for longer than the keepalive"), SOON_MS);
     RUN_UNTIL(a.is_up, SOON_MS);
@@ -529,7 +530,9 @@ START_TEST(each_fault_of_tls_has_its_name)
     a.config.address = faults[_i].host;
     host_open(&a);
     RUN_UNTIL(a.downs == 1, SOON_MS);
-    ck_assert_msg(contains(a.reasons, faults[_i].reason), "%s", a.reasons);
+    // The transport waits half a second for the broker to reject a client without a certificate.
+    const char *late = contains(faults[_i].lines, "require_certificate") ? "not in time: " : "";
+    ck_assert_msg(contains(a.reasons, faults[_i].reason), "%s%s", late, a.reasons);
 }
 END_TEST
 

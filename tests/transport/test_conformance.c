@@ -186,18 +186,43 @@ static void list_failures(TestResult **failures, int count, char *list, size_t s
     }
 }
 
+static bool is_listed(const char *list, const char *name, size_t len)
+{
+    for (const char *at = list; *at != '\0'; at += strcspn(at, " ") + 1) {
+        if (strncmp(at, name, len) == 0 && at[len] == ' ') {
+            return true;
+        }
+    }
+    return false;
+}
+
+// Prints the differences as Check prints failures, so that ./check can tell a missed time bound.
+static void print_differences(const struct fault *fault, const char *found_by,
+                              TestResult **failures, int count)
+{
+    for (int i = 0; i < count; i++) {
+        const char *name = tr_tcname(failures[i]);
+        if (!is_listed(fault->found_by, name, strlen(name))) {
+            printf("%s:%d:F:%s:%s:0: %.300s\n", __FILE__, __LINE__, fault->name, name,
+                   tr_msg(failures[i]));
+        }
+    }
+    for (const char *at = fault->found_by; *at != '\0'; at += strcspn(at, " ") + 1) {
+        size_t len = strcspn(at, " ");
+        if (!is_listed(found_by, at, len)) {
+            printf("%s:%d:F:%s:%.*s:0: the fault was not found\n", __FILE__, __LINE__, fault->name,
+                   (int)len, at);
+        }
+    }
+}
+
 static bool judge(const struct fault *fault, TestResult **failures, int count)
 {
     char found_by[4096] = "";
     list_failures(failures, count, found_by, sizeof found_by);
     bool same = strcmp(found_by, fault->found_by) == 0;
     printf("%s fault: %s\n", same ? "ok" : "not ok", fault->name);
-    for (int i = 0; !same && i < count; i++) {
-        printf("  %s: %.300s\n", tr_tcname(failures[i]), tr_msg(failures[i]));
-    }
-    if (!same) {
-        printf("  expected: %s\n", fault->found_by);
-    }
+    print_differences(fault, found_by, failures, count);
     fflush(stdout);
     return same;
 }

@@ -109,8 +109,9 @@ START_TEST(takes_turns_and_survives_its_leader)
         start_node(i);
     }
     RUN_LINKS_UNTIL(nodes[0].tags > 0 && nodes[1].tags > 0 && nodes[2].tags > 0);
-    RUN_LINKS_UNTIL(holder() != NULL);
-    stop_node(holder());
+    struct node *leader;
+    RUN_LINKS_UNTIL((leader = holder()) != NULL);
+    stop_node(leader);
     RUN_LINKS_UNTIL(holder() != NULL);
     for (int i = 0; i < NODES; i++) {
         stop_node(&nodes[i]);

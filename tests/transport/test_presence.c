@@ -320,6 +320,7 @@ START_TEST(who_does_not_answer_is_given_up)
     RUN_UNTIL(contains(b.peers, "-ghost \n"), FORGOTTEN_MS);
     ck_assert_str_eq(b.logs, "the broker kept a presence of ghost, which is gone\n");
     ck_assert(!contains(b.peers, "-a "));
+    settle(&b); // the broker has cleared the presence
     assert_kept("+a {}\n");
     host_stop(&a);
     host_stop(&b);
@@ -382,7 +383,9 @@ START_TEST(in_a_crowd_a_node_greets_where_it_hears_nobody)
         }
         hosts_run_for(10);
     }
-    ck_assert(b.is_up);
+    ck_assert_msg(b.is_up, "not in time: b is not up");
+    ck_assert_msg(!crowds[_i].is_another_heard || b.greetings == 0,
+                  "not in time: b has heard no beacon in the half second before its greeting");
     ck_assert_int_eq(b.greetings, crowds[_i].greetings);
     host_join(&b, "later");
     RUN_UNTIL(b.greetings == crowds[_i].greetings + 1, 2000);

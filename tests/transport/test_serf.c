@@ -16,6 +16,9 @@
 #include <stdlib.h>
 #include <string.h>
 
+// For tests in which an agent falls silent. A real agent on a busy machine may stall for as long.
+#define SHORT_KEEPALIVE_NS INT64_C(1000000000)
+
 static struct serf_agents agents;
 
 static void setup(void)
@@ -35,7 +38,6 @@ static void prepare_host(struct host *host, const char *name, int port)
     host_prepare(host, &transport_serf, name);
     host->config.address = "127.0.0.1";
     host->config.port = port;
-    host->config.keepalive_ns = INT64_C(1000000000);
 }
 
 // At a real agent, in the group "g", not up yet.
@@ -59,6 +61,7 @@ static void prepare_fake(struct host *host, struct fake_agent *fake)
     prepare_host(host, "a", 0);
     fake_agent_start(fake, &host->loop);
     host->config.port = fake->port;
+    host->config.keepalive_ns = SHORT_KEEPALIVE_NS;
 }
 
 static void start_fake(struct host *host, struct fake_agent *fake)
@@ -302,7 +305,12 @@ START_TEST(says_how_the_agent_was_lost)
 {
     struct host a;
     serf_agents_run(&agents, 0, "");
-    start_host(&a, 0);
+    prepare_host(&a, "a", agents.all[0].rpc_port);
+    a.config.password = SERF_KEY;
+    a.config.keepalive_ns = SHORT_KEEPALIVE_NS;
+    host_open(&a);
+    host_join(&a, "g");
+    RUN_UNTIL(a.is_up, SOON_MS);
     serf_agents_signal(&agents, 0, SIGSTOP);
     RUN_UNTIL(contains(a.reasons, "the agent does not answer\n"), 3000);
     serf_agents_signal(&agents, 0, SIGCONT);
@@ -467,9 +475,11 @@ START_TEST(waits_for_its_last_event_before_it_closes)
     host_say(&a, "g", "good");
     host_say(&a, "g", "bye");
     settle(&a);
+    int64_t closed_ns = now_ns();
     host_close(&a, true);
     fake_agent_send_event(&fake, "actor.g", 1, "good");
     hosts_run_for(300);
+    ck_assert_msg(now_ns() - closed_ns < 900000000, "not in time: a close waits only a second");
     ck_assert_int_eq(a.closeds, 0);
     fake_agent_send_event(&fake, "actor.g", 2, "bye");
     RUN_UNTIL(a.closeds == 1, 300);
@@ -698,7 +708,7 @@ static void say_until(struct host *from, const struct host *to, const char *text
 {
     for (int said = 0; strcmp(to->last, text) != 0; said++) {
         int64_t again_ns = now_ns() + 100000000;
-        ck_assert_int_lt(said, 50);
+        ck_assert_msg(said < 50, "not in time: %s", text);
         host_say(from, "g", text);
         RUN_UNTIL(strcmp(to->last, text) == 0 || now_ns() > again_ns, 1000);
     }

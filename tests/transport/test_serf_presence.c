@@ -173,6 +173,13 @@ static void list_again(void)
     await_list(lists + 1);
 }
 
+// Waits for the lines, and checks that no others have come.
+static void assert_told(const struct host *host, const char *lines)
+{
+    RUN_UNTIL(strlen(host->peers) >= strlen(lines), TOLD_MS);
+    ck_assert_str_eq(host->peers, lines);
+}
+
 static void stop_fake(struct host *host)
 {
     host_close(host, false);
@@ -291,16 +298,16 @@ START_TEST(tells_each_change_once)
     open_fake(&a);
     await_list(1);
     list_again();
-    ck_assert_str_eq(a.peers, "+c {\"n\":2}\n+b {\"n\":1}\n");
+    assert_told(&a, "+c {\"n\":2}\n+b {\"n\":1}\n");
     a.peers[0] = '\0';
     fake.tags[0].text = "{\"n\":3}";
     list_again();
-    ck_assert_str_eq(a.peers, "+b {\"n\":3}\n");
+    assert_told(&a, "+b {\"n\":3}\n");
     a.peers[0] = '\0';
     fake.tags[1].agent = NULL;
     list_again();
     list_again();
-    ck_assert_str_eq(a.peers, "-c \n");
+    assert_told(&a, "-c \n");
     stop_fake(&a);
 }
 END_TEST
@@ -314,13 +321,14 @@ START_TEST(who_has_two_agents_is_gone_with_the_last)
     set_tag(1, "second", "actor/@/b", "{\"n\":2}");
     open_fake(&a);
     await_list(1);
+    RUN_UNTIL(a.peers[0] != '\0', TOLD_MS);
     a.peers[0] = '\0';
     fake.tags[1].agent = NULL;
     list_again();
-    ck_assert_str_eq(a.peers, "+b {\"n\":1}\n");
+    assert_told(&a, "+b {\"n\":1}\n");
     fake.tags[0].agent = NULL;
     list_again();
-    ck_assert_str_eq(a.peers, "+b {\"n\":1}\n-b \n");
+    assert_told(&a, "+b {\"n\":1}\n-b \n");
     stop_fake(&a);
 }
 END_TEST
@@ -343,7 +351,7 @@ START_TEST(passes_over_tags_that_are_none_of_these)
     set_tag(8, "agent", "actor/@/c", "");
     open_fake(&a);
     await_list(1);
-    ck_assert_str_eq(a.peers, "+c \n");
+    assert_told(&a, "+c \n");
     stop_fake(&a);
 }
 END_TEST
@@ -373,6 +381,7 @@ START_TEST(keeps_so_many_and_no_more)
     ck_assert_int_eq(told, SEEN_MAX);
     fake.tags[0].agent = NULL;
     list_again();
+    RUN_UNTIL(told >= 2 * SEEN_MAX, TOLD_MS);
     ck_assert_int_eq(told, 2 * SEEN_MAX);
     stop_fake(&a);
 }

@@ -128,7 +128,7 @@ START_TEST(a_slow_program_sees_each_tag_with_its_untag)
         actor_link_stop(readers[i].node.link);
         pthread_join(readers[i].thread, NULL);
         ck_assert(readers[i].is_paired);
-        ck_assert_int_gt(readers[i].tags, 3);
+        ck_assert_msg(readers[i].tags > 3, "not in time: only %d tags", readers[i].tags);
         end_node(&readers[i].node);
     }
 }
@@ -243,6 +243,7 @@ START_TEST(no_turn_is_found_after_its_end)
         kill(child, SIGCONT);
     }
     ck_assert(WIFEXITED(status));
+    ck_assert_msg(WEXITSTATUS(status) != 2, "not in time: too few looks have found a turn");
     ck_assert_int_eq(WEXITSTATUS(status), 0);
 }
 END_TEST

@@ -10,6 +10,7 @@
 #include <errno.h>
 #include <net/if.h>
 #include <netinet/in.h>
+#include <poll.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/ioctl.h>
@@ -364,6 +365,7 @@ START_TEST(what_is_sent_to_the_host_alone_is_refused)
         hosts_turn(10);
     }
     ck_assert_str_eq(host.first, "to all");
+    RUN_UNTIL(poll(&(struct pollfd){.fd = fd}, 1, 0) == 1, AT_ONCE_MS); // the error has arrived
     ck_assert_int_eq(recv(fd, letter, sizeof letter, MSG_DONTWAIT), -1);
     ck_assert_int_eq(errno, ECONNREFUSED);
     host_stop(&host);
