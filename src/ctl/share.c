@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: MIT
 #include "share.h"
 
+#include "backup.h"
+
 #include <string.h>
 
 enum { ANSWER_S = 5 }; // the agent answers so long after its own timeout, at the latest
@@ -166,6 +168,14 @@ static enum status change_nodes(const struct agent *agent, const struct wishes *
     return status;
 }
 
+// The agent writes the file itself, as in release 0.2.0.
+static enum status back_up_in_agent(const struct agent *agent, const struct wishes *wishes)
+{
+    json_t *body = json_pack("{s:s, s:s}", "do", "backup", "what", wishes->arguments[1]);
+    return body != NULL ? ask(agent, wishes, "/strict", body)
+                        : fail(STATUS_USAGE, "texts must be UTF-8");
+}
+
 enum status share_strict(const struct agent *agent, const struct wishes *wishes)
 {
     const char *word = wishes->arguments[0];
@@ -181,8 +191,13 @@ enum status share_strict(const struct agent *agent, const struct wishes *wishes)
     if (strcmp(word, "reset") == 0 && !wishes->deletes) {
         return fail(STATUS_USAGE, "all that this member has will be lost: say so with --delete");
     }
-    if (more != NULL && strcmp(word, "backup") != 0 && strcmp(word, "restore") != 0 &&
-        strcmp(word, "version") != 0 && strcmp(word, "handover") != 0) {
+    if (more != NULL && strcmp(word, "backup") == 0) {
+        enum status status = STATUS_REFUSED;
+        return backup_download(agent, wishes, more, &status) ? status
+                                                             : back_up_in_agent(agent, wishes);
+    }
+    if (more != NULL && strcmp(word, "restore") != 0 && strcmp(word, "version") != 0 &&
+        strcmp(word, "handover") != 0) {
         return change_nodes(agent, wishes, word);
     }
     json_t *body = json_pack("{s:s}", "do", word);

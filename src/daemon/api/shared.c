@@ -5,11 +5,17 @@
 #include "daemon/http/stream.h"
 #include "json/exact_json.h"
 
+#include <errno.h>
+#include <fcntl.h>
 #include <inttypes.h>
 #include <jansson.h>
+#include <libgen.h>
+#include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
 
 enum { BAD = 400, CONFLICT = 409, UNAVAILABLE = 503, STATUS_MAX = 65536 };
 
@@ -35,6 +41,16 @@ void shared_status(struct seat *seat, struct answer *answer)
     answer->body = text != NULL ? text : answer->body;
 }
 
+// Returns a new reference, or NULL.
+static json_t *load_status(const struct seat *seat)
+{
+    char *text = malloc(STATUS_MAX);
+    bool is_known = text != NULL && actor_strict_status(seat->strict, text, STATUS_MAX) > 0;
+    json_t *status = is_known ? json_loads(text, 0, NULL) : NULL;
+    free(text);
+    return status;
+}
+
 // --- An answer that comes later ------------------------------------------------------------------
 
 // It is freed when it was answered, and its reader has gone.
@@ -42,7 +58,14 @@ struct later {
     const struct seat *seat;
     struct stream *stream; // NULL: it has
     bool is_answered;
+    char *export_path; // of an export's copy, or NULL
 };
+
+static void later_free(struct later *later)
+{
+    free(later->export_path);
+    free(later);
+}
 
 static void on_reader_gone(void *context, const struct stream *stream)
 {
@@ -50,7 +73,7 @@ static void on_reader_gone(void *context, const struct stream *stream)
     (void)stream;
     later->stream = NULL;
     if (later->is_answered) {
-        free(later);
+        later_free(later);
     } else if (later->seat->strict != NULL) {
         actor_call_cancel(later->seat->strict, later); // else it would take what comes
     }
@@ -99,18 +122,23 @@ static void write_result(struct stream *stream, int result, const void *value, s
     free(text);
 }
 
+static void later_finish(struct later *later)
+{
+    later->is_answered = true;
+    if (later->stream != NULL) {
+        stream_end(later->stream); // its end is told
+    } else {
+        later_free(later);
+    }
+}
+
 static void on_result(void *context, int result, const void *value, size_t len, uint64_t index)
 {
     struct later *later = context;
     if (later->stream != NULL) {
         write_result(later->stream, result, value, len, index);
     }
-    later->is_answered = true;
-    if (later->stream != NULL) {
-        stream_end(later->stream); // its end is told
-    } else {
-        free(later);
-    }
+    later_finish(later);
 }
 
 // --- Calls ---------------------------------------------------------------------------------------
@@ -192,6 +220,147 @@ void shared_call(struct seat *seat, const json_t *body, struct answer *answer)
     }
 }
 
+// --- Export --------------------------------------------------------------------------------------
+
+// A backup that the client writes, because a sandboxed agent does not see the client's files. The
+// client downloads the copy in parts, which bounds the agent's memory and the time of each request.
+
+enum { PART_BYTES = 256 * 1024 };
+
+// Each group's last copy, already unlinked. The last part or the next export closes it.
+static struct exported {
+    int64_t id; // 0: none
+    int64_t bytes;
+    int fd;
+} exports[GROUPS_MAX];
+
+static void export_close(struct exported *copy)
+{
+    if (copy->id != 0) {
+        close(copy->fd);
+        copy->id = 0;
+    }
+}
+
+// Returns the response as a new reference. Identifiers follow the clock, so that a restarted agent
+// does not repeat them.
+static json_t *export_open(struct exported *copy, const char *path)
+{
+    static int64_t last_id;
+    struct stat about;
+    export_close(copy);
+    int fd = open(path, O_RDONLY | O_CLOEXEC);
+    if (fd < 0 || fstat(fd, &about) != 0) {
+        json_t *error = json_sprintf("cannot open %s: %s", path, strerror(errno));
+        if (fd >= 0) {
+            close(fd);
+        }
+        return json_pack("{s:s, s:o}", "result", "bad", "answer", error);
+    }
+    int64_t time_ms = now_utc_ms();
+    last_id = time_ms > last_id ? time_ms : last_id + 1;
+    *copy = (struct exported){.id = last_id, .bytes = about.st_size, .fd = fd};
+    return json_pack("{s:s, s:{s:I, s:I}}", "result", "done", "answer", "id", (json_int_t)copy->id,
+                     "bytes", (json_int_t)copy->bytes);
+}
+
+static void respond_with_export(const struct later *later)
+{
+    json_t *response = export_open(&exports[later->seat->number], later->export_path);
+    char *text = json_dumps(response, 0);
+    if (text != NULL) {
+        stream_write(later->stream, text, strlen(text));
+    }
+    free(text);
+    json_decref(response);
+}
+
+static void on_exported(void *context, int result, const void *value, size_t len, uint64_t index)
+{
+    struct later *later = context;
+    if (later->stream != NULL && result == ACTOR_DONE) {
+        respond_with_export(later);
+    } else if (later->stream != NULL) {
+        write_result(later->stream, result, value, len, index);
+    }
+    unlink(later->export_path);
+    rmdir(dirname(later->export_path));
+    later_finish(later);
+}
+
+// The copy is made beside the store, where the agent has write access, in a directory that is as
+// private as the store. Returns the copy's path, or refuses and returns NULL.
+static char *prepare_export(const struct seat *seat, struct answer *answer)
+{
+    json_t *status = load_status(seat);
+    const char *store = json_string_value(json_object_get(status, "store"));
+    char directory[PATH_MAX], *path = NULL;
+    snprintf(directory, sizeof directory, "%s-export", store != NULL ? store : "");
+    if (store == NULL || strcmp(store, "none") == 0) {
+        answer_refuse(answer, CONFLICT, "this member has no store to copy (see actord --strict)");
+    } else if ((mkdir(directory, S_IRWXU) != 0 && errno != EEXIST) ||
+               asprintf(&path, "%s/copy", directory) < 0) {
+        answer_refuse(answer, UNAVAILABLE, "cannot create %s: %s", directory, strerror(errno));
+        path = NULL;
+    }
+    json_decref(status);
+    return path;
+}
+
+static void export_store(struct seat *seat, struct answer *answer)
+{
+    char *path = prepare_export(seat, answer);
+    struct later *later = path != NULL ? answer_later(seat, answer) : NULL;
+    if (later == NULL) {
+        free(path);
+        return;
+    }
+    later->export_path = path;
+    export_close(&exports[seat->number]);
+    unlink(path); // a crash may have left it
+    if (actor_strict_backup(seat->strict, path, on_exported, later) != ACTOR_OK) {
+        on_result(later, ACTOR_BUSY, NULL, 0, 0);
+    }
+}
+
+static void on_part_sent(void *context, const struct stream *stream)
+{
+    (void)context;
+    (void)stream;
+}
+
+static void send_part(struct exported *copy, int64_t offset, struct answer *answer)
+{
+    char *part = malloc(PART_BYTES);
+    ssize_t len = part != NULL ? pread(copy->fd, part, PART_BYTES, (off_t)offset) : -1;
+    answer->stream = len >= 0 ? stream_new(on_part_sent, NULL) : NULL;
+    if (answer->stream == NULL) {
+        answer_refuse(answer, UNAVAILABLE, "cannot read the export: %s", strerror(errno));
+    } else {
+        answer->type = "application/octet-stream";
+        stream_write(answer->stream, part, (size_t)len);
+        stream_end(answer->stream);
+    }
+    free(part);
+    if (answer->stream == NULL || offset + len == copy->bytes) {
+        export_close(copy);
+    }
+}
+
+static void download(const struct seat *seat, const json_t *body, struct answer *answer)
+{
+    struct exported *copy = &exports[seat->number];
+    json_int_t offset = json_integer_value(json_object_get(body, "offset"));
+    if (copy->id == 0 || copy->id != json_integer_value(json_object_get(body, "what"))) {
+        answer_refuse(answer, CONFLICT,
+                      "no such export: another backup or a restart has replaced it; try again");
+    } else if (offset < 0 || offset >= copy->bytes) {
+        answer_refuse(answer, BAD, "\"offset\" must be 0 to %" PRId64, copy->bytes - 1);
+    } else {
+        send_part(copy, offset, answer);
+    }
+}
+
 // --- Members -------------------------------------------------------------------------------------
 
 static void change_role(struct seat *seat, const char *node, enum actor_role role,
@@ -234,16 +403,15 @@ static void create(struct seat *seat, struct answer *answer)
 // Only a node without a cluster takes a backup: else two would have the same past.
 static void restore(struct seat *seat, const char *file, struct answer *answer)
 {
-    char *status = malloc(STATUS_MAX);
-    bool is_known = status != NULL && actor_strict_status(seat->strict, status, STATUS_MAX) > 0;
-    json_t *json = is_known ? json_loads(status, 0, NULL) : NULL;
-    bool is_free = json != NULL && json_is_null(json_object_get(json, "cluster"));
-    json_decref(json);
-    free(status);
+    json_t *status = load_status(seat);
+    bool is_free = json_is_null(json_object_get(status, "cluster"));
+    json_decref(status);
     if (file == NULL || file[0] != '/') {
         answer_refuse(answer, BAD, "the path of a backup is wanted, from / on");
     } else if (!is_free) {
         answer_refuse(answer, CONFLICT, "this node is in a cluster: reset it first");
+    } else if (access(file, R_OK) != 0) {
+        answer_refuse(answer, BAD, "the agent cannot read %s: %s", file, strerror(errno));
     } else {
         begin_anew(seat, file, answer);
     }
@@ -311,6 +479,10 @@ void shared_change(struct seat *seat, const json_t *body, struct answer *answer)
         say_done(ACTOR_OK, "", answer);
     } else if (strcmp(word, "backup") == 0) {
         back_up(seat, json_string_value(json_object_get(body, "what")), answer);
+    } else if (strcmp(word, "export") == 0) {
+        export_store(seat, answer);
+    } else if (strcmp(word, "download") == 0) {
+        download(seat, body, answer);
     } else if (strcmp(word, "restore") == 0) {
         restore(seat, json_string_value(json_object_get(body, "what")), answer);
     } else if (strcmp(word, "reset") == 0) {
@@ -321,7 +493,7 @@ void shared_change(struct seat *seat, const json_t *body, struct answer *answer)
         answer_refuse(
             answer, BAD,
             "\"do\" is create, add, remove, promote, demote, leave, handover, solo, reset, "
-            "version, snapshot, backup or restore");
+            "version, snapshot, backup, export, download or restore");
     }
 }
 
