@@ -9,6 +9,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 enum { SEEN_MAX = 1024, NAME_BYTES = 128 };
@@ -65,6 +66,15 @@ int member_probe(const char *dir, const char *member)
 
 // --- This node ---------------------------------------------------------------------------------
 
+// A system call filter may forbid lchown(), so the call is made only where it is needed. EPERM
+// means that the bus's owner is not in its group, which does not keep the owner from the bus.
+bool member_set_gid(const char *path, gid_t gid)
+{
+    struct stat found;
+    return gid == (gid_t)-1 || (lstat(path, &found) == 0 && found.st_gid == gid) ||
+           lchown(path, (uid_t)-1, gid) == 0 || errno == EPERM;
+}
+
 static bool write_about(const struct members *m, int fd, const char *about)
 {
     char text[NAME_BYTES + MEMBER_ABOUT_BYTES];
@@ -73,13 +83,14 @@ static bool write_about(const struct members *m, int fd, const char *about)
 }
 
 // Writes to a temporary name that readers ignore, then renames the complete file.
-void members_show(struct members *m, const char *about, mode_t mode)
+void members_show(struct members *m, const char *about, mode_t mode, gid_t gid)
 {
     char unready[PATH_MAX], path[PATH_MAX];
     about_path(m, ".", m->own, unready);
     about_path(m, "", m->own, path);
     int fd = open(unready, O_WRONLY | O_CREAT | O_TRUNC | O_NOFOLLOW | O_CLOEXEC, mode);
-    if (fd >= 0 && write_about(m, fd, about) && rename(unready, path) == 0) {
+    if (fd >= 0 && write_about(m, fd, about) && fchmod(fd, mode) == 0 &&
+        member_set_gid(unready, gid) && rename(unready, path) == 0) {
         int before = m->about_fd;
         m->about_fd = fd;
         if (before >= 0) {

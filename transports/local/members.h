@@ -31,10 +31,11 @@ struct members {
 struct sockaddr_un member_address(const char *dir, const char *dot, const char *member);
 bool is_member(const char *file);
 int member_probe(const char *dir, const char *member); // 0 if alive, else an errno
+bool member_set_gid(const char *path, gid_t gid);      // of this node's file; -1 changes nothing
 
-// members_show() publishes this node's announcement in a file with the given mode. members_hide()
-// removes the file.
-void members_show(struct members *members, const char *about, mode_t mode);
+// members_show() publishes this node's announcement in a file with the given mode and group.
+// members_hide() removes the file.
+void members_show(struct members *members, const char *about, mode_t mode, gid_t gid);
 void members_hide(struct members *members);
 
 // Returns whether `file` is the .about file of another member, and stores that ID in `member`.
