@@ -45,6 +45,7 @@ static const struct command commands[COMMANDS] = {
                       "run a command while this node holds a lock of a strict group", 1, MANY},
     [COMMAND_STRICT] = {"strict", "status|create|add|... [NODE...]",
                         "see and change who is in a strict group", 1, MANY},
+    [COMMAND_RELOAD] = {"reload", "", "read the configuration again, and report the result", 0, 0},
     [COMMAND_KEYGEN] = {"keygen", "[FILE]", "make a key for --key-file or --strict-key", 0, 1},
 };
 

@@ -32,6 +32,7 @@ enum command_id {
     COMMAND_READ,
     COMMAND_LOCK,
     COMMAND_STRICT,
+    COMMAND_RELOAD,
     COMMAND_KEYGEN,
     COMMANDS
 };

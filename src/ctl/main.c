@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 // actorctl: asks a running agent, tells it, and runs commands only while its node leads.
 #include "agent/place.h"
+#include "cmd_reload.h"
 #include "cmd_run.h"
 #include "inspect.h"
 #include "keygen.h"
@@ -58,6 +59,8 @@ static int carry_out(const struct agent *agent, const struct wishes *wishes)
         return cmd_lock(agent, wishes);
     case COMMAND_STRICT:
         return (int)share_strict(agent, wishes);
+    case COMMAND_RELOAD:
+        return (int)cmd_reload(agent, wishes);
     case COMMAND_KEYGEN: // needs no agent
     case COMMANDS:
         break;

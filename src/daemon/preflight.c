@@ -13,6 +13,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 // --- Links ---------------------------------------------------------------------------------------
@@ -65,7 +66,7 @@ static void check_link(struct actor_link_config *config, const char *url, const 
     }
 }
 
-static void check_links(const struct settings *settings, struct faults *errors)
+void preflight_links(const struct settings *settings, struct faults *errors)
 {
     const char *url = givens_text(settings->givens, "transport");
     check_link(settings->link, url != NULL ? url : "local:", "transport", errors);
@@ -79,7 +80,7 @@ static void check_links(const struct settings *settings, struct faults *errors)
 
 // --- Listeners -----------------------------------------------------------------------------------
 
-static void check_duplicate_listeners(const struct settings *settings, struct faults *errors)
+void preflight_duplicate_listeners(const struct settings *settings, struct faults *errors)
 {
     const char *places[LISTEN_MAX + 2] = {settings->bloc.place, settings->sync_listen};
     memcpy(places + 2, settings->listen, (size_t)settings->listen_count * sizeof *places);
@@ -128,14 +129,10 @@ static void check_program(const char *name, const struct task *task, struct faul
     }
 }
 
-static void check_group(const struct group_settings *group, struct faults *errors,
-                        struct faults *warnings)
+static void check_group_files(const struct group_settings *group, struct faults *warnings)
 {
     char where[80];
     snprintf(where, sizeof where, "group %s", group->name);
-    if (group->is_strict && actor_strict_config_check(group->strict) != ACTOR_OK) {
-        faults_add(errors, where, "%s", actor_strict_config_why(group->strict));
-    }
     check_writable(where, group->peers_file, warnings);
     check_writable(where, group->hosts_file, warnings);
     for (int i = 0; i < group->hook_count; i++) {
@@ -146,13 +143,10 @@ static void check_group(const struct group_settings *group, struct faults *error
     }
 }
 
-void preflight(const struct settings *settings, struct faults *errors, struct faults *warnings)
+void preflight_files(const struct settings *settings, struct faults *warnings)
 {
-    check_links(settings, errors);
-    listener_check(settings, errors);
-    check_duplicate_listeners(settings, errors);
     for (int i = 0; i < settings->group_count; i++) {
-        check_group(&settings->groups[i], errors, warnings);
+        check_group_files(&settings->groups[i], warnings);
     }
     check_readable(settings, "password-file", true, warnings);
     check_readable(settings, "redis-password-file", true, warnings);
@@ -160,4 +154,47 @@ void preflight(const struct settings *settings, struct faults *errors, struct fa
     check_readable(settings, "ca", false, warnings);
     check_readable(settings, "cert", false, warnings);
     check_readable(settings, "key", false, warnings);
+}
+
+// --- Groups --------------------------------------------------------------------------------------
+
+static bool has_store(const struct settings *settings, const char *path)
+{
+    struct stat wanted, other;
+    bool has = false, exists = settings != NULL && path != NULL && stat(path, &wanted) == 0;
+    for (int i = 0; exists && i < settings->group_count; i++) {
+        const char *store = settings->groups[i].store;
+        has |= store != NULL && stat(store, &other) == 0 && other.st_dev == wanted.st_dev &&
+               other.st_ino == wanted.st_ino;
+    }
+    return has;
+}
+
+// Closing any descriptor of a store would release the POSIX locks that SQLite holds on it.
+void preflight_group(const struct group_settings *group, const struct settings *running,
+                     struct faults *errors)
+{
+    char where[80];
+    bool is_open = has_store(running, group->store);
+    snprintf(where, sizeof where, "group %s", group->name);
+    if (is_open) {
+        actor_strict_config_set_store(group->strict, NULL);
+    }
+    if (group->is_strict && actor_strict_config_check(group->strict) != ACTOR_OK) {
+        faults_add(errors, where, "%s", actor_strict_config_why(group->strict));
+    }
+    if (is_open) {
+        actor_strict_config_set_store(group->strict, group->store);
+    }
+}
+
+void preflight(const struct settings *settings, struct faults *errors, struct faults *warnings)
+{
+    preflight_links(settings, errors);
+    listener_check(settings, errors);
+    preflight_duplicate_listeners(settings, errors);
+    for (int i = 0; i < settings->group_count; i++) {
+        preflight_group(&settings->groups[i], NULL, errors);
+    }
+    preflight_files(settings, warnings);
 }

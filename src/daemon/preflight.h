@@ -10,4 +10,12 @@
 // configuration of `settings` cannot open a link afterwards.
 void preflight(const struct settings *settings, struct faults *errors, struct faults *warnings);
 
+// The parts of preflight(), for a reload.
+void preflight_links(const struct settings *settings, struct faults *errors);
+void preflight_duplicate_listeners(const struct settings *settings, struct faults *errors);
+void preflight_files(const struct settings *settings, struct faults *warnings);
+// `running` are the settings of this process, whose stores are not touched; NULL: none.
+void preflight_group(const struct group_settings *group, const struct settings *running,
+                     struct faults *errors);
+
 #endif

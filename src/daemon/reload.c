@@ -2,74 +2,140 @@
 #include "reload.h"
 
 #include "daemon/base/log.h"
+#include "daemon/http/listener_check.h"
 #include "daemon/seat.h"
 #include "daemon/settings/givens.h"
+#include "daemon/sinks/events_link.h"
+#include "maintenance.h"
+#include "preflight.h"
 #include "seats.h"
 #include "sinks.h"
 
+#include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
-static const struct group_settings *find_group(const struct settings *settings, const char *name)
+static void discard(struct settings **settings)
 {
-    for (int i = 0; i < settings->group_count; i++) {
-        if (strcmp(settings->groups[i].name, name) == 0) {
-            return &settings->groups[i];
-        }
+    if (*settings != NULL) {
+        settings_free(*settings);
     }
-    return NULL;
+    free(*settings);
+    *settings = NULL;
 }
 
-// A group that is left and joined anew loses what it leads; one that is the same does not notice.
-static void leave_changed(struct agent *agent, const struct settings *settings)
+// Whether a group of `next` is new, or has changed in a way that needs a rejoin.
+static bool must_join(const struct settings *old, const struct settings *next, const char *group)
 {
-    for (struct seat *seat = seat_next_of_all(agent, NULL); seat != NULL;
-         seat = seat_next_of_all(agent, seat)) {
-        const char *name = seat->settings->name;
-        const struct group_settings *group = find_group(settings, name);
-        if (seat->rests) {
-            seat->settings = group;
-            seat->rests = group != NULL;
-            seat_hold_back(seat, HELD_BY_DEPARTURE, false);
-            continue;
+    return settings_group(old, group) == NULL ||
+           givens_differ(old->givens, next->givens, group) != NULL;
+}
+
+static bool must_leave(const struct settings *old, const struct settings *next, const char *group)
+{
+    return settings_group(next, group) == NULL || must_join(old, next, group);
+}
+
+// --- Validation ----------------------------------------------------------------------------------
+
+// Returns the name of a setting that needs a restart, or NULL.
+static const char *find_restart_cause(const struct settings *old, const struct settings *next)
+{
+    const struct setting *changed = givens_differ(old->givens, next->givens, NULL);
+    if (changed != NULL) {
+        return changed->name;
+    }
+    if (next->bloc.place != NULL && strcmp(old->groups[0].name, next->groups[0].name) != 0) {
+        return "the group of bloc";
+    }
+    return listener_is_any_moved(old, next) ? "the use of a port" : NULL;
+}
+
+static bool has_line(const struct faults *faults, const char *line)
+{
+    bool has = false;
+    for (int i = 0; i < faults->count && i < FAULTS_MAX; i++) {
+        has |= faults->lines[i] != NULL && strcmp(faults->lines[i], line) == 0;
+    }
+    return has;
+}
+
+// The start only warns of an unusable file. A reload refuses a newly named one, because a working
+// agent would lose its link or its health to a typing error.
+static void check_new_files(const struct settings *old, const struct settings *next,
+                            struct faults *errors)
+{
+    struct faults before = {0}, after = {0};
+    preflight_files(old, &before);
+    preflight_files(next, &after);
+    for (int i = 0; i < after.count && i < FAULTS_MAX; i++) {
+        if (after.lines[i] != NULL && !has_line(&before, after.lines[i])) {
+            faults_add_line(errors, after.lines[i]);
         }
-        const struct setting *changed =
-            givens_differ(agent->settings->givens, settings->givens, name);
-        if (group != NULL && changed == NULL) {
-            sinks_reload(seat);
-            continue;
+    }
+    faults_clear(&before);
+    faults_clear(&after);
+}
+
+static void check_joins(const struct settings *old, struct settings *next, bool restarts,
+                        struct faults *errors)
+{
+    for (int i = 0; i < next->group_count; i++) {
+        if (restarts || must_join(old, next, next->groups[i].name)) {
+            preflight_group(&next->groups[i], old, errors);
         }
-        log_say(ACTOR_LOG_NOTICE, "group %s: %s%s -> left%s", name,
-                group != NULL ? changed->name : "no longer there", group != NULL ? " changed" : "",
-                group != NULL ? " and joined anew" : "");
-        seats_say_leaving(seat);
-        seats_leave(seat);
+    }
+    if (restarts) {
+        preflight_links(next, errors);
+    }
+    if (restarts || (next->bloc.place != NULL && must_join(old, next, next->groups[0].name))) {
+        listener_check(next, errors);
     }
 }
 
-void reload_join(struct agent *agent)
+// Reading the keys puts them in force, so it is the last step that may fail.
+static void read_keys(struct reload *reload)
 {
-    const struct settings *settings = agent->settings;
-    agent->joins_later = agent->closing_members > 0;
-    for (int i = 0; i < settings->group_count && !agent->joins_later; i++) {
-        if (seat_of(agent, settings->groups[i].name) == NULL &&
-            seats_take(agent, &settings->groups[i]) != STATUS_OK) {
-            log_say(ACTOR_LOG_ERROR, "group %s: not joined", settings->groups[i].name);
-        }
+    struct faults *errors = &reload->report.errors;
+    if (actor_link_read_keys(reload->agent->link) == ACTOR_OK) {
+        return;
+    }
+    preflight_links(reload->next, errors); // finds the cause
+    if (errors->count == 0) {
+        faults_add(errors, "key-file", "cannot read the keys; the log has the cause");
     }
 }
 
-bool reload_must_wait(struct agent *agent, const struct settings *settings)
+static void validate(struct reload *reload)
 {
-    const struct givens *before = agent->settings->givens;
+    struct reload_report *report = &reload->report;
+    struct faults *errors = &report->errors;
+    report->restart_cause = find_restart_cause(reload->current, reload->next);
+    check_new_files(reload->current, reload->next, errors);
+    check_joins(reload->current, reload->next, report->restart_cause != NULL, errors);
+    preflight_duplicate_listeners(reload->next, errors);
+    if (errors->count == 0) {
+        listener_check_free(reload->current, reload->next, errors);
+    }
+    if (errors->count == 0) {
+        sinks_prepare(reload->agent, reload->next, errors);
+    }
+    if (errors->count == 0 && report->restart_cause == NULL) {
+        read_keys(reload);
+    }
+}
+
+// --- Switching -----------------------------------------------------------------------------------
+
+// Ends the steady role in each group that must be left while its work is running. Returns whether
+// there is such a group.
+static bool stop_services(const struct reload *reload)
+{
+    struct agent *agent = reload->agent;
     bool must_wait = false;
-    if (givens_differ(before, settings->givens, NULL) != NULL) {
-        return false; // the restart waits for all groups
-    }
     for (struct seat *seat = seat_next(agent, NULL); seat != NULL; seat = seat_next(agent, seat)) {
-        const char *name = seat->settings->name;
-        bool is_left = find_group(settings, name) == NULL ||
-                       givens_differ(before, settings->givens, name) != NULL;
-        if (is_left && seat_must_stop_first(seat)) {
+        if (must_leave(reload->current, reload->next, seat->settings->name) &&
+            seat_must_stop_first(seat)) {
             seat_hold_back(seat, HELD_BY_DEPARTURE, true);
             must_wait = true;
         }
@@ -77,28 +143,159 @@ bool reload_must_wait(struct agent *agent, const struct settings *settings)
     return must_wait;
 }
 
-enum reload reload(struct agent *agent, const struct settings *settings)
+// A change of the setting `disabled` overrides actorctl, except in a drained group.
+void reload_carry_over(struct reload *reload)
 {
-    const struct setting *changed = givens_differ(agent->settings->givens, settings->givens, NULL);
-    if (changed != NULL) {
-        log_say(ACTOR_LOG_NOTICE, "%s has changed -> the agent begins anew", changed->name);
-        return RELOAD_RESTART;
-    }
-    leave_changed(agent, settings);
-    agent->settings = settings;
-    actor_link_set_log_level(agent->link, settings->log_level);
-    actor_link_read_keys(agent->link);
-    reload_join(agent);
-    return RELOAD_DONE;
-}
-
-bool reload_uses(struct agent *agent, const struct settings *settings)
-{
-    bool uses = agent->settings == settings;
-    for (struct seat *seat = seat_next(agent, NULL); seat != NULL; seat = seat_next(agent, seat)) {
-        for (int i = 0; i < settings->group_count; i++) {
-            uses |= seat->settings == &settings->groups[i];
+    for (int i = 0; i < reload->current->group_count; i++) {
+        struct group_settings *old = &reload->current->groups[i];
+        const struct group_settings *found = settings_group(reload->next, old->name);
+        const struct seat *seat = seat_of(reload->agent, old->name);
+        if (seat != NULL) {
+            old->participation = seat_participation(seat);
+        }
+        if (found == NULL) {
+            continue;
+        }
+        struct group_settings *group = &reload->next->groups[found - reload->next->groups];
+        if (group->is_disabled == old->is_disabled || old->participation == PARTICIPATION_DRAINED) {
+            group->participation = old->participation;
+        } else {
+            maintenance_store(reload->agent, group->name, group->participation);
         }
     }
-    return uses;
+}
+
+static void leave_group(struct reload *reload, struct seat *seat)
+{
+    const char *name = seat->settings->name;
+    struct reload_report *report = &reload->report;
+    seat->rejoins = settings_group(reload->next, name) != NULL;
+    if (seat->rejoins) {
+        log_say(ACTOR_LOG_NOTICE, "group %s: %s changed -> left and joined anew", name,
+                givens_differ(reload->current->givens, reload->next->givens, name)->name);
+    } else {
+        log_say(ACTOR_LOG_NOTICE, "group %s: no longer there -> left", name);
+    }
+    if (!reload->is_rollback) {
+        snprintf(report->left[report->left_count++], sizeof *report->left, "%s", name);
+    }
+    seats_say_leaving(seat);
+    seats_leave(seat);
+}
+
+static void leave_changed(struct reload *reload)
+{
+    for (struct seat *seat = seat_next(reload->agent, NULL); seat != NULL;
+         seat = seat_next(reload->agent, seat)) {
+        if (must_leave(reload->current, reload->next, seat->settings->name)) {
+            leave_group(reload, seat);
+        }
+    }
+}
+
+// A value from actorctl stays unless the setting itself has changed.
+static void update_group(struct seat *seat, const struct group_settings *old, struct faults *errors)
+{
+    const struct group_settings *group = seat->settings;
+    char where[80];
+    snprintf(where, sizeof where, "group %s", group->name);
+    if (strcmp(group->value, old->value) != 0 &&
+        actor_set_value(seat->actor, group->value) != ACTOR_OK) {
+        faults_add(errors, where, "the transport cannot carry the value; the log has the cause");
+        return;
+    }
+    if (!sinks_reload(seat, old)) {
+        faults_add(errors, where, "out of memory");
+    }
+    seat_hold_back(seat, HELD_BY_PROGRAM, settings_is_disabled(group));
+}
+
+static void switch_settings(struct reload *reload)
+{
+    struct agent *agent = reload->agent;
+    reload_carry_over(reload);
+    leave_changed(reload);
+    reload->previous = reload->current;
+    agent->settings = reload->current = reload->next;
+    reload->next = NULL;
+    actor_link_set_log_level(agent->link, agent->settings->log_level);
+    actor_link_set_log_level(events_link_of(agent->events_link, agent), agent->settings->log_level);
+    for (struct seat *seat = seat_next_of_all(agent, NULL); seat != NULL;
+         seat = seat_next_of_all(agent, seat)) {
+        const struct group_settings *old = seat->settings;
+        seat->settings = settings_group(agent->settings, old->name);
+        if (seat->rests) {
+            seat->rests = seat->settings != NULL;
+            seat_hold_back(seat, HELD_BY_DEPARTURE, false);
+        } else {
+            update_group(seat, old, &reload->report.errors);
+        }
+    }
+}
+
+static void join_missing(struct reload *reload)
+{
+    const struct settings *settings = reload->current;
+    for (int i = 0; i < settings->group_count; i++) {
+        if (seat_of(reload->agent, settings->groups[i].name) == NULL) {
+            seats_take(reload->agent, &settings->groups[i], &reload->report.errors);
+        }
+    }
+}
+
+// --- The steps -----------------------------------------------------------------------------------
+
+bool reload_is_running(const struct reload *reload)
+{
+    return reload->next != NULL || reload->previous != NULL;
+}
+
+void reload_begin(struct reload *reload, struct settings *next)
+{
+    reload->next = next;
+    reload->is_rollback = false;
+    reload->report.restart_cause = NULL;
+    reload->report.left_count = 0;
+    if (next != NULL) {
+        validate(reload);
+    }
+    if (reload->report.errors.count > 0) {
+        reload->report.restart_cause = NULL;
+        discard(&reload->next);
+    }
+}
+
+// Some errors show only when a group is joined, such as a store that another process has locked.
+// The previous settings are then put back by the same steps.
+bool reload_advance(struct reload *reload)
+{
+    struct agent *agent = reload->agent;
+    while (reload_is_running(reload) && reload->report.restart_cause == NULL) {
+        if (reload->next != NULL) {
+            if (stop_services(reload)) {
+                return false;
+            }
+            switch_settings(reload);
+        }
+        agent->joins_later = agent->closing_members > 0;
+        if (agent->joins_later) {
+            return false;
+        }
+        join_missing(reload);
+        if (reload->report.errors.count > 0 && !reload->is_rollback) {
+            reload->is_rollback = true;
+            reload->next = reload->previous;
+            reload->previous = NULL;
+        }
+        discard(&reload->previous);
+    }
+    return true;
+}
+
+void reload_free(struct reload *reload)
+{
+    discard(&reload->current);
+    discard(&reload->next);
+    discard(&reload->previous);
+    faults_clear(&reload->report.errors);
 }

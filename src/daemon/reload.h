@@ -1,28 +1,35 @@
 // SPDX-License-Identifier: MIT
-// Taking over other settings while the agent runs.
+// Replaces the settings of a running agent, completely or not at all. A reload validates, waits for
+// the services of the groups that it must leave, switches the settings, and joins groups.
 #ifndef DAEMON_RELOAD_H
 #define DAEMON_RELOAD_H
 
 #include "daemon/sinks/sink.h"
 
-enum reload {
-    RELOAD_REFUSED, // something is wrong with them, which has been logged: nothing has changed
-    RELOAD_DONE,    // they are in force; groups that are the same have kept their role
-    RELOAD_RESTART, // the agent has to begin anew for them
+struct reload {
+    struct agent *agent;
+    // These three are owned.
+    struct settings *current;
+    struct settings *next;     // validated, but not in force yet; NULL: none
+    struct settings *previous; // kept for a rollback until all groups are joined; NULL: none
+    bool is_rollback;          // `next` or `current` are the settings from before the reload
+    struct reload_report report;
 };
 
-// Compares with what is in force. The old settings must live on for as long as a group that is the
-// same uses them (reload_uses()).
-enum reload reload(struct agent *agent, const struct settings *settings);
+// Whether a reload has begun and has no result yet.
+bool reload_is_running(const struct reload *reload);
 
-// Whether a seat still goes by these settings.
-bool reload_uses(struct agent *agent, const struct settings *settings);
+// Takes over `next`, or NULL if they could not be read, which the report's errors must explain.
+// Call reload_advance() afterwards.
+void reload_begin(struct reload *reload, struct settings *next);
 
-// Ends the steady role in each group that reload() would leave while its work is running. Returns
-// whether there is such a group; ask again when a lease has been released.
-bool reload_must_wait(struct agent *agent, const struct settings *settings);
+// Goes on as far as possible. True: the report is complete. False: call it again after
+// agent->await_stop().
+bool reload_advance(struct reload *reload);
 
-// Joins the groups that reload() has put off, because a store was still being closed.
-void reload_join(struct agent *agent);
+// Before a restart leaves the groups: notes in `next` which of them are disabled.
+void reload_carry_over(struct reload *reload);
+
+void reload_free(struct reload *reload);
 
 #endif

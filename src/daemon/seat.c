@@ -36,6 +36,15 @@ bool seat_is_enabled(const struct seat *seat)
     return seat->held_back == 0;
 }
 
+enum participation seat_participation(const struct seat *seat)
+{
+    if (seat->rests || seat->wants_rest) {
+        return PARTICIPATION_DRAINED;
+    }
+    return (seat->held_back & HELD_BY_PROGRAM) != 0 ? PARTICIPATION_DISABLED
+                                                    : PARTICIPATION_ENABLED;
+}
+
 void seat_hold_back(struct seat *seat, enum held_back by, bool is_held)
 {
     bool was_held = seat->held_back != 0;

@@ -20,6 +20,9 @@ struct seat *seat_of(struct agent *agent, const char *group);
 void seat_hold_back(struct seat *seat, enum held_back by, bool is_held);
 bool seat_is_enabled(const struct seat *seat);
 
+// What the operator has chosen, whatever the health checks say.
+enum participation seat_participation(const struct seat *seat);
+
 // From now on an orderly end of the steady role waits for the sinks' work to stop. Before the group
 // is joined too.
 void seat_retain_lease(struct seat *seat);

@@ -3,8 +3,10 @@
 
 #include "daemon/base/log.h"
 #include "daemon/seat.h"
+#include "maintenance.h"
 #include "sinks.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -92,8 +94,6 @@ static int join_strict(struct seat *seat)
 {
     int error = open_strict(seat);
     if (error != ACTOR_OK) {
-        log_say(ACTOR_LOG_ERROR, "group %s: %s", seat->settings->name,
-                actor_strict_config_why(seat->settings->strict));
         actor_free(seat->actor);
         seat->actor = NULL;
         return ACTOR_EIO;
@@ -109,6 +109,8 @@ static int join_group(struct seat *seat)
     if (!sinks_join(seat)) {
         return ACTOR_ENOMEM;
     }
+    actor_config_set_told(config, on_told, seat);
+    actor_config_set_recorded(config, true);
     actor_config_set_enabled(config, seat_is_enabled(seat) && !seat->settings->is_strict);
     int error = actor_new(&seat->actor, seat->agent->link, config, on_event, seat);
     if (error == ACTOR_OK && seat->settings->is_strict) {
@@ -122,17 +124,40 @@ static int join_group(struct seat *seat)
     return error;
 }
 
-enum status seats_take(struct agent *agent, const struct group_settings *settings)
+static const char *join_error_text(const struct group_settings *settings, int error)
+{
+    if (error == ACTOR_EIO && settings->is_strict) {
+        return actor_strict_config_why(settings->strict);
+    }
+    return error == ACTOR_EINVAL ? actor_config_why(settings->config) : actor_strerror(error);
+}
+
+// The group of bloc is never drained, because its clients need it.
+static void restore_participation(struct seat *seat)
+{
+    const struct settings *all = seat->agent->settings;
+    const struct group_settings *group = seat->settings;
+    enum participation stored = group->participation == PARTICIPATION_UNSET
+                                    ? maintenance_load(seat->agent, group->name)
+                                    : PARTICIPATION_UNSET;
+    bool is_drained =
+        stored == PARTICIPATION_DRAINED || group->participation == PARTICIPATION_DRAINED;
+    seat->held_back =
+        stored != PARTICIPATION_UNSET || settings_is_disabled(group) ? HELD_BY_PROGRAM : 0;
+    seat->rests = is_drained && (all->bloc.place == NULL || group != &all->groups[0]);
+}
+
+enum status seats_take(struct agent *agent, const struct group_settings *settings,
+                       struct faults *errors)
 {
     struct seat *seat = find_free(agent);
     seat->settings = settings;
-    seat->held_back = settings->is_disabled ? HELD_BY_PROGRAM : 0;
-    actor_config_set_told(settings->config, on_told, seat);
-    actor_config_set_recorded(settings->config, true);
-    int error = join_group(seat);
+    restore_participation(seat);
+    int error = seat->rests ? ACTOR_OK : join_group(seat);
     if (error != ACTOR_OK) {
-        log_say(ACTOR_LOG_ERROR, "group %s: %s", settings->name,
-                error == ACTOR_EINVAL ? actor_config_why(settings->config) : actor_strerror(error));
+        char where[80];
+        snprintf(where, sizeof where, "group %s", settings->name);
+        faults_add(errors, where, "%s", join_error_text(settings, error));
         return error == ACTOR_EINVAL ? STATUS_USAGE : STATUS_TROUBLE;
     }
     return STATUS_OK;
@@ -179,8 +204,13 @@ bool seats_rest(struct seat *seat, bool rests)
         actor_away(seat->actor, 0); // else its place would be kept
         sinks_leave(seat);
         seats_leave(seat);
-    } else if (join_group(seat) != ACTOR_OK) {
-        return false;
+    } else {
+        int error = join_group(seat);
+        if (error != ACTOR_OK) {
+            log_say(ACTOR_LOG_ERROR, "group %s: %s", seat->settings->name,
+                    join_error_text(seat->settings, error));
+            return false;
+        }
     }
     seat->rests = rests;
     return true;

@@ -5,8 +5,9 @@
 
 #include "daemon/sinks/sink.h"
 
-// Joins a group. What is wrong has been logged.
-enum status seats_take(struct agent *agent, const struct group_settings *settings);
+// Joins a group, unless the node is drained there.
+enum status seats_take(struct agent *agent, const struct group_settings *settings,
+                       struct faults *errors);
 
 // Says that the node leaves a group; its last events are to come.
 void seats_say_leaving(struct seat *seat);

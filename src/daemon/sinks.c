@@ -72,9 +72,21 @@ void sinks_listed(struct seat *seat)
     TELL(seat->agent, listed, (self, seat))
 }
 
-void sinks_reload(struct seat *seat)
+void sinks_prepare(struct agent *agent, const struct settings *next, struct faults *errors)
 {
-    TELL(seat->agent, reload, (self, seat))
+    TELL(agent, prepare, (self, next, errors))
+}
+
+bool sinks_reload(struct seat *seat, const struct group_settings *old)
+{
+    bool has_memory = true;
+    TELL(seat->agent, reload, (self, seat, old, &has_memory))
+    return has_memory;
+}
+
+void sinks_reloaded(struct agent *agent, const struct reload_report *report)
+{
+    TELL(agent, reloaded, (self, report))
 }
 
 void sinks_leave(struct seat *seat)

@@ -28,7 +28,7 @@ def orderly(end: Callable[[Fleet, Member], object]) -> Callable[[Fleet, Member],
 
 def reload_group(fleet: Fleet, leader: Member) -> None:
     """A changed setting of the group makes the agent leave it and join it again."""
-    fleet.reload(leader, "away = 1")
+    fleet.reload(leader, "preempt = true")
 
 
 def reload_agent(fleet: Fleet, leader: Member) -> None:

@@ -38,7 +38,7 @@ def disturb(fleet: Fleet, chance: random.Random, step: int) -> None:
     if kind == "same":
         fleet.reload(member, member.config.read_text())
     elif kind in ("group", "link"):
-        fleet.reload(member, f"away = {1 + step % 5}" if kind == "group" else f"keepalive = {6 + step % 5}")
+        fleet.reload(member, f"prefer = {1 + step % 5}" if kind == "group" else f"keepalive = {6 + step % 5}")
     elif kind == "broker" and fleet.row.transport == "mqtt":
         restart_broker(fleet, chance)
     else:

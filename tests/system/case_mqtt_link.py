@@ -72,7 +72,6 @@ def proxy_variables(world: World) -> None:
             node.send(signal.SIGHUP)
         expected = f"{stage} {proxy} {proxy} {proxy}/s"
         world.wait(f"line '{expected}'", 10, lambda line=expected: line in lines(path))
-    # The reload rejoins the group, which reports link-up too; only a new connection is logged.
     world.wait("second connection", 10, lambda: sum("link is up" in line for line in node.log) == 2)
 
 

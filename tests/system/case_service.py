@@ -209,7 +209,7 @@ def service_reloads_strict(world: World) -> None:
     file.touch()
     (node,) = members(world, "a", "-c", str(file), expect=1, store=True, election=2.0)
     service = serve(world, [node])
-    file.write_text("away = 1\n")
+    file.write_text("strict-replace = 60\n")
     node.send(signal.SIGHUP)
     service.await_history("start a", "stop a", "start a")
 

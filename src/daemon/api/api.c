@@ -6,6 +6,7 @@
 #include "guard.h"
 #include "metrics.h"
 #include "registration.h"
+#include "reload_route.h"
 #include "shared.h"
 #include "state.h"
 
@@ -13,8 +14,10 @@
 #include "daemon/base/now.h"
 #include "daemon/base/utc.h"
 #include "daemon/directory/sheets.h"
+#include "daemon/http/listener_check.h"
 #include "daemon/http/stream.h"
 #include "daemon/seat.h"
+#include "daemon/settings/givens.h"
 #include "daemon/sinks/runners.h"
 #include "page/page.h"
 #include "json/exact_json.h"
@@ -25,12 +28,14 @@
 #include <stdlib.h>
 #include <string.h>
 
+enum { LISTENERS_MAX = 2 * LISTEN_MAX }; // during a reload, the old and the new ones
 enum { CONNECTIONS_MAX = 64, WAITING_MAX_BYTES = 65536, PACKET_MAX_BYTES = 4096 };
 
 struct listener {
     struct guard guard;
     struct site site;
-    struct server *server;
+    struct server *server; // NULL: this entry is free
+    char place[256];
 };
 
 struct api {
@@ -39,8 +44,9 @@ struct api {
     char *link_fault; // why the link is down; NULL: it is up, or was never
     struct state states[GROUPS_MAX];
     struct metrics metrics[GROUPS_MAX];
-    int listener_count;
-    struct listener listeners[LISTEN_MAX + 1];
+    struct listener listeners[LISTENERS_MAX];
+    const struct listener *standard; // at the default place; NULL: none
+    struct reload_waiter *reload_waiters;
 };
 
 // --- Asking --------------------------------------------------------------------------------------
@@ -51,16 +57,6 @@ static void send_json(struct answer *answer, json_t *json)
     json_decref(json);
 }
 
-// NULL stands for the first group.
-static bool is_configured(const struct settings *settings, const char *group)
-{
-    bool is_found = group == NULL;
-    for (int i = 0; i < settings->group_count && !is_found; i++) {
-        is_found = strcmp(settings->groups[i].name, group) == 0;
-    }
-    return is_found;
-}
-
 // The seat of a group; NULL, and refused: there is none.
 static struct seat *find_seat(struct api *api, const char *group, struct answer *answer)
 {
@@ -69,7 +65,7 @@ static struct seat *find_seat(struct api *api, const char *group, struct answer 
     if (seat != NULL) {
         return seat;
     }
-    if (is_configured(api->agent->settings, group)) {
+    if (group == NULL || settings_group(api->agent->settings, group) != NULL) {
         answer_refuse(answer, 503, "this agent is stopping, or has not joined the group yet");
     } else {
         answer_refuse(answer, 404, "this agent takes no part in the group %s", group);
@@ -367,6 +363,13 @@ static void post_strict(void *context, const struct request *request, struct ans
     control(context, request, shared_change, answer);
 }
 
+static void post_reload(void *context, const struct request *request, struct answer *answer)
+{
+    struct api *api = context;
+    (void)request;
+    reload_route_post(&api->reload_waiters, api->agent, answer);
+}
+
 // --- The page ------------------------------------------------------------------------------------
 
 static void get_page(void *context, const struct request *request, struct answer *answer)
@@ -400,6 +403,7 @@ static const struct route routes[] = {
     {"GET", "/v1/groups/*/lock", get_lock},
     {"GET", "/v1/events", get_events},
     {"POST", "/v1/decode", decode},
+    {"POST", "/v1/reload", post_reload},
     {"GET", "/metrics", get_metrics},
     {"GET", "/live", get_live},
     {"GET", "/ready", get_ready},
@@ -477,9 +481,23 @@ static void on_part(void *self, struct seat *seat)
 
 // --- Opening and closing -------------------------------------------------------------------------
 
+static const struct listener *find_listener(const struct api *api, const char *place)
+{
+    for (const struct listener *one = api->listeners; one < api->listeners + LISTENERS_MAX; one++) {
+        if (one->server != NULL && strcmp(one->place, place) == 0) {
+            return one;
+        }
+    }
+    return NULL;
+}
+
 static int listen_at(struct api *api, const char *place, char *why, size_t why_size)
 {
-    struct listener *listener = &api->listeners[api->listener_count];
+    struct listener *listener = api->listeners;
+    while (listener->server != NULL) {
+        listener++;
+    }
+    snprintf(listener->place, sizeof listener->place, "%s", place);
     guard_init(&listener->guard, place, api->agent);
     listener->site = (struct site){.routes = routes,
                                    .route_count = sizeof routes / sizeof *routes,
@@ -487,10 +505,8 @@ static int listen_at(struct api *api, const char *place, char *why, size_t why_s
                                    .admit_context = &listener->guard,
                                    .context = api,
                                    .connections_max = CONNECTIONS_MAX};
-    int error = server_open(&listener->server, actor_link_loop(api->agent->link), place,
-                            &listener->site, why, why_size);
-    api->listener_count += error == 0;
-    return error;
+    return server_open(&listener->server, actor_link_loop(api->agent->link), place, &listener->site,
+                       why, why_size);
 }
 
 // A socket for actorctl. A second agent of the same name, such as another instance of
@@ -501,13 +517,14 @@ static void listen_at_standard_place(struct api *api)
     char place[256], why[256];
     const char *node = actor_link_name(api->agent->link);
     guard_standard_place(place, sizeof place, node);
-    int error = listen_at(api, place, why, sizeof why);
+    int error = find_listener(api, place) != NULL ? 0 : listen_at(api, place, why, sizeof why);
     if (error == -EADDRINUSE) {
         char name[160];
         snprintf(name, sizeof name, "%s@%s", node, api->agent->settings->groups[0].name);
         guard_standard_place(place, sizeof place, name);
         error = listen_at(api, place, why, sizeof why);
     }
+    api->standard = find_listener(api, place);
     if (error != 0) {
         log_say(ACTOR_LOG_INFO, "%s: %s -> actorctl cannot ask this agent (see --listen)", place,
                 why);
@@ -530,6 +547,57 @@ static enum status listen_everywhere(struct api *api)
         listen_at_standard_place(api);
     }
     return STATUS_OK;
+}
+
+// A port that this agent still has under another name is opened by the restart.
+static void prepare(void *self, const struct settings *next, struct faults *errors)
+{
+    struct api *api = self;
+    char why[256];
+    for (int i = 0; i < next->listen_count; i++) {
+        const char *place = next->listen[i];
+        if (strcmp(place, "none") == 0 || find_listener(api, place) != NULL) {
+            continue;
+        }
+        int error = listen_at(api, place, why, sizeof why);
+        if (error != 0 &&
+            (error != -EADDRINUSE || !listener_is_moved(api->agent->settings, next, place))) {
+            faults_add(errors, givens_where(next->givens, "listen", place), "%s: %s",
+                       shown_word(place).text, why);
+        }
+    }
+    if (next->listen_count == 0 && api->agent->settings->listen_count > 0) {
+        listen_at_standard_place(api);
+    }
+}
+
+static bool is_wanted(const struct api *api, const struct listener *listener)
+{
+    const struct settings *settings = api->agent->settings;
+    bool is_named = settings->listen_count == 0 && listener == api->standard;
+    for (int i = 0; i < settings->listen_count; i++) {
+        is_named |= strcmp(settings->listen[i], listener->place) == 0;
+    }
+    return is_named;
+}
+
+static void close_listener(struct api *api, struct listener *listener)
+{
+    server_close(listener->server);
+    listener->server = NULL;
+    api->standard = listener != api->standard ? api->standard : NULL;
+}
+
+// The response goes first, because its connection may belong to a listener that is closed.
+static void on_reloaded(void *self, const struct reload_report *report)
+{
+    struct api *api = self;
+    reload_route_respond(&api->reload_waiters, report);
+    for (int i = 0; i < LISTENERS_MAX; i++) {
+        if (!is_wanted(api, &api->listeners[i])) {
+            close_listener(api, &api->listeners[i]);
+        }
+    }
 }
 
 static void on_reader_left(void *agent, const struct stream *stream)
@@ -555,10 +623,10 @@ static void stop(void *self)
     if (api->feed != NULL) {
         feed_close(api->feed);
     }
-    for (int i = 0; i < api->listener_count; i++) {
-        server_close(api->listeners[i].server);
+    reload_route_cancel(&api->reload_waiters);
+    for (int i = 0; i < LISTENERS_MAX; i++) {
+        close_listener(api, &api->listeners[i]);
     }
-    api->listener_count = 0;
 }
 
 static void free_api(void *self)
@@ -572,6 +640,8 @@ const struct sink api_sink = {.open = open_api,
                               .join = on_join,
                               .event = on_event,
                               .told = on_told,
+                              .prepare = prepare,
+                              .reloaded = on_reloaded,
                               .part = on_part,
                               .stop = stop,
                               .free = free_api};

@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: MIT
 // In a build without libmicrohttpd nobody is answered.
 #include "daemon/base/log.h"
+#include "daemon/http/listener_check.h"
 #include "daemon/sinks/sink.h"
 
 static enum status open_api(struct agent *agent, void **self)
 {
-    (void)self;
+    *self = agent; // any pointer, so that prepare() is called
     if (agent->settings->listen_count == 0) {
         return STATUS_OK;
     }
@@ -14,4 +15,10 @@ static enum status open_api(struct agent *agent, void **self)
     return STATUS_USAGE;
 }
 
-const struct sink api_sink = {.open = open_api};
+static void prepare(void *self, const struct settings *next, struct faults *errors)
+{
+    (void)self;
+    listener_check(next, errors);
+}
+
+const struct sink api_sink = {.open = open_api, .prepare = prepare};

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 #include "control.h"
 
+#include "daemon/maintenance.h"
 #include "daemon/seat.h"
 #include "daemon/sinks/runners.h"
 
@@ -37,7 +38,8 @@ void control_value(struct seat *seat, const json_t *body, struct answer *answer)
 // Clients of bloc have their places by the first group.
 static bool serves_bloc(const struct seat *seat)
 {
-    return seat->agent->settings->bloc.place != NULL && seat->number == 0;
+    const struct settings *settings = seat->agent->settings;
+    return settings->bloc.place != NULL && seat->settings == &settings->groups[0];
 }
 
 void control_enabled(struct seat *seat, const json_t *body, struct answer *answer)
@@ -53,6 +55,7 @@ void control_enabled(struct seat *seat, const json_t *body, struct answer *answe
         if (!seat->agent->rest(seat, rests)) {
             answer_refuse(answer, 503, "cannot join the group just now");
         }
+        maintenance_store(seat->agent, seat->settings->name, seat_participation(seat));
     }
 }
 

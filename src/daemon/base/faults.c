@@ -7,6 +7,14 @@
 #include <stdlib.h>
 #include <string.h>
 
+void faults_add_line(struct faults *faults, const char *line)
+{
+    if (faults->count < FAULTS_MAX) {
+        faults->lines[faults->count] = strdup(line);
+    }
+    faults->count++;
+}
+
 void faults_add(struct faults *faults, const char *where, const char *format, ...)
 {
     char line[FAULT_MAX_BYTES];
@@ -17,10 +25,7 @@ void faults_add(struct faults *faults, const char *where, const char *format, ..
         vsnprintf(line + used, sizeof line - (size_t)used, format, args);
     }
     va_end(args);
-    if (faults->count < FAULTS_MAX) {
-        faults->lines[faults->count] = strdup(line);
-    }
-    faults->count++;
+    faults_add_line(faults, line);
 }
 
 void faults_clear(struct faults *faults)

@@ -16,6 +16,9 @@ struct faults {
 __attribute__((format(printf, 3, 4))) void faults_add(struct faults *faults, const char *where,
                                                       const char *format, ...);
 
+// Notes a complete line.
+void faults_add_line(struct faults *faults, const char *line);
+
 // Forgets them all.
 void faults_clear(struct faults *faults);
 

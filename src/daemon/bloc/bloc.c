@@ -35,6 +35,7 @@ struct bloc {
     struct server *server; // NULL: stopped
     struct sessions *sessions;
     struct actor *actor; // NULL: not joined yet, or stopped
+    bool is_away;        // a reload has left the group, and will join it again
     uv_timer_t timer;
     struct trouble trouble; // why there are no places
 };
@@ -83,13 +84,13 @@ static void arm(struct bloc *bloc)
 
 static bool is_its_group(const struct seat *seat)
 {
-    return seat->number == 0;
+    return seat->settings == &seat->agent->settings->groups[0];
 }
 
 static void on_told(void *self, struct seat *seat, const char *who, const void *payload, size_t len)
 {
     struct bloc *bloc = self;
-    if (!is_its_group(seat) || bloc->server == NULL) {
+    if (!is_its_group(seat) || bloc->server == NULL || bloc->is_away) {
         return;
     }
     if (!sessions_heard(bloc->sessions, now_ns(), who, payload, len)) {
@@ -208,7 +209,7 @@ static void on_event(void *self, struct seat *seat, const struct actor_event *ev
     struct bloc *bloc = self;
     int64_t at_ns = now_ns();
     (void)json;
-    if (!is_its_group(seat) || bloc->server == NULL) {
+    if (!is_its_group(seat) || bloc->server == NULL || bloc->is_away) {
         return;
     }
     if (bloc->actor == NULL) {
@@ -293,8 +294,7 @@ static unsigned count_connections(const struct agent *agent)
     return (unsigned)count;
 }
 
-// bloc's own way to write a place: tcp:PORT, at all addresses. Returns `place` if it is another.
-static const char *read_place(const char *place, char room[32])
+const char *bloc_place(const char *place, char room[32])
 {
     size_t digits = strncmp(place, "tcp:", 4) == 0 ? strspn(place + 4, "0123456789") : 0;
     if (digits == 0 || digits > 5 || place[4 + digits] != '\0') {
@@ -311,7 +311,7 @@ void bloc_check(const struct settings *settings, struct faults *errors)
     actor_config_times(settings->groups[0].config, &times);
     struct sessions *sessions = new_sessions(&settings->bloc, times.gap_ns, why, sizeof why);
     if (sessions == NULL ||
-        !place_check(read_place(settings->bloc.place, place), why, sizeof why)) {
+        !place_check(bloc_place(settings->bloc.place, place), why, sizeof why)) {
         faults_add(errors, "bloc", "%s: %s", shown_word(settings->bloc.place).text, why);
     }
     sessions_free(sessions);
@@ -340,7 +340,7 @@ static enum status open_bloc(struct agent *agent, void **self)
                                .context = bloc,
                                .connections_max = count_connections(agent),
                                .makes_room = true};
-    int error = server_open(&bloc->server, loop, read_place(settings->place, place), &bloc->site,
+    int error = server_open(&bloc->server, loop, bloc_place(settings->place, place), &bloc->site,
                             fault, sizeof fault);
     if (error != 0) {
         snprintf(why, sizeof why, "--bloc %s: %s", settings->place, fault);
@@ -367,10 +367,51 @@ static void stop(void *self)
     }
 }
 
+// Forgets all indexes, as a restart does. False: out of memory.
+static bool reset_sessions(struct bloc *bloc, const struct seat *seat)
+{
+    struct actor_times times;
+    char why[512];
+    actor_config_times(seat->settings->config, &times);
+    struct sessions *sessions =
+        new_sessions(&bloc->agent->settings->bloc, times.gap_ns, why, sizeof why);
+    if (sessions != NULL) {
+        sessions_free(bloc->sessions);
+        bloc->sessions = sessions;
+    }
+    return sessions != NULL;
+}
+
+// The port stays open during a rejoin, and clients are told that the group is settling.
 static void leave(void *self, struct seat *seat)
 {
+    struct bloc *bloc = self;
+    if (!is_its_group(seat)) {
+        return;
+    }
+    bloc->is_away = true;
+    bloc->actor = NULL;
+    if (!seat->rejoins || !reset_sessions(bloc, seat)) {
+        stop(bloc);
+    }
+}
+
+static void join(void *self, struct seat *seat, bool *has_memory)
+{
+    struct bloc *bloc = self;
+    if (is_its_group(seat) && bloc->is_away) {
+        *has_memory &= reset_sessions(bloc, seat);
+        bloc->is_away = false;
+    }
+}
+
+// A join that fails calls part() without leave().
+static void part(void *self, struct seat *seat)
+{
+    struct bloc *bloc = self;
     if (is_its_group(seat)) {
-        stop(self);
+        bloc->is_away = true;
+        bloc->actor = NULL;
     }
 }
 
@@ -382,8 +423,10 @@ static void free_bloc(void *self)
 }
 
 const struct sink bloc_sink = {.open = open_bloc,
+                               .join = join,
                                .event = on_event,
                                .told = on_told,
                                .leave = leave,
+                               .part = part,
                                .stop = stop,
                                .free = free_bloc};

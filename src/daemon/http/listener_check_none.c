@@ -10,3 +10,18 @@ void listener_check(const struct settings *settings, struct faults *errors)
                    "this build has no HTTP (it was left out with --without-microhttpd)");
     }
 }
+
+bool listener_is_any_moved(const struct settings *old, const struct settings *next)
+{
+    (void)old;
+    (void)next;
+    return false;
+}
+
+void listener_check_free(const struct settings *old, const struct settings *next,
+                         struct faults *errors)
+{
+    (void)old;
+    (void)next;
+    (void)errors;
+}

@@ -80,6 +80,58 @@ void givens_free(struct givens *givens)
     free(givens);
 }
 
+// --- Saving -------------------------------------------------------------------------------------
+
+// A record has these fields, each ended by NUL. One without a name declares a section.
+enum { FIELD_NAME, FIELD_RANK, FIELD_GROUP, FIELD_WHERE, FIELD_TEXT, FIELDS };
+
+static void save_record(FILE *file, const char *name, const struct given *given)
+{
+    fprintf(file, "%s%c%d%c%s%c%s%c%s%c", name, 0, (int)given->rank, 0,
+            given->group != NULL ? given->group : "", 0, given->where != NULL ? given->where : "",
+            0, given->text != NULL ? given->text : "", 0);
+}
+
+void givens_save(const struct givens *givens, FILE *file)
+{
+    for (int i = 0; i < givens->groups; i++) {
+        save_record(file, "", &(struct given){.group = givens->group[i]});
+    }
+    for (int i = 0; i < givens->count; i++) {
+        save_record(file, givens->all[i].setting->name, &givens->all[i]);
+    }
+}
+
+static bool load_record(struct givens *givens, char *const *fields)
+{
+    const struct setting *setting = setting_named(fields[FIELD_NAME]);
+    enum rank rank = (enum rank)strtol(fields[FIELD_RANK], NULL, 10);
+    if (setting == NULL) {
+        return givens_add_group(givens, fields[FIELD_GROUP]);
+    }
+    return givens_add(givens, setting, rank, rank == BY_SECTION ? fields[FIELD_GROUP] : NULL,
+                      fields[FIELD_WHERE], fields[FIELD_TEXT]);
+}
+
+bool givens_load(struct givens *givens, FILE *file)
+{
+    char *fields[FIELDS] = {NULL};
+    size_t sizes[FIELDS] = {0};
+    int next = 0;
+    bool is_valid = true;
+    while (is_valid && getdelim(&fields[next], &sizes[next], '\0', file) > 0) {
+        next = (next + 1) % FIELDS;
+        is_valid = next != 0 || load_record(givens, fields);
+    }
+    for (int i = 0; i < FIELDS; i++) {
+        if (fields[i] != NULL) {
+            explicit_bzero(fields[i], sizes[i]);
+        }
+        free(fields[i]);
+    }
+    return is_valid && next == 0 && feof(file);
+}
+
 // --- Making settings out of it -------------------------------------------------------------------
 
 // What is wrong is said once, also where it concerns each group.
@@ -149,6 +201,17 @@ const char *givens_text(const struct givens *givens, const char *name)
 {
     const struct given *best = find_best(givens, setting_named(name), NULL);
     return best != NULL ? best->text : NULL;
+}
+
+const char *givens_where(const struct givens *givens, const char *name, const char *text)
+{
+    for (int i = 0; i < givens->count; i++) {
+        const struct given *given = &givens->all[i];
+        if (given->text == text) {
+            return given->where;
+        }
+    }
+    return name;
 }
 
 bool givens_is_effective(const struct givens *givens, const struct given *given, const char *group)

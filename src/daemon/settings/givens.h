@@ -5,6 +5,8 @@
 
 #include "table.h"
 
+#include <stdio.h>
+
 // The later one beats the earlier.
 enum rank { BY_PROFILE, BY_CREDENTIALS, BY_FILE, BY_SECTION, BY_COMMAND_LINE };
 
@@ -33,6 +35,13 @@ void givens_free(struct givens *givens);
 
 // The effective value of a setting of the agent, by its name; NULL if it was not given.
 const char *givens_text(const struct givens *givens, const char *name);
+
+// Where a text of the settings was given, as "FILE:LINE: NAME". `name` for any other pointer.
+const char *givens_where(const struct givens *givens, const char *name, const char *text);
+
+// Writes all values to a file, and adds those of such a file. False: no memory, or a broken file.
+void givens_save(const struct givens *givens, FILE *file);
+bool givens_load(struct givens *givens, FILE *file);
 
 // Whether this value is in force for a group or (NULL) for the agent.
 bool givens_is_effective(const struct givens *givens, const struct given *given, const char *group);

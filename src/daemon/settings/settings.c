@@ -39,7 +39,7 @@ static void find_credentials(struct givens *givens)
     }
 }
 
-bool settings_read(struct settings *settings, int argc, char **argv, struct faults *faults)
+bool settings_init(struct settings *settings, struct faults *faults)
 {
     *settings = (struct settings){
         .link = actor_link_config_new(),
@@ -51,6 +51,14 @@ bool settings_read(struct settings *settings, int argc, char **argv, struct faul
     };
     if (settings->link == NULL || settings->givens == NULL) {
         faults_add(faults, "settings", "no memory");
+        return false;
+    }
+    return true;
+}
+
+bool settings_read(struct settings *settings, int argc, char **argv, struct faults *faults)
+{
+    if (!settings_init(settings, faults)) {
         return false;
     }
     command_line_read(settings->givens, argc, argv, faults);
@@ -67,6 +75,23 @@ bool settings_read(struct settings *settings, int argc, char **argv, struct faul
                                 givens_text(settings->givens, "transport") == NULL;
     givens_apply(settings->givens, settings, faults);
     return faults->count == 0;
+}
+
+const struct group_settings *settings_group(const struct settings *settings, const char *name)
+{
+    for (int i = 0; i < settings->group_count; i++) {
+        if (strcmp(settings->groups[i].name, name) == 0) {
+            return &settings->groups[i];
+        }
+    }
+    return NULL;
+}
+
+bool settings_is_disabled(const struct group_settings *group)
+{
+    return group->participation == PARTICIPATION_UNSET
+               ? group->is_disabled
+               : group->participation != PARTICIPATION_ENABLED;
 }
 
 static void free_group(struct group_settings *group)

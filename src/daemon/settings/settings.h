@@ -31,15 +31,26 @@ struct redis_settings {
     int64_t interval_ns;       // from one look at what programs have written to the next
 };
 
+// What `actorctl enable` and `actorctl disable` have made of a group.
+enum participation {
+    PARTICIPATION_UNSET, // the setting `disabled` decides
+    PARTICIPATION_ENABLED,
+    PARTICIPATION_DISABLED,
+    PARTICIPATION_DRAINED
+};
+
 struct group_settings {
     const char *name;
     struct actor_config *config;
     struct actor_strict_config *strict; // NULL: no setting of strict groups was given
     bool is_strict;                     // it leads by majority
+    const char *store, *strict_listen;  // of a strict group; NULL: none
+    const char *value;                  // JSON
     int64_t election_ns;
     enum actor_takeover takeover;
-    bool is_disabled; // at its start
-    int64_t away_ns;  // at its end; 0: it does not come back
+    bool is_disabled;                 // at its start
+    enum participation participation; // carried over from the settings before a reload
+    int64_t away_ns;                  // at its end; 0: it does not come back
     struct hook *hooks;
     int hook_count;
     struct check *checks; // all must pass
@@ -74,13 +85,21 @@ struct settings {
     enum actor_log_level log_level;
     bool is_unconfigured; // neither a group nor a transport was given
     bool check, help, version;
-    struct givens *givens;  // holds all texts
-    struct settings *older; // the owner's: those that were in force before
+    struct givens *givens; // holds all texts
 };
 
 // Reads the command line, and the file that it names or that is there. False: `faults` says what is
 // wrong and what is allowed. settings_free() in either case.
 bool settings_read(struct settings *settings, int argc, char **argv, struct faults *faults);
 void settings_free(struct settings *settings);
+
+// Sets the defaults, for a caller that adds and applies the raw values itself. Returns as above.
+bool settings_init(struct settings *settings, struct faults *faults);
+
+// The group of that name, or NULL.
+const struct group_settings *settings_group(const struct settings *settings, const char *name);
+
+// Whether the group is disabled when these settings come into force.
+bool settings_is_disabled(const struct group_settings *group);
 
 #endif

@@ -37,6 +37,7 @@ static const char *take_group(struct settings *settings, struct group_settings *
     group = &settings->groups[settings->group_count++];
     *group = (struct group_settings){.name = value->text,
                                      .config = actor_config_new(),
+                                     .value = "0",
                                      .election_ns = 1000000000,
                                      .takeover = ACTOR_TAKEOVER_AT_ONCE};
     if (group->config == NULL) {
@@ -79,6 +80,14 @@ static const char *take_disabled(struct settings *settings, struct group_setting
     (void)settings;
     group->is_disabled = value->is_on;
     return NULL;
+}
+
+static const char *take_value(struct settings *settings, struct group_settings *group,
+                              const struct value *value)
+{
+    (void)settings;
+    group->value = value->text;
+    return group_fault(group, actor_config_set_value(group->config, value->text));
 }
 
 static const char *take_away(struct settings *settings, struct group_settings *group,
@@ -150,7 +159,7 @@ static const char *take_strict(struct settings *settings, struct group_settings 
 
 STRICT(store_file,
        actor_strict_config_set_store(config, strcmp(value->text, "none") == 0 ? NULL : value->text))
-STRICT(strict_listen, actor_strict_config_set_listen(config, value->text))
+STRICT(listen_place, actor_strict_config_set_listen(config, value->text))
 STRICT(strict_address, actor_strict_config_set_address(config, value->text))
 STRICT(strict_key, actor_strict_config_set_key_file(config, value->text))
 STRICT(strict_expect, actor_strict_config_set_expect(config, value->number))
@@ -173,7 +182,15 @@ static const char *take_store(struct settings *settings, struct group_settings *
                               const struct value *value)
 {
     group->is_strict = true;
+    group->store = strcmp(value->text, "none") != 0 ? value->text : NULL;
     return take_store_file(settings, group, value);
+}
+
+static const char *take_strict_listen(struct settings *settings, struct group_settings *group,
+                                      const struct value *value)
+{
+    group->strict_listen = value->text;
+    return take_listen_place(settings, group, value);
 }
 
 static const char *const takeovers[] = {[ACTOR_TAKEOVER_AT_ONCE] = "at-once",
@@ -533,6 +550,7 @@ const struct setting settings_table[] = {
      .standard = "actor",
      .link_text = actor_link_config_set_prefix},
     {.name = "profile",
+     .is_live = true,
      .type = WORD,
      .argument = "NAME",
      .words = profiles,
@@ -642,6 +660,7 @@ const struct setting settings_table[] = {
      .standard = "0",
      .group_number = actor_config_set_prefer},
     {.name = "disabled",
+     .is_live = true,
      .type = SWITCH,
      .of_group = true,
      .help = "start as an observer, until actorctl enable",
@@ -658,6 +677,7 @@ const struct setting settings_table[] = {
      .standard = "wait until that member leaves",
      .group_switch = actor_config_set_preempt},
     {.name = "away",
+     .is_live = true,
      .type = SECONDS,
      .of_group = true,
      .argument = "S",
@@ -667,12 +687,13 @@ const struct setting settings_table[] = {
      .standard = "0: no announcement",
      .take = take_away},
     {.name = "value",
+     .is_live = true,
      .type = TEXT,
      .of_group = true,
      .argument = "JSON",
      .help = "tie-breaker between simultaneous claims; the highest wins, and null means not ready",
      .standard = "0",
-     .group_text = actor_config_set_value},
+     .take = take_value},
     {.name = "strict",
      .type = TEXT,
      .of_group = true,
@@ -797,12 +818,14 @@ const struct setting settings_table[] = {
      .standard = "its name",
      .link_text = actor_link_config_set_uuid},
     {.name = "peers",
+     .is_live = true,
      .type = TEXT,
      .of_group = true,
      .argument = "FILE",
      .help = "write the group's directory of present and past members to FILE, as JSON",
      .take = take_peers},
     {.name = "hosts-file",
+     .is_live = true,
      .type = TEXT,
      .of_group = true,
      .argument = "FILE",
@@ -838,6 +861,7 @@ const struct setting settings_table[] = {
      .standard = "10",
      .take = take_redis_interval},
     {.name = "notify",
+     .is_live = true,
      .type = TEXT,
      .may_repeat = true,
      .is_secret = true,
@@ -859,6 +883,7 @@ const struct setting settings_table[] = {
      .standard = "nowhere",
      .take = take_sync_listen},
     {.name = "listen",
+     .is_live = true,
      .type = TEXT,
      .may_repeat = true,
      .argument = "PLACE",
@@ -884,6 +909,7 @@ const struct setting settings_table[] = {
      .standard = "such requests are refused",
      .take = take_token_file},
     {.name = "on",
+     .is_live = true,
      .section = hook_keys,
      .type = TEXT,
      .of_group = true,
@@ -894,6 +920,7 @@ const struct setting settings_table[] = {
              "(*); may be repeated",
      .take = take_hook},
     {.name = "health",
+     .is_live = true,
      .key = "check",
      .section = check_keys,
      .type = TEXT,
@@ -1163,8 +1190,7 @@ static const char *take_by_link(const struct setting *setting, struct actor_link
 static const char *take_by_group(const struct setting *setting, struct actor_config *config,
                                  const struct value *value)
 {
-    int error = setting->group_text != NULL     ? setting->group_text(config, value->text)
-                : setting->group_time != NULL   ? setting->group_time(config, value->ns)
+    int error = setting->group_time != NULL     ? setting->group_time(config, value->ns)
                 : setting->group_number != NULL ? setting->group_number(config, value->number)
                                                 : setting->group_switch(config, value->is_on);
     return error == ACTOR_OK ? NULL : actor_config_why(config);

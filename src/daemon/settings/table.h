@@ -31,7 +31,7 @@ struct setting {
     bool may_repeat;            // each time it adds something
     bool is_secret;             // its value must not reach a log
     bool is_mqtt_url;           // tcp:// and ssl:// mean mqtt:// and mqtts://
-    bool is_live;               // it may change while the agent runs
+    bool is_live;               // a reload changes it in place: no rejoin, no restart
     bool not_in_files;          // of the command line alone
     const char *within;         // in files: the section that it stands in; NULL: none
     const char *key;            // in files, where that is not its name
@@ -46,7 +46,6 @@ struct setting {
     // One of these takes it over. What the library takes it checks as well.
     int (*link_text)(struct actor_link_config *config, const char *text);
     int (*link_time)(struct actor_link_config *config, int64_t ns);
-    int (*group_text)(struct actor_config *config, const char *text);
     int (*group_time)(struct actor_config *config, int64_t ns);
     int (*group_number)(struct actor_config *config, int number);
     int (*group_switch)(struct actor_config *config, bool on);

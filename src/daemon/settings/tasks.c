@@ -149,6 +149,21 @@ bool task_copy(const struct task *from, struct task *to)
     return set_words(to, (const char *const *)from->words, count) == NULL;
 }
 
+bool task_is_same(const struct task *a, const struct task *b)
+{
+    size_t i = 0;
+    if (a->timeout_ns != b->timeout_ns || (a->url == NULL) != (b->url == NULL)) {
+        return false;
+    }
+    if (a->url != NULL) {
+        return strcmp(a->url, b->url) == 0;
+    }
+    while (a->words[i] != NULL && b->words[i] != NULL && strcmp(a->words[i], b->words[i]) == 0) {
+        i++;
+    }
+    return a->words[i] == NULL && b->words[i] == NULL;
+}
+
 // The short form: for the shell, or a URL.
 static const char *set_command(struct task *task, const char *command)
 {

@@ -42,6 +42,9 @@ const char *task_key_fault(const struct json_t *object, const char *key);
 bool task_copy(const struct task *from, struct task *to);
 void task_free(struct task *task);
 
+// Whether both run the same program or request the same URL, with the same timeout.
+bool task_is_same(const struct task *a, const struct task *b);
+
 // Names it for people: the program, the shell's command, or the URL without what may be secret.
 struct shown task_shown(const struct task *task);
 

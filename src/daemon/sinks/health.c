@@ -50,6 +50,13 @@ static void judge_seat(struct seat *seat, const struct checker *checkers)
 
 static void on_due(uv_timer_t *timer);
 
+static void schedule(struct checker *checker)
+{
+    uint64_t due_ms = checker->begun_ms + (uint64_t)checker->check->interval_ns / 1000000;
+    uint64_t now_ms = uv_now(checker->timer.loop);
+    uv_timer_start(&checker->timer, on_due, due_ms > now_ms ? due_ms - now_ms : 0, 0);
+}
+
 static void take_result(struct checker *checker, bool has_passed, const char *what)
 {
     struct seat *seat = checker->seat;
@@ -60,9 +67,7 @@ static void take_result(struct checker *checker, bool has_passed, const char *wh
                 is_fit ? "it allows this node to lead" : "this node does not lead");
         judge_seat(seat, checker->health->of_seat[seat->number]);
     }
-    uint64_t due_ms = checker->begun_ms + (uint64_t)checker->check->interval_ns / 1000000;
-    uint64_t now_ms = uv_now(checker->timer.loop);
-    uv_timer_start(&checker->timer, on_due, due_ms > now_ms ? due_ms - now_ms : 0, 0);
+    schedule(checker);
 }
 
 static void on_ended(void *context, const struct child_result *result)
@@ -137,18 +142,21 @@ static char **make_environment(const struct seat *seat)
     return environment;
 }
 
-static bool add_checker(struct health *health, struct seat *seat, const struct check *check)
+static bool add_checker(struct health *health, struct seat *seat, const struct check *check,
+                        bool is_fit)
 {
     const struct task *task = &check->task;
     struct checker *checker = calloc(1, sizeof *checker);
     if (checker == NULL) {
         return false;
     }
-    *checker = (struct checker){.next = health->of_seat[seat->number],
-                                .health = health,
-                                .seat = seat,
-                                .check = check,
-                                .fitness = {.rise = check->rise, .fall = check->fall}};
+    *checker = (struct checker){
+        .next = health->of_seat[seat->number],
+        .health = health,
+        .seat = seat,
+        .check = check,
+        .fitness = {
+            .rise = check->rise, .fall = check->fall, .is_fit = is_fit, .has_result = is_fit}};
     health->of_seat[seat->number] = checker;
     uv_timer_init(health->loop, &checker->timer);
     checker->timer.data = checker;
@@ -171,20 +179,66 @@ static void join(void *self, struct seat *seat, bool *has_memory)
     struct health *health = self;
     const struct group_settings *settings = seat->settings;
     for (int i = 0; i < settings->check_count; i++) {
-        *has_memory &= add_checker(health, seat, &settings->checks[i]);
+        *has_memory &= add_checker(health, seat, &settings->checks[i], false);
     }
     judge_seat(seat, health->of_seat[seat->number]);
 }
 
-static void part(void *self, struct seat *seat)
+static void free_checkers(struct checker **first)
 {
-    struct health *health = self;
-    struct checker **first = &health->of_seat[seat->number];
     while (*first != NULL) {
         struct checker *checker = *first;
         *first = checker->next;
         free_checker(checker);
     }
+}
+
+static void part(void *self, struct seat *seat)
+{
+    struct health *health = self;
+    free_checkers(&health->of_seat[seat->number]);
+}
+
+// Moves the checker of the same task, with its verdict, from `old` to the group. False: none.
+static bool keep_checker(struct checker **old, const struct check *check)
+{
+    while (*old != NULL && !task_is_same(&(*old)->check->task, &check->task)) {
+        old = &(*old)->next;
+    }
+    struct checker *checker = *old;
+    if (checker == NULL) {
+        return false;
+    }
+    struct checker **first = &checker->health->of_seat[checker->seat->number];
+    *old = checker->next;
+    checker->next = *first;
+    *first = checker;
+    checker->check = check;
+    checker->fitness.rise = check->rise;
+    checker->fitness.fall = check->fall;
+    if (checker->begun_ms != 0 && uv_is_active((uv_handle_t *)&checker->timer)) {
+        schedule(checker);
+    }
+    return true;
+}
+
+// On a healthy node a new check counts as passing until it has failed `fall` times.
+static void on_reload(void *self, struct seat *seat, const struct group_settings *old,
+                      bool *has_memory)
+{
+    struct health *health = self;
+    struct checker **first = &health->of_seat[seat->number], *previous = *first;
+    bool is_healthy = (seat->held_back & HELD_BY_HEALTH) == 0;
+    (void)old;
+    *first = NULL;
+    for (int i = 0; i < seat->settings->check_count; i++) {
+        const struct check *check = &seat->settings->checks[i];
+        if (!keep_checker(&previous, check)) {
+            *has_memory &= add_checker(health, seat, check, is_healthy);
+        }
+    }
+    free_checkers(&previous);
+    judge_seat(seat, *first);
 }
 
 // A group may come later that has checks.
@@ -204,5 +258,9 @@ static void stop(void *self)
     client_close(health->client);
 }
 
-const struct sink health_sink = {
-    .open = open_health, .join = join, .part = part, .stop = stop, .free = free};
+const struct sink health_sink = {.open = open_health,
+                                 .join = join,
+                                 .reload = on_reload,
+                                 .part = part,
+                                 .stop = stop,
+                                 .free = free};

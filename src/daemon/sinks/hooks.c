@@ -21,8 +21,9 @@ struct hooks;
 
 struct group_hooks {
     struct hooks *owner;
-    struct group_hooks *next;       // of those whose group has been left
-    struct group_settings settings; // a copy: its name and its hooks
+    struct group_hooks *next;        // of those whose group has been left
+    struct group_settings *settings; // a copy: its name and its hooks
+    struct group_settings *previous; // a copy that a running program may still need; NULL: none
     struct roles roles;
     struct programs *programs;
     struct receivers *receivers;
@@ -90,7 +91,7 @@ static void on_event(void *self, struct seat *seat, const struct actor_event *ev
         return;
     }
     if (event->type == ACTOR_EVENT_UNSTEADY) {
-        group->stop_by_ns = event->mono_ns + stop_time_ns(&group->settings);
+        group->stop_by_ns = event->mono_ns + stop_time_ns(group->settings);
         if ((seat->held_back & HELD_BY_DEPARTURE) != 0) {
             programs_hurry(group->programs);
         }
@@ -118,17 +119,39 @@ static enum status open_hooks(struct agent *agent, void **self)
     return STATUS_OK;
 }
 
-static bool copy_settings(const struct group_settings *from, struct group_settings *to)
+static void free_copy(struct group_settings *copy)
 {
+    if (copy == NULL) {
+        return;
+    }
+    for (int i = 0; i < copy->hook_count; i++) {
+        task_free(&copy->hooks[i].task);
+    }
+    free(copy->hooks);
+    free((char *)copy->name);
+    free(copy);
+}
+
+// NULL: out of memory.
+static struct group_settings *copy_settings(const struct group_settings *from)
+{
+    struct group_settings *to = calloc(1, sizeof *to);
+    if (to == NULL) {
+        return NULL;
+    }
     to->name = strdup(from->name);
-    to->hooks = calloc((size_t)from->hook_count, sizeof *to->hooks);
+    to->hooks = calloc((size_t)from->hook_count + 1, sizeof *to->hooks);
     bool has_memory = to->name != NULL && to->hooks != NULL;
     for (int i = 0; has_memory && i < from->hook_count; i++) {
         to->hooks[i].events = from->hooks[i].events;
         has_memory = task_copy(&from->hooks[i].task, &to->hooks[i].task);
         to->hook_count++;
     }
-    return has_memory;
+    if (!has_memory) {
+        free_copy(to);
+        return NULL;
+    }
+    return to;
 }
 
 static bool needs_client(const struct group_settings *settings)
@@ -146,20 +169,30 @@ static int64_t wait_ms(const struct hooks *hooks, const char *name)
     int64_t most_ms = 0;
     for (const struct group_hooks *left = hooks->left; left != NULL; left = left->next) {
         int64_t left_ms = (int64_t)uv_timer_get_due_in(&left->end);
-        if (strcmp(left->settings.name, name) == 0 && left_ms > most_ms) {
+        if (strcmp(left->settings->name, name) == 0 && left_ms > most_ms) {
             most_ms = left_ms;
         }
     }
     return most_ms;
 }
 
+// NULL: out of memory.
+static struct receivers *open_receivers(struct hooks *hooks, const struct group_settings *settings)
+{
+    if (hooks->client == NULL && needs_client(settings)) {
+        hooks->client = client_open(hooks->loop);
+        if (hooks->client == NULL) {
+            return NULL;
+        }
+    }
+    return receivers_new(hooks->loop, hooks->client, settings);
+}
+
+// The roles are tracked in a group without hooks too, because a reload may add some.
 static void join(void *self, struct seat *seat, bool *has_memory)
 {
     struct hooks *hooks = self;
     const char *name = seat->settings->name;
-    if (seat->settings->hook_count == 0) {
-        return;
-    }
     struct group_hooks *group = calloc(1, sizeof *group);
     hooks->groups[seat->number] = group;
     if (group == NULL) {
@@ -172,27 +205,50 @@ static void join(void *self, struct seat *seat, bool *has_memory)
     group->owner = hooks;
     uv_timer_init(hooks->loop, &group->end);
     group->end.data = group;
-    *has_memory &= copy_settings(seat->settings, &group->settings) &&
+    group->settings = copy_settings(seat->settings);
+    *has_memory &= group->settings != NULL &&
                    roles_init(&group->roles, name, actor_link_name(seat->agent->link));
-    if (hooks->client == NULL && needs_client(&group->settings)) {
-        hooks->client = client_open(hooks->loop);
-        *has_memory &= hooks->client != NULL;
-    }
     if (*has_memory) {
-        group->programs = programs_new(hooks->loop, &group->settings, wait_ms(hooks, name));
-        group->receivers = receivers_new(hooks->loop, hooks->client, &group->settings);
+        group->programs = programs_new(hooks->loop, group->settings, wait_ms(hooks, name));
+        group->receivers = open_receivers(hooks, group->settings);
         *has_memory = group->programs != NULL && group->receivers != NULL;
     }
 }
 
-// What a program has done for a role may have been undone meanwhile.
-static void on_reload(void *self, struct seat *seat)
+// False: out of memory, and the old hooks stay.
+static bool replace_hooks(struct group_hooks *group, const struct group_settings *settings)
+{
+    struct group_settings *copy = copy_settings(settings);
+    struct receivers *receivers = copy != NULL ? open_receivers(group->owner, copy) : NULL;
+    if (receivers == NULL) {
+        free_copy(copy);
+        return false;
+    }
+    receivers_inherit(receivers, group->receivers);
+    group->receivers = receivers;
+    if (programs_update(group->programs, copy) == group->settings) {
+        free_copy(group->previous);
+        group->previous = group->settings;
+    } else {
+        free_copy(group->settings);
+    }
+    group->settings = copy;
+    return true;
+}
+
+// New hooks learn the present roles, and old ones can repair what was undone meanwhile.
+static void on_reload(void *self, struct seat *seat, const struct group_settings *old,
+                      bool *has_memory)
 {
     const struct hooks *hooks = self;
+    struct group_hooks *group = hooks->groups[seat->number];
     const struct actor_event now = {.time_ms = now_utc_ms(), .mono_ns = now_ns()};
-    if (hooks->groups[seat->number] != NULL) {
-        reassert(hooks->groups[seat->number], &now);
+    (void)old;
+    *has_memory &= replace_hooks(group, seat->settings);
+    if (stop_time_ns(group->settings) > 0) {
+        seat_retain_lease(seat);
     }
+    reassert(group, &now);
 }
 
 static void on_closed(uv_handle_t *handle)
@@ -205,11 +261,8 @@ static void free_group(struct group_hooks *group)
     programs_free(group->programs);
     receivers_free(group->receivers);
     roles_free(&group->roles);
-    for (int i = 0; i < group->settings.hook_count; i++) {
-        task_free(&group->settings.hooks[i].task);
-    }
-    free(group->settings.hooks);
-    free((char *)group->settings.name);
+    free_copy(group->settings);
+    free_copy(group->previous);
     uv_close((uv_handle_t *)&group->end, on_closed);
 }
 

@@ -151,6 +151,13 @@ static void join(void *self, struct seat *seat, bool *has_memory)
     set_self(keeper, seat);
 }
 
+// --forget may have changed.
+static void on_reloaded(void *self, const struct reload_report *report)
+{
+    (void)report;
+    look_soon(self);
+}
+
 // From now on nobody here knows anything: what is written stays.
 static void leave(void *self, struct seat *seat)
 {
@@ -183,6 +190,7 @@ const struct sink keeper_sink = {.open = open_keeper,
                                  .join = join,
                                  .event = on_event,
                                  .announced = on_announced,
+                                 .reloaded = on_reloaded,
                                  .leave = leave,
                                  .part = part,
                                  .stop = stop,

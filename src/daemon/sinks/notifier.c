@@ -227,13 +227,17 @@ static void listed(void *self, struct seat *seat)
 
 // --- From the start to the end -------------------------------------------------------------------
 
-// Programs may name URLs later, where there is a Redis.
+static void on_reload(void *self, struct seat *seat, const struct group_settings *old,
+                      bool *has_memory)
+{
+    (void)old;
+    (void)has_memory;
+    listed(self, seat);
+}
+
+// A reload may name URLs later, and so may programs where there is a Redis.
 static enum status open_notifier(struct agent *agent, void **self)
 {
-    const struct settings *settings = agent->settings;
-    if (settings->notify_count == 0 && (settings->redis.url == NULL || url_fault("http://x"))) {
-        return STATUS_OK;
-    }
     struct notifier *notifier = calloc(1, sizeof *notifier);
     if (notifier == NULL) {
         return STATUS_TROUBLE;
@@ -261,5 +265,8 @@ static void free_notifier(void *self)
     free(notifier);
 }
 
-const struct sink notifier_sink = {
-    .open = open_notifier, .listed = listed, .stop = stop, .free = free_notifier};
+const struct sink notifier_sink = {.open = open_notifier,
+                                   .reload = on_reload,
+                                   .listed = listed,
+                                   .stop = stop,
+                                   .free = free_notifier};

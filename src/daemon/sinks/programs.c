@@ -20,7 +20,8 @@
 enum { GRACE_MS = PROGRAM_GRACE_MS, AGAIN_MS = 1000, LAST_MS = 500, LAST_GRACE_MS = 200 };
 
 struct programs {
-    const struct group_settings *settings;
+    const struct group_settings *settings; // of the present event
+    const struct group_settings *latest;   // of all later ones
     struct hook_queue queue;
     struct waiting *event; // the present one
     int next;              // the hook that has its turn for it
@@ -118,10 +119,9 @@ static void tell_left_out(struct programs *programs)
 // Finds the next hook that has asked for the present event, else for the one after that.
 static bool find_next(struct programs *programs)
 {
-    const struct group_settings *settings = programs->settings;
     while (programs->event != NULL ||
            (programs->event = hook_queue_take(&programs->queue)) != NULL) {
-        for (; programs->next < settings->hook_count; programs->next++) {
+        for (; programs->next < programs->settings->hook_count; programs->next++) {
             const struct hook *hook = present_hook(programs);
             if (hook->task.words != NULL && retell_is_for(hook->events, programs->event->type)) {
                 return true;
@@ -130,6 +130,7 @@ static bool find_next(struct programs *programs)
         free(programs->event);
         programs->event = NULL;
         programs->next = 0;
+        programs->settings = programs->latest;
     }
     return false;
 }
@@ -152,7 +153,7 @@ struct programs *programs_new(uv_loop_t *loop, const struct group_settings *sett
 {
     struct programs *programs = calloc(1, sizeof *programs);
     if (programs != NULL) {
-        programs->settings = settings;
+        programs->settings = programs->latest = settings;
         hook_queue_init(&programs->queue, false);
         uv_timer_init(loop, &programs->again);
         programs->again.data = programs;
@@ -163,9 +164,20 @@ struct programs *programs_new(uv_loop_t *loop, const struct group_settings *sett
     return programs;
 }
 
+const struct group_settings *programs_update(struct programs *programs,
+                                             const struct group_settings *settings)
+{
+    programs->latest = settings;
+    if (programs->event != NULL) {
+        return programs->settings;
+    }
+    programs->settings = settings;
+    return NULL;
+}
+
 static bool is_wanted(const struct programs *programs, enum actor_event_type type)
 {
-    const struct group_settings *settings = programs->settings;
+    const struct group_settings *settings = programs->latest;
     for (int i = 0; i < settings->hook_count; i++) {
         const struct hook *hook = &settings->hooks[i];
         if (hook->task.words != NULL && retell_is_for(hook->events, type)) {

@@ -16,6 +16,11 @@ enum { PROGRAM_GRACE_MS = 2000 }; // from SIGTERM at its timeout to SIGKILL
 struct programs *programs_new(struct uv_loop_s *loop, const struct group_settings *settings,
                               int64_t wait_ms);
 
+// Replaces the hooks, from the next event on: the present one finishes with its own hooks. Returns
+// the settings that are still in use for that event, or NULL; all other earlier ones may be freed.
+const struct group_settings *programs_update(struct programs *programs,
+                                             const struct group_settings *settings);
+
 // Has them run for an event; those that have not asked for it are not.
 void programs_tell(struct programs *programs, enum actor_event_type type, const char *json,
                    bool is_reassert);

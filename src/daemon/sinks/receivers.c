@@ -190,6 +190,23 @@ struct receivers *receivers_new(uv_loop_t *loop, struct client *client,
     return receivers;
 }
 
+void receivers_inherit(struct receivers *receivers, struct receivers *old)
+{
+    for (struct receiver **at = &receivers->first; *at != NULL; at = &(*at)->next) {
+        struct receiver *fresh = *at, **old_at = find(old, fresh->task->url), *kept = *old_at;
+        if (kept != NULL && task_is_same(kept->task, fresh->task)) {
+            *old_at = kept->next;
+            *at = kept;
+            kept->next = fresh->next;
+            kept->settings = fresh->settings;
+            kept->task = fresh->task;
+            kept->events = fresh->events;
+            free_receiver(fresh);
+        }
+    }
+    receivers_free(old);
+}
+
 void receivers_tell(struct receivers *receivers, enum actor_event_type type, const char *json,
                     bool is_reassert)
 {

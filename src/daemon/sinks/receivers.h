@@ -14,6 +14,9 @@ struct receivers;
 struct receivers *receivers_new(struct uv_loop_s *loop, struct client *client,
                                 const struct group_settings *settings);
 
+// Frees `old`. A receiver with the same URL and timeout in both keeps its queue and its request.
+void receivers_inherit(struct receivers *receivers, struct receivers *old);
+
 // Tells those of an event that have asked for it, in the order of the events. Of what a receiver
 // has not taken yet the newest counts.
 void receivers_tell(struct receivers *receivers, enum actor_event_type type, const char *json,

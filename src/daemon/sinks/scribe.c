@@ -179,9 +179,8 @@ static bool open_sheet(struct sheet *sheet, const char *path, saver_merge_fn *me
     return path == NULL || sheet->saver != NULL;
 }
 
-static void join(void *self, struct seat *seat, bool *has_memory)
+static void open_group(struct sheets *sheets, struct seat *seat, bool *has_memory)
 {
-    struct sheets *sheets = self;
     const struct group_settings *settings = seat->settings;
     if ((settings->peers_file == NULL && settings->hosts_file == NULL) || !*has_memory) {
         return;
@@ -197,7 +196,12 @@ static void join(void *self, struct seat *seat, bool *has_memory)
     group->timer.data = group;
     *has_memory = open_sheet(&group->peers, settings->peers_file, NULL) &&
                   open_sheet(&group->hosts, settings->hosts_file, hosts_block_apply);
-    if (settings->peers_file != NULL) {
+}
+
+static void join(void *self, struct seat *seat, bool *has_memory)
+{
+    open_group(self, seat, has_memory);
+    if (seat->settings->peers_file != NULL && *has_memory) {
         take_over(seat);
     }
 }
@@ -249,8 +253,26 @@ static void part(void *self, struct seat *seat)
     }
 }
 
+static bool is_same_path(const char *a, const char *b)
+{
+    return a == NULL || b == NULL ? a == b : strcmp(a, b) == 0;
+}
+
+// A file that is no longer named stays as it is.
+static void on_reload(void *self, struct seat *seat, const struct group_settings *old,
+                      bool *has_memory)
+{
+    if (!is_same_path(old->peers_file, seat->settings->peers_file) ||
+        !is_same_path(old->hosts_file, seat->settings->hosts_file)) {
+        part(self, seat);
+        open_group(self, seat, has_memory);
+        listed(self, seat);
+    }
+}
+
 const struct sink scribe_sink = {.open = open_sheets,
                                  .join = join,
+                                 .reload = on_reload,
                                  .listed = listed,
                                  .leave = leave,
                                  .is_busy = is_busy,

@@ -21,6 +21,7 @@ struct seat {
     struct actor *actor;         // NULL: not joined yet, or no longer
     struct actor_strict *strict; // NULL: the group is led by beacons
     bool rests;                  // it has left by its user's wish, and keeps its seat
+    bool rejoins;                // a reload is leaving the group, and will join it again
     unsigned held_back;          // a set of enum held_back
     struct directory *directory; // who is where; NULL: before and after it takes part
     // Stop before start (PROTOCOL.md L7).
@@ -28,6 +29,15 @@ struct seat {
     bool is_steady;     // by the last event
     bool is_stopping;   // the role has ended, and the lease is retained
     bool wants_rest;    // it rests as soon as the lease is released
+};
+
+// The result of a reload.
+struct reload_report {
+    uint64_t serial;           // counts the readings of the file
+    struct faults errors;      // any: the old settings are in force
+    const char *restart_cause; // what has changed; NULL: the agent does not restart
+    int left_count;
+    char left[GROUPS_MAX][65]; // groups that were left, to be joined again or for good
 };
 
 enum { SINKS_MAX = 20 };
@@ -45,6 +55,8 @@ struct agent {
     // The role of a group that retains its lease has ended, or a strict member has closed: goes on
     // with what has waited for that.
     void (*await_stop)(struct agent *agent);
+    // Asks for a reload. Returns the serial that its report will have.
+    uint64_t (*request_reload)(struct agent *agent);
     const struct settings *settings;
     struct runners *runners;
     int closing_members; // of strict groups that were left; each still locks its store
@@ -71,8 +83,13 @@ struct sink {
     void (*retained)(void *self, struct seat *seat, int64_t until_ns);
     // Whether work of that role is still stopping; the sink limits the time itself.
     bool (*is_stopping)(const void *self, const struct seat *seat);
-    // Other settings are in force; those of this group are the same.
-    void (*reload)(void *self, struct seat *seat);
+    // Opens what the settings of a reload need, and closes nothing. An error refuses the reload.
+    void (*prepare)(void *self, const struct settings *next, struct faults *errors);
+    // Other settings are in force, and the group stays joined. `old` is valid for the call only.
+    void (*reload)(void *self, struct seat *seat, const struct group_settings *old,
+                   bool *has_memory);
+    // A reload has ended, with any result: closes what the settings in force do not need.
+    void (*reloaded)(void *self, const struct reload_report *report);
     // Another agent's program has told something (actor_told_fn).
     void (*told)(void *self, struct seat *seat, const char *who, const void *payload, size_t len);
     // This node announces something else than before (actor_announced_fn).

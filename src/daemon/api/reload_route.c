@@ -1,0 +1,92 @@
+// SPDX-License-Identifier: MIT
+#include "reload_route.h"
+
+#include "daemon/http/stream.h"
+
+#include <jansson.h>
+#include <stdlib.h>
+#include <string.h>
+
+// Freed when its connection has ended.
+struct reload_waiter {
+    struct reload_waiter *next, **list;
+    struct stream *stream;
+    uint64_t serial; // of the reload that it waits for
+    bool is_answered;
+};
+
+static void on_closed(void *context, const struct stream *stream)
+{
+    struct reload_waiter *waiter = context, **at = waiter->list;
+    (void)stream;
+    while (*at != waiter) {
+        at = &(*at)->next;
+    }
+    *at = waiter->next;
+    free(waiter);
+}
+
+void reload_route_post(struct reload_waiter **waiters, struct agent *agent, struct answer *answer)
+{
+    struct reload_waiter *waiter = calloc(1, sizeof *waiter);
+    answer->stream = waiter != NULL ? stream_new(on_closed, waiter) : NULL;
+    if (answer->stream == NULL) {
+        answer_refuse(answer, 503, "out of memory");
+        free(waiter);
+        return;
+    }
+    *waiter = (struct reload_waiter){.next = *waiters,
+                                     .list = waiters,
+                                     .stream = answer->stream,
+                                     .serial = agent->request_reload(agent)};
+    *waiters = waiter;
+}
+
+// Frees `body`.
+static void respond(struct reload_waiter *first, uint64_t serial, json_t *body)
+{
+    char *text = json_dumps(body, 0);
+    for (struct reload_waiter *waiter = first; waiter != NULL; waiter = waiter->next) {
+        if (waiter->is_answered || waiter->serial > serial) {
+            continue;
+        }
+        waiter->is_answered = true;
+        if (text != NULL) {
+            stream_write(waiter->stream, text, strlen(text));
+        }
+        stream_end(waiter->stream);
+    }
+    free(text);
+    json_decref(body);
+}
+
+// A line may quote a path that is not UTF-8, or end in the middle of a character.
+static json_t *error_json(const char *line)
+{
+    json_t *text = json_string(line != NULL ? line : "out of memory");
+    return text != NULL ? text : json_string(shown_word(line).text);
+}
+
+void reload_route_respond(struct reload_waiter **waiters, const struct reload_report *report)
+{
+    json_t *errors = json_array(), *left = json_array();
+    for (int i = 0; i < report->errors.count && i < FAULTS_MAX; i++) {
+        json_array_append_new(errors, error_json(report->errors.lines[i]));
+    }
+    for (int i = 0; i < report->left_count; i++) {
+        json_array_append_new(left, json_string(report->left[i]));
+    }
+    const char *result = report->errors.count > 0        ? "refused"
+                         : report->restart_cause != NULL ? "restarting"
+                                                         : "applied";
+    respond(*waiters, report->serial,
+            json_pack("{s:s, s:o, s:o, s:s?}", "result", result, "errors", errors, "left", left,
+                      "cause", report->restart_cause));
+}
+
+void reload_route_cancel(struct reload_waiter **waiters)
+{
+    respond(*waiters, UINT64_MAX,
+            json_pack("{s:s, s:[s], s:[], s:n}", "result", "interrupted", "errors",
+                      "the agent is stopping or restarting", "left", "cause"));
+}

@@ -1,0 +1,20 @@
+// SPDX-License-Identifier: MIT
+// POST /v1/reload: requests that wait for the result of a reload.
+#ifndef DAEMON_RELOAD_ROUTE_H
+#define DAEMON_RELOAD_ROUTE_H
+
+#include "daemon/http/server.h"
+#include "daemon/sinks/sink.h"
+
+struct reload_waiter; // a list; NULL is the empty one
+
+// Asks for a reload, and adds the request to the list.
+void reload_route_post(struct reload_waiter **waiters, struct agent *agent, struct answer *answer);
+
+// Responds to the requests that came before this reload read the file.
+void reload_route_respond(struct reload_waiter **waiters, const struct reload_report *report);
+
+// Responds to all requests, because the agent stops or restarts.
+void reload_route_cancel(struct reload_waiter **waiters);
+
+#endif

@@ -1,0 +1,69 @@
+// SPDX-License-Identifier: MIT
+#include "maintenance.h"
+
+#include "daemon/base/log.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <limits.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+static const char drained[] = "drained\n", disabled[] = "disabled\n";
+
+// Several agents may share the directory. A name cannot contain a plus sign.
+static bool find_path(const struct agent *agent, const char *group, char path[PATH_MAX])
+{
+    const char *directories = getenv("STATE_DIRECTORY"); // systemd separates several by colons
+    return directories != NULL && directories[0] != '\0' &&
+           snprintf(path, PATH_MAX, "%.*s/%s+%s.disabled", (int)strcspn(directories, ":"),
+                    directories, group, actor_link_name(agent->link)) < PATH_MAX;
+}
+
+// The existence of the file disables the node, so a file that a crash has left empty counts too.
+enum participation maintenance_load(const struct agent *agent, const char *group)
+{
+    char path[PATH_MAX], text[sizeof drained] = "";
+    if (!find_path(agent, group, path) || access(path, F_OK) != 0) {
+        return PARTICIPATION_UNSET;
+    }
+    int fd = open(path, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
+    bool is_drained = fd >= 0 && read(fd, text, sizeof text - 1) > 0 && strcmp(text, drained) == 0;
+    if (fd >= 0) {
+        close(fd);
+    }
+    log_say(ACTOR_LOG_NOTICE, "group %s: this node stays disabled until actorctl enable (%s)",
+            group, path);
+    return is_drained ? PARTICIPATION_DRAINED : PARTICIPATION_DISABLED;
+}
+
+// Returns 0 or an errno. The file is not synced, because the loop must not wait for the disk.
+static int write_marker(const char *path, const char *text)
+{
+    int fd = open(path, O_WRONLY | O_CREAT | O_TRUNC | O_NONBLOCK | O_CLOEXEC, 0644);
+    int error = fd < 0 || write(fd, text, strlen(text)) < 0 ? errno : 0;
+    if (fd >= 0) {
+        close(fd);
+    }
+    return error;
+}
+
+void maintenance_store(const struct agent *agent, const char *group, enum participation state)
+{
+    char path[PATH_MAX];
+    int error = 0;
+    if (!find_path(agent, group, path)) {
+        return;
+    }
+    if (state == PARTICIPATION_DISABLED || state == PARTICIPATION_DRAINED) {
+        error = write_marker(path, state == PARTICIPATION_DRAINED ? drained : disabled);
+    } else if (unlink(path) != 0 && errno != ENOENT) {
+        error = errno;
+    }
+    if (error != 0) {
+        log_say(ACTOR_LOG_WARNING, "cannot update %s: %s -> a restart undoes actorctl %s", path,
+                strerror(error), state == PARTICIPATION_ENABLED ? "enable" : "disable");
+    }
+}

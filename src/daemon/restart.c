@@ -1,0 +1,83 @@
+// SPDX-License-Identifier: MIT
+#include "restart.h"
+
+#include "daemon/base/log.h"
+#include "daemon/base/proxy_variables.h"
+#include "daemon/settings/givens.h"
+
+#include <errno.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/mman.h>
+#include <unistd.h>
+
+// Names a descriptor of a file in memory. The file has one digit for the participation in each
+// group, a newline, and the raw values. The same binary writes and reads it.
+#define VARIABLE "ACTORD_RESTART_FD"
+
+// Returns the file, rewound, or NULL with errno.
+static FILE *save(const struct settings *settings)
+{
+    int fd = memfd_create("actord-settings", 0);
+    FILE *file = fd >= 0 ? fdopen(fd, "w+") : NULL;
+    if (file == NULL) {
+        return NULL;
+    }
+    for (int i = 0; i < settings->group_count; i++) {
+        fputc('0' + (int)settings->groups[i].participation, file);
+    }
+    fputc('\n', file);
+    givens_save(settings->givens, file);
+    if (fflush(file) != 0 || ferror(file) || lseek(fd, 0, SEEK_SET) != 0) {
+        fclose(file);
+        return NULL;
+    }
+    return file;
+}
+
+void restart_exec(const struct settings *settings, char **argv)
+{
+    log_finish();
+    proxy_variables_restore();
+    FILE *file = save(settings);
+    if (file != NULL) {
+        char number[16];
+        snprintf(number, sizeof number, "%d", fileno(file));
+        if (setenv(VARIABLE, number, 1) == 0) {
+            execv("/proc/self/exe", argv);
+        }
+    }
+    log_say(ACTOR_LOG_ERROR, "cannot restart: %s", strerror(errno));
+    if (file != NULL) {
+        fclose(file);
+    }
+}
+
+bool restart_is_resuming(void)
+{
+    return getenv(VARIABLE) != NULL;
+}
+
+bool restart_read_settings(struct settings *settings, struct faults *faults)
+{
+    char states[GROUPS_MAX + 2] = "";
+    const char *number = getenv(VARIABLE);
+    FILE *file = number != NULL ? fdopen((int)strtol(number, NULL, 10), "r") : NULL;
+    unsetenv(VARIABLE);
+    bool is_read = settings_init(settings, faults) && file != NULL &&
+                   fgets(states, sizeof states, file) != NULL &&
+                   givens_load(settings->givens, file);
+    if (file != NULL) {
+        fclose(file);
+    }
+    if (!is_read) {
+        faults_add(faults, VARIABLE, "cannot read the settings of the restart");
+        return false;
+    }
+    givens_apply(settings->givens, settings, faults);
+    for (int i = 0; i < settings->group_count && states[i] >= '0'; i++) {
+        settings->groups[i].participation = (enum participation)(states[i] - '0');
+    }
+    return faults->count == 0;
+}

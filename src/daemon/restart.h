@@ -1,0 +1,19 @@
+// SPDX-License-Identifier: MIT
+// Restarts the agent as the same process, for settings that cannot change while it runs. The
+// validated settings are passed on in memory, because the file may change again before the restart.
+#ifndef DAEMON_RESTART_H
+#define DAEMON_RESTART_H
+
+#include "daemon/settings/settings.h"
+
+// Executes the program again. Returns only on an error, which is logged.
+void restart_exec(const struct settings *settings, char **argv);
+
+// Whether restart_exec() has started this program.
+bool restart_is_resuming(void);
+
+// Reads the settings of restart_exec(), once, at the start. Returns as
+// settings_read().
+bool restart_read_settings(struct settings *settings, struct faults *faults);
+
+#endif
