@@ -56,28 +56,36 @@ uint32_t candidate_rank(const struct engine *e)
     return rank;
 }
 
-// A member that has stopped taking turns can no longer clear its count, so the count expires: after
-// a round of the ring, or after one turn for a single miss.
-static bool is_talking(const struct engine *e, const struct node *node, int turns)
+// Of any seven turns, four belong to one side of a partitioned channel. They fit into six periods.
+enum { TOTAL_PERIODS_MIN = 6 };
+
+static bool is_talking(const struct engine *e, const struct node *node, int64_t periods)
 {
-    bool is_single = turns == 1 && node->viewless == 1;
-    int64_t turns_ago = is_single ? 1 : params_ring_size(&e->params) + 1;
     return !node->gone && node->ready != READY_NO &&
-           e->now_ns - node->word_ns <= turns_ago * cycle_max_ns(e);
+           e->now_ns - node->word_ns <= periods * cycle_max_ns(e);
 }
 
 // Whether a live member's last `turns` turns brought no view, or all members together missed more
 // than VIEWLESS_MAX views. One turn is enough for a leader whose lease timed out here: its beacons
 // arrive and its heartbeats do not.
+//
+// A member that has stopped taking turns can no longer clear its count, so the count expires: after
+// a round of the ring, or after one turn for a single miss.
 static bool has_missed_views(const struct engine *e, int turns)
 {
+    int64_t round = params_ring_size(&e->params) + 1;
     bool has_missed = false;
     int total = 0;
     for (uint32_t i = 0; i < e->places.count; i++) {
         node_id id = e->places.ids[i];
         const struct node *node = id != NODE_ABSENT ? nodes_get(&e->nodes, id) : NULL;
-        if (node != NULL && node->viewless > 0 && is_talking(e, node, turns)) {
-            has_missed |= node->viewless >= (node->timed_out ? 1 : turns);
+        if (node == NULL || node->viewless == 0) {
+            continue;
+        }
+        bool is_single = turns == 1 && node->viewless == 1;
+        has_missed |= node->viewless >= (node->timed_out ? 1 : turns) &&
+                      is_talking(e, node, is_single ? 1 : round);
+        if (is_talking(e, node, is_single ? 1 : later(round, TOTAL_PERIODS_MIN))) {
             total += node->viewless;
         }
     }

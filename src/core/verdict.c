@@ -125,12 +125,13 @@ static bool begins_my_ring(const struct engine *e, const struct heard *h)
                0;
 }
 
-// F4: whether the head's beacon is a duplicate, or arrives after a hist that overtook it.
+// F4: whether the head's beacon is a duplicate, or arrives after a hist that overtook it. A head
+// that has named a successor has ended that turn.
 static bool is_copy(const struct engine *e, const struct heard *h)
 {
     bool is_same =
         e->turn.head.by_beacon ? contents_of(h->m) == e->turn.head.contents : begins_my_ring(e, h);
-    return is_same && since_head_ns(e) < e->params.gap_ns;
+    return is_same && e->handover.heir == NODE_ABSENT && since_head_ns(e) < e->params.gap_ns;
 }
 
 // F3: whether the message comes from another partition: the local head is not among the

@@ -978,6 +978,18 @@ START_TEST(h2_no_heir_leads_at_once_that_has_heard_another)
 }
 END_TEST
 
+// m knows h's turn only from a hist. h hands over and, believing itself alone, takes another turn.
+START_TEST(h2_a_beacon_after_the_hand_over_begins_a_new_turn)
+{
+    join(s, "h", hear_hist, 0, "h");
+    hear_heir(s, "h", "m");
+    at(s, 3.4);
+    hear_ping(s, 0, "h");
+    at(s, 7);
+    ck_assert(!is_tagged(s));
+}
+END_TEST
+
 // It has no beacon of its own that the tag rests on. The turn for which it is pending goes by P1.
 START_TEST(h2_an_heir_gives_way_to_any_beacon)
 {
@@ -1120,6 +1132,7 @@ static void add_h2_what_is_left(Suite *suite)
     tcase_add_test(tcase, h2_an_heir_that_cannot_lead_any_longer_does_not);
     tcase_add_loop_test(tcase, h2_no_heir_leads_at_once_that_has_heard_another, 0,
                         COUNT(others_heard));
+    tcase_add_test(tcase, h2_a_beacon_after_the_hand_over_begins_a_new_turn);
     tcase_add_loop_test(tcase, h2_an_heir_gives_way_to_any_beacon, 0, 2);
     tcase_add_test(tcase, h2_an_heir_waits_that_has_read_the_turn_after_a_sleep);
     tcase_add_test(tcase, h2_who_ends_gives_its_turn_to_place_0);

@@ -418,6 +418,23 @@ START_TEST(h4_who_was_expected_twice_in_vain_expires_unless_a_transport_knows_of
 }
 END_TEST
 
+// Ignoring the message as in flight would make x take m for one-way (F6).
+START_TEST(h4_a_member_that_a_lone_node_expired_returns_at_once)
+{
+    script_config(s)->has_roster = true;
+    script_show_members(s);
+    join(s, "x", hear_ping, 0, "x m");
+    bool has_expired = false;
+    for (int second = 8; second < 90 && !has_expired; second++) {
+        at(s, second);
+        has_expired = has_line(transcript(s), "leave x expired");
+    }
+    ck_assert(has_expired);
+    hear_vers(s, "x", 5);
+    expect_line(s, "join x returned");
+}
+END_TEST
+
 START_TEST(h4_who_has_expired_returns_when_it_is_heard)
 {
     let_z_be_silent(0);
@@ -607,6 +624,7 @@ static void add_h9_members(Suite *suite)
     tcase_add_loop_test(tcase,
                         h4_who_was_expected_twice_in_vain_expires_unless_a_transport_knows_of_it, 0,
                         COUNT(hinted_of));
+    tcase_add_test(tcase, h4_a_member_that_a_lone_node_expired_returns_at_once);
     tcase_add_test(tcase, h4_who_has_expired_returns_when_it_is_heard);
     tcase_add_loop_test(tcase, h4_so_does_who_is_forgotten, 0, COUNT(forgotten));
 }

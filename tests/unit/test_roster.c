@@ -605,6 +605,18 @@ START_TEST(s2_with_a_short_cycle_the_next_turn_shows_that_the_last_brought_no_vi
 }
 END_TEST
 
+// The regular turn lasts 6 s, but a's beacon at 2 may have taken a gap longer to arrive than b's.
+START_TEST(s2_latency_does_not_hide_a_missed_view)
+{
+    script_config(s)->params.cycle_ns = INT64_C(7500000000);
+    join(s, "ab", hear_ping, 0, "a b");
+    at(s, _i == 0 ? 6.4 : 6.45);
+    forget(s);
+    hear_ping(s, 0, "b a");
+    ck_assert_int_eq(has_line(transcript(s), "  S2: a"), _i == 1);
+}
+END_TEST
+
 // a's turns are at 2, 18 and 34, b's are between them.
 START_TEST(s2_it_is_said_once_until_a_view_has_come)
 {
@@ -1076,6 +1088,7 @@ static void add_index_tests(TCase *s2)
     tcase_add_test(s2, s2_a_beacon_that_its_hist_overtook_begins_a_turn_too);
     tcase_add_test(s2, s2_nor_of_a_python_node);
     tcase_add_test(s2, s2_with_a_short_cycle_the_next_turn_shows_that_the_last_brought_no_view);
+    tcase_add_loop_test(s2, s2_latency_does_not_hide_a_missed_view, 0, 2);
     tcase_add_loop_test(
         s2, s2_nobody_has_an_index_while_a_member_that_leads_is_not_heard_in_the_channel, 0,
         sizeof divided / sizeof *divided);

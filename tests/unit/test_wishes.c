@@ -272,6 +272,19 @@ START_TEST(s3_whose_wish_stands_wrongly_in_a_view_says_vers)
 }
 END_TEST
 
+// m is not on the ring, so it sends no hist, and no `vers` before one.
+START_TEST(s3_a_newcomer_is_told_of_a_preference)
+{
+    script_config(s)->wish = prefers(_i);
+    join(s, "ab", hear_ping, 0, "a b");
+    at(s, 5);
+    forget(s);
+    hear_init(s, "x");
+    at(s, 6.5);
+    ck_assert_int_eq(strstr(transcript(s), "> vers") != NULL, _i == 1);
+}
+END_TEST
+
 static TCase *add_case(Suite *suite, const char *name)
 {
     TCase *tcase = tcase_create(name);
@@ -302,6 +315,7 @@ static Suite *wishes_suite(void)
     tcase_add_test(tests, s3_what_was_heard_last_stands);
     tcase_add_test(tests, s3_a_number_that_stands_for_nothing_is_the_nearest_that_does);
     tcase_add_test(tests, s3_whose_wish_stands_wrongly_in_a_view_says_vers);
+    tcase_add_loop_test(tests, s3_a_newcomer_is_told_of_a_preference, 0, 2);
     return suite;
 }
 
