@@ -218,6 +218,7 @@ static void switch_settings(struct reload *reload)
     reload->previous = reload->current;
     agent->settings = reload->current = reload->next;
     reload->next = NULL;
+    actor_link_set_tags(agent->link, agent->settings->link);
     actor_link_set_log_level(agent->link, agent->settings->log_level);
     actor_link_set_log_level(events_link_of(agent->events_link, agent), agent->settings->log_level);
     for (struct seat *seat = seat_next_of_all(agent, NULL); seat != NULL;

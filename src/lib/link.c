@@ -817,6 +817,20 @@ int actor_link_read_keys(struct actor_link *link)
     return error;
 }
 
+int actor_link_set_tags(struct actor_link *link, const struct actor_link_config *config)
+{
+    if (link == NULL || config == NULL) {
+        return ACTOR_EINVAL;
+    }
+    LINK_HELD(link);
+    link->config.tag_count = config->tag_count;
+    memcpy(link->config.tags, config->tags, sizeof config->tags);
+    if (link_is_open(link)) {
+        announce_soon(link);
+    }
+    return ACTOR_OK;
+}
+
 static void free_link(struct actor_link *link)
 {
     seats_free(&link->seats);

@@ -26,7 +26,7 @@ struct tag {
     char text[TAG_TEXT_MAX + 1];
 };
 
-// Only the setters write the settings. A link keeps its own copy.
+// Only the setters write the settings. A link keeps its own copy, whose tags it may replace.
 struct actor_link_config {
     char name[NAME_MAX_BYTES + 1];
     char prefix[PREFIX_MAX + 1];

@@ -182,6 +182,28 @@ def reload_keeps_bloc(world: World) -> None:
     agent.stop()
 
 
+@case(seconds=5)
+def reload_tags(world: World) -> None:
+    """Another member learns of changed and removed tags, and the role stays."""
+    world.start_broker()
+    agent = Agent(world, {"tag": quoted("site=north")})
+    since, epoch = agent.await_lead(), agent.group()["epoch"]
+    other = Agent(world, {"disabled": "true"}, "b")
+
+    def await_tags(tags: dict[str, str]) -> None:
+        def has_them() -> bool:
+            peers = api.ask(other.socket, "/v1/groups/g/peers")[1]["peers"]
+            return any(peer["name"] == "a" and peer["tags"] == tags for peer in peers)
+
+        world.wait(f"tags {tags}", 10, has_them)
+
+    await_tags({"site": "north"})
+    for setting, tags in ((quoted("site=south", "rack=2"), {"site": "south", "rack": "2"}), ("", {})):
+        agent.reload({"tag": setting})
+        await_tags(tags)
+    agent.check_leads(since, epoch)
+
+
 @case(seconds=3)
 def reload_keys(world: World) -> None:
     """A broken file of keys refuses the whole reload."""

@@ -181,13 +181,13 @@ def runner_waits_for_agent(world: World) -> None:
     words = ["-g", "g", "run", "--grace", "0", *witness.command]
     runner = background(world, *words, env=environment, stderr=subprocess.PIPE)
     check(b"no agent's socket" in runner.stderr.readline(), "it does not say why it waits")
-    config.write_text('tag = {"n=0"}\n')
+    config.write_text("uuid = n0\n")
     socket = str(world.dir / "actord" / "a.sock")
     node = world.node("a", "--listen", socket, "-c", str(config), url=world.start_broker().url)
     witness.await_start()
     for number in range(1, 5):
         starts = len(witness.times("start"))
-        config.write_text(f'tag = {{"n={number}"}}\n')
+        config.write_text(f"uuid = n{number}\n")
         node.send(signal.SIGHUP)
         witness.await_start(starts + 1)
     check(runner.poll() is None, f"the runner has exited with {runner.returncode}")

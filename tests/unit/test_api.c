@@ -241,6 +241,7 @@ START_TEST(null_is_no_link_and_no_actor)
         actor_link_events_fd(NULL),
         actor_link_next(NULL, &event, 0),
         actor_link_read_keys(NULL),
+        actor_link_set_tags(NULL, NULL),
         actor_link_publish(NULL, "a", "b", 1, false),
         actor_link_keep(NULL, "a", "b", 1, 1),
         actor_peer_about(NULL, "a", text, sizeof text),

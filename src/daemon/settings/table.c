@@ -800,6 +800,7 @@ const struct setting settings_table[] = {
      .standard = "at-once",
      .take = take_takeover},
     {.name = "tag",
+     .is_live = true,
      .type = TEXT,
      .may_repeat = true,
      .argument = "KEY=TEXT",
