@@ -345,9 +345,14 @@ def directory_forgets(world: World) -> None:
     found = world.wait("word of b", 10, lambda: a.in_file("b"))
     check((found["ip"], found["tags"]) == ("10.1.2.3", {"site": "north"}), f"b is {found}")
     world.wait("link", 5, lambda: read_sheet(a.sheet)["link"] == "up")
-    status, told = ask(path, "/v1/groups/g/peers")
-    sheet = read_sheet(a.sheet)
-    check(status == 200 and {**told, "written": ""} == {**sheet, "written": ""}, f"told: {told}")
+
+    def same_as_file() -> dict[str, Any]:
+        """The file follows a change by up to half a second."""
+        status, told = ask(path, "/v1/groups/g/peers")
+        check(status == 200, f"status {status}: {told}")
+        return told if {**told, "written": ""} == {**read_sheet(a.sheet), "written": ""} else {}
+
+    told = world.wait("same peers in the API and the file", 2, same_as_file)
     check((told["self"], told["link"]) == ("u-a", "up"), f"told: {told}")
     check(ask(path, "/v1/groups/h/peers")[0] == 404, "there is a group h")
     world.wait("line of b", 2, lambda: "10.1.2.3 b\n" in a.read_hosts())

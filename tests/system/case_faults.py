@@ -167,7 +167,12 @@ def start_second(world: World, nodes: list[Node]) -> None:
     started = now()
     world.await_turns(1, after=started)
     second = world.node(nodes[0].name)
-    second.may_end = True
+    second.may_end = nodes[0].may_end = True
+    world.wait("end of one process", 5, lambda: any(one.process.poll() is not None for one in (second, nodes[0])))
+    # J5: if the older process is stalled while the later one listens, their nonces decide.
+    verify = check_time if world.was_held_up(second.started_at, now()) else check
+    verify(nodes[0].process.poll() is None, "the older one has ended")
+    nodes[0].may_end = False
     status = second.wait(5)
     check(status == 1, f"the later one ended with status {status}")
     world.await_word(second, "name")
