@@ -16,11 +16,13 @@ from lan import Host
 T = TypeVar("T")
 
 # Runs as process 1 of new mount, cgroup and pid namespaces, so that nspawn works on a host without systemd.
+# /proc/sys/net is writable, because ./check configures the network namespaces that it creates in a guest.
 BOOT = """set -e
 umount --recursive /sys/fs/cgroup
 mount -t cgroup2 none /sys/fs/cgroup
 mount -t tmpfs none /run
 mount -t overlay -o "lowerdir=$1,upperdir=$2/upper,workdir=$2/work" none "$2/root"
+export SYSTEMD_NSPAWN_API_VFS_WRITABLE=network
 exec systemd-nspawn --boot --register=no --keep-unit --console=passive --link-journal=no --resolv-conf=off \
     --timezone=off --network-namespace-path=/proc/1/ns/net --capability=CAP_NET_ADMIN \
     --directory="$2/root" --machine="$3" --bind="$4:/shared"
@@ -98,20 +100,20 @@ class Guest:
             os.rmdir(directory)
         self.init = 0
 
-    def attempt(self, script: str) -> subprocess.CompletedProcess[str]:
+    def attempt(self, script: str, seconds: float = 120) -> subprocess.CompletedProcess[str]:
         """Runs the lines as root's login shell would, and stops at the first that fails."""
         command = ["nsenter", "--target", str(self.init), "--mount", "--uts", "--ipc", "--net", "--pid", "env", "-i"]
-        command += ["PATH=/usr/sbin:/usr/bin", "HOME=/root", "XDG_RUNTIME_DIR=/run/user/0"]
+        command += ["PATH=/usr/local/bin:/usr/sbin:/usr/bin", "HOME=/root", "XDG_RUNTIME_DIR=/run/user/0"]
         command += ["bash", "-e", "-c", f"cd /root\n{script}"]
         try:
             return subprocess.run(
-                command, stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=120, check=False
+                command, stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=seconds, check=False
             )
         except subprocess.TimeoutExpired:
             raise Failure(f"on {self.name}, this does not end: {script}") from None
 
-    def run(self, script: str) -> str:
-        done = self.attempt(script)
+    def run(self, script: str, seconds: float = 120) -> str:
+        done = self.attempt(script, seconds)
         if done.returncode != 0:
             raise Failure(f"on {self.name}, status {done.returncode}:\n{script}\n{done.stdout}{done.stderr}")
         return done.stdout.strip()

@@ -4,6 +4,7 @@
 import os
 import pathlib
 import platform
+import re
 import shutil
 import subprocess
 
@@ -11,7 +12,7 @@ from clock import Failure
 from processes import ROOT
 
 RELEASE = "9246cc1"  # 0.2.0
-GUEST_PACKAGES = "systemd, systemd-sysv, dbus, polkitd, iproute2, iputils-ping, procps, curl, nginx"
+GUEST_PACKAGES = "systemd, systemd-sysv, dbus, polkitd, iproute2, iputils-ping, procps, curl, nginx, sudo"
 
 
 def shell(script: str, *arguments: object, cwd: pathlib.Path = ROOT) -> str:
@@ -41,30 +42,60 @@ def released_package(keep: pathlib.Path) -> pathlib.Path:
     return built or build_package(keep / RELEASE, f"git archive {RELEASE}")
 
 
-def guest_system(keep: pathlib.Path, package: pathlib.Path) -> pathlib.Path:
-    """A minimal system with the package's dependencies, since the guests reach no mirror."""
+def clone(directory: pathlib.Path) -> None:
+    """A clone with the work tree's version of each tracked file."""
+    shell(
+        """git() { command git -c safe.directory="$PWD" "$@"; }
+        git init --quiet "$1"
+        git bundle create --quiet "$1.bundle" HEAD
+        git -C "$1" pull --quiet "$1.bundle"
+        git ls-files | tar -c -T - | tar -x --no-same-owner -C "$1" """,
+        directory,
+    )
+
+
+def minimal_system(keep: pathlib.Path) -> pathlib.Path:
     suite = platform.freedesktop_os_release()["VERSION_CODENAME"]
     root = keep / suite
     if not root.exists():
         shell(
             """mirror=$(apt-get indextargets --format '$(REPO_URI)' 'Label: Debian' | sed -n 1p)
             rm -rf --one-file-system "$2.new"
+            mkdir -p "$2.new"
             unshare --mount debootstrap --variant=minbase "$1" "$2.new" "$mirror"
             mv "$2.new" "$2" """,
             suite,
             root,
         )
+    return root
+
+
+def satisfy(root: pathlib.Path, dependencies: str, options: str = "") -> None:
     shell(
         """cp /etc/hosts /etc/resolv.conf "$1/etc/"
         apt-config dump | sed -nE '/^Acquire::(Check-|https?::Proxy)/p' >"$1/etc/apt/apt.conf.d/of-the-host"
         printf '#!/bin/sh\\nexit 101\\n' | install /dev/stdin "$1/usr/sbin/policy-rc.d"
         unshare --pid --fork --mount-proc="$1/proc" env -i PATH=/usr/sbin:/usr/bin DEBIAN_FRONTEND=noninteractive \\
-            chroot "$1" sh -c 'apt-get update && apt-get -y --no-install-recommends satisfy "$0"' \\
-            "$2, $(dpkg-deb --field "$3" Depends)"
+            chroot "$1" sh -c 'apt-get update && apt-get -y --no-install-recommends $1 satisfy "$0"' "$2" "$3"
         rm -f "$1"/usr/sbin/policy-rc.d "$1"/etc/{hostname,machine-id}
         touch "$1/etc/machine-id" """,
         root,
-        GUEST_PACKAGES,
-        package,
+        dependencies,
+        options,
     )
+
+
+def guest_system(keep: pathlib.Path, package: pathlib.Path) -> pathlib.Path:
+    """A minimal system with the package's dependencies, since the guests reach no mirror."""
+    root = minimal_system(keep)
+    satisfy(root, GUEST_PACKAGES + ", " + shell('dpkg-deb --field "$1" Depends', package))
+    return root
+
+
+def source_system(keep: pathlib.Path) -> pathlib.Path:
+    """The same system, with the packages that ./demo and ./check install downloaded into apt's cache."""
+    root = minimal_system(keep)
+    satisfy(root, GUEST_PACKAGES)
+    sections = re.findall(r"^\[(?:build|demo|test)\].*\n((?:\w.*\n)*)", (ROOT / "packages").read_text(), re.MULTILINE)
+    satisfy(root, ", ".join(re.findall(r"^[a-z]\S*", "".join(sections), re.MULTILINE)), "--download-only")
     return root

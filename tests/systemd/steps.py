@@ -3,15 +3,16 @@
 
 import argparse
 import contextlib
+import functools
 import os
 import pathlib
 import re
 import shutil
 import tempfile
 import textwrap
-import time
 
 import image
+import readme
 from clock import Failure, Skip, check, now
 from guest import Guest, wait
 from lan import Lan
@@ -37,6 +38,24 @@ Restart=always
 [Install]
 WantedBy=actord-role@web.target"""
 JOB_NAME = r"slow\x2djob.service"  # systemctl prints such a name in quotes
+JOB_WATCHED_LINES = 125  # 2.5 s of the successor's job, which outlasts the stop of an old job
+
+# The hooks record their progress. The hook on `steady` is still running when the agent stops.
+HOOKS = """group hooked {
+    gap = 0.3
+    on { event = steady exec = { "/bin/bash", "/usr/local/lib/endless" } timeout = 600 }
+}
+group draining {
+    gap = 0.3
+    on { event = unsteady exec = { "/bin/bash", "/usr/local/lib/slow" } }
+}"""
+ENDLESS_HOOK = """trap 'echo $EPOCHREALTIME >/run/actord/endless.ended; exit' TERM
+sleep 600 &
+touch /run/actord/endless.began
+wait"""
+SLOW_HOOK = """[ "$ACTOR_REASON" != reassert ] || exit 0
+touch /run/actord/slow.began
+sleep 3 && touch /run/actord/slow.ended"""
 
 
 class Site:
@@ -73,7 +92,9 @@ class Site:
     def await_job_moved(self, old: Guest, in_order: bool) -> None:
         """The log is in the order of writing, so a line of the old host after one of the new is an overlap."""
         wait("the job on another host", 60, lambda: any(line[1] != old.name for line in self.job_log()))
-        time.sleep(2.5)
+        is_over = f"systemctl show --value --property=ActiveState '{JOB_NAME}' | grep -xE 'inactive|failed'"
+        wait("the end of the old job", 60, lambda: old.init == 0 or old.succeeds(is_over))
+        wait("the new job's run", 60, lambda: sum(line[1] != old.name for line in self.job_log()) > JOB_WATCHED_LINES)
         log = self.job_log()
         first = next(number for number, line in enumerate(log) if line[1] != old.name)
         check(len({line[1] for line in log[first:]}) == 1, f"the job ran on two hosts: {log[first - 1 : first + 9]}")
@@ -160,18 +181,35 @@ def failed_unit(site: Site) -> None:
     site.leader(but=old)
 
 
+def notifications(site: Site) -> None:
+    """the start returns when the agent answers, and systemd shows the steady leader"""
+    leader = site.leader()
+    guest = next(guest for guest in site.guests if guest is not leader)
+    guest.run("systemctl restart actord; actorctl status")
+    status = "systemctl show --value --property=StatusText actord"
+    wait("the leader in the status line", 30, lambda: leader.name in guest.run(status))
+
+
+def watched_seconds(guest: Guest) -> float:
+    """The time from the agent's start to its last keepalive for the watchdog."""
+    show = "systemctl show --value --property={}TimestampMonotonic actord"
+    return (int(guest.run(show.format("Watchdog"))) - int(guest.run(show.format("ExecMainStart")))) / 1e6
+
+
 def reload_and_watchdog(site: Site) -> None:
-    """a reload keeps the process, and the watchdog replaces a frozen one"""
+    """a reload applies the file and keeps the process, and the watchdog replaces a frozen one"""
     guest = next(guest for guest in site.guests if guest is not site.leader())
     show = "systemctl show --value --property=MainPID actord"
     before = guest.run(show)
-    guest.run("systemctl reload actord")
-    wait("an answer after the reload", 10, lambda: guest.succeeds("actorctl status"))
+    guest.run("echo 'group added { }' >>/etc/actord/actord.conf; systemctl reload actord")
+    wait("the added group", 10, lambda: guest.succeeds("actorctl -g added status"))
+    guest.run("sed -i /added/d /etc/actord/actord.conf; systemctl reload actord")
+    wait("an answer for the only group", 10, lambda: guest.succeeds("actorctl status && ! actorctl -g added status"))
     check(guest.run(show) == before, "the reload has replaced the process")
     guest.write("/run/systemd/system/actord.service.d/short.conf", "[Service]\nWatchdogSec=2\nTimeoutAbortSec=1")
     guest.run("systemctl daemon-reload; systemctl restart actord")
     before = guest.run(show)
-    time.sleep(3)
+    wait("keepalives beyond the watchdog's timeout", 20, lambda: watched_seconds(guest) > 3)
     check(guest.run(show) == before, "the watchdog has ended a healthy agent")
     guest.run(f"kill -STOP {before}")
     wait("a new agent", 20, lambda: guest.run(show) not in ("0", before))
@@ -195,6 +233,71 @@ def profiles(site: Site) -> None:
         old.run("systemctl stop actord")
         site.await_job_moved(old, in_order=True)
         old.run("systemctl start actord")
+    site.configure("group web { }")
+
+
+def backup_and_restore(site: Site) -> None:
+    """a backup appears in the caller's /tmp and home, and is restored as doc/strict.md says"""
+    guest = site.guests[0]
+    store = 'group kept { strict = "/var/lib/actord/kept.db" strict-expect = %d }'
+    guest.write("/etc/actord/actord.conf", store % 1)
+    guest.run("systemctl restart actord")
+    wait("a strict leader", 30, lambda: guest.succeeds("actorctl call dict/d set k 7"))
+    for path in ("/tmp/copy.db", "copy.db"):
+        found = guest.run(f"actorctl strict backup {path}; stat -c '%U %a' {path}")
+        check(found == "root 600", f"the owner and mode of {path} are {found}")
+    guest.write("/etc/actord/actord.conf", store % 0)
+    guest.run("systemctl stop actord; rm /var/lib/actord/kept.db*; systemctl start actord")
+    guest.run(next(block for block in blocks("doc/strict.md", "sh") if "strict restore" in block))
+    wait("the restored value", 30, lambda: guest.attempt("actorctl read dict/d get k").stdout == "7\n")
+
+
+def shared_bus(site: Site) -> None:
+    """programs of root and of the group actord share a local bus with the service, whoever comes first"""
+    guest = site.guests[0]
+    bus = "local:/run/actord-bus"
+    guest.write("/etc/actord/actord.conf", f'transport = "{bus}"\ngroup early {{ }}\ngroup late {{ }}')
+    guest.run("systemctl stop actord")
+
+    def start(name: str, user: str, group: str) -> None:
+        options = f"--unit={name}-{group} --property=UMask=0077 --property=RuntimeDirectory={name}-{group} {user}"
+        guest.run(f"systemd-run {options} actord -n {name} -g {group} -t {bus} --listen /run/{name}-{group}/s")
+
+    users = {"user": "--uid=nobody --property=SupplementaryGroups=actord", "root": ""}
+    start("user", users["user"], "early")
+    wait("the first program on the bus", 20, lambda: guest.succeeds("ls /run/actord-bus/*.early/*.about"))
+    guest.run("systemctl start actord")
+    wait("the service on the bus", 20, lambda: guest.succeeds("ls /run/actord-bus/*.late/*.about"))
+    start("root", users["root"], "early")
+    for name, user in users.items():
+        start(name, user, "late")
+    for group in ("early", "late"):
+        for agent in (f"-g {group}", *(f"-s /run/{name}-{group}/s" for name in users)):
+            is_settled = f"actorctl {agent} --json status | grep -E '\"total\": ?3'"
+            wait(f"three members in actorctl {agent} status", 90, functools.partial(guest.succeeds, is_settled))
+    lost = guest.attempt("journalctl --grep 'not taken by a reader.*denied|cannot be shared' --quiet").stdout
+    check(not lost, lost)
+    guest.run("systemctl stop user-early user-late root-early root-late")
+
+
+def hooks_at_stop(site: Site) -> None:
+    """systemctl stop leaves running hooks to the agent: `unsteady` hooks finish, and others get half a second"""
+    guest = site.guests[0]
+    guest.write("/usr/local/lib/endless", ENDLESS_HOOK)
+    guest.write("/usr/local/lib/slow", SLOW_HOOK)
+    guest.write("/etc/actord/actord.conf", HOOKS)
+    for is_in_flight in (True, False):
+        guest.run("systemctl stop actord; rm -f /run/actord/{slow,endless}.*; systemctl start actord")
+        wait("the hook on steady", 30, lambda: guest.succeeds("test -e /run/actord/endless.began"))
+        wait("the role", 30, lambda: guest.succeeds("actorctl -g draining is-leader"))
+        if is_in_flight:
+            guest.run("actorctl -g draining disable")
+            wait("the hook on unsteady", 30, lambda: guest.succeeds("test -e /run/actord/slow.began"))
+        stop = float(guest.run("echo $EPOCHREALTIME; systemctl stop actord"))
+        check(guest.succeeds("test -e /run/actord/slow.ended"), "the stop has killed a hook on unsteady")
+        grace = float(guest.run("cat /run/actord/endless.ended")) - stop
+        check(grace > 0.45, f"a hook on steady got SIGTERM {grace:.2f} s after the stop")
+        guest.run("find /var/lib/actord -mindepth 1 -delete")  # which may record the `disable`
     site.configure("group web { }")
 
 
@@ -254,28 +357,47 @@ def upgrade(site: Site) -> None:
     check(set(programs.split("\n")) == {"/usr/bin/actord", "/usr/bin/actorctl"}, f"these run: {programs}")
 
 
-STEPS = (
+def quick_start(site: Site) -> None:
+    """README.md, typed literally: the demo, the installation and the quick tests"""
+    readme.build_and_install(site.guests)
+
+
+def first_service(site: Site) -> None:
+    """README.md, typed literally: a service on one host at a time"""
+    readme.run_service(site.guests)
+
+
+PACKAGE_STEPS = (
     tutorial,
     power_cut,
     orderly_ends,
     deadline,
     failed_unit,
+    notifications,
     reload_and_watchdog,
     profiles,
+    backup_and_restore,
+    shared_bus,
+    hooks_at_stop,
     everyday_hooks,
     finding_agents,
     remove_and_purge,
     upgrade,
 )
+PARTS = {"package": PACKAGE_STEPS, "readme": (quick_start, first_service)}
 
 
-def boot_site(stack: contextlib.ExitStack) -> Site:
+def boot_site(stack: contextlib.ExitStack, keep: pathlib.Path, part: str) -> Site:
     directory = pathlib.Path(stack.enter_context(tempfile.TemporaryDirectory(prefix="systemd-", dir="/var/tmp")))
-    keep = pathlib.Path(os.environ.get("KEEP", directory)).resolve()
-    packages = {"new": image.current_package(keep), "old": image.released_package(keep)}
-    system = image.guest_system(keep, packages["new"])
+    (directory / "shared").mkdir()
+    if part == "package":
+        packages = {"new": image.current_package(keep), "old": image.released_package(keep)}
+        system = image.guest_system(keep, packages["new"])
+    else:
+        packages, system = {}, image.source_system(keep)
+        image.clone(directory / "shared" / "actord")
     for age, package in packages.items():
-        (directory / "shared" / age).mkdir(parents=True)
+        (directory / "shared" / age).mkdir()
         shutil.copy(package, directory / "shared" / age)
     lan = stack.enter_context(contextlib.closing(Lan(3)))
     guests = [Guest(host, system, directory) for host in lan.hosts]
@@ -286,24 +408,35 @@ def boot_site(stack: contextlib.ExitStack) -> Site:
     return Site(guests, packages)
 
 
-def main(description: str) -> int:
-    argparse.ArgumentParser(description=description, formatter_class=argparse.RawDescriptionHelpFormatter).parse_args()
+def run_part(keep: pathlib.Path, part: str) -> bool:
+    """Runs the steps on fresh guests, and returns whether all have passed."""
     name, site = "three guests boot", None
     with contextlib.ExitStack() as stack:
         try:
-            if os.geteuid() != 0 or not all(map(shutil.which, ("systemd-nspawn", "debootstrap", "dh"))):
-                raise Skip("it needs root and the packages of [systemd]")
-            site = boot_site(stack)
-            for step in STEPS:
+            site = boot_site(stack, keep, part)
+            for step in PARTS[part]:
                 name, start = step.__doc__, now()
                 step(site)
                 print(f"ok {name} ({now() - start:.0f} s)", flush=True)
-        except Skip as skip:
-            print(f"skip systemd: {skip}")
         except Failure as failure:
             print(f"not ok {name}\n{textwrap.indent(str(failure), '   ')}")
             for guest in site.guests if site is not None else ():
                 if guest.init != 0:
                     print(textwrap.indent(guest.attempt("journalctl -n 30 -o short-monotonic").stdout, "   "))
-            return 1
-    return 0
+            return False
+    return True
+
+
+def main(description: str) -> int:
+    parser = argparse.ArgumentParser(description=description, formatter_class=argparse.RawDescriptionHelpFormatter)
+    parser.add_argument("part", nargs="?", choices=PARTS, help="run only this part")
+    part = parser.parse_args().part
+    try:
+        if os.geteuid() != 0 or not all(map(shutil.which, ("systemd-nspawn", "debootstrap", "dh"))):
+            raise Skip("it needs root and the packages of [systemd]")
+        with tempfile.TemporaryDirectory(prefix="systemd-", dir="/var/tmp") as directory:
+            keep = pathlib.Path(os.environ.get("KEEP", directory)).resolve()
+            return 0 if all(run_part(keep, name) for name in ([part] if part else PARTS)) else 1
+    except Skip as skip:
+        print(f"skip systemd: {skip}")
+        return 0
