@@ -28,6 +28,9 @@ static void print_report(const json_t *report, const char *result)
     {
         print_line("group ", item, " was left, which ends this node's roles in it");
     }
+    if (json_array_size(json_object_get(report, "left")) > 0) {
+        puts("a running group keeps its cycle and gap; change those with \"actorctl set\"");
+    }
     json_array_foreach(json_object_get(report, "errors"), i, item)
     {
         fail(STATUS_REFUSED, text_of(item));

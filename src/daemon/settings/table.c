@@ -830,7 +830,8 @@ const struct setting settings_table[] = {
      .type = TEXT,
      .of_group = true,
      .argument = "FILE",
-     .help = "keep a line \"IP NAME\" in FILE for each present member; also as --hosts FILE",
+     .help = "keep a line \"IP NAME\" in FILE for each present member, in place of other "
+             "lines for that name; also as --hosts FILE",
      .take = take_hosts_file},
     {.name = "forget",
      .type = SECONDS,
