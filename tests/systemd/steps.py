@@ -309,8 +309,9 @@ def everyday_hooks(site: Site) -> None:
     guest.write("/etc/polkit-1/rules.d/actord.rules", blocks("doc/install.md", "js")[0])
     guest.write("/etc/systemd/system/backup.service", "[Service]\nExecStart=/bin/sleep 600")
     guest.run("systemctl daemon-reload")
+    is_nicer = "test $(nice -n 5 nice) -gt $(nice)"  # the guests inherit the niceness of this test
     for group, hook in (
-        ("plain", "pidof systemd-journald && ip link show && nice -n 5 nice | grep 5 && systemctl start backup"),
+        ("plain", f"pidof systemd-journald && ip link show && {is_nicer} && systemctl start backup"),
         ("ping", "ping -c 1 127.0.0.1"),
     ):
         guest.write("/usr/local/lib/hook", f"{hook} && touch /run/actord/{group}.done")
