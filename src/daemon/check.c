@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: MIT
+// The output of actord --check: errors, failover bounds and effective settings.
 #include "check.h"
 
 #include "daemon/base/log.h"
@@ -28,8 +29,8 @@ static void print_failover(int64_t killed_ns, int64_t silent_ns, int64_t orderly
     printf("  failover, orderly stop: at most %g s\n", bound(orderly_ns));
 }
 
-// A follower stands for election within two election times, and a split vote is repeated within
-// three quarters of one. The leader sends ten heartbeats in that time, and each is answered.
+// A follower campaigns within two election timeouts, and a split vote is repeated within 3/4 of a
+// timeout. The leader sends ten heartbeats per timeout, and each gets a response.
 static void print_strict(const struct group_settings *group)
 {
     int64_t failover_ns = 3 * group->election_ns;
@@ -77,7 +78,7 @@ static void print_group(const struct settings *settings, const struct group_sett
     }
 }
 
-// --- The settings as they were understood --------------------------------------------------------
+// --- Effective settings --------------------------------------------------------------------------
 
 // A login, a query, and the path of a notification URL may be secret.
 static void print_url(const char *url)
@@ -165,7 +166,7 @@ static void print_settings(const struct settings *settings)
     }
 }
 
-// --- The whole check -----------------------------------------------------------------------------
+// --- Entry points --------------------------------------------------------------------------------
 
 static void log_and_clear(struct faults *faults, enum actor_log_level level)
 {

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// actord: an agent that takes this node's turns in its groups.
+// actord: the agent that represents this node in its groups.
 #include "daemon.h"
 
 int main(int argc, char **argv)

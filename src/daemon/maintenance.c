@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: MIT
+// Marker files for the groups in which the operator has disabled or drained this node.
 #include "maintenance.h"
 
 #include "daemon/base/log.h"

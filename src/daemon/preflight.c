@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: MIT
+// Checks of the links, listeners, files and groups that the settings name.
 #include "preflight.h"
 
 #include "daemon/base/secret_file.h"
@@ -45,7 +46,8 @@ static int open_nothing(struct actor_transport **transport,
     return -EINVAL;
 }
 
-// udp and the local bus send nothing until a group is joined, so they are really opened.
+// udp and the local bus send nothing until a group is joined, so these transports are really
+// opened.
 static void check_link(struct actor_link_config *config, const char *url, const char *where,
                        struct faults *errors)
 {
@@ -72,7 +74,7 @@ void preflight_links(const struct settings *settings, struct faults *errors)
     check_link(settings->link, url != NULL ? url : "local:", "transport", errors);
     if (settings->events_to != NULL) {
         struct actor_link_config *config = actor_link_config_new();
-        actor_link_config_set_url(config, settings->events_to); // actor_link_new() reports a fault
+        actor_link_config_set_url(config, settings->events_to); // actor_link_new() reports errors
         check_link(config, settings->events_to, "events-to", errors);
         actor_link_config_free(config);
     }

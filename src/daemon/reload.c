@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: MIT
+// The steps of a reload: validation, the switch to the new settings, and rollback.
 #include "reload.h"
 
 #include "daemon/base/log.h"
@@ -60,8 +61,8 @@ static bool has_line(const struct faults *faults, const char *line)
     return has;
 }
 
-// The start only warns of an unusable file. A reload refuses a newly named one, because a working
-// agent would lose its link or its health to a typing error.
+// At startup an unusable file is only a warning. A reload refuses a newly named unusable file,
+// because a typing error would break the link or the health checks of a working agent.
 static void check_new_files(const struct settings *old, const struct settings *next,
                             struct faults *errors)
 {
@@ -93,7 +94,7 @@ static void check_joins(const struct settings *old, struct settings *next, bool 
     }
 }
 
-// Reading the keys puts them in force, so it is the last step that may fail.
+// The keys take effect as soon as they are read, so this step is the last that may fail.
 static void read_keys(struct reload *reload)
 {
     struct faults *errors = &reload->report.errors;

@@ -8,7 +8,7 @@
 
 struct reload {
     struct agent *agent;
-    // These three are owned.
+    // The reload owns these three.
     struct settings *current;
     struct settings *next;     // validated, but not in force yet; NULL: none
     struct settings *previous; // kept for a rollback until all groups are joined; NULL: none
@@ -19,15 +19,15 @@ struct reload {
 // Whether a reload has begun and has no result yet.
 bool reload_is_running(const struct reload *reload);
 
-// Takes over `next`, or NULL if they could not be read, which the report's errors must explain.
-// Call reload_advance() afterwards.
+// Takes ownership of `next`. NULL means that the settings could not be read; the report's errors
+// must give the cause. Call reload_advance() afterwards.
 void reload_begin(struct reload *reload, struct settings *next);
 
-// Goes on as far as possible. True: the report is complete. False: call it again after
+// Advances as far as possible. True: the report is complete. False: call again after
 // agent->await_stop().
 bool reload_advance(struct reload *reload);
 
-// Before a restart leaves the groups: notes in `next` which of them are disabled.
+// Records in `next` which groups are disabled. Call before a restart leaves the groups.
 void reload_carry_over(struct reload *reload);
 
 void reload_free(struct reload *reload);

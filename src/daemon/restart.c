@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: MIT
+// Passes the settings across exec in a memfd.
 #include "restart.h"
 
 #include "daemon/base/log.h"

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: MIT
+// Iteration over the agent's groups, and the state of this node in each group.
 #include "seat.h"
 
 #include <string.h>

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: MIT
+// Joins, drains, resets and leaves groups, and dispatches their events.
 #include "seats.h"
 
 #include "daemon/base/log.h"
@@ -26,11 +27,12 @@ static void tell_sinks(struct seat *seat, const struct actor_event *event)
                 event->group, event->node);
         seat->agent->end(seat->agent, STATUS_TROUBLE);
     } else if (event->type == ACTOR_EVENT_STRICT_FAILED) {
-        seat->agent->end(seat->agent, STATUS_TROUBLE); // it has said why
+        seat->agent->end(seat->agent, STATUS_TROUBLE); // the library has logged the cause
     }
 }
 
-// A node that departs is disabled until its work has stopped. Programs are told the real reason.
+// A departing node is disabled until its work has stopped. The event reports the real reason,
+// "stop".
 static void tell_role_end(struct seat *seat, const struct actor_event *event)
 {
     struct actor_event told = *event;
@@ -80,7 +82,7 @@ static struct seat *find_free(struct agent *agent)
     return &agent->seats[i];
 }
 
-// A new member may lead unless it is told otherwise.
+// A new strict member is enabled by default.
 static int open_strict(struct seat *seat)
 {
     int error = actor_strict_new(&seat->strict, seat->actor, seat->settings->strict);
@@ -101,8 +103,8 @@ static int join_strict(struct seat *seat)
     return ACTOR_OK;
 }
 
-// A sink may hold the node back from the start. Where it fails nothing speaks for the seat any
-// longer.
+// A module may disable the node from the start. If the library refuses the join, the modules
+// release their state for the group.
 static int join_group(struct seat *seat)
 {
     struct actor_config *config = seat->settings->config;
@@ -132,7 +134,7 @@ static const char *join_error_text(const struct group_settings *settings, int er
     return error == ACTOR_EINVAL ? actor_config_why(settings->config) : actor_strerror(error);
 }
 
-// The group of bloc is never drained, because its clients need it.
+// The group of bloc is never drained, because the bloc clients need the group.
 static void restore_participation(struct seat *seat)
 {
     const struct settings *all = seat->agent->settings;
@@ -201,7 +203,7 @@ bool seats_rest(struct seat *seat, bool rests)
         return true;
     }
     if (rests) {
-        actor_away(seat->actor, 0); // else its place would be kept
+        actor_away(seat->actor, 0); // otherwise the group would reserve this node's index
         sinks_leave(seat);
         seats_leave(seat);
     } else {
@@ -231,18 +233,18 @@ bool seats_release_stopped(struct agent *agent)
     return is_waiting;
 }
 
-// --- Beginning anew ------------------------------------------------------------------------------
+// --- Reset and restore ---------------------------------------------------------------------------
 
-// A member of a strict group that is being closed, to be opened again.
+// A strict member that is closing and will be reopened.
 struct anew {
     struct seat *seat;
-    struct actor *actor; // that has the seat now
+    struct actor *actor; // the group's actor at the time of the request
     char *backup;        // NULL: none
     actor_answer_fn *on_over;
     void *context;
 };
 
-// A backup that is none leaves the node as a new member.
+// After an unusable backup the node starts as a new, empty member.
 static int open_anew(const struct anew *anew)
 {
     struct actor_strict_config *config = anew->seat->settings->strict;

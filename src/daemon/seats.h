@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// Taking and leaving the seats of an agent, whose events go to all sinks.
+// Joins and leaves the agent's groups, and passes their events to all modules.
 #ifndef DAEMON_SEATS_H
 #define DAEMON_SEATS_H
 
@@ -9,18 +9,18 @@
 enum status seats_take(struct agent *agent, const struct group_settings *settings,
                        struct faults *errors);
 
-// Says that the node leaves a group; its last events are to come.
+// Announces the departure to the group and the modules. The group's last events follow.
 void seats_say_leaving(struct seat *seat);
 
-// Leaves a group at once.
+// Leaves a group immediately.
 void seats_leave(struct seat *seat);
 
 // Releases each retained lease whose work has stopped. Returns whether a lease is still retained.
 bool seats_release_stopped(struct agent *agent);
 
-// As struct agent has it.
+// Implement `rest` and `begin_anew` of struct agent.
 bool seats_rest(struct seat *seat, bool rests);
 bool seats_begin_anew(struct seat *seat, const char *backup, actor_answer_fn *on_over,
-                      void *context); // as agent->begin_anew()
+                      void *context);
 
 #endif

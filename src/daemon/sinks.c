@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: MIT
+// The table of modules, in the order in which they are called.
 #include "sinks.h"
 
 static const struct sink *const sinks[] = {
@@ -11,7 +12,7 @@ static const struct sink *const sinks[] = {
 enum { SINKS = sizeof sinks / sizeof *sinks };
 _Static_assert((int)SINKS <= (int)SINKS_MAX, "an agent has room for them");
 
-// Calls that function of all that are open and have it; `self` is what each has made.
+// Calls `function` of each open module that defines it. `self` is the module's state.
 #define TELL(agent, function, arguments)                  \
     for (int i = 0; i < SINKS; i++) {                     \
         void *self = (agent)->sinks[i];                   \

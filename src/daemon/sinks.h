@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// All sinks at once; what each call means is said in sinks/sink.h.
+// Each function calls the corresponding callback of all modules; sinks/sink.h has the contracts.
 #ifndef DAEMON_SINKS_H
 #define DAEMON_SINKS_H
 

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: MIT
+// The sorted list of a directory's nodes: updates, restored entries and expiry.
 #include "directory.h"
 
 #include "daemon/base/ip.h"
@@ -37,7 +38,7 @@ void directory_free(struct directory *directory)
 
 // --- The list ------------------------------------------------------------------------------------
 
-// The place of a name, or where it belongs.
+// Returns the position of a name, or the position at which to insert the name.
 static size_t find_place(const struct directory *directory, const char *name)
 {
     size_t from = 0, to = directory->count;
@@ -67,7 +68,7 @@ static void drop(struct directory *directory, size_t place)
     memmove(at, at + 1, (directory->count - place) * sizeof *at);
 }
 
-// Whoever has been away longest makes room. False: all are there.
+// In a full list, evicts the node that has been absent longest. False: all nodes are available.
 static bool make_room(struct directory *directory)
 {
     size_t oldest = DIRECTORY_MAX;
@@ -101,7 +102,7 @@ static bool grow(struct directory *directory)
     return nodes != NULL;
 }
 
-// NULL: there is no room, or no memory.
+// NULL: the list is full, or out of memory.
 static struct node *add(struct directory *directory, const char *name)
 {
     struct node *node = make_room(directory) && grow(directory) ? calloc(1, sizeof *node) : NULL;
@@ -128,7 +129,8 @@ const struct node *directory_find(const struct directory *directory, const char 
 
 // --- One node ------------------------------------------------------------------------------------
 
-// Takes over `addresses` and `tags`. Returns whether its text has changed.
+// Rebuilds the node's JSON, and takes ownership of `addresses` and `tags`. Returns whether the JSON
+// has changed.
 static bool write_node(struct node *node, json_t *addresses, json_t *tags)
 {
     json_t *object = json_pack("{s:s, s:s, s:s?, s:o, s:o, s:b, s:s}", "name", node->name, "uuid",
@@ -147,7 +149,7 @@ static bool write_node(struct node *node, json_t *addresses, json_t *tags)
     return true;
 }
 
-// What is not told again stays.
+// Rebuilds the node's JSON with its previous addresses and tags.
 static bool rewrite_node(struct node *node)
 {
     json_t *old = node->json != NULL ? json_loads(node->json, 0, NULL) : NULL;
@@ -171,7 +173,7 @@ static json_t *read_json(const char *text)
     return text != NULL ? json_loads(text, 0, NULL) : NULL;
 }
 
-// A node that has a new name is the same one, if its identifier is.
+// The UUID identifies a renamed node. Drops its other entries, except those of present members.
 static bool drop_earlier(struct directory *directory, const struct node *node)
 {
     bool has_dropped = false;
@@ -186,10 +188,9 @@ static bool drop_earlier(struct directory *directory, const struct node *node)
     return has_dropped;
 }
 
-// --- What is told --------------------------------------------------------------------------------
+// --- Updates -------------------------------------------------------------------------------------
 
-// An earlier agent may have written of this node under another name, or while it had another
-// identifier.
+// A previous run may have stored this node under another name or UUID.
 static bool drop_own(struct directory *directory)
 {
     size_t before = directory->count;
@@ -228,7 +229,7 @@ bool directory_set_link(struct directory *directory, bool is_up)
     return has_changed;
 }
 
-// What a stranger has said of a member, before that came, counts no longer.
+// Discards the unauthenticated data of a legacy entry when a member with that name appears.
 static void forget_word(struct node *node)
 {
     free(node->json);
@@ -264,8 +265,8 @@ bool directory_take_peer(struct directory *directory, const struct actor_event *
     return rewrite_node(node);
 }
 
-// Anybody may name strangers: they take no member's place, and of too many only one that is away
-// makes room.
+// Any client can name legacy nodes, so they never evict a member. At their limit, only an absent
+// legacy node is evicted.
 static struct node *add_stranger(struct directory *directory, const char *uuid)
 {
     size_t count = 0, oldest = DIRECTORY_MAX;
@@ -284,7 +285,8 @@ static struct node *add_stranger(struct directory *directory, const char *uuid)
     return has_room ? add(directory, uuid) : NULL;
 }
 
-// NULL: it is a member, whose actord knows better, or there is no room.
+// Finds or adds a legacy node. NULL: the UUID belongs to a member, whose own agent is
+// authoritative, or the list is full.
 static struct node *find_stranger(struct directory *directory, const char *uuid)
 {
     struct node *node = (struct node *)directory_find(directory, uuid);
@@ -360,9 +362,9 @@ int64_t directory_miss_due_ms(const struct directory *directory, int64_t after_m
     return due_ms;
 }
 
-// --- What an earlier agent has written -----------------------------------------------------------
+// --- Restoring the entries of a previous run -----------------------------------------------------
 
-// Reads a moment as utc_text() writes it. 0: it is none.
+// Parses a time in the format of utc_text(). Returns 0 for invalid text.
 static int64_t read_time(const char *text)
 {
     struct tm parts = {0};
@@ -417,7 +419,7 @@ bool directory_end_doubt(struct directory *directory, int64_t now_ms)
     return has_changed;
 }
 
-// --- What programs write beside it ---------------------------------------------------------------
+// --- Entries that programs write to Redis --------------------------------------------------------
 
 static bool take_object(json_t **place, json_t *object)
 {
@@ -436,7 +438,7 @@ bool directory_set_wishes(struct directory *directory, json_t *receivers, json_t
     return take_object(&directory->strangers, strangers) || has_changed;
 }
 
-// --- Who is forgotten ----------------------------------------------------------------------------
+// --- Expiry --------------------------------------------------------------------------------------
 
 bool directory_forget(struct directory *directory, int64_t now_ms, int64_t after_ms)
 {

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: MIT
-// The directory of a group: who is where, and who was. Pure: times are arguments.
+// The directory of a group: present and former nodes with their addresses. A "stranger" is a legacy
+// node, which runs the P2P consumer scheduler instead of actord. Pure: times are arguments.
 #ifndef DAEMON_DIRECTORY_H
 #define DAEMON_DIRECTORY_H
 
@@ -11,74 +12,74 @@
 
 struct json_t;
 
-// Nodes beside this one, and among them those without an actord.
+// The maximum number of other nodes, and of legacy nodes among them.
 enum { DIRECTORY_MAX = 4096, DIRECTORY_STRANGERS_MAX = 1024 };
 
 struct node {
     char name[65];
     char uuid[65];
     char ip[46];     // "": not known
-    bool available;  // it is there, as far as is known
-    bool is_member;  // an actord; else it runs the scheduler that was there before
-    bool is_doubted; // what an earlier agent has written of it counts for now
+    bool available;  // the node is believed to be present
+    bool is_member;  // the node runs actord; false: a legacy node
+    bool is_doubted; // restored as available from a previous run, and not yet confirmed
     int64_t since_ms;
-    int64_t word_ms; // when one without an actord has said something, by a clock that never jumps
-    char *json;      // all of it, for readers
+    int64_t word_ms; // the last contact with a legacy node, on a monotonic clock
+    char *json;      // the whole entry, as readers get it
 };
 
 struct directory {
     struct node self;    // `json` is NULL before this node has announced anything
-    struct node **nodes; // by their names
+    struct node **nodes; // sorted by name
     size_t count, room;
     bool link_is_up;
-    // As programs have written beside it, for this node to read; NULL: nothing.
-    struct json_t *receivers; // URLs that want to be told of this node's address, as keys
-    struct json_t *strangers; // nodes without an actord: "IP[:PORT]" by their identifiers
+    // Written by programs to Redis and read by this node; NULL: none.
+    struct json_t *receivers; // the keys are URLs that receive this node's address
+    struct json_t *strangers; // legacy nodes: "IP[:PORT]" by UUID
 };
 
-// NULL: there is no memory.
+// NULL: out of memory.
 struct directory *directory_new(void);
 void directory_free(struct directory *directory);
 
-// Each of these returns whether readers see something else than before.
+// Each of the following updates returns whether the content visible to readers has changed.
 
-// Takes what this node announces, a JSON object.
+// Records this node's announcement, a JSON object.
 bool directory_set_self(struct directory *directory, const char *name, const char *about,
                         int64_t now_ms);
 bool directory_set_link(struct directory *directory, bool is_up);
 
-// Takes an event `peer`. What it does not know stays as it was.
+// Records a `peer` event. An event without addresses and tags keeps the stored values.
 bool directory_take_peer(struct directory *directory, const struct actor_event *peer);
 
-// Takes in that there is a node that has no actord, unless it is a member; and that it has said
-// something, or has answered, at `clock_ms`. `ip` may be NULL.
+// Both record a legacy node, unless the UUID belongs to a member. directory_hear_stranger() also
+// marks the node available, with a contact at `clock_ms`. `ip` may be NULL.
 bool directory_know_stranger(struct directory *directory, const char *uuid, const char *ip,
                              int64_t now_ms);
 bool directory_hear_stranger(struct directory *directory, const char *uuid, const char *ip,
                              int64_t now_ms, int64_t clock_ms);
-// Misses those that have said nothing for so long.
+// Marks the legacy nodes that have been silent for `after_ms` as absent.
 bool directory_miss_strangers(struct directory *directory, int64_t now_ms, int64_t clock_ms,
                               int64_t after_ms);
-// When the next one may be missed, by the same clock; INT64_MAX: none is there.
+// Returns the next such timeout, on the clock of `clock_ms`. INT64_MAX: no timeout is pending.
 int64_t directory_miss_due_ms(const struct directory *directory, int64_t after_ms);
 
-// Takes over what an earlier agent of this node has written of another one, as JSON, unless it is
-// known already. One that was there is so until directory_end_doubt().
+// Restores another node's JSON entry from a previous run, unless the node is already known. An
+// entry that was available stays available until directory_end_doubt().
 bool directory_take_over(struct directory *directory, const struct json_t *node);
 
-// Takes over what programs have written beside it: two JSON objects, or NULL for what stays.
+// Takes ownership of the two JSON objects that programs have written. NULL keeps the old value.
 bool directory_set_wishes(struct directory *directory, struct json_t *receivers,
                           struct json_t *strangers);
 
-// Everybody who is there is known by now.
+// Marks unconfirmed restored entries as absent. Call when all present nodes have been reported.
 bool directory_end_doubt(struct directory *directory, int64_t now_ms);
 
-// Forgets who has been away for so long.
+// Removes the nodes that have been absent for `after_ms`.
 bool directory_forget(struct directory *directory, int64_t now_ms, int64_t after_ms);
-// When the next one may be forgotten; INT64_MAX: nobody is away.
+// Returns the time of the next removal. INT64_MAX: no node is absent.
 int64_t directory_forget_due_ms(const struct directory *directory, int64_t after_ms);
 
-// The node of that identifier or name, or NULL.
+// Finds a node by UUID, then by name. Returns NULL if there is none.
 const struct node *directory_find(const struct directory *directory, const char *uuid);
 
 #endif

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: MIT
+// Builds a group's block and merges the block into the text of a hosts file.
 #include "hosts_block.h"
 
 #include "sheets.h"

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: MIT
+// Formats a directory as JSON and as hosts entries.
 #include "sheets.h"
 
 #include "daemon/base/utc.h"
@@ -57,7 +58,7 @@ char *sheet_of_peers(const struct directory *directory, const char *group, int64
     return text;
 }
 
-// The names before it cannot hold it: a quote in them has a backslash.
+// The strings before the "written" key cannot contain WRITTEN, because their quotes are escaped.
 bool sheets_are_equal(const char *a, const char *b)
 {
     const char *written_a = strstr(a, WRITTEN), *written_b = strstr(b, WRITTEN);
@@ -72,7 +73,7 @@ bool sheets_are_equal(const char *a, const char *b)
 
 // --- For name servers ----------------------------------------------------------------------------
 
-// RFC 1123. What a name server would take for an address, or for this host, is none.
+// RFC 1123. Also rejects "localhost" and names that a name server could take for an address.
 bool sheets_is_host_name(const char *name)
 {
     size_t label = 0;
@@ -91,7 +92,7 @@ bool sheets_is_host_name(const char *name)
     return label > 0 && has_letter && strcasecmp(name, "localhost") != 0;
 }
 
-// Neither loopback, multicast nor of one link alone.
+// Rejects unspecified, loopback, multicast, link-local and IPv4-mapped addresses.
 bool sheets_is_host_address(const char *ip)
 {
     struct in_addr v4;

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: MIT
+// Appends encoded Redis commands to a buffer.
 #include "commands.h"
 
 #include <hiredis/hiredis.h>
@@ -12,7 +13,7 @@ enum { WORDS_MAX = 16 };
 void commands_add(struct commands *commands, size_t count, const char *const *words)
 {
     char *one = NULL;
-    // It returns another type in later versions.
+    // The return type differs between hiredis versions.
     long long len = count <= INT_MAX
                         ? redisFormatCommandArgv(&one, (int)count, (const char **)words, NULL)
                         : -1;

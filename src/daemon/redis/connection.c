@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: MIT
+// The state machine of a Redis connection: lookup, connect, handshake, requests and backoff.
 #include "connection.h"
 
 #include "daemon/base/lookup.h"
@@ -12,20 +13,20 @@
 #include <unistd.h>
 #include <uv.h>
 
-// A Redis that gives no answer is asked again after these pauses, doubled each time; one that
-// refuses the connection, or answers badly, after the first.
+// After a timeout the backoff doubles from PAUSE_MS to PAUSE_MAX_MS. After a refused connection or
+// an invalid reply the backoff is always PAUSE_MS.
 enum { ANSWER_MS = 2000, PAUSE_MS = 1000, PAUSE_MAX_MS = 30000, READ_BYTES = 16384 };
 
 enum state {
-    WAITING,    // for the next try
-    LOOKING_UP, // the host's name
+    WAITING,    // for the next attempt
+    LOOKING_UP, // resolving the host name
     CONNECTING,
-    GREETING, // it is told who this is
+    GREETING, // AUTH and SELECT
     FREE,
     ASKING,
 };
 
-// A connection, which may outlive the interest in it until the loop has closed it.
+// A socket, which may outlive its owner until the loop has closed the handle.
 struct wire {
     union {
         uv_handle_t handle;
@@ -34,7 +35,7 @@ struct wire {
         uv_pipe_t pipe;
     };
     uv_connect_t connect;
-    struct redis *owner; // NULL: nobody
+    struct redis *owner; // NULL: the socket is closing
     char bytes[READ_BYTES];
 };
 
@@ -52,15 +53,15 @@ struct redis {
     enum state state;
     struct lookup *lookup;
     struct lookup_result found;
-    unsigned next;     // address to be tried
+    unsigned next;     // the index of the next address to try
     struct wire *wire; // NULL: none
     struct replies *replies;
     unsigned unanswered;
     uint64_t pause_ms;
-    uv_timer_t timer; // for an answer, or for the next try
+    uv_timer_t timer; // the reply timeout or the backoff
 };
 
-// --- Ends ----------------------------------------------------------------------------------------
+// --- Failures ------------------------------------------------------------------------------------
 
 static void on_wire_closed(uv_handle_t *handle)
 {
@@ -89,7 +90,7 @@ static void pause_for(struct redis *redis, uint64_t pause_ms, const char *why)
     redis->ops->failed(redis->context, why);
 }
 
-// Somebody is there, or nobody listens: that costs little to find out again.
+// A failure other than a timeout is cheap to detect again, so the backoff does not grow.
 static void fail(struct redis *redis, const char *why)
 {
     hang_up(redis);
@@ -97,7 +98,8 @@ static void fail(struct redis *redis, const char *why)
     pause_for(redis, PAUSE_MS, why);
 }
 
-// The connection stays meanwhile: if the Redis was only held up, its late answer tells so at once.
+// An established connection stays open during the backoff: a late reply from a stalled server
+// triggers an immediate reconnect.
 static void on_silence(uv_timer_t *timer)
 {
     struct redis *redis = timer->data;
@@ -115,17 +117,17 @@ static void await_answer(struct redis *redis)
     uv_timer_start(&redis->timer, on_silence, ANSWER_MS, 0);
 }
 
-// --- Asking --------------------------------------------------------------------------------------
+// --- Requests ------------------------------------------------------------------------------------
 
 static void on_written(uv_write_t *write, int status)
 {
     struct sending *sending = write->data;
-    (void)status; // the reader is told as well
+    (void)status; // on_read() gets the error too
     free(sending->bytes);
     free(sending);
 }
 
-// Takes over the commands. False: they cannot be sent.
+// Takes ownership of the commands. Returns false if they cannot be sent.
 static bool send_commands(struct redis *redis, struct commands *commands)
 {
     struct sending *sending = commands->has_failed ? NULL : malloc(sizeof *sending);
@@ -172,13 +174,13 @@ static void set_free(struct redis *redis)
     uv_timer_stop(&redis->timer);
 }
 
-// --- Answers -------------------------------------------------------------------------------------
+// --- Replies -------------------------------------------------------------------------------------
 
 static void take_greeting(struct redis *redis, const struct reply *reply)
 {
     const char *error = reply_error(reply);
     if (error != NULL) {
-        char why[256]; // it goes with the connection
+        char why[256]; // a copy that stays valid while the connection closes
         snprintf(why, sizeof why, "%s", error);
         fail(redis, why);
     } else if (--redis->unanswered == 0) {
@@ -209,7 +211,7 @@ static void take(struct redis *redis, const struct reply *reply)
     }
 }
 
-// What a callback does may end the connection.
+// A callback may close the connection.
 static void take_all(struct redis *redis)
 {
     const struct wire *wire = redis->wire;
@@ -220,7 +222,7 @@ static void take_all(struct redis *redis)
             return;
         }
         if (reply == NULL) {
-            char copy[256]; // it goes with the connection
+            char copy[256]; // fail() frees the reader, which may own `why`
             snprintf(copy, sizeof copy, "%s", why);
             fail(redis, copy);
             return;
@@ -240,7 +242,7 @@ static void on_read(uv_stream_t *stream, ssize_t len, const uv_buf_t *buffer)
     if (redis == NULL || len == 0) {
         return;
     }
-    if (redis->state == WAITING) { // it was taken for mute
+    if (redis->state == WAITING) { // activity after a timeout
         connect_anew(redis);
     } else if (len < 0) {
         fail(redis, len == UV_EOF ? "it has closed the connection" : uv_strerror((int)len));
@@ -259,7 +261,7 @@ static void on_room_wanted(uv_handle_t *handle, size_t size, uv_buf_t *buffer)
 
 // --- Connecting ----------------------------------------------------------------------------------
 
-// Returns what is wrong, or NULL; valid until the next call.
+// Returns NULL, or an error message that is valid until the next call.
 static const char *read_password(const char *path, char password[REDIS_PART_MAX + 1])
 {
     static char why[320];
@@ -271,7 +273,7 @@ static const char *read_password(const char *path, char password[REDIS_PART_MAX 
     return why;
 }
 
-// Says who this is, and which database is meant. Many need neither.
+// Sends AUTH and SELECT where the settings need them.
 static void greet(struct redis *redis)
 {
     const struct redis_place *place = redis->place;
@@ -321,7 +323,7 @@ static void on_connected(uv_connect_t *connect, int status)
         fail(redis, uv_strerror(status));
         return;
     }
-    redis->next = redis->found.count; // its name is looked up again when it is gone
+    redis->next = redis->found.count; // the next reconnect resolves the name again
     greet(redis);
 }
 

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
-// A connection to a Redis, in the loop, that comes back by itself. Whatever is at the other end,
-// the loop waits for nothing and memory does not grow.
+// An asynchronous Redis connection that reconnects automatically. Whatever the server does, the
+// loop never blocks and memory stays bounded.
 #ifndef DAEMON_CONNECTION_H
 #define DAEMON_CONNECTION_H
 
@@ -13,31 +13,31 @@ struct uv_loop_s;
 struct redis;
 
 struct redis_ops {
-    // It is connected, and nothing is asked yet.
+    // The connection is ready, and no request is pending.
     void (*up)(void *context);
-    // An answer to a command of redis_ask(), in their order; `is_last`: another one may be sent in
-    // here. `reply` lasts for the call.
+    // Delivers the replies to redis_ask(), in order. If `is_last`, the callback may send the next
+    // request. `reply` is valid only during the call.
     void (*answered)(void *context, const struct reply *reply, bool is_last);
-    // The connection has failed, or could not be made: what was asked is forgotten. It is tried
-    // again.
+    // The connection has failed or could not be made. Pending commands are dropped, and a reconnect
+    // follows.
     void (*failed)(void *context, const char *why);
 };
 
-// `place` must outlive it. The first line of `password_file` (NULL: none) is the password, read at
-// each connect. NULL: there is no memory.
+// `place` must outlive the connection. The first line of `password_file` (NULL: none) is the
+// password, read at each connect. NULL: out of memory.
 struct redis *redis_open(struct uv_loop_s *loop, const struct redis_place *place,
                          const char *password_file, const struct redis_ops *ops, void *context);
 
-// Whether redis_ask() may be called: it is connected, and has answered all.
+// Whether redis_ask() may be called: the connection is ready, and no reply is pending.
 bool redis_is_free(const struct redis *redis);
 
-// Whether there are answers to come.
+// Whether replies are pending.
 bool redis_is_asked(const struct redis *redis);
 
-// Sends commands, which it takes over. There must be one at least.
+// Sends at least one command, and takes ownership of `commands`.
 void redis_ask(struct redis *redis, struct commands *commands);
 
-// Closes its handles of the loop, which frees it. NULL is allowed.
+// Closes the loop handles; the loop then frees the connection. NULL is allowed.
 void redis_close(struct redis *redis);
 
 #endif

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: MIT
+// Callbacks for hiredis's reader that build replies and enforce their limits.
 #include "replies.h"
 
 #include <hiredis/hiredis.h>
@@ -16,10 +17,10 @@ enum { DEPTH_MAX = 7 }; // of nested lists: the limit of hiredis 0.14, which 1.x
 struct replies {
     redisReader *reader;
     const char *refusal; // why a callback returned NULL, which hiredis reports as "Out of memory"
-    size_t unanswered;   // bytes since the last whole answer
+    size_t unanswered;   // bytes since the last complete reply
 };
 
-// --- Objects of the library ----------------------------------------------------------------------
+// --- hiredis callbacks ---------------------------------------------------------------------------
 
 static void *refuse(const redisReadTask *task, const char *why)
 {

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
-// The answers of a Redis, read from its bytes (hiredis) and bounded: whoever is at that port,
-// nothing it sends takes more memory than an answer may.
+// Parses Redis replies with hiredis. The size limits bound the memory that any server can make the
+// agent use.
 #ifndef DAEMON_REPLIES_H
 #define DAEMON_REPLIES_H
 
@@ -14,7 +14,7 @@ enum reply_type { REPLY_TEXT, REPLY_NUMBER, REPLY_LIST, REPLY_NOTHING, REPLY_ERR
 struct reply {
     enum reply_type type;
     long long number;
-    char *text; // and errors; ends in NUL, and may have others
+    char *text; // of a text or an error; NUL-terminated, and may contain NUL
     size_t len;
     size_t count; // of items
     struct reply **items;
@@ -22,18 +22,18 @@ struct reply {
 
 struct replies;
 
-// NULL: there is no memory.
+// NULL: out of memory.
 struct replies *replies_new(void);
 void replies_free(struct replies *replies); // NULL is allowed
 
 void replies_feed(struct replies *replies, const char *bytes, size_t len);
 
-// Takes the next whole answer, for reply_free(). NULL: there is none yet, or `*why` says why there
-// will never be one.
+// Returns the next complete reply, to be freed with reply_free(). NULL: more bytes are needed or,
+// if `*why` is set, the stream is invalid.
 struct reply *replies_take(struct replies *replies, const char **why);
 void reply_free(struct reply *reply);
 
-// The first error in an answer, which may be a list of answers; NULL: none.
+// Returns the first error in a reply, nested lists included, or NULL.
 const char *reply_error(const struct reply *reply);
 
 #endif

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: MIT
+// Runs the link of --events-to inside the agent's event loop.
 #include "events_link.h"
 
 #include "daemon/base/log.h"
@@ -8,7 +9,7 @@
 
 struct events_link {
     struct actor_link *link;
-    // In the agent's loop, which runs this link's.
+    // Handles of the agent's loop, which drive this link's own loop.
     uv_poll_t poll;
     uv_timer_t timer;
     uv_prepare_t prepare;
@@ -31,7 +32,7 @@ static void on_timer(uv_timer_t *timer)
     actor_link_dispatch(link->link);
 }
 
-// Before the agent's loop waits.
+// Runs before the agent's loop blocks.
 static void on_prepare(uv_prepare_t *prepare)
 {
     struct events_link *link = prepare->data;

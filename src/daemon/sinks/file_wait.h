@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: MIT
-// Hooks on membership events wait for --peers and --hosts-file, so that they can read them.
+// Hooks on membership events wait until --peers and --hosts-file are written, so that the hooks
+// read current files.
 #ifndef DAEMON_FILE_WAIT_H
 #define DAEMON_FILE_WAIT_H
 

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: MIT
+// The rise and fall counters of a health check.
 #include "fitness.h"
 
 bool fitness_result(struct fitness *fitness, bool has_passed)

@@ -1,19 +1,19 @@
 // SPDX-License-Identifier: MIT
-// What the results of a check come to. Knows no clock.
+// Derives a verdict from the results of a health check. Reads no clock.
 #ifndef DAEMON_FITNESS_H
 #define DAEMON_FITNESS_H
 
 #include <stdbool.h>
 
-// All zero at first, but `rise` and `fall`: so many results in a row change the verdict, and the
-// very first one does alone.
+// Initialize to zero, except `rise` and `fall`: the numbers of consecutive passes and failures that
+// change the verdict. The first result sets the verdict immediately.
 struct fitness {
     int rise, fall;
     bool is_fit, has_result;
-    int against; // results in a row that say otherwise
+    int against; // consecutive results that contradict the verdict
 };
 
-// Takes a result. Returns whether the verdict is new.
+// Records a result. Returns whether the verdict is the first or has changed.
 bool fitness_result(struct fitness *fitness, bool has_passed);
 
 #endif

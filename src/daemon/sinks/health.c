@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: MIT
-// The health of a service beside the agent: while a check of it fails, this node is not to lead.
+// Health checks of a local service. While any check of a group fails, this node does not lead
+// there.
 #include "fitness.h"
 #include "retell.h"
 
@@ -14,7 +15,7 @@
 #include <string.h>
 #include <uv.h>
 
-enum { GRACE_MS = 1000 }; // for a program to end after SIGTERM
+enum { GRACE_MS = 1000 }; // from SIGTERM to SIGKILL
 
 struct health;
 
@@ -33,7 +34,7 @@ struct checker {
 
 struct health {
     uv_loop_t *loop;
-    struct client *client; // NULL: nobody is asked over HTTP
+    struct client *client; // NULL until an HTTP check needs the client
     struct checker *of_seat[GROUPS_MAX];
 };
 
@@ -116,7 +117,7 @@ static void on_due(uv_timer_t *timer)
     }
 }
 
-// --- From the start to the end -------------------------------------------------------------------
+// --- Life cycle ----------------------------------------------------------------------------------
 
 static void on_closed(uv_handle_t *handle)
 {
@@ -173,7 +174,7 @@ static bool add_checker(struct health *health, struct seat *seat, const struct c
     return checker->environment != NULL;
 }
 
-// The node is held back until each check has passed.
+// The node is disabled until each check has passed.
 static void join(void *self, struct seat *seat, bool *has_memory)
 {
     struct health *health = self;
@@ -241,7 +242,7 @@ static void on_reload(void *self, struct seat *seat, const struct group_settings
     judge_seat(seat, *first);
 }
 
-// A group may come later that has checks.
+// The module is always opened, because a reload may add checks.
 static enum status open_health(struct agent *agent, void **self)
 {
     struct health *health = calloc(1, sizeof *health);

@@ -49,7 +49,7 @@ static json_t *device(const char *kind, const char *id, const char *name)
                      "actord ", kind);
 }
 
-// Publishes a description, and frees it. What fails is published again after the next connect.
+// Publishes a discovery message and frees `about`. The next connect repeats a failed publication.
 static void describe(struct actor_link *link, const char *kind, const char *id, const char *suffix,
                      json_t *about)
 {

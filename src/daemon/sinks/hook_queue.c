@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: MIT
+// The bounded event queue of hooks, and its rules for dropping events.
 #include "hook_queue.h"
 
 #include <stdlib.h>
@@ -31,7 +32,7 @@ static bool is_same_subject(enum actor_event_type a, enum actor_event_type b)
            (subject != ABOUT_OTHERS || a == b);
 }
 
-// The next one from `event` on that is about the same thing.
+// Returns the first event from `event` on with the same subject as `type`, or NULL.
 static struct waiting *find(struct waiting *event, enum actor_event_type type)
 {
     while (event != NULL && !is_same_subject(event->type, type)) {
@@ -40,7 +41,7 @@ static struct waiting *find(struct waiting *event, enum actor_event_type type)
     return event;
 }
 
-// --- What is left out ----------------------------------------------------------------------------
+// --- Overflow ------------------------------------------------------------------------------------
 
 static void leave_out(struct hook_queue *queue, struct waiting *event)
 {
@@ -48,8 +49,9 @@ static void leave_out(struct hook_queue *queue, struct waiting *event)
     queue->left_out++;
 }
 
-// Returns whether there was something to leave out. An end must be told when its begin has been,
-// and so must whatever is the last about its subject.
+// Drops `event`, its successor on the same subject, or both, if possible. Returns whether an event
+// was dropped. The end of a role whose start was delivered is never dropped, nor is the last state
+// of a subject.
 static bool leave_out_from(struct hook_queue *queue, struct waiting *event)
 {
     struct waiting *next = find(TAILQ_NEXT(event, entry), event->type);
@@ -75,7 +77,7 @@ static void make_room(struct hook_queue *queue)
     }
 }
 
-// --- Coming and going ----------------------------------------------------------------------------
+// --- Queue operations ----------------------------------------------------------------------------
 
 static void drop_older(struct hook_queue *queue, enum actor_event_type type)
 {

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// Hooks on events: programs, and places that are told over HTTP.
+// Event hooks: programs and HTTP receivers.
 #include "programs.h"
 #include "receivers.h"
 #include "retell.h"
@@ -15,27 +15,27 @@
 #include <string.h>
 #include <uv.h>
 
-enum { LAST_MS = 1800 }; // for the last hooks of a group: the agent ends within 2 s
+enum { LAST_MS = 1800 }; // time for a group's last hooks; the agent exits within 2 s
 
 struct hooks;
 
 struct group_hooks {
     struct hooks *owner;
-    struct group_hooks *next;        // of those whose group has been left
-    struct group_settings *settings; // a copy: its name and its hooks
+    struct group_hooks *next;        // in the list of groups that were left
+    struct group_settings *settings; // a copy of the name and the hooks
     struct group_settings *previous; // a copy that a running program may still need; NULL: none
     struct roles roles;
     struct programs *programs;
     struct receivers *receivers;
-    uv_timer_t end;     // runs while the last hooks have time
-    int64_t stop_by_ns; // the role waits no longer for the `unsteady` hooks
+    uv_timer_t end;     // the deadline of the last hooks
+    int64_t stop_by_ns; // the deadline of the `unsteady` hooks
 };
 
 struct hooks {
     uv_loop_t *loop;
-    struct client *client; // NULL: nobody is told over HTTP
+    struct client *client; // NULL until an HTTP hook needs the client
     struct group_hooks *groups[GROUPS_MAX];
-    struct group_hooks *left; // their last hooks still run
+    struct group_hooks *left; // groups that were left, and whose last hooks still run
 };
 
 // --- Events --------------------------------------------------------------------------------------
@@ -61,7 +61,8 @@ static void reassert(struct group_hooks *group, const struct actor_event *event)
     }
 }
 
-// How long the `unsteady` hooks may take in all, behind one other hook; 0: there are none.
+// Returns the longest total time of the `unsteady` hooks, including one hook that is already
+// running. 0: the group has no such hooks.
 static int64_t stop_time_ns(const struct group_settings *settings)
 {
     int64_t sum_ns = 0, longest_ns = 0;
@@ -105,9 +106,9 @@ static void on_event(void *self, struct seat *seat, const struct actor_event *ev
     }
 }
 
-// --- From the start to the end -------------------------------------------------------------------
+// --- Life cycle ----------------------------------------------------------------------------------
 
-// A group may come later that has some.
+// The module is always opened, because a reload may add hooks.
 static enum status open_hooks(struct agent *agent, void **self)
 {
     struct hooks *hooks = calloc(1, sizeof *hooks);
@@ -163,7 +164,7 @@ static bool needs_client(const struct group_settings *settings)
     return needs;
 }
 
-// How long the last programs of that group may still run, which was left to be joined anew.
+// After a rejoin, returns how long the last programs of the previous membership may still run.
 static int64_t wait_ms(const struct hooks *hooks, const char *name)
 {
     int64_t most_ms = 0;
@@ -236,7 +237,7 @@ static bool replace_hooks(struct group_hooks *group, const struct group_settings
     return true;
 }
 
-// New hooks learn the present roles, and old ones can repair what was undone meanwhile.
+// The reassertion gives new hooks the current roles, and lets old hooks repair external changes.
 static void on_reload(void *self, struct seat *seat, const struct group_settings *old,
                       bool *has_memory)
 {
@@ -266,7 +267,8 @@ static void free_group(struct group_hooks *group)
     uv_close((uv_handle_t *)&group->end, on_closed);
 }
 
-// Where the agent ends this has woken its loop, and the rest is done with the seats.
+// Frees a group that was left. At shutdown the group is not in that list: the timer only wakes the
+// loop, and part() frees the group.
 static void on_end(uv_timer_t *timer)
 {
     struct group_hooks *group = timer->data, **at = &group->owner->left;
@@ -310,7 +312,7 @@ static bool is_busy(const void *self)
     return is_busy;
 }
 
-// The last hooks may go on.
+// A group whose last hooks still run is freed later, by on_end() or stop().
 static void part(void *self, struct seat *seat)
 {
     struct hooks *hooks = self;

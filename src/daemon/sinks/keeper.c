@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// Keeps the directory of each group, which other sinks write down and the API tells.
+// Maintains the directory of each group, which other modules export and the API serves.
 #include "sink.h"
 
 #include "daemon/base/log.h"
@@ -11,16 +11,15 @@
 #include <string.h>
 #include <uv.h>
 
-// After a link has come up its transport tells of all that are there within this time (H1).
+// A transport reports all present nodes within TOLD_WITHIN_MS after the link is up (H1).
 enum { TOLD_WITHIN_MS = 5000, WAIT_MAX_MS = 86400000 };
 
 struct keeper {
     struct agent *agent;
     uv_timer_t timer;
-    char *about; // what this node announces; NULL: nothing yet
+    char *about; // this node's announcement; NULL: none yet
     bool is_about_new;
-    int64_t doubted_until_ms[GROUPS_MAX]; // what an earlier agent has written counts so long; 0: no
-                                          // longer
+    int64_t doubted_until_ms[GROUPS_MAX]; // when unconfirmed restored entries expire; 0: done
     bool has_left[GROUPS_MAX];
 };
 
@@ -31,7 +30,7 @@ static void tell(struct seat *seat, bool has_changed)
     }
 }
 
-// --- What is due ---------------------------------------------------------------------------------
+// --- Expiry --------------------------------------------------------------------------------------
 
 static void set_self(struct keeper *keeper, struct seat *seat)
 {
@@ -41,7 +40,7 @@ static void set_self(struct keeper *keeper, struct seat *seat)
     }
 }
 
-// Returns in how many milliseconds to look again.
+// Expires entries. Returns the milliseconds until the next expiry.
 static int64_t look_at(struct keeper *keeper, struct seat *seat)
 {
     int64_t *until_ms = &keeper->doubted_until_ms[seat->number];
@@ -80,9 +79,9 @@ static void look_soon(struct keeper *keeper)
     uv_timer_start(&keeper->timer, look, 0, 0);
 }
 
-// --- News ----------------------------------------------------------------------------------------
+// --- Events --------------------------------------------------------------------------------------
 
-// The library must not be called from in here.
+// This callback must not call the library.
 static void on_announced(void *self, const char *about)
 {
     struct keeper *keeper = self;
@@ -122,7 +121,7 @@ static void on_event(void *self, struct seat *seat, const struct actor_event *ev
     }
 }
 
-// --- From the start to the end -------------------------------------------------------------------
+// --- Life cycle ----------------------------------------------------------------------------------
 
 static enum status open_keeper(struct agent *agent, void **self)
 {
@@ -137,7 +136,7 @@ static enum status open_keeper(struct agent *agent, void **self)
     return STATUS_OK;
 }
 
-// Before the link is up nobody can know whether somebody is away.
+// Restored entries cannot expire before the link is up, because absence is unknown until then.
 static void join(void *self, struct seat *seat, bool *has_memory)
 {
     struct keeper *keeper = self;
@@ -158,7 +157,7 @@ static void on_reloaded(void *self, const struct reload_report *report)
     look_soon(self);
 }
 
-// From now on nobody here knows anything: what is written stays.
+// Later events are ignored: the entries keep their last state, and the link is shown as down.
 static void leave(void *self, struct seat *seat)
 {
     struct keeper *keeper = self;

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: MIT
+// Publishes, renews and clears the retained topics of a group.
 #include "kept.h"
 
 #include "daemon/base/utc.h"
@@ -10,7 +11,7 @@
 #include <string.h>
 
 enum {
-    EARLY_MS = 150, // before the broker forgets it something is told again
+    EARLY_MS = 150, // a message is renewed this long before the broker expires it
     LIFE_MIN_MS = 1000 + 2 * EARLY_MS,
 };
 
@@ -36,18 +37,17 @@ void kept_free(struct kept *kept)
     forget_roster(kept);
 }
 
-// --- For how long ------------------------------------------------------------------------------
+// --- Expiry --------------------------------------------------------------------------------------
 
-// Brokers forget in whole seconds of their clock: after so many it is the last one within this
-// life, but for what is gone at once.
+// Brokers expire messages at whole seconds of their clock. Returns the expiry interval that ends at
+// the last such second within `life_ms`, but at least 1.
 static int64_t seconds_within(int64_t time_ms, int64_t life_ms)
 {
     int64_t seconds = (time_ms + life_ms) / 1000 - time_ms / 1000;
     return seconds > 0 ? seconds : 1;
 }
 
-// Adds until when it counts to an object, publishes it, and frees it. The broker keeps it for
-// `keep_s`.
+// Adds `until` and `for` to the object, publishes it with an expiry of `keep_s`, and frees it.
 static void publish(struct kept *kept, const char *topic, json_t *object, struct kept_now now,
                     int64_t for_ns, int64_t keep_s)
 {
@@ -72,10 +72,10 @@ static void clear(struct kept *kept, const char *topic)
     actor_link_publish(kept->link, topic, "", 0, true);
 }
 
-// --- Who leads -----------------------------------------------------------------------------------
+// --- Leaders -------------------------------------------------------------------------------------
 
-// Leaves no name for longer than a cycle and a gap. Where the turn lasts longer than the seconds of
-// the broker allow, this is due once more.
+// The message expires within a cycle and a gap. If the broker's whole seconds make the message
+// expire before the turn ends, another renewal is scheduled.
 void kept_renew(struct kept *kept, struct kept_now now)
 {
     int64_t life_ms = (kept->cycle_ns + kept->gap_ns) / ms_ns;
@@ -126,7 +126,7 @@ static void end_steady(struct kept *kept, const struct actor_event *event)
     }
 }
 
-// --- Who is there --------------------------------------------------------------------------------
+// --- Roster --------------------------------------------------------------------------------------
 
 static json_t *roster_of(const struct actor_event *event, bool settled)
 {
@@ -139,7 +139,7 @@ static json_t *roster_of(const struct actor_event *event, bool settled)
                      "members", members);
 }
 
-// Turns renew it: one of them may fail, and the next one come late.
+// Each turn renews the roster. The lifetime allows for a missed turn followed by a late turn.
 static void publish_roster(struct kept *kept, const struct actor_event *event, json_t *roster,
                            int64_t more_ns)
 {
@@ -148,7 +148,7 @@ static void publish_roster(struct kept *kept, const struct actor_event *event, j
             seconds_within(event->time_ms, life_ns / ms_ns));
 }
 
-// The last holder tells again who is there: it knows best.
+// The last turn holder republishes the roster, because its view is the most recent.
 static void renew_roster(struct kept *kept, const struct actor_event *event)
 {
     if (kept->roster != NULL) {
@@ -164,7 +164,7 @@ static void note_settled(struct kept *kept, const struct actor_event *event)
     }
 }
 
-// --- All events ----------------------------------------------------------------------------------
+// --- Events --------------------------------------------------------------------------------------
 
 static void on_own_end(struct kept *kept, const struct actor_event *event)
 {
@@ -175,7 +175,7 @@ static void on_own_end(struct kept *kept, const struct actor_event *event)
     }
 }
 
-// A broker that was started again may have forgotten all.
+// A restarted broker may have lost the retained messages.
 static void on_link_up(struct kept *kept, const struct actor_event *event)
 {
     if (kept->leads_since_ms != 0 && event->mono_ns < kept->leads_until_ns) {

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
-// Retained topics of a group, for those who come later: who leads, the steady leader, who is
-// there. All of it says until when it counts, since its author may die.
+// The retained topics of a group, for late subscribers: the turn holder, the steady leader and the
+// roster. Each message states its expiry, because the publisher may die.
 #ifndef DAEMON_KEPT_H
 #define DAEMON_KEPT_H
 
@@ -18,13 +18,13 @@ struct kept_now {
 struct kept {
     struct actor_link *link;
     int64_t cycle_ns, gap_ns; // of the group
-    int64_t drain_ns;         // for so much longer who is there may be unsettled
-    int64_t leads_since_ms;   // this node; 0: it does not lead
+    int64_t drain_ns;         // extra lifetime of an unsettled roster
+    int64_t leads_since_ms;   // when this node got the turn; 0: not the holder
     int64_t leads_until_ns;
-    int64_t renew_ns; // kept_renew() is due then; INT64_MAX: no more
+    int64_t renew_ns; // when kept_renew() is due; INT64_MAX: never
     uint64_t slot;
-    int64_t steady_since_ms; // as above
-    struct json_t *roster;   // what has settled; NULL: nothing has
+    int64_t steady_since_ms; // when this node became the steady leader; 0: not the leader
+    struct json_t *roster;   // the settled roster; NULL: not settled
     char leader_topic[TOPIC_MAX];
     char roster_topic[TOPIC_MAX];
     char steady_topic[TOPIC_MAX];
@@ -33,17 +33,18 @@ struct kept {
 void kept_init(struct kept *kept, struct actor_link *link, const char *group, int64_t drain_ns);
 void kept_free(struct kept *kept);
 
-// Publishes what an event changes, and what would lapse.
+// Publishes the state that an event changes, and renews state that would expire.
 void kept_event(struct kept *kept, const struct actor_event *event);
 
-// Tells again that this node leads, before the broker forgets it.
+// Republishes this node as the turn holder before the broker expires the message.
 void kept_renew(struct kept *kept, struct kept_now now);
 
-// Takes back what names a leader; and all of it, where nobody is there who could be told of.
+// kept_clear_leader() clears the turn holder's topic. kept_clear() clears all three topics, for an
+// empty group.
 void kept_clear_leader(struct kept *kept);
 void kept_clear(struct kept *kept);
 
-// This node leaves: nothing more comes from it, and it is not the steady leader any longer.
+// Stops the renewals when this node leaves, and clears the steady topic if this node is the leader.
 void kept_leave(struct kept *kept);
 
 #endif

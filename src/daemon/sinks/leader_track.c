@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: MIT
+// Derives the steady leader, and the cause of each change, from events.
 #include "leader_track.h"
 
 #include <stdio.h>

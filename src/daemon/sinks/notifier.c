@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
-// URLs that are told the address of this node: those of --notify, and those that programs have
-// written beside the directory. Each is told by itself, and always the newest.
+// Sends this node's address to the URLs of --notify and to those that programs have registered in
+// Redis. Each URL is served independently, and gets only the newest address.
 #include "sink.h"
 
 #include "daemon/base/log.h"
@@ -22,24 +22,24 @@ struct notifier;
 struct notified {
     struct notified *next;
     struct notifier *owner;
-    struct task task; // its URL, which is ours
+    struct task task; // owns the URL
     struct caller *caller;
     uv_timer_t again;
     uint64_t pause_ms;
     struct trouble trouble;
-    char *told, *telling; // texts; NULL: none
+    char *told, *telling; // the last delivered body and the body in flight; NULL: none
     bool is_wanted;
 };
 
 struct notifier {
     struct agent *agent;
-    struct client *client; // NULL: nobody was to be told yet
+    struct client *client; // NULL until the first URL is added
     struct notified *first;
     int count;
-    char *text; // for all of them; NULL: the address is not known yet
+    char *text; // the body for all URLs; NULL: the address is not known yet
 };
 
-// --- Telling one ---------------------------------------------------------------------------------
+// --- Delivery ------------------------------------------------------------------------------------
 
 static void tell(struct notified *one);
 
@@ -64,7 +64,7 @@ static void keep_told(struct notified *one)
     one->pause_ms = PAUSE_MS;
 }
 
-// What it refuses it would refuse again.
+// A refused request is not retried, because the receiver would refuse it again.
 static void on_answered(void *context, int status, const char *why)
 {
     struct notified *one = context;
@@ -102,7 +102,7 @@ static void tell(struct notified *one)
     }
 }
 
-// --- Who is to be told ---------------------------------------------------------------------------
+// --- The list of URLs ----------------------------------------------------------------------------
 
 static void on_closed(uv_handle_t *handle)
 {
@@ -225,7 +225,7 @@ static void listed(void *self, struct seat *seat)
     }
 }
 
-// --- From the start to the end -------------------------------------------------------------------
+// --- Life cycle ----------------------------------------------------------------------------------
 
 static void on_reload(void *self, struct seat *seat, const struct group_settings *old,
                       bool *has_memory)
@@ -235,7 +235,7 @@ static void on_reload(void *self, struct seat *seat, const struct group_settings
     listed(self, seat);
 }
 
-// A reload may name URLs later, and so may programs where there is a Redis.
+// The module is always opened, because a reload or an entry in Redis may add URLs.
 static enum status open_notifier(struct agent *agent, void **self)
 {
     struct notifier *notifier = calloc(1, sizeof *notifier);

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: MIT
+// The table of standbys, this node's failure backoff, and the choice of a successor.
 #include "placement.h"
 
 #include <stddef.h>
@@ -13,8 +14,8 @@
 // A member in back-off gets the role only after this pause, which limits the rate of hand-overs
 // when the command fails everywhere.
 #define LAST_RESORT_NS SECOND_NS
-// Runners are often started on all hosts at once. A leader that has had none waits so long after
-// another member's first announcement for its own.
+// Runners are often started on all hosts at once. A leader that has had no runner waits this long
+// for its own, from another member's first announcement.
 #define START_NS (2 * SECOND_NS)
 
 enum { DOUBLINGS_MAX = 4 };

@@ -14,28 +14,28 @@ struct standby {
     char node[65];
     int runners;
     int prefer;
-    int64_t backoff_end_ns; // its command has failed, so others come first until then
-    int64_t expires_ns;     // the announcement is void from then on
-    int64_t known_ns;       // since when it has had runners; set by placement_hear()
-    int64_t retry_ns;       // a hand-over to it was tried, and is not repeated before then
+    int64_t backoff_end_ns; // after a failed command, other members come first until then
+    int64_t expires_ns;     // when the announcement expires
+    int64_t known_ns;       // since when the member has had runners; set by placement_hear()
+    int64_t retry_ns;       // the earliest time for another hand-over to the member
 };
 
 // All zero at first.
 struct placement {
     struct standby standbys[STANDBYS_MAX];
-    int runners;  // of this node that are able to run their command
-    int expected; // the most that this node has had at once, less those that have finished
-    int finished; // whose command has ended with status 0 in this term of office
-    int failures; // terms of office in a row in which a command has failed
+    int runners;  // local runners that are able to run their command
+    int expected; // the peak number of local runners, less those that have finished
+    int finished; // commands that have exited with status 0 in this leadership term
+    int failures; // consecutive leadership terms in which a command has failed
     bool is_leader;
     bool has_failed;        // a command has failed, and no runner has registered since
-    bool has_counted;       // this term of office is among `failures`
+    bool has_counted;       // `failures` includes this term
     int64_t backoff_end_ns; // of this node
-    int64_t serving_ns;     // since when this node leads with all its runners; 0: it does not
-    int64_t trouble_ns;     // since when it leads without them, short recoveries included
+    int64_t serving_ns;     // since when this node has led with all its runners, or 0
+    int64_t trouble_ns;     // since when runners have been missing, ignoring short recoveries
 };
 
-// Takes an announcement. One without runners removes the member.
+// Records an announcement. An announcement without runners removes the member.
 void placement_hear(struct placement *placement, const struct standby *standby, int64_t now_ns);
 void placement_forget(struct placement *placement, const char *node);
 bool placement_has_standbys(const struct placement *placement, int64_t now_ns);

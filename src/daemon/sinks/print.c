@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
-// Events on standard output, a line of JSON each. Nobody waits for the reader: when it is too slow
-// the oldest lines go, and one event, lost, says how many.
+// Prints events on standard output, one JSON line each. A slow reader never blocks the agent: the
+// oldest lines are dropped, and a `lost` event gives their number.
 #include "sink.h"
 
 #include "daemon/base/log.h"
@@ -20,7 +20,8 @@ struct printer {
     char groups[GROUPS_MAX][65];
 };
 
-// An event like others, without its end. 0: there is no memory.
+// Writes the common fields of a `lost` event, without the closing brace. Returns the length, or 0
+// if out of memory.
 static size_t print_head(const struct printer *printer, const struct line_stamp *stamp, char *line)
 {
     json_t *head =
@@ -31,7 +32,7 @@ static size_t print_head(const struct printer *printer, const struct line_stamp 
     return len > 0 ? len - 1 : 0;
 }
 
-// Its times are those of the last one that is missing.
+// The `lost` event has the timestamps of the last dropped event.
 static size_t tell_lost(void *context, const struct lost_lines *lost, char *line)
 {
     size_t len = print_head(context, &lost->last, line);
@@ -80,7 +81,7 @@ static void print(void *self, struct seat *seat, const struct actor_event *event
     }
 }
 
-// The thread that writes may still need it.
+// The printer is not freed while the writer thread may still use it.
 static void finish(void *self)
 {
     struct printer *printer = self;

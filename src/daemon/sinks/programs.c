@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: MIT
+// Queues the events of a group and starts the hook programs for each event.
 #include "programs.h"
 
 #include "file_wait.h"
@@ -15,23 +16,23 @@
 #include <string.h>
 #include <uv.h>
 
-// How long a program has to end by itself after SIGTERM; how soon one is tried again that the
-// system had no room for; and both for the last ones of an agent.
+// GRACE_MS: from SIGTERM to SIGKILL. AGAIN_MS: the retry delay after a start has failed for lack of
+// resources. LAST_MS and LAST_GRACE_MS: a running program's timeout and grace period at shutdown.
 enum { GRACE_MS = PROGRAM_GRACE_MS, AGAIN_MS = 1000, LAST_MS = 500, LAST_GRACE_MS = 200 };
 
 struct programs {
-    const struct group_settings *settings; // of the present event
-    const struct group_settings *latest;   // of all later ones
+    const struct group_settings *settings; // for the current event
+    const struct group_settings *latest;   // for all later events
     struct hook_queue queue;
-    struct waiting *event; // the present one
-    int next;              // the hook that has its turn for it
+    struct waiting *event; // the current event
+    int next;              // the index of the current hook
     struct child *child;
     uv_timer_t again;
-    uint64_t ends_ms; // its time is over then, by the loop's clock; 0: the group is not left yet
-    bool is_late;     // events are left out, and the log knows
+    uint64_t ends_ms; // the deadline after leaving the group, in loop time; 0: not left
+    bool is_late;     // events are being dropped, and a warning has been logged
 };
 
-// --- Running them --------------------------------------------------------------------------------
+// --- Execution -----------------------------------------------------------------------------------
 
 static const struct hook *present_hook(const struct programs *programs)
 {
@@ -82,7 +83,7 @@ static struct child_plan plan(const struct programs *programs)
     return plan;
 }
 
-// Where the system lacks something just now the event is not lost.
+// A start that fails for lack of resources is retried, so the event is not lost.
 static void start(struct programs *programs)
 {
     const struct waiting *event = programs->event;
@@ -116,7 +117,8 @@ static void tell_left_out(struct programs *programs)
     }
 }
 
-// Finds the next hook that has asked for the present event, else for the one after that.
+// Advances to the next hook that subscribes to the current event or to a later event. Returns false
+// when the queue is empty.
 static bool find_next(struct programs *programs)
 {
     while (programs->event != NULL ||
@@ -146,7 +148,7 @@ static void run_next(struct programs *programs)
     }
 }
 
-// --- The face ------------------------------------------------------------------------------------
+// --- Interface -----------------------------------------------------------------------------------
 
 struct programs *programs_new(uv_loop_t *loop, const struct group_settings *settings,
                               int64_t wait_ms)

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
-// Programs that are run for the events of a group: one at a time, in the order of the events, and
-// for one event in the order of the settings.
+// Runs the hook programs of a group one at a time: in event order, and for each event in the order
+// of the settings.
 #ifndef DAEMON_PROGRAMS_H
 #define DAEMON_PROGRAMS_H
 
@@ -11,7 +11,7 @@ struct programs;
 
 enum { PROGRAM_GRACE_MS = 2000 }; // from SIGTERM at its timeout to SIGKILL
 
-// The settings must outlive them. None is run before `wait_ms` have passed. NULL: there is no
+// `settings` must outlive the result. No program starts before `wait_ms` has passed. NULL: out of
 // memory.
 struct programs *programs_new(struct uv_loop_s *loop, const struct group_settings *settings,
                               int64_t wait_ms);
@@ -21,22 +21,22 @@ struct programs *programs_new(struct uv_loop_s *loop, const struct group_setting
 const struct group_settings *programs_update(struct programs *programs,
                                              const struct group_settings *settings);
 
-// Has them run for an event; those that have not asked for it are not.
+// Queues an event for the programs that subscribe to its type.
 void programs_tell(struct programs *programs, enum actor_event_type type, const char *json,
                    bool is_reassert);
 
-// The group is left, and there is so much time, at least 1 s: only those that tell what has become
-// of its roles are still run, and one that runs now has half a second.
+// Call when the group is left. Within `left_ms`, at least 1 s, programs run only for the final
+// state of each role. A program that is already running gets half a second.
 void programs_end(struct programs *programs, int64_t left_ms);
 bool programs_are_busy(const struct programs *programs);
 
-// The group will be left after the `unsteady` programs: as programs_end(), but those keep their
-// whole timeout.
+// Call when the group will be left after the `unsteady` programs. Like programs_end(), but those
+// programs keep their full timeout.
 void programs_hurry(struct programs *programs);
 // Whether a program for `unsteady` runs or waits.
 bool programs_are_stopping(const struct programs *programs);
 
-// Kills what runs, and closes its handles of the loop. NULL is allowed.
+// Kills the running program and closes the loop handles. NULL is allowed.
 void programs_free(struct programs *programs);
 
 #endif

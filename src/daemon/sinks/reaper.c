@@ -23,7 +23,7 @@ static enum status open_reaper(struct agent *agent, void **self)
     }
     uv_signal_init(actor_link_loop(agent->link), handle);
     uv_signal_start(handle, on_child, SIGCHLD);
-    child_reap_all(); // those that ended while the agent restarted
+    child_reap_all(); // children that exited while the agent restarted
     *self = handle;
     return STATUS_OK;
 }

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: MIT
+// Delivers events to HTTP hooks, with one queue and one backoff for each URL.
 #include "receivers.h"
 
 #include "file_wait.h"
@@ -13,19 +14,19 @@
 #include <string.h>
 #include <uv.h>
 
-// Pauses before a receiver is told again that gave no answer: the first, and the longest.
+// The initial and the maximum backoff after a failed delivery.
 enum { PAUSE_MS = 500, PAUSE_MAX_MS = 30000 };
 
 struct receiver {
     struct receiver *next;
     const struct group_settings *settings;
     const struct task *task;
-    uint64_t events; // of all hooks that name its URL
+    uint64_t events; // the union over all hooks with this URL
     struct hook_queue queue;
-    struct waiting *event; // is being told
+    struct waiting *event; // the event in flight
     struct caller *caller;
     uv_timer_t again;
-    uint64_t pause_ms; // 0: it has answered
+    uint64_t pause_ms; // the backoff; 0: the last request got a final response
     bool is_ending;
 };
 
@@ -33,7 +34,7 @@ struct receivers {
     struct receiver *first;
 };
 
-// --- Telling one ---------------------------------------------------------------------------------
+// --- Delivery ------------------------------------------------------------------------------------
 
 static void say(const struct receiver *receiver, enum actor_log_level level, const char *what)
 {
@@ -60,7 +61,7 @@ static void pause_telling(struct receiver *receiver, const char *why)
     uv_timer_start(&receiver->again, on_again, receiver->pause_ms, 0);
 }
 
-// What a receiver refuses it would refuse again; what it cannot take now it may take later.
+// Transient errors are retried. A refused event is dropped, because a retry would be refused too.
 static void on_answered(void *context, int status, const char *why)
 {
     struct receiver *receiver = context;
@@ -124,7 +125,7 @@ static void tell(struct receiver *receiver, enum actor_event_type type, const ch
     }
 }
 
-// --- From the start to the end -------------------------------------------------------------------
+// --- Life cycle ----------------------------------------------------------------------------------
 
 static void on_closed(uv_handle_t *handle)
 {
@@ -160,7 +161,7 @@ static struct receiver *new_receiver(uv_loop_t *loop, struct client *client,
     return receiver;
 }
 
-// The place for the receiver of that URL, at the end where there is none yet.
+// Returns the list link that points to the URL's receiver, or the final NULL link.
 static struct receiver **find(struct receivers *receivers, const char *url)
 {
     struct receiver **at = &receivers->first;

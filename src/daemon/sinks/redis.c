@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
-// The directory of each group in a Redis, for programs that share it. All of it is written in one
-// transaction, so that a reader never sees a part; what programs write beside it is read now and
-// then. doc/directory.md has the keys.
+// Exports the directory of each group to Redis. A single transaction writes the whole directory, so
+// readers never see a partial update. The keys that programs write are polled. doc/directory.md
+// lists the keys.
 #include "sink.h"
 
 #include "daemon/base/log.h"
@@ -18,9 +18,9 @@
 
 enum {
     KEY_MAX = 256,
-    PAUSE_MS = 1000,     // until what was refused is written again, ...
-    PAUSE_PER_KB_MS = 1, // ... and for each KB of it
-    LAST_MS = 1000,      // for what is written when the agent ends
+    PAUSE_MS = 1000,     // the delay before a refused write is retried, ...
+    PAUSE_PER_KB_MS = 1, // ... plus this delay for each KB
+    LAST_MS = 1000,      // the time for the final write at shutdown
     FRESH_INTERVALS = 3,
     RECEIVERS_MAX = 64,
     STRANGERS_MAX = 1024,
@@ -29,11 +29,11 @@ enum {
 
 enum job { TAKE_OVER, READ_RECEIVERS, READ_STRANGERS, REFRESH, WRITE };
 
-struct shelf {          // of a group
+struct shelf {          // the state of one group
     struct seat *seat;  // NULL: none
-    bool is_taken_over; // what an earlier agent has written
+    bool is_taken_over; // the entries of a previous run have been restored
     bool is_stale;
-    bool is_due; // what programs have written is to be read
+    bool is_due; // the keys that programs write must be polled
     bool has_left;
 };
 
@@ -44,10 +44,10 @@ struct store {
     struct trouble writing, reading;
     uv_timer_t interval, pause, end;
     struct shelf shelves[GROUPS_MAX];
-    // The present job, and what has come of it.
+    // The current job and its results.
     enum job job;
     int at;
-    char cursor[24]; // of a list that comes in parts
+    char cursor[24]; // of HSCAN or SSCAN
     json_t *gathered;
     char fault[256];
     size_t written; // bytes
@@ -75,7 +75,8 @@ static size_t add_nodes(const struct directory *directory, bool available, const
     return count;
 }
 
-// Of two nodes with one identifier the one that is there counts, and this one most.
+// Later fields overwrite earlier fields: for a duplicate UUID an available node wins over an absent
+// node, and this node wins over both.
 static void add_peers(struct commands *commands, const struct directory *directory, const char *key)
 {
     const char **words = calloc(2 * directory->count + 4, sizeof(const char *));
@@ -140,7 +141,7 @@ static void start_writing(struct store *store, struct shelf *shelf)
 
 // --- Reading -------------------------------------------------------------------------------------
 
-// A list may be longer than an answer: it comes in parts.
+// A collection may exceed the size limit of a reply, so it is scanned in parts.
 static void ask_for_part(struct store *store)
 {
     static const char *const names[] = {"peers", "notify", "known"};
@@ -201,7 +202,7 @@ static void take_part(struct store *store, const struct reply *list)
     }
 }
 
-// --- One job after the other ---------------------------------------------------------------------
+// --- Job scheduling ------------------------------------------------------------------------------
 
 static void start_next(struct store *store);
 
@@ -230,7 +231,7 @@ static void on_pause_over(uv_timer_t *timer)
     start_next(timer->data);
 }
 
-// What it refuses now it may take later: the old content stays so long.
+// A refused write is retried after a delay. Redis keeps the old content until then.
 static void finish_writing(struct store *store, struct shelf *shelf)
 {
     if (store->fault[0] != '\0') {
@@ -263,7 +264,7 @@ static void on_answered(void *context, const struct reply *reply, bool is_last)
         trouble_say(is_writing ? &store->writing : &store->reading, "the Redis refuses to %s: %s",
                     is_writing ? "take the directory" : "tell what is written beside it", error);
     }
-    if (shelf->seat == NULL) { // it was left meanwhile
+    if (shelf->seat == NULL) { // the group was left during the job
         if (is_last) {
             start_next(store);
         }
@@ -316,7 +317,7 @@ static void start_next(struct store *store)
 
 // --- The connection ------------------------------------------------------------------------------
 
-// Whoever listens there now need not be who listened before.
+// After a reconnect the server may have lost its data or be another server.
 static void on_up(void *context)
 {
     struct store *store = context;
@@ -343,7 +344,7 @@ static void on_interval(uv_timer_t *timer)
     start_next(store);
 }
 
-// --- The sink ------------------------------------------------------------------------------------
+// --- Module callbacks ----------------------------------------------------------------------------
 
 static enum status open_store(struct agent *agent, void **self)
 {
@@ -386,7 +387,7 @@ static void listed(void *self, struct seat *seat)
 
 static void on_end(uv_timer_t *timer)
 {
-    (void)timer; // the loop has woken up
+    (void)timer; // the timer only wakes the loop
 }
 
 static void leave(void *self, struct seat *seat)
@@ -399,7 +400,7 @@ static void leave(void *self, struct seat *seat)
     uv_timer_start(&store->end, on_end, LAST_MS, 0);
 }
 
-// One that is away, or refuses, is not waited for.
+// The shutdown does not wait for a server that is unreachable or has refused the write.
 static bool is_busy(const void *self)
 {
     const struct store *store = self;

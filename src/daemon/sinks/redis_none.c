@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// For a build without hiredis: the settings name no Redis there.
+// The Redis module of a build without hiredis, whose settings cannot name a Redis server.
 #include "sink.h"
 
 static enum status open_nothing(struct agent *agent, void **self)

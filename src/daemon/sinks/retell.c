@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: MIT
+// Event filters, and the conversion of an event to environment variables.
 #include "retell.h"
 
 #include "json/exact_json.h"

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: MIT
+// Classifies events by subject, and stores the last event of each role.
 #include "roles.h"
 
 #include "json/exact_json.h"
@@ -89,7 +90,7 @@ void roles_free(struct roles *roles)
     }
 }
 
-// What a renewal does not say stays as it was.
+// Fields that a renewal omits keep their values.
 static void remember(struct roles *roles, enum subject role, bool is_renewal, const char *json)
 {
     json_t *event = json_loads(json, JSON_ALLOW_NUL, NULL);

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: MIT
+// Registers runners, announces them to the group, and carries out the hand-overs of placement.h.
 #include "runners.h"
 
 #include "placement.h"
@@ -19,17 +20,17 @@
 
 enum {
     RUNNERS_MAX = 32,
-    ANSWER_MIN_MS = 2000,   // a runner has at least so long to confirm that it has the role
+    ANSWER_MIN_MS = 2000,   // the minimum time for a runner to confirm the role
     LOOK_MS = 100,          // how often a leader without its runners looks for a successor
     MEMBERS_PER_CYCLE = 16, // larger groups announce less often
-    CALM_PERIODS = 30,      // and so much less often while the leader runs the service
+    CALM_PERIODS = 30,      // the interval grows by this factor while the leader runs the service
     NUMBER_MAX = 2000000000 // in an announcement
 };
 
 // Programs share the channel of actor_tell(), so announcements begin with this.
 static const char mark[] = "runners:";
 
-// Kept by the name of its group, because a reload may leave the group and join it again.
+// A runner refers to its group by name, because a reload may leave and rejoin the group.
 struct runner {
     char id[RUNNER_ID_MAX + 1]; // "": free
     char group[65];
@@ -38,11 +39,11 @@ struct runner {
     void *connection; // NULL: lost, but the command may live until `expires_ns`
     void (*send)(void *connection, const char *json);
     int64_t expires_ns;
-    bool is_engaged;      // it was told of the role, and has not reported its command dead since
-    bool has_started;     // it has confirmed the role
-    bool is_unresponsive; // it has not done so in time
+    bool is_engaged;      // was sent the role, and has not reported its command dead since
+    bool has_started;     // has confirmed the role
+    bool is_unresponsive; // has missed the confirmation deadline
     int64_t answer_by_ns; // 0: no confirmation is due
-    int64_t stop_by_ns;   // when its grace has passed, once the role has ended
+    int64_t stop_by_ns;   // the end of the grace period after the role has ended
 };
 
 struct group_runners {
@@ -51,10 +52,10 @@ struct group_runners {
     uint64_t epoch;      // of the last leader that was seen
     int64_t move_ns;     // a hand-over is under way until then
     int announced;       // the number of runners in the last announcement
-    int64_t announce_ns; // when the next one is due
-    int64_t sent_ns;     // when the last one was sent
-    bool repeats;        // that one is news, and is sent twice in case it is lost
-    bool is_suspended;   // preemption is
+    int64_t announce_ns; // when the next announcement is due
+    int64_t sent_ns;     // when the last announcement was sent
+    bool repeats;        // a changed announcement is sent twice, in case of loss
+    bool is_suspended;   // preemption is suspended
 };
 
 struct runners {
@@ -88,7 +89,7 @@ static struct runner *next_runner(const struct seat *seat, struct runner *runner
     return NULL;
 }
 
-// A runner that has lost its connection counts until it expires, or a new one has taken its place.
+// A disconnected runner counts until it expires or a new runner replaces it.
 int runners_count(const struct seat *seat)
 {
     const struct group_runners *group = seat->agent->runners->groups[seat->number];
@@ -137,7 +138,7 @@ static void announce(struct group_runners *group, const struct seat *seat, int64
     int64_t period_ns =
         params.cycle_ns * (1 + actor_members(seat->actor, NULL, NULL) / MEMBERS_PER_CYCLE);
     int64_t calm_ns = CALM_PERIODS * period_ns;
-    bool is_repetition = group->announce_ns >= group->sent_ns + period_ns; // not news
+    bool is_repetition = group->announce_ns >= group->sent_ns + period_ns; // nothing has changed
     if (is_repetition && now < group->sent_ns + calm_ns && leader_has_runners(group, seat, now)) {
         group->announce_ns = now + period_ns;
         return;
@@ -165,7 +166,7 @@ static int number_of(const json_t *object, const char *key)
 
 // --- Reviewing a group ---------------------------------------------------------------------------
 
-// Returns when to look at the runner again.
+// Returns the time of the runner's next review.
 static int64_t review_runner(struct runner *runner, const struct seat *seat, int64_t now)
 {
     if (runner->connection == NULL && now >= runner->expires_ns) {
@@ -209,7 +210,7 @@ static void hand_over(struct group_runners *group, const struct seat *seat, int6
     }
 }
 
-// Returns when to look at the group again.
+// Returns the time of the group's next review.
 static int64_t review_group(struct group_runners *group, const struct seat *seat, int64_t now)
 {
     int64_t next_ns = NEVER;
@@ -253,7 +254,7 @@ static void review_soon(struct runners *runners)
     }
 }
 
-// --- What runners say ----------------------------------------------------------------------------
+// --- Reports from runners ------------------------------------------------------------------------
 
 static struct runner *find(const struct seat *seat, const char *id)
 {
@@ -347,7 +348,7 @@ bool runners_report(struct seat *seat, const char *id, enum runner_report report
     return true;
 }
 
-// --- The sink ------------------------------------------------------------------------------------
+// --- Module callbacks ----------------------------------------------------------------------------
 
 // A runner that is frozen reads no renewals, so its command may live until the last `until`.
 static void follow_role(struct group_runners *group, const struct seat *seat,
@@ -367,7 +368,7 @@ static void follow_role(struct group_runners *group, const struct seat *seat,
     placement_set_leader(&group->placement, seat->is_steady, event->mono_ns);
 }
 
-// A new leader must learn of all runners, and others must learn that it has none.
+// A new leader must learn of all runners, and the other members must learn if the leader has none.
 static void on_event(void *self, struct seat *seat, const struct actor_event *event,
                      const char *json)
 {

@@ -9,22 +9,22 @@
 enum { RUNNER_ID_MAX = 32 };
 
 struct runner_terms {
-    const char *id;   // 1 to RUNNER_ID_MAX bytes; a runner that reconnects uses the same
-    int64_t grace_ns; // less than 0: a gap
+    const char *id;   // 1 to RUNNER_ID_MAX bytes; unchanged when the runner reconnects
+    int64_t grace_ns; // negative: one gap
     bool is_once;     // the runner does not wait for the role, and never moves it
     void *connection;
     void (*send)(void *connection, const char *json);
 };
 
-// Registers a runner for as long as its connection lasts. False: there is no room.
+// Registers a runner for the lifetime of its connection. Returns false if the table is full.
 bool runners_add(struct seat *seat, const struct runner_terms *terms);
 
-// A connection has ended. One that no runner has is ignored.
+// Reports a closed connection. A connection without a runner is ignored.
 void runners_disconnect(struct agent *agent, const void *connection);
 
 enum runner_report {
-    RUNNER_STARTED, // it has seen the role, and starts its command
-    RUNNER_STOPPED, // it has seen the end of the role, and its command is dead
+    RUNNER_STARTED, // the runner has seen the role, and starts its command
+    RUNNER_STOPPED, // the runner has seen the end of the role, and its command is dead
     // The runner exits, and its command is dead:
     RUNNER_LEFT,     // on request
     RUNNER_FINISHED, // the command has ended by itself with status 0

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
-// The directory of a group in files: as JSON for programs, and as hosts for a name server. They are
-// written only when their content changes, and at most twice a second unless a hook waits for them.
+// Writes the directory of a group to files: JSON for programs, and a hosts file for a name server.
+// A file is written only when its content changes, and at most twice a second unless a hook waits.
 #include "file_wait.h"
 #include "sink.h"
 
@@ -17,13 +17,13 @@
 #include <unistd.h>
 #include <uv.h>
 
-// Between two writings; until one that has failed is tried again; for the last ones, and between
-// two looks at them.
+// PAUSE_MS: between two writes. RETRY_MS: after a failed write. LAST_MS: the time for the final
+// writes, which are polled every LOOK_MS.
 enum { PAUSE_MS = 500, RETRY_MS = 5000, LAST_MS = 1000, LOOK_MS = 10, READ_MAX_BYTES = 32 << 20 };
 
 struct sheet {
-    struct saver *saver; // NULL: it is not wanted
-    char *last;          // text that was written; NULL: none
+    struct saver *saver; // NULL: the file is not configured
+    char *last;          // the text that was last written; NULL: none
 };
 
 struct group_sheets {
@@ -31,7 +31,7 @@ struct group_sheets {
     struct sheet peers, hosts;
     uv_timer_t timer;
     bool is_stale;
-    uint64_t ends_ms; // the loop's time; 0: the group has not been left
+    uint64_t ends_ms; // the deadline of the final writes, in loop time; 0: the group is not left
 };
 
 struct sheets {
@@ -41,7 +41,7 @@ struct sheets {
 
 // --- Writing -------------------------------------------------------------------------------------
 
-// Takes over `text`; NULL: there is no memory for it now.
+// Takes ownership of `text`. NULL, after a failed allocation, skips the write.
 static void write_sheet(struct sheet *sheet, char *text)
 {
     char *copy = text != NULL ? strdup(text) : NULL;
@@ -129,7 +129,7 @@ static void listed(void *self, struct seat *seat)
     }
 }
 
-// --- What an earlier agent has written -----------------------------------------------------------
+// --- Restoring the entries of a previous run -----------------------------------------------------
 
 static json_t *read_old(const char *path)
 {
@@ -144,7 +144,7 @@ static json_t *read_old(const char *path)
     return old;
 }
 
-// What is no directory, or one of another group, says nothing.
+// A malformed file, or the file of another group, is ignored.
 static void take_over(const struct seat *seat)
 {
     json_t *old = read_old(seat->settings->peers_file);
@@ -160,7 +160,7 @@ static void take_over(const struct seat *seat)
     json_decref(old);
 }
 
-// --- From the start to the end -------------------------------------------------------------------
+// --- Life cycle ----------------------------------------------------------------------------------
 
 static enum status open_sheets(struct agent *agent, void **self)
 {
@@ -258,7 +258,7 @@ static bool is_same_path(const char *a, const char *b)
     return a == NULL || b == NULL ? a == b : strcmp(a, b) == 0;
 }
 
-// A file that is no longer named stays as it is.
+// A file that the settings no longer name is left unchanged.
 static void on_reload(void *self, struct seat *seat, const struct group_settings *old,
                       bool *has_memory)
 {

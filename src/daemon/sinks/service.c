@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// What the service manager is told: that the agent is ready, how it stands, and that its loop runs.
+// Notifies the service manager (sd_notify): readiness, a status line and watchdog keepalives.
 #include "sink.h"
 
 #include "daemon/base/notify.h"
@@ -11,12 +11,12 @@
 #include <string.h>
 #include <uv.h>
 
-// An agent whose broker is away is as ready as it can be.
+// After READY_AT_LAST_MS the agent reports readiness even if the broker is unreachable.
 enum { READY_AT_LAST_MS = 10000, STATUS_MAX = 240 };
 
 struct service {
     struct agent *agent;
-    uv_timer_t ready; // stopped: it has been said
+    uv_timer_t ready; // stopped once READY=1 has been sent
     uv_timer_t watchdog;
     int open_handles;
     struct leader_track tracks[GROUPS_MAX];
@@ -38,7 +38,7 @@ static void on_late(uv_timer_t *timer)
     notify("READY=1");
 }
 
-// The loop alone does this: where it hangs, nobody does.
+// Only the event loop sends keepalives, so a hung loop triggers the watchdog.
 static void feed(uv_timer_t *timer)
 {
     (void)timer;

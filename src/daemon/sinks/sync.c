@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
-// Nodes that still run the P2P consumer scheduler: each is called now and then, as that scheduler
-// calls the others, and is there as long as it answers or calls itself. Programs have written which
-// there are beside the directory.
+// Polls legacy nodes, which still run the P2P consumer scheduler, with that scheduler's protocol. A
+// legacy node is available while it responds or sends its own requests. Programs list the legacy
+// nodes in Redis.
 #include "sink.h"
 
 #include "daemon/base/ip.h"
@@ -25,20 +25,20 @@ struct call {
     struct call *next;
     struct syncer *owner;
     struct seat *seat;
-    struct caller *caller; // NULL: it waits
+    struct caller *caller; // NULL: the request is queued
     char uuid[65], ip[INET6_ADDRSTRLEN], port[8];
 };
 
 struct syncer {
     struct agent *agent;
-    struct client *client; // NULL: nobody was called yet
+    struct client *client; // NULL until the first request
     uv_timer_t interval, silence;
     int64_t interval_ms;
     struct call *waiting, *calling;
-    int calls; // under way
+    int calls; // requests in flight
 };
 
-// --- Who is silent -------------------------------------------------------------------------------
+// --- Timeouts ------------------------------------------------------------------------------------
 
 static int64_t clock_ms(void)
 {
@@ -62,7 +62,7 @@ static void look(uv_timer_t *timer)
     }
 }
 
-// --- Calling -------------------------------------------------------------------------------------
+// --- Requests ------------------------------------------------------------------------------------
 
 static void start_calls(struct syncer *syncer);
 
@@ -124,9 +124,9 @@ static void start_calls(struct syncer *syncer)
     }
 }
 
-// --- Who is to be called -------------------------------------------------------------------------
+// --- Polling rounds ------------------------------------------------------------------------------
 
-// Reads "IP[:PORT]", with an address of IPv6 in brackets where there is a port.
+// Parses "IP[:PORT]". An IPv6 address needs brackets if a port follows.
 static bool read_place(const char *text, struct call *call)
 {
     char ip[80];
@@ -166,7 +166,7 @@ static void add_call(struct syncer *syncer, struct seat *seat, const char *uuid,
     }
 }
 
-// A round that takes longer than the interval is finished first.
+// No new round starts while requests of the previous round are queued.
 static void on_interval(uv_timer_t *timer)
 {
     struct syncer *syncer = timer->data;
@@ -190,7 +190,7 @@ static void on_interval(uv_timer_t *timer)
     start_calls(syncer);
 }
 
-// --- From the start to the end -------------------------------------------------------------------
+// --- Life cycle ----------------------------------------------------------------------------------
 
 static enum status open_syncer(struct agent *agent, void **self)
 {
@@ -217,7 +217,7 @@ static enum status open_syncer(struct agent *agent, void **self)
     return STATUS_OK;
 }
 
-// Somebody may have come who can be silent.
+// The change may have added a legacy node whose timeout must be scheduled.
 static void listed(void *self, struct seat *seat)
 {
     struct syncer *syncer = self;

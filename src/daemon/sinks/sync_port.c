@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
-// A port at which nodes that still run the P2P consumer scheduler call, as they call the API of
-// each other: they say who they are, and where. A stranger may speak for its own address alone.
+// The listener for legacy nodes, which still run the P2P consumer scheduler and report their UUID
+// and address through its API. A remote client may report only its own address.
 #include "sink.h"
 
 #include "daemon/base/ip.h"
@@ -38,7 +38,7 @@ static bool is_loopback(const char *ip)
     return strncmp(ip, "127.", 4) == 0 || strcmp(ip, "::1") == 0;
 }
 
-// A program on this host may speak for others, as one that passes their calls on.
+// A client on loopback, such as a proxy, may report any address.
 static const char *find_ip(const char *told, const char *caller, struct answer *answer)
 {
     if (told != NULL && !is_ip(told)) {

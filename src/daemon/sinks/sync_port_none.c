@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// In a build without libmicrohttpd nobody listens.
+// Refuses --sync-listen in a build without libmicrohttpd.
 #include "daemon/base/log.h"
 #include "sink.h"
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// Events as topics of MQTT: what each node tells, what the group tells once, and what is retained.
+// Publishes events to MQTT topics: each node's events, the group's events, and the retained state.
 #include "events_link.h"
 #include "kept.h"
 #include "roles.h"
@@ -18,21 +18,21 @@ enum { PENDING_MAX = 64 };
 
 struct publisher {
     struct actor_link *link;
-    enum topics topics; // NONE as well where this transport has none
-    bool has_left;      // only events are published any longer
+    enum topics topics; // also TOPICS_NONE if the transport has no topics
+    bool has_left;      // the retained state is no longer updated
     struct watch watch;
     struct kept kept;
-    uv_timer_t timer;           // of both
-    char *pending[PENDING_MAX]; // who came and went while nobody led
+    uv_timer_t timer;           // for `watch` and `kept`
+    char *pending[PENDING_MAX]; // membership events from a time without a turn holder
     int pending_count;
-    int64_t steady_due_ns;       // a repeated steady is not published before then
-    uint64_t steady_epoch;       // of the last one that was published
+    int64_t steady_due_ns;       // a repeated `steady` is not published before then
+    uint64_t steady_epoch;       // of the last published `steady`
     char node_topic[TOPIC_MAX];  // PREFIX/GROUP/event/NODE
     char group_topic[TOPIC_MAX]; // PREFIX/GROUP/event
 };
 
 struct publishers {
-    struct events_link *events_link; // NULL: they go where the group meets
+    struct events_link *events_link; // NULL: events use the agent's link
     struct publisher *of_seat[GROUPS_MAX];
 };
 
@@ -44,7 +44,7 @@ static void publish(struct publisher *publisher, const char *topic, const char *
     }
 }
 
-// --- What is kept ------------------------------------------------------------------------------
+// --- Retained state ------------------------------------------------------------------------------
 
 static void on_timer(uv_timer_t *timer);
 
@@ -62,8 +62,8 @@ static void set_timer(struct publisher *publisher)
     }
 }
 
-// Nobody leads, so what is kept names those who have gone. But after a time in which this process
-// did not run there may be news that it has not read.
+// Without a turn holder the retained state names departed nodes, and is cleared. A timer that is
+// late by more than a gap indicates a stall with possibly unread messages, so the wait restarts.
 static void on_vacant(struct publisher *publisher, int64_t late_ns)
 {
     if (late_ns > publisher->watch.gap_ns) {
@@ -87,7 +87,7 @@ static void on_timer(uv_timer_t *timer)
     set_timer(publisher);
 }
 
-// --- Who comes and goes ------------------------------------------------------------------------
+// --- Membership events ---------------------------------------------------------------------------
 
 static void forget_pending(struct publisher *publisher)
 {
@@ -96,7 +96,7 @@ static void forget_pending(struct publisher *publisher)
     }
 }
 
-// The next leader tells of what nobody has told.
+// The next turn holder publishes the events that had no publisher.
 static void keep_pending(struct publisher *publisher, const char *json)
 {
     char *copy = publisher->pending_count < PENDING_MAX ? strdup(json) : NULL;
@@ -123,7 +123,7 @@ static void tell_group(struct publisher *publisher, const struct actor_event *ev
     }
 }
 
-// --- All events --------------------------------------------------------------------------------
+// --- Events --------------------------------------------------------------------------------------
 
 // `steady` comes with every heartbeat, but is published once a cycle and for each new epoch. A
 // strict group has no heartbeats of that kind.
@@ -143,13 +143,13 @@ static bool skips_repeat(struct publisher *publisher, const struct actor_event *
     return false;
 }
 
-// Those of the group come from whoever leads, so that a subscriber sees each once.
+// Only the turn holder publishes the group's events, so that a subscriber sees each event once.
 static void publish_event(struct publisher *publisher, const struct actor_event *event,
                           const char *json)
 {
     if (event->type == ACTOR_EVENT_RAW || event->type == ACTOR_EVENT_PEER ||
         event_is_renewal(event)) {
-        return; // whoever reads topics can read the message itself, and what each node announces
+        return; // subscribers can read raw messages and announcements directly
     }
     bool is_mine = event->leader != NULL && strcmp(event->leader, event->node) == 0;
     if (event->type == ACTOR_EVENT_JOIN || event->type == ACTOR_EVENT_LEAVE ||
@@ -177,12 +177,12 @@ static void on_event(void *self, struct seat *seat, const struct actor_event *ev
     if (event->type == ACTOR_EVENT_TAG) {
         publish_pending(publisher);
     } else if (event->type == ACTOR_EVENT_PING) {
-        forget_pending(publisher); // that one tells
+        forget_pending(publisher); // the new turn holder publishes them
     }
     set_timer(publisher);
 }
 
-// --- From the start to the end -----------------------------------------------------------------
+// --- Life cycle ----------------------------------------------------------------------------------
 
 static enum status open_topics(struct agent *agent, void **self)
 {
@@ -215,7 +215,7 @@ static void join(void *self, struct seat *seat, bool *has_memory)
     publisher->timer.data = publisher;
 }
 
-// What is kept about this node, or about nobody, goes with it.
+// Clears the retained state that names this node or a departed node.
 static void leave(void *self, struct seat *seat)
 {
     const struct publishers *publishers = self;

@@ -1,16 +1,18 @@
 // SPDX-License-Identifier: MIT
+// Derives the turn holder, the member count and the vacancy deadline from events.
 #include "watch.h"
 
 #include <stdio.h>
 #include <string.h>
 
-// How long another leads after it is told: the cycle without the pending gap and the slack (D1).
+// The length of another node's turn after its `ping`: the cycle less the pending gap and the slack
+// (D1).
 static int64_t turn_ns(const struct watch *watch)
 {
     return watch->cycle_ns - watch->gap_ns - watch->gap_ns / 20 - watch->cycle_ns / 1000;
 }
 
-// Who dies in its turn, and the one after it as well, are followed within this time.
+// A new turn begins within this time even if the holder and its successor both die.
 void watch_restart(struct watch *watch, int64_t now_ns)
 {
     watch->vacant_ns = now_ns + 2 * (watch->cycle_ns + watch->gap_ns);
@@ -96,8 +98,8 @@ bool watch_is_alone(const struct watch *watch)
     return watch->knows_group && watch->others == 0;
 }
 
-// A tag that has lapsed, as after a time in which this process did not run, is nobody's business
-// any longer: another may lead.
+// After this node's turn has expired, as in a stall, another node may hold the turn and own the
+// topic.
 bool watch_ends_leader(const struct watch *watch, int64_t now_ns)
 {
     return watch->holds ? now_ns < watch->holds_until_ns

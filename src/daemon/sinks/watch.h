@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: MIT
-// Who leads a group, and who is there, as far as this node knows from its events. It knows no
-// clock.
+// Tracks a group's turn holder and member count from this node's events. Reads no clock.
 #ifndef DAEMON_WATCH_H
 #define DAEMON_WATCH_H
 
@@ -11,34 +10,35 @@
 // Times are readings of CLOCK_BOOTTIME.
 struct watch {
     int64_t cycle_ns, gap_ns;
-    bool holds;             // this node is tagged,
-    int64_t holds_until_ns; // until then
+    bool holds;             // this node holds the turn
+    int64_t holds_until_ns; // when the lease of that turn expires
     int64_t turn_ends_ns;   // the planned end of that turn
-    char leader[65];        // another, which has led since
-    int64_t led_until_ns;   // its turn ends then; 0: it has ended, or is unknown
-    bool has_lost_leader;   // that one has gone, and nobody has led since
-    int others;             // that are there
-    bool knows_group;       // has been there long enough since the link is up
-    int64_t vacant_ns;      // nobody leads if nothing is heard until then
+    char leader[65];        // the last other node that held the turn
+    int64_t led_until_ns;   // the end of that node's turn; 0: ended or unknown
+    bool has_lost_leader;   // that node has left, and no turn has begun since
+    int others;             // the number of other members
+    bool knows_group;       // the link has been up long enough to know the members
+    int64_t vacant_ns;      // without a new turn by then, the group is vacant
 };
 
-// All zero at first.
+// Records an event. `watch` is all zero at first.
 void watch_event(struct watch *watch, const struct actor_event *event);
 
-// Goes by the clock again after a time in which this process did not run.
+// Restarts the vacancy timeout from `now_ns`, for example after a stall of this process.
 void watch_restart(struct watch *watch, int64_t now_ns);
 
-// The time `vacant_ns` has come. Nothing follows before somebody leads again.
+// Call when `vacant_ns` is reached. The timeout stays off until the next turn or reconnect.
 void watch_found_vacant(struct watch *watch);
 
-// Whether what is kept about the leader is about nobody, or about this node, and so goes with it.
+// Whether the retained turn holder is this node or a departed node, and so must be cleared when
+// this node leaves.
 bool watch_ends_leader(const struct watch *watch, int64_t now_ns);
 
-// The other node that leads, as far as is known; NULL: none, or this one. It may be silent for a
-// cycle and a half.
+// Returns the other node that holds the turn, or NULL if the holder is unknown or is this node. A
+// holder counts for about a cycle plus 1.5 gaps after its `ping`.
 const char *watch_leader(const struct watch *watch, int64_t now_ns);
 
-// Whether nobody is there but this node.
+// Whether this node is known to be the only member.
 bool watch_is_alone(const struct watch *watch);
 
 #endif
