@@ -8,7 +8,7 @@
 
 struct command {
     const char *name, *arguments, *help;
-    int least, most; // arguments
+    int least, most; // number of arguments
 };
 
 enum { MANY = 1 << 20, ALL = -1 };
@@ -51,14 +51,14 @@ static const struct command commands[COMMANDS] = {
 
 // --- Options -------------------------------------------------------------------------------------
 
-// An option of the command line. `set` reads its value. Without `set` the value is kept as a text;
-// an option without an argument is kept as true.
+// A command-line option. `set` parses the value. Without `set`, the value is stored as a string, or
+// as true if the option takes no argument.
 struct option_row {
     const char *name, *argument, *help;
-    size_t place; // in struct wishes
+    size_t place; // offset in struct wishes
     bool (*set)(struct wishes *wishes, const char *text);
-    int command; // that it belongs to, or ALL
-    char letter; // 0: it has none
+    int command; // the command that takes the option, or ALL
+    char letter; // 0: no short form
 };
 
 static bool set_grace(struct wishes *wishes, const char *text)
@@ -123,7 +123,7 @@ enum { OPTIONS = sizeof options / sizeof *options, FIRST = 256 };
 
 // --- Reading -------------------------------------------------------------------------------------
 
-// Makes what getopt_long() wants. The "+" keeps it from reordering the words.
+// Builds the option tables for getopt_long(). The "+" disables the reordering of arguments.
 static void describe_options(struct option described[OPTIONS + 1], char letters[2 * OPTIONS + 3])
 {
     *letters++ = '+';
@@ -199,7 +199,8 @@ static bool belongs_to(const struct option_row *option, int command)
            (command != ALL && second_command(option) == command);
 }
 
-// Reads options, and leaves the arguments from `optind` on. `command` is ALL before there is one.
+// Parses options, and leaves the arguments from `optind` on. `command` is ALL for the options
+// before the command.
 static bool read_options(struct wishes *wishes, int argc, char **argv, int command, char *why,
                          size_t why_size)
 {
@@ -208,7 +209,7 @@ static bool read_options(struct wishes *wishes, int argc, char **argv, int comma
     int found = 0, skipped = 0;
     describe_options(described, letters);
     opterr = optind = 0;
-    getopt_long(1, argv, letters, described, NULL); // resets its state, and reads no word
+    getopt_long(1, argv, letters, described, NULL); // only resets getopt's state
     while (seek_option(argc, argv, command, &skipped) &&
            (found = getopt_long(argc, argv, letters, described, NULL)) != -1) {
         const struct option_row *option = find_option(found);
@@ -263,7 +264,7 @@ static bool read_command(struct wishes *wishes, int argc, char **argv, char *why
     return true;
 }
 
-// Options may stand behind the lock's name, too; it stands for that of the program.
+// Options may also follow the lock's name, which serves as argv[0] for getopt_long().
 static bool read_lock(struct wishes *wishes, char *why, size_t why_size)
 {
     wishes->lock = wishes->arguments[0];
@@ -292,7 +293,7 @@ bool commands_read(struct wishes *wishes, int argc, char **argv, char *why, size
     }
     const struct command *command = &commands[wishes->command];
     argc -= optind;
-    argv += optind; // the name of the command stands for that of the program
+    argv += optind; // the command's name serves as argv[0]
     if (!read_options(wishes, argc, argv, (int)wishes->command, why, why_size)) {
         return false;
     }

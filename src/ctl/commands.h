@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// The table of commands and options: help, completion and reading all go by it.
+// The table of commands and options, which drives parsing, help and completion.
 #ifndef CTL_COMMANDS_H
 #define CTL_COMMANDS_H
 
@@ -37,26 +37,26 @@ enum command_id {
     COMMANDS
 };
 
-// The contents of a command line.
+// A parsed command line.
 struct wishes {
     const char *socket, *group, *token_file; // NULL: not given
     bool is_json, is_turn, is_steady, never_waits, drains, wants_help, wants_version;
     bool waits, gives_up_others, deletes; // strict groups
-    const char *level;                    // of a read; NULL: not given
-    const char *lock;                     // its name
+    const char *level;                    // read consistency; NULL: not given
+    const char *lock;                     // the lock's name
     double timeout_s, ttl_s;              // 0: not given
-    int64_t grace_ns;                     // less than 0: not given
+    int64_t grace_ns;                     // negative: not given
     enum command_id command;
     int count; // of the arguments after the command
     char **arguments;
 };
 
-// Reads a command line. False, with a sentence in `why`: it has a fault.
+// Parses a command line. Returns false with an error message in `why`.
 bool commands_read(struct wishes *wishes, int argc, char **argv, char *why, size_t why_size);
 
 void commands_print_help(FILE *out);
 
-// Prints what may stand for the last of these words, one a line. The first one is the program.
+// Prints the completions of the last word, one per line. words[0] is the program name.
 void commands_complete(FILE *out, int count, char *const *words);
 
 #endif

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// Questions to an agent and their answers as JSON; what goes wrong is told on standard error.
+// JSON requests to an agent. Errors are printed to standard error.
 #ifndef CTL_EXCHANGE_H
 #define CTL_EXCHANGE_H
 
@@ -8,23 +8,23 @@
 
 #include <jansson.h>
 
-// Exit statuses of the tool. `run` has others: it passes on the status of its command.
+// Exit statuses of actorctl. `run` passes on the status of its command instead.
 enum status {
     STATUS_OK = 0,
-    STATUS_REFUSED = 1, // by the agent, which has said why
+    STATUS_REFUSED = 1, // the agent rejected the request
     STATUS_USAGE = 2,
-    STATUS_NOBODY = 3 // no agent was found, or it cannot be asked
+    STATUS_NOBODY = 3 // no agent was found, or the agent is unreachable
 };
 
-// Tells a sentence, and returns the status.
+// Prints an error message and returns `status`.
 enum status fail(enum status status, const char *why);
 
-// Asks; `body` is given away, and may be NULL. Returns a new reference, or NULL, with the status to
-// end with.
+// Sends a request and takes ownership of `body`, which may be NULL. Returns the response as a new
+// reference, or NULL with the exit status in `*status`.
 json_t *exchange(const struct agent *agent, const char *method, const char *path, json_t *body,
                  enum status *status);
 
-// Writes the path of a group's resource: the group that is wished for, else the only one.
+// Writes the path of a resource of the selected group, or of the agent's only group.
 bool find_group_path(const struct agent *agent, const struct wishes *wishes, const char *resource,
                      char *path, size_t size, enum status *status);
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// actorctl: asks a running agent, tells it, and runs commands only while its node leads.
+// actorctl: queries and controls a running agent, and runs commands only while its node leads.
 #include "agent/place.h"
 #include "cmd_reload.h"
 #include "cmd_run.h"

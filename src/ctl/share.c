@@ -5,7 +5,7 @@
 
 #include <string.h>
 
-enum { ANSWER_S = 5 }; // the agent answers so long after its own timeout, at the latest
+enum { ANSWER_S = 5 }; // extra wait for the response, beyond the agent's own timeout
 
 // --- Calls ---------------------------------------------------------------------------------------
 
@@ -45,7 +45,7 @@ static json_t *read_arguments(char *const *arguments, int count)
     return list;
 }
 
-// A change that has nothing to answer is done without a word. What is read may be null.
+// A null result is printed for a read, but not for a write.
 static void print_answer(const json_t *answer, bool reads)
 {
     if (reads || (answer != NULL && !json_is_null(answer))) {
@@ -53,7 +53,7 @@ static void print_answer(const json_t *answer, bool reads)
     }
 }
 
-// An answer is printed as it is; whatever else a call has come to is said, and the status.
+// Prints the answer of a successful call, or the error otherwise. Returns the exit status.
 static enum status tell_result(const json_t *answer, bool is_json, bool reads)
 {
     const char *result = json_string_value(json_object_get(answer, "result"));
@@ -156,7 +156,7 @@ static enum status show_status(const struct agent *agent, const struct wishes *w
     return STATUS_OK;
 }
 
-// One after the other, until one is refused.
+// Changes the nodes in order, and stops at the first failure.
 static enum status change_nodes(const struct agent *agent, const struct wishes *wishes,
                                 const char *word)
 {

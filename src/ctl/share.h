@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// Commands about strict groups: what they share, and who is in them.
+// Commands for strict groups: shared objects and membership.
 #ifndef CTL_SHARE_H
 #define CTL_SHARE_H
 
@@ -8,7 +8,8 @@
 enum status share_call(const struct agent *agent, const struct wishes *wishes);
 enum status share_strict(const struct agent *agent, const struct wishes *wishes);
 
-// Writes the path of the stream that tells of a lock. False: the group is not known.
+// Writes the request path of a lock's event stream. Returns false if the group cannot be
+// determined.
 bool share_lock_path(const struct agent *agent, const struct wishes *wishes, char *path,
                      size_t size, enum status *status);
 

@@ -5,7 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-// Returns what is written as JSON, or NULL, and tells so.
+// Parses JSON. On an error, prints a message, sets `*status` and returns NULL.
 static json_t *read_json(const char *text, enum status *status)
 {
     json_t *json = json_loads(text, JSON_DECODE_ANY | JSON_ALLOW_NUL, NULL);
@@ -93,7 +93,7 @@ enum status tell_agent(const struct agent *agent, const struct wishes *wishes)
 {
     static const struct {
         const char *method, *resource;
-        json_t *(*body)(const struct wishes *wishes, enum status *status); // NULL: it has a fault
+        json_t *(*body)(const struct wishes *wishes, enum status *status); // NULL on error
     } told[COMMANDS] = {
         [COMMAND_VALUE] = {"PUT", "/value", argument_json},
         [COMMAND_ENABLE] = {"PUT", "/enabled", yes},

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// Commands that change something.
+// Commands that change the state of a group.
 #ifndef CTL_TELL_H
 #define CTL_TELL_H
 

@@ -24,7 +24,7 @@ static void count_drop(struct actor *actor, enum drop reason, uint64_t count)
         actor->drops = calloc(1, sizeof *actor->drops);
     }
     if (actor->drops == NULL) {
-        return; // no memory even to count it
+        return; // the drop goes uncounted
     }
     actor->drops->counts[reason] += count;
     int64_t *logged_ns = &actor->drops->logged_ns[reason];
@@ -36,7 +36,7 @@ static void count_drop(struct actor *actor, enum drop reason, uint64_t count)
              drop_text(reason), (unsigned long long)actor->drops->counts[reason]);
 }
 
-// One line for an outage, not one a turn.
+// Logs a missing acknowledgement once per outage, not once per turn.
 static enum actor_log_level level_of(struct actor *actor, enum note note)
 {
     bool is_known = note == NOTE_NO_PROOF && actor->is_unproven;
@@ -51,7 +51,7 @@ static void carry_note(struct actor *actor, enum note note, struct name who)
              name_is_none(who) ? "" : ")");
 }
 
-// V1: an operator should know that this node does not do what it was told to.
+// V1: warns the operator that the group's parameters override the configured values.
 static void log_takeover(const struct actor *actor, const struct event *setup)
 {
     char wanted[PARAMS_TEXT_MAX], given[PARAMS_TEXT_MAX];
@@ -71,7 +71,7 @@ static void keep_name(char to[NAME_MAX_BYTES + 1], struct name name)
     to[name.len] = '\0';
 }
 
-// For those that ask what the last events have said.
+// Caches the state that the query functions return.
 static void note_event(struct actor *actor, const struct event *event)
 {
     switch (event->type) {
@@ -201,8 +201,9 @@ static void carry_effect(struct actor *actor, const struct effect *effect, int64
     }
 }
 
-// Chance keeps the nodes of a group apart, and need not keep the groups of a node apart. Very many
-// groups that draw in one second share all bits but the highest. They speak in 8 batches then.
+// Random numbers must differ between the nodes of a group, but not between the groups of a node. On
+// a link with very many groups, draws within the same second differ only in the top three bits, so
+// the groups send in 8 batches.
 static uint32_t draw_in_step(struct actor_link *link)
 {
     enum { SEATS_IN_STEP = 100 };
@@ -211,7 +212,7 @@ static uint32_t draw_in_step(struct actor_link *link)
     return (link_draw(link) & own_bits) | ((uint32_t)shared & ~own_bits);
 }
 
-// The engine's chance.
+// The engine's random source.
 static uint32_t draw(void *context)
 {
     const struct actor *actor = context;
@@ -224,7 +225,8 @@ static uint32_t draw(void *context)
 
 // --- Steps ---------------------------------------------------------------------------------------
 
-// What this node has now, for every thread. Before the program is told: it may ask at once.
+// Publishes the roles to all threads. Runs before events are delivered, because a callback may
+// query the roles.
 static void publish_roles(struct actor *actor)
 {
     const int64_t until_ns[ROLES] = {
@@ -240,7 +242,7 @@ static void publish_roles(struct actor *actor)
 
 enum { ROOM_FIRST = 4 };
 
-// H4: the table of known nodes grows by need. False: there is no memory.
+// H4: the table of known nodes grows on demand. Returns false if out of memory.
 static bool make_room(struct actor *actor, uint32_t needed)
 {
     uint32_t room = engine_room(actor->engine);
@@ -275,7 +277,7 @@ static void carry_effects(struct actor *actor, int64_t now_ns)
     }
 }
 
-// `heard`: the packet of a message.
+// `heard` is the packet of a message input, otherwise NULL.
 static void step_with(struct actor *actor, const struct input *input, const struct heard *heard)
 {
     struct actor_link *link = actor->link;
@@ -295,8 +297,8 @@ static void step_with(struct actor *actor, const struct input *input, const stru
     carry_effects(actor, input->now_ns);
 }
 
-// J3: the engine hears of the last proof before anything else, as if it had been told when that
-// came. Those in between say no more.
+// J3: delivers the latest acknowledgement before any other input, dated at its arrival. Earlier
+// acknowledgements add no information.
 static void tell_proof(struct actor *actor, int64_t now_ns)
 {
     struct actor_link *link = actor->link;
@@ -334,9 +336,9 @@ static void step_engine(struct actor *actor, const struct input *input)
     step_with(actor, input, NULL);
 }
 
-// --- What the link tells ------------------------------------------------------------------------
+// --- Link callbacks ------------------------------------------------------------------------------
 
-// S6: what a node announces, where its transport tells nobody, is told with this before it.
+// S6: the prefix of a node's announcement, where the transport has no announcements of its own.
 #define ABOUT_MARK "about"
 
 static void announce(struct link_seat *seat, const char *about)
@@ -354,7 +356,7 @@ static void announce(struct link_seat *seat, const char *about)
     }
 }
 
-// Returns whether it is such an announcement.
+// Returns whether the message is an announcement.
 static bool take_about(struct actor_link *link, const char *who, const struct message *tell)
 {
     char about[MESSAGE_MAX_BYTES];
@@ -370,7 +372,7 @@ static bool take_about(struct actor_link *link, const char *who, const struct me
     return true;
 }
 
-// S6: what another program tells this one; not this node's own echo.
+// S6: delivers an application message from another node. This node's own echo is ignored.
 static void hear_tell(struct actor *actor, const struct message *tell)
 {
     struct actor_link *link = actor->link;
@@ -397,7 +399,8 @@ static void hear_tell(struct actor *actor, const struct message *tell)
     }
 }
 
-// H1: who says this, or is named in a view. A Python node repeats a set under the name of another.
+// H1: marks the sender, and the members of a view, as heard. A set message does not count, because
+// a Python node repeats it under another node's name.
 static void meet_those(struct peers *peers, const struct message *m)
 {
     bool is_its_own = m->type == MESSAGE_INIT || m->type == MESSAGE_PING ||
@@ -462,7 +465,7 @@ static void on_overrun(struct link_seat *seat, uint64_t count)
     count_drop(actor_of(seat), DROP_OVERRUN, count);
 }
 
-// A server may allow less than the last one did, or more.
+// The limits may change with each connection, since servers differ.
 static struct link_limits limits_of(const struct actor *actor)
 {
     const struct actor_link *link = actor->link;
@@ -483,7 +486,7 @@ static void on_link_change(struct link_seat *seat, bool up)
         input.limits = limits_of(actor);
     }
     if (actor->asked_count > 0 && actor->asked[0] == REQUEST_BEGIN) {
-        return; // it begins with what the link is then
+        return; // step_first() reads the link's state
     }
     if (!up) {
         actor->leader[0] = actor->steady_leader[0] = '\0';
@@ -510,7 +513,7 @@ static void on_peer_changed(struct link_seat *seat, const char *node)
     link_end_call(link, was_busy);
 }
 
-// Not within actor_new(), which may be called while the effects of another step are carried out.
+// Deferred from actor_new(), which may be called while the effects of another step are carried out.
 static void step_first(struct actor *actor)
 {
     struct actor_link *link = actor->link;
@@ -521,7 +524,7 @@ static void step_first(struct actor *actor)
     }
 }
 
-// --- What the program asks -----------------------------------------------------------------------
+// --- Application requests ------------------------------------------------------------------------
 
 struct orders *seat_orders(struct actor *actor)
 {
@@ -531,7 +534,7 @@ struct orders *seat_orders(struct actor *actor)
     return actor->orders;
 }
 
-// Roles that end with a request, if it is carried out.
+// Returns the roles that the request ends.
 static unsigned ended_by(const struct actor *actor, enum request request)
 {
     const struct orders *orders = actor->orders;
@@ -652,8 +655,8 @@ static void on_input(struct link_seat *seat, const struct input *input)
 
 enum { MANY_SEATS = 16 };
 
-// A timer may be late by a slack. Of many groups those act together that are due within a part of
-// it: so the process, and whoever hears it, wake up once for several.
+// A timer may be late by the slack. With many groups, deadlines are rounded up by at most a quarter
+// of the slack, so that this process and its receivers wake once for several groups.
 static int64_t deadline_ns(const struct link_seat *seat)
 {
     const struct actor *actor = (const struct actor *)seat;
@@ -662,7 +665,7 @@ static int64_t deadline_ns(const struct link_seat *seat)
         return at_ns;
     }
     int64_t step_ns = 1, most_ns = params_slack_ns(engine_params(actor->engine)) / 4;
-    while (2 * step_ns <= most_ns) { // one that all groups have in common
+    while (2 * step_ns <= most_ns) { // powers of two align across groups
         step_ns *= 2;
     }
     return (at_ns + step_ns - 1) & -step_ns;
@@ -686,7 +689,7 @@ static const struct link_seat_ops seat_ops = {
     .run_requests = run_requests,
 };
 
-// --- Taking and leaving it -----------------------------------------------------------------------
+// --- Joining and leaving -------------------------------------------------------------------------
 
 static struct engine *new_engine(struct actor *actor, const struct actor_config *config)
 {
@@ -706,7 +709,7 @@ static struct engine *new_engine(struct actor *actor, const struct actor_config 
         .lease_ns = link_lease_ns(link),
         .echoes = link->ops->echoes,
         .lingers = link->ops->lingers,
-        // Whoever may write to the channel could say that a leader has gone.
+        // Anyone with write access to the channel could forge a leader's departure.
         .takeover = link->seal != NULL ? TAKEOVER_SLOT : config->takeover,
         .steady_lease_ns = config->lease_ns,
         .has_roster = has_roster,
@@ -723,7 +726,7 @@ static struct engine *new_engine(struct actor *actor, const struct actor_config 
     return engine_init(memory, &to);
 }
 
-// Without a channel for views it takes part, and has no index.
+// Without a channel for views the node still takes part, but gets no index.
 static void join_views(struct actor *actor)
 {
     struct actor_link *link = actor->link;
@@ -756,7 +759,7 @@ static void free_memory(struct actor *actor)
     roll_free(&actor->roll);
 }
 
-// Nothing is left where it fails.
+// A failure undoes everything.
 static int take_part(struct actor *actor, struct actor_config *config)
 {
     struct actor_link *link = actor->link;

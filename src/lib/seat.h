@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
-// An actor's seat on its link: packets and requests in, the engine's effects out. The engine
-// decides; this carries.
+// Connects a group's engine to its link: feeds packets and requests to the engine, and carries out
+// the effects. All protocol decisions are the engine's.
 #ifndef LIB_SEAT_H
 #define LIB_SEAT_H
 
@@ -15,12 +15,12 @@
 
 #include <stdatomic.h>
 
-// Views travel beside the group's own channel, where a Python node would end when it hears one. No
-// group can be of that name.
+// Views use a separate channel, because a Python node exits on receiving a view. No valid group
+// name has this suffix.
 #define VIEWS_SUFFIX "/@"
 enum { CHANNEL_MAX = NAME_MAX_BYTES + sizeof VIEWS_SUFFIX };
 
-// Requests of the program. They are carried out in the order of the calls, when no step is running.
+// Requests of the application. They run in call order, and never during an engine step.
 enum request {
     REQUEST_BEGIN, // the first step
     REQUEST_VALUE,
@@ -34,12 +34,11 @@ enum request {
     REQUEST_EPOCH,
     REQUEST_RETAIN,
     REQUEST_RELEASE,
-    REQUEST_LEAVE, // for good: nothing comes after it
+    REQUEST_LEAVE, // final: later requests do not run
     REQUESTS
 };
 
-// What goes with those of them that say more. Made when the first of them is asked, and freed when
-// all have been carried out.
+// The arguments of pending requests. Allocated on first use, and freed when all requests have run.
 struct orders {
     size_t value_len;
     uint8_t value_cbor[VALUE_MAX_BYTES];
@@ -55,78 +54,78 @@ struct drops {
     int64_t logged_ns[DROP_COUNT];
 };
 
-// What this node has for a time, as bits of enum actor_roles have it.
+// The number of time-limited roles: one for each bit of enum actor_roles.
 enum { ROLES = 3 };
 
-// Another way to agree on a leader, in place of the engine's turns: that of strict groups.
+// An election method that replaces the engine's turns. Used by strict groups.
 struct seat_rule {
-    // Another node has told something. Returns whether that was for the rule.
+    // Offers a message from another node. Returns true if the rule consumed the message.
     bool (*told)(void *context, const char *who, const void *bytes, size_t len);
     void (*link_changed)(void *context, bool up);
-    int64_t (*until_ns)(const void *context); // this node leads until then; 0: it does not
+    int64_t (*until_ns)(const void *context); // end of this node's lease; 0: not the leader
     int (*hand_over)(void *context, const char *node);
-    void (*enable)(void *context, bool enabled); // it may lead, or not
-    void (*release)(void *context);              // L7: a retained lease may go
+    void (*enable)(void *context, bool enabled); // whether this node may lead
+    void (*release)(void *context);              // L7: releases a retained lease
 };
 
 struct actor {
-    struct link_seat seat;        // as the link sees the actor
-    const struct seat_rule *rule; // NULL: the engine's
+    struct link_seat seat;        // the link's view of the actor
+    const struct seat_rule *rule; // NULL: the engine elects
     void *rule_context;
     struct actor_link *link;
     struct engine *engine;
     struct recorder *recorder; // NULL: nothing is recorded
     char group[NAME_MAX_BYTES + 1];
-    char views[CHANNEL_MAX]; // the channel of its views; "": it has none
-    struct params wanted;    // as the program asked for them last
+    char views[CHANNEL_MAX]; // the channel for views; "": none
+    struct params wanted;    // as last requested by the application
     struct listener listener;
     struct turn_report turn;
     struct why why;
     actor_told_fn *on_told;
     void *told_context;
-    bool silent;                          // for good (J5)
-    bool tells_raw;                       // the program wants each message
-    bool is_unproven;                     // J3: the last turn did not stand, and the log knows
+    bool silent;                          // permanently (J5)
+    bool tells_raw;                       // the application wants raw events
+    bool is_unproven;                     // J3: an unacknowledged turn has been logged
     bool retains_lease;                   // L7
     bool withholds_offers;                // L10: preemption is suspended
     int64_t clock_offset_us;              // L8: the wall clock, as the engine knows it
     uint64_t term;                        // of a strict group, as last reported
-    uint32_t others;                      // that are members
-    int64_t proof_ns;                     // J3: the last proof that the engine was told of,
-    int64_t said_ns;                      // and when it last did something that has one
+    uint32_t others;                      // number of other members
+    int64_t proof_ns;                     // J3: send time last acknowledged to the engine
+    int64_t said_ns;                      // the last send that needs an acknowledgement
     int64_t acknowledged_ns;              // the link's time behind `proof_ns`
     struct send_window beacon, renewal;   // of the last beacon, and the last claim or heartbeat
-    uint8_t asked[REQUESTS], asked_count; // the first one first
-    struct orders *orders;                // NULL: there are none
-    // By enum actor_roles, until when; 0: not. Read by any thread. What the program has given up
-    // counts as over at once.
+    uint8_t asked[REQUESTS], asked_count; // pending requests, oldest first
+    struct orders *orders;                // NULL: no pending arguments
+    // The expiry time of each role of enum actor_roles; 0: not held. Read by any thread. A role
+    // that the application gives up ends here at once.
     _Atomic int64_t until_ns[ROLES];
     unsigned given_up;
-    char leader[NAME_MAX_BYTES + 1], steady_leader[NAME_MAX_BYTES + 1]; // as was told last
-    uint32_t index, total;                                              // the same
+    char leader[NAME_MAX_BYTES + 1], steady_leader[NAME_MAX_BYTES + 1]; // as last reported
+    uint32_t index, total;                                              // as last reported
     struct roll roll;
     uint64_t beacons_sent, beacons_heard;
     struct drops *drops; // NULL: nothing was dropped
 };
 
-// Takes a seat on a link, for an actor that is all zero: joins its channels, makes its engine and
-// asks for its first step. The configuration is faultless, and no actor of the link has its group.
-// Returns ACTOR_OK, ACTOR_ENOMEM, or ACTOR_EINVAL with a sentence in the configuration; then
-// nothing is left of it. Calls no callback: the first step comes with the next link_settle().
+// Attaches a zeroed actor to a link: joins the channels, creates the engine and requests the first
+// step. The configuration must be valid, and the link must not have the group yet. Returns
+// ACTOR_OK, ACTOR_ENOMEM, or ACTOR_EINVAL with a message in the configuration; a failure undoes
+// everything. Calls no callback: the first step runs in the next link_settle().
 int seat_take(struct actor *actor, struct actor_link *link, struct actor_config *config);
 
-// Tells the program of an event by another rule; who reports it, and when, is filled in here. Not
-// within a step.
+// Delivers an event of a seat_rule to the application, and fills in the reporting node and the
+// time. Must not be called during a step.
 void seat_tell(struct actor *actor, struct actor_event *event);
 
-// Leaves the seat, and frees the actor: the engine's last step, whose events are told, and then its
-// channels and its memory. Not while the program is called.
+// Runs the engine's last step and delivers its events, then leaves the channels and frees the
+// actor. Must not be called from an application callback.
 void seat_leave(struct actor *actor);
 
-// Asks for something, which is carried out now or after the present step. What was asked before,
-// and was not carried out yet, moves behind all others.
+// Queues a request, which runs now or after the current step. A pending request of the same type
+// moves to the end of the queue.
 void seat_ask(struct actor *actor, enum request request);
-// The room for what goes with the next request; NULL: there is no memory.
+// Returns the storage for the arguments of the next request, or NULL if out of memory.
 struct orders *seat_orders(struct actor *actor);
 
 #endif

@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: MIT
-// The local API (doc/api.md): how things stand, events as they happen, and what its users may ask
-// for.
+// The local HTTP API (doc/api.md): group status, the event stream and control requests.
 #include "control.h"
 #include "feed.h"
 #include "guard.h"
@@ -28,28 +27,28 @@
 #include <stdlib.h>
 #include <string.h>
 
-enum { LISTENERS_MAX = 2 * LISTEN_MAX }; // during a reload, the old and the new ones
+enum { LISTENERS_MAX = 2 * LISTEN_MAX }; // a reload holds both the old and the new listeners
 enum { CONNECTIONS_MAX = 64, WAITING_MAX_BYTES = 65536, PACKET_MAX_BYTES = 4096 };
 
 struct listener {
     struct guard guard;
     struct site site;
-    struct server *server; // NULL: this entry is free
+    struct server *server; // NULL: unused entry
     char place[256];
 };
 
 struct api {
     struct agent *agent;
     struct feed *feed;
-    char *link_fault; // why the link is down; NULL: it is up, or was never
+    char *link_fault; // cause of the outage; NULL: the link is up, or has not failed yet
     struct state states[GROUPS_MAX];
     struct metrics metrics[GROUPS_MAX];
     struct listener listeners[LISTENERS_MAX];
-    const struct listener *standard; // at the default place; NULL: none
+    const struct listener *standard; // the listener at the default endpoint, or NULL
     struct reload_waiter *reload_waiters;
 };
 
-// --- Asking --------------------------------------------------------------------------------------
+// --- Queries -------------------------------------------------------------------------------------
 
 static void send_json(struct answer *answer, json_t *json)
 {
@@ -57,7 +56,8 @@ static void send_json(struct answer *answer, json_t *json)
     json_decref(json);
 }
 
-// The seat of a group; NULL, and refused: there is none.
+// Returns the named group, or the first group if `group` is NULL. Sets an error response and
+// returns NULL if the agent has no such group.
 static struct seat *find_seat(struct api *api, const char *group, struct answer *answer)
 {
     struct seat *seat =
@@ -78,7 +78,7 @@ static json_t *seat_json(const struct api *api, const struct seat *seat)
     return state_json(&api->states[seat->number], seat);
 }
 
-// All of them, or one.
+// Returns the agent's status. A non-NULL `only` limits the list to that group.
 static json_t *agent_json(const struct api *api, const struct seat *only)
 {
     struct agent *agent = api->agent;
@@ -204,7 +204,7 @@ static void get_events(void *context, const struct request *request, struct answ
     answer->stream = stream;
 }
 
-// Reads hexadecimal digits. Returns how many bytes they are; 0: none, or something else is there.
+// Decodes hexadecimal digits. Returns the byte count, or 0 for empty, invalid or oversized input.
 static size_t read_hex(const char *text, uint8_t *bytes, size_t size)
 {
     size_t len = text != NULL ? strlen(text) : 1;
@@ -235,7 +235,7 @@ static void decode(void *context, const struct request *request, struct answer *
     answer->body = strdup(text);
 }
 
-// --- Health, by status alone ---------------------------------------------------------------------
+// --- Health probes -------------------------------------------------------------------------------
 
 static void get_live(void *context, const struct request *request, struct answer *answer)
 {
@@ -286,7 +286,7 @@ static void get_metrics(void *context, const struct request *request, struct ans
     answer->status = answer->body != NULL ? 200 : 503;
 }
 
-// --- Telling -------------------------------------------------------------------------------------
+// --- Control requests ----------------------------------------------------------------------------
 
 static void control(struct api *api, const struct request *request, control_fn *carry_out,
                     struct answer *answer)
@@ -370,7 +370,7 @@ static void post_reload(void *context, const struct request *request, struct ans
     reload_route_post(&api->reload_waiters, api->agent, answer);
 }
 
-// --- The page ------------------------------------------------------------------------------------
+// --- Web page ------------------------------------------------------------------------------------
 
 static void get_page(void *context, const struct request *request, struct answer *answer)
 {
@@ -411,7 +411,7 @@ static const struct route routes[] = {
     {"GET", "/steady", get_steady},
 };
 
-// --- The sink ------------------------------------------------------------------------------------
+// --- Module callbacks ----------------------------------------------------------------------------
 
 static void on_join(void *self, struct seat *seat, bool *has_memory)
 {
@@ -479,7 +479,7 @@ static void on_part(void *self, struct seat *seat)
     api->metrics[seat->number] = (struct metrics){0};
 }
 
-// --- Opening and closing -------------------------------------------------------------------------
+// --- Listeners and lifecycle ---------------------------------------------------------------------
 
 static const struct listener *find_listener(const struct api *api, const char *place)
 {
@@ -509,9 +509,8 @@ static int listen_at(struct api *api, const char *place, char *why, size_t why_s
                        why, why_size);
 }
 
-// A socket for actorctl. A second agent of the same name, such as another instance of
-// actord@.service, adds its first group to the socket's name. The agent also works without a
-// socket.
+// Opens the default socket for actorctl. A second agent of the same name, such as another instance
+// of actord@.service, adds its first group to the socket's name. A failure is not fatal.
 static void listen_at_standard_place(struct api *api)
 {
     char place[256], why[256];
@@ -549,7 +548,8 @@ static enum status listen_everywhere(struct api *api)
     return STATUS_OK;
 }
 
-// A port that this agent still has under another name is opened by the restart.
+// Opens the new listeners of a reload. A port that this agent still holds under another address is
+// left to the restart.
 static void prepare(void *self, const struct settings *next, struct faults *errors)
 {
     struct api *api = self;
@@ -588,7 +588,7 @@ static void close_listener(struct api *api, struct listener *listener)
     api->standard = listener != api->standard ? api->standard : NULL;
 }
 
-// The response goes first, because its connection may belong to a listener that is closed.
+// Responds first, because the request's connection may belong to a listener that is about to close.
 static void on_reloaded(void *self, const struct reload_report *report)
 {
     struct api *api = self;

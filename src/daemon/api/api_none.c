@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// In a build without libmicrohttpd nobody is answered.
+// Stub of the local API for builds without libmicrohttpd.
 #include "daemon/base/log.h"
 #include "daemon/http/listener_check.h"
 #include "daemon/sinks/sink.h"

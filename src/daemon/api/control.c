@@ -9,7 +9,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-// What is told begins so, since programs share the channel (actor_tell()).
+// Prefix of messages sent through the API. Other programs use the same channel (actor_tell()).
 static const char told_mark[] = "json:";
 
 enum { BAD = 400, CONFLICT = 409 };
@@ -35,7 +35,7 @@ void control_value(struct seat *seat, const json_t *body, struct answer *answer)
     free(text);
 }
 
-// Clients of bloc have their places by the first group.
+// The indexes of bloc clients depend on the first group.
 static bool serves_bloc(const struct seat *seat)
 {
     const struct settings *settings = seat->agent->settings;
@@ -154,7 +154,7 @@ static int set_number(struct actor_config *config, const json_t *value,
     return set(config, number >= -1 && number <= 1000000 ? (int)number : 0);
 }
 
-// Sets one of them. False: there is none of that name.
+// Returns false if `key` names no parameter. Otherwise `*error` is the setter's result.
 static bool set_parameter(struct actor_config *config, const char *key, const json_t *value,
                           int *error)
 {
@@ -178,7 +178,7 @@ static bool set_parameter(struct actor_config *config, const char *key, const js
     return true;
 }
 
-// False: it was refused.
+// Returns false after setting an error response.
 static bool set_parameters(struct actor_config *config, const json_t *changes,
                            struct answer *answer)
 {
@@ -202,7 +202,7 @@ static bool set_parameters(struct actor_config *config, const json_t *changes,
     return true;
 }
 
-// What is not named stays; the version is the next one.
+// Omitted parameters keep their values. The version defaults to the next number.
 void control_parameters(struct seat *seat, const json_t *body, struct answer *answer)
 {
     struct actor_config *config = actor_config_new();
@@ -220,7 +220,7 @@ void control_parameters(struct seat *seat, const json_t *body, struct answer *an
     actor_config_free(config);
 }
 
-// --- Telling others ------------------------------------------------------------------------------
+// --- Messages to other nodes ---------------------------------------------------------------------
 
 void control_tell(struct seat *seat, const json_t *body, struct answer *answer)
 {

@@ -12,7 +12,7 @@
 #include <string.h>
 #include <uv.h>
 
-// A silent reader that has gone is noticed when something is written.
+// Only a write detects a dead reader, so a keepalive is sent every BEAT_MS.
 enum { BEAT_MS = 15000, EVENT_MAX_BYTES = 24 * 1024 };
 
 struct entry {
@@ -21,13 +21,13 @@ struct entry {
 };
 
 struct reader {
-    struct stream *stream; // NULL: free
-    char group[65];        // "": all
+    struct stream *stream; // NULL: unused entry
+    char group[65];        // "": all groups
 };
 
 struct feed {
-    uint64_t begun; // tells the identifiers of this process from those of others
-    uint64_t count; // of events since then
+    uint64_t begun; // start time in ms; makes event IDs unique across restarts
+    uint64_t count; // events since the start
     struct entry entries[FEED_EVENTS_MAX];
     struct reader readers[FEED_READERS_MAX];
     uv_timer_t timer;
@@ -144,7 +144,8 @@ static void on_ended(void *context, const struct stream *stream)
     feed->on_left(feed->context, stream);
 }
 
-// Returns the number of the event that comes after that identifier; false: it is not known here.
+// Sets `*next` to the number of the event after `last_id`. Returns false if the history cannot
+// resume from that ID.
 static bool find_next(const struct feed *feed, const char *last_id, uint64_t *next)
 {
     char begun[24], *end = NULL;

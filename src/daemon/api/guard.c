@@ -28,21 +28,21 @@ void guard_standard_place(char *place, size_t size, const char *node)
     const char *user = getenv("XDG_RUNTIME_DIR");
     char directory[200];
     snprintf(directory, sizeof directory, "%s/actord", user != NULL ? user : "/run");
-    mkdir(directory, 0750); // what is wrong with it shows when the socket is made
+    mkdir(directory, 0750); // a failure is reported when the socket is bound
     snprintf(place, size, "%s/%s.sock", directory, node);
 }
 
 // --- Host ----------------------------------------------------------------------------------------
 
-// Compares a header "HOST[:PORT]" with a host.
+// Whether a Host header, "HOST[:PORT]", names `host`.
 static bool is_host(const char *header, const char *host)
 {
     size_t len = strlen(host);
     return strncasecmp(header, host, len) == 0 && (header[len] == '\0' || header[len] == ':');
 }
 
-// A page of another site, whose name leads here, has that name as its host. Only browsers matter,
-// and they always say it.
+// Blocks DNS rebinding: a request from a foreign web page carries that site's name as its Host. A
+// missing header is allowed, because browsers always send the header.
 static bool is_host_allowed(const struct guard *guard, const char *header)
 {
     const struct settings *settings = guard->agent->settings;
@@ -69,8 +69,8 @@ static bool is_loopback(const struct sockaddr *address)
             (IN6_IS_ADDR_V4MAPPED(&v6->sin6_addr) && v6->sin6_addr.s6_addr[12] == 127));
 }
 
-// Reads the first line of the token file anew each time, so that it can be changed. False: there is
-// none.
+// Reads the token for every request, so that the file can change at run time. Returns false if
+// there is no token.
 static bool read_token(const char *path, char token[TOKEN_MAX])
 {
     if (path == NULL || secret_file_read(path, token, TOKEN_MAX) != NULL) {
@@ -83,7 +83,7 @@ static bool read_token(const char *path, char token[TOKEN_MAX])
     return len > 0;
 }
 
-// Takes as long whatever the words are.
+// Compares in a time that does not depend on where the strings differ.
 static bool is_same(const char *a, const char *b)
 {
     size_t a_len = strlen(a), b_len = strlen(b);
@@ -106,7 +106,7 @@ static bool has_token(const struct agent *agent, const struct request *request)
     return is_right;
 }
 
-// --- Both ----------------------------------------------------------------------------------------
+// --- Admission -----------------------------------------------------------------------------------
 
 static const struct sockaddr *peer_of(const struct request *request)
 {
@@ -136,7 +136,7 @@ bool guard_admit(const void *context, const struct request *request, struct answ
     }
     const struct sockaddr *peer = peer_of(request);
     bool only_reads = strcmp(request->method, "GET") == 0;
-    bool is_page = only_reads && strcmp(request->path, "/") == 0; // which asks for the token itself
+    bool is_page = only_reads && strcmp(request->path, "/") == 0; // the page prompts for the token
     if (is_page || (only_reads && is_loopback(peer)) || has_token(guard->agent, request)) {
         return true;
     }

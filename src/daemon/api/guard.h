@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
-// Who may ask the local API. Whoever can open a unix socket may ask anything. A port of TCP can be
-// reached by every program of the host, and by web pages that a browser on it shows.
+// Access control for the local API. A client that can open the Unix socket has full access. TCP
+// needs checks, because every local program can reach the port, and so can web pages in a local
+// browser.
 #ifndef DAEMON_GUARD_H
 #define DAEMON_GUARD_H
 
@@ -8,20 +9,20 @@
 #include "daemon/sinks/sink.h"
 
 struct guard {
-    char host[256]; // of the place; "": a unix socket
+    char host[256]; // host part of the endpoint; "": a Unix socket
     const struct agent *agent;
 };
 
 void guard_init(struct guard *guard, const char *place, const struct agent *agent);
 
-// A site's admit(): `guard` is a struct guard.
+// The admit() callback of a site. `guard` points to a struct guard.
 bool guard_admit(const void *guard, const struct request *request, struct answer *answer);
 
-// Whether a GET that was admitted may also change something.
+// Whether an admitted GET request may also change state.
 bool guard_may_change(const struct agent *agent, const struct request *request);
 
-// The socket of an agent that was told no place: NODE.sock in the runtime directory, which is made
-// if it is not there.
+// Writes the default socket path, NODE.sock in the runtime directory. Creates the directory if
+// necessary.
 void guard_standard_place(char *place, size_t size, const char *node);
 
 #endif

@@ -13,7 +13,7 @@
 
 static const double bucket_s[TAKEOVER_BUCKETS] = {0.01, 0.1, 0.5, 1, 2, 5, 15};
 
-// Somebody leads: how long did nobody?
+// Records how long the group was without a leader.
 static void end_vacancy(struct metrics *metrics, int64_t now)
 {
     int i = 0;
@@ -56,7 +56,7 @@ void metrics_event(struct metrics *metrics, const struct actor_event *event)
     } else if (event->type == ACTOR_EVENT_LEAVE) {
         member_left(metrics, event);
     } else if (event->type == ACTOR_EVENT_LINK_DOWN) {
-        metrics->lost_ns = 0; // it cannot tell
+        metrics->lost_ns = 0; // a vacancy cannot be measured without the link
         metrics->leader[0] = '\0';
     } else if (event->type == ACTOR_EVENT_SETTLED || event->type == ACTOR_EVENT_SETTLING) {
         metrics->index = event->index;
@@ -71,7 +71,7 @@ static void head(FILE *out, const char *name, const char *type, const char *help
     fprintf(out, "# HELP actord_%s %s\n# TYPE actord_%s %s\n", name, help, name, type);
 }
 
-// The label of a group, whose name may have quotes.
+// Prints the metric's name and its escaped group label. The brace stays open.
 static void label(FILE *out, const char *name, const struct seat *seat)
 {
     fprintf(out, "actord_%s{group=\"", name);

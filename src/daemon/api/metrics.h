@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// Numbers for Prometheus, in its text format.
+// Metrics in the Prometheus text format.
 #ifndef DAEMON_METRICS_H
 #define DAEMON_METRICS_H
 
@@ -9,20 +9,21 @@
 
 enum { METRIC_EVENTS = ACTOR_EVENT_CHANGE + 1, TAKEOVER_BUCKETS = 7 };
 
-// Counts of a group. All zero at first.
+// The counters of a group. Zero-initialize before use.
 struct metrics {
     uint64_t events[METRIC_EVENTS];
-    int members; // others that are there
+    int members; // excluding this node
     uint32_t index, total;
-    char leader[65];                          // another that leads
-    int64_t lost_ns;                          // when it was lost; 0: nobody was
-    uint64_t takeovers[TAKEOVER_BUCKETS + 1]; // by how long nobody led; the last one: longer
+    char leader[65];                          // "": none, or this node
+    int64_t lost_ns;                          // when the leader left; 0: no vacancy
+    uint64_t takeovers[TAKEOVER_BUCKETS + 1]; // histogram of vacancies; the last bucket is +Inf
     double takeover_sum_s;
 };
 
 void metrics_event(struct metrics *metrics, const struct actor_event *event);
 
-// All of them, by the number of the seat. Memory of malloc(), or NULL.
+// Renders all metrics. `metrics` is indexed by group number. The caller frees the text. Returns
+// NULL if out of memory.
 char *metrics_text(struct agent *agent, const struct metrics *metrics);
 
 #endif

@@ -24,7 +24,7 @@ static bool is_id(const char *id)
     return len > 0 && len <= RUNNER_ID_MAX && id[len] == '\0';
 }
 
-// Returns why the runner is not registered, or NULL.
+// Returns an error message, or NULL on success.
 static const char *add(struct seat *seat, const struct request *request, struct stream *stream)
 {
     const char *grace = request_query(request, "grace");
@@ -48,7 +48,8 @@ static const char *add(struct seat *seat, const struct request *request, struct 
     return runners_add(seat, &terms) ? NULL : "there are too many";
 }
 
-// The stream is served in any case, because it is enough to keep a command within the lease.
+// A failed registration does not end the stream: the events suffice to keep a command within the
+// lease.
 bool registration_open(struct seat *seat, const struct request *request, struct stream *stream)
 {
     if (seat == NULL || request_query(request, "runner") == NULL) {

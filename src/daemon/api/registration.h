@@ -9,8 +9,8 @@
 struct json_t;
 struct stream;
 
-// Registers the reader of an event stream as a runner if its request asks for that, and may.
-// Returns whether it is one now. `seat` may be NULL.
+// Registers the reader of an event stream as a runner if the request asks for that and is
+// authorized. Returns true if the runner was registered. `seat` may be NULL.
 bool registration_open(struct seat *seat, const struct request *request, struct stream *stream);
 
 // A control_fn for {"id": ID, "state": WORD}.

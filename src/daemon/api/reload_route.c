@@ -11,7 +11,7 @@
 struct reload_waiter {
     struct reload_waiter *next, **list;
     struct stream *stream;
-    uint64_t serial; // of the reload that it waits for
+    uint64_t serial; // of the awaited reload
     bool is_answered;
 };
 

@@ -6,9 +6,9 @@
 #include "daemon/http/server.h"
 #include "daemon/sinks/sink.h"
 
-struct reload_waiter; // a list; NULL is the empty one
+struct reload_waiter; // list node; NULL is the empty list
 
-// Asks for a reload, and adds the request to the list.
+// Requests a reload and adds the HTTP request to the list.
 void reload_route_post(struct reload_waiter **waiters, struct agent *agent, struct answer *answer);
 
 // Responds to the requests that came before this reload read the file.

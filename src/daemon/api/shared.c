@@ -51,12 +51,12 @@ static json_t *load_status(const struct seat *seat)
     return status;
 }
 
-// --- An answer that comes later ------------------------------------------------------------------
+// --- Deferred responses --------------------------------------------------------------------------
 
-// It is freed when it was answered, and its reader has gone.
+// A pending request. Freed once the result has arrived and the connection has closed.
 struct later {
     const struct seat *seat;
-    struct stream *stream; // NULL: it has
+    struct stream *stream; // NULL: the connection has closed
     bool is_answered;
     char *export_path; // of an export's copy, or NULL
 };
@@ -75,7 +75,7 @@ static void on_reader_gone(void *context, const struct stream *stream)
     if (later->is_answered) {
         later_free(later);
     } else if (later->seat->strict != NULL) {
-        actor_call_cancel(later->seat->strict, later); // else it would take what comes
+        actor_call_cancel(later->seat->strict, later); // or the call would consume an item
     }
 }
 
@@ -126,7 +126,7 @@ static void later_finish(struct later *later)
 {
     later->is_answered = true;
     if (later->stream != NULL) {
-        stream_end(later->stream); // its end is told
+        stream_end(later->stream); // on_reader_gone() frees `later`
     } else {
         later_free(later);
     }
@@ -150,7 +150,8 @@ static int64_t time_of(const json_t *body, const char *key, double otherwise)
     return seconds >= 0 && seconds < 1e9 ? (int64_t)(seconds * 1e9) : 0;
 }
 
-// Returns its length, 0 for none, or -1.
+// Encodes "arguments" as CBOR. Returns the length, 0 if the key is absent, or a negative value on
+// an error.
 static int read_arguments(const json_t *body, uint8_t *bytes, size_t size)
 {
     const json_t *arguments = json_object_get(body, "arguments");
@@ -172,7 +173,7 @@ static const char *name_of(const json_t *body, const char *key)
     return name != NULL && strlen(name) == json_string_length(value) ? name : NULL;
 }
 
-// False: there is no such level.
+// Returns false for an unknown read level.
 static bool read_level(const json_t *body, bool *reads, enum actor_read *level)
 {
     static const char *const levels[] = {"sure", "lease", "here"};
@@ -289,7 +290,7 @@ static void on_exported(void *context, int result, const void *value, size_t len
 }
 
 // The copy is made beside the store, where the agent has write access, in a directory that is as
-// private as the store. Returns the copy's path, or refuses and returns NULL.
+// private as the store. Returns the copy's path, or NULL after setting an error response.
 static char *prepare_export(const struct seat *seat, struct answer *answer)
 {
     json_t *status = load_status(seat);
@@ -400,7 +401,8 @@ static void create(struct seat *seat, struct answer *answer)
     }
 }
 
-// Only a node without a cluster takes a backup: else two would have the same past.
+// Only a node outside any cluster may restore a backup. Otherwise two clusters would share a
+// history.
 static void restore(struct seat *seat, const char *file, struct answer *answer)
 {
     json_t *status = load_status(seat);
@@ -499,10 +501,10 @@ void shared_change(struct seat *seat, const json_t *body, struct answer *answer)
 
 // --- Locks ---------------------------------------------------------------------------------------
 
-// A lock that is held for a reader, and given up when the reader goes.
+// A lock held on behalf of a client, and released when the client disconnects.
 struct holding {
     struct seat *seat;
-    struct stream *stream; // NULL: the reader has gone
+    struct stream *stream; // NULL: the client has disconnected
     char name[264];
     bool is_over;
 };

@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: MIT
-// What the local API lets its users do with a strict group: call and read objects, hold a lock, see
-// and change the members.
+// API handlers for strict groups: operations on shared objects, locks and membership.
 #ifndef DAEMON_SHARED_H
 #define DAEMON_SHARED_H
 
@@ -9,7 +8,7 @@
 
 struct json_t;
 
-// Fill in the answer, now or later.
+// Each handler fills in `answer`, either directly or with a stream that delivers the result later.
 void shared_status(struct seat *seat, struct answer *answer);
 // {"object": "KIND/NAME", "operation": OP, "arguments": [...], "timeout": S, "read":
 // "sure"|"lease"|"here"}
@@ -17,8 +16,8 @@ void shared_call(struct seat *seat, const struct json_t *body, struct answer *an
 // {"do": "create"|"solo"|"snapshot"|"backup"|"add"|"remove"|"promote"|"demote"|"leave", "node":
 // NAME, ...}
 void shared_change(struct seat *seat, const struct json_t *body, struct answer *answer);
-// Events, as long as the reader stays: `lock` again and again, then `unlock`.
-// ?name=NAME&ttl=S&wait=1
+// Streams the events of a lock while the client stays connected: `lock` repeatedly, then `unlock`.
+// Query: ?name=NAME&ttl=S&wait=1
 void shared_lock(struct seat *seat, const struct request *request, struct answer *answer);
 
 #endif

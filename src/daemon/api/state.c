@@ -114,7 +114,7 @@ void state_event(struct state *state, const struct actor_event *event, const cha
     }
 }
 
-// --- Questions -----------------------------------------------------------------------------------
+// --- Queries -------------------------------------------------------------------------------------
 
 const char *state_leader(const struct state *state, const struct seat *seat)
 {
@@ -127,7 +127,7 @@ const char *state_steady(const struct state *state)
     return state->steady[0] != '\0' ? state->steady : NULL;
 }
 
-// Moves some keys of an event, which may be missing, to an object.
+// Copies `keys` from an event to `to`. A missing key or a NULL event yields null.
 static void take_keys(json_t *to, const char *event, const char *const *keys)
 {
     json_t *from = event != NULL ? json_loads(event, JSON_ALLOW_NUL, NULL) : NULL;
@@ -138,7 +138,7 @@ static void take_keys(json_t *to, const char *event, const char *const *keys)
     json_decref(from);
 }
 
-// Puts what a member is known by beside those of the others.
+// Adds a member's liveness and readiness to `facts`, under the member's name.
 static void add_facts(void *facts, const struct actor_other *other)
 {
     json_object_set_new(facts, other->name,
@@ -187,7 +187,7 @@ static json_t *value_of(const struct actor *actor)
     return value != NULL ? value : json_null();
 }
 
-// The names of the members in their places, or null.
+// Returns the member names in index order, or JSON null while the group settles.
 static json_t *list_places(const struct state *state)
 {
     json_t *settled = state->settled != NULL ? json_loads(state->settled, 0, NULL) : NULL;
@@ -196,7 +196,7 @@ static json_t *list_places(const struct state *state)
     return places != NULL ? places : json_null();
 }
 
-// How a group stands that is led by majority; null: it is not.
+// Returns the status of a strict group, or JSON null for any other group.
 static json_t *strict_json(const struct seat *seat)
 {
     char *text = seat->strict != NULL ? malloc(STATUS_MAX) : NULL;

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// What is known of a group by its events, as JSON for those who ask.
+// The state of a group, derived from its events and rendered as JSON for the API.
 #ifndef DAEMON_STATE_H
 #define DAEMON_STATE_H
 
@@ -10,26 +10,26 @@ struct json_t;
 
 struct state {
     struct watch watch;
-    char steady[65];        // the steady leader; "": nobody
-    uint64_t own_epoch;     // of this node's last steady
-    char *slot;             // the last event of its type, as text; NULL: none
-    char *setup;            //
-    char *settled;          // NULL while the group settles
-    struct json_t *members; // by the names of the others: since when each is there
-    bool is_silent;         // this node's name is taken
+    char steady[65];        // the steady leader; "": none
+    uint64_t own_epoch;     // epoch of this node's last steady event
+    char *slot;             // the last slot event as JSON, or NULL
+    char *setup;            // the last setup event as JSON, or NULL
+    char *settled;          // the last settled event; NULL while the group settles
+    struct json_t *members; // maps each other member's name to its join time
+    bool is_silent;         // another node uses this node's name
 };
 
-// All zero at first. False: there is no memory.
+// `state` must be zeroed. Returns false if out of memory.
 bool state_init(struct state *state);
 void state_free(struct state *state);
 
 void state_event(struct state *state, const struct actor_event *event, const char *json);
 
-// The node that has the turn, as far as is known, or NULL.
+// Returns the node that is known to have the turn, or NULL.
 const char *state_leader(const struct state *state, const struct seat *seat);
 const char *state_steady(const struct state *state);
 
-// A new reference: the group as doc/api.md has it.
+// Returns the group object of doc/api.md as a new reference.
 struct json_t *state_json(const struct state *state, const struct seat *seat);
 
 #endif

@@ -18,15 +18,15 @@
 #include <unistd.h>
 #include <uv.h>
 
-enum { LOOK_MS = 20 }; // after SIGTERM: whether all of the group have gone
+enum { LOOK_MS = 20 }; // interval for polling the process group after SIGTERM
 
 struct child {
     LIST_ENTRY(child) entry;
     uv_signal_t signal;
     uv_timer_t timer;
     int open_handles;
-    pid_t pid;    // and that of its group
-    int fault_fd; // says why it could not be run
+    pid_t pid;    // also the ID of the process group
+    int fault_fd; // delivers the errno of a failed exec
     uint64_t kill_at_ms;
     int64_t grace_ms;
     bool is_late, is_killed, has_ended;
@@ -37,17 +37,17 @@ struct child {
 
 static LIST_HEAD(child_list, child) children = LIST_HEAD_INITIALIZER(children);
 
-// --- In the new process --------------------------------------------------------------------------
+// --- In the child process ------------------------------------------------------------------------
 
-// Signals are as for a new program, and blocked until here: what the loop has set would write into
-// its pipe. No descriptor but the standard ones stays open: a broker would take a dead agent for a
-// living one whose connection somebody else holds.
+// Signals stay blocked until their handlers are reset, because libuv's handlers would write to the
+// parent loop's pipe. Only the standard descriptors survive the exec: an inherited connection would
+// make a dead agent look alive to the broker.
 static _Noreturn void become(const struct child_plan *plan, int input_fd, int fault_fd,
                              pid_t parent)
 {
     sigset_t none;
     for (int number = 1; number < NSIG; number++) {
-        signal(number, SIG_DFL); // refused for SIGKILL and some others
+        signal(number, SIG_DFL); // fails for SIGKILL and a few others
     }
     setpgid(0, 0);
     prctl(PR_SET_PDEATHSIG, SIGTERM);
@@ -68,7 +68,7 @@ static _Noreturn void become(const struct child_plan *plan, int input_fd, int fa
     _exit(written > 0 ? 127 : 126);
 }
 
-// --- Its end -------------------------------------------------------------------------------------
+// --- Exit ----------------------------------------------------------------------------------------
 
 static void on_closed(uv_handle_t *handle)
 {
@@ -100,7 +100,7 @@ static struct child_result result_of(const struct child *child)
                : (struct child_result){CHILD_EXITED, WEXITSTATUS(child->status)};
 }
 
-// A program that had to be ended has done so when all of its group have.
+// A child that timed out is finished only when its whole process group is gone or has been killed.
 static void look(struct child *child)
 {
     bool is_group_gone = !child->is_late || child->is_killed || kill(-child->pid, 0) != 0;
@@ -137,7 +137,7 @@ void child_reap_all(void)
     }
 }
 
-// --- Its time ------------------------------------------------------------------------------------
+// --- Timeout -------------------------------------------------------------------------------------
 
 static void on_timer(uv_timer_t *timer)
 {
@@ -174,9 +174,10 @@ void child_kill(struct child *child)
     }
 }
 
-// --- Its begin -----------------------------------------------------------------------------------
+// --- Start ---------------------------------------------------------------------------------------
 
-// A file in memory takes a line of any length at once, and a program may open /dev/stdin.
+// Unlike a pipe, a memfd takes a line of any length without blocking. The child can also open the
+// memfd as /dev/stdin.
 static int make_input(const char *line)
 {
     int fd =
@@ -208,7 +209,7 @@ static pid_t fork_program(const struct child_plan *plan, int input_fd, int fault
     free(environment);
     pthread_sigmask(SIG_SETMASK, &before, NULL);
     if (pid > 0) {
-        setpgid(pid, pid); // whoever of the two is first
+        setpgid(pid, pid); // the child does the same, since either may run first
     }
     errno = error;
     return pid;

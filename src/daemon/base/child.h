@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
-// Programs that run beside the agent, each in a process group of its own, for a limited time. All
-// of it runs in the loop's thread, and waits for nothing.
+// Child processes, each with its own process group and a timeout. All functions run in the loop's
+// thread and never block.
 #ifndef DAEMON_CHILD_H
 #define DAEMON_CHILD_H
 
@@ -11,17 +11,17 @@ struct uv_loop_s;
 struct child;
 
 struct child_plan {
-    char *const *words;       // the program, looked for in PATH, and its arguments, then NULL
-    char *const *environment; // all of it, then NULL
-    const char *input;        // a line for its standard input; NULL: none
-    bool is_silent;           // what it writes is dropped; it has no input
-    int64_t timeout_ms;       // then its group gets SIGTERM,
-    int64_t grace_ms;         // and SIGKILL so much later
+    char *const *words;       // NULL-terminated argv; the program is searched in PATH
+    char *const *environment; // the complete environment, NULL-terminated
+    const char *input;        // a line for standard input, or NULL
+    bool is_silent;           // discard all output; `input` must be NULL
+    int64_t timeout_ms;       // time until the process group gets SIGTERM
+    int64_t grace_ms;         // time from SIGTERM to SIGKILL
 };
 
 enum child_end {
-    CHILD_EXITED,    // number: its status
-    CHILD_KILLED,    // number: a signal
+    CHILD_EXITED,    // number: the exit status
+    CHILD_KILLED,    // number: the signal
     CHILD_TIMED_OUT, // number: 0
     CHILD_NOT_RUN    // number: an errno
 };
@@ -31,28 +31,28 @@ struct child_result {
     int number;
 };
 
-// Called once, from the loop; then there is no child any longer.
+// Called once, from the loop. The child handle is already invalid.
 typedef void child_ended_fn(void *context, const struct child_result *result);
 
-// Starts a program. What it writes, on standard output too, goes to this process' standard error,
-// unless it is to be silent.
-// Returns 0, or a negative errno: the system lacks something just now, and nothing has happened.
+// Starts a program. Unless `is_silent` is set, both its output streams go to the agent's standard
+// error. Returns 0, or a negative errno if a system resource is exhausted; no process has started
+// in that case.
 int child_start(struct child **child, struct uv_loop_s *loop, const struct child_plan *plan,
                 child_ended_fn *ended, void *context);
 
-// Gives it no more than this time from now on.
+// Shortens the remaining time to at most `timeout_ms`, and replaces the grace period.
 void child_limit(struct child *child, int64_t timeout_ms, int64_t grace_ms);
 
-// Kills it with its group and forgets it: `ended` is not called. NULL is allowed.
+// Kills the process group and frees the child without calling `ended`. Accepts NULL.
 void child_kill(struct child *child);
 
-// A sentence without a subject, such as "has ended with status 3".
+// Describes a result as a sentence without a subject, such as "has ended with status 3".
 struct child_text {
     char text[120];
 };
 struct child_text child_text(const struct child_result *result);
 
-// Collects every child process that has ended, also those that child_start() did not start.
+// Reaps every exited child process, including those that child_start() did not start.
 void child_reap_all(void);
 
 #endif

@@ -43,7 +43,7 @@ static int open_null(void)
     return open("/dev/null", O_RDWR);
 }
 
-// The lowest that is free is the one that is given.
+// Relies on open() returning the lowest free descriptor.
 void descriptors_fill_standard(void)
 {
     int fd = open_null();
@@ -55,8 +55,7 @@ void descriptors_fill_standard(void)
     }
 }
 
-// All are held until they are counted. (Copies of one would not show that the system has none
-// left.)
+// Opens each descriptor separately, because dup() would not reveal a full system-wide file table.
 int descriptors_count_free(int enough)
 {
     int held[DESCRIPTORS_COUNTED_MAX];

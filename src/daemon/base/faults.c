@@ -36,8 +36,7 @@ void faults_clear(struct faults *faults)
     *faults = (struct faults){0};
 }
 
-// Returns the length of the character that `text` begins with: 0 for one that a terminal or a log
-// had better not get, and for what is not UTF-8.
+// Returns the byte length of the first character, or 0 for a control character or invalid UTF-8.
 static size_t plain_len(const char *text)
 {
     unsigned char first = (unsigned char)text[0], second = (unsigned char)(first ? text[1] : 0);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// Sentences that tell people what is wrong, several at a time.
+// A list of error messages for the user.
 #ifndef DAEMON_FAULTS_H
 #define DAEMON_FAULTS_H
 
@@ -9,21 +9,21 @@ enum { FAULTS_MAX = 50, FAULT_MAX_BYTES = 1024, SHOWN_MAX_BYTES = 256 };
 
 struct faults {
     int count;
-    char *lines[FAULTS_MAX]; // those that had room
+    char *lines[FAULTS_MAX]; // the first FAULTS_MAX messages
 };
 
-// Notes "WHERE: SENTENCE". What is beyond FAULTS_MAX is only counted.
+// Adds "WHERE: MESSAGE". Errors beyond FAULTS_MAX are only counted.
 __attribute__((format(printf, 3, 4))) void faults_add(struct faults *faults, const char *where,
                                                       const char *format, ...);
 
-// Notes a complete line.
+// Adds a complete line.
 void faults_add_line(struct faults *faults, const char *line);
 
-// Forgets them all.
+// Frees all messages and empties the list.
 void faults_clear(struct faults *faults);
 
-// A word that somebody has written, with what a terminal would obey as \xNN. What does not fit is
-// left out.
+// User input that is safe to print: control characters and invalid UTF-8 appear as \xNN. Long input
+// is truncated.
 struct shown {
     char text[SHOWN_MAX_BYTES];
 };

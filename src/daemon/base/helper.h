@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: MIT
-// A thread for work that may block, which ends by itself.
+// Detached threads for blocking work.
 #ifndef DAEMON_HELPER_H
 #define DAEMON_HELPER_H
 
 #include <stdbool.h>
 
-// Signals are for the loop: it takes none. Nobody waits for it. False: the system has no thread.
+// Starts a thread with all signals blocked, so that the loop's thread receives them. Returns false
+// if the thread cannot be created.
 bool helper_start(void *(*run)(void *context), void *context);
 
 #endif

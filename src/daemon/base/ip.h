@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: MIT
-// Addresses of hosts, as text.
+// IP address literals.
 #ifndef DAEMON_IP_H
 #define DAEMON_IP_H
 
 #include <stdbool.h>
 
-// Whether it is an address of IPv4 or IPv6; NULL is none.
+// Whether `text` is an IPv4 or IPv6 address. False for NULL.
 bool is_ip(const char *text);
 
 #endif

@@ -6,8 +6,7 @@
 
 enum { WORD_MAX_LEN = 32 };
 
-// Counts the letters that must be added, left out or changed to make one word of another
-// (Levenshtein).
+// Levenshtein distance.
 static int distance(const char *a, const char *b)
 {
     int row[WORD_MAX_LEN + 1];

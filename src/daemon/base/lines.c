@@ -4,16 +4,16 @@
 #include <assert.h>
 #include <string.h>
 
-// Made at once: so a reader that comes back, or is always slow, is not told of each line by itself.
+// A full queue frees this much at once, so that a slow reader does not get a loss report per line.
 enum { ROOM_BYTES = LINES_BYTES / 8 };
 
-// Stands before each line.
+// Precedes each line in the buffer.
 struct heading {
     size_t len;
     struct line_stamp stamp;
 };
 
-// --- The circle ----------------------------------------------------------------------------------
+// --- Ring buffer ---------------------------------------------------------------------------------
 
 static size_t least(size_t a, size_t b)
 {

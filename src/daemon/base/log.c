@@ -19,9 +19,9 @@ enum { LOG_LINE_MAX = 2048 };
 
 static struct output output;
 
-static bool is_journal; // reads standard error
+static bool is_journal; // standard error is connected to the journal
 
-// $JOURNAL_STREAM names its device and inode (systemd.exec(5)).
+// $JOURNAL_STREAM holds the device and inode of the journal's stream (systemd.exec(5)).
 static bool find_journal(void)
 {
     const char *named = getenv("JOURNAL_STREAM");
@@ -50,7 +50,7 @@ static const char *level_name(enum actor_log_level level)
     return "?";
 }
 
-// The journal knows the time, and reads the level.
+// The journal adds its own timestamp and parses the <LEVEL> prefix.
 static size_t print_line(char *out, enum actor_log_level level, const char *line)
 {
     if (is_journal) {

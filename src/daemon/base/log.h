@@ -1,20 +1,20 @@
 // SPDX-License-Identifier: MIT
-// Lines for people and for the journal, on standard error. Nobody waits for who reads them.
+// Logging to standard error or the journal. A slow reader never blocks the caller.
 #ifndef DAEMON_LOG_H
 #define DAEMON_LOG_H
 
 #include "asyncactor/actor.h"
 
-// Before the first line.
+// Call before logging anything.
 void log_open(void);
 
-// As an actor_log_fn; `context` is not used.
+// An actor_log_fn. `context` is unused.
 void log_line(void *context, enum actor_log_level level, const char *line);
 
-// Gives the reader a second for what is left.
+// Waits up to a second for queued lines to be written.
 void log_finish(void);
 
-// The same for a sentence that is still to be made.
+// Formats and logs a message. Repeated warnings are rate-limited.
 __attribute__((format(printf, 2, 3))) void log_say(enum actor_log_level level, const char *format,
                                                    ...);
 

@@ -18,7 +18,7 @@ static uint64_t hash_of(const char *line)
     return hash;
 }
 
-// A new line replaces the one that was seen longest ago.
+// An unknown line replaces the least recently seen entry.
 static struct log_repeat *find(struct log_limit *limit, uint64_t hash)
 {
     struct log_repeat *oldest = limit->lines;

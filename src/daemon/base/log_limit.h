@@ -9,7 +9,7 @@
 
 enum { LOG_LIMIT_LINES = 64 };
 
-// All zero at first.
+// Zero-initialize before use.
 struct log_limit {
     struct log_repeat {
         uint64_t hash;
@@ -18,8 +18,8 @@ struct log_limit {
     } lines[LOG_LIMIT_LINES];
 };
 
-// Whether to log a line: three times, and then once a minute until it has been absent for a minute.
-// May append a remark to `line`, which has room for `size` bytes.
+// Whether to log a line: three times, and then once a minute until the line has been absent for a
+// minute. May append a remark to `line`, a buffer of `size` bytes.
 bool log_limit_admit(struct log_limit *limit, char *line, size_t size, int64_t now_ns);
 
 #endif

@@ -17,14 +17,14 @@ _Static_assert(sizeof(struct lookup_result) <= PIPE_BUF, "a pipe takes a result 
 
 struct lookup {
     uv_poll_t poll;
-    int fd; // the end of a pipe at which the result comes
+    int fd; // read end of the result pipe
     lookup_done_fn *done;
     void *context;
 };
 
-// Work of the thread, which owns it.
+// Owned and freed by the thread.
 struct task {
-    int fd; // its end of the pipe
+    int fd; // write end of the result pipe
     char port[8];
     char host[];
 };
@@ -38,7 +38,7 @@ static void take(struct lookup_result *result, const struct addrinfo *found)
     }
 }
 
-// A reader that has gone is no fault: actord ignores SIGPIPE.
+// The write fails harmlessly after a cancellation, because actord ignores SIGPIPE.
 static void *look_up(void *context)
 {
     struct task *task = context;

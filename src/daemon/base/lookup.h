@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
-// The lookup of a host's name, in a thread of its own: it may block for long, and nobody who has
-// lost interest waits for it.
+// Asynchronous host name resolution. Each lookup has a detached thread, so a cancellation never
+// waits for getaddrinfo().
 #ifndef DAEMON_LOOKUP_H
 #define DAEMON_LOOKUP_H
 
@@ -12,19 +12,19 @@ struct lookup;
 enum { LOOKUP_ADDRESSES_MAX = 4 };
 
 struct lookup_result {
-    int error; // of getaddrinfo(); 0: there is one address at least
+    int error; // from getaddrinfo(); 0: at least one address was found
     unsigned count;
     struct sockaddr_storage all[LOOKUP_ADDRESSES_MAX];
 };
 
-// Called from the loop; the lookup frees itself then.
+// Called from the loop. The lookup frees itself and must not be stopped afterwards.
 typedef void lookup_done_fn(void *context, const struct lookup_result *result);
 
-// NULL: there is no memory, no descriptor or no thread.
+// Returns NULL if memory, descriptors or threads are exhausted.
 struct lookup *lookup_start(struct uv_loop_s *loop, const char *host, int port,
                             lookup_done_fn *done, void *context);
 
-// Gives it up: nobody is called. NULL is allowed.
+// Cancels the lookup without calling `done`. Accepts NULL.
 void lookup_stop(struct lookup *lookup);
 
 #endif

@@ -15,7 +15,7 @@ bool notify_is_wanted(void)
     return getenv("NOTIFY_SOCKET") != NULL;
 }
 
-// A path that begins with @ is an abstract one.
+// A leading @ denotes an abstract socket.
 void notify(const char *format, ...)
 {
     const char *path = getenv("NOTIFY_SOCKET");

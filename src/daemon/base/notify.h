@@ -1,18 +1,18 @@
 // SPDX-License-Identifier: MIT
-// Words for the service manager (sd_notify(3)); nothing where nobody has asked for them.
+// Notifications to the service manager (sd_notify(3)). Nothing is sent without $NOTIFY_SOCKET.
 #ifndef DAEMON_NOTIFY_H
 #define DAEMON_NOTIFY_H
 
 #include <stdbool.h>
 #include <stdint.h>
 
-// Whether somebody listens ($NOTIFY_SOCKET).
+// Whether $NOTIFY_SOCKET is set.
 bool notify_is_wanted(void);
 
-// Sends variables, a line each.
+// Sends newline-separated variable assignments.
 __attribute__((format(printf, 1, 2))) void notify(const char *format, ...);
 
-// How often WATCHDOG=1 is expected, in milliseconds ($WATCHDOG_USEC); 0: never.
+// Returns the watchdog timeout ($WATCHDOG_USEC) in milliseconds, or 0 if there is no watchdog.
 uint64_t notify_watchdog_ms(void);
 
 #endif

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// The clocks of events.
+// The clocks that timestamp events.
 #ifndef DAEMON_NOW_H
 #define DAEMON_NOW_H
 

@@ -13,7 +13,7 @@ enum { FINISH_S = 1 };
 
 // --- Writing -------------------------------------------------------------------------------------
 
-// Whoever shares the descriptor may have made it non-blocking.
+// Another process that shares the descriptor may have made it non-blocking.
 static bool is_writable(int fd, int timeout_ms)
 {
     struct pollfd one = {.fd = fd, .events = POLLOUT};
@@ -79,7 +79,7 @@ static void *write_waiting(void *context)
 
 // --- The thread ----------------------------------------------------------------------------------
 
-// Where the system has no thread left, as much is written as the reader takes at once.
+// If no thread can be created, the caller writes for as long as the descriptor is writable.
 static void start_writing(struct output *output)
 {
     if (!helper_start(write_waiting, output)) {
@@ -91,7 +91,7 @@ static void start_writing(struct output *output)
     }
 }
 
-// --- The face ------------------------------------------------------------------------------------
+// --- Interface -----------------------------------------------------------------------------------
 
 void output_open(struct output *output, int fd, const struct output_ops *ops, void *context)
 {

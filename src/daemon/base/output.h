@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
-// Lines for a reader that may be slow, or stop reading: nobody waits for it. A thread writes, which
-// is there only while there is something to write.
+// Line output that does not wait for a slow or stalled reader. A writer thread exists only while
+// lines are queued.
 #ifndef DAEMON_OUTPUT_H
 #define DAEMON_OUTPUT_H
 
@@ -8,11 +8,11 @@
 
 #include <pthread.h>
 
-// Called by the thread that writes.
+// Called from the writer thread.
 struct output_ops {
-    // Writes a line that tells what was lost, and returns its length, at most LINE_MAX_BYTES.
+    // Formats a report of lost lines into `line`. Returns the length, at most LINE_MAX_BYTES.
     size_t (*tell_lost)(void *context, const struct lost_lines *lost, char *line);
-    // The descriptor refuses what is written, for this errno; told once. May be NULL.
+    // Reports the errno of the first failed write. May be NULL.
     void (*refused)(void *context, int error);
 };
 
@@ -21,22 +21,22 @@ struct output {
     const struct output_ops *ops;
     void *context;
     bool is_refused;
-    pthread_mutex_t lock; // of what follows
+    pthread_mutex_t lock; // protects the fields below
     pthread_cond_t idle;
-    bool is_writing; // the thread is there
-    bool is_full;    // lines were dropped, and the reader does not know
+    bool is_writing; // the writer thread is running
+    bool is_full;    // lines were dropped, and the loss is not reported yet
     struct lines lines;
 };
 
-// The descriptor, which stays as it is, must be open for as long as the process lives.
+// `fd` must stay open until the process exits. The descriptor's flags are not changed.
 void output_open(struct output *output, int fd, const struct output_ops *ops, void *context);
 
-// Has a line written, without its end. False: from now on older ones are dropped, told once each
-// time.
+// Queues a line, given without its newline. Returns false once per overflow, when old lines begin
+// to be dropped.
 bool output_line(struct output *output, const struct line_stamp *stamp, const char *line);
 
-// Gives the reader a second for what is left. False: the thread still writes, so that what it was
-// given must stay.
+// Waits up to a second for the queue to drain. Returns false if the thread is still writing;
+// `output` and its context must then stay valid.
 bool output_finish(struct output *output);
 
 #endif

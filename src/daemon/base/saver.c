@@ -15,24 +15,24 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-enum { MODE = 0644 }; // of a new file: other programs are to read it
+enum { MODE = 0644 }; // of a new file, which other programs must be able to read
 enum { SHARED_MAX_BYTES = 32 << 20 };
 
 #define PATIENCE_NS INT64_C(2000000000)
 
 struct saver {
-    struct saver *next; // in the list
-    char *text;         // to be written next; NULL: nothing waits
-    bool is_writing;    // the thread is there
+    struct saver *next; // in `savers`
+    char *text;         // the pending text, or NULL
+    bool is_writing;    // the writer thread is running
     int64_t writing_since_ns;
     saver_merge_fn *merge;  // NULL: the text is the whole file
-    bool is_abandoned;      // whoever ends last frees the rest
-    struct trouble trouble; // the thread's while it is there
-    char *unready;          // the path of what is being written
+    bool is_abandoned;      // saver_free() was called; the thread frees the saver
+    struct trouble trouble; // owned by the thread while it runs
+    char *unready;          // path of the temporary file
     char path[];
 };
 
-// Of all of them, and what they hold but for the last three.
+// Protects the list, and all fields of each saver except the last three.
 static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
 static struct saver *savers;
 
@@ -70,14 +70,14 @@ static bool copy_permissions(int fd, const char *path, bool must_keep_owner)
     return fchmod(fd, before.st_mode & 07777) == 0;
 }
 
-// A device, or a link to one, must not become a file.
+// The rename must not replace a device or a symbolic link with a regular file.
 static bool is_file_or_free(const char *path)
 {
     struct stat about;
     return lstat(path, &about) != 0 || S_ISREG(about.st_mode);
 }
 
-// Returns 0, or an errno; then the old file is as it was.
+// Replaces the file atomically. Returns 0 or an errno; a failure leaves the old file intact.
 static int replace(const struct saver *saver, const char *text, bool must_keep_owner)
 {
     int fd = open(saver->unready, O_WRONLY | O_CREAT | O_TRUNC | O_NOFOLLOW | O_CLOEXEC, 0600);
@@ -115,7 +115,8 @@ static int overwrite(const char *path, const char *text)
     return error;
 }
 
-// Returns a file's text, which is empty if the file does not exist. NULL: see errno.
+// Returns a file's text, which is empty if the file does not exist. Returns NULL and sets errno on
+// a failure.
 static char *read_text(const char *path, struct stat *about)
 {
     char *text = NULL;
@@ -178,7 +179,7 @@ static void save(struct saver *saver, const char *text)
 
 // --- The thread ----------------------------------------------------------------------------------
 
-// With the lock.
+// The caller holds the lock.
 static void take_off_list(const struct saver *saver)
 {
     struct saver **at = &savers;
@@ -219,7 +220,7 @@ static void *write_waiting(void *context)
     return NULL;
 }
 
-// --- The face ------------------------------------------------------------------------------------
+// --- Interface -----------------------------------------------------------------------------------
 
 static struct saver *make_saver(const char *path)
 {
@@ -236,8 +237,8 @@ static struct saver *make_saver(const char *path)
     return saver;
 }
 
-// One that still writes the last text of a group that was left goes on, when it is joined anew: two
-// would write over each other.
+// Reuses an abandoned saver that is still writing the same path, as happens when a group is
+// rejoined. Two savers would overwrite each other.
 struct saver *saver_new_shared(const char *path, saver_merge_fn *merge)
 {
     pthread_mutex_lock(&lock);
@@ -275,7 +276,7 @@ void saver_write(struct saver *saver, char *text)
     saver->writing_since_ns = was_writing ? saver->writing_since_ns : now_ns();
     pthread_mutex_unlock(&lock);
     if (!was_writing && !helper_start(write_waiting, saver)) {
-        write_waiting(saver); // where the system has no thread left
+        write_waiting(saver); // no thread is available: write synchronously
     }
 }
 

@@ -1,22 +1,22 @@
 // SPDX-License-Identifier: MIT
-// Trouble with something outside, told once a minute while it lasts, and once when it is over.
+// Logs a persistent external failure: a warning once a minute, and a notice on recovery.
 #ifndef DAEMON_TROUBLE_H
 #define DAEMON_TROUBLE_H
 
 #include <stdbool.h>
 #include <stdint.h>
 
-// All zero at first. Used by one thread at a time.
+// Zero-initialize before use. Not thread-safe.
 struct trouble {
     bool is_there;
     int64_t said_ns;
 };
 
-// Logs a warning, unless there was one within the last minute.
+// Logs a warning, at most once a minute.
 __attribute__((format(printf, 2, 3))) void trouble_say(struct trouble *trouble, const char *format,
                                                        ...);
 
-// Logs that it is over, if there was any.
+// Logs the recovery, if a failure was recorded.
 __attribute__((format(printf, 2, 3))) void trouble_end(struct trouble *trouble, const char *format,
                                                        ...);
 

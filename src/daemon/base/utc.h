@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// Times for people and programs, as RFC 3339 has them.
+// RFC 3339 timestamps.
 #ifndef DAEMON_UTC_H
 #define DAEMON_UTC_H
 
@@ -9,7 +9,7 @@ struct utc_text {
     char text[40];
 };
 
-// From milliseconds since 1970, to the millisecond.
+// Formats milliseconds since 1970, with millisecond precision.
 struct utc_text utc_text(int64_t time_ms);
 
 #endif

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
-// The service of a bloc server, given by all actords of a group together: clients ask over HTTP for
-// their place among all clients.
+// A bloc server, provided jointly by all agents of a group. Each client polls over HTTP for its
+// index among all clients.
 #include "sessions.h"
 
 #include "bloc_check.h"
@@ -26,7 +26,7 @@
 
 enum { ID_MAX_BYTES = 64, STEP_MIN_MS = 10 };
 
-// Descriptors that are left to all else, and to each group.
+// Descriptors reserved for the rest of the agent, and for each group.
 enum { OTHER_DESCRIPTORS = 64, GROUP_DESCRIPTORS = 8 };
 
 struct bloc {
@@ -37,12 +37,12 @@ struct bloc {
     struct actor *actor; // NULL: not joined yet, or stopped
     bool is_away;        // a reload has left the group, and will join it again
     uv_timer_t timer;
-    struct trouble trouble; // why there are no places
+    struct trouble trouble; // the reason why no indexes are assigned
 };
 
-// --- Telling the others --------------------------------------------------------------------------
+// --- Messages between agents ---------------------------------------------------------------------
 
-// A packet that is not sent now is told again, or comes with the next table.
+// Send errors are ignored: the packet is repeated, or the next table carries its content.
 static void on_tell(void *context, const uint8_t *bytes, size_t len)
 {
     const struct bloc *bloc = context;
@@ -122,7 +122,7 @@ static bool is_id(const char *id)
     return id[len] == '\0' && len >= 1 && len <= ID_MAX_BYTES;
 }
 
-// NULL: it was refused.
+// Returns the session ID, or NULL after setting an error response.
 static const char *id_of(const struct request *request, struct answer *answer)
 {
     const char *id = request_header(request, "Bloc-Session-ID");
@@ -176,7 +176,7 @@ static void serve_session(void *context, const struct request *request, struct a
     arm(context);
 }
 
-// For balancers: it counts as no client.
+// For load balancers. Creates no session.
 static void serve_health(void *context, const struct request *request, struct answer *answer)
 {
     const struct bloc *bloc = context;
@@ -228,13 +228,13 @@ static void on_event(void *self, struct seat *seat, const struct actor_event *ev
     }
 }
 
-// The rest is up to the user: what they must be is said in sessions.h.
+// The minimum (see sessions.h) plus a margin.
 static int64_t default_settle_ns(const struct bloc_settings *settings, int64_t gap_ns)
 {
     return sessions_settle_min_ns(settings->timeout_ns, gap_ns) + gap_ns + S_NS / 2;
 }
 
-// The largest gap, in steps of 10 ms, with which these times would do; 0: none.
+// Returns the largest gap, in steps of 10 ms, that these times allow, or 0 if no gap fits.
 static int64_t largest_gap_ns(int64_t timeout_ns, int64_t settle_ns)
 {
     const int64_t step_ns = 10 * MS_NS;
@@ -279,7 +279,8 @@ static enum status refuse_start(int error, const char *why)
     return error == -EINVAL ? STATUS_USAGE : STATUS_TROUBLE;
 }
 
-// As many as there may be sessions, since clients keep theirs, or as the system allows.
+// Returns the connection limit: one connection per session, because clients keep connections open,
+// or fewer if descriptors are short.
 static unsigned count_connections(const struct agent *agent)
 {
     int others = OTHER_DESCRIPTORS + GROUP_DESCRIPTORS * agent->settings->group_count;
@@ -317,7 +318,7 @@ void bloc_check(const struct settings *settings, struct faults *errors)
     sessions_free(sessions);
 }
 
-// An address that is taken, or not there yet, may be free later: systemd tries again.
+// A busy or missing address is not a usage error: systemd retries, and a later start may succeed.
 static enum status open_bloc(struct agent *agent, void **self)
 {
     const struct bloc_settings *settings = &agent->settings->bloc;
@@ -355,7 +356,7 @@ static enum status open_bloc(struct agent *agent, void **self)
     return STATUS_OK;
 }
 
-// No client is answered any longer: its place may go to another.
+// Stops responding to clients, because their indexes may be reassigned.
 static void stop(void *self)
 {
     struct bloc *bloc = self;
@@ -382,7 +383,7 @@ static bool reset_sessions(struct bloc *bloc, const struct seat *seat)
     return sessions != NULL;
 }
 
-// The port stays open during a rejoin, and clients are told that the group is settling.
+// The port stays open during a rejoin, and clients get the status SETTLING.
 static void leave(void *self, struct seat *seat)
 {
     struct bloc *bloc = self;

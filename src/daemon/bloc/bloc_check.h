@@ -7,7 +7,8 @@
 
 void bloc_check(const struct settings *settings, struct faults *errors);
 
-// Translates bloc's own notation, tcp:PORT for all addresses. Returns `place` for any other.
+// Translates bloc's own notation, tcp:PORT for all addresses. Returns `place` for any other
+// notation.
 const char *bloc_place(const char *place, char room[32]);
 
 #endif

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// In a build without libmicrohttpd nobody listens.
+// Stub of the bloc server for builds without libmicrohttpd.
 #include "daemon/base/log.h"
 #include "daemon/sinks/sink.h"
 

@@ -82,6 +82,6 @@ bool session_table_take(struct session_table *table, uint32_t first, const sessi
     if (table->digest == digest) {
         return true;
     }
-    session_table_begin(table, table->count, digest); // a piece of another, or a false one
+    session_table_begin(table, table->count, digest); // a piece was foreign or corrupt
     return false;
 }

@@ -88,7 +88,7 @@ size_t wire_write(const struct wire *wire, uint8_t *bytes)
     return (size_t)(to.at - bytes);
 }
 
-// All that is left; no key is 0.
+// Reads keys up to the end of the packet. A key of 0 is invalid.
 static bool get_keys(struct source *from, struct wire *wire)
 {
     wire->key_count = 0;

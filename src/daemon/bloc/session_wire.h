@@ -1,17 +1,17 @@
 // SPDX-License-Identifier: MIT
-// The packets in which actords tell each other of sessions. Numbers are big-endian.
+// The packets in which agents exchange sessions. Numbers are big-endian.
 //
-//   "blc1" 'a' key...                                  these have asked here
-//   "blc1" 'l' key...                                  these have left here
+//   "blc1" 'a' key...                                  sessions that polled the sender
+//   "blc1" 'l' key...                                  sessions that left at the sender
 //   "blc1" 't' view timeout_ms settle_ms settled count digest     the leader's table
-//   "blc1" 'p' digest count first key...               a piece of it
-//   "blc1" 'w' digest                                  I want it
+//   "blc1" 'p' digest count first key...               a piece of the table
+//   "blc1" 'w' digest                                  a request for the table
 #ifndef DAEMON_SESSION_WIRE_H
 #define DAEMON_SESSION_WIRE_H
 
 #include "session_table.h"
 
-// A packet without keys is shorter than WIRE_BYTES_MIN, and one may have that many keys at most.
+// A packet without keys is shorter than WIRE_BYTES_MIN. No packet has more than WIRE_KEYS_MAX keys.
 enum { WIRE_BYTES_MAX = 4096, WIRE_BYTES_MIN = 40, WIRE_KEYS_MAX = (WIRE_BYTES_MAX - 17) / 8 };
 
 enum wire_kind {
@@ -27,19 +27,19 @@ struct wire {
     uint64_t digest; // table, piece, want
     enum wire_kind kind;
     uint32_t timeout_ms, settle_ms; // table
-    uint32_t count, first;          // table, piece: of the table; piece: where it begins, from 0
+    uint32_t count, first;          // count: size of the table; first: 0-based offset of a piece
     uint32_t key_count;             // asked, left, piece
     session_key keys[WIRE_KEYS_MAX];
     bool settled; // table
 };
 
-// How many keys fit into so many bytes.
+// Returns how many keys fit into a packet of `room` bytes.
 uint32_t wire_keys_max(size_t room);
 
 // Returns the length, at most WIRE_BYTES_MAX.
 size_t wire_write(const struct wire *wire, uint8_t *bytes);
 
-// False: it is not one of these.
+// Returns false for a malformed or foreign packet.
 bool wire_read(struct wire *wire, const void *bytes, size_t len);
 
 #endif

@@ -9,53 +9,53 @@
 
 #define MS_NS INT64_C(1000000)
 #define NEVER INT64_MAX
-// From one telling of the table to the next, at least: what the least settle gives. Only where the
-// group's gap has become too long for settle would it be less.
+// The minimum interval between table broadcasts, which the minimum settle time yields. The computed
+// interval is shorter only if the group's gap has outgrown the settle time.
 #define PERIOD_MIN_NS (200 * MS_NS)
 
-// Each word about a session is told twice: one packet may be lost.
+// Each session update is sent twice, to survive the loss of one packet.
 enum { TELL_TIMES = 2, NAME_BYTES = 64, MEMBERS_MAX = 512 };
 
 struct session {
     session_key key;
-    int64_t heard_ns; // when it last asked, here or elsewhere
-    uint32_t place;   // in the table; 0: none
-    uint32_t owed;    // in how many packets it is still to be told of
-    bool left;        // kept only to be told of
-    bool hearsay;     // known from a table alone
+    int64_t heard_ns; // time of the last poll, at any agent
+    uint32_t place;   // index in the table; 0: none
+    uint32_t owed;    // remaining transmissions of the update
+    bool left;        // retained only to announce the departure
+    bool hearsay;     // known only from a table
 };
 
 // Times that follow from timeout, settle and the group's gap.
 struct sessions_times {
     int64_t timeout_ns, settle_ns, gap_ns;
-    int64_t late_ns;   // later than this a step is not in time: the process has slept
-    int64_t batch_ns;  // from one packet about who has asked to the next
-    int64_t life_ns;   // of a session that is not heard of
-    int64_t lapse_ns;  // of a table, as the leader has told it
-    int64_t period_ns; // from one telling of it to the next
+    int64_t late_ns;   // a longer pause between steps means that the process was suspended
+    int64_t batch_ns;  // interval between batches of session updates
+    int64_t life_ns;   // a session expires after this much silence
+    int64_t lapse_ns;  // validity of a table after the leader's broadcast
+    int64_t period_ns; // interval between table broadcasts
 };
 
 struct sessions {
     struct sessions_times times;
-    int64_t step_ns;        // the last
-    int64_t quiet_until_ns; // after a sleep: what is heard until then may be old
+    int64_t step_ns;        // time of the last step
+    int64_t quiet_until_ns; // after a suspension, packets received until then may be stale
     uint32_t count;
     struct session_sum living;
-    struct session all[SESSIONS_MAX]; // by key
-    // The table, and the one that comes in pieces.
+    struct session all[SESSIONS_MAX]; // sorted by key
+    // The current table, and the table being reassembled.
     struct session_table table, coming;
     bool told_settled;
     int64_t told_ns;
     // The roster.
     bool placed, leads;
-    bool kept; // the table was good when the roster was lost, and nothing has changed since
+    bool kept; // the table was valid when the roster was lost, and nothing has changed since
     int64_t view;
     char leader[NAME_BYTES + 1];
-    int64_t leader_told_ns; // or was found, or had nothing to tell of
+    int64_t leader_told_ns; // last broadcast, leader change or step without sessions
     size_t member_count;
     uint64_t members[MEMBERS_MAX];
-    int64_t settled_from_ns; // of one that leads
-    // When each is to be told.
+    int64_t settled_from_ns; // leader only: when the table becomes settled
+    // When each packet type is due, and when it was last sent.
     int64_t batch_due_ns, batch_told_ns, table_due_ns, pieces_due_ns, pieces_told_ns, want_due_ns,
         wanted_ns;
 };
@@ -77,9 +77,9 @@ static bool times_fit(const struct sessions *s)
     return s->times.settle_ns >= sessions_settle_min_ns(s->times.timeout_ns, s->times.gap_ns);
 }
 
-// A session holds a place by the table for a lapse after the last telling. The telling is a gap
-// under way and may be read late, and the client asks again within a timeout. All that is over when
-// the leader has waited for settle.
+// A table assigns indexes for `lapse_ns` after its last broadcast. The broadcast takes up to a gap
+// to arrive and may be read late, and a client polls again within a timeout. The sum equals the
+// settle time, for which the leader waits before a new table counts.
 bool sessions_set_gap(struct sessions *s, int64_t gap_ns)
 {
     struct sessions_times *times = &s->times;
@@ -116,9 +116,9 @@ void sessions_free(struct sessions *s)
     free(s);
 }
 
-// --- Who is there --------------------------------------------------------------------------------
+// --- Session list --------------------------------------------------------------------------------
 
-// Where it stands, or would.
+// Returns the position of `key`, or its insertion point.
 static uint32_t find(const struct sessions *s, session_key key)
 {
     uint32_t low = 0, high = s->count;
@@ -139,13 +139,13 @@ static struct session *get(struct sessions *s, session_key key)
     return at < s->count && s->all[at].key == key ? &s->all[at] : NULL;
 }
 
-// A change while the roster is not settled: then the table is not taken up again.
+// A change while the roster is settling prevents the reuse of the table.
 static void note_change(struct sessions *s)
 {
     s->kept = false;
 }
 
-// NULL: there are too many.
+// Returns NULL at SESSIONS_MAX.
 static struct session *add(struct sessions *s, session_key key)
 {
     uint32_t at = find(s, key);
@@ -180,9 +180,10 @@ static void expire(struct sessions *s, int64_t now_ns)
     }
 }
 
-// --- Time passes ---------------------------------------------------------------------------------
+// --- Passage of time -----------------------------------------------------------------------------
 
-// Nobody could be heard meanwhile; and what was told is read only now.
+// Detects a suspension of the process. Sessions do not age during the pause, since no poll could
+// arrive, and packets queued meanwhile are stale.
 static void note_time(struct sessions *s, int64_t now_ns)
 {
     int64_t passed_ns = now_ns - s->step_ns;
@@ -195,7 +196,7 @@ static void note_time(struct sessions *s, int64_t now_ns)
     s->step_ns = now_ns;
 }
 
-// Whether places are given by the table.
+// Whether the table may be used to assign indexes.
 static bool is_good(const struct sessions *s, int64_t now_ns)
 {
     return s->placed && s->told_settled && now_ns - s->told_ns <= s->times.lapse_ns &&
@@ -214,7 +215,7 @@ static bool was_member(const struct sessions *s, uint64_t member)
     return i < s->member_count;
 }
 
-// Whether all of them were members before.
+// Stores the members. Returns true if no member is new.
 static bool take_members(struct sessions *s, const struct sessions_roster *roster)
 {
     uint64_t members[MEMBERS_MAX] = {0};
@@ -230,8 +231,8 @@ static bool take_members(struct sessions *s, const struct sessions_roster *roste
     return all_known;
 }
 
-// A new leader goes on by the table that all have, if nothing but that somebody has gone happened
-// since; else it waits, for another may have led elsewhere.
+// A new leader continues with the shared table if the only changes were departures of members.
+// Otherwise the leader waits for the settle time, because another partition may have had a leader.
 void sessions_placed(struct sessions *s, int64_t now_ns, const struct sessions_roster *roster)
 {
     bool goes_on = take_members(s, roster) && s->kept;
@@ -321,7 +322,7 @@ static void set_places(struct sessions *s)
     }
 }
 
-// Sessions of the table before keep their order; others come behind.
+// Existing sessions keep their order. New sessions are appended.
 static void make_table(struct sessions *s)
 {
     struct session_table *table = &s->table;
@@ -343,8 +344,8 @@ static void make_table(struct sessions *s)
     set_places(s);
 }
 
-// Sessions in the table are there; those known from another table alone are not. An actord that has
-// just come learns them by this.
+// Adds the table's unknown sessions, and drops sessions known only from an earlier table. A newly
+// joined agent learns the sessions this way.
 static void adopt_table(struct sessions *s, int64_t now_ns)
 {
     s->table = s->coming;
@@ -365,7 +366,7 @@ static void adopt_table(struct sessions *s, int64_t now_ns)
     s->want_due_ns = NEVER;
 }
 
-// --- What the others tell ------------------------------------------------------------------------
+// --- Receiving -----------------------------------------------------------------------------------
 
 static void hear_asked(struct sessions *s, int64_t now_ns, const struct wire *wire)
 {
@@ -374,7 +375,7 @@ static void hear_asked(struct sessions *s, int64_t now_ns, const struct wire *wi
         if (session == NULL) {
             session = add(s, wire->keys[i]);
         }
-        // A session that has left here has left since that word.
+        // A local departure is newer than this packet.
         if (session != NULL && !session->left) {
             session->heard_ns = now_ns;
             session->hearsay = false;
@@ -413,7 +414,7 @@ static bool is_leader(const struct sessions *s, const char *who)
     return s->placed && !s->leads && strcmp(s->leader, who) == 0;
 }
 
-// Another leads elsewhere, or did, and clients may have places from it.
+// Another node is or was a leader, and clients may still hold indexes from its table.
 static void hear_rival(struct sessions *s, int64_t now_ns, const struct wire *wire)
 {
     if (s->leads) {
@@ -494,7 +495,7 @@ bool sessions_heard(struct sessions *s, int64_t now_ns, const char *who, const v
     return true;
 }
 
-// --- Telling the others --------------------------------------------------------------------------
+// --- Sending -------------------------------------------------------------------------------------
 
 struct teller {
     size_t room;
@@ -592,7 +593,7 @@ static void tell_want(struct sessions *s, int64_t now_ns, struct teller *to)
     s->want_due_ns = now_ns + s->times.period_ns;
 }
 
-// --- What is due ---------------------------------------------------------------------------------
+// --- Scheduled work ------------------------------------------------------------------------------
 
 static void lead(struct sessions *s, int64_t now_ns)
 {
@@ -616,7 +617,7 @@ void sessions_step(struct sessions *s, int64_t now_ns, size_t room, sessions_tel
     note_time(s, now_ns);
     expire(s, now_ns);
     if (s->living.count == 0) {
-        s->leader_told_ns = now_ns; // it has nothing to tell of
+        s->leader_told_ns = now_ns; // a leader without sessions is rightly silent
     }
     if (s->leads && now_ns >= s->quiet_until_ns) {
         lead(s, now_ns);
@@ -649,7 +650,7 @@ static int64_t earlier(int64_t a, int64_t b)
     return a < b ? a : b;
 }
 
-// Often enough to tell a sleep from a late step.
+// Steps are frequent enough to distinguish a suspension from a late step.
 int64_t sessions_due_ns(const struct sessions *s)
 {
     int64_t due_ns = earlier(s->batch_due_ns, s->table_due_ns);

@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: MIT
-// The sessions of bloc's clients, known to all actords of a group: which live, and which place each
-// has. Each actord hears of its clients and tells the others; the steady leader of the group's
-// roster makes a table of places, and the others answer by it. Pure: time is an argument, and what
-// is to be told goes to a function. doc/directory.md says why no two clients hold one place.
+// The sessions of bloc clients and their indexes, replicated among the agents of a group. Each
+// agent announces its own clients. The leader, the agent with index 1 (the "coordinator" in the
+// manual), builds the index table, and all agents respond from that table. Pure: the time is an
+// argument, and packets go to a callback. doc/directory.md explains why no two clients hold the
+// same index.
 #ifndef DAEMON_SESSIONS_H
 #define DAEMON_SESSIONS_H
 
@@ -14,20 +15,20 @@ enum { SESSIONS_MAX = 4096 };
 
 struct sessions;
 
-// A session that has not asked for `timeout` is dropped; places are given out when nothing has
-// changed for `settle`. NULL without memory.
+// A session expires after `timeout_ns` without a poll. Indexes are assigned after `settle_ns`
+// without a change. Returns NULL if out of memory.
 struct sessions *sessions_new(int64_t timeout_ns, int64_t settle_ns);
 void sessions_free(struct sessions *sessions);
 
-// The least that `settle` may be with messages that are under way for a gap at most: whoever holds
-// a place has asked again before another table counts.
+// Returns the minimum settle time for a latency of at most `gap_ns`. Within that time every holder
+// of an index polls again, before a new table takes effect.
 int64_t sessions_settle_min_ns(int64_t timeout_ns, int64_t gap_ns);
 
-// Before anything else, and when it changes. False: settle is too short for it, so there are no
-// places.
+// Call first, and whenever the gap changes. Returns false if the settle time is too short for the
+// gap; no indexes are assigned then.
 bool sessions_set_gap(struct sessions *sessions, int64_t gap_ns);
 
-// The group's roster is settled: these are the members in their places, and this is mine.
+// A settled roster: the members in index order, and this node's index.
 struct sessions_roster {
     int64_t view;
     uint32_t index;
@@ -36,30 +37,31 @@ struct sessions_roster {
 };
 void sessions_placed(struct sessions *sessions, int64_t now_ns,
                      const struct sessions_roster *roster);
-// The roster is not settled any longer.
+// Reports that the roster is no longer settled.
 void sessions_settling(struct sessions *sessions, int64_t now_ns);
 
 enum sessions_state { SESSIONS_SETTLING, SESSIONS_SETTLED, SESSIONS_FULL };
 
 struct sessions_answer {
     enum sessions_state state;
-    uint32_t index, total; // settled: 1 to total
+    uint32_t index, total; // if settled: 1 <= index <= total
 };
 
-// A client asks for its place, which keeps its session alive; or leaves.
+// sessions_ask() handles a client's poll and keeps the session alive. sessions_leave() ends the
+// session.
 struct sessions_answer sessions_ask(struct sessions *sessions, int64_t now_ns, const char *id);
 void sessions_leave(struct sessions *sessions, int64_t now_ns, const char *id);
 
-// Another actord has told something; whatever it is. False: it has other times than this one, so
-// there are no places.
+// Handles a message from another agent, and ignores foreign payloads. Returns false if the leader
+// has a different timeout or settle time; no indexes are assigned then.
 bool sessions_heard(struct sessions *sessions, int64_t now_ns, const char *who, const void *bytes,
                     size_t len);
 
-// Returns the leader whose tellings of the table are overdue, or NULL.
+// Returns the leader's name if its table broadcasts are overdue, or NULL.
 const char *sessions_silent_leader(const struct sessions *sessions, int64_t now_ns);
 
-// Does what is due, telling the others in packets of at most `room` bytes. Due again at
-// sessions_due_ns(), or later if nothing else was called.
+// sessions_step() runs the work that is due, and sends packets of at most `room` bytes.
+// sessions_due_ns() returns the time of the next step; any other call may bring that time forward.
 typedef void sessions_tell_fn(void *context, const uint8_t *bytes, size_t len);
 void sessions_step(struct sessions *sessions, int64_t now_ns, size_t room, sessions_tell_fn *tell,
                    void *context);

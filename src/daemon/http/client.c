@@ -9,7 +9,7 @@
 #include <string.h>
 #include <uv.h>
 
-enum { ANSWER_MAX_BYTES = 65536 }; // nobody reads what comes with an answer
+enum { ANSWER_MAX_BYTES = 65536 }; // response bodies are discarded
 
 struct client {
     CURLM *multi;
@@ -33,7 +33,7 @@ struct caller {
     void *context;
 };
 
-// --- Answers -------------------------------------------------------------------------------------
+// --- Responses -----------------------------------------------------------------------------------
 
 static void finish(CURL *easy, CURLcode result)
 {
@@ -170,9 +170,9 @@ void client_close(struct client *client)
     }
 }
 
-// --- Asking --------------------------------------------------------------------------------------
+// --- Requests ------------------------------------------------------------------------------------
 
-// QUICK_EXIT: nobody waits for the thread that looks up a name when the time is over.
+// With QUICK_EXIT, a timeout does not wait for libcurl's resolver thread.
 static void set_options(const struct caller *caller, const char *url, int64_t timeout_ms)
 {
     CURL *easy = caller->easy;

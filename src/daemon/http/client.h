@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
-// Requests to others over HTTP, in the loop (libcurl). All of it runs in the loop's thread, and
-// waits for nothing.
+// An HTTP client (libcurl) on the event loop. All functions run in the loop's thread and never
+// block.
 #ifndef DAEMON_CLIENT_H
 #define DAEMON_CLIENT_H
 
@@ -10,27 +10,28 @@
 struct uv_loop_s;
 struct client;
 
-// One place that is asked, with one request at a time: whoever is mute holds up nobody else.
+// A single URL with at most one request in flight. An unresponsive server delays no other caller.
 struct caller;
 
-// The answer's status; 0: there was none, and `why` says why not. May send the next request, or
-// free the caller.
+// `status` is the HTTP status, or 0 without a response, with the cause in `why`. The callback may
+// send the next request or free the caller.
 typedef void caller_answered_fn(void *context, int status, const char *why);
 
-// NULL: there is no memory, or this build has no HTTP client.
+// Returns NULL if out of memory, or if the build has no HTTP client.
 struct client *client_open(struct uv_loop_s *loop);
 
-// Closes its handles of the loop; its callers must have been freed. NULL is allowed.
+// Closes the loop handles. All callers must have been freed. Accepts NULL.
 void client_close(struct client *client);
 
-// NULL: there is no memory.
+// Returns NULL if out of memory.
 struct caller *caller_new(struct client *client, const char *url, int64_t timeout_ms,
                           caller_answered_fn *answered, void *context);
 
-// Drops a request that is under way. NULL is allowed.
+// Aborts a request in flight. Accepts NULL.
 void caller_free(struct caller *caller);
 
-// Posts JSON, or with NULL gets. Not while a request is under way. False: there is no memory.
+// Sends a POST with `json`, or a GET if `json` is NULL. No request may be in flight. Returns false
+// if out of memory.
 bool caller_send(struct caller *caller, const char *json);
 
 #endif

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// For a build without libcurl: the settings name no URL there.
+// Stub of the HTTP client for builds without libcurl, whose settings reject HTTP URLs.
 #include "client.h"
 
 #include <stddef.h>

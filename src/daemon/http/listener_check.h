@@ -8,7 +8,7 @@
 // An address that is in use passes: the running agent may hold it.
 void listener_check(const struct settings *settings, struct faults *errors);
 
-// The others compare the settings of the running agent with those of a reload.
+// The functions below compare the settings of the running agent with those of a reload.
 
 // Whether the port or path of `place`, a text of `next`, belongs to a listener that `next` closes.
 bool listener_is_moved(const struct settings *old, const struct settings *next, const char *place);

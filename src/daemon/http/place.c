@@ -82,9 +82,9 @@ static int open_port(const char *place, bool listens, char *why, size_t why_size
     return fd < 0 ? fault : fd;
 }
 
-// --- The path of a socket ------------------------------------------------------------------------
+// --- Unix sockets --------------------------------------------------------------------------------
 
-// A socket that nobody listens at was left behind by a process that was killed.
+// Removes a stale socket, left behind by a killed process. Returns true if the socket was removed.
 static bool remove_dead(const struct sockaddr_un *address)
 {
     struct stat about;
@@ -131,7 +131,7 @@ static int listen_at_path(const char *path, char *why, size_t why_size)
     return fd;
 }
 
-// --- Either --------------------------------------------------------------------------------------
+// --- Interface -----------------------------------------------------------------------------------
 
 bool place_is_path(const char *place)
 {

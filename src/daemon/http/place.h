@@ -1,23 +1,23 @@
 // SPDX-License-Identifier: MIT
-// A place to listen at: a host and port, or the path of a unix socket.
+// Listening endpoints: a host and port, or the path of a Unix socket.
 #ifndef DAEMON_PLACE_H
 #define DAEMON_PLACE_H
 
 #include <stdbool.h>
 #include <stddef.h>
 
-// Whether it names a unix socket: it has a slash.
+// Whether the endpoint is a Unix socket. Any endpoint with a slash counts as a path.
 bool place_is_path(const char *place);
 
-// Listens at "HOST:PORT", "[ADDRESS]:PORT", or a path, whose socket is for its user and group.
-// Returns a descriptor, or with a sentence in `why` -EINVAL: that is no place; -EADDRINUSE:
-// somebody listens there; -EIO: not now.
+// Listens on "HOST:PORT", "[ADDRESS]:PORT" or a path. A Unix socket gets mode 0660. Returns a
+// descriptor, or an error with a message in `why`: -EINVAL for a malformed endpoint, -EADDRINUSE,
+// or -EIO for any other failure, which may be temporary.
 int place_listen(const char *place, char *why, size_t why_size);
 
-// Whether place_listen() could succeed once nobody else listens there. False: `why` is the cause.
+// Whether place_listen() could succeed once the address is free. On false, `why` holds the cause.
 bool place_check(const char *place, char *why, size_t why_size);
 
-// Removes the socket of a path.
+// Removes the socket file, if the endpoint is a path.
 void place_leave(const char *place);
 
 #endif

@@ -17,39 +17,39 @@
 #include <unistd.h>
 #include <uv.h>
 
-// The most that clients may cost: the memory of each, silence, and the time from one answer to the
-// next; and how often the slow ones are looked for.
+// Limits per connection: memory, idle time, and the time between two responses. LOOK_MS is the
+// interval of the check for slow clients.
 enum { CONNECTION_BYTES = 16384, SILENCE_MAX_S = 30, UNANSWERED_MAX_MS = 60000, LOOK_MS = 5000 };
 
-// Of a body that is too long so much is read on, so that its sender hears the answer; and so many
-// connections there may be too many until those that have to go have gone.
+// An oversized body is read up to BODY_MAX_BYTES, so that the client receives the error response.
+// SPARE_CONNECTIONS may exceed the limit while evicted connections are closing.
 enum { BODY_MAX_BYTES = 4 << 20, SPARE_CONNECTIONS = 64 };
-enum { LAST_ROUNDS = 10 }; // of the library, when the server is closed
+enum { LAST_ROUNDS = 10 }; // maximum calls of MHD_run() to flush streams on close
 
 struct connection {
     struct connection *next;
     int fd;
-    struct stream *stream; // NULL: its answer has an end
+    struct stream *stream; // NULL: the response is not streamed
     bool has_to_go;
-    uint64_t answered_ms; // or began
-    size_t body_len;      // of the present request
+    uint64_t answered_ms; // time of the last response, or of the accept
+    size_t body_len;      // of the current request
     char *body;
 };
 
 struct server {
     struct MHD_Daemon *daemon;
     uv_poll_t poll;
-    uv_timer_t timer; // of the library
-    uv_timer_t guard; // looks for slow clients, while there are any
+    uv_timer_t timer; // for libmicrohttpd's timeouts
+    uv_timer_t guard; // checks for slow clients while connections exist
     int open_handles;
     struct connection *connections;
     unsigned connection_count;
-    bool has_closed_one; // during the present MHD_run()
+    bool has_closed_one; // during the current MHD_run()
     const struct site *site;
     char place[108];
 };
 
-// --- Answers -------------------------------------------------------------------------------------
+// --- Responses -----------------------------------------------------------------------------------
 
 const char *request_header(const struct request *request, const char *name)
 {
@@ -149,7 +149,7 @@ static enum MHD_Result send_answer(struct server *server, struct MHD_Connection 
 
 // --- Routes --------------------------------------------------------------------------------------
 
-// Whether a path is that of a route; what stands for its * goes to `part`.
+// Whether `path` matches `route`. The segment that matches * is copied to `part`.
 static bool matches(const char *route, const char *path, char *part, size_t size)
 {
     const char *star = strchr(route, '*');
@@ -182,7 +182,7 @@ static void name_paths(const struct site *site, char *text, size_t size)
     }
 }
 
-// Returns the method that is allowed where another was asked for, else NULL.
+// Dispatches a request. Returns the value of the Allow header for a 405 response, otherwise NULL.
 static const char *serve(const struct site *site, struct request *request, struct answer *answer)
 {
     const char *allow = NULL;
@@ -221,7 +221,7 @@ static void forget_body(struct connection *ours)
     ours->body_len = 0;
 }
 
-// Keeps what has room.
+// Stores up to REQUEST_MAX_BYTES, and only counts the rest.
 static enum MHD_Result take_body(struct connection *ours, const char *bytes, size_t len)
 {
     size_t all = ours->body_len + len;
@@ -260,8 +260,8 @@ static enum MHD_Result reply(struct server *server, struct MHD_Connection *conne
     return send_answer(server, connection, &answer, allow);
 }
 
-// Whether a request is refused before its body comes: its sender waits for a word (RFC
-// 9110 10.1.1), or there would be no end of it.
+// Whether to reject an oversized request before its body arrives: the client is waiting for 100
+// Continue (RFC 9110 10.1.1), or the body is too long to discard.
 static bool is_refused_at_once(struct MHD_Connection *connection)
 {
     const char *length =
@@ -272,7 +272,7 @@ static bool is_refused_at_once(struct MHD_Connection *connection)
            strtoull(length, NULL, 10) > (expects != NULL ? REQUEST_MAX_BYTES : BODY_MAX_BYTES);
 }
 
-// Called once when the headers are there, then with each part of a body, then to answer.
+// Called once after the headers, once for each part of the body, and finally for the response.
 static enum MHD_Result on_request(void *context, struct MHD_Connection *connection,
                                   const char *path, const char *method, const char *version,
                                   const char *body, size_t *body_len, void **begun)
@@ -311,8 +311,8 @@ static void on_answered(void *context, struct MHD_Connection *connection, void *
 
 // --- Connections ---------------------------------------------------------------------------------
 
-// Ends the connections of clients that send a byte now and then: they are never silent, and never
-// answered.
+// Closes connections that trickle bytes: such a client avoids the idle timeout, but never completes
+// a request.
 static void end_slow_ones(uv_timer_t *guard)
 {
     const struct server *server = guard->data;
@@ -420,7 +420,7 @@ static void run(struct server *server)
     }
 }
 
-// A stream has something to send: the library does not notice by itself.
+// Schedules a run, because libmicrohttpd does not notice new data in a stream.
 static void wake(void *context)
 {
     struct server *server = context;
@@ -429,7 +429,7 @@ static void wake(void *context)
 
 // --- Opening and closing -------------------------------------------------------------------------
 
-// Keeps the library from writing to standard error that clients go away.
+// Keeps libmicrohttpd from logging client disconnects to standard error.
 static void ignore_line(void *context, const char *format, va_list args)
 {
     (void)context;
@@ -437,7 +437,7 @@ static void ignore_line(void *context, const char *format, va_list args)
     (void)args;
 }
 
-// The library's daemon closes the socket when it stops.
+// MHD_stop_daemon() closes `fd`.
 static struct MHD_Daemon *start_daemon(struct server *server, int fd)
 {
     return MHD_start_daemon(
@@ -505,8 +505,8 @@ static bool end_streams(const struct server *server)
     return has_one;
 }
 
-// The library cannot stop while a stream waits for something to send, and sends the last words of
-// one bit by bit.
+// libmicrohttpd cannot stop while a stream is suspended, and needs several runs to send the
+// remaining data.
 static void finish_streams(const struct server *server)
 {
     for (int rounds = 0; rounds < LAST_ROUNDS && end_streams(server); rounds++) {

@@ -12,16 +12,16 @@
 
 enum { BLOCK_BYTES = 4096 };
 
-// Whether the reader is still there. The library does not look while nothing is to be sent.
+// Detects a disconnect of the reader. libmicrohttpd does not poll a suspended connection.
 struct watch {
-    uv_poll_t poll; // the first
+    uv_poll_t poll; // must be the first member
     int fd;
     struct stream *stream;
 };
 
 struct stream {
     struct MHD_Connection *connection;
-    struct watch *watch; // NULL: there is none
+    struct watch *watch; // may be NULL
     stream_wake_fn *wake;
     void *wake_context;
     stream_ended_fn *ended;
@@ -59,7 +59,7 @@ void stream_free(struct stream *stream)
     free(stream);
 }
 
-// The library notices a connection that goes on only when it runs.
+// libmicrohttpd notices a resumed connection only in its next run.
 static void go_on(struct stream *stream)
 {
     if (stream->is_suspended) {
@@ -87,7 +87,7 @@ static bool make_room(struct stream *stream, size_t len)
     return true;
 }
 
-// The library would wait for a reader that has stopped.
+// Shuts the socket down, because libmicrohttpd would wait for a stalled reader.
 static void drop(struct stream *stream)
 {
     stream->is_dropped = true;
@@ -123,7 +123,7 @@ void stream_end(struct stream *stream)
     go_on(stream);
 }
 
-// --- The library asks for more -------------------------------------------------------------------
+// --- Callbacks of libmicrohttpd ------------------------------------------------------------------
 
 static ssize_t on_read(void *context, uint64_t position, char *to, size_t most)
 {
@@ -162,7 +162,7 @@ static void on_reader_gone(uv_poll_t *poll, int status, int events)
     go_on(stream);
 }
 
-// The library closes its descriptor when it likes, so this is another one.
+// Polls a duplicate, because libmicrohttpd may close its descriptor at any time.
 static void watch_reader(struct stream *stream, uv_loop_t *loop)
 {
     struct watch *watch = calloc(1, sizeof *watch);

@@ -9,7 +9,7 @@ enum { FIRST_LONG = 256, LONGS_MAX = 128, INDENT = 26, WIDTH = 100 };
 
 // --- Reading -------------------------------------------------------------------------------------
 
-// What getopt_long(3) wants to know. It stops at the first word that is no option.
+// Builds the option tables for getopt_long(3). Parsing stops at the first non-option.
 static void make_getopt(struct option *longs, char *shorts)
 {
     *shorts++ = '+';
@@ -45,8 +45,7 @@ static void refuse_unknown(const char *word, struct faults *faults)
     }
 }
 
-// getopt_long(3) takes an abbreviation too: it would mean something else once there are more
-// options.
+// Rejects the abbreviations that getopt_long(3) accepts: new options would change their meaning.
 static bool is_whole(const char *word, const struct setting *setting)
 {
     size_t len = strlen(setting->name);
@@ -79,7 +78,7 @@ void command_line_read(struct givens *givens, int argc, char **argv, struct faul
     int option = 0;
     make_getopt(longs, shorts);
     opterr = 0;
-    optind = 0; // glibc: begin anew
+    optind = 0; // glibc: reinitialize
     while (option != -1) {
         int at = optind > 0 ? optind : 1;
         optarg = NULL;
@@ -88,7 +87,7 @@ void command_line_read(struct givens *givens, int argc, char **argv, struct faul
             read_option(givens, option, argv[at], faults);
         }
     }
-    if (optind < argc && faults->count == 0) { // else it belongs to an option that nobody knows
+    if (optind < argc && faults->count == 0) { // else it may be a bad option's value
         faults_add(faults, shown_word(argv[optind]).text, "only options are allowed (see --help)");
     }
 }
@@ -107,7 +106,7 @@ void command_line_hide_passwords(int argc, char **argv)
 
 // --- Help ----------------------------------------------------------------------------------------
 
-// Prints words after a column, in lines that fit.
+// Prints `text` from column INDENT, wrapped at WIDTH.
 static void print_wrapped(const char *text)
 {
     int column = INDENT;

@@ -1,17 +1,17 @@
 // SPDX-License-Identifier: MIT
-// The command line as it was written.
+// Command-line parsing and --help.
 #ifndef DAEMON_COMMAND_LINE_H
 #define DAEMON_COMMAND_LINE_H
 
 #include "givens.h"
 
-// Adds what the words say, and notes which of them nobody knows.
+// Adds the options to `givens`. Unknown options and other errors go to `faults`.
 void command_line_read(struct givens *givens, int argc, char **argv, struct faults *faults);
 
-// Takes passwords out of URLs in the words of this process, which everybody may read (ps).
+// Masks the passwords of URLs in argv, which every user can read (ps).
 void command_line_hide_passwords(int argc, char **argv);
 
-// Prints on standard output what there is.
+// Prints the help to standard output.
 void command_line_print_help(void);
 
 #endif

@@ -18,29 +18,29 @@
 
 enum {
     FILE_MAX_BYTES = 1 << 20,
-    DEPTH_MAX = 8, // of files that include others
-    KEYS_MAX = 96, // of a section
+    DEPTH_MAX = 8, // of nested includes
+    KEYS_MAX = 96, // per section
     SECTION_KEYS_MAX = 12,
-    FILES_MAX = 4096,    // included, in all
+    FILES_MAX = 4096,    // included files in total
     SECTIONS_MAX = 1024, // groups in one file, of which --group may select some
 };
 
-// The file that is being read. libconfuse hands its callbacks nothing of ours.
+// The state of the file being parsed. A global, because libconfuse's callbacks have no user data.
 struct reading {
     struct givens *givens;
     const char *name;
     struct faults *faults;
-    int first; // of the givens: those before are of other files
-    // The last element of a list, of which libconfuse tells once more when the list ends.
+    int first; // position of this file's first value in `givens`
+    // The last list element seen. libconfuse reports that element again at the end of the list.
     const cfg_opt_t *list;
     const char *element;
-    char *includes;                  // "LINE PATTERN", a line each; NULL: none
-    int key_lines[SECTION_KEYS_MAX]; // of the open hook or check, in the order of its keys
+    char *includes;                  // one "LINE PATTERN" per line, or NULL
+    int key_lines[SECTION_KEYS_MAX]; // line number of each key of the open hook or check
 };
 
 static struct reading *reading;
 
-// --- Faults --------------------------------------------------------------------------------------
+// --- Errors --------------------------------------------------------------------------------------
 
 static void refuse_line(int line, const char *format, const char *a, const char *b)
 {
@@ -55,7 +55,7 @@ static void refuse(const cfg_t *cfg, const char *format, const char *a, const ch
     refuse_line(cfg != NULL ? cfg->line : 0, format, a, b);
 }
 
-// libconfuse's own sentence, with the setting that may have been meant.
+// Reports an error of libconfuse. For an unknown key, suggests a similar setting.
 __attribute__((format(printf, 2, 0))) static void on_error(cfg_t *cfg, const char *format,
                                                            va_list args)
 {
@@ -108,7 +108,7 @@ static void add(const cfg_t *cfg, const struct setting *setting, const char *tex
     }
 }
 
-// A value that replaces another may come to the same address, so its text is looked at, too.
+// Compares the text too, because a replacement value may be allocated at the same address.
 static bool is_told_again(const cfg_opt_t *opt, const char *text)
 {
     const struct givens *givens = reading->givens;
@@ -128,9 +128,9 @@ static int on_value(cfg_t *cfg, cfg_opt_t *opt)
     return 0;
 }
 
-// --- Sections that are one setting, as a JSON object ---------------------------------------------
+// --- Sections that form one setting, as a JSON object --------------------------------------------
 
-// A number stays one. NULL: it is not UTF-8.
+// Returns a JSON number for numeric text, otherwise a string. Returns NULL for invalid UTF-8.
 static json_t *json_word(const char *text)
 {
     char *end;
@@ -165,7 +165,7 @@ static int on_section_key(cfg_t *cfg, cfg_opt_t *opt)
     return 0;
 }
 
-// Returns what is wrong with the item, or NULL.
+// Returns an error message, or NULL.
 static const char *add_item(json_t *object, cfg_opt_t *item)
 {
     const char *key = cfg_opt_name(item);
@@ -200,7 +200,7 @@ static int on_section(cfg_t *cfg, cfg_opt_t *opt)
     return 0;
 }
 
-// --- What there may be in a file -----------------------------------------------------------------
+// --- File schema ---------------------------------------------------------------------------------
 
 // `exec` is a command with its arguments, and `event` may name several events.
 static void make_section(const struct setting *setting, cfg_opt_t *opts)
@@ -220,8 +220,8 @@ static bool is_within(const struct setting *setting, const char *section)
                            : setting->within != NULL && strcmp(setting->within, section) == 0;
 }
 
-// Adds the keys of the settings of a section (NULL: of none), or of those alone that a group may
-// have for itself. libconfuse copies them.
+// Adds the keys of `section` (NULL: the top level) to `opts`; with `of_group`, only the per-group
+// keys. Returns the count. libconfuse copies the options.
 static int add_keys(cfg_opt_t *opts, const char *section, bool of_group)
 {
     static cfg_opt_t sections[8][SECTION_KEYS_MAX];
@@ -280,7 +280,7 @@ static int on_include(cfg_t *cfg, cfg_opt_t *opt, int argc, const char **argv)
     return 0;
 }
 
-// A group that is named without a setting is one all the same.
+// An empty section still declares a group.
 static int on_group(cfg_t *cfg, cfg_opt_t *opt)
 {
     const char *name = cfg_title(cfg_opt_getnsec(opt, cfg_opt_size(opt) - 1));
@@ -314,7 +314,7 @@ static void parse(const char *text)
     watch_keys(cfg, "", false);
     watch_keys(cfg, "group|", true);
     cfg_set_validate_func(cfg, "group", on_group);
-    cfg_parse_buf(cfg, text); // its faults have been noted
+    cfg_parse_buf(cfg, text); // errors have gone to on_error()
     cfg_free(cfg);
 }
 
@@ -361,19 +361,19 @@ static char *load(int fd, const struct stat *about, const char **why)
     return NULL;
 }
 
-// What all files of one configuration share.
+// State shared by all files of one configuration.
 struct files {
     struct givens *givens;
     struct faults *faults;
     int count;
     bool has_stopped; // a limit was reached
     int depth;
-    struct stat open[DEPTH_MAX + 1]; // the files that include the current one
+    struct stat open[DEPTH_MAX + 1]; // the files that include the current file
 };
 
 static void read_file(struct files *files, const char *path, const char *where);
 
-// A directory that does not exist matches nothing. One that cannot be read is an error.
+// A missing directory matches nothing. An unreadable directory is an error.
 static int on_glob_error(const char *path, int error)
 {
     (void)path;
@@ -417,7 +417,7 @@ static const char *nesting_fault(const struct files *files, const struct stat *a
                                       : NULL;
 }
 
-// `where` is the place that names the file.
+// `where` is the location that names the file, for error messages.
 static void read_file(struct files *files, const char *path, const char *where)
 {
     struct stat about;

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// In a build without libconfuse no file is read.
+// Stub of the configuration file parser for builds without libconfuse.
 #include "file.h"
 
 void file_read(struct givens *givens, const char *path, struct faults *faults)

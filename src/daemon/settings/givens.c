@@ -17,7 +17,7 @@ bool givens_add_group(struct givens *givens, const char *group)
         }
     }
     if (givens->groups > GROUPS_MAX) {
-        return true; // told when they are counted
+        return true; // make_groups() reports the excess
     }
     givens->group[givens->groups] = strdup(group);
     return givens->group[givens->groups++] != NULL;
@@ -68,7 +68,7 @@ void givens_free(struct givens *givens)
     }
     for (int i = 0; i < givens->count; i++) {
         struct given *given = &givens->all[i];
-        explicit_bzero(given->text, strlen(given->text)); // it may be a password
+        explicit_bzero(given->text, strlen(given->text)); // may be a password
         free(given->group);
         free(given->where);
         free(given->text);
@@ -82,7 +82,7 @@ void givens_free(struct givens *givens)
 
 // --- Saving -------------------------------------------------------------------------------------
 
-// A record has these fields, each ended by NUL. One without a name declares a section.
+// A record has these fields, each NUL-terminated. A record without a name declares a section.
 enum { FIELD_NAME, FIELD_RANK, FIELD_GROUP, FIELD_WHERE, FIELD_TEXT, FIELDS };
 
 static void save_record(FILE *file, const char *name, const struct given *given)
@@ -132,9 +132,9 @@ bool givens_load(struct givens *givens, FILE *file)
     return is_valid && next == 0 && feof(file);
 }
 
-// --- Making settings out of it -------------------------------------------------------------------
+// --- Applying the values -------------------------------------------------------------------------
 
-// What is wrong is said once, also where it concerns each group.
+// Reports an invalid value only once, even if the value applies to every group.
 static void refuse(struct given *given, const char *fault, struct faults *faults)
 {
     const struct setting *setting = given->setting;
@@ -148,7 +148,7 @@ static void refuse(struct given *given, const char *fault, struct faults *faults
     given->is_refused = true;
 }
 
-// What is beaten by another is looked at too.
+// Validates overridden values too.
 static void check_all(struct givens *givens, struct faults *faults)
 {
     struct value value;
@@ -183,7 +183,7 @@ static bool is_same(const char *a, const char *b)
     return a == NULL || b == NULL ? a == b : strcmp(a, b) == 0;
 }
 
-// The one that counts of a setting that has one value: the last of the highest rank. Or NULL.
+// Returns the effective value of a single-valued setting, the last of the highest rank, or NULL.
 static struct given *find_best(const struct givens *givens, const struct setting *setting,
                                const char *group)
 {
@@ -236,7 +236,8 @@ static void apply(const struct givens *givens, const struct setting *setting,
     }
 }
 
-// Those of the command line, else those that have a section in a file, else one.
+// Creates the groups named on the command line, else those with a section in a file, else the group
+// "default".
 static void make_groups(const struct givens *givens, struct settings *settings,
                         struct faults *faults)
 {
@@ -257,7 +258,7 @@ static void make_groups(const struct givens *givens, struct settings *settings,
     }
 }
 
-// Two groups would write one file in turns.
+// Two groups with the same output file would overwrite each other.
 static bool has_file_of_another(const struct settings *settings, const struct group_settings *group)
 {
     bool has = false;
@@ -268,7 +269,7 @@ static bool has_file_of_another(const struct settings *settings, const struct gr
     return has;
 }
 
-// Settings that are each allowed may not go together.
+// Checks combinations of settings that are individually valid.
 static void check_groups(const struct settings *settings, struct faults *faults)
 {
     char where[80];
@@ -306,7 +307,7 @@ void givens_apply(struct givens *givens, struct settings *settings, struct fault
 
 // --- Comparing -----------------------------------------------------------------------------------
 
-// The next text of a setting that may repeat, from `*at` on, or NULL.
+// Returns the next value of a repeatable setting, from position `*at` on, or NULL.
 static const char *next_text(const struct givens *givens, const struct setting *setting,
                              const char *group, int *at)
 {

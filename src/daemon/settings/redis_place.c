@@ -9,7 +9,7 @@
 
 enum { PORT = 6379, DB_MAX = 65535, UNIX_PATH_MAX = 107 };
 
-// Reads a whole number that ends the text.
+// Parses all of `text` as a number from 0 to `most`.
 static bool read_number(const char *text, int most, int *number)
 {
     size_t len = strlen(text);
@@ -17,7 +17,8 @@ static bool read_number(const char *text, int most, int *number)
     return len > 0 && len <= 5 && strspn(text, "0123456789") == len && *number <= most;
 }
 
-// Copies a part, with %XX decoded. False: it does not fit, or has a % that means nothing.
+// Copies a URL component and decodes %XX. Returns false if the component is too long or has an
+// invalid escape.
 static bool copy_part(char *to, const char *from, size_t len)
 {
     size_t used = 0;
@@ -54,7 +55,7 @@ static const char *read_login(const char *text, size_t len, struct redis_place *
                : "user and password may have 255 bytes each, and %XX for special ones";
 }
 
-// "HOST[:PORT]", where HOST may be an address of IPv6 in brackets.
+// Parses "HOST[:PORT]". HOST may be an IPv6 address in brackets.
 static const char *read_host(const char *text, size_t len, struct redis_place *place)
 {
     char port[8] = "";
@@ -62,7 +63,7 @@ static const char *read_host(const char *text, size_t len, struct redis_place *p
     const char *host_end = *text == '[' ? memchr(text, ']', len) : memchr(text, ':', len);
     const char *rest = host_end == NULL ? end : *text == '[' ? host_end + 1 : host_end;
     host += *text == '[';
-    host_end = *text == '[' && host_end == NULL ? text : host_end; // it has no end
+    host_end = *text == '[' && host_end == NULL ? text : host_end; // unclosed bracket
     host_end = host_end != NULL ? host_end : end;
     if (host_end <= host || !copy_part(place->host, host, (size_t)(host_end - host))) {
         return "the host is missing or badly written; allowed: " ALLOWED;

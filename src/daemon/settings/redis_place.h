@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// Where a Redis is, as people write it: redis://[[USER]:PASSWORD@]HOST[:PORT][/DB] or unix:///PATH.
+// Parses a Redis URL: redis://[[USER]:PASSWORD@]HOST[:PORT][/DB] or unix:///PATH.
 #ifndef DAEMON_REDIS_PLACE_H
 #define DAEMON_REDIS_PLACE_H
 
@@ -7,12 +7,12 @@ enum { REDIS_PART_MAX = 255 };
 
 struct redis_place {
     char user[REDIS_PART_MAX + 1], password[REDIS_PART_MAX + 1]; // "": none
-    char host[REDIS_PART_MAX + 1];                               // "": there is a path
+    char host[REDIS_PART_MAX + 1];                               // "": `path` is used
     char path[REDIS_PART_MAX + 1];
     int port, db;
 };
 
-// Returns what is wrong with a URL, or NULL.
+// Returns an error message, or NULL.
 const char *redis_place_read(const char *url, struct redis_place *place);
 
 #endif

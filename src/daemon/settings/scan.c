@@ -14,10 +14,10 @@ enum { DEPTH_MAX = 16, WORD_MAX = 64 };
 
 #define QUOTE_ADVICE "put a value with blanks, commas, brackets or # in quotes"
 
-// What the next word is.
+// The role of the next word.
 enum position { KEY, TITLE, VALUE, ELEMENT };
 
-// What include( ) expects next.
+// The token that include( ) expects next.
 enum call { NO_CALL, ARGUMENT, SEPARATOR };
 
 struct scan {
@@ -29,7 +29,7 @@ struct scan {
     enum position position;
     int line;
     int token_line;     // of the previous token
-    char key[WORD_MAX]; // the latest
+    char key[WORD_MAX]; // the most recent key
     bool is_in_task;    // in a section "on" or "check"
     char task_keys[128];
     int opened[DEPTH_MAX]; // the lines of the open braces

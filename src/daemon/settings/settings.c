@@ -11,7 +11,7 @@
 #include <string.h>
 #include <unistd.h>
 
-// The last one that the command line names, or the standard one if it is there; else NULL.
+// Returns the last file named on the command line, else the default file if that exists, else NULL.
 static const char *find_file(const struct givens *givens)
 {
     const char *path = access(SETTINGS_FILE, F_OK) == 0 ? SETTINGS_FILE : NULL;
@@ -23,7 +23,7 @@ static const char *find_file(const struct givens *givens)
     return path;
 }
 
-// Files that systemd has put there for this service (LoadCredential=).
+// Adds the credential files that systemd provides (LoadCredential=).
 static void find_credentials(struct givens *givens)
 {
     static const struct {

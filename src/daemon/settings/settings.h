@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// What an agent has been told to do, by its command line and its file.
+// The agent's settings, from the command line and the configuration file.
 #ifndef DAEMON_SETTINGS_H
 #define DAEMON_SETTINGS_H
 
@@ -15,23 +15,23 @@ enum { GROUPS_MAX = 64, LISTEN_MAX = 8, ALLOWED_HOSTS_MAX = 16, NOTIFY_MAX = 16 
 // Which events are published where the transport has topics.
 enum topics {
     TOPICS_ALL,
-    TOPICS_GROUP, // those that the group has once, not each node's
+    TOPICS_GROUP, // only group-wide events, not those of each node
     TOPICS_NONE
 };
 
 struct bloc_settings {
-    const char *place;  // where to listen; NULL: nowhere
-    int64_t timeout_ns; // a session that has not asked for so long is dropped
-    int64_t settle_ns;  // how long nothing may have changed; 0: what the others suggest
+    const char *place;  // listening endpoint; NULL: disabled
+    int64_t timeout_ns; // a session expires after this time without a poll
+    int64_t settle_ns;  // required time without changes; 0: derived from timeout and gap
 };
 
 struct redis_settings {
     const char *url;           // NULL: none
     const char *password_file; // NULL: none
-    int64_t interval_ns;       // from one look at what programs have written to the next
+    int64_t interval_ns;       // polling interval for entries written by other programs
 };
 
-// What `actorctl enable` and `actorctl disable` have made of a group.
+// The state set by `actorctl enable` and `actorctl disable`.
 enum participation {
     PARTICIPATION_UNSET, // the setting `disabled` decides
     PARTICIPATION_ENABLED,
@@ -43,19 +43,19 @@ struct group_settings {
     const char *name;
     struct actor_config *config;
     struct actor_strict_config *strict; // NULL: no setting of strict groups was given
-    bool is_strict;                     // it leads by majority
+    bool is_strict;                     // the leader is elected by majority
     const char *store, *strict_listen;  // of a strict group; NULL: none
     const char *value;                  // JSON
     int64_t election_ns;
     enum actor_takeover takeover;
-    bool is_disabled;                 // at its start
+    bool is_disabled;                 // at startup
     enum participation participation; // carried over from the settings before a reload
-    int64_t away_ns;                  // at its end; 0: it does not come back
+    int64_t away_ns;                  // absence announced at shutdown; 0: none
     struct hook *hooks;
     int hook_count;
     struct check *checks; // all must pass
     int check_count;
-    const char *peers_file, *hosts_file; // who is where; NULL: none
+    const char *peers_file, *hosts_file; // output files of the directory; NULL: none
 };
 
 #define SETTINGS_FILE "/etc/actord/actord.conf"
@@ -64,32 +64,32 @@ struct settings {
     struct actor_link_config *link;
     struct group_settings groups[GROUPS_MAX];
     int group_count;
-    int listen_count; // 0: at the standard place
+    int listen_count; // 0: use the default socket
     const char *listen[LISTEN_MAX];
     int allowed_host_count;
     const char *allowed_hosts[ALLOWED_HOSTS_MAX];
     const char *token_file; // NULL: none
     struct bloc_settings bloc;
-    int64_t forget_ns; // who has been away for so long
+    int64_t forget_ns; // absence after which the directory drops a member
     struct redis_settings redis;
     int notify_count;
-    const char *notify[NOTIFY_MAX]; // URLs that are told of this node's address
-    int64_t sync_ns;                // between two calls of nodes without an actord; 0: none
-    const char *sync_listen;        // where they may call; NULL: nowhere
+    const char *notify[NOTIFY_MAX]; // URLs that receive this node's address
+    int64_t sync_ns;                // interval for calling nodes without an agent; 0: never
+    const char *sync_listen;        // endpoint for calls from such nodes; NULL: none
     bool events;
-    bool is_sealed;     // packets are, with a key
+    bool is_sealed;     // packets are encrypted and authenticated
     bool misses_deaths; // the transport does not report at once that a process has died
     enum topics topics;
-    bool homeassistant;    // publish its discovery topics
-    const char *events_to; // a broker for them; NULL: where the groups meet
+    bool homeassistant;    // publish Home Assistant discovery topics
+    const char *events_to; // broker for events; NULL: the groups' transport
     enum actor_log_level log_level;
     bool is_unconfigured; // neither a group nor a transport was given
     bool check, help, version;
-    struct givens *givens; // holds all texts
+    struct givens *givens; // owns all strings
 };
 
-// Reads the command line, and the file that it names or that is there. False: `faults` says what is
-// wrong and what is allowed. settings_free() in either case.
+// Reads the command line and the configuration file. Returns false with the errors in `faults`.
+// Call settings_free() in either case.
 bool settings_read(struct settings *settings, int argc, char **argv, struct faults *faults);
 void settings_free(struct settings *settings);
 

@@ -15,14 +15,14 @@
 #include <string.h>
 #include <strings.h>
 
-// --- What the daemon takes itself ----------------------------------------------------------------
+// --- Settings that the daemon applies itself -----------------------------------------------------
 
 static const char *group_fault(const struct group_settings *group, int error)
 {
     return error == ACTOR_OK ? NULL : actor_config_why(group->config);
 }
 
-// Makes it, with the defaults.
+// Creates a group with the default settings.
 static const char *take_group(struct settings *settings, struct group_settings *group,
                               const struct value *value)
 {
@@ -145,7 +145,7 @@ static const char *take_strict(struct settings *settings, struct group_settings 
     return take(group->strict, value) == ACTOR_OK ? NULL : actor_strict_config_why(group->strict);
 }
 
-// STRICT(NAME, CALL): take_NAME(), which makes the call for `config` and `value`.
+// STRICT(NAME, CALL) defines take_NAME(), which evaluates CALL with `config` and `value` in scope.
 #define STRICT(name, call)                                                                  \
     static int set_##name(struct actor_strict_config *config, const struct value *value)    \
     {                                                                                       \
@@ -439,7 +439,7 @@ static const char *take_log(struct settings *settings, struct group_settings *gr
     return NULL;
 }
 
-// For those that are looked at before.
+// For settings that are handled before the others are applied.
 static const char *take_nothing(struct settings *settings, struct group_settings *group,
                                 const struct value *value)
 {
@@ -494,7 +494,7 @@ const struct setting settings_table[] = {
      .link_text = actor_link_config_set_name},
     {.name = "group",
      .letter = 'g',
-     .not_in_files = true, // they have sections
+     .not_in_files = true, // files declare groups as sections
      .type = TEXT,
      .may_repeat = true,
      .argument = "GROUP",
@@ -1023,7 +1023,7 @@ const struct setting settings_table[] = {
 
 const int settings_count = sizeof settings_table / sizeof *settings_table;
 
-// --- Finding one ---------------------------------------------------------------------------------
+// --- Lookup --------------------------------------------------------------------------------------
 
 const struct setting *setting_named(const char *name)
 {
@@ -1092,7 +1092,7 @@ struct setting_sentence setting_sentence(const struct setting *setting)
     return sentence;
 }
 
-// --- Reading a value -----------------------------------------------------------------------------
+// --- Parsing values ------------------------------------------------------------------------------
 
 static const char *read_seconds(const char *text, int64_t *ns)
 {
@@ -1168,7 +1168,7 @@ const char *setting_read(const struct setting *setting, const char *text, struct
     return NULL;
 }
 
-// What the daemon takes itself nobody else checks.
+// Checks the range of a time that the daemon applies itself. The library checks its own settings.
 static const char *bounds_fault(const struct setting *setting, const struct value *value)
 {
     static char why[80];

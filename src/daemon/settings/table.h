@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
-// All settings: what they are called, what they take, what they mean. The command line, the file,
-// the help and the manual are made out of this.
+// The table of all settings: names, types and help texts. The command line, the file schema, the
+// help and the manual are derived from this table.
 #ifndef DAEMON_TABLE_H
 #define DAEMON_TABLE_H
 
@@ -15,11 +15,11 @@ enum value_type { SWITCH, SECONDS, NUMBER, TEXT, WORD };
 struct value {
     const char *text;
     int64_t ns; // SECONDS
-    int number; // NUMBER; WORD: its place among those that are allowed
+    int number; // NUMBER; WORD: the position in `words`
     bool is_on; // SWITCH
 };
 
-// Takes a value over. Returns what is wrong with it, or NULL.
+// Applies a value. Returns an error message, or NULL.
 typedef const char *take_fn(struct settings *settings, struct group_settings *group,
                             const struct value *value);
 
@@ -27,23 +27,23 @@ struct setting {
     const char *name; // --NAME
     enum value_type type;
     char letter;                // '\0': none
-    bool of_group;              // each group may have its own
-    bool may_repeat;            // each time it adds something
-    bool is_secret;             // its value must not reach a log
+    bool of_group;              // set per group
+    bool may_repeat;            // each occurrence adds a value
+    bool is_secret;             // the value must not be logged
     bool is_mqtt_url;           // tcp:// and ssl:// mean mqtt:// and mqtts://
-    bool is_live;               // a reload changes it in place: no rejoin, no restart
-    bool not_in_files;          // of the command line alone
-    const char *within;         // in files: the section that it stands in; NULL: none
-    const char *key;            // in files, where that is not its name
-    const char *path_for;       // a value that is no number is for that setting; NULL: none
-    const char *const *section; // in files: the keys of a section that is one value, then NULL
-    const char *argument;       // what it takes, as the help calls it; NULL: nothing
+    bool is_live;               // a reload applies it in place: no rejoin, no restart
+    bool not_in_files;          // command line only
+    const char *within;         // enclosing section in files; NULL: none
+    const char *key;            // key in files, if different from `name`
+    const char *path_for;       // the setting that gets non-numeric values; NULL: none
+    const char *const *section; // NULL-terminated keys, if files give the value as a section
+    const char *argument;       // placeholder in the help; NULL: no argument
     double least, most;         // both 0: no bounds
-    const char *const *words;   // WORD: those that are allowed; TEXT: keywords; then NULL
+    const char *const *words;   // NULL-terminated; WORD: the allowed values; TEXT: keywords
     const char *help;
     const char *more;     // bounds that depend on other settings; NULL: none
-    const char *standard; // the value without it, in words; NULL: none
-    // One of these takes it over. What the library takes it checks as well.
+    const char *standard; // the default, as the help describes it; NULL: none
+    // Exactly one of these functions applies the value. The library's setters also validate.
     int (*link_text)(struct actor_link_config *config, const char *text);
     int (*link_time)(struct actor_link_config *config, int64_t ns);
     int (*group_time)(struct actor_config *config, int64_t ns);
@@ -59,24 +59,25 @@ extern const int settings_count;
 const struct setting *setting_named(const char *name);
 const struct setting *setting_lettered(int letter);
 
-// How files call it; NULL: it is not for them. And the setting that they call so, or NULL.
+// setting_key() returns the key in files, or NULL for a command-line-only setting. setting_keyed()
+// is the inverse.
 const char *setting_key(const struct setting *setting);
 const struct setting *setting_keyed(const char *key);
 
-// The setting that somebody who wrote `name` may have meant, or NULL.
+// Returns the setting whose name is most similar to `name`, or NULL if no name is close.
 const struct setting *setting_like(const char *name);
 
-// Says what it is, with its bounds and its default.
+// The help text of a setting, with its range and default.
 struct setting_sentence {
     char text[FAULT_MAX_BYTES];
 };
 struct setting_sentence setting_sentence(const struct setting *setting);
 
-// Reads a value. Returns what is wrong with it, or NULL.
+// Parses a value. Returns an error message, or NULL.
 const char *setting_read(const struct setting *setting, const char *text, struct value *value);
 
-// Reads a value and takes it over, for a group where it is of one. Returns what is wrong with it,
-// or NULL; valid until the next call.
+// Parses and applies a value; a per-group setting is applied to `group`. Returns NULL, or an error
+// message that is valid until the next call.
 const char *setting_take(const struct setting *setting, struct settings *settings,
                          struct group_settings *group, const char *text);
 

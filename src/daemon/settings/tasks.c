@@ -31,7 +31,7 @@ __attribute__((format(printf, 1, 2))) static const char *refuse(const char *form
 
 // --- Events --------------------------------------------------------------------------------------
 
-// The name of one, or NULL after the last.
+// Returns NULL after the last event type.
 static const char *event_name(int type)
 {
     return type <= (int)ACTOR_EVENT_CHANGE ? actor_event_name((enum actor_event_type)type) : NULL;
@@ -55,7 +55,7 @@ static const char *refuse_event(const char *word)
                                  shown_word(word).text, all);
 }
 
-// 0: there is none.
+// Returns the mask for an event name or "*", or 0 for an unknown name.
 static uint64_t events_named(const char *word)
 {
     uint64_t events = 0;
@@ -66,7 +66,7 @@ static uint64_t events_named(const char *word)
     return events;
 }
 
-// Words with commas between them.
+// Adds a comma-separated list of event names to the mask.
 static const char *add_events(const char *list, size_t len, uint64_t *events)
 {
     const char *fault = NULL;
@@ -85,7 +85,7 @@ static const char *add_events(const char *list, size_t len, uint64_t *events)
     return fault;
 }
 
-// --- What is done --------------------------------------------------------------------------------
+// --- Actions -------------------------------------------------------------------------------------
 
 void task_free(struct task *task)
 {
@@ -164,7 +164,7 @@ bool task_is_same(const struct task *a, const struct task *b)
     return a->words[i] == NULL && b->words[i] == NULL;
 }
 
-// The short form: for the shell, or a URL.
+// Parses the short form: a shell command or a URL.
 static const char *set_command(struct task *task, const char *command)
 {
     const char *const words[] = {"/bin/sh", "-c", command};
@@ -190,7 +190,7 @@ struct shown task_shown(const struct task *task)
     return shown_word(place);
 }
 
-// --- Objects -------------------------------------------------------------------------------------
+// --- JSON form -----------------------------------------------------------------------------------
 
 static const char *set_exec(struct task *task, const json_t *exec)
 {
@@ -333,7 +333,7 @@ static const char *read_object(const char *text, const char *(*read)(json_t *obj
     return fault;
 }
 
-// --- The face ------------------------------------------------------------------------------------
+// --- Interface -----------------------------------------------------------------------------------
 
 const char *task_key_fault(const json_t *object, const char *key)
 {
@@ -378,7 +378,7 @@ const char *hook_read(const char *text, struct hook *hook)
     return fault;
 }
 
-// As often as keepalived does, and with its rise and fall.
+// The defaults for interval, rise and fall are those of keepalived.
 const char *check_read(const char *text, struct check *check)
 {
     *check = (struct check){

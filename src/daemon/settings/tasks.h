@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// What runs beside an agent, as people write it: hooks on events, and checks of a service.
+// Parses the definitions of event hooks and health checks.
 #ifndef DAEMON_TASKS_H
 #define DAEMON_TASKS_H
 
@@ -8,10 +8,10 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-// A program, or a request over HTTP.
+// A program to run, or an HTTP request.
 struct task {
-    char **words; // the program and its arguments, then NULL; NULL: a request
-    char *url;    // NULL: a program
+    char **words; // NULL-terminated argv; NULL for a request
+    char *url;    // NULL for a program
     int64_t timeout_ns;
 };
 
@@ -22,30 +22,33 @@ struct hook {
 
 struct check {
     struct task task;
-    int64_t interval_ns; // from one begin to the next
-    int rise, fall;      // so many results in a row change the verdict
+    int64_t interval_ns; // from start to start
+    int rise, fall;      // consecutive results needed to become healthy and unhealthy
 };
 
-// Checks a URL of http or https. Returns what is wrong, or NULL; this build may ask nobody.
+// Checks an http or https URL. Returns an error message, or NULL. A build without libcurl rejects
+// every URL.
 const char *url_fault(const char *url);
 
-// Each reads the text of a setting: EVENT[,EVENT]...=COMMAND or COMMAND, or a JSON object. Returns
-// what is wrong with it, or NULL; a fault is valid until the next call, and leaves nothing to free.
+// Parse a setting: EVENT[,EVENT]...=COMMAND for a hook, COMMAND for a check, or a JSON object.
+// Return NULL, or an error message that is valid until the next call. A failure leaves nothing to
+// free.
 const char *hook_read(const char *text, struct hook *hook);
 const char *check_read(const char *text, struct check *check);
 
-// Returns what is wrong with one key of such an object, or NULL.
+// Checks one key of the JSON form. Returns an error message, or NULL.
 struct json_t;
 const char *task_key_fault(const struct json_t *object, const char *key);
 
-// False: there is no memory. task_free() in either case.
+// Returns false if out of memory. Call task_free() in either case.
 bool task_copy(const struct task *from, struct task *to);
 void task_free(struct task *task);
 
 // Whether both run the same program or request the same URL, with the same timeout.
 bool task_is_same(const struct task *a, const struct task *b);
 
-// Names it for people: the program, the shell's command, or the URL without what may be secret.
+// Returns a name for the log: the program, the shell command, or the URL without credentials, query
+// and fragment.
 struct shown task_shown(const struct task *task);
 
 #endif
