@@ -893,7 +893,8 @@ void link_close(struct actor_link *link)
     if (link_is_open(link)) {
         close_transport(link, false);
     }
-    while (link->state != LINK_CLOSED) {
+    // The thread pool reports to the loop, so the loop must outlive its work.
+    while (link->state != LINK_CLOSED || link->closing_members > 0) {
         uv_run(&link->loop, UV_RUN_ONCE);
     }
     close_loop(link);

@@ -92,7 +92,8 @@ struct actor_link {
     bool is_up;                                 // the state last reported by the transport
     int64_t proven_ns;                          // the send time of the last acknowledged packet
     int64_t proof_came_ns;
-    bool shutdown; // requested by the application
+    unsigned closing_members; // freed strict members, whose stores close in the thread pool
+    bool shutdown;            // requested by the application
     struct herald herald;
     // Scratch space shared by all groups, for the effects of a step and the message being decoded.
     struct effects effects;

@@ -645,6 +645,7 @@ static void on_closed(void *context)
 {
     struct actor_strict last = *(struct actor_strict *)context;
     free(context);
+    last.closing_on->closing_members--;
     if (last.on_closed != NULL) {
         last.on_closed(last.closed_context);
     }
@@ -699,6 +700,8 @@ void actor_strict_free(struct actor_strict *s)
     STRICT_HELD(s);
     leave(s);
     s->actor->rule = NULL;
+    s->closing_on = s->actor->link;
+    s->closing_on->closing_members++;
     member_close(s->member, on_closed, s);
 }
 

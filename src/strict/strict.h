@@ -40,7 +40,8 @@ struct actor_strict {
     void *backup_context;
     void (*on_closed)(void *context); // may be NULL
     void *closed_context;
-    uint64_t leader; // the other member last reported as leader; 0: none
+    struct actor_link *closing_on; // for the time after the actor has been freed
+    uint64_t leader;               // the other member last reported as leader; 0: none
     int64_t heard_ns, ping_ns;
     bool is_tagged, is_ready, is_lost, has_failed, is_in_callback;
     bool has_created;     // the requested bootstrap has taken place
