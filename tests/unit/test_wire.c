@@ -836,6 +836,7 @@ START_TEST(a_host_that_vanishes_is_given_up_and_found_again)
         return;
     }
     int before = open("/proc/self/ns/net", O_RDONLY | O_CLOEXEC);
+    bool is_root = geteuid() == 0;
     if (!own_network()) {
         printf("skipped: a network of its own is not allowed here\n");
         close(before);
@@ -857,7 +858,9 @@ START_TEST(a_host_that_vanishes_is_given_up_and_found_again)
     ck_assert_uint_lt(uv_hrtime() / 1000000 - cut_ms, 5000);
     set_cable(true);
     UNTIL(a.ups == 2 && b.ups == 2)
-    ck_assert_int_eq(setns(before, CLONE_NEWNET), 0);
+    if (is_root) { // other users cannot leave their user namespace, so this test comes last
+        ck_assert_int_eq(setns(before, CLONE_NEWNET), 0);
+    }
     close(before);
 }
 END_TEST
