@@ -172,7 +172,7 @@ static void leave_group(struct reload *reload, struct seat *seat)
     struct reload_report *report = &reload->report;
     seat->rejoins = settings_group(reload->next, name) != NULL;
     if (seat->rejoins) {
-        log_say(ACTOR_LOG_NOTICE, "group %s: %s changed -> left and joined anew", name,
+        log_say(ACTOR_LOG_NOTICE, "group %s: %s changed -> left and joined again", name,
                 givens_differ(reload->current->givens, reload->next->givens, name)->name);
     } else {
         log_say(ACTOR_LOG_NOTICE, "group %s: no longer there -> left", name);

@@ -66,7 +66,7 @@ def settings_restart(world: World) -> None:
     begin = now()
     node.process.send_signal(signal.SIGHUP)
     world.await_event("setup", 5, after=begin)
-    world.await_word(node, "prefix has changed -> the agent begins anew")
+    world.await_word(node, "prefix has changed -> the agent restarts")
     world.await_event("tag", 10, after=begin)
 
 
