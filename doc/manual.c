@@ -2,7 +2,7 @@
 // Fills the settings into a template of a manual page, from standard input to standard output:
 // @NAME@ is one of them, @agent@, @groups@ and @tls@ are those that a file may have there. A name
 // that is not known, or a setting that the template forgets, is an error.
-#include "daemon/settings/table.h"
+#include "daemon/config/options.h"
 
 #include <ctype.h>
 #include <stdio.h>

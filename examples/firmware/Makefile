@@ -11,10 +11,10 @@ CC = arm-none-eabi-gcc
 CFLAGS = -std=gnu11 -Os -fno-inline-functions-called-once -fno-partial-inlining -fno-tree-dominator-opts -flto \
 	-mcpu=cortex-m4 -mthumb -ffunction-sections -fdata-sections -DNDEBUG $(LIMITS) \
 	-I$(TOP)/src/firmware -I$(TOP)/include -I$(TOP)/src
-NO_ROSTER = away candidates drain epoch image index lease lease_facts lease_waits older places publish \
-	roster standby steady wishes
-CORE = $(filter-out $(NO_ROSTER:%=$(TOP)/src/core/%.c),$(wildcard $(TOP)/src/core/*.c)) \
-	$(wildcard $(TOP)/src/wire/*.c $(TOP)/src/firmware/*.c)
+# The firmware leaves out checkpoints, the steady leader and the member list.
+CORE = $(filter-out %/checkpoint.c %/lease_query.c,$(wildcard $(addprefix $(TOP)/src/, \
+	core/*.c core/base/*.c core/election/*.c core/membership/failure_detector.c \
+	core/membership/node_cache.c wire/codec.c wire/item.c firmware/*.c)))
 OBJECTS = $(patsubst $(TOP)/%.c,$(OUT)/%.o,$(CORE))
 
 all: $(OUT)/firmware.elf $(OUT)/core.elf

@@ -4,7 +4,7 @@
 #ifndef CORE_JOIN_H
 #define CORE_JOIN_H
 
-#include "state.h"
+#include "core/base/engine_state.h"
 
 void join_init(struct engine *e);
 void join_start(struct engine *e, struct effects *fx);

@@ -1,14 +1,14 @@
 // SPDX-License-Identifier: MIT
 // actorctl: queries and controls a running agent, and runs commands only while its node leads.
-#include "agent/place.h"
-#include "cmd_reload.h"
-#include "cmd_run.h"
-#include "inspect.h"
-#include "keygen.h"
-#include "share.h"
-#include "show.h"
-#include "steady_handover.h"
-#include "tell.h"
+#include "ctl/client/find_socket.h"
+#include "ctl/cmd/cmd_control.h"
+#include "ctl/cmd/cmd_debug.h"
+#include "ctl/cmd/cmd_handover.h"
+#include "ctl/cmd/cmd_keygen.h"
+#include "ctl/cmd/cmd_reload.h"
+#include "ctl/cmd/cmd_run.h"
+#include "ctl/cmd/cmd_status.h"
+#include "ctl/cmd/cmd_strict.h"
 #include "unit/cmd_unit.h"
 #include "vip/cmd_vip.h"
 

@@ -3,7 +3,7 @@
 #include "check.h"
 
 #include "daemon/base/log.h"
-#include "daemon/settings/givens.h"
+#include "daemon/config/raw_values.h"
 #include "preflight.h"
 
 #include <stdio.h>

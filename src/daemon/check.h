@@ -3,7 +3,7 @@
 #ifndef DAEMON_CHECK_H
 #define DAEMON_CHECK_H
 
-#include "daemon/settings/settings.h"
+#include "daemon/config/settings.h"
 
 // False: the agent would not start; the causes have been logged.
 bool check_run(const struct settings *settings);

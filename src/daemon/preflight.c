@@ -2,9 +2,9 @@
 // Checks of the links, listeners, files and groups that the settings name.
 #include "preflight.h"
 
+#include "daemon/api/listener_check.h"
 #include "daemon/base/secret_file.h"
-#include "daemon/http/listener_check.h"
-#include "daemon/settings/givens.h"
+#include "daemon/config/raw_values.h"
 
 #include "asyncactor/transport.h"
 

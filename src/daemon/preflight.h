@@ -4,7 +4,7 @@
 #ifndef DAEMON_PREFLIGHT_H
 #define DAEMON_PREFLIGHT_H
 
-#include "daemon/settings/settings.h"
+#include "daemon/config/settings.h"
 
 // Adds the problems that prevent a start to `errors`, and those that cause a later failure to
 // `warnings`. The link configuration of `settings` cannot open a link afterwards.

@@ -2,15 +2,15 @@
 // The steps of a reload: validation, the switch to the new settings, and rollback.
 #include "reload.h"
 
+#include "daemon/agent/agent.h"
+#include "daemon/agent/maintenance.h"
+#include "daemon/api/listener_check.h"
 #include "daemon/base/log.h"
-#include "daemon/http/listener_check.h"
-#include "daemon/seat.h"
-#include "daemon/settings/givens.h"
-#include "daemon/sinks/events_link.h"
-#include "maintenance.h"
+#include "daemon/config/raw_values.h"
+#include "daemon/output/events_link.h"
+#include "groups.h"
+#include "modules.h"
 #include "preflight.h"
-#include "seats.h"
-#include "sinks.h"
 
 #include <stdio.h>
 #include <stdlib.h>

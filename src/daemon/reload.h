@@ -4,7 +4,7 @@
 #ifndef DAEMON_RELOAD_H
 #define DAEMON_RELOAD_H
 
-#include "daemon/sinks/sink.h"
+#include "daemon/agent/module.h"
 
 struct reload {
     struct agent *agent;

@@ -4,7 +4,7 @@
 
 #include "daemon/base/log.h"
 #include "daemon/base/proxy_variables.h"
-#include "daemon/settings/givens.h"
+#include "daemon/config/raw_values.h"
 
 #include <errno.h>
 #include <stdio.h>

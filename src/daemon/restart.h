@@ -4,7 +4,7 @@
 #ifndef DAEMON_RESTART_H
 #define DAEMON_RESTART_H
 
-#include "daemon/settings/settings.h"
+#include "daemon/config/settings.h"
 
 // Executes the program again. Returns only on an error, which is logged.
 void restart_exec(const struct settings *settings, char **argv);

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Runs a link's event loop: in the application's thread, embedded in another loop, or in its own
 // thread. Also provides events without callbacks.
-#include "link.h"
+#include "lib/link/link.h"
 
 #include <errno.h>
 #include <poll.h>

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 #include "arguments.h"
 
-#include "value.h"
+#include "objects/base/canonical.h"
 
 #include <string.h>
 

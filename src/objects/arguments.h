@@ -3,7 +3,7 @@
 #ifndef OBJECTS_ARGUMENTS_H
 #define OBJECTS_ARGUMENTS_H
 
-#include "kind.h"
+#include "objects/base/type.h"
 
 // `items` holds `given` consecutive CBOR items. Returns false if they do not suit the operation.
 bool arguments_read(const struct objects_operation *operation, struct span items, uint64_t given,

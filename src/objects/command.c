@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 #include "command.h"
 
-#include "item.h"
+#include "objects/base/object_item.h"
 
 #include <string.h>
 

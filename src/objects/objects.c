@@ -2,12 +2,12 @@
 #include "objects.h"
 
 #include "command.h"
-#include "kinds.h"
-#include "load.h"
-#include "registry.h"
-#include "session.h"
-#include "tell.h"
-#include "waiters.h"
+#include "objects/base/registry.h"
+#include "objects/base/session.h"
+#include "objects/base/tell.h"
+#include "objects/base/waiters.h"
+#include "objects/types/types.h"
+#include "restore.h"
 
 #include <string.h>
 

@@ -2,11 +2,11 @@
 #include "request.h"
 
 #include "arguments.h"
-#include "kinds.h"
-#include "own.h"
-#include "registry.h"
-#include "tell.h"
-#include "value.h"
+#include "objects/base/canonical.h"
+#include "objects/base/registry.h"
+#include "objects/base/tell.h"
+#include "objects/types/custom.h"
+#include "objects/types/types.h"
 
 #include <cbor.h>
 #include <string.h>

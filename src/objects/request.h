@@ -3,7 +3,7 @@
 #ifndef OBJECTS_REQUEST_H
 #define OBJECTS_REQUEST_H
 
-#include "state.h"
+#include "objects/base/objects_state.h"
 
 struct request {
     struct span object;

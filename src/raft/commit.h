@@ -3,7 +3,7 @@
 #ifndef RAFT_COMMIT_H
 #define RAFT_COMMIT_H
 
-#include "state.h"
+#include "raft_state.h"
 
 void commit_to(struct raft *r, uint64_t index); // never lowers the commit index
 

@@ -3,7 +3,7 @@
 #ifndef RAFT_KEEP_H
 #define RAFT_KEEP_H
 
-#include "state.h"
+#include "raft_state.h"
 
 void keep_init(struct raft *r, const struct raft_saved *saved);
 // Appends an entry loaded from the store, which is durable already.

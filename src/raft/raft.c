@@ -2,18 +2,18 @@
 // The entry point of Raft: dispatches inputs, runs the timers and computes the next deadline.
 #include "raft.h"
 
-#include "change.h"
 #include "commit.h"
-#include "emit.h"
-#include "follow.h"
+#include "configuration.h"
+#include "election.h"
+#include "follower.h"
 #include "keep.h"
-#include "lead.h"
-#include "outcome.h"
-#include "reads.h"
-#include "roll.h"
+#include "leader.h"
+#include "notify.h"
+#include "output.h"
+#include "read_index.h"
+#include "reconfigure.h"
 #include "term.h"
 #include "transfer.h"
-#include "vote.h"
 #include "voters.h"
 
 #include <assert.h>

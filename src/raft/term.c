@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: MIT
 #include "term.h"
 
-#include "emit.h"
 #include "keep.h"
+#include "output.h"
 #include "voters.h"
 
 #include <assert.h>

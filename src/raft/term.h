@@ -4,7 +4,7 @@
 #ifndef RAFT_TERM_H
 #define RAFT_TERM_H
 
-#include "state.h"
+#include "raft_state.h"
 
 void term_init(struct raft *r, const struct raft_saved *saved);
 

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: MIT
 #include "transfer.h"
 
-#include "emit.h"
-#include "lead.h"
+#include "leader.h"
+#include "output.h"
 #include "term.h"
 #include "voters.h"
 

@@ -4,7 +4,7 @@
 #ifndef RAFT_TRANSFER_H
 #define RAFT_TRANSFER_H
 
-#include "state.h"
+#include "raft_state.h"
 
 // Starts a transfer to the voter `to`, or to the most up-to-date voter if `to` is 0.
 enum raft_refusal transfer_begin(struct raft *r, uint64_t to);

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 #include "recorder.h"
 
-#include "core/image.h"
+#include "core/checkpoint.h"
 #include "hex.h"
 
 #include <inttypes.h>

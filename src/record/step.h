@@ -3,8 +3,8 @@
 #ifndef RECORD_STEP_H
 #define RECORD_STEP_H
 
-#include "taken.h"
-#include "text.h"
+#include "record_input.h"
+#include "trace_text.h"
 
 // STEP_DRAWS exceeds the count of random numbers that any step consumes.
 enum { STEP_DRAWS = 16, STEP_WHY_MAX = 256 };

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: MIT
 // actor-sim: simulates a group to show what its settings guarantee before deployment.
-#include "html.h"
-#include "options.h"
-#include "play.h"
-#include "plot.h"
 #include "replay.h"
-#include "report.h"
+#include "sim/observe/html.h"
+#include "sim/observe/plot.h"
+#include "sim/script/play.h"
+#include "sim_options.h"
+#include "summary.h"
 
 #include <errno.h>
 #include <inttypes.h>

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: MIT
 // Checks the configuration of a strict member without opening its store or listening.
-#include "place.h"
-#include "store.h"
+#include "strict/net/mesh.h"
+#include "strict/net/strict_place.h"
+#include "strict/storage/store.h"
 #include "strict_config.h"
-#include "wire.h"
 
 #include <stdio.h>
 #include <string.h>

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: MIT
 // The public API of strict groups, and the translation of Raft state into events.
-#include "strict.h"
+#include "strict_internal.h"
 
-#include "anew.h"
-#include "letter.h"
+#include "admin.h"
+#include "strict/replica/raft_codec.h"
 
 #include <arpa/inet.h>
 #include <cbor.h>

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
 // Formats a member's status as JSON.
-#include "strict.h"
+#include "strict_internal.h"
 
 #include <inttypes.h>
 #include <jansson.h>

@@ -4,7 +4,7 @@
 #ifndef WIRE_CODEC_H
 #define WIRE_CODEC_H
 
-#include "core/message.h"
+#include "core/base/message.h"
 
 // Decodes a packet from the group's main channel. The message borrows from `bytes`, and is valid
 // only if the result is DROP_NONE.

@@ -4,7 +4,7 @@
 #ifndef WIRE_ITEM_H
 #define WIRE_ITEM_H
 
-#include "core/message.h"
+#include "core/base/message.h"
 
 enum kind {
     KIND_UINT,

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: MIT
 // What the members of strict groups pay for their store and their connections: strict [FILE], which
 // is made and removed. Prints, asserts nothing.
-#include "strict/store.h"
-#include "strict/wire.h"
+#include "strict/net/mesh.h"
+#include "strict/storage/store.h"
 
 #include <inttypes.h>
 #include <stdio.h>

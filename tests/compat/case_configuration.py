@@ -15,9 +15,9 @@ def configuration_meaning(world: World) -> None:
     """Every key and every form of the syntax yields the values that 0.2.0 read."""
     program = world.dir / "print_settings"
     daemon = ROOT / "src/daemon"
-    sources = [path for path in (daemon / "settings").glob("*.c") if path.name != "file_none.c"]
+    sources = [path for path in (daemon / "config").glob("*.c") if path.name != "config_file_stub.c"]
     compile_c("-D_GNU_SOURCE", "-DHAVE_CURL", f"-I{ROOT}/src", RELEASE.parent / "print_settings.c", *sources,
-              daemon / "base/faults.c", daemon / "base/likeness.c", LIBRARY, f"-Wl,-rpath,{LIBRARY.parent}",
+              LIBRARY, f"-Wl,-rpath,{LIBRARY.parent}",
               "-lconfuse", "-ljansson", "-lm", "-o", program)
     done = execute(program, "syntax.conf", cwd=RELEASE, env={**os.environ, "COMPAT_SET": "7 {x}"})
     changes = list(difflib.unified_diff(rows("readings.txt"), done.stdout.splitlines(), lineterm="", n=0))

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Prints every value that the agent reads from the given configuration files. Built from the
 // sources of release 0.2.0, it wrote 0.2.0/readings.txt.
-#include "daemon/settings/file.h"
+#include "daemon/config/config_file.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -36,7 +36,7 @@ class Mutant:
 MUTANTS = (
     Mutant(
         "short-wait",
-        "src/core/lease_waits.c",
+        "src/core/lease/lease_waits.c",
         r"s/e->now_ns + length_ns + (is_deputy/e->now_ns + length_ns \/ 2 + (is_deputy/",
         r"^(udp|mqtt)/[23]/frozen$",
     ),

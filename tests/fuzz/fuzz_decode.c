@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Fuzzes the decoder (M2, I7). The input is read twice: as a packet, and as three values, whose
 // lengths stand in its first two bytes.
-#include "lib/json.h"
+#include "lib/group/event_json.h"
 #include "same.h"
 #include "wire/codec.h"
 

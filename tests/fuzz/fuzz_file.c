@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: MIT
 // Fuzzes the file of settings: whatever stands in it is taken, or refused with its place. What is
 // taken once is taken again, and means the same.
-#include "daemon/settings/file.h"
-#include "lib/link_config.h"
+#include "daemon/config/config_file.h"
+#include "lib/config/link_config.h"
 
 #include <assert.h>
 #include <stdlib.h>

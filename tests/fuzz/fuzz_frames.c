@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: MIT
 // Fuzzes the reader of frames. The first byte tells how the others are cut when they arrive; the
 // frames must be those that a plain reading of the whole finds.
-#include "strict/frames.h"
-#include "strict/wire.h"
+#include "strict/net/framing.h"
+#include "strict/net/mesh.h"
 
 #include <assert.h>
 #include <stdlib.h>

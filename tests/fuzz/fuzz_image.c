@@ -2,7 +2,7 @@
 // Fuzzes the state of an engine that a record begins with: the input changes bytes of one, three
 // bytes a change (where, and what). Such a state is refused, or the engine goes on from it within
 // its memory. A state that no engine can have may end it by an assertion.
-#include "core/image.h"
+#include "core/checkpoint.h"
 
 #include <assert.h>
 #include <setjmp.h>

@@ -2,8 +2,8 @@
 // Fuzzes what members of a strict group tell each other: by the first byte a message of src/raft, a
 // list of members, or a hello. What is read stays within the bytes, and is the same when it is
 // written and read again.
-#include "strict/hello.h"
-#include "strict/letter.h"
+#include "strict/cluster/discovery.h"
+#include "strict/replica/raft_codec.h"
 
 #include <assert.h>
 #include <stdlib.h>

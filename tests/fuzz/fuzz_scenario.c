@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Bytes as a scenario: whatever somebody writes is refused with a sentence, or can be played, twice
 // the same. Promises may be broken, since deeds may break them, but never I5 and I7.
-#include "sim/play.h"
+#include "sim/script/play.h"
 
 #include <assert.h>
 #include <string.h>

@@ -3,7 +3,7 @@
 #ifndef FUZZ_SAME_H
 #define FUZZ_SAME_H
 
-#include "core/message.h"
+#include "core/base/message.h"
 
 // Reads a packet of whichever channel: what the group's own refuses may be for what goes beside it.
 enum drop decode_any(const uint8_t *bytes, size_t len, struct members_room *room,

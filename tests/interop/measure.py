@@ -39,7 +39,7 @@ def memory_mb(pid: int, key: str) -> float:
 @dataclasses.dataclass
 class Slots:
     """As an onlooker counts them, by beacons alone: all others of one slot come long before the
-    next (src/sim/slots.c)."""
+    next (src/sim/world/slots.c)."""
     count: int = 0
     collided: int = 0
 

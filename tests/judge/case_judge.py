@@ -122,13 +122,13 @@ def find_planted(world: World, expected: str, file: str, right: str, wrong: str)
 @case(seconds=30)
 def judge_finds_stale_reads(world: World) -> None:
     """Any member answers reads, and asks nobody."""
-    find_planted(world, "is not linearizable", "src/strict/queries.c", "if (level == QUERY_HERE) {", "if (true) {")
+    find_planted(world, "is not linearizable", "src/strict/client/reads.c", "if (level == QUERY_HERE) {", "if (true) {")
 
 
 @case(seconds=30)
 def judge_finds_two_holders(world: World) -> None:
     """A lock is given to the next while its holder still counts on it."""
-    find_planted(world, "has two holders", "src/objects/lease.c", "return since_ns + lease->ttl_ms * NS_PER_MS;",
+    find_planted(world, "has two holders", "src/objects/base/ttl.c", "return since_ns + lease->ttl_ms * NS_PER_MS;",
                  "return since_ns + lease->ttl_ms * NS_PER_MS / 4;")
 
 
@@ -144,4 +144,4 @@ def judge_finds_calls_done_twice(world: World) -> None:
 @case(seconds=30)
 def judge_finds_two_leaders(world: World) -> None:
     """A leader counts on its lease for longer than the others are loyal."""
-    find_planted(world, "two lead for", "src/raft/lead.c", "r->config.election_ns * 9 / 10", "r->config.election_ns * 3")
+    find_planted(world, "two lead for", "src/raft/leader.c", "r->config.election_ns * 9 / 10", "r->config.election_ns * 3")

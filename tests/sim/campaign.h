@@ -3,7 +3,7 @@
 #ifndef TESTS_CAMPAIGN_H
 #define TESTS_CAMPAIGN_H
 
-#include "sim/referee.h"
+#include "sim/referee/referee.h"
 
 #include <stdio.h>
 

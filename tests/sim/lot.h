@@ -3,7 +3,7 @@
 #ifndef TESTS_LOT_H
 #define TESTS_LOT_H
 
-#include "sim/world.h"
+#include "sim/world/world.h"
 
 #include <stdio.h>
 

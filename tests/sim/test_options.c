@@ -4,7 +4,7 @@
 #include <check.h>
 
 #include "campaign.h"
-#include "sim/options.h"
+#include "sim/sim_options.h"
 
 #include <getopt.h>
 #include <stdlib.h>

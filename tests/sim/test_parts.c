@@ -2,11 +2,11 @@
 // The parts of the simulator: chance, the queue, slots, the measure and the trace.
 #include <check.h>
 
-#include "sim/chance.h"
-#include "sim/measure.h"
-#include "sim/queue.h"
-#include "sim/slots.h"
-#include "sim/trace.h"
+#include "sim/observe/measure.h"
+#include "sim/observe/trace.h"
+#include "sim/world/event_heap.h"
+#include "sim/world/prng.h"
+#include "sim/world/slots.h"
 
 #include <math.h>
 #include <stdio.h>

@@ -4,7 +4,7 @@
 // report is made up, and no time passes in their world.
 #include <check.h>
 
-#include "sim/referee.h"
+#include "sim/referee/referee.h"
 
 #include <math.h>
 #include <stdio.h>

@@ -2,7 +2,7 @@
 // Records: what an engine has taken and decided comes out again when it is played, and a record
 // that was cut or changed is refused or comes out otherwise. The one that is recorded is "m", in a
 // group with "a" and "b", whose beacons it hears.
-#include "core/image.h"
+#include "core/checkpoint.h"
 #include "record/recorder.h"
 #include "sim/replay.h"
 #include "wire/codec.h"

@@ -3,8 +3,8 @@
 // figures say so.
 #include <check.h>
 
-#include "core/promise.h"
-#include "sim/run.h"
+#include "core/base/promise.h"
+#include "sim/script/run.h"
 
 #include <stdlib.h>
 

@@ -4,10 +4,10 @@
 // here.
 #include <check.h>
 
-#include "sim/measure.h"
-#include "sim/referee.h"
-#include "sim/trace.h"
-#include "sim/world.h"
+#include "sim/observe/measure.h"
+#include "sim/observe/trace.h"
+#include "sim/referee/referee.h"
+#include "sim/world/world.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -169,7 +169,7 @@ def demo_strict(world: World) -> None:
 
 def tests() -> set[str]:
     """The names of all tests."""
-    names = {path.stem for path in (ROOT / "tests/sim/schedules").iterdir()}
+    names = {path.stem for path in (ROOT / "tests/raft/schedules").iterdir()}
     names |= {path.stem for path in (ROOT / "tests/fuzz").glob("*.c")}
     for source in (ROOT / "tests").glob("*/test_*.c"):
         names |= set(re.findall(r"START_TEST\((\w+)\)", source.read_text()))

@@ -124,12 +124,12 @@ def written_keys(text: str, function: str) -> set[str]:
 
 def stream_events() -> dict[str, set[str]]:
     """The keys of the events that the daemon builds itself."""
-    daemon, api = code("src/daemon/api/*.c", "src/daemon/sinks/*.c"), code("src/daemon/api/*.c")
+    daemon, api = code("src/daemon/*/*.c"), code("src/daemon/api/*.c")
     events = {name: set() for name in re.findall(r'"event",\s+json_string\("([\w-]+)"\)', daemon)}
     for members in packed_objects(daemon):
         if re.fullmatch(r'"[\w-]+"', members.get("event", "")):
             events[members["event"].strip('"')] = set(members)
-    events["lost"] |= set(re.findall(r'\\"(\w+)\\":', body(code("src/daemon/sinks/print.c"), "tell_lost")))
+    events["lost"] |= set(re.findall(r'\\"(\w+)\\":', body(code("src/daemon/output/stdout.c"), "tell_lost")))
     events["state"] |= added_keys(body(api, "get_events")).union(*packed_objects(body(api, "agent_json")))
     for name in re.findall(r'\btell\(holding, "([\w-]+)"', api):
         events[name] = next(set(members) for members in packed_objects(api) if {"event", "lock"} <= set(members))
@@ -143,7 +143,7 @@ def stream_events() -> dict[str, set[str]]:
 def reference_events(world: World) -> None:
     """doc/events.md lists each event and its fields. Events that share an encoder are compared together."""
     del world
-    encoder = code("src/lib/json.c")
+    encoder = code("src/lib/group/event_json.c")
     writers = dict(re.findall(r'\[ACTOR_EVENT_\w+\] = \{"([\w-]+)", (\w+)\}', encoder))
     common, documented = set(table("Common fields")), table("Group events")
     compare("common fields", common, written_keys(encoder, "actor_event_json"))
@@ -166,7 +166,7 @@ def reference_events(world: World) -> None:
 def reference_topics(world: World) -> None:
     """doc/events.md lists each MQTT topic, and the fields of the retained messages."""
     del world
-    source = code("src/daemon/sinks/*.c", "transports/mqtt/*.c", "src/lib/seat.h")
+    source = code("src/daemon/output/*.c", "transports/mqtt/*.c", "src/lib/group/group.h")
     formats = [call[2] for call in calls(source, "snprintf") if re.search("topic|question", call[0])]
     macros = dict(re.findall(rf"#define (\w+) ({STRING})", source))
     texts = ["".join(macros.get(token, token).strip('" \n') for token in TOKEN.findall(expression))
@@ -175,11 +175,11 @@ def reference_topics(world: World) -> None:
     titles = ("MQTT topics", "Retained state", "Presence", "Home Assistant")
     compare("topics", {re.sub("[A-Z]+", "*", topic) for title in titles for topic in table(title)}, topics)
 
-    retained = code("src/daemon/sinks/kept.c")
+    retained = code("src/daemon/output/retained.c")
     compare("fields of the retained state", set().union(*table("Retained state").values()),
             added_keys(retained).union(*packed_objects(retained)))
     compare("fields of the presence", set().union(*table("Presence").values()),
-            set().union(*packed_objects(body(code("src/lib/peers.c"), "peers_announce"))))
+            set().union(*packed_objects(body(code("src/lib/link/peers.c"), "peers_announce"))))
 
 
 @case(seconds=1)

@@ -3,7 +3,7 @@
 // thing when this node is tagged, and sees what counts at once, and what comes after the callback.
 #include "asyncactor/actor.h"
 #include "fake.h"
-#include "lib/seat.h"
+#include "lib/group/group.h"
 #include "time_syscalls.h"
 #include "wire/codec.h"
 

@@ -3,7 +3,7 @@
 // the end of the cycle.
 #include <check.h>
 
-#include "core/delay.h"
+#include "core/election/delay.h"
 
 #include <stdlib.h>
 

@@ -4,7 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "daemon/sinks/fitness.h"
+#include "daemon/hooks/fitness.h"
 
 // Results, + and -, and the verdict after each: F fit, u unfit.
 static const struct {

@@ -6,8 +6,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "daemon/sinks/hook_queue.h"
-#include "daemon/sinks/retell.h"
+#include "daemon/hooks/hook_event.h"
+#include "daemon/hooks/hook_queue.h"
 
 static struct hook_queue queue;
 static struct roles roles;

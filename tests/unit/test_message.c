@@ -4,7 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "core/message.h"
+#include "core/base/message.h"
 
 START_TEST(m2_each_reason_has_a_text_of_its_own)
 {

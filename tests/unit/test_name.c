@@ -4,7 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "core/name.h"
+#include "core/base/name.h"
 
 #define COUNT(array) (sizeof(array) / sizeof *(array))
 

@@ -3,7 +3,7 @@
 // forgotten (H4). Ages are written as letters, the one unseen for longest first.
 #include <check.h>
 
-#include "core/nodes.h"
+#include "core/base/nodes.h"
 
 #include <stdio.h>
 #include <stdlib.h>

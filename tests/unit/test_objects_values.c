@@ -3,7 +3,7 @@
 // members.
 #include <check.h>
 
-#include "objects/value.h"
+#include "objects/base/canonical.h"
 #include "objects_host.h"
 
 #include <stdio.h>

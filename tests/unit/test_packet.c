@@ -3,7 +3,7 @@
 // node takes part.
 #include "asyncactor/actor.h"
 #include "asyncactor/transport.h"
-#include "lib/packet.h"
+#include "lib/link/packet.h"
 
 #include <check.h>
 #include <stdlib.h>

@@ -4,7 +4,7 @@
 // what a link tells it. The transport reads one packet in each round of the loop.
 #include "asyncactor/actor.h"
 #include "fake.h"
-#include "lib/link.h"
+#include "lib/link/link.h"
 #include "time_syscalls.h"
 
 #include <check.h>

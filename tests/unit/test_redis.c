@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: MIT
 // What a Redis is told and what it answers: where it is, commands, and answers that are bounded
 // whoever sends them.
-#include "daemon/redis/commands.h"
-#include "daemon/redis/replies.h"
-#include "daemon/settings/redis_place.h"
+#include "daemon/config/redis_place.h"
+#include "daemon/redis/resp.h"
+#include "daemon/redis/resp_commands.h"
 
 #include <check.h>
 #include <stdio.h>

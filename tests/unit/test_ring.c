@@ -3,7 +3,7 @@
 // written as letters, newest first.
 #include <check.h>
 
-#include "core/ring.h"
+#include "core/base/ring.h"
 
 #include <stdlib.h>
 

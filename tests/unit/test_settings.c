@@ -6,7 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "daemon/settings/table.h"
+#include "daemon/config/options.h"
 
 enum { WORDS_MAX = 140, TEXT_MAX = 1024 };
 

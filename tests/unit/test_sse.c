@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
 // Tests how a text/event-stream is read, in whatever pieces it comes.
-#include "ctl/agent/sse.h"
+#include "ctl/client/sse.h"
 
 #include <check.h>
 #include <stdio.h>

@@ -3,7 +3,7 @@
 // moment; and a file that is not to be trusted is refused with a sentence. The disk is in memory
 // where it has to fail.
 #include "disk.h"
-#include "strict/store.h"
+#include "strict/storage/store.h"
 
 #include <check.h>
 #include <signal.h>

@@ -3,7 +3,7 @@
 // nodes and nobody else, and never the engine. The transport is a fake one.
 #include "asyncactor/actor.h"
 #include "fake.h"
-#include "lib/link.h"
+#include "lib/link/link.h"
 #include "wire/codec.h"
 
 #include <check.h>

@@ -5,7 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "lib/url.h"
+#include "lib/config/link_url.h"
 
 static const struct {
     const char *text;

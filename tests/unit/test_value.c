@@ -4,7 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "core/value.h"
+#include "core/base/value.h"
 
 #define COUNT(array) (sizeof(array) / sizeof *(array))
 

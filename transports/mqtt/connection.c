@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 #include "connection.h"
 #include "asyncactor/actor.h"
-#include "requests.h"
+#include "publish.h"
 #include "transports/common/clock.h"
 #include "words.h"
 

@@ -3,7 +3,7 @@
 #ifndef TRANSPORTS_MQTT_CONNECTION_H
 #define TRANSPORTS_MQTT_CONNECTION_H
 
-#include "state.h"
+#include "mqtt_state.h"
 
 // Enters a state with the given timeout; 0 means no timeout.
 void mqtt_connection_set_state(struct actor_transport *transport, enum state state,

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
 #include "words.h"
-#include "item.h"
+#include "paho_item.h"
 
 #include <MQTTReasonCodes.h>
 #include <stdio.h>

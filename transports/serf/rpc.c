@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: MIT
 #include "rpc.h"
 
-#include "lookup.h"
-#include "msgpack/scan.h"
+#include "format/msgpack_scan.h"
+#include "serf_lookup.h"
 #include "transports/common/clock.h"
 #include "transports/common/secret.h"
 #include "transports/common/thread.h"

@@ -4,13 +4,13 @@
 #include "runner.h"
 
 #include "alarm.h"
-#include "cage.h"
-#include "ctl/agent/news.h"
-#include "ctl/agent/place.h"
+#include "cgroup.h"
+#include "ctl/client/find_socket.h"
+#include "ctl/client/subscribe.h"
 #include "duty.h"
-#include "enrolment.h"
+#include "process_tree.h"
+#include "runner_registration.h"
 #include "supervisor.h"
-#include "tree.h"
 
 #include <errno.h>
 #include <jansson.h>

@@ -3,7 +3,7 @@
 #ifndef CTL_RUNNER_H
 #define CTL_RUNNER_H
 
-#include "ctl/agent/request.h"
+#include "ctl/client/http_request.h"
 #include "role.h"
 #include "task.h"
 

@@ -3,7 +3,7 @@
 #include "supervisor.h"
 
 #include "alarm.h"
-#include "tree.h"
+#include "process_tree.h"
 
 #include <errno.h>
 #include <inttypes.h>

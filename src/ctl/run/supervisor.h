@@ -4,7 +4,7 @@
 #ifndef CTL_SUPERVISOR_H
 #define CTL_SUPERVISOR_H
 
-#include "cage.h"
+#include "cgroup.h"
 #include "deadline.h"
 #include "task.h"
 

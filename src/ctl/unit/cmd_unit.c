@@ -2,8 +2,8 @@
 // Validates the unit's name, and runs the unit task while this node leads.
 #include "cmd_unit.h"
 
-#include "ctl/agent/place.h"
-#include "ctl/exchange.h"
+#include "ctl/client/find_socket.h"
+#include "ctl/cmd/rest.h"
 #include "ctl/run/runner.h"
 #include "unit_task.h"
 

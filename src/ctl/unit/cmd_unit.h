@@ -3,7 +3,7 @@
 #ifndef CTL_CMD_UNIT_H
 #define CTL_CMD_UNIT_H
 
-#include "ctl/agent/request.h"
+#include "ctl/client/http_request.h"
 #include "ctl/commands.h"
 
 // Returns the exit status.

@@ -2,8 +2,8 @@
 // Checks the address and the device, and runs the vip task while this node leads.
 #include "cmd_vip.h"
 
-#include "ctl/agent/place.h"
-#include "ctl/exchange.h"
+#include "ctl/client/find_socket.h"
+#include "ctl/cmd/rest.h"
 #include "ctl/run/runner.h"
 #include "neighbors.h"
 #include "vip_task.h"

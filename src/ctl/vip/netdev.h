@@ -9,7 +9,7 @@
 #include <net/ethernet.h>
 
 // The lifetime of an added address in the kernel. Agents recognize a floating address by this short
-// lifetime (src/lib/floating.c).
+// lifetime (src/lib/link/floating_address.c).
 enum { NETDEV_LIFETIME_S = 1 };
 
 struct netdev {

@@ -1,25 +1,25 @@
 // SPDX-License-Identifier: MIT
 // The local HTTP API (doc/api.md): group status, the event stream and control requests.
+#include "api_state.h"
+#include "auth.h"
 #include "control.h"
-#include "feed.h"
-#include "guard.h"
+#include "event_stream.h"
 #include "metrics.h"
 #include "registration.h"
 #include "reload_route.h"
-#include "shared.h"
-#include "state.h"
+#include "strict_routes.h"
 
+#include "daemon/agent/agent.h"
 #include "daemon/base/log.h"
 #include "daemon/base/now.h"
 #include "daemon/base/utc.h"
-#include "daemon/directory/sheets.h"
-#include "daemon/http/listener_check.h"
+#include "daemon/config/raw_values.h"
+#include "daemon/directory/render.h"
+#include "daemon/failover/runners.h"
 #include "daemon/http/stream.h"
-#include "daemon/seat.h"
-#include "daemon/settings/givens.h"
-#include "daemon/sinks/runners.h"
+#include "format/exact_json.h"
+#include "listener_check.h"
 #include "page/page.h"
-#include "json/exact_json.h"
 
 #include <errno.h>
 #include <jansson.h>

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: MIT
 #include "control.h"
 
-#include "daemon/maintenance.h"
-#include "daemon/seat.h"
-#include "daemon/sinks/runners.h"
+#include "daemon/agent/agent.h"
+#include "daemon/agent/maintenance.h"
+#include "daemon/failover/runners.h"
 
 #include <jansson.h>
 #include <stdlib.h>

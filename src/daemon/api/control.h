@@ -3,8 +3,8 @@
 #ifndef DAEMON_CONTROL_H
 #define DAEMON_CONTROL_H
 
+#include "daemon/agent/module.h"
 #include "daemon/http/server.h"
-#include "daemon/sinks/sink.h"
 
 struct json_t;
 

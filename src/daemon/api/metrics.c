@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: MIT
 #include "metrics.h"
 
+#include "daemon/agent/agent.h"
 #include "daemon/base/now.h"
-#include "daemon/seat.h"
 
 #include <inttypes.h>
 #include <stdio.h>

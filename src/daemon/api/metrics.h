@@ -3,7 +3,7 @@
 #ifndef DAEMON_METRICS_H
 #define DAEMON_METRICS_H
 
-#include "daemon/sinks/sink.h"
+#include "daemon/agent/module.h"
 
 #include <stdint.h>
 

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: MIT
 #include "registration.h"
 
-#include "feed.h"
-#include "guard.h"
+#include "auth.h"
+#include "event_stream.h"
 
 #include "daemon/base/log.h"
-#include "daemon/sinks/runners.h"
+#include "daemon/failover/runners.h"
 
 #include <jansson.h>
 #include <stdlib.h>

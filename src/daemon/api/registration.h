@@ -3,8 +3,8 @@
 #ifndef DAEMON_REGISTRATION_H
 #define DAEMON_REGISTRATION_H
 
+#include "daemon/agent/module.h"
 #include "daemon/http/server.h"
-#include "daemon/sinks/sink.h"
 
 struct json_t;
 struct stream;

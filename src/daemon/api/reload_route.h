@@ -3,8 +3,8 @@
 #ifndef DAEMON_RELOAD_ROUTE_H
 #define DAEMON_RELOAD_ROUTE_H
 
+#include "daemon/agent/module.h"
 #include "daemon/http/server.h"
-#include "daemon/sinks/sink.h"
 
 struct reload_waiter; // list node; NULL is the empty list
 

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: MIT
 #include "log.h"
 
+#include "async_writer.h"
 #include "log_limit.h"
 #include "now.h"
-#include "output.h"
 #include "utc.h"
 
 #include <inttypes.h>

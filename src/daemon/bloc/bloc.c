@@ -4,13 +4,13 @@
 #include "sessions.h"
 
 #include "bloc_check.h"
+#include "daemon/agent/module.h"
 #include "daemon/base/descriptors.h"
 #include "daemon/base/log.h"
 #include "daemon/base/now.h"
 #include "daemon/base/trouble.h"
-#include "daemon/http/place.h"
+#include "daemon/http/http_place.h"
 #include "daemon/http/server.h"
-#include "daemon/sinks/sink.h"
 #include "sessions.h"
 
 #include <errno.h>

@@ -3,7 +3,7 @@
 #ifndef DAEMON_BLOC_CHECK_H
 #define DAEMON_BLOC_CHECK_H
 
-#include "daemon/settings/settings.h"
+#include "daemon/config/settings.h"
 
 void bloc_check(const struct settings *settings, struct faults *errors);
 

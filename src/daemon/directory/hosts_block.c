@@ -2,7 +2,7 @@
 // Builds a group's block and merges the block into the text of a hosts file.
 #include "hosts_block.h"
 
-#include "sheets.h"
+#include "render.h"
 
 #include <stdio.h>
 #include <stdlib.h>

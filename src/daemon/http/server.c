@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: MIT
 #include "server.h"
 
+#include "http_place.h"
 #include "page/page.h"
-#include "place.h"
 #include "stream.h"
 
 #include <arpa/inet.h>

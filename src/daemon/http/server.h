@@ -62,8 +62,8 @@ void request_caller(const struct request *request, char *ip);
 __attribute__((format(printf, 3, 4))) void answer_refuse(struct answer *answer, unsigned status,
                                                          const char *format, ...);
 
-// Listens on an endpoint (place.h). Returns 0 or an error of place_listen(). `site` must outlive
-// the server.
+// Listens on an endpoint (http_place.h). Returns 0 or an error of place_listen(). `site` must
+// outlive the server.
 int server_open(struct server **server, struct uv_loop_s *loop, const char *place,
                 const struct site *site, char *why, size_t why_size);
 

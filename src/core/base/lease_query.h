@@ -1,0 +1,33 @@
+// SPDX-License-Identifier: MIT
+// Read-only queries about the lease (PROTOCOL.md L1 to L6), for every layer of the core.
+#ifndef CORE_LEASE_FACTS_H
+#define CORE_LEASE_FACTS_H
+
+#include "engine_state.h"
+
+// Whether this node renews a lease: as the steady leader, or while its service stops (L7).
+bool holds_lease(const struct engine *e);
+
+// Whether this node must still look ready: a node of older rules stops waiting for a leader that
+// reports `ready`: false (L7).
+bool lease_hides_unready(const struct engine *e);
+
+// The highest epoch of any heartbeat that this node knows of; 0 if none.
+int64_t highest_epoch(const struct engine *e);
+
+// Whether the lease state refers to the node, which must then stay in the node table.
+bool lease_refers_to(const struct engine *e, node_id id);
+
+// The end of this node's lease, or the expiry of the keepalive (J3) if that comes first.
+int64_t lease_until_ns(const struct engine *e);
+
+// Like lease_until_ns(), but 0 unless this node is the steady leader.
+int64_t steady_until_ns(const struct engine *e);
+
+// The length of this node's lease under the parameters in force.
+int64_t lease_length_ns(const struct engine *e);
+
+// O1: whether a member may follow older rules.
+bool group_is_mixed(const struct engine *e);
+
+#endif

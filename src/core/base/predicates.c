@@ -1,0 +1,165 @@
+// SPDX-License-Identifier: MIT
+#include "predicates.h"
+
+#include <assert.h>
+#include <string.h>
+
+extern inline int64_t earlier(int64_t a_ns, int64_t b_ns);
+extern inline int64_t later(int64_t a_ns, int64_t b_ns);
+
+void store_value(struct stored_value *to, struct value from)
+{
+    assert(from.len <= sizeof to->cbor);
+    to->len = from.len;
+    if (from.len > 0) {
+        memcpy(to->cbor, from.cbor, from.len);
+    }
+}
+
+struct value stored_value(const struct stored_value *value)
+{
+    return (struct value){value->cbor, value->len};
+}
+
+struct value head_value(const struct engine *e)
+{
+    bool leads =
+        head_is_me(e) ? is_ready(e) : nodes_get(&e->nodes, e->turn.ring.ids[0])->ready != READY_NO;
+    return leads ? stored_value(&e->turn.head.value) : VALUE_NULL;
+}
+
+bool is_ready(const struct engine *e)
+{
+    return e->self.enabled && !value_is_null(stored_value(&e->self.value));
+}
+
+bool is_linked(const struct engine *e)
+{
+    return e->join.phase == PHASE_LISTENING || e->join.phase == PHASE_RUNNING;
+}
+
+enum use use_of_params(const struct engine *e)
+{
+    return !e->in_use.is_running ? USE_NONE : e->in_use.is_shared ? USE_GROUP : USE_LONE;
+}
+
+bool is_out_of_turns(const struct node *node)
+{
+    return node->gone && !(CORE_HAS_LEASE && node->keeps_turns);
+}
+
+bool head_is_me(const struct engine *e)
+{
+    return ring_at(&e->turn.ring, 0) == SELF;
+}
+
+bool holds_tag(const struct engine *e)
+{
+    return e->hold.state == HOLD_TAGGED || e->hold.state == HOLD_RENEWING;
+}
+
+bool hold_is_pending(const struct engine *e)
+{
+    return e->hold.state == HOLD_PENDING || e->hold.state == HOLD_RENEWING;
+}
+
+bool link_owes(const struct engine *e)
+{
+    return e->config.lease_ns > 0 && e->hold.proof_ns < e->hold.said_ns;
+}
+
+bool link_is_slow(const struct engine *e)
+{
+    bool is_late = link_owes(e) && e->now_ns - e->hold.said_ns > e->params.gap_ns;
+    return e->self.enabled && is_linked(e) && (is_late || e->hold.is_late);
+}
+
+bool proof_is_stale(const struct engine *e)
+{
+    return e->config.lease_ns > 0 && e->now_ns - e->hold.proof_ns >= e->config.lease_ns;
+}
+
+int64_t cycle_max_ns(const struct engine *e)
+{
+    return e->params.cycle_ns + e->params.gap_ns * 5 / 2;
+}
+
+int64_t crossing_ns(const struct engine *e)
+{
+    return e->params.gap_ns * 17 / 8;
+}
+
+int64_t uncrossing_ns(const struct engine *e)
+{
+    return e->params.gap_ns * 9 / 4;
+}
+
+int64_t willing_ns(const struct engine *e)
+{
+    return e->params.cycle_ns - e->params.gap_ns - params_slack_ns(&e->params) / 2;
+}
+
+int64_t stagger_ns(const struct engine *e, int place)
+{
+    return e->params.gap_ns - (e->params.gap_ns >> (place < 62 ? place : 62));
+}
+
+int64_t some_of(const struct engine *e, int64_t most_ns)
+{
+    uint32_t chance = e->config.draw(e->config.draw_context);
+    return (int64_t)((double)most_ns * (chance / 4294967296.0));
+}
+
+// M5: random delays grow by one gap for every CROWD nodes, counting at most CROWD_MAX nodes.
+enum { CROWD = 32, CROWD_MAX = 1024 };
+
+// Names known only from beacon histories do not count, or forged names could silence this node.
+static int count_others(const struct engine *e, bool left_out_only, int most)
+{
+    int count = 0;
+    for (node_id id = e->nodes.newest; id != NODE_ABSENT && count < most;
+         id = nodes_get(&e->nodes, id)->older) {
+        const struct node *node = nodes_get(&e->nodes, id);
+        count += id != SELF && !node->gone && (node->present || node->ours) &&
+                 !(left_out_only && node->place > 0);
+    }
+    return count;
+}
+
+// A newcomer has received no messages yet, so it uses the transport's count until it has a ring.
+static int count_crowd(const struct engine *e, int most)
+{
+    int known = count_others(e, false, most);
+    int told = (int)e->config.crowd < most ? (int)e->config.crowd : most;
+    return e->join.phase == PHASE_LISTENING && told > known ? told : known;
+}
+
+bool is_in_crowd(const struct engine *e)
+{
+    return count_crowd(e, CROWD) == CROWD;
+}
+
+int64_t by_chance_ns(const struct engine *e)
+{
+    return some_of(e, e->params.gap_ns * (1 + count_crowd(e, CROWD_MAX) / CROWD));
+}
+
+int64_t left_out_span_ns(const struct engine *e)
+{
+    return e->params.gap_ns * (1 + count_others(e, true, CROWD_MAX) / CROWD);
+}
+
+uint64_t contents_of(const struct message *m)
+{
+    uint64_t hash = name_hash((struct name){(const char *)m->value.cbor, m->value.len});
+    for (size_t i = 0; i < m->history.count; i++) {
+        hash = hash_mix(hash ^ name_hash(m->history.names[i]));
+    }
+    return hash;
+}
+
+// A Python node echoes parameters as it received them, under the original sender's name.
+bool is_python_set(const struct message *m)
+{
+    return m->type == MESSAGE_VERS && m->nonce == 0;
+}

@@ -1,0 +1,125 @@
+// SPDX-License-Identifier: MIT
+#include "handover.h"
+
+#include "core/base/predicates.h"
+#include "holdoff.h"
+#include "order.h"
+
+void handover_init(struct engine *e)
+{
+    e->handover.since_ns = NEVER;
+    e->handover.heir = NODE_ABSENT;
+}
+
+// H2: one gap per position, which leaves time for a latency and the next presence notification.
+static int64_t place_ns(const struct engine *e, int places)
+{
+    return places * e->params.gap_ns;
+}
+
+// H2: a head that announces its end has stopped. A head that is only reported as gone may lead
+// until its keepalive expires.
+void handover_start(struct engine *e, bool said)
+{
+    int64_t wait_ns = 0;
+    switch (e->config.takeover) {
+    case TAKEOVER_AT_ONCE:
+        break;
+    case TAKEOVER_AFTER_LEASE:
+        wait_ns = said ? 0 : e->config.lease_ns;
+        break;
+    case TAKEOVER_SLOT:
+        return;
+    }
+    // While this node is still listening, its ring may be stale.
+    bool follows = e->join.phase == PHASE_RUNNING && !head_is_me(e);
+    if (follows && e->now_ns + wait_ns < e->handover.since_ns) {
+        e->handover.since_ns = e->now_ns + wait_ns;
+    }
+}
+
+void handover_stop(struct engine *e)
+{
+    e->handover.since_ns = NEVER;
+}
+
+// H1: the head of the new turn may already have been reported as gone.
+void handover_new_turn(struct engine *e)
+{
+    e->handover.since_ns = NEVER;
+    e->handover.heir = NODE_ABSENT;
+    if (is_out_of_turns(nodes_get(&e->nodes, e->turn.ring.ids[0]))) {
+        handover_start(e, false);
+    }
+}
+
+bool handover_heard(struct engine *e, const struct message *m)
+{
+    node_id sender = nodes_find(&e->nodes, m->node), heir = nodes_find(&e->nodes, m->heir);
+    if (sender == NODE_UNKNOWN || nodes_get(&e->nodes, sender)->incarnation != m->nonce) {
+        return false;
+    }
+    if (e->turn.ring.count > 0 && sender == e->turn.ring.ids[0]) {
+        e->handover.heir = heir == NODE_UNKNOWN ? NODE_ABSENT : heir;
+        handover_start(e, true);
+    }
+    return heir == SELF;
+}
+
+bool handover_may_go_to(const struct engine *e, struct name heir)
+{
+    node_id id = nodes_find(&e->nodes, heir);
+    return holds_tag(e) && id != NODE_UNKNOWN && id != SELF && nodes_get(&e->nodes, id)->heard &&
+           line_leads(e, id);
+}
+
+// Only an actord node understands `heir`.
+struct name handover_heir(const struct engine *e)
+{
+    node_id id = holds_tag(e) ? line_first(e) : NODE_ABSENT;
+    bool is_ours = id != NODE_ABSENT && nodes_get(&e->nodes, id)->ours;
+    return is_ours ? nodes_name(&e->nodes, id) : NAME_NONE;
+}
+
+// The head holds the tag until it hands over. Any other node that could be leading now would have
+// sent a beacon that this node received.
+bool handover_may_inherit(const struct engine *e)
+{
+    return e->turn.ring.count > 0 && !head_is_me(e) && e->turn.head.by_beacon &&
+           e->turn.head.in_time && wait_heard_alone(e);
+}
+
+// When position 0 may send. Within a gap of the head's beacon, some nodes may not have received
+// that beacon yet.
+static int64_t first_due_ns(const struct engine *e)
+{
+    int64_t heard_by_ns = e->turn.head.heard_ns + e->params.gap_ns;
+    return e->handover.since_ns > heard_by_ns ? e->handover.since_ns : heard_by_ns;
+}
+
+// A head that does not understand `follows` may mistake a beacon near the end of its turn for the
+// regular next turn, and keep its tag. The regular schedule applies in that case.
+static bool is_too_late(const struct engine *e)
+{
+    const struct node *head = nodes_get(&e->nodes, e->turn.ring.ids[0]);
+    int64_t latest_ns =
+        e->turn.head.heard_ns + willing_ns(e) - 2 * e->params.gap_ns - params_slack_ns(&e->params);
+    bool reads_follows = head->ours && !head->is_older;
+    return !reads_follows && (!e->turn.head.in_time || first_due_ns(e) >= latest_ns);
+}
+
+// H2: position k of the election order sends after k gaps. All other nodes send after the last
+// position, spread over one more gap.
+int64_t handover_due_ns(const struct engine *e, uint64_t spread)
+{
+    if (e->handover.since_ns == NEVER || !is_ready(e) || head_is_me(e) || is_too_late(e)) {
+        return NEVER;
+    }
+    int places;
+    int place = line_handover_place(e, &places);
+    if (place >= 0) {
+        return first_due_ns(e) + place_ns(e, place);
+    }
+    return first_due_ns(e) + place_ns(e, places) +
+           (int64_t)(spread % (uint64_t)(e->params.gap_ns + 1));
+}

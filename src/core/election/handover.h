@@ -1,0 +1,33 @@
+// SPDX-License-Identifier: MIT
+// Early hand-over of the turn (H2): the head is gone, or has announced the end of its turn.
+#ifndef CORE_HANDOVER_H
+#define CORE_HANDOVER_H
+
+#include "core/base/engine_state.h"
+
+void handover_init(struct engine *e);
+
+// Starts a hand-over. `said`: the head announced the end itself, rather than being reported as
+// gone.
+void handover_start(struct engine *e, bool said);
+
+// Cancels the hand-over.
+void handover_stop(struct engine *e);
+
+void handover_new_turn(struct engine *e);
+
+// H2: handles a message that names a successor (`heir`). Returns whether the successor is this
+// node.
+bool handover_heard(struct engine *e, const struct message *m);
+
+// The successor that this node names when it stops as turn leader, or NAME_NONE.
+struct name handover_heir(const struct engine *e);
+
+// Whether this node may lead for the rest of the head's turn if the head names it as successor.
+bool handover_may_inherit(const struct engine *e);
+bool handover_may_go_to(const struct engine *e, struct name heir);
+
+// When the hand-over lets this node send its beacon; NEVER if only the regular schedule applies.
+int64_t handover_due_ns(const struct engine *e, uint64_t spread);
+
+#endif

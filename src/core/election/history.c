@@ -1,0 +1,106 @@
+// SPDX-License-Identifier: MIT
+#include "history.h"
+
+#include "core/base/effects.h"
+#include "core/base/predicates.h"
+#include "core/base/vers.h"
+
+void answer_init(struct engine *e)
+{
+    e->answer.at_ns = NEVER;
+    e->answer.sent_ns = INT64_MIN;
+}
+
+static bool is_recent(const struct engine *e, node_id head)
+{
+    int64_t hist_ns = nodes_get(&e->nodes, head)->hist_ns;
+    return hist_ns != INT64_MIN && e->now_ns - hist_ns < 2 * e->params.gap_ns;
+}
+
+static void send_hist(struct engine *e, const struct ring *ring, struct value value,
+                      struct effects *fx)
+{
+    struct message *m = emit_send(e, fx, MESSAGE_HIST);
+    m->value = value;
+    send_ring(e, m, ring, ring->count);
+    nodes_get(&e->nodes, ring->ids[0])->hist_ns = e->now_ns;
+    if (ring->ids[0] == SELF) {
+        e->answer.sent_ns = e->now_ns;
+    }
+}
+
+void answer_newcomer(struct engine *e, int place)
+{
+    if (e->answer.at_ns != NEVER) {
+        return;
+    }
+    // A hist sent before the newcomer began to listen does not help the newcomer, but a storm of
+    // `init` messages gets only one hist per gap. The head counts only its own hists, because
+    // another node's hist may also have been in flight before the newcomer listened.
+    int64_t at_ns = e->now_ns + stagger_ns(e, place);
+    int64_t hist_ns =
+        head_is_me(e) ? e->answer.sent_ns : nodes_get(&e->nodes, e->turn.ring.ids[0])->hist_ns;
+    e->answer.at_ns = hist_ns != INT64_MIN ? later(at_ns, hist_ns + e->params.gap_ns) : at_ns;
+    e->answer.old = false;
+}
+
+void answer_islands(struct engine *e, const struct ring *ring, const struct stored_value *value)
+{
+    int place = ring_find(ring, SELF);
+    bool waits = e->answer.at_ns != NEVER && e->answer.old && e->answer.ring.ids[0] == ring->ids[0];
+    if (place < 0 || waits || is_recent(e, ring->ids[0])) {
+        return;
+    }
+    e->answer.at_ns = e->now_ns + stagger_ns(e, place);
+    e->answer.old = true;
+    e->answer.ring = *ring;
+    e->answer.value = *value;
+}
+
+void answer_at_once(struct engine *e, struct effects *fx)
+{
+    if (e->now_ns >= e->wake.quiet_until_ns && !is_recent(e, e->turn.ring.ids[0])) {
+        send_hist(e, &e->turn.ring, head_value(e), fx);
+    }
+}
+
+void answer_due(struct engine *e, struct effects *fx)
+{
+    if (e->now_ns < e->answer.at_ns) {
+        return;
+    }
+    if (!is_ready(e)) {
+        answer_drop(e);
+        return;
+    }
+    if (e->answer.old) {
+        send_hist(e, &e->answer.ring, stored_value(&e->answer.value), fx);
+    } else {
+        if (e->say.introduce) {
+            say_vers(e, fx); // M1: introduce this node to the newcomer first
+        }
+        send_hist(e, &e->turn.ring, head_value(e), fx);
+    }
+    answer_drop(e);
+}
+
+void answer_heard(struct engine *e, const struct message *m)
+{
+    node_id head = nodes_find(&e->nodes, m->history.names[0]);
+    if (head == NODE_UNKNOWN) {
+        return;
+    }
+    nodes_get(&e->nodes, head)->hist_ns = e->now_ns;
+    const struct ring *mine = e->answer.old ? &e->answer.ring : &e->turn.ring;
+    // The head still answers a newcomer: the other hist may have been sent before the newcomer
+    // listened.
+    bool keeps = !e->answer.old && head_is_me(e);
+    if (e->answer.at_ns != NEVER && ring_at(mine, 0) == head && !keeps) {
+        answer_drop(e);
+    }
+}
+
+void answer_drop(struct engine *e)
+{
+    e->answer.at_ns = NEVER;
+}

@@ -1,0 +1,93 @@
+// SPDX-License-Identifier: MIT
+#include "turn_events.h"
+
+#include "core/base/effects.h"
+#include "core/base/predicates.h"
+
+#include <string.h>
+
+// Limit on `recover` events per gap, so that a flood of unknown nodes does not flood the
+// application.
+enum { RECOVERS_MAX = 8 };
+
+void report_init(struct engine *e)
+{
+    e->told.recover_ns = LONG_AGO_NS;
+}
+
+// I5: a collision may be decided one way and then reversed, which would repeat the event.
+static bool slot_is_told(struct engine *e)
+{
+    uint64_t hash = hash_mix(e->turn.slot);
+    for (uint32_t i = 0; i < e->turn.ring.count; i++) {
+        hash = hash_mix(hash ^ nodes_get(&e->nodes, e->turn.ring.ids[i])->hash);
+    }
+    bool told = hash == e->told.slot;
+    e->told.slot = hash;
+    return told;
+}
+
+void report_slot(struct engine *e, bool is_led, struct effects *fx)
+{
+    if (slot_is_told(e)) {
+        return;
+    }
+    struct event *event = emit_event(fx, EVENT_SLOT);
+    event->slot = e->turn.slot;
+    event->who = is_led ? nodes_name(&e->nodes, e->turn.ring.ids[0]) : NAME_NONE;
+    emit_ring(e, &event->ring, &e->turn.ring);
+    event->full = e->turn.ring.count >= (uint32_t)params_ring_size(&e->params);
+    event->members = e->nodes.count;
+}
+
+// Reports the ready nodes on the ring, from which an application without a value can fetch data.
+static void report_good_nodes(struct engine *e, struct effects *fx)
+{
+    struct ring good = {0};
+    uint64_t hash = 0;
+    for (uint32_t i = 0; i < e->turn.ring.count; i++) {
+        const struct node *node = nodes_get(&e->nodes, e->turn.ring.ids[i]);
+        if (node->ready == READY_YES) {
+            good.ids[good.count++] = e->turn.ring.ids[i];
+            hash += hash_mix(node->hash); // independent of the order
+        }
+    }
+    if (good.count > 0 && hash != e->told.good_nodes) {
+        struct event *event = emit_event(fx, EVENT_GOOD_NODE);
+        emit_ring(e, &event->ring, &good);
+    }
+    e->told.good_nodes = hash;
+}
+
+void report_turn_of_other(struct engine *e, struct effects *fx)
+{
+    bool is_led = !value_is_null(head_value(e)) && !head_is_me(e);
+    if (is_led) {
+        struct event *event = emit_event(fx, EVENT_PING);
+        event->who = nodes_name(&e->nodes, e->turn.ring.ids[0]);
+        event->value = head_value(e);
+    }
+    report_slot(e, is_led, fx);
+    if (value_is_null(stored_value(&e->self.value))) {
+        report_good_nodes(e, fx);
+    }
+}
+
+bool report_recover(struct engine *e, const struct message *m, const struct ring *mine,
+                    bool is_replaced, struct effects *fx)
+{
+    if (e->now_ns - e->told.recover_ns >= e->params.gap_ns) {
+        e->told.recover_ns = e->now_ns;
+        e->told.recovers = 0;
+    }
+    if (++e->told.recovers > RECOVERS_MAX) {
+        return false;
+    }
+    struct event *event = emit_event(fx, EVENT_RECOVER);
+    event->prio = ring_find(mine, SELF);
+    event->replace = is_replaced;
+    emit_ring(e, &event->ring, mine);
+    event->remote.count = m->history.count;
+    memcpy(event->remote.names, m->history.names, m->history.count * sizeof(struct name));
+    return true;
+}

@@ -1,0 +1,139 @@
+// SPDX-License-Identifier: MIT
+// The read-only queries of engine.h.
+#include "core/base/lease_query.h"
+#include "core/base/predicates.h"
+#include "core/election/handover.h"
+#include "core/election/turn_lease.h"
+#include "core/lease/steady.h"
+#include "core/membership/node_cache.h"
+
+// --- Roles, times and members --------------------------------------------------------------------
+
+int64_t engine_deadline_ns(const struct engine *e)
+{
+    return e->wake.armed_ns;
+}
+
+int64_t engine_tagged_until_ns(const struct engine *e)
+{
+    return holds_tag(e) ? earlier(e->hold.tag_end_ns, hold_lease_end_ns(e)) : 0;
+}
+
+int64_t engine_steady_until_ns(const struct engine *e)
+{
+    return steady_until_ns(e);
+}
+
+int64_t engine_settled_until_ns(const struct engine *e)
+{
+    return e->index.end_ns != NEVER ? e->index.end_ns : 0;
+}
+
+bool engine_may_give(const struct engine *e, struct name heir)
+{
+    return handover_may_go_to(e, heir);
+}
+
+bool engine_may_move(const struct engine *e, struct name successor)
+{
+    return steady_may_move(e, successor);
+}
+
+int64_t engine_epoch(const struct engine *e)
+{
+    return highest_epoch(e);
+}
+
+const struct params *engine_params(const struct engine *e)
+{
+    return &e->params;
+}
+
+bool engine_next_other(const struct engine *e, uint32_t *at, struct other *other)
+{
+    while (*at < e->nodes.count) {
+        node_id id = e->nodes.order[(*at)++];
+        const struct node *node = nodes_get(&e->nodes, id);
+        if (id != SELF && (node->member || node->is_away)) {
+            *other = (struct other){.name = nodes_name(&e->nodes, id),
+                                    .place = node->place,
+                                    .heard_ns = node->word_ns,
+                                    .back_by_ns = node->is_away ? node->back_by_ns : 0,
+                                    .is_unready = node->ready == READY_NO};
+            return true;
+        }
+    }
+    return false;
+}
+
+struct value engine_value(const struct engine *e)
+{
+    return stored_value(&e->self.value);
+}
+
+bool engine_is_enabled(const struct engine *e)
+{
+    return e->self.enabled;
+}
+
+// --- Node table capacity -------------------------------------------------------------------------
+
+uint32_t engine_room(const struct engine *e)
+{
+    return e->nodes.room;
+}
+
+static bool is_new(const struct engine *e, struct name name)
+{
+    return !name_is_none(name) && nodes_find(&e->nodes, name) == NODE_UNKNOWN;
+}
+
+// Besides its lists, a message has up to three names: `node`, `heir` and `follows`. The names are
+// looked up only if the table might overflow.
+static size_t count_new(const struct engine *e, const struct message *m)
+{
+    size_t most = 3 + m->history.count + m->members.count, count = 0;
+    if (e->nodes.count + most <= e->nodes.room) {
+        return 0;
+    }
+    for (size_t i = 0; i < m->history.count; i++) {
+        count += is_new(e, m->history.names[i]);
+    }
+    for (size_t i = 0; i < m->members.count; i++) {
+        count += is_new(e, m->members.names[i]);
+    }
+    return count + is_new(e, m->node) + is_new(e, m->heir) + is_new(e, m->follows);
+}
+
+uint32_t engine_room_for(const struct engine *e, const struct input *input)
+{
+    size_t count = e->nodes.count;
+    if (input->type == INPUT_MESSAGE) {
+        count += count_new(e, input->message);
+    } else if (input->type == INPUT_HERE) {
+        count += is_new(e, input->peer.name);
+    }
+    return count < e->nodes.capacity ? (uint32_t)count : e->nodes.capacity;
+}
+
+// Returns 1 if the name needs an entry beyond those already referenced: it is new, or its node
+// could otherwise be evicted.
+static int room_taken_by(const struct engine *e, struct name name)
+{
+    node_id id = name_is_none(name) ? SELF : nodes_find(&e->nodes, name);
+    return id == NODE_UNKNOWN || !known_is_needed(e, id);
+}
+
+bool engine_has_room(const struct engine *e, const struct message *m)
+{
+    uint32_t needed = 0;
+    for (uint32_t rank = 0; rank < e->nodes.count; rank++) {
+        needed += known_is_needed(e, e->nodes.order[rank]);
+    }
+    int taken =
+        room_taken_by(e, m->node) + room_taken_by(e, m->heir) + room_taken_by(e, m->follows);
+    for (size_t i = 0; i < m->history.count; i++) {
+        taken += room_taken_by(e, m->history.names[i]);
+    }
+    return needed + (uint32_t)taken <= e->nodes.capacity;
+}

@@ -1,0 +1,107 @@
+// SPDX-License-Identifier: MIT
+#include "candidates.h"
+
+#include "core/base/predicates.h"
+
+// A node that starts disabled sends nothing (J1), so only a presence notification reports it.
+bool is_lease_candidate(const struct engine *e, node_id id)
+{
+    if (id == SELF) {
+        return is_ready(e) && !e->config.wish.never;
+    }
+    if (id == NODE_ABSENT) {
+        return false;
+    }
+    const struct node *node = nodes_get(&e->nodes, id);
+    bool only_listens = node->present && !node->heard && id != e->older.named;
+    return node->seen && !only_listens && !node->gone && node->deaf_ns == 0 &&
+           node->ready != READY_NO && !node->wish.never;
+}
+
+static bool precedes(const struct engine *e, node_id a, node_id b)
+{
+    const struct node *first = nodes_get(&e->nodes, a), *second = nodes_get(&e->nodes, b);
+    if (first->wish.prefer != second->wish.prefer) {
+        return first->wish.prefer > second->wish.prefer;
+    }
+    return first->place < second->place;
+}
+
+node_id best_other_candidate(const struct engine *e)
+{
+    node_id best = NODE_ABSENT;
+    for (uint32_t i = 0; i < e->places.count; i++) {
+        node_id id = e->places.ids[i];
+        if (id != SELF && is_lease_candidate(e, id) &&
+            (best == NODE_ABSENT || precedes(e, id, best))) {
+            best = id;
+        }
+    }
+    return best;
+}
+
+uint32_t candidate_rank(const struct engine *e)
+{
+    const struct lease_waits *waits = &e->lease_waits;
+    uint32_t rank = 0;
+    if (waits->deputy == SELF || waits->resumer == SELF) {
+        return 0;
+    }
+    for (uint32_t i = 0; i < e->places.count; i++) {
+        node_id id = e->places.ids[i];
+        bool competes =
+            id != SELF && id != waits->leader && id != waits->resumer && is_lease_candidate(e, id);
+        rank += competes && (id == waits->deputy || precedes(e, id, SELF));
+    }
+    return rank;
+}
+
+// Of any seven turns, four belong to one side of a partitioned channel. They fit into six periods.
+enum { TOTAL_PERIODS_MIN = 6 };
+
+static bool is_talking(const struct engine *e, const struct node *node, int64_t periods)
+{
+    return !node->gone && node->ready != READY_NO &&
+           e->now_ns - node->word_ns <= periods * cycle_max_ns(e);
+}
+
+// Whether a live member's last `turns` turns brought no view, or all members together missed more
+// than VIEWLESS_MAX views. One turn is enough for a leader whose lease timed out here: its beacons
+// arrive and its heartbeats do not.
+//
+// A member that has stopped taking turns can no longer clear its count, so the count expires: after
+// a round of the ring, or after one turn for a single miss.
+static bool has_missed_views(const struct engine *e, int turns)
+{
+    int64_t round = params_ring_size(&e->params) + 1;
+    bool has_missed = false;
+    int total = 0;
+    for (uint32_t i = 0; i < e->places.count; i++) {
+        node_id id = e->places.ids[i];
+        const struct node *node = id != NODE_ABSENT ? nodes_get(&e->nodes, id) : NULL;
+        if (node == NULL || node->viewless == 0) {
+            continue;
+        }
+        bool is_single = turns == 1 && node->viewless == 1;
+        has_missed |= node->viewless >= (node->timed_out ? 1 : turns) &&
+                      is_talking(e, node, is_single ? 1 : round);
+        if (is_talking(e, node, is_single ? 1 : later(round, TOTAL_PERIODS_MIN))) {
+            total += node->viewless;
+        }
+    }
+    return has_missed || total > VIEWLESS_MAX;
+}
+
+// One missed view may come from a turn leader that died, and must not delay a failover. Before the
+// first steady leader nothing shows that the channel works, so a single miss then blocks claims for
+// one turn.
+bool partition_is_likely(const struct engine *e)
+{
+    return has_missed_views(e, e->epoch.of_beats == 0 ? 1 : 2);
+}
+
+// At 5 % packet loss two missed views in a row occur about once an hour, too often to end the role.
+bool partition_is_certain(const struct engine *e)
+{
+    return has_missed_views(e, VIEWLESS_MAX);
+}

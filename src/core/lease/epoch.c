@@ -1,0 +1,35 @@
+// SPDX-License-Identifier: MIT
+#include "epoch.h"
+
+#include "core/base/predicates.h"
+
+// Two partitions that claim in the same microsecond get the same epoch with probability
+// 1/EPOCH_SPREAD.
+enum { EPOCH_SPREAD = 1024 };
+
+void epoch_set_clock(struct engine *e, int64_t offset_us)
+{
+    e->epoch.clock_offset_us = offset_us;
+}
+
+void epoch_raise(struct engine *e, int64_t epoch)
+{
+    e->epoch.highest = later(e->epoch.highest, epoch);
+}
+
+// A claim does not raise `highest`: a claim that lost would make the leader change its epoch.
+void epoch_seen(struct engine *e, const struct message *m)
+{
+    e->epoch.claimed = later(e->epoch.claimed, m->epoch);
+    if (m->type == MESSAGE_BEAT) {
+        e->epoch.of_beats = later(e->epoch.of_beats, m->epoch);
+        epoch_raise(e, m->epoch);
+    }
+}
+
+int64_t epoch_next(const struct engine *e)
+{
+    int64_t wall_us = e->now_ns / 1000 + e->epoch.clock_offset_us;
+    int64_t floor = later(wall_us, later(e->epoch.highest, e->epoch.claimed));
+    return earlier(floor + 1 + some_of(e, EPOCH_SPREAD), EPOCH_MAX);
+}

@@ -1,0 +1,438 @@
+// SPDX-License-Identifier: MIT
+#include "lease.h"
+
+#include "candidates.h"
+#include "core/base/effects.h"
+#include "core/base/lease_query.h"
+#include "core/base/predicates.h"
+#include "core/base/vers.h"
+#include "core/membership/legacy_steady.h"
+#include "epoch.h"
+#include "lease_waits.h"
+
+static const struct renewal no_renewal = {.sent_ns = NEVER, .deputy = NODE_ABSENT};
+
+static void reset(struct lease *lease)
+{
+    lease->state = LEASE_IDLE;
+    lease->counted = lease->oldest = lease->newest = no_renewal;
+    lease->successor = lease->confirmed_by = NODE_ABSENT;
+    lease->send_ns = lease->confirm_by_ns = NEVER;
+    lease->reported_ns = 0;
+}
+
+void lease_init(struct engine *e)
+{
+    reset(&e->lease);
+    e->lease.sent_ns = LONG_AGO_NS;
+}
+
+static int64_t repeat_ns(const struct engine *e)
+{
+    return e->params.gap_ns / 8;
+}
+
+int64_t lease_free_ns(const struct engine *e, bool is_forced)
+{
+    return later(lease_waits_end_ns(e, is_forced), older_wait_end_ns(e));
+}
+
+// --- Sending -----------------------------------------------------------------------------------
+
+// The sequence number follows the clock, since a group that is left and joined again keeps its
+// nonce.
+static struct message *send_message(struct engine *e, enum message_type type, struct effects *fx)
+{
+    struct message *m = emit_send(e, fx, type);
+    e->lease.seq = later(e->lease.seq + 1, e->now_ns / NS_PER_MS);
+    e->lease.sent_ns = e->now_ns;
+    m->nonce = e->config.nonce;
+    m->epoch = e->lease.epoch;
+    m->lease.seq = e->lease.seq;
+    epoch_seen(e, m);
+    return m;
+}
+
+struct message *lease_send_release(struct engine *e, struct effects *fx)
+{
+    return send_message(e, MESSAGE_RELEASE, fx);
+}
+
+static uint32_t length_ms(const struct engine *e)
+{
+    return (uint32_t)((lease_length_ns(e) + NS_PER_MS - 1) / NS_PER_MS);
+}
+
+// L3: the margin of 2 % covers clock drift.
+static int64_t end_ns(const struct engine *e)
+{
+    int64_t length_ns = lease_length_ns(e);
+    return earlier(e->now_ns + length_ns - length_ns / 50, older_limit_ns(e));
+}
+
+// Only the oldest and the newest renewal wait to be counted. The oldest is acknowledged first, so
+// the lease advances however many are in flight.
+static void note_renewal(struct engine *e, node_id deputy, bool is_late)
+{
+    struct lease *lease = &e->lease;
+    lease->newest =
+        (struct renewal){e->now_ns, end_ns(e), lease->seq, lease->epoch, deputy, is_late};
+    if (lease->oldest.sent_ns == NEVER) {
+        lease->oldest = lease->newest;
+    }
+}
+
+static void send_claim(struct engine *e, struct effects *fx)
+{
+    struct message *m = send_message(e, MESSAGE_CLAIM, fx);
+    m->lease.for_ms = length_ms(e);
+    m->lease.forced = e->lease.is_forced;
+    note_renewal(e, NODE_ABSENT, false);
+    e->lease.send_ns = e->now_ns + repeat_ns(e);
+}
+
+static node_id choose_deputy(const struct engine *e)
+{
+    if (group_is_mixed(e)) {
+        return NODE_ABSENT; // O2
+    }
+    return is_lease_candidate(e, e->lease.successor) ? e->lease.successor : best_other_candidate(e);
+}
+
+// L3: the deputy waits a gap less than the others, so a late heartbeat may not reach it in time.
+static bool is_late(const struct engine *e)
+{
+    const struct renewal *counted = &e->lease.counted;
+    return counted->deputy != NODE_ABSENT && e->now_ns > counted->end_ns - e->params.gap_ns;
+}
+
+static void send_beat(struct engine *e, struct effects *fx)
+{
+    struct lease *lease = &e->lease;
+    bool late = is_late(e);
+    node_id deputy = late ? lease->counted.deputy : choose_deputy(e);
+    struct message *m = send_message(e, MESSAGE_BEAT, fx);
+    m->lease.for_ms = length_ms(e);
+    m->lease.deputy = deputy != NODE_ABSENT ? nodes_name(&e->nodes, deputy) : NAME_NONE;
+    m->lease.confirm = late || lease->confirm_by_ns != NEVER;
+    note_renewal(e, deputy, late);
+    lease->send_ns =
+        e->now_ns +
+        (m->lease.confirm ? repeat_ns(e) : params_beat_ns(&e->params, lease_length_ns(e)));
+}
+
+void lease_beat_soon(struct engine *e)
+{
+    if (holds_lease(e)) {
+        e->lease.send_ns = earlier(e->lease.send_ns, e->lease.sent_ns + repeat_ns(e));
+    }
+}
+
+// --- Counting and reporting --------------------------------------------------------------------
+
+static bool counts(const struct engine *e, const struct renewal *renewal)
+{
+    const struct lease *lease = &e->lease;
+    bool is_acknowledged = e->config.lease_ns == 0 || e->hold.proof_ns >= renewal->sent_ns;
+    bool is_confirmed =
+        lease->confirmed_by == renewal->deputy && lease->confirmed_seq >= renewal->seq;
+    return renewal->sent_ns != NEVER && is_acknowledged && (!renewal->is_late || is_confirmed);
+}
+
+// The deputy that matters is the one named in the renewal on which the lease is based.
+static void take_renewal(struct engine *e, struct renewal renewal)
+{
+    struct lease *lease = &e->lease;
+    if (renewal.end_ns >= lease->counted.end_ns || lease->counted.sent_ns == NEVER) {
+        lease->counted = renewal;
+    }
+    lease->counted.epoch = renewal.epoch;
+    lease->oldest = renewal.seq == lease->newest.seq ? no_renewal : lease->newest;
+    if (renewal.is_late && lease->confirm_by_ns == NEVER) {
+        lease->send_ns = renewal.sent_ns + params_beat_ns(&e->params, lease_length_ns(e));
+    }
+}
+
+static void count_renewals(struct engine *e)
+{
+    const struct lease *lease = &e->lease;
+    if (lease->oldest.sent_ns == NEVER) {
+        return;
+    }
+    if (counts(e, &lease->newest)) {
+        take_renewal(e, lease->newest);
+    } else if (counts(e, &lease->oldest)) {
+        take_renewal(e, lease->oldest);
+    }
+}
+
+static void report(struct engine *e, struct effects *fx)
+{
+    struct lease *lease = &e->lease;
+    int64_t until_ns = lease_until_ns(e);
+    if (until_ns == lease->reported_ns && lease->counted.epoch == lease->reported_epoch) {
+        return;
+    }
+    struct event *event =
+        emit_event(fx, lease->state == LEASE_LEADING ? EVENT_STEADY : EVENT_STOPPING);
+    event->until_ns = lease->reported_ns = until_ns;
+    event->epoch = lease->reported_epoch = lease->counted.epoch;
+}
+
+// --- Beginning ---------------------------------------------------------------------------------
+
+void lease_claim(struct engine *e, bool is_heir, struct effects *fx)
+{
+    struct lease *lease = &e->lease;
+    reset(lease);
+    lease->state = LEASE_CLAIMING;
+    lease->epoch = lease->first_epoch = epoch_next(e);
+    lease->is_forced = lease_waits_end_ns(e, false) > lease_waits_end_ns(e, true) &&
+                       lease_waits_end_ns(e, false) > e->now_ns + e->params.gap_ns;
+    lease->is_heir = is_heir;
+    lease->claimed_ns = e->now_ns;
+    lease->counted.end_ns = end_ns(e); // the first claim has one lease to count
+    emit_note(fx, is_heir ? NOTE_INHERIT : NOTE_CLAIM, NAME_NONE);
+    send_claim(e, fx);
+}
+
+static int64_t begin_ns(const struct engine *e)
+{
+    const struct lease *lease = &e->lease;
+    if (lease->state != LEASE_CLAIMING || lease->counted.sent_ns == NEVER) {
+        return NEVER;
+    }
+    int64_t aged_ns = lease->claimed_ns + (lease->is_heir ? 0 : e->params.gap_ns);
+    return later(later(aged_ns, e->wake.quiet_until_ns), lease_free_ns(e, lease->is_forced));
+}
+
+static void begin(struct engine *e)
+{
+    e->lease.state = LEASE_LEADING;
+    e->lease.send_ns = e->now_ns;
+    lease_waits_lead(e);
+}
+
+// --- Ending ------------------------------------------------------------------------------------
+
+static void report_end(struct engine *e, enum untag_reason reason, struct effects *fx)
+{
+    if (holds_lease(e)) {
+        struct event *event =
+            emit_event(fx, e->lease.state == LEASE_LEADING ? EVENT_UNSTEADY : EVENT_STOPPING);
+        event->reason = reason;
+        event->until_ns = 0;
+        event->epoch = e->lease.reported_epoch;
+    }
+}
+
+static void release(struct engine *e, node_id heir, struct effects *fx)
+{
+    bool owes_vers = lease_hides_unready(e) && !is_ready(e);
+    reset(&e->lease);
+    if (!is_linked(e)) {
+        return;
+    }
+    struct message *m = lease_send_release(e, fx);
+    if (heir != NODE_ABSENT) {
+        m->heir = nodes_name(&e->nodes, heir);
+        m->lease.for_ms = length_ms(e);
+        lease_waits_for_heir(e, heir, m);
+    }
+    if (owes_vers) {
+        say_vers(e, fx);
+    }
+}
+
+void lease_abandon(struct engine *e, enum untag_reason reason, struct effects *fx)
+{
+    if (e->lease.state != LEASE_IDLE) {
+        report_end(e, reason, fx);
+        release(e, NODE_ABSENT, fx);
+    }
+}
+
+void lease_step_down(struct engine *e, enum untag_reason reason, struct effects *fx)
+{
+    struct lease *lease = &e->lease;
+    bool waits = lease->retains && reason != UNTAG_STOP;
+    if (!holds_lease(e)) {
+        lease_abandon(e, reason, fx);
+    } else if (!waits) {
+        report_end(e, reason, fx);
+        release(e, choose_deputy(e), fx);
+    } else if (lease->state == LEASE_LEADING) {
+        report_end(e, reason, fx);
+        lease->state = LEASE_STOPPING;
+        lease->reported_ns = 0;
+        report(e, fx);
+    }
+}
+
+void lease_retain(struct engine *e, bool retains, struct effects *fx)
+{
+    e->lease.retains = retains;
+    if (e->lease.state == LEASE_STOPPING) {
+        lease_step_down(e, UNTAG_HANDOVER, fx);
+    }
+}
+
+void lease_expire(struct engine *e, struct effects *fx)
+{
+    struct lease *lease = &e->lease;
+    if (lease->state == LEASE_IDLE) {
+        return;
+    }
+    int64_t until_ns = holds_lease(e) ? lease_until_ns(e) : lease->counted.end_ns;
+    if (e->now_ns >= until_ns) {
+        bool has_slept = e->now_ns - until_ns > params_slack_ns(&e->params);
+        lease_abandon(e, has_slept ? UNTAG_SUSPEND : UNTAG_LEASE, fx);
+    } else if (e->now_ns >= lease->confirm_by_ns) {
+        emit_note(fx, NOTE_NO_SUCCESSOR, nodes_name(&e->nodes, lease->successor));
+        lease->successor = NODE_ABSENT;
+        lease->confirm_by_ns = NEVER;
+    }
+}
+
+// --- Hand-over ---------------------------------------------------------------------------------
+
+// The confirmation shows that the successor is alive before the service stops. It also gives the
+// successor the recent timer that it needs to lead at once (L5).
+void lease_move(struct engine *e, node_id successor)
+{
+    struct lease *lease = &e->lease;
+    if (holds_lease(e) && !group_is_mixed(e) && successor != SELF &&
+        is_lease_candidate(e, successor)) {
+        lease->successor = successor;
+        lease->confirm_by_ns = e->now_ns + 2 * e->params.gap_ns + repeat_ns(e);
+        lease->send_ns = e->now_ns;
+    }
+}
+
+static void hear_release(struct engine *e, node_id sender, const struct message *m,
+                         struct effects *fx)
+{
+    struct lease *lease = &e->lease;
+    if (m->epoch != lease->epoch || m->lease.heard == 0) {
+        return;
+    }
+    if (m->lease.offer) {
+        if (lease->successor == NODE_ABSENT) {
+            lease_move(e, sender);
+        }
+        return;
+    }
+    lease->confirmed_seq = sender == lease->confirmed_by
+                               ? later(lease->confirmed_seq, m->lease.heard)
+                               : m->lease.heard;
+    lease->confirmed_by = sender;
+    if (sender == lease->successor && lease->confirm_by_ns != NEVER) {
+        lease->confirm_by_ns = NEVER;
+        lease_step_down(e, UNTAG_HANDOVER, fx);
+    }
+}
+
+// --- L4: other claimants and leaders -----------------------------------------------------------
+
+void lease_heard(struct engine *e, node_id sender, const struct message *m, struct effects *fx)
+{
+    struct lease *lease = &e->lease;
+    bool is_beat = m->type == MESSAGE_BEAT, is_claim = m->type == MESSAGE_CLAIM;
+    if (lease->state == LEASE_CLAIMING) {
+        lease->is_heir &= !is_claim;
+        if (is_beat || m->epoch >= lease->epoch) {
+            lease_abandon(e, UNTAG_HANDOVER, fx);
+        }
+    } else if (holds_lease(e)) {
+        bool is_forced_out = is_claim && m->lease.forced && m->epoch >= lease->first_epoch;
+        if (is_forced_out || (is_beat && m->epoch >= lease->epoch)) {
+            emit_note(fx, is_beat ? NOTE_OTHER_LEADER : NOTE_FORCED_OUT, m->node);
+            lease_abandon(e, UNTAG_HANDOVER, fx);
+        } else if (m->type == MESSAGE_RELEASE) {
+            hear_release(e, sender, m, fx);
+        } else if (is_beat || is_claim) {
+            lease_beat_soon(e);
+        }
+    }
+}
+
+// Other nodes shorten their waits to the longest lease of the new parameters.
+void lease_fit(struct engine *e)
+{
+    struct lease *lease = &e->lease;
+    int64_t most_ns = e->now_ns + params_lease_ns(&e->params, 0) * 49 / 50;
+    lease->counted.end_ns = earlier(lease->counted.end_ns, most_ns);
+    lease->oldest.end_ns = earlier(lease->oldest.end_ns, most_ns);
+    lease->newest.end_ns = earlier(lease->newest.end_ns, most_ns);
+    lease_beat_soon(e);
+}
+
+// --- Time --------------------------------------------------------------------------------------
+
+// A claimant that woke late has not been repeating its claim, so a newcomer may not know of it.
+static void check_conditions(struct engine *e, struct effects *fx)
+{
+    const struct lease *lease = &e->lease;
+    if (!older_allows_lease(e)) {
+        lease_abandon(e, UNTAG_HANDOVER, fx);
+    } else if (lease->state == LEASE_CLAIMING) {
+        bool has_slept = e->now_ns - lease->sent_ns > e->params.gap_ns / 2 + repeat_ns(e);
+        if (has_slept || highest_epoch(e) > lease->epoch || partition_is_likely(e)) {
+            lease_abandon(e, UNTAG_HANDOVER, fx);
+        }
+    } else if (partition_is_certain(e)) {
+        lease_abandon(e, UNTAG_LINK, fx);
+    }
+}
+
+static void renew(struct engine *e, struct effects *fx)
+{
+    struct lease *lease = &e->lease;
+    if (highest_epoch(e) > lease->epoch) {
+        lease->epoch = epoch_next(e); // L8
+        lease->send_ns = e->now_ns;
+    }
+    if (choose_deputy(e) != lease->newest.deputy) {
+        lease_beat_soon(e);
+    }
+    if (e->now_ns >= lease->send_ns) {
+        send_beat(e, fx);
+        count_renewals(e);
+    }
+    report(e, fx);
+}
+
+void lease_due(struct engine *e, bool is_timer, struct effects *fx)
+{
+    struct lease *lease = &e->lease;
+    if (lease->state == LEASE_IDLE) {
+        return;
+    }
+    check_conditions(e, fx);
+    count_renewals(e);
+    if (is_timer && e->now_ns >= begin_ns(e) && !proof_is_stale(e)) {
+        begin(e);
+    }
+    if (holds_lease(e)) {
+        renew(e, fx);
+    } else if (e->now_ns >= lease->send_ns) {
+        send_claim(e, fx);
+        count_renewals(e);
+    }
+}
+
+int64_t lease_due_ns(const struct engine *e)
+{
+    const struct lease *lease = &e->lease;
+    if (lease->state == LEASE_IDLE) {
+        return NEVER;
+    }
+    if (!older_allows_lease(e)) {
+        return e->now_ns; // this node's own view has named another leader
+    }
+    int64_t at_ns = earlier(lease->send_ns, lease->confirm_by_ns);
+    if (holds_lease(e)) {
+        return earlier(at_ns, lease_until_ns(e));
+    }
+    return earlier(earlier(at_ns, lease->counted.end_ns), proof_is_stale(e) ? NEVER : begin_ns(e));
+}

@@ -1,0 +1,262 @@
+// SPDX-License-Identifier: MIT
+#include "lease_waits.h"
+
+#include "core/base/predicates.h"
+
+#include <stddef.h>
+
+// The nonce of a wait for a named successor, whose process is not known.
+enum { HEIR_NONCE = 0 };
+
+static struct lease_wait no_wait(node_id who, uint64_t nonce)
+{
+    return (struct lease_wait){.who = who, .nonce = nonce, .end_ns = LONG_AGO_NS, .gone_ns = NEVER};
+}
+
+void lease_waits_init(struct engine *e)
+{
+    struct lease_waits *waits = &e->lease_waits;
+    for (int i = 0; i < LEASE_WAITS_MAX; i++) {
+        struct lease_wait *wait = &e->lease_waits.items[i];
+        *wait = no_wait(NODE_ABSENT, HEIR_NONCE);
+    }
+    waits->overflow_ns = waits->resumed_ns = LONG_AGO_NS;
+    waits->leader = waits->deputy = waits->resumer = NODE_ABSENT;
+}
+
+// --- The table ---------------------------------------------------------------------------------
+
+static void end_wait(struct engine *e, struct lease_wait *wait)
+{
+    wait->end_ns = earlier(wait->end_ns, e->now_ns);
+    wait->is_leader = false;
+}
+
+// When the table is full, the wait that ends first is evicted. That wait still counts, but can no
+// longer end early.
+static struct lease_wait *find_or_add(struct engine *e, node_id who, uint64_t nonce)
+{
+    struct lease_wait *first = e->lease_waits.items;
+    for (int i = 0; i < LEASE_WAITS_MAX; i++) {
+        struct lease_wait *wait = &e->lease_waits.items[i];
+        if (wait->who == who && wait->nonce == nonce) {
+            return wait;
+        }
+        first = wait->end_ns < first->end_ns ? wait : first;
+    }
+    e->lease_waits.overflow_ns = later(e->lease_waits.overflow_ns, first->end_ns);
+    *first = no_wait(who, nonce);
+    return first;
+}
+
+// The bound keeps one forged message from blocking the group for days.
+static int64_t span_ns(const struct engine *e, const struct message *m, int64_t extra_ns)
+{
+    return earlier(m->lease.for_ms * NS_PER_MS, params_lease_ns(&e->params, 0) + extra_ns);
+}
+
+// --- Messages ----------------------------------------------------------------------------------
+
+// L5: the wait for a successor ends with the next leader's first heartbeat, or when the successor
+// declines or leaves.
+static void end_heir_waits(struct engine *e, node_id sender, const struct message *m)
+{
+    for (int i = 0; i < LEASE_WAITS_MAX; i++) {
+        struct lease_wait *wait = &e->lease_waits.items[i];
+        bool declines = m->type == MESSAGE_RELEASE && sender == wait->who &&
+                        m->lease.heard == wait->seq && m->epoch == wait->epoch;
+        bool is_followed = m->type == MESSAGE_BEAT && m->epoch > wait->epoch;
+        if (wait->nonce == HEIR_NONCE && (declines || is_followed)) {
+            end_wait(e, wait);
+        }
+    }
+}
+
+static void lengthen(struct engine *e, struct lease_wait *wait, const struct message *m)
+{
+    int64_t length_ns = span_ns(e, m, NS_PER_MS);
+    bool is_deputy = name_equal(m->lease.deputy, e->config.name);
+    wait->end_ns = later(wait->end_ns, e->now_ns + length_ns + (is_deputy ? 0 : e->params.gap_ns));
+    wait->is_leader = m->type == MESSAGE_BEAT;
+    e->lease_waits.length_ns = length_ns;
+    if (e->now_ns - e->params.gap_ns > wait->gone_ns) {
+        wait->gone_ns = NEVER; // H1: this message cannot have been in flight
+    }
+}
+
+bool lease_waits_heard(struct engine *e, node_id sender, const struct message *m)
+{
+    struct lease_wait *wait = find_or_add(e, sender, m->nonce);
+    end_heir_waits(e, sender, m);
+    if (m->lease.seq <= wait->seq) {
+        return false;
+    }
+    wait->seq = m->lease.seq;
+    wait->epoch = m->epoch;
+    if (m->type == MESSAGE_RELEASE) {
+        end_wait(e, wait);
+    } else if (m->type == MESSAGE_WAIT) {
+        int64_t end_ns = e->now_ns + span_ns(e, m, e->params.gap_ns + NS_PER_MS);
+        wait->end_ns = later(wait->end_ns, end_ns);
+    } else {
+        lengthen(e, wait, m);
+    }
+    return true;
+}
+
+// A current heartbeat shows that no lease from before the last link-up is still running.
+bool lease_waits_follow(struct engine *e, node_id sender, const struct message *beat)
+{
+    struct lease_waits *waits = &e->lease_waits;
+    bool is_same = sender == waits->leader && beat->nonce == waits->leader_nonce;
+    if (!is_same && beat->epoch < waits->leader_epoch && lease_waits_leader(e) != NULL) {
+        return false; // L4: the sender is about to yield
+    }
+    bool is_new = !is_same || beat->epoch != waits->leader_epoch;
+    node_id deputy = nodes_find(&e->nodes, beat->lease.deputy);
+    waits->leader = sender;
+    waits->leader_nonce = beat->nonce;
+    waits->leader_epoch = beat->epoch;
+    waits->deputy = deputy != NODE_UNKNOWN ? deputy : NODE_ABSENT;
+    waits->resumer = NODE_ABSENT;
+    waits->missed_length_ns = 0;
+    return is_new;
+}
+
+void lease_waits_for_heir(struct engine *e, node_id heir, const struct message *release)
+{
+    if (e->epoch.of_beats > release->epoch) {
+        return; // the successor's heartbeat has overtaken the release
+    }
+    e->lease_waits.deputy = heir;
+    if (heir == SELF) {
+        return;
+    }
+    struct lease_wait *wait = find_or_add(e, heir, HEIR_NONCE);
+    if (wait->seq != release->lease.seq || wait->epoch != release->epoch) {
+        wait->seq = release->lease.seq;
+        wait->epoch = release->epoch;
+        wait->gone_ns = NEVER;
+        wait->end_ns = e->now_ns + span_ns(e, release, NS_PER_MS) + e->params.gap_ns;
+    }
+}
+
+void lease_waits_lead(struct engine *e)
+{
+    struct lease_waits *waits = &e->lease_waits;
+    waits->leader = waits->deputy = waits->resumer = NODE_ABSENT;
+    waits->length_ns = params_lease_ns(&e->params, e->config.steady_lease_ns);
+}
+
+void lease_waits_gone(struct engine *e, node_id id, uint64_t incarnation)
+{
+    for (int i = 0; i < LEASE_WAITS_MAX; i++) {
+        struct lease_wait *wait = &e->lease_waits.items[i];
+        bool is_meant = incarnation == 0 || wait->nonce == HEIR_NONCE || wait->nonce == incarnation;
+        if (wait->who == id && is_meant && wait->end_ns > e->now_ns) {
+            wait->gone_ns = e->now_ns;
+        }
+    }
+}
+
+// --- The link ----------------------------------------------------------------------------------
+
+// A lease that began unnoticed is assumed to be as long as the last lease, but at most the
+// keepalive (J3).
+void lease_waits_resume(struct engine *e)
+{
+    struct lease_waits *waits = &e->lease_waits;
+    int64_t keepalive_ns = e->config.lease_ns > 0 ? e->config.lease_ns : NEVER;
+    waits->resumed_ns = e->now_ns;
+    waits->missed_length_ns = earlier(waits->length_ns, keepalive_ns);
+}
+
+// The waits go on, but silence says nothing about a leader while the link is down.
+void lease_waits_link_down(struct engine *e, bool was_leader)
+{
+    struct lease_waits *waits = &e->lease_waits;
+    if (was_leader || lease_waits_leader(e) != NULL) {
+        waits->resumer = was_leader ? SELF : waits->leader;
+    }
+    waits->leader = waits->deputy = NODE_ABSENT;
+    for (int i = 0; i < LEASE_WAITS_MAX; i++) {
+        struct lease_wait *wait = &e->lease_waits.items[i];
+        wait->is_leader = false;
+    }
+}
+
+// --- Queries -----------------------------------------------------------------------------------
+
+static int64_t end_without_ns(const struct engine *e, bool is_forced, const struct lease_wait *but)
+{
+    const struct lease_waits *waits = &e->lease_waits;
+    int64_t gap_ns = e->params.gap_ns;
+    int64_t end_ns = waits->resumed_ns + later(waits->missed_length_ns, 2 * gap_ns) + gap_ns;
+    for (int i = 0; i < LEASE_WAITS_MAX; i++) {
+        const struct lease_wait *wait = &e->lease_waits.items[i];
+        bool is_left_out = but != NULL && but - waits->items == i;
+        if (wait->end_ns <= end_ns || is_left_out || (is_forced && wait->gone_ns != NEVER)) {
+            continue;
+        }
+        bool has_left = wait->nonce == HEIR_NONCE && nodes_get(&e->nodes, wait->who)->has_left;
+        end_ns = has_left ? end_ns : wait->end_ns;
+    }
+    return later(end_ns, waits->overflow_ns);
+}
+
+int64_t lease_waits_end_ns(const struct engine *e, bool is_forced)
+{
+    return end_without_ns(e, is_forced, NULL);
+}
+
+int64_t lease_waits_others_end_ns(const struct engine *e)
+{
+    return end_without_ns(e, false, lease_waits_leader(e));
+}
+
+const struct lease_wait *lease_waits_leader(const struct engine *e)
+{
+    const struct lease_waits *waits = &e->lease_waits;
+    for (int i = 0; i < LEASE_WAITS_MAX; i++) {
+        const struct lease_wait *wait = &e->lease_waits.items[i];
+        if (wait->who == waits->leader && wait->nonce == waits->leader_nonce && wait->is_leader &&
+            wait->end_ns > e->now_ns && wait->gone_ns == NEVER) {
+            return wait;
+        }
+    }
+    return NULL;
+}
+
+int64_t lease_waits_timeout_ns(const struct engine *e)
+{
+    int64_t at_ns = NEVER;
+    for (int i = 0; i < LEASE_WAITS_MAX; i++) {
+        const struct lease_wait *wait = &e->lease_waits.items[i];
+        at_ns = wait->is_leader ? earlier(at_ns, wait->end_ns) : at_ns;
+    }
+    return at_ns;
+}
+
+// On a link with acknowledgements, a node that has received nothing after `since_ns` may itself be
+// disconnected.
+static bool link_has_worked(const struct engine *e, int64_t since_ns)
+{
+    int64_t worked_ns = later(e->hold.proof_ns, e->index.heard_ns);
+    return e->config.lease_ns == 0 || worked_ns > since_ns + e->params.gap_ns / 2;
+}
+
+node_id lease_waits_take_timed_out(struct engine *e)
+{
+    for (int i = 0; i < LEASE_WAITS_MAX; i++) {
+        struct lease_wait *wait = &e->lease_waits.items[i];
+        if (wait->is_leader && wait->end_ns <= e->now_ns) {
+            const struct node *node = nodes_get(&e->nodes, wait->who);
+            wait->is_leader = false;
+            bool is_silent = e->now_ns - node->word_ns >= e->params.gap_ns;
+            bool is_same = wait->who != SELF && node->incarnation == wait->nonce;
+            return is_silent && is_same && link_has_worked(e, node->word_ns) ? wait->who
+                                                                             : NODE_ABSENT;
+        }
+    }
+    return NODE_ABSENT;
+}

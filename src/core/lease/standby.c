@@ -1,0 +1,240 @@
+// SPDX-License-Identifier: MIT
+#include "standby.h"
+
+#include "candidates.h"
+#include "core/base/effects.h"
+#include "core/base/lease_query.h"
+#include "core/base/predicates.h"
+#include "core/membership/legacy_steady.h"
+#include "lease.h"
+#include "lease_waits.h"
+
+#include <stddef.h>
+
+// L2: this many candidates after the first claim at fixed times; the rest use random delays.
+enum { RANKS_IN_ORDER = 4 };
+
+void standby_link_down(struct engine *e)
+{
+    struct standby *standby = &e->standby;
+    standby->wake_ns = standby->offer_ns = standby->relay_ns = NEVER;
+    standby->timer_ns = standby->inherit_by_ns = LONG_AGO_NS;
+    standby->owes_answer = false;
+}
+
+void standby_init(struct engine *e)
+{
+    standby_link_down(e);
+    e->standby.blocked_ns = LONG_AGO_NS;
+    e->standby.spread_ns = NEVER;
+}
+
+// --- L2: when to claim -------------------------------------------------------------------------
+
+static bool is_eligible(const struct engine *e)
+{
+    return is_linked(e) && nodes_get(&e->nodes, SELF)->place > 0 && is_lease_candidate(e, SELF) &&
+           older_allows_claim(e) && !partition_is_likely(e);
+}
+
+// L9: after an outage the previous leader gets two gaps to reconnect and claim first.
+static int64_t earliest_claim_ns(const struct engine *e)
+{
+    const struct lease_waits *waits = &e->lease_waits;
+    int64_t gap_ns = e->params.gap_ns;
+    int64_t at_ns = lease_free_ns(e, true) - gap_ns;
+    if (waits->resumer != NODE_ABSENT && waits->resumer != SELF && !group_is_mixed(e)) {
+        at_ns = later(at_ns,
+                      waits->resumed_ns + later(waits->missed_length_ns, 2 * gap_ns) + 2 * gap_ns);
+    }
+    return at_ns;
+}
+
+// Candidates that are unblocked by one event count their delays from that event.
+void standby_watch(struct engine *e)
+{
+    if (e->lease.state != LEASE_IDLE || earliest_claim_ns(e) > e->now_ns || !is_eligible(e)) {
+        e->standby.blocked_ns = e->now_ns;
+    }
+}
+
+static bool may_inherit(const struct engine *e)
+{
+    return e->now_ns <= e->standby.inherit_by_ns && !group_is_mixed(e) &&
+           lease_free_ns(e, false) <= e->now_ns;
+}
+
+// J4, J6: a node that woke late reads its backlog first, and a node with a slow link adds no load.
+// A claim that lost is not retried sooner than its regular repeat.
+static int64_t claim_ns(const struct engine *e, uint32_t rank)
+{
+    int64_t gap_ns = e->params.gap_ns;
+    if (may_inherit(e)) {
+        return e->wake.quiet_until_ns;
+    }
+    int64_t at_ns = later(earliest_claim_ns(e), e->standby.blocked_ns);
+    at_ns += gap_ns / 4 * (rank <= RANKS_IN_ORDER ? rank : RANKS_IN_ORDER + 1);
+    at_ns += rank > RANKS_IN_ORDER && e->standby.spread_ns != NEVER ? e->standby.spread_ns : 0;
+    at_ns = later(at_ns, later(e->wake.quiet_until_ns, e->lease.sent_ns + gap_ns / 8));
+    return link_owes(e) || link_is_slow(e) ? NEVER : at_ns;
+}
+
+static uint32_t rank_of_claim(const struct engine *e)
+{
+    return group_is_mixed(e) ? 0 : candidate_rank(e);
+}
+
+// M5: the remaining candidates choose their random delay once the fixed claim times have passed.
+static void claim_due(struct engine *e, struct effects *fx)
+{
+    struct standby *standby = &e->standby;
+    uint32_t rank = rank_of_claim(e);
+    if (!is_eligible(e) || e->now_ns < claim_ns(e, rank)) {
+        return;
+    }
+    if (rank > RANKS_IN_ORDER && standby->spread_ns == NEVER && !may_inherit(e)) {
+        standby->spread_ns = by_chance_ns(e);
+        return;
+    }
+    bool is_heir = may_inherit(e);
+    standby->spread_ns = NEVER;
+    standby->inherit_by_ns = LONG_AGO_NS;
+    standby->owes_answer = false;
+    lease_claim(e, is_heir, fx);
+}
+
+// --- Answers to the leader ---------------------------------------------------------------------
+
+static void send_answer(struct engine *e, bool is_offer, struct effects *fx)
+{
+    struct message *m = lease_send_release(e, fx);
+    m->epoch = e->standby.heard_epoch;
+    m->lease.heard = e->standby.heard_seq;
+    m->lease.offer = is_offer;
+}
+
+static bool preempts(const struct engine *e, node_id leader)
+{
+    return e->config.wish.preempt &&
+           e->config.wish.prefer > nodes_get(&e->nodes, leader)->wish.prefer;
+}
+
+// The deputy sets an immediate timer, which later proves that a release was not delayed in its
+// queue (L5).
+static void hear_beat(struct engine *e, node_id leader, const struct message *beat)
+{
+    struct standby *standby = &e->standby;
+    standby->relay_ns = NEVER;
+    standby->inherit_by_ns = LONG_AGO_NS;
+    standby->heard_seq = beat->lease.seq;
+    standby->heard_epoch = beat->epoch;
+    if (name_equal(beat->lease.deputy, e->config.name)) {
+        standby->wake_ns = e->now_ns;
+        standby->owes_answer |= beat->lease.confirm;
+    }
+    if (beat->lease.confirm || !preempts(e, leader) || group_is_mixed(e)) {
+        standby->offer_ns = NEVER;
+    } else if (standby->offer_ns == NEVER) {
+        standby->offer_ns = e->now_ns + earlier(candidate_rank(e), 16) * e->params.gap_ns / 32;
+    }
+}
+
+// L5: the others wait for `for` + gap from when they read the release. It was sent less than a gap
+// before this node's last timer, so a claim that is sent in time reaches them while they wait.
+static void hear_bequest(struct engine *e, const struct message *release)
+{
+    struct standby *standby = &e->standby;
+    int64_t length_ns = earlier(release->lease.for_ms * NS_PER_MS, params_lease_ns(&e->params, 0));
+    standby->heard_seq = release->lease.seq;
+    standby->heard_epoch = release->epoch;
+    standby->wake_ns = e->now_ns;
+    standby->owes_answer = !is_eligible(e); // declines, so that the others need not wait
+    if (!standby->owes_answer && release->epoch >= e->epoch.of_beats) {
+        standby->inherit_by_ns = standby->timer_ns + length_ns - length_ns / 50 - e->params.gap_ns;
+    }
+}
+
+void standby_heard(struct engine *e, node_id sender, const struct message *m)
+{
+    if (e->lease.state != LEASE_IDLE) {
+        return;
+    }
+    if (m->type == MESSAGE_BEAT) {
+        hear_beat(e, sender, m);
+    } else if (m->type == MESSAGE_WAIT) {
+        e->standby.relay_ns = NEVER;
+    } else if (m->type == MESSAGE_RELEASE && name_equal(m->heir, e->config.name)) {
+        hear_bequest(e, m);
+    }
+}
+
+// --- L1: newcomers -----------------------------------------------------------------------------
+
+// A newcomer's own wait covers a lease of 2 gap. A leader that is awake answers first.
+void standby_init_heard(struct engine *e)
+{
+    int64_t gap_ns = e->params.gap_ns;
+    bool is_long = e->lease_waits.length_ns > 2 * gap_ns + NS_PER_MS;
+    if (is_long && lease_waits_leader(e) != NULL && e->standby.relay_ns == NEVER) {
+        e->standby.relay_ns = e->now_ns + gap_ns / 4 + some_of(e, gap_ns / 2);
+    }
+}
+
+static void relay_wait(struct engine *e, struct effects *fx)
+{
+    const struct lease_wait *wait = lease_waits_leader(e);
+    if (wait != NULL && e->self.enabled) {
+        struct message *m = emit_send(e, fx, MESSAGE_WAIT);
+        m->node = nodes_name(&e->nodes, wait->who);
+        m->nonce = wait->nonce;
+        m->epoch = wait->epoch;
+        m->lease.seq = wait->seq;
+        int64_t extra_ns = e->lease_waits.deputy == SELF ? e->params.gap_ns : 0;
+        m->lease.for_ms = (uint32_t)((wait->end_ns + extra_ns - e->now_ns) / NS_PER_MS + 1);
+    }
+}
+
+// --- Time --------------------------------------------------------------------------------------
+
+static bool may_offer(const struct engine *e)
+{
+    return lease_waits_leader(e) != NULL && is_eligible(e) &&
+           lease_waits_others_end_ns(e) <= e->now_ns;
+}
+
+void standby_due(struct engine *e, struct effects *fx)
+{
+    struct standby *standby = &e->standby;
+    bool is_idle = e->lease.state == LEASE_IDLE;
+    standby->wake_ns = NEVER;
+    if (e->now_ns >= e->wake.woke_until_ns) {
+        standby->timer_ns = e->now_ns;
+    }
+    if (standby->owes_answer && is_idle) {
+        send_answer(e, false, fx);
+    }
+    standby->owes_answer = false;
+    if (e->now_ns >= standby->offer_ns) {
+        standby->offer_ns = NEVER;
+        if (is_idle && may_offer(e)) {
+            send_answer(e, true, fx);
+        }
+    }
+    if (e->now_ns >= standby->relay_ns) {
+        standby->relay_ns = NEVER;
+        relay_wait(e, fx);
+    }
+    if (is_idle) {
+        claim_due(e, fx);
+    }
+}
+
+int64_t standby_due_ns(const struct engine *e)
+{
+    const struct standby *standby = &e->standby;
+    int64_t at_ns = earlier(standby->wake_ns, earlier(standby->offer_ns, standby->relay_ns));
+    if (e->lease.state == LEASE_IDLE && is_eligible(e)) {
+        at_ns = earlier(at_ns, claim_ns(e, rank_of_claim(e)));
+    }
+    return at_ns;
+}

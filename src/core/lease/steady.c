@@ -1,0 +1,225 @@
+// SPDX-License-Identifier: MIT
+#include "steady.h"
+
+#include "candidates.h"
+#include "core/base/effects.h"
+#include "core/base/lease_query.h"
+#include "core/base/predicates.h"
+#include "core/base/vers.h"
+#include "core/membership/failure_detector.h"
+#include "core/membership/index.h"
+#include "core/membership/legacy_steady.h"
+#include "core/membership/node_cache.h"
+#include "epoch.h"
+#include "lease.h"
+#include "lease_waits.h"
+#include "standby.h"
+
+void steady_init(struct engine *e)
+{
+    lease_init(e);
+    lease_waits_init(e);
+    standby_init(e);
+    older_init(e);
+}
+
+void steady_link_up(struct engine *e)
+{
+    lease_waits_resume(e);
+}
+
+void steady_link_down(struct engine *e, enum untag_reason reason, struct effects *fx)
+{
+    lease_waits_link_down(e, e->lease.state == LEASE_LEADING);
+    lease_abandon(e, reason, fx);
+    standby_link_down(e);
+    older_link_down(e);
+}
+
+void steady_step_down(struct engine *e, enum untag_reason reason, struct effects *fx)
+{
+    lease_step_down(e, reason, fx);
+}
+
+void steady_fit(struct engine *e)
+{
+    lease_fit(e);
+}
+
+// --- Messages ----------------------------------------------------------------------------------
+
+// Neither a delayed message from an earlier process nor a relayed `wait` shows that the node is
+// alive.
+static void note_sender(struct engine *e, node_id sender, const struct message *m,
+                        struct effects *fx)
+{
+    uint64_t incarnation = nodes_get(&e->nodes, sender)->incarnation;
+    if (m->type != MESSAGE_WAIT && sender != SELF &&
+        (incarnation == 0 || incarnation == m->nonce)) {
+        presence_note_sender(e, m, fx);
+        older_message_heard(e, sender, m);
+    }
+}
+
+static void follow(struct engine *e, node_id sender, const struct message *beat, struct effects *fx)
+{
+    if (!holds_lease(e) && lease_waits_follow(e, sender, beat) && sender != SELF) {
+        struct event *event = emit_event(fx, EVENT_STEADY_PING);
+        event->who = nodes_name(&e->nodes, sender);
+        event->epoch = beat->epoch;
+    }
+}
+
+// F6: a send-only node must not withhold the role from the nodes that can communicate. A node that
+// was wrongly classified as send-only still names a deputy.
+static bool is_ignored(const struct engine *e, node_id sender, const struct message *m)
+{
+    return nodes_get(&e->nodes, sender)->deaf_ns != 0 && m->type == MESSAGE_BEAT &&
+           name_is_none(m->lease.deputy);
+}
+
+static void hear_lease_message(struct engine *e, const struct message *m, struct effects *fx)
+{
+    if (m->nonce == e->config.nonce && name_equal(m->node, e->config.name)) {
+        return; // an echo
+    }
+    node_id sender = known_intern(e, m->node);
+    if (is_ignored(e, sender, m)) {
+        return;
+    }
+    note_sender(e, sender, m, fx);
+    bool is_current = lease_waits_heard(e, sender, m);
+    if (m->type == MESSAGE_RELEASE && !name_is_none(m->heir)) {
+        lease_waits_for_heir(e, known_intern(e, m->heir), m);
+    }
+    epoch_seen(e, m);
+    if (is_current || m->type == MESSAGE_WAIT) {
+        lease_heard(e, sender, m, fx);
+        if (m->type == MESSAGE_BEAT) {
+            follow(e, sender, m, fx);
+        }
+        standby_heard(e, sender, m);
+    }
+}
+
+void steady_heard(struct engine *e, const struct message *m, struct effects *fx)
+{
+    if (!e->config.has_roster || m->type == MESSAGE_PING || m->type == MESSAGE_HIST) {
+        return;
+    }
+    if (message_is_of_lease(m->type)) {
+        hear_lease_message(e, m, fx);
+    } else if (m->type == MESSAGE_INIT) {
+        lease_beat_soon(e);
+        standby_init_heard(e);
+    } else if (!is_python_set(m)) {
+        epoch_raise(e, m->epoch);
+    }
+    if (m->type == MESSAGE_VIEW) {
+        presence_view_heard(e, m);
+    }
+}
+
+// --- Other inputs ------------------------------------------------------------------------------
+
+// L6: restarts a running claim as a forced claim if that shortens the wait.
+static void note_gone(struct engine *e, const struct peer *peer, struct effects *fx)
+{
+    node_id id = nodes_find(&e->nodes, peer->name);
+    if (id == NODE_UNKNOWN || id == SELF || e->config.takeover != TAKEOVER_AT_ONCE) {
+        return;
+    }
+    lease_waits_gone(e, id, peer->incarnation);
+    int64_t forced_ns = later(lease_waits_end_ns(e, true), e->now_ns + e->params.gap_ns);
+    if (e->lease.state == LEASE_CLAIMING && !e->lease.is_forced &&
+        lease_waits_end_ns(e, false) > forced_ns) {
+        lease_claim(e, false, fx);
+    }
+}
+
+// The leader takes a new epoch when it learns of a higher one (L8).
+static void raise_epoch(struct engine *e, int64_t epoch, struct effects *fx)
+{
+    bool is_news = epoch > highest_epoch(e);
+    epoch_raise(e, epoch);
+    if (is_news && is_linked(e) && e->self.enabled && !holds_lease(e)) {
+        say_vers(e, fx);
+    }
+}
+
+static node_id find_successor(const struct engine *e, struct name name)
+{
+    node_id id = name_is_none(name) ? best_other_candidate(e) : nodes_find(&e->nodes, name);
+    return id != NODE_UNKNOWN && id != SELF && is_lease_candidate(e, id) ? id : NODE_ABSENT;
+}
+
+bool steady_may_move(const struct engine *e, struct name successor)
+{
+    return e->lease.state == LEASE_LEADING && !group_is_mixed(e) &&
+           find_successor(e, successor) != NODE_ABSENT;
+}
+
+void steady_input(struct engine *e, const struct input *input, struct effects *fx)
+{
+    if (input->type == INPUT_GONE) {
+        note_gone(e, &input->peer, fx);
+    } else if (input->type == INPUT_OVERRUN) {
+        lease_waits_resume(e);
+    } else if (input->type == INPUT_CLOCK) {
+        epoch_set_clock(e, input->number);
+    } else if (input->type == INPUT_EPOCH) {
+        raise_epoch(e, input->number, fx);
+    } else if (input->type == INPUT_MOVE && steady_may_move(e, input->name)) {
+        lease_move(e, find_successor(e, input->name));
+    } else if (input->type == INPUT_RETAIN) {
+        lease_retain(e, input->number != 0, fx);
+    }
+}
+
+// --- Time --------------------------------------------------------------------------------------
+
+void steady_expire(struct engine *e, struct effects *fx)
+{
+    if (!e->config.has_roster) {
+        return;
+    }
+    standby_watch(e);
+    lease_expire(e, fx);
+}
+
+static int64_t timeout_ns(const struct engine *e)
+{
+    return later(lease_waits_timeout_ns(e), e->wake.quiet_until_ns);
+}
+
+static void time_out_leader(struct engine *e, struct effects *fx)
+{
+    node_id silent = e->now_ns >= timeout_ns(e) ? lease_waits_take_timed_out(e) : NODE_ABSENT;
+    if (silent != NODE_ABSENT && !nodes_get(&e->nodes, silent)->gone) {
+        emit_note(fx, NOTE_LEASE_EXPIRED, nodes_name(&e->nodes, silent));
+        presence_timed_out(e, silent, fx);
+        index_forget_misses(e, silent); // L2: its outage explains them
+    }
+}
+
+void steady_due(struct engine *e, bool is_timer, struct effects *fx)
+{
+    if (!e->config.has_roster || !is_linked(e)) {
+        return;
+    }
+    if (is_timer) {
+        time_out_leader(e, fx);
+        standby_due(e, fx);
+    }
+    lease_due(e, is_timer, fx);
+    older_due(e, fx);
+}
+
+int64_t steady_due_ns(const struct engine *e)
+{
+    if (!e->config.has_roster || !is_linked(e)) {
+        return NEVER;
+    }
+    int64_t at_ns = earlier(lease_due_ns(e), standby_due_ns(e));
+    return later(earlier(at_ns, earlier(timeout_ns(e), e->older.report_ns)), e->now_ns);
+}

@@ -1,0 +1,37 @@
+// SPDX-License-Identifier: MIT
+// The steady leader's entry points: passes the engine's inputs to the lease (lease.h), the waits
+// for other leases (lease_waits.h) and the duties of a node on standby (standby.h).
+#ifndef CORE_STEADY_H
+#define CORE_STEADY_H
+
+#include "core/base/engine_state.h"
+
+void steady_init(struct engine *e);
+void steady_link_up(struct engine *e);
+
+// Ends the claim or the role, after the engine's phase has changed.
+void steady_link_down(struct engine *e, enum untag_reason reason, struct effects *fx);
+
+// Ends the claim, or hands the role over: this node is disabled, has no value, or stops.
+void steady_step_down(struct engine *e, enum untag_reason reason, struct effects *fx);
+
+// Notes any message, after the other rules have handled it.
+void steady_heard(struct engine *e, const struct message *m, struct effects *fx);
+
+// Handles the inputs that concern only the steady leader, and INPUT_GONE.
+void steady_input(struct engine *e, const struct input *input, struct effects *fx);
+
+// V1: the parameters have changed.
+void steady_fit(struct engine *e);
+
+// Called before each input: ends an expired lease or hand-over.
+void steady_expire(struct engine *e, struct effects *fx);
+
+// Called after each input.
+void steady_due(struct engine *e, bool is_timer, struct effects *fx);
+int64_t steady_due_ns(const struct engine *e);
+
+// Whether INPUT_MOVE would start a hand-over. NAME_NONE stands for any candidate.
+bool steady_may_move(const struct engine *e, struct name successor);
+
+#endif

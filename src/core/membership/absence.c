@@ -1,0 +1,120 @@
+// SPDX-License-Identifier: MIT
+#include "absence.h"
+
+#include "core/base/predicates.h"
+#include "ranks.h"
+
+void away_init(struct engine *e)
+{
+    e->away.next_ns = NEVER;
+}
+
+void away_announce(struct engine *e, int64_t span_ns)
+{
+    nodes_get(&e->nodes, SELF)->back_by_ns = span_ns > 0 ? e->now_ns + span_ns : 0;
+}
+
+static int64_t left_ns(const struct engine *e, node_id id)
+{
+    int64_t back_by_ns = nodes_get(&e->nodes, id)->back_by_ns;
+    return back_by_ns > e->now_ns ? back_by_ns - e->now_ns : 0;
+}
+
+uint32_t away_announced_s(const struct engine *e)
+{
+    return (uint32_t)((left_ns(e, SELF) + NS_PER_S - 1) / NS_PER_S);
+}
+
+void away_heard(struct engine *e, node_id id, uint32_t away_s)
+{
+    nodes_get(&e->nodes, id)->back_by_ns = away_s > 0 ? e->now_ns + away_s * NS_PER_S : 0;
+}
+
+static void begin_absence(struct engine *e, struct node *node)
+{
+    node->is_away = true;
+    if (node->back_by_ns < e->away.next_ns) {
+        e->away.next_ns = node->back_by_ns;
+    }
+}
+
+bool away_begins(struct engine *e, node_id id)
+{
+    struct node *node = nodes_get(&e->nodes, id);
+    node->is_away = false;
+    if (node->seen && node->back_by_ns > e->now_ns) {
+        begin_absence(e, node);
+    }
+    return node->is_away;
+}
+
+void away_ends(struct engine *e, node_id id)
+{
+    nodes_get(&e->nodes, id)->is_away = false;
+}
+
+// Adopts a view's absence entry for a node that is not known to be present or absent. An absence
+// that has just expired here stays expired, although other nodes may count a little longer.
+// Otherwise the node would never drop out of the view.
+static void take_one(struct engine *e, node_id id, uint32_t away_s, struct effects *fx)
+{
+    struct node *node = nodes_get(&e->nodes, id);
+    bool is_known = node->is_away || (node->member && !node->gone);
+    bool is_over = node->back_by_ns != 0 && node->back_by_ns <= e->now_ns &&
+                   node->back_by_ns > e->now_ns - 2 * e->params.gap_ns;
+    if (id == SELF || is_known || is_over) {
+        return;
+    }
+    away_heard(e, id, away_s);
+    begin_absence(e, node);
+    places_watch(e, id, fx);
+}
+
+void away_take(struct engine *e, const struct members *members, struct effects *fx)
+{
+    for (uint32_t i = 0; i < members->count && members->away_s != NULL; i++) {
+        if (members->away_s[i] > 0 && e->places.ids[i] != NODE_ABSENT) {
+            take_one(e, e->places.ids[i], members->away_s[i], fx);
+        }
+    }
+}
+
+const uint32_t *away_tell(const struct engine *e, uint32_t seconds[MEMBERS_MAX])
+{
+    uint32_t any = 0;
+    for (uint32_t i = 0; i < e->places.count; i++) {
+        bool is_away = nodes_get(&e->nodes, e->places.ids[i])->is_away;
+        seconds[i] = is_away ? (uint32_t)(left_ns(e, e->places.ids[i]) / NS_PER_S) : 0;
+        any |= seconds[i];
+    }
+    return any != 0 ? seconds : NULL;
+}
+
+// Returns when the next absence may expire. After a suspend, queued messages are read first (J4).
+int64_t away_due_ns(const struct engine *e)
+{
+    if (!is_linked(e) || e->away.next_ns == NEVER) {
+        return NEVER;
+    }
+    return later(e->away.next_ns, e->wake.woke_until_ns);
+}
+
+// Returns at most one node per step, because each expiry emits an event.
+node_id away_due(struct engine *e)
+{
+    if (e->now_ns < away_due_ns(e)) {
+        return NODE_ABSENT;
+    }
+    node_id over = NODE_ABSENT;
+    e->away.next_ns = NEVER;
+    for (uint32_t rank = 0; rank < e->nodes.count; rank++) {
+        node_id id = e->nodes.order[rank];
+        const struct node *node = nodes_get(&e->nodes, id);
+        if (node->is_away && node->back_by_ns <= e->now_ns && over == NODE_ABSENT) {
+            over = id;
+        } else if (node->is_away && node->back_by_ns < e->away.next_ns) {
+            e->away.next_ns = node->back_by_ns;
+        }
+    }
+    return over;
+}

@@ -1,0 +1,193 @@
+// SPDX-License-Identifier: MIT
+#include "drain.h"
+
+#include "core/base/effects.h"
+#include "core/base/predicates.h"
+
+void drain_init(struct engine *e)
+{
+    e->drain.due_ns = NEVER;
+    e->drain.sent_ns = LONG_AGO_NS;
+}
+
+void drain_drop(struct engine *e)
+{
+    e->drain.due_ns = NEVER;
+}
+
+// --- Confirmations awaited from members ----------------------------------------------------------
+
+// Once a view is settled, only its members have shares of the work.
+void drain_settled(struct engine *e)
+{
+    if (e->drain.was_settled) {
+        return;
+    }
+    e->drain.was_settled = true;
+    e->drain.settled_view = e->view.number;
+    e->drain.owes_unnamed = false;
+    for (uint32_t rank = 0; rank < e->nodes.count; rank++) {
+        nodes_get(&e->nodes, e->nodes.order[rank])->owned_view = 0;
+    }
+}
+
+// A lower view counts too: it shows that a partition has healed, and members on the other side had
+// shares in that view.
+void drain_new_view(struct engine *e)
+{
+    for (uint32_t i = 0; i < e->places.count && e->drain.was_settled; i++) {
+        if (e->places.ids[i] != NODE_ABSENT) {
+            nodes_get(&e->nodes, e->places.ids[i])->owned_view = e->view.number;
+        } else {
+            e->drain.owes_unnamed = true;
+        }
+    }
+    e->drain.was_settled = false;
+    e->drain.works_otherwise = e->drain.undrained;
+}
+
+bool drain_works_otherwise(const struct engine *e)
+{
+    return e->drain.undrained && e->drain.works_otherwise &&
+           e->now_ns < e->index.gave_up_ns + e->config.drain_ns;
+}
+
+// Whether the node may still be working, judging by the messages received here.
+static bool has_share(const struct node *node)
+{
+    return node->drained_view < node->owned_view;
+}
+
+// A reachable member must confirm every view before the current one, because a view may have
+// settled without this node's knowledge. For other nodes only the shares known here count.
+static bool is_waited_for(const struct engine *e, node_id id)
+{
+    const struct node *node = nodes_get(&e->nodes, id);
+    if (id == SELF) {
+        return e->drain.undrained;
+    }
+    if (node->place > 0 && !node->gone) {
+        return node->drained_view < later(e->view.number - 1, e->drain.settled_view);
+    }
+    return has_share(node);
+}
+
+static bool unnamed_owe(const struct engine *e)
+{
+    bool any = e->drain.owes_unnamed;
+    for (uint32_t rank = 0; rank < e->nodes.count && !any; rank++) {
+        node_id id = e->nodes.order[rank];
+        any = nodes_get(&e->nodes, id)->place == 0 && is_waited_for(e, id);
+    }
+    return any;
+}
+
+bool drain_is_awaited(const struct engine *e)
+{
+    bool may_be = e->config.drain_ns > 0 && !e->drain.was_settled;
+    bool any = may_be && unnamed_owe(e);
+    for (uint32_t i = 0; may_be && !any && i < e->places.count; i++) {
+        any = is_waited_for(e, e->places.ids[i]);
+    }
+    return any;
+}
+
+const uint32_t *drain_waits(const struct engine *e, uint32_t waits[MEMBERS_MAX + 1])
+{
+    if (!drain_is_awaited(e)) {
+        return NULL;
+    }
+    waits[0] = unnamed_owe(e);
+    for (uint32_t i = 0; i < e->places.count; i++) {
+        waits[i + 1] = is_waited_for(e, e->places.ids[i]);
+    }
+    return waits;
+}
+
+void drain_forget(struct engine *e, node_id id)
+{
+    e->drain.owes_unnamed |= has_share(nodes_get(&e->nodes, id));
+}
+
+static bool note_drained(struct engine *e, node_id id, int64_t view)
+{
+    struct node *node = nodes_get(&e->nodes, id);
+    if (view > node->drained_view) {
+        node->drained_view = view;
+        return true;
+    }
+    return false;
+}
+
+bool drain_heard(struct engine *e, const struct message *m)
+{
+    node_id id = nodes_find(&e->nodes, m->node);
+    return id != NODE_UNKNOWN && id != SELF && note_drained(e, id, m->view);
+}
+
+// J2: a node stops its work before it sends a leave message.
+bool drain_left(struct engine *e, node_id id)
+{
+    return note_drained(e, id, e->view.number);
+}
+
+void drain_returned(struct engine *e, node_id id)
+{
+    struct node *node = nodes_get(&e->nodes, id);
+    if (e->view.number > 0 && node->drained_view >= e->view.number) {
+        node->drained_view = e->view.number - 1;
+    }
+}
+
+// --- This node's confirmation --------------------------------------------------------------------
+
+void drain_owes(struct engine *e)
+{
+    e->drain.undrained = e->config.drain_ns > 0;
+    e->drain.works_otherwise = false;
+    e->drain.due_ns = NEVER;
+}
+
+// Ignored while this node has an index, because the index gives the application new work.
+bool drain_done(struct engine *e)
+{
+    if (e->index.end_ns != NEVER || !e->drain.undrained) {
+        return false;
+    }
+    e->drain.undrained = false;
+    e->drain.due_ns = is_linked(e) ? e->now_ns : NEVER;
+    return true;
+}
+
+// Every awaited member answers the same view, so the answer gets a random delay.
+void drain_take(struct engine *e, const struct members *members)
+{
+    uint16_t place = nodes_get(&e->nodes, SELF)->place;
+    if (members->waits == NULL) {
+        return;
+    }
+    for (uint32_t i = 0; i < members->count && !e->drain.was_settled; i++) {
+        if (members->waits[i + 1] != 0 && e->places.ids[i] != NODE_ABSENT) {
+            nodes_get(&e->nodes, e->places.ids[i])->owned_view = e->view.number - 1;
+        }
+    }
+    e->drain.owes_unnamed |= members->waits[0] != 0 && !e->drain.was_settled;
+    bool answers = place > 0 && members->waits[place] != 0 && !e->drain.undrained;
+    if (answers && e->drain.due_ns == NEVER && e->index.end_ns == NEVER) {
+        int64_t again_ns = e->drain.sent_ns + 2 * e->params.gap_ns;
+        e->drain.due_ns = later(e->now_ns + by_chance_ns(e), again_ns);
+    }
+}
+
+void drain_due(struct engine *e, struct effects *fx)
+{
+    if (e->now_ns < e->drain.due_ns) {
+        return;
+    }
+    e->drain.due_ns = NEVER;
+    if (e->view.number > 1) {
+        struct message *m = emit_send(e, fx, MESSAGE_DRAINED);
+        m->view = e->view.number - 1;
+        e->drain.sent_ns = e->now_ns;
+    }
+}

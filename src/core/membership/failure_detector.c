@@ -1,0 +1,315 @@
+// SPDX-License-Identifier: MIT
+#include "failure_detector.h"
+
+#include "absence.h"
+#include "core/base/effects.h"
+#include "core/base/predicates.h"
+#include "core/election/handover.h"
+#include "core/election/history.h"
+#include "core/election/order.h"
+#include "drain.h"
+#include "node_cache.h"
+#include "preference.h"
+#include "ranks.h"
+
+void presence_init(struct engine *e)
+{
+    struct node *self = nodes_get(&e->nodes, SELF);
+    self->ours = self->heard = true;
+}
+
+static void join_member(struct engine *e, node_id id, struct effects *fx)
+{
+    struct node *node = nodes_get(&e->nodes, id);
+    if (node->member || node->deaf_ns != 0 || id == SELF) {
+        return;
+    }
+    struct event *event = emit_event(fx, EVENT_JOIN);
+    event->who = nodes_name(&e->nodes, id);
+    event->member_reason = node->was_member ? MEMBER_RETURNED : MEMBER_NEW;
+    node->member = node->was_member = true;
+}
+
+static void leave_member(struct engine *e, node_id id, enum member_reason reason,
+                         struct effects *fx)
+{
+    struct node *node = nodes_get(&e->nodes, id);
+    if (!node->member) {
+        return;
+    }
+    struct event *event = emit_event(fx, EVENT_LEAVE);
+    event->who = nodes_name(&e->nodes, id);
+    event->member_reason = reason;
+    node->member = false;
+}
+
+// H1: whether `incarnation` belongs to a different process than the known one.
+static bool is_outdated(const struct node *node, uint64_t incarnation)
+{
+    return incarnation != 0 && node->incarnation != 0 && node->incarnation != incarnation;
+}
+
+static void mark_gone(struct engine *e, node_id id, enum member_reason reason, struct effects *fx)
+{
+    struct node *node = nodes_get(&e->nodes, id);
+    if (!node->gone) {
+        node->gone = true;
+        node->gone_ns = e->now_ns;
+    }
+    node->keeps_turns = false;
+    node->has_left |= reason == MEMBER_LEFT;
+    if (!away_begins(e, id)) {
+        leave_member(e, id, reason, fx);
+    }
+    places_watch(e, id, fx);
+}
+
+static void note_gone(struct engine *e, node_id id, enum member_reason reason, struct effects *fx)
+{
+    nodes_get(&e->nodes, id)->present = false;
+    mark_gone(e, id, reason, fx);
+    if (ring_at(&e->turn.ring, 0) == id) {
+        handover_start(e, reason == MEMBER_LEFT);
+    }
+}
+
+void presence_gone(struct engine *e, const struct peer *peer, struct effects *fx)
+{
+    node_id id = nodes_find(&e->nodes, peer->name);
+    if (id == NODE_UNKNOWN || id == SELF ||
+        is_outdated(nodes_get(&e->nodes, id), peer->incarnation)) {
+        return;
+    }
+    note_gone(e, id, MEMBER_LOST, fx);
+}
+
+// Marks the node as alive, overriding earlier reports.
+static void come_back(struct engine *e, node_id id, struct effects *fx)
+{
+    struct node *node = nodes_get(&e->nodes, id);
+    if (node->gone && ring_at(&e->turn.ring, 0) == id) {
+        handover_stop(e);
+    }
+    if (node->gone) {
+        drain_returned(e, id);
+    }
+    node->gone = node->has_left = false;
+    places_heard(e, id);
+    away_ends(e, id);
+    join_member(e, id, fx);
+    places_watch(e, id, fx);
+}
+
+void presence_defended(struct engine *e, node_id id, struct effects *fx)
+{
+    if (id != NODE_UNKNOWN && nodes_get(&e->nodes, id)->gone) {
+        come_back(e, id, fx);
+    }
+}
+
+void presence_deaf(struct engine *e, node_id id, struct effects *fx)
+{
+    emit_event(fx, EVENT_DEAF)->who = nodes_name(&e->nodes, id);
+    leave_member(e, id, MEMBER_DEAF, fx);
+    places_watch(e, id, fx);
+}
+
+void presence_hears(struct engine *e, node_id id, struct effects *fx)
+{
+    if (!nodes_get(&e->nodes, id)->gone) {
+        join_member(e, id, fx);
+    }
+    places_watch(e, id, fx);
+}
+
+// H3: a node that returns after more than 2 gap may come from a healed partition, so a pending or
+// tagged node sends its ring.
+static void greet_returned(struct engine *e, const struct node *node, struct effects *fx)
+{
+    bool was_away = node->gone && e->now_ns - node->gone_ns > 2 * e->params.gap_ns;
+    if (was_away && e->hold.state != HOLD_NONE) {
+        answer_at_once(e, fx);
+    }
+}
+
+void presence_here(struct engine *e, const struct peer *peer, struct effects *fx)
+{
+    node_id id = known_intern(e, peer->name);
+    if (id == SELF) {
+        return;
+    }
+    struct node *node = nodes_get(&e->nodes, id);
+    greet_returned(e, node, fx);
+    node->heard &= !is_outdated(node, peer->incarnation);
+    node->present = true;
+    node->incarnation = peer->incarnation;
+    come_back(e, id, fx);
+}
+
+// Logs a node with older rules once, and again if the node upgrades and then downgrades.
+static void note_rules(struct engine *e, node_id id, uint32_t rules, struct effects *fx)
+{
+    struct node *node = nodes_get(&e->nodes, id);
+    bool is_older = rules < RULES_SAFE_TURN;
+    if (is_older && !node->is_older) {
+        emit_note(fx, NOTE_OLDER_RULES, nodes_name(&e->nodes, id));
+    }
+    node->is_older = is_older;
+    node->ours = true;
+}
+
+// H1: a message that arrives within a gap after its sender was reported as gone was already in
+// flight, unless it is an `init` or comes from another process. Any other message shows that the
+// sender is alive.
+void presence_heard(struct engine *e, node_id id, const struct message *m, struct effects *fx)
+{
+    struct node *node = nodes_get(&e->nodes, id);
+    bool in_flight = node->gone && !is_outdated(node, m->nonce) && m->type != MESSAGE_INIT &&
+                     e->now_ns - node->gone_ns < e->params.gap_ns;
+    node->heard = true;
+    if (message_is_of_lease(m->type)) {
+        node->ours = true;
+        node->timed_out = false;
+    } else if (m->type == MESSAGE_VERS) {
+        note_rules(e, id, m->rules, fx);
+    }
+    if (in_flight) {
+        return;
+    }
+    node->word_ns = e->now_ns;
+    if (m->nonce != 0) {
+        node->incarnation = m->nonce;
+    }
+    if (m->type == MESSAGE_VERS) {
+        away_heard(e, id, m->away_s);
+    } else if (node->is_away) {
+        away_heard(e, id, 0);
+    }
+    come_back(e, id, fx);
+}
+
+void presence_note_readiness(struct engine *e, node_id id, const struct message *m)
+{
+    struct node *node = nodes_get(&e->nodes, id);
+    if (m->type == MESSAGE_PING || m->type == MESSAGE_HIST) {
+        node->ready = value_is_null(m->value) ? READY_NO : READY_YES;
+    } else if (m->type == MESSAGE_VERS && m->unready) {
+        node->ready = READY_NO;
+    } else if (node->ready == READY_NO && (m->type == MESSAGE_VERS || !node->ours)) {
+        node->ready = READY_UNKNOWN; // restarted, or became ready
+    } // an `init` from an actord node may arrive after its `vers`, and must not override it
+}
+
+// Ignores a delayed leave message from an earlier process of the same name.
+bool presence_left(struct engine *e, const struct message *m, struct effects *fx)
+{
+    node_id id = nodes_find(&e->nodes, m->node);
+    if (id != NODE_UNKNOWN && !is_outdated(nodes_get(&e->nodes, id), m->nonce)) {
+        away_heard(e, id, m->away_s);
+        bool drained = drain_left(e, id);
+        note_gone(e, id, MEMBER_LEFT, fx);
+        return drained;
+    }
+    return false;
+}
+
+void presence_expired(struct engine *e, node_id id, struct effects *fx)
+{
+    note_gone(e, id, MEMBER_EXPIRED, fx);
+}
+
+// H1: a node that expires has been silent, so its next message shows that it is alive.
+static void mark_expired(struct engine *e, node_id id, struct effects *fx)
+{
+    mark_gone(e, id, MEMBER_EXPIRED, fx);
+    nodes_get(&e->nodes, id)->gone_ns = e->now_ns - e->params.gap_ns;
+}
+
+// The node keeps its position in the election order. It may only be frozen, while its applications
+// rely on `until`. Also, delayed messages may have timed it out at only some members, which would
+// then disagree on the order.
+void presence_timed_out(struct engine *e, node_id id, struct effects *fx)
+{
+    struct node *node = nodes_get(&e->nodes, id);
+    node->timed_out = true;
+    mark_expired(e, id, fx);
+    node->keeps_turns = true;
+}
+
+void presence_view_heard(struct engine *e, const struct message *view)
+{
+    node_id sender =
+        view->turn > 0 ? nodes_find(&e->nodes, view->members.names[view->turn - 1]) : NODE_UNKNOWN;
+    if (sender != NODE_UNKNOWN) {
+        nodes_get(&e->nodes, sender)->timed_out = false;
+    }
+}
+
+// A node that is alone renews its turn before another node can miss an expected turn (E1), so dead
+// members would stay forever. A live member that can lead would have taken a turn or introduced
+// itself (D2).
+static void expire_beside_lone_node(struct engine *e, struct effects *fx)
+{
+    if (!CORE_HAS_LEASE || !e->own.alone || e->hold.state != HOLD_TAGGED) {
+        return;
+    }
+    for (uint32_t i = 0; i < e->places.count; i++) {
+        node_id id = e->places.ids[i];
+        const struct node *node = id != NODE_ABSENT ? nodes_get(&e->nodes, id) : NULL;
+        if (node != NULL && id != SELF && node->seen && !node->present && !node->gone &&
+            node->ready != READY_NO && e->now_ns - node->seen_ns > 2 * cycle_max_ns(e)) {
+            mark_expired(e, id, fx);
+            return;
+        }
+    }
+}
+
+void presence_silent(struct engine *e, node_id id, struct effects *fx)
+{
+    const struct node *node = nodes_get(&e->nodes, id);
+    // H4: a broker may redeliver the cleared presence of a dead node.
+    bool is_known = node->present && (!e->config.lingers || node->word_ns > node->gone_ns);
+    if (!is_known && !away_begins(e, id)) {
+        leave_member(e, id, MEMBER_EXPIRED, fx);
+        places_watch(e, id, fx);
+    }
+}
+
+void presence_forget_unseen(struct engine *e, struct effects *fx)
+{
+    expire_beside_lone_node(e, fx);
+    node_id id = known_unseen(e);
+    if (id == NODE_ABSENT) {
+        return;
+    }
+    if (id == e->line.expected && id != SELF) {
+        line_expect_nobody(e); // a lone node renews before a missed turn could count
+    }
+    if (id != SELF && !nodes_get(&e->nodes, id)->is_away) {
+        presence_silent(e, id, fx); // may begin an announced absence
+    }
+    known_drop_unseen(e, id);
+}
+
+void presence_note_sender(struct engine *e, const struct message *m, struct effects *fx)
+{
+    bool is_hist = m->type == MESSAGE_HIST;
+    node_id id = known_intern(e, is_hist ? m->history.names[0] : m->node);
+    const struct node *node = nodes_get(&e->nodes, id);
+    bool gives_up = node->ready != READY_NO && ring_at(&e->turn.ring, 0) == id;
+    bool is_new = !node->heard || m->type == MESSAGE_INIT;
+
+    presence_note_readiness(e, id, m);
+    if (is_hist) {
+        return;
+    }
+    if (gives_up && m->type == MESSAGE_VERS && m->unready) {
+        handover_start(e, true); // J2: the head has given up its tag
+    }
+    presence_heard(e, id, m, fx);
+    line_heard(e, id, is_new);
+    if (m->type == MESSAGE_VERS) {
+        wishes_heard(e, id, m->wish);
+    }
+    places_watch(e, id, fx);
+}

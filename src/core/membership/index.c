@@ -1,0 +1,258 @@
+// SPDX-License-Identifier: MIT
+#include "index.h"
+
+#include "core/base/effects.h"
+#include "core/base/predicates.h"
+#include "drain.h"
+#include "view_timer.h"
+
+void index_init(struct engine *e)
+{
+    e->index.end_ns = NEVER;
+    e->index.stale_until_ns = LONG_AGO_NS;
+    e->index.view_due_ns = NEVER;
+}
+
+// --- The current view in effects -----------------------------------------------------------------
+
+struct name view_publisher(const struct engine *e)
+{
+    return (struct name){e->view.publisher, e->view.publisher_len};
+}
+
+struct members view_names(const struct engine *e, struct effects *fx)
+{
+    for (uint32_t i = 0; i < e->places.count; i++) {
+        fx->room.names[i] = nodes_name(&e->nodes, e->places.ids[i]);
+    }
+    return (struct members){.count = e->places.count, .names = fx->room.names};
+}
+
+struct event *emit_view(const struct engine *e, struct effects *fx, enum event_type type)
+{
+    struct event *event = emit_event(fx, type);
+    event->view = e->view.number;
+    event->who = view_publisher(e);
+    event->roster = view_names(e, fx);
+    return event;
+}
+
+bool view_is_true(const struct engine *e)
+{
+    return e->view.number > 0 && e->places.named == e->places.count &&
+           e->places.seen == e->places.count;
+}
+
+// --- The index -----------------------------------------------------------------------------------
+
+int64_t index_settle_ns(const struct engine *e)
+{
+    const struct params *params = &e->params;
+    int64_t least_ns = params->cycle_ns + params->gap_ns * 9 / 2 + 2 * params_slack_ns(params);
+    return later(e->config.settle_ns, least_ns);
+}
+
+int64_t index_lapse_ns(const struct engine *e)
+{
+    return e->params.cycle_ns + e->params.gap_ns * 7 / 2;
+}
+
+static void tell_settling(struct engine *e, struct effects *fx)
+{
+    e->index.told_settling = true;
+    emit_event(fx, EVENT_SETTLING);
+}
+
+static void give_up(struct engine *e, struct effects *fx)
+{
+    if (e->index.end_ns != NEVER) {
+        e->index.end_ns = NEVER;
+        e->index.gave_up_ns = e->now_ns;
+        tell_settling(e, fx);
+    }
+}
+
+void index_link_up(struct engine *e, struct effects *fx)
+{
+    e->index.heard_ns = e->now_ns;
+    e->index.usable_ns =
+        e->now_ns + index_lapse_ns(e); // a partition may have healed while the link was down
+    index_doubt(e, fx);
+    if (e->config.has_roster && !e->index.told_settling) {
+        tell_settling(e, fx);
+    }
+}
+
+void index_doubt(struct engine *e, struct effects *fx)
+{
+    give_up(e, fx);
+    e->index.changed_ns = e->now_ns;
+    publish_soon(e);
+}
+
+void index_expire(struct engine *e, struct effects *fx)
+{
+    if (e->now_ns >= e->index.end_ns) {
+        give_up(e, fx);
+    }
+}
+
+// --- The view expected from each turn ------------------------------------------------------------
+//
+// A network path may drop only large packets, and a bridge may forward only one channel. Beacons
+// then reach both sides, while each side has its own views.
+
+// A turn leader publishes when its tag begins, which under older rules may be 3 gap after its
+// beacon.
+static int64_t view_wait_ns(const struct engine *e)
+{
+    return e->params.gap_ns * 9 / 2 + 2 * params_slack_ns(&e->params);
+}
+
+// Python nodes and nodes that cannot lead publish no views. The check is made here because a node
+// may be identified as an actord node only after its turn has begun.
+static void miss_view(struct engine *e, struct effects *fx)
+{
+    struct node *node = nodes_get(&e->nodes, e->index.view_of);
+    index_drop_view(e);
+    if (!node->ours || node->ready == READY_NO || (node->gone && node->timed_out)) {
+        return;
+    }
+    if (node->viewless == 0) {
+        emit_note(fx, NOTE_VIEW_MISSED, nodes_name(&e->nodes, e->index.view_of));
+    }
+    if (node->viewless < VIEWLESS_MAX) {
+        node->viewless++;
+    }
+    index_doubt(e, fx);
+}
+
+// One missed view may come from a leader that died or was suspended. Two in a row indicate a
+// partitioned channel.
+bool index_is_divided(const struct engine *e)
+{
+    bool is_divided = false;
+    for (uint32_t i = 0; i < e->places.count; i++) {
+        node_id id = e->places.ids[i];
+        const struct node *node = id != NODE_ABSENT ? nodes_get(&e->nodes, id) : NULL;
+        is_divided |= node != NULL && node->ready != READY_NO && node->viewless > 1;
+    }
+    return is_divided;
+}
+
+void index_drop_view(struct engine *e)
+{
+    e->index.view_due_ns = NEVER;
+}
+
+// With a short cycle, the next turn begins before the wait for the view times out. A turn that was
+// cut short need not have brought a view. Latency can make a regular turn seem a gap shorter, and
+// its view can take 2 gap to arrive.
+static bool has_passed_without_view(const struct engine *e)
+{
+    int64_t two_gaps_ns = 2 * e->params.gap_ns;
+    int64_t least_ns =
+        later(e->params.cycle_ns - two_gaps_ns, two_gaps_ns) - params_slack_ns(&e->params);
+    return e->index.view_due_ns != NEVER &&
+           e->now_ns - (e->index.view_due_ns - view_wait_ns(e)) >= least_ns;
+}
+
+void index_turn_begins(struct engine *e, struct effects *fx)
+{
+    if (has_passed_without_view(e)) {
+        miss_view(e, fx);
+    }
+    bool is_expected = e->config.has_roster && !head_is_me(e) && e->turn.head.by_beacon;
+    e->index.view_of = e->turn.ring.ids[0];
+    e->index.view_due_ns = is_expected ? e->now_ns + view_wait_ns(e) : NEVER;
+}
+
+void index_forget_misses(struct engine *e, node_id id)
+{
+    nodes_get(&e->nodes, id)->viewless = 0;
+}
+
+// The previous turn's last view may arrive during this turn. Under older rules a view does not
+// identify its sender.
+void index_view_heard(struct engine *e, const struct message *m)
+{
+    bool is_due = e->index.view_due_ns != NEVER;
+    node_id holder = is_due ? e->index.view_of : NODE_UNKNOWN;
+    if (m->turn > 0) {
+        holder = nodes_find(&e->nodes, m->members.names[m->turn - 1]);
+    }
+    if (holder != NODE_UNKNOWN) {
+        index_forget_misses(e, holder);
+    }
+    if (is_due && holder == e->index.view_of) {
+        index_drop_view(e);
+    }
+}
+
+// A head that is gone or has handed over publishes nothing.
+void index_view_due(struct engine *e, struct effects *fx)
+{
+    if (e->now_ns >= e->index.view_due_ns && e->handover.since_ns == NEVER) {
+        miss_view(e, fx);
+    } else if (e->now_ns >= e->index.view_due_ns) {
+        index_drop_view(e);
+    }
+}
+
+// --- Received messages ---------------------------------------------------------------------------
+
+// A stalled link delivers its backlog at once. So does the queue of a node that was suspended with
+// no timer set to detect the suspend.
+void index_hears(struct engine *e)
+{
+    int64_t alive_ns = e->config.lease_ns > 0 ? e->hold.proof_ns : e->own.last.at_ns;
+    if (e->now_ns - alive_ns > index_lapse_ns(e) &&
+        e->now_ns - e->index.heard_ns > index_lapse_ns(e)) {
+        e->index.stale_until_ns = e->now_ns + e->params.gap_ns;
+    }
+    e->index.heard_ns = e->now_ns;
+}
+
+void index_wait(struct engine *e)
+{
+    if (e->view.number > 0) {
+        e->index.usable_ns = e->now_ns + index_lapse_ns(e);
+    }
+}
+
+bool index_may_be_stale(const struct engine *e)
+{
+    return e->now_ns < e->wake.woke_until_ns || e->now_ns < e->index.stale_until_ns;
+}
+
+// A view read after a late timer may have been queued, but it arrived after the last beacon that
+// was read promptly. The index is renewed from the time of that beacon.
+static void renew_after_waking(struct engine *e)
+{
+    const struct head *head = &e->turn.head;
+    if (e->index.end_ns != NEVER && head->in_time && head->heard_ns >= e->index.stale_until_ns) {
+        e->index.end_ns = later(e->index.end_ns, head->heard_ns + index_lapse_ns(e));
+    }
+}
+
+// After a partition heals, the view is settled for only one side, so `usable_ns` delays the index.
+void index_take(struct engine *e, struct effects *fx)
+{
+    if (!view_is_true(e) || e->now_ns < e->index.usable_ns || index_is_divided(e)) {
+        return;
+    }
+    if (index_may_be_stale(e)) {
+        renew_after_waking(e);
+        return;
+    }
+    bool is_new = e->index.end_ns == NEVER;
+    if (is_new && drain_works_otherwise(e)) {
+        return;
+    }
+    e->index.end_ns = e->now_ns + index_lapse_ns(e);
+    if (is_new) {
+        e->index.told_settling = false;
+        drain_owes(e);
+        emit_view(e, fx, EVENT_SETTLED)->index = nodes_get(&e->nodes, SELF)->place;
+    }
+}

@@ -1,0 +1,83 @@
+// SPDX-License-Identifier: MIT
+#include "node_cache.h"
+
+#include "core/base/lease_query.h"
+#include "core/base/predicates.h"
+#include "ranks.h"
+
+// H4: caps the number of turns for which an unseen node is kept. Below the cap the limit follows
+// I11: each of N nodes leads within 2 N * `nodes` turns.
+enum { FORGET_TURNS_MAX = 1000000 };
+
+void known_init(struct engine *e, void *memory, uint32_t room, struct name self)
+{
+    nodes_init(&e->nodes, memory, room, e->config.capacity);
+    nodes_add(&e->nodes, self, 0);
+}
+
+void known_move(struct engine *e, void *memory, uint32_t room)
+{
+    nodes_move(&e->nodes, memory, room);
+}
+
+bool known_is_needed(const struct engine *e, node_id id)
+{
+    return id == SELF || id == e->line.expected || id == e->handover.heir ||
+           lease_refers_to(e, id) || id == e->line.entry.who || id == e->line.entry_before.who ||
+           ring_find(&e->turn.ring, id) >= 0 || ring_find(&e->turn.before, id) >= 0 ||
+           id == e->wait.last.who || id == e->wait.before.who ||
+           (e->index.view_due_ns != NEVER && id == e->index.view_of) ||
+           (e->answer.at_ns != NEVER && ring_find(&e->answer.ring, id) >= 0);
+}
+
+void known_forget(struct engine *e, node_id id)
+{
+    places_forget(e, id);
+    nodes_remove(&e->nodes, id);
+}
+
+static node_id oldest_not_needed(const struct engine *e)
+{
+    node_id id = e->nodes.oldest;
+    while (known_is_needed(e, id)) {
+        id = nodes_get(&e->nodes, id)->newer;
+    }
+    return id;
+}
+
+void known_see(struct engine *e, node_id id)
+{
+    nodes_see(&e->nodes, id, e->now_ns);
+}
+
+node_id known_intern(struct engine *e, struct name name)
+{
+    node_id id = nodes_find(&e->nodes, name);
+    if (id != NODE_UNKNOWN) {
+        known_see(e, id);
+        return id;
+    }
+    if (e->nodes.count == e->nodes.capacity) {
+        known_forget(e, oldest_not_needed(e));
+    }
+    return nodes_add(&e->nodes, name, e->now_ns);
+}
+
+node_id known_unseen(const struct engine *e)
+{
+    node_id id = e->nodes.oldest;
+    int64_t turns = 2 * ((int64_t)e->nodes.count + 2) * params_ring_size(&e->params);
+    int64_t silent_ns = e->now_ns - nodes_get(&e->nodes, id)->seen_ns;
+    bool is_unseen = silent_ns / cycle_max_ns(e) > earlier(turns, FORGET_TURNS_MAX);
+    return is_unseen ? id : NODE_ABSENT;
+}
+
+void known_drop_unseen(struct engine *e, node_id id)
+{
+    const struct node *node = nodes_get(&e->nodes, id);
+    if (known_is_needed(e, id) || node->present || node->is_away) {
+        nodes_see(&e->nodes, id, node->seen_ns); // move to the end of the eviction queue
+    } else {
+        known_forget(e, id);
+    }
+}

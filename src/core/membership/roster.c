@@ -1,0 +1,410 @@
+// SPDX-License-Identifier: MIT
+#include "roster.h"
+
+#include "absence.h"
+#include "core/base/effects.h"
+#include "core/base/lease_query.h"
+#include "core/base/predicates.h"
+#include "core/base/vers.h"
+#include "drain.h"
+#include "index.h"
+#include "legacy_steady.h"
+#include "node_cache.h"
+#include "preference.h"
+#include "ranks.h"
+#include "view_timer.h"
+
+#include <string.h>
+
+// Encoded sizes in bytes, in this order: a view without its names; the header of a name; an empty
+// list of numbers; the largest preference; the `away` entry of a present member and of an absent
+// member.
+enum {
+    VIEW_BYTES = 97,
+    NAME_BYTES = 2,
+    LIST_BYTES = 10,
+    WISH_BYTES = 2,
+    HERE_BYTES = 1,
+    AWAY_BYTES = 5,
+};
+
+// --- Received views ------------------------------------------------------------------------------
+
+static void begin_view(struct engine *e, int64_t view, struct name by, uint32_t count)
+{
+    drain_new_view(e);
+    places_begin(e, count);
+    index_wait(e);
+    e->view.number = view;
+    e->view.publisher_len = by.len;
+    memmove(e->view.publisher, by.text, by.len); // the two may overlap
+    e->view.said = false;
+    e->view.settled_ns = LONG_AGO_NS;
+}
+
+// Returns <0 if the message's view is lower than the current view. A view that lists an evicted
+// node cannot be sent, so any other view replaces it.
+static int compare_view(const struct engine *e, const struct message *m)
+{
+    if (e->view.number > 0 && !places_are_known(e)) {
+        return 1;
+    }
+    if (m->view != e->view.number) {
+        return m->view < e->view.number ? -1 : 1;
+    }
+    return name_compare(m->node, view_publisher(e));
+}
+
+static bool names_the_same(const struct engine *e, const struct members *members)
+{
+    bool same = members->count == e->places.count;
+    for (uint32_t i = 0; i < e->places.count && same; i++) {
+        same = e->places.ids[i] != NODE_ABSENT &&
+               name_equal(nodes_name(&e->nodes, e->places.ids[i]), members->names[i]);
+    }
+    return same;
+}
+
+// Being listed in a view does not show that a node is alive, so it does not delay the node's
+// eviction.
+static void take_view(struct engine *e, const struct message *m)
+{
+    begin_view(e, m->view, m->node, (uint32_t)m->members.count);
+    for (uint32_t i = 0; i < e->places.count; i++) {
+        node_id id = nodes_find(&e->nodes, m->members.names[i]);
+        places_take(e, id == NODE_UNKNOWN ? known_intern(e, m->members.names[i]) : id, i + 1);
+    }
+    places_deny_unnamed(e);
+}
+
+// H4: a node that is not ready takes no turns. Without presence notifications, other nodes would
+// eventually evict it.
+static bool is_silent_for_long(const struct engine *e)
+{
+    int64_t said_ns =
+        e->own.last.at_ns > e->say.last_vers_ns ? e->own.last.at_ns : e->say.last_vers_ns;
+    int64_t turns = ((int64_t)e->places.count + 2) * params_ring_size(&e->params);
+    return (e->now_ns - said_ns) / e->params.cycle_ns > turns;
+}
+
+// F6: a send-only node's view omits the nodes that it cannot receive from.
+static bool is_by_deaf(const struct engine *e, const struct message *m)
+{
+    node_id id = nodes_find(&e->nodes, m->node);
+    return id != NODE_UNKNOWN && nodes_get(&e->nodes, id)->deaf_ns != 0;
+}
+
+// A node that is wrongly omitted introduces itself. A view with the same number and publisher but
+// other members comes from a restarted publisher; the view received last wins.
+static void hear_view(struct engine *e, const struct message *m, struct effects *fx)
+{
+    int order = compare_view(e, m);
+    if (is_by_deaf(e, m)) {
+        emit_note(fx, NOTE_VIEW_DEAF, m->node);
+        return;
+    }
+    index_view_heard(e, m);
+    if (order != 0 || !names_the_same(e, &m->members)) {
+        emit_note(fx, order < 0 ? NOTE_VIEW_OTHER : NOTE_VIEW_NEW, m->node);
+        index_doubt(e, fx);
+        if (order < 0) {
+            drain_new_view(e);
+            publish_answer(e);
+            return;
+        }
+        take_view(e, m);
+    }
+    publish_drop_answer(e);
+    e->view.said = true;
+    e->view.said_settled = m->settled;
+    e->view.settled_ns = m->settled && !index_may_be_stale(e) ? e->now_ns : LONG_AGO_NS;
+    if (m->settled || m->shared) {
+        drain_settled(e);
+    }
+    drain_take(e, &m->members);
+    away_take(e, &m->members, fx);
+    bool is_left_out = nodes_get(&e->nodes, SELF)->place == 0;
+    if (is_left_out) {
+        say_who_left_out(e);
+    }
+    if (wishes_take(e, &m->members) || is_silent_for_long(e)) {
+        say_who_again(e);
+    }
+    if (m->settled) {
+        index_take(e, fx);
+    }
+    if (e->places.named < e->places.count) {
+        e->view.is_wrong = true;
+        publish_answer(e);
+    }
+}
+
+void roster_heard(struct engine *e, const struct message *m, struct effects *fx)
+{
+    if (e->config.has_roster) {
+        hear_view(e, m, fx);
+        older_view_heard(e, m, compare_view(e, m) < 0, fx);
+    }
+}
+
+static void insert_by_name(const struct engine *e, node_id *ids, uint32_t count, node_id id)
+{
+    struct name name = nodes_name(&e->nodes, id);
+    while (count > 0 && name_compare(nodes_name(&e->nodes, ids[count - 1]), name) > 0) {
+        ids[count] = ids[count - 1];
+        count--;
+    }
+    ids[count] = id;
+}
+
+// S1: lists the remaining members of the current view in rank order, then new members by name.
+static uint32_t list_members(const struct engine *e, node_id ids[MEMBERS_MAX])
+{
+    uint32_t count = 0;
+    for (uint32_t i = 0; i < e->places.count; i++) {
+        node_id id = e->places.ids[i];
+        if (id != NODE_ABSENT && nodes_get(&e->nodes, id)->seen) {
+            ids[count++] = id;
+        }
+    }
+    uint32_t kept = count;
+    for (uint32_t rank = 0; rank < e->nodes.count && count < e->places.seen; rank++) {
+        node_id id = e->nodes.order[rank];
+        const struct node *node = nodes_get(&e->nodes, id);
+        if (node->seen && node->place == 0) {
+            insert_by_name(e, ids + kept, count - kept, id);
+            count++;
+        }
+    }
+    return count;
+}
+
+// Whether a view of these members fits into a message.
+static bool has_room_for(const struct engine *e, struct name by, const node_id *ids, uint32_t count)
+{
+    size_t bytes = VIEW_BYTES + by.len, wishes = 0, away = 0;
+    for (uint32_t i = 0; i < count; i++) {
+        const struct node *node = nodes_get(&e->nodes, ids[i]);
+        bytes += NAME_BYTES + node->len;
+        wishes |= wishes_any(node) ? LIST_BYTES + WISH_BYTES * count : 0;
+        away += node->is_away ? AWAY_BYTES - HERE_BYTES : 0;
+    }
+    away += away > 0 ? LIST_BYTES + HERE_BYTES * count : 0;
+    size_t waits = e->config.drain_ns > 0 ? LIST_BYTES + HERE_BYTES * (count + 1) : 0;
+    return bytes + wishes + away + waits <= e->config.view_max;
+}
+
+// S1: at VIEW_MAX the number cannot grow, so the members change under the same number, as after a
+// publisher's restart. The publisher's name is kept if this node's name would make the view compare
+// lower.
+static struct name next_publisher(const struct engine *e)
+{
+    bool is_last =
+        e->view.number == VIEW_MAX && name_compare(view_publisher(e), e->config.name) > 0;
+    return is_last ? view_publisher(e) : e->config.name;
+}
+
+// S1, S3: logs once why no view can be made.
+static void note_none(struct engine *e, enum note why, struct effects *fx)
+{
+    if (!e->view.none_noted) {
+        emit_note(fx, why, NAME_NONE);
+    }
+    e->view.none_noted = true;
+}
+
+// S1, S3: writes the members of the next view in rank order. Returns their number, or 0 if no view
+// is possible.
+static uint32_t choose_members(struct engine *e, node_id ids[MEMBERS_MAX], struct effects *fx)
+{
+    uint32_t count = e->places.seen <= MEMBERS_MAX ? list_members(e, ids) : 0;
+    if (count == 0 || !has_room_for(e, next_publisher(e), ids, count)) {
+        note_none(e, NOTE_VIEW_TOO_LONG, fx);
+        return 0;
+    }
+    bool is_led = e->view.number > 0 && e->places.ids[0] == ids[0];
+    uint32_t first = wishes_first(e, ids, count, is_led);
+    if (first == count) {
+        note_none(e, NOTE_VIEW_HEADLESS, fx);
+        return 0;
+    }
+    node_id id = ids[first];
+    memmove(ids + 1, ids, first * sizeof *ids);
+    ids[0] = id;
+    e->view.none_noted = false;
+    return count;
+}
+
+// Returns false if no view can be made.
+static bool make_view(struct engine *e, struct effects *fx)
+{
+    node_id ids[MEMBERS_MAX];
+    uint32_t count = choose_members(e, ids, fx);
+    if (count == 0) {
+        return false;
+    }
+    // O3: the previous turn leader sent no view, but may be the steady leader and frozen.
+    if (e->view.number == 0) {
+        older_may_lead(e, ring_at(&e->turn.ring, 1));
+    }
+    int64_t number = e->view.number < VIEW_MAX ? e->view.number + 1 : VIEW_MAX;
+    begin_view(e, number, next_publisher(e), count);
+    for (uint32_t i = 0; i < count; i++) {
+        places_take(e, ids[i], i + 1);
+        places_look_at(e, ids[i]);
+    }
+    index_doubt(e, fx);
+    return true;
+}
+
+static struct message *emit_view_message(const struct engine *e, bool settled, struct effects *fx)
+{
+    struct message *m = emit_send(e, fx, MESSAGE_VIEW);
+    m->node = view_publisher(e);
+    m->view = e->view.number;
+    m->settled = settled;
+    m->epoch = highest_epoch(e);
+    m->members = view_names(e, fx);
+    m->members.wishes = wishes_tell(e, fx->room.wishes);
+    m->members.away_s = away_tell(e, fx->room.away_s);
+    m->members.waits = settled ? NULL : drain_waits(e, fx->room.waits);
+    m->shared = !settled && e->drain.was_settled && e->config.drain_ns > 0;
+    return m;
+}
+
+static void send_view(struct engine *e, bool settled, struct effects *fx)
+{
+    struct message *m = emit_view_message(e, settled, fx);
+    m->turn = e->hold.state != HOLD_NONE ? nodes_get(&e->nodes, SELF)->place : 0;
+    publish_sent(e);
+    if (m->turn > 0) {
+        older_complete_view(e, m);
+    }
+}
+
+static void publish_view(struct engine *e, bool settled, struct effects *fx)
+{
+    send_view(e, settled, fx);
+    if (!e->view.said || settled != e->view.said_settled) {
+        emit_view(e, fx, EVENT_ROSTER)->settled = settled;
+    }
+    e->view.said = true;
+    e->view.said_settled = settled;
+    if (settled) {
+        drain_settled(e);
+    }
+}
+
+// Whether an effect of this step borrows the view's names, which a new view would overwrite.
+static bool is_quoted(const struct effects *fx)
+{
+    bool quoted = false;
+    for (uint32_t i = 0; i < fx->count; i++) {
+        const struct effect *effect = &fx->items[i];
+        quoted |= effect->type == EFFECT_EVENT && effect->event.type == EVENT_SETTLED;
+    }
+    return quoted;
+}
+
+// S1, S4: when the view settles if nothing changes.
+static int64_t settles_ns(const struct engine *e)
+{
+    int64_t drain_ns = drain_is_awaited(e) ? e->config.drain_ns : 0;
+    return e->index.changed_ns + index_settle_ns(e) + drain_ns;
+}
+
+// Another node's report that the view is settled counts too, because a newcomer may hold the tag
+// before it has an index.
+static bool is_settled(const struct engine *e)
+{
+    bool is_said = e->view.settled_ns >= e->index.changed_ns && view_is_true(e);
+    bool is_over = is_said || e->index.end_ns != NEVER || e->now_ns >= settles_ns(e);
+    return is_over && !index_is_divided(e);
+}
+
+void roster_drained(struct engine *e)
+{
+    if (e->publish.due_ns != NEVER && view_is_true(e) && settles_ns(e) < e->publish.due_ns) {
+        publish_at(e, settles_ns(e));
+    }
+}
+
+// Whether the view can be repeated: its members are correct, rank 1 is right (S3), and it fits into
+// a message.
+static bool may_stay(const struct engine *e)
+{
+    return view_is_true(e) && wishes_first(e, e->places.ids, e->places.count, true) == 0 &&
+           has_room_for(e, view_publisher(e), e->places.ids, e->places.count);
+}
+
+// S1: publishes again if the view settles during this node's tag, so that members need not wait for
+// the next tag.
+void roster_due(struct engine *e, struct effects *fx)
+{
+    if (holds_tag(e) && older_name_is_outdated(e) && may_stay(e)) {
+        publish_soon(e);
+    }
+    if (e->now_ns < e->publish.due_ns || (!may_stay(e) && is_quoted(fx))) {
+        return;
+    }
+    bool there_is_one = may_stay(e) || make_view(e, fx);
+    publish_at(e, NEVER);
+    if (!there_is_one) {
+        return;
+    }
+    bool settled = is_settled(e);
+    publish_view(e, settled, fx);
+    if (settled) {
+        index_take(e, fx);
+    } else if (!index_is_divided(e)) {
+        publish_at(e, settles_ns(e));
+    }
+    int64_t next_ns = older_name_is_outdated(e) ? e->now_ns + e->params.gap_ns : older_repeat_ns(e);
+    publish_at(e, earlier(e->publish.due_ns, next_ns));
+}
+
+// A member that has restarted needs the view before it can claim (L2) or be named (O2). A
+// newcomer that knew this node only from a lease message or a presence notification would publish
+// a `prefer` of 0 for it, and might let a lower preference preempt it (S3).
+void roster_word_heard(struct engine *e, const struct message *m)
+{
+    node_id id = nodes_find(&e->nodes, m->node);
+    bool is_init = m->type == MESSAGE_INIT;
+    older_message_heard(e, id, m);
+    if (is_init && e->self.enabled && e->config.wish.prefer > 0 && !is_in_crowd(e)) {
+        say_who_soon(e);
+    }
+    if (is_init && holds_tag(e) && nodes_get(&e->nodes, id)->place > 0) {
+        int64_t at_ns = id == e->older.named && group_is_mixed(e)
+                            ? older_repeat_ns(e)
+                            : later(e->publish.sent_ns + e->params.gap_ns, e->now_ns);
+        publish_at(e, earlier(e->publish.due_ns, at_ns));
+    }
+}
+
+// A new steady leader's name is published with the beacon, a gap before the tag begins.
+void roster_spoke(struct engine *e, struct effects *fx)
+{
+    bool has_news = e->config.has_roster && older_name_is_outdated(e);
+    if (has_news && (may_stay(e) || (!is_quoted(fx) && make_view(e, fx)))) {
+        publish_view(e, false, fx);
+    }
+}
+
+// Answers a lower view with the current view, and a view that lists a departed node with a new
+// view. Sends nothing if a member has been evicted meanwhile, because its name is lost.
+void roster_answer_due(struct engine *e, struct effects *fx)
+{
+    if (e->now_ns < e->publish.answer_ns) {
+        return;
+    }
+    publish_drop_answer(e);
+    if (e->view.is_wrong && e->places.named < e->places.count) {
+        make_view(e, fx);
+    }
+    e->view.is_wrong = false;
+    if (e->self.enabled && places_are_known(e) &&
+        has_room_for(e, view_publisher(e), e->places.ids, e->places.count)) {
+        send_view(e, false, fx);
+    }
+}

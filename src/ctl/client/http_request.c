@@ -1,0 +1,164 @@
+// SPDX-License-Identifier: MIT
+// HTTP requests through libcurl: options, bearer token and error messages.
+#include "http_request.h"
+
+#include <errno.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+enum { PATIENCE_S = 10, TOKEN_MAX_BYTES = 4096 };
+
+static bool is_path(const char *place)
+{
+    return strchr(place, '/') != NULL;
+}
+
+void request_add_header(struct request *request, const char *header)
+{
+    struct curl_slist *headers = curl_slist_append(request->headers, header);
+    if (headers != NULL) {
+        request->headers = headers;
+        curl_easy_setopt(request->handle, CURLOPT_HTTPHEADER, headers);
+    }
+}
+
+// Sends the first line of the file as the bearer token.
+static bool add_token(struct request *request, const char *file, char why[WHY_MAX_BYTES])
+{
+    static const char scheme[] = "Authorization: Bearer ";
+    char header[sizeof scheme + TOKEN_MAX_BYTES];
+    char *token = header + sizeof scheme - 1;
+    FILE *stream = fopen(file, "re");
+    memcpy(header, scheme, sizeof scheme);
+    bool is_read = stream != NULL && fgets(token, TOKEN_MAX_BYTES, stream) != NULL;
+    if (is_read) {
+        token[strcspn(token, "\r\n")] = '\0';
+        if (strncmp(token, "\xef\xbb\xbf", 3) == 0) { // a byte order mark
+            memmove(token, token + 3, strlen(token + 3) + 1);
+        }
+        for (size_t len = strlen(token); len > 0 && strchr(" \t", token[len - 1]) != NULL; len--) {
+            token[len - 1] = '\0';
+        }
+        request_add_header(request, header);
+    } else {
+        snprintf(why, WHY_MAX_BYTES, "cannot read a token from %s: %s", file,
+                 stream == NULL ? strerror(errno) : "the file is empty");
+    }
+    if (stream != NULL) {
+        fclose(stream);
+    }
+    explicit_bzero(header, sizeof header);
+    return is_read;
+}
+
+bool request_open(struct request *request, const struct agent *agent, const char *path,
+                  char why[WHY_MAX_BYTES])
+{
+    char url[2048];
+    bool has_socket = is_path(agent->place);
+    *request = (struct request){.handle = curl_easy_init()};
+    if (request->handle == NULL) {
+        snprintf(why, WHY_MAX_BYTES, "there is no memory");
+        return false;
+    }
+    snprintf(url, sizeof url, "http://%s%s", has_socket ? "localhost" : agent->place, path);
+    curl_easy_setopt(request->handle, CURLOPT_URL, url);
+    curl_easy_setopt(request->handle, CURLOPT_PROTOCOLS_STR, "http");
+    curl_easy_setopt(request->handle, CURLOPT_PROXY, "");
+    curl_easy_setopt(request->handle, CURLOPT_NOSIGNAL, 1L);
+    curl_easy_setopt(request->handle, CURLOPT_TCP_KEEPALIVE, 1L);
+    curl_easy_setopt(request->handle, CURLOPT_CONNECTTIMEOUT, (long)PATIENCE_S);
+    if (has_socket) {
+        curl_easy_setopt(request->handle, CURLOPT_UNIX_SOCKET_PATH, agent->place);
+    } else if (agent->token_file != NULL && !add_token(request, agent->token_file, why)) {
+        request_close(request);
+        return false;
+    }
+    return true;
+}
+
+void request_close(struct request *request)
+{
+    curl_easy_cleanup(request->handle);
+    curl_slist_free_all(request->headers);
+    *request = (struct request){0};
+}
+
+// --- Errors --------------------------------------------------------------------------------------
+
+static long system_error(const struct request *request)
+{
+    long error = 0;
+    curl_easy_getinfo(request->handle, CURLINFO_OS_ERRNO, &error);
+    return error;
+}
+
+bool request_found_nobody(const struct request *request, CURLcode result)
+{
+    long error = system_error(request);
+    return result == CURLE_COULDNT_CONNECT && (error == ECONNREFUSED || error == ENOENT);
+}
+
+void request_explain(const struct request *request, const struct agent *agent, CURLcode result,
+                     char why[WHY_MAX_BYTES])
+{
+    long error = system_error(request);
+    if (request_found_nobody(request, result)) {
+        snprintf(why, WHY_MAX_BYTES, "no agent answers at %s", agent->place);
+    } else {
+        snprintf(why, WHY_MAX_BYTES, "cannot ask the agent at %s: %s", agent->place,
+                 result == CURLE_COULDNT_CONNECT && error != 0 ? strerror((int)error)
+                                                               : curl_easy_strerror(result));
+    }
+}
+
+// --- Blocking requests ---------------------------------------------------------------------------
+
+struct answer {
+    size_t len;
+    char *text;
+};
+
+static size_t on_answer(char *bytes, size_t unit, size_t count, void *context)
+{
+    struct answer *answer = context;
+    size_t len = unit * count;
+    char *text = realloc(answer->text, answer->len + len + 1);
+    if (text == NULL) {
+        return 0;
+    }
+    memcpy(text + answer->len, bytes, len);
+    answer->text = text;
+    answer->len += len;
+    text[answer->len] = '\0';
+    return len;
+}
+
+char *request_send(const struct agent *agent, const char *method, const char *path,
+                   const char *body, long *status, char why[WHY_MAX_BYTES])
+{
+    struct request request;
+    struct answer answer = {0};
+    if (!request_open(&request, agent, path, why)) {
+        return NULL;
+    }
+    curl_easy_setopt(request.handle, CURLOPT_CUSTOMREQUEST, method);
+    curl_easy_setopt(request.handle, CURLOPT_TIMEOUT,
+                     agent->patience_s > 0 ? agent->patience_s : (long)PATIENCE_S);
+    curl_easy_setopt(request.handle, CURLOPT_WRITEFUNCTION, on_answer);
+    curl_easy_setopt(request.handle, CURLOPT_WRITEDATA, &answer);
+    if (body != NULL) {
+        request_add_header(&request, "Content-Type: application/json");
+        curl_easy_setopt(request.handle, CURLOPT_POSTFIELDS, body);
+    }
+    CURLcode result = curl_easy_perform(request.handle);
+    curl_easy_getinfo(request.handle, CURLINFO_RESPONSE_CODE, status);
+    if (result != CURLE_OK || answer.text == NULL) {
+        request_explain(&request, agent, result, why);
+        free(answer.text);
+        answer.text = NULL;
+    }
+    request_close(&request);
+    return answer.text;
+}

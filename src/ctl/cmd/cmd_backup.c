@@ -1,0 +1,206 @@
+// SPDX-License-Identifier: MIT
+#include "cmd_backup.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <libgen.h>
+#include <limits.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+enum { HTTP_OK = 200, HTTP_BAD_REQUEST = 400 };
+enum { EXPORT_S = 60 }; // for the agent's copy, without --timeout
+
+struct download {
+    struct agent agent;
+    char path[512]; // of the group's resource
+    const char *file;
+    int fd;           // of the temporary file
+    json_int_t id;    // of the export
+    json_int_t bytes; // of the export
+    bool is_unsupported;
+};
+
+static enum status refuse_file(const char *file, int error)
+{
+    char why[WHY_MAX_BYTES];
+    snprintf(why, sizeof why, "cannot write the backup to %.400s: %s", file, strerror(error));
+    return fail(STATUS_REFUSED, why);
+}
+
+// Prints the cause from an error response or a failed result.
+static enum status refuse_response(const json_t *response)
+{
+    static const char *const keys[] = {"error", "answer", "result"};
+    for (size_t i = 0; i < sizeof keys / sizeof *keys; i++) {
+        const char *cause = json_string_value(json_object_get(response, keys[i]));
+        if (cause != NULL) {
+            return fail(STATUS_REFUSED, cause);
+        }
+    }
+    return fail(STATUS_REFUSED, "the answer is not that of an agent");
+}
+
+// --- Requests ------------------------------------------------------------------------------------
+
+static enum status start_export(struct download *download)
+{
+    char why[WHY_MAX_BYTES];
+    long code = 0;
+    char *text =
+        request_send(&download->agent, "POST", download->path, "{\"do\": \"export\"}", &code, why);
+    if (text == NULL) {
+        return fail(STATUS_NOBODY, why);
+    }
+    json_t *response = json_loads(text, 0, NULL);
+    enum status status = STATUS_OK;
+    download->is_unsupported = code == HTTP_BAD_REQUEST;
+    if (download->is_unsupported) {
+        status = STATUS_REFUSED;
+    } else if (json_unpack(response, "{s:{s:I, s:I}}", "answer", "id", &download->id, "bytes",
+                           &download->bytes) != 0) {
+        status = refuse_response(response);
+    }
+    json_decref(response);
+    free(text);
+    return status;
+}
+
+// Writes the response's body to `part`.
+static enum status request_part(const struct download *download, json_int_t offset, FILE *part,
+                                long *code)
+{
+    struct request request;
+    char why[WHY_MAX_BYTES], body[128];
+    if (!request_open(&request, &download->agent, download->path, why)) {
+        return fail(STATUS_NOBODY, why);
+    }
+    snprintf(body, sizeof body, "{\"do\": \"download\", \"what\": %lld, \"offset\": %lld}",
+             (long long)download->id, (long long)offset);
+    request_add_header(&request, "Content-Type: application/json");
+    curl_easy_setopt(request.handle, CURLOPT_POSTFIELDS, body);
+    curl_easy_setopt(request.handle, CURLOPT_TIMEOUT, download->agent.patience_s);
+    curl_easy_setopt(request.handle, CURLOPT_WRITEDATA, part);
+    CURLcode result = curl_easy_perform(request.handle);
+    curl_easy_getinfo(request.handle, CURLINFO_RESPONSE_CODE, code);
+    if (result != CURLE_OK) {
+        request_explain(&request, &download->agent, result, why);
+    }
+    request_close(&request);
+    return result == CURLE_OK ? STATUS_OK : fail(STATUS_NOBODY, why);
+}
+
+// --- The file ------------------------------------------------------------------------------------
+
+static bool write_all(int fd, const char *bytes, size_t len)
+{
+    while (len > 0) {
+        ssize_t written = write(fd, bytes, len);
+        if (written < 0) {
+            return false;
+        }
+        bytes += written;
+        len -= (size_t)written;
+    }
+    return true;
+}
+
+static enum status append_part(const struct download *download, json_int_t *offset)
+{
+    char *bytes = NULL;
+    size_t len = 0;
+    long code = 0;
+    FILE *part = open_memstream(&bytes, &len);
+    if (part == NULL) {
+        return refuse_file(download->file, errno);
+    }
+    enum status status = request_part(download, *offset, part, &code);
+    fclose(part);
+    if (status == STATUS_OK && (code != HTTP_OK || len == 0)) {
+        json_t *response = json_loadb(bytes, len, 0, NULL);
+        status = refuse_response(response);
+        json_decref(response);
+    } else if (status == STATUS_OK && !write_all(download->fd, bytes, len)) {
+        status = refuse_file(download->file, errno);
+    }
+    *offset += (json_int_t)len;
+    free(bytes);
+    return status;
+}
+
+// Makes the rename durable. Best effort: a directory may be writable but not readable.
+static void sync_directory(const char *file)
+{
+    char path[PATH_MAX];
+    snprintf(path, sizeof path, "%s", file);
+    int fd = open(dirname(path), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    if (fd >= 0) {
+        fsync(fd);
+        close(fd);
+    }
+}
+
+static enum status transfer(struct download *download, const char *temporary)
+{
+    enum status status = start_export(download);
+    for (json_int_t offset = 0; status == STATUS_OK && offset < download->bytes;) {
+        status = append_part(download, &offset);
+    }
+    if (status != STATUS_OK) {
+        return status;
+    }
+    if (fsync(download->fd) != 0 || rename(temporary, download->file) != 0) {
+        return refuse_file(download->file, errno);
+    }
+    sync_directory(download->file);
+    return STATUS_OK;
+}
+
+// Returns a descriptor, or a negative errno.
+static int open_temporary(const char *file, char temporary[PATH_MAX])
+{
+    struct stat about;
+    if (lstat(file, &about) == 0) {
+        return -EEXIST;
+    }
+    if (snprintf(temporary, PATH_MAX, "%s.unfinished-XXXXXX", file) >= PATH_MAX) {
+        return -ENAMETOOLONG;
+    }
+    int fd = mkostemp(temporary, O_CLOEXEC);
+    return fd >= 0 ? fd : -errno;
+}
+
+static bool leave_to_agent(const char *reason)
+{
+    fprintf(stderr, "actorctl: %s, so the agent writes the file, within its own sandbox\n", reason);
+    return false;
+}
+
+bool backup_download(const struct agent *agent, const struct wishes *wishes, const char *file,
+                     enum status *status)
+{
+    struct download download = {.agent = *agent, .file = file};
+    char temporary[PATH_MAX];
+    if (!find_group_path(agent, wishes, "/strict", download.path, sizeof download.path, status)) {
+        return true;
+    }
+    download.agent.patience_s = wishes->timeout_s > 0 ? (long)wishes->timeout_s + 1 : EXPORT_S;
+    download.fd = open_temporary(file, temporary);
+    if (download.fd == -EACCES && file[0] == '/') {
+        return leave_to_agent("this user may not write to that directory");
+    }
+    if (download.fd < 0) {
+        *status = refuse_file(file, -download.fd);
+        return true;
+    }
+    *status = transfer(&download, temporary);
+    close(download.fd);
+    if (*status != STATUS_OK) {
+        unlink(temporary);
+    } else if (wishes->is_json) {
+        puts("{\"result\": \"done\", \"answer\": null, \"index\": 0}");
+    }
+    return !download.is_unsupported || leave_to_agent("the agent is too old to send its store");
+}

@@ -1,0 +1,96 @@
+// SPDX-License-Identifier: MIT
+// Fetches and prints the agent's diagnostics.
+#include "cmd_debug.h"
+
+#include "escape.h"
+
+#include <ctype.h>
+#include <stdlib.h>
+#include <string.h>
+
+enum { DIGITS_MAX = 2 * 4096 };
+
+enum status inspect_why(const struct agent *agent, const struct wishes *wishes)
+{
+    enum status status = STATUS_REFUSED;
+    char path[512];
+    if (!find_group_path(agent, wishes, "/why", path, sizeof path, &status)) {
+        return status;
+    }
+    json_t *answer = exchange(agent, "GET", path, NULL, &status);
+    if (answer == NULL) {
+        return status;
+    }
+    if (wishes->is_json) {
+        print_json(answer);
+    }
+    const json_t *reason;
+    size_t i;
+    json_array_foreach(json_object_get(answer, "because"), i, reason)
+    {
+        if (!wishes->is_json) {
+            printf("%s  ", json_string_value(json_object_get(reason, "time")));
+            escape_print(stdout, json_string_value(json_object_get(reason, "sentence")));
+            putchar('\n');
+        }
+    }
+    json_decref(answer);
+    return STATUS_OK;
+}
+
+// The record is not a JSON document, but an error response is.
+enum status inspect_record(const struct agent *agent, const struct wishes *wishes)
+{
+    enum status status = STATUS_REFUSED;
+    char path[512], why[WHY_MAX_BYTES];
+    long code = 0;
+    if (!find_group_path(agent, wishes, "/record", path, sizeof path, &status)) {
+        return status;
+    }
+    char *answer = request_send(agent, "GET", path, NULL, &code, why);
+    if (answer == NULL) {
+        return fail(STATUS_NOBODY, why);
+    }
+    if (code == 200) {
+        fputs(answer, stdout);
+        status = fflush(stdout) == 0 ? STATUS_OK : fail(STATUS_REFUSED, "it cannot be written");
+    } else {
+        json_t *fault = json_loads(answer, 0, NULL);
+        const char *sentence = json_string_value(json_object_get(fault, "error"));
+        status = fail(STATUS_REFUSED, sentence != NULL ? sentence : "there is no record");
+        json_decref(fault);
+    }
+    free(answer);
+    return status;
+}
+
+// Reads standard input without its white space. Truncates input that is longer than any packet.
+static void read_digits(char digits[DIGITS_MAX + 2])
+{
+    int c;
+    size_t len = 0;
+    while ((c = getchar()) != EOF) {
+        if (!isspace(c) && len <= DIGITS_MAX) {
+            digits[len++] = (char)c;
+        }
+    }
+    digits[len] = '\0';
+}
+
+enum status inspect_packet(const struct agent *agent, const struct wishes *wishes)
+{
+    enum status status = STATUS_REFUSED;
+    char digits[DIGITS_MAX + 2];
+    const char *text = wishes->arguments[0];
+    if (strcmp(text, "-") == 0) {
+        read_digits(digits);
+        text = digits;
+    }
+    json_t *answer = exchange(agent, "POST", "/v1/decode", json_string(text), &status);
+    if (answer == NULL) {
+        return status;
+    }
+    print_json(answer);
+    json_decref(answer);
+    return STATUS_OK;
+}

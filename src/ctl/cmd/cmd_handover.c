@@ -1,0 +1,71 @@
+// SPDX-License-Identifier: MIT
+// Requests a hand-over of the steady role, and polls the group for the result.
+#include "cmd_handover.h"
+
+#include <string.h>
+#include <sys/param.h>
+#include <time.h>
+
+enum { POLL_NS = 20000000, TIMEOUT_S = 10, TIMEOUT_GAPS = 6 };
+
+// Returns "" for null.
+static const char *text_of(const json_t *group, const char *key)
+{
+    const char *text = json_string_value(json_object_get(group, key));
+    return text != NULL ? text : "";
+}
+
+static double number_of(const json_t *object, const char *key)
+{
+    return json_number_value(json_object_get(object, key));
+}
+
+// Whether `target` leads or, if `target` is empty, any node other than the agent's.
+static bool has_moved(const json_t *group, const char *target)
+{
+    const char *leader = text_of(group, "steady");
+    return target[0] != '\0' ? strcmp(leader, target) == 0
+                             : leader[0] != '\0' && strcmp(leader, text_of(group, "node")) != 0;
+}
+
+static enum status fail_late(const json_t *group, const char *target, double timeout_s)
+{
+    const char *leader = text_of(group, "steady");
+    char why[WHY_MAX_BYTES];
+    snprintf(why, sizeof why,
+             "the steady role has not moved to %.64s within %g s; %.64s has it (see actorctl "
+             "members and actorctl why)",
+             target[0] != '\0' ? target : "another node", timeout_s,
+             leader[0] != '\0' ? leader : "no node");
+    return fail(STATUS_REFUSED, why);
+}
+
+enum status steady_handover(const struct agent *agent, const struct wishes *wishes)
+{
+    const char *target = wishes->count > 0 ? wishes->arguments[0] : "";
+    enum status status = STATUS_REFUSED;
+    char path[512], route[sizeof path + sizeof "/steady"];
+    if (!find_group_path(agent, wishes, "", path, sizeof path, &status)) {
+        return status;
+    }
+    snprintf(route, sizeof route, "%s/steady", path);
+    json_t *group = exchange(agent, "PUT", route, json_string(target), &status);
+    double gap_s = number_of(json_object_get(group, "parameters"), "gap");
+    double timeout_s =
+        wishes->timeout_s > 0 ? wishes->timeout_s : MAX(TIMEOUT_S, TIMEOUT_GAPS * gap_s);
+    double deadline = number_of(group, "mono") + timeout_s;
+    while (group != NULL && !has_moved(group, target) && number_of(group, "mono") < deadline) {
+        json_decref(group);
+        nanosleep(&(struct timespec){.tv_nsec = POLL_NS}, NULL);
+        group = exchange(agent, "GET", path, NULL, &status);
+    }
+    if (group == NULL) {
+        return status;
+    }
+    status = has_moved(group, target) ? STATUS_OK : fail_late(group, target, timeout_s);
+    if (status == STATUS_OK && wishes->is_json) {
+        print_json(group);
+    }
+    json_decref(group);
+    return status;
+}

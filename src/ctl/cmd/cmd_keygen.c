@@ -1,0 +1,47 @@
+// SPDX-License-Identifier: MIT
+// Generates a 256-bit key and writes the key in hexadecimal.
+#include "cmd_keygen.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <string.h>
+#include <sys/random.h>
+#include <unistd.h>
+
+enum { KEY_BYTES = 32 };
+
+static bool write_key(int fd)
+{
+    unsigned char key[KEY_BYTES];
+    char text[2 * KEY_BYTES + 1];
+    if (getrandom(key, sizeof key, 0) != (ssize_t)sizeof key) {
+        return false;
+    }
+    for (size_t i = 0; i < sizeof key; i++) {
+        snprintf(text + 2 * i, 3, "%02x", key[i]);
+    }
+    return dprintf(fd, "%s\n", text) == (int)sizeof text;
+}
+
+static enum status refuse(const char *path)
+{
+    fprintf(stderr, "actorctl: cannot write a key to %s: %s\n", path, strerror(errno));
+    return STATUS_REFUSED;
+}
+
+enum status keygen(const char *path)
+{
+    if (path == NULL) {
+        return write_key(STDOUT_FILENO) ? STATUS_OK : refuse("standard output");
+    }
+    int fd = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
+    if (fd < 0) {
+        return refuse(path);
+    }
+    enum status status = write_key(fd) && fsync(fd) == 0 ? STATUS_OK : refuse(path);
+    close(fd);
+    if (status != STATUS_OK) {
+        unlink(path);
+    }
+    return status;
+}

@@ -1,0 +1,291 @@
+// SPDX-License-Identifier: MIT
+// Formats groups, members and events as tables and lines.
+#include "cmd_status.h"
+
+#include "columns.h"
+#include "ctl/client/subscribe.h"
+#include "escape.h"
+#include "format/exact_json.h"
+
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+enum { CELL_MAX = 512, WAIT_MS = 60000 };
+
+static const char *word(const json_t *object, const char *key)
+{
+    return json_string_value(json_object_get(object, key));
+}
+
+// --- Status --------------------------------------------------------------------------------------
+
+// Returns an object whose "groups" array holds the selected group, or all groups.
+static json_t *fetch_groups(const struct agent *agent, const struct wishes *wishes,
+                            enum status *status)
+{
+    char path[512];
+    if (wishes->group == NULL) {
+        return exchange(agent, "GET", "/v1/groups", NULL, status);
+    }
+    if (!find_group_path(agent, wishes, "", path, sizeof path, status)) {
+        return NULL;
+    }
+    json_t *group = exchange(agent, "GET", path, NULL, status);
+    return group != NULL ? json_pack("{s:[o]}", "groups", group) : NULL;
+}
+
+// Adds the columns INDEX and MEMBERS.
+static void add_share(struct table *table, const json_t *group)
+{
+    char cell[CELL_MAX];
+    json_int_t index = json_integer_value(json_object_get(group, "index"));
+    json_int_t total = json_integer_value(json_object_get(group, "total"));
+    snprintf(cell, sizeof cell, "%" JSON_INTEGER_FORMAT " of %" JSON_INTEGER_FORMAT, index, total);
+    table_add(table, index > 0 ? cell : NULL);
+    snprintf(cell, sizeof cell, "%zu", 1 + json_array_size(json_object_get(group, "members")));
+    table_add(table, cell);
+}
+
+static void add_status(struct table *table, const json_t *group)
+{
+    table_add(table, word(group, "group"));
+    table_add(table, word(group, "node"));
+    table_add(table, word(group, "role"));
+    table_add(table, word(group, "leader"));
+    table_add(table, word(group, "steady"));
+    add_share(table, group);
+}
+
+typedef void add_fn(struct table *table, const json_t *group);
+
+// Calls `add` for each group in the response.
+static void fill(struct table *table, const json_t *answer, add_fn *add)
+{
+    const json_t *group;
+    size_t i;
+    json_array_foreach(json_object_get(answer, "groups"), i, group)
+    {
+        add(table, group);
+    }
+}
+
+static enum status show(const struct agent *agent, const struct wishes *wishes, struct table *table,
+                        add_fn *add)
+{
+    enum status status = STATUS_REFUSED;
+    json_t *answer = fetch_groups(agent, wishes, &status);
+    if (answer == NULL) {
+        return status;
+    }
+    if (wishes->is_json) {
+        print_json(wishes->group == NULL ? answer
+                                         : json_array_get(json_object_get(answer, "groups"), 0));
+    } else {
+        fill(table, answer, add);
+        table_print(table, stdout, isatty(STDOUT_FILENO));
+    }
+    table_free(table);
+    json_decref(answer);
+    return STATUS_OK;
+}
+
+static const char *verdict(const json_t *group, bool is_link_up)
+{
+    const char *role = word(group, "role");
+    return !is_link_up                                        ? "not connected"
+           : role != NULL && strcmp(role, "silent") == 0      ? "name in use"
+           : json_is_false(json_object_get(group, "enabled")) ? "disabled"
+           : word(group, "steady") == NULL                    ? "no leader"
+           : json_is_null(json_object_get(group, "value"))    ? "not ready"
+                                                              : "ok";
+}
+
+// Prints the table for terminals. Scripts get the fields of add_status(), whose order is fixed.
+static void print_state(const json_t *state, const char *only_group)
+{
+    struct table table = {
+        .headings = {"GROUP", "STEADY", "LINK", "STATE", "NODE", "TURN", "INDEX", "MEMBERS"}};
+    const json_t *link = json_object_get(state, "link"), *group;
+    bool is_up = json_is_true(json_object_get(link, "up"));
+    size_t i;
+    json_array_foreach(json_object_get(state, "groups"), i, group)
+    {
+        const char *name = word(group, "group");
+        if (only_group == NULL || (name != NULL && strcmp(name, only_group) == 0)) {
+            table_add(&table, name);
+            table_add(&table, word(group, "steady"));
+            table_add(&table, is_up ? "up" : "down");
+            table_add(&table, verdict(group, is_up));
+            table_add(&table, word(group, "node"));
+            table_add(&table, word(group, "leader"));
+            add_share(&table, group);
+        }
+    }
+    table_print(&table, stdout, true);
+    table_free(&table);
+    if (!is_up && word(link, "reason") != NULL) {
+        printf("The link is down: ");
+        escape_print(stdout, word(link, "reason"));
+        putchar('\n');
+    }
+}
+
+enum status show_status(const struct agent *agent, const struct wishes *wishes)
+{
+    struct table table = {
+        .headings = {"GROUP", "NODE", "ROLE", "TURN", "STEADY", "INDEX", "MEMBERS"}};
+    if (wishes->is_json || !isatty(STDOUT_FILENO)) {
+        return show(agent, wishes, &table, add_status);
+    }
+    enum status status = STATUS_REFUSED;
+    json_t *state = fetch_groups(agent, wishes, &status); // fails for an unknown group
+    if (state != NULL && wishes->group != NULL) {
+        json_decref(state);
+        state = exchange(agent, "GET", "/v1/groups", NULL, &status); // includes the link's state
+    }
+    if (state == NULL) {
+        return status;
+    }
+    print_state(state, wishes->group);
+    json_decref(state);
+    return STATUS_OK;
+}
+
+// --- Members -------------------------------------------------------------------------------------
+
+static const char *role_of(const json_t *group, const char *node)
+{
+    const char *leader = word(group, "leader"), *steady = word(group, "steady");
+    bool leads = leader != NULL && strcmp(leader, node) == 0;
+    bool is_steady = steady != NULL && strcmp(steady, node) == 0;
+    return leads && is_steady ? "turn, steady" : leads ? "turn" : is_steady ? "steady" : NULL;
+}
+
+static void add_list(struct table *table, const json_t *list)
+{
+    char cell[CELL_MAX] = "";
+    const json_t *item;
+    size_t i;
+    json_array_foreach(list, i, item)
+    {
+        size_t used = strlen(cell);
+        snprintf(cell + used, sizeof cell - used, "%s%s", i > 0 ? " " : "",
+                 json_is_string(item) ? json_string_value(item) : "?");
+    }
+    table_add(table, cell);
+}
+
+static void add_tags(struct table *table, json_t *tags)
+{
+    char cell[CELL_MAX] = "";
+    const char *key;
+    const json_t *value;
+    json_object_foreach(tags, key, value)
+    {
+        size_t used = strlen(cell);
+        snprintf(cell + used, sizeof cell - used, "%s%s=%s", used > 0 ? " " : "", key,
+                 json_is_string(value) ? json_string_value(value) : "?");
+    }
+    table_add(table, cell);
+}
+
+static void add_member(struct table *table, const json_t *group, const char *node,
+                       const json_t *about)
+{
+    table_add(table, word(group, "group"));
+    table_add(table, node);
+    table_add(table, role_of(group, node));
+    table_add(table, word(about, "version"));
+    add_list(table, json_object_get(about, "addresses"));
+    add_tags(table, json_object_get(about, "tags"));
+}
+
+static void add_members(struct table *table, const json_t *group)
+{
+    const char *self = word(group, "node");
+    const json_t *member;
+    size_t i;
+    add_member(table, group, self != NULL ? self : "", NULL);
+    json_array_foreach(json_object_get(group, "members"), i, member)
+    {
+        const char *name = word(member, "name");
+        if (name != NULL) {
+            add_member(table, group, name, json_object_get(member, "about"));
+        }
+    }
+}
+
+enum status show_members(const struct agent *agent, const struct wishes *wishes)
+{
+    struct table table = {.headings = {"GROUP", "NODE", "LEADS", "VERSION", "ADDRESSES", "TAGS"}};
+    return show(agent, wishes, &table, add_members);
+}
+
+// --- Events --------------------------------------------------------------------------------------
+
+static bool is_told_before(const char *key)
+{
+    static const char *const keys[] = {"event", "group", "node", "time", "mono"};
+    for (size_t i = 0; i < sizeof keys / sizeof *keys; i++) {
+        if (strcmp(keys[i], key) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+// Prints "TIME GROUP EVENT KEY=VALUE...".
+static void print_line(const json_t *event)
+{
+    const char *time = word(event, "time"), *key;
+    json_t *value;
+    printf("%s %s %s", time != NULL ? time : "-", word(event, "group"), word(event, "event"));
+    json_object_foreach((json_t *)event, key, value)
+    {
+        char *text = is_told_before(key) || json_is_null(value)
+                         ? NULL
+                         : exact_json_dumps(value, JSON_COMPACT);
+        if (text != NULL) {
+            printf(" %s=", key);
+            escape_print(stdout, text);
+        }
+        free(text);
+    }
+    putchar('\n');
+    fflush(stdout);
+}
+
+static void on_event(void *context, const json_t *event)
+{
+    const struct wishes *wishes = context;
+    const char *name = word(event, "event");
+    if (wishes->is_json) {
+        print_json(event);
+    } else if (name != NULL && strcmp(name, "state") == 0) {
+        if (isatty(STDOUT_FILENO)) {
+            print_state(event, wishes->group);
+        }
+    } else if (name != NULL && word(event, "group") != NULL) {
+        print_line(event);
+    }
+}
+
+enum status show_events(const struct agent *agent, const struct wishes *wishes)
+{
+    struct news news = {.agent = agent,
+                        .group = wishes->group,
+                        .catches_up = true,
+                        .on_event = on_event,
+                        .context = (void *)wishes};
+    enum news_state state = NEWS_FINE, told = NEWS_FINE;
+    while (state != NEWS_REFUSED) {
+        state = news_wait(&news, NULL, 0, WAIT_MS);
+        if (state != NEWS_FINE && state != told) {
+            fail(STATUS_NOBODY, news.why);
+        }
+        told = state;
+    }
+    news_close(&news);
+    return STATUS_REFUSED;
+}

@@ -1,0 +1,209 @@
+// SPDX-License-Identifier: MIT
+#include "cmd_strict.h"
+
+#include "cmd_backup.h"
+
+#include <string.h>
+
+enum { ANSWER_S = 5 }; // extra wait for the response, beyond the agent's own timeout
+
+// --- Calls ---------------------------------------------------------------------------------------
+
+// An argument that is not JSON is a string, as most keys and values are. JSON beyond the parser's
+// limits is refused, because it would silently change its type. Prints the cause and returns NULL.
+static json_t *read_argument(const char *text)
+{
+    json_error_t error;
+    json_t *json = json_loads(text, JSON_DECODE_ANY | JSON_ALLOW_NUL, &error);
+    if (json != NULL) {
+        return json;
+    }
+    if (exceeds_parser(&error) &&
+        (text[0] == '[' || text[0] == '{' || (size_t)error.position == strlen(text))) {
+        char why[WHY_MAX_BYTES];
+        snprintf(why, sizeof why, "cannot store %.100s: %s; for a string, add quotes: '\"text\"'",
+                 text, error.text);
+        fail(STATUS_USAGE, why);
+        return NULL;
+    }
+    json = json_string(text);
+    if (json == NULL) {
+        fail(STATUS_USAGE, "texts must be UTF-8");
+    }
+    return json;
+}
+
+static json_t *read_arguments(char *const *arguments, int count)
+{
+    json_t *list = json_array();
+    for (int i = 0; i < count; i++) {
+        if (json_array_append_new(list, read_argument(arguments[i])) < 0) {
+            json_decref(list);
+            return NULL;
+        }
+    }
+    return list;
+}
+
+// A null result is printed for a read, but not for a write.
+static void print_answer(const json_t *answer, bool reads)
+{
+    if (reads || (answer != NULL && !json_is_null(answer))) {
+        print_json(answer);
+    }
+}
+
+// Prints the answer of a successful call, or the error otherwise. Returns the exit status.
+static enum status tell_result(const json_t *answer, bool is_json, bool reads)
+{
+    const char *result = json_string_value(json_object_get(answer, "result"));
+    bool is_done = result != NULL && strcmp(result, "done") == 0;
+    if (is_json) {
+        print_json(answer);
+    } else if (is_done) {
+        print_answer(json_object_get(answer, "answer"), reads);
+    } else if (result != NULL && strcmp(result, "bad") == 0 &&
+               json_is_string(json_object_get(answer, "answer"))) {
+        return fail(STATUS_REFUSED, json_string_value(json_object_get(answer, "answer")));
+    } else {
+        return fail(STATUS_REFUSED, result != NULL ? result : "the answer is not that of an agent");
+    }
+    return is_done ? STATUS_OK : STATUS_REFUSED;
+}
+
+static enum status ask(const struct agent *agent, const struct wishes *wishes, const char *resource,
+                       json_t *body)
+{
+    enum status status = STATUS_REFUSED;
+    char path[512];
+    struct agent patient = *agent;
+    if (!find_group_path(agent, wishes, resource, path, sizeof path, &status)) {
+        json_decref(body);
+        return status;
+    }
+    if (wishes->timeout_s > 0) {
+        json_object_set_new(body, "timeout", json_real(wishes->timeout_s));
+    }
+    patient.patience_s = (long)(wishes->timeout_s > 0 ? wishes->timeout_s : 10) + ANSWER_S;
+    json_t *answer = exchange(&patient, "POST", path, body, &status);
+    if (answer != NULL) {
+        status = tell_result(answer, wishes->is_json, wishes->command == COMMAND_READ);
+        json_decref(answer);
+    }
+    return status;
+}
+
+enum status share_call(const struct agent *agent, const struct wishes *wishes)
+{
+    bool reads = wishes->command == COMMAND_READ;
+    json_t *arguments = read_arguments(wishes->arguments + 2, wishes->count - 2);
+    if (arguments == NULL) {
+        return STATUS_USAGE;
+    }
+    json_t *body = json_pack("{s:s, s:s, s:o}", "object", wishes->arguments[0], "operation",
+                             wishes->arguments[1], "arguments", arguments);
+    if (reads) {
+        json_object_set_new(body, "read",
+                            json_string(wishes->level != NULL ? wishes->level : "sure"));
+    }
+    return ask(agent, wishes, "/call", body);
+}
+
+// --- Locks ---------------------------------------------------------------------------------------
+
+bool share_lock_path(const struct agent *agent, const struct wishes *wishes, char *path,
+                     size_t size, enum status *status)
+{
+    char resource[800];
+    char *name = curl_easy_escape(NULL, wishes->lock, 0);
+    snprintf(resource, sizeof resource, "/lock?name=%s&ttl=%g%s", name != NULL ? name : "",
+             wishes->ttl_s > 0 ? wishes->ttl_s : 10, wishes->waits ? "&wait=1" : "");
+    curl_free(name);
+    return find_group_path(agent, wishes, resource, path, size, status);
+}
+
+// --- Members -------------------------------------------------------------------------------------
+
+static enum status show_status(const struct agent *agent, const struct wishes *wishes)
+{
+    enum status status = STATUS_REFUSED;
+    char path[512];
+    const json_t *member;
+    size_t i;
+    if (!find_group_path(agent, wishes, "/strict", path, sizeof path, &status)) {
+        return status;
+    }
+    json_t *strict = exchange(agent, "GET", path, NULL, &status);
+    if (strict == NULL) {
+        return status;
+    }
+    if (wishes->is_json) {
+        print_json(strict);
+    } else {
+        const char *leader = json_string_value(json_object_get(strict, "leader"));
+        printf("leader %s, term %lld\n", leader != NULL ? leader : "none",
+               (long long)json_integer_value(json_object_get(strict, "term")));
+    }
+    json_array_foreach(json_object_get(strict, "members"), i, member)
+    {
+        if (!wishes->is_json) {
+            printf("%-20s %-9s %s\n", json_string_value(json_object_get(member, "name")),
+                   json_string_value(json_object_get(member, "role")),
+                   json_is_true(json_object_get(member, "here")) ? "here" : "silent");
+        }
+    }
+    json_decref(strict);
+    return STATUS_OK;
+}
+
+// Changes the nodes in order, and stops at the first failure.
+static enum status change_nodes(const struct agent *agent, const struct wishes *wishes,
+                                const char *word)
+{
+    enum status status = STATUS_OK;
+    for (int i = 1; i < wishes->count && status == STATUS_OK; i++) {
+        status = ask(agent, wishes, "/strict",
+                     json_pack("{s:s, s:s}", "do", word, "node", wishes->arguments[i]));
+    }
+    return status;
+}
+
+// The agent writes the file itself, as in release 0.2.0.
+static enum status back_up_in_agent(const struct agent *agent, const struct wishes *wishes)
+{
+    json_t *body = json_pack("{s:s, s:s}", "do", "backup", "what", wishes->arguments[1]);
+    return body != NULL ? ask(agent, wishes, "/strict", body)
+                        : fail(STATUS_USAGE, "texts must be UTF-8");
+}
+
+enum status share_strict(const struct agent *agent, const struct wishes *wishes)
+{
+    const char *word = wishes->arguments[0];
+    const char *more = wishes->count > 1 ? wishes->arguments[1] : NULL;
+    if (strcmp(word, "status") == 0) {
+        return show_status(agent, wishes);
+    }
+    if (strcmp(word, "solo") == 0 && !wishes->gives_up_others) {
+        return fail(STATUS_USAGE,
+                    "what only the other members have stored will be lost: say so with "
+                    "--lose-quorum");
+    }
+    if (strcmp(word, "reset") == 0 && !wishes->deletes) {
+        return fail(STATUS_USAGE, "all that this member has will be lost: say so with --delete");
+    }
+    if (more != NULL && strcmp(word, "backup") == 0) {
+        enum status status = STATUS_REFUSED;
+        return backup_download(agent, wishes, more, &status) ? status
+                                                             : back_up_in_agent(agent, wishes);
+    }
+    if (more != NULL && strcmp(word, "restore") != 0 && strcmp(word, "version") != 0 &&
+        strcmp(word, "handover") != 0) {
+        return change_nodes(agent, wishes, word);
+    }
+    json_t *body = json_pack("{s:s}", "do", word);
+    if (more != NULL && json_object_set_new(body, "what", read_argument(more)) != 0) {
+        json_decref(body);
+        return STATUS_USAGE;
+    }
+    return ask(agent, wishes, "/strict", body);
+}

@@ -1,0 +1,112 @@
+// SPDX-License-Identifier: MIT
+#include "rest.h"
+
+#include "escape.h"
+#include "format/exact_json.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+enum { OK = 200 };
+
+enum status fail(enum status status, const char *why)
+{
+    char *text = escape_copy(why);
+    fprintf(stderr, "actorctl: %s\n", text != NULL ? text : "out of memory");
+    free(text);
+    return status;
+}
+
+void print_json(const json_t *json)
+{
+    char *text = exact_json_dumps(json, 0);
+    escape_print(stdout, text);
+    putchar('\n');
+    free(text);
+    fflush(stdout);
+}
+
+bool exceeds_parser(const json_error_t *error)
+{
+    return json_error_code(error) == json_error_numeric_overflow ||
+           json_error_code(error) == json_error_null_byte_in_key;
+}
+
+json_t *exchange(const struct agent *agent, const char *method, const char *path, json_t *body,
+                 enum status *status)
+{
+    long code = 0;
+    char why[WHY_MAX_BYTES];
+    char *text = body != NULL ? exact_json_dumps(body, 0) : NULL;
+    char *answer = request_send(agent, method, path, text, &code, why);
+    free(text);
+    json_decref(body);
+    if (answer == NULL) {
+        *status = fail(STATUS_NOBODY, why);
+        return NULL;
+    }
+    json_error_t error;
+    json_t *json = json_loads(answer, JSON_DECODE_ANY | JSON_ALLOW_NUL, &error);
+    if (json == NULL && exceeds_parser(&error)) {
+        // Only the library can store such a value. The answer is shown, since the call was made.
+        fprintf(stderr, "actorctl: cannot parse the answer (%s); the agent sent: %s\n", error.text,
+                answer);
+        free(answer);
+        *status = STATUS_REFUSED;
+        return NULL;
+    }
+    free(answer);
+    if (json == NULL || code != OK) {
+        const char *sentence = json_string_value(json_object_get(json, "error"));
+        *status = fail(STATUS_REFUSED,
+                       sentence != NULL ? sentence : "the answer is not that of an agent");
+        json_decref(json);
+        return NULL;
+    }
+    return json;
+}
+
+// --- The group -----------------------------------------------------------------------------------
+
+static bool write_path(const char *group, const char *resource, char *path, size_t size)
+{
+    char *escaped = curl_easy_escape(NULL, group, 0);
+    int len = snprintf(path, size, "/v1/groups/%s%s", escaped != NULL ? escaped : "", resource);
+    curl_free(escaped);
+    return len < (int)size;
+}
+
+static enum status refuse_choice(const json_t *groups)
+{
+    char why[WHY_MAX_BYTES] = "choose one of the groups with -g:";
+    const json_t *group;
+    size_t i;
+    json_array_foreach(groups, i, group)
+    {
+        size_t used = strlen(why);
+        snprintf(why + used, sizeof why - used, "%s %s", i > 0 ? "," : "",
+                 json_string_value(json_object_get(group, "group")));
+    }
+    return fail(STATUS_USAGE, why);
+}
+
+bool find_group_path(const struct agent *agent, const struct wishes *wishes, const char *resource,
+                     char *path, size_t size, enum status *status)
+{
+    if (wishes->group != NULL) {
+        return write_path(wishes->group, resource, path, size);
+    }
+    json_t *all = exchange(agent, "GET", "/v1/groups", NULL, status);
+    if (all == NULL) {
+        return false;
+    }
+    const json_t *groups = json_object_get(all, "groups");
+    const char *only = json_string_value(json_object_get(json_array_get(groups, 0), "group"));
+    bool is_one = json_array_size(groups) == 1 && only != NULL;
+    if (!is_one) {
+        *status = refuse_choice(groups);
+    }
+    bool is_found = is_one && write_path(only, resource, path, size);
+    json_decref(all);
+    return is_found;
+}

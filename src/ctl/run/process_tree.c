@@ -1,0 +1,173 @@
+// SPDX-License-Identifier: MIT
+// Walks a process tree through /proc.
+#include "process_tree.h"
+
+#include <dirent.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <signal.h>
+#include <stdbool.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+// Bounds one walk, in case a command forks as fast as its processes are killed.
+enum { PROCESSES_MAX = 65536 };
+
+struct walk {
+    pid_t group;
+    int signal;
+    struct survivor survivor;
+    size_t count, room;
+    pid_t *pids; // the processes signalled so far, in order
+};
+
+static bool has_visited(const struct walk *walk, pid_t pid)
+{
+    for (size_t i = 0; i < walk->count; i++) {
+        if (walk->pids[i] == pid) {
+            return true;
+        }
+    }
+    return false;
+}
+
+// If memory runs out, the process's children are missed. A later walk finds them as orphans.
+static void remember(struct walk *walk, pid_t pid)
+{
+    if (walk->count == walk->room && walk->room < PROCESSES_MAX) {
+        size_t room = walk->room > 0 ? 2 * walk->room : 256;
+        pid_t *pids = realloc(walk->pids, room * sizeof *pids);
+        if (pids != NULL) {
+            walk->pids = pids;
+            walk->room = room;
+        }
+    }
+    if (walk->count < walk->room) {
+        walk->pids[walk->count++] = pid;
+    }
+}
+
+static void visit(struct walk *walk, pid_t pid)
+{
+    if (pid <= 0 || has_visited(walk, pid)) {
+        return;
+    }
+    // A second SIGTERM means "stop at once" to many programs.
+    bool has_signal = walk->signal != SIGKILL && walk->group != 0 && getpgid(pid) == walk->group;
+    int error = kill(pid, has_signal ? 0 : walk->signal) == 0 ? 0 : errno;
+    if (error != ESRCH && walk->survivor.error == 0) {
+        walk->survivor = (struct survivor){.pid = pid, .error = error};
+    }
+    remember(walk, pid);
+}
+
+// Returns 0 at the end, and skips entries that are not numbers.
+static pid_t next_pid(DIR *directory)
+{
+    const struct dirent *entry;
+    while (directory != NULL && (entry = readdir(directory)) != NULL) {
+        if (entry->d_name[0] >= '1' && entry->d_name[0] <= '9') {
+            return (pid_t)strtol(entry->d_name, NULL, 10);
+        }
+    }
+    return 0;
+}
+
+// Each thread lists its own children, so the cost does not depend on the host's other processes.
+static void visit_listed_children(struct walk *walk, pid_t parent)
+{
+    char path[64], word[16];
+    snprintf(path, sizeof path, "/proc/%d/task", (int)parent);
+    DIR *threads = opendir(path);
+    for (pid_t thread = next_pid(threads); thread != 0; thread = next_pid(threads)) {
+        snprintf(path, sizeof path, "/proc/%d/task/%d/children", (int)parent, (int)thread);
+        FILE *children = fopen(path, "re");
+        while (children != NULL && fscanf(children, "%15s", word) == 1) {
+            visit(walk, (pid_t)strtol(word, NULL, 10));
+        }
+        if (children != NULL) {
+            fclose(children);
+        }
+    }
+    if (threads != NULL) {
+        closedir(threads);
+    }
+}
+
+// Reads /proc/PID/stat: "PID (NAME) STATE PARENT ...", where a name may contain anything.
+static pid_t parent_of(pid_t pid)
+{
+    char path[32], text[256];
+    snprintf(path, sizeof path, "/proc/%d/stat", (int)pid);
+    int fd = open(path, O_RDONLY | O_CLOEXEC);
+    if (fd < 0) {
+        return 0;
+    }
+    ssize_t len = read(fd, text, sizeof text - 1);
+    close(fd);
+    text[len > 0 ? len : 0] = '\0';
+    const char *end = strrchr(text, ')');
+    return end != NULL && strlen(end) >= 5 ? (pid_t)strtol(end + 4, NULL, 10) : 0;
+}
+
+// For kernels without CONFIG_PROC_CHILDREN: one pass over all processes of the host.
+static void scan_all(struct walk *walk, pid_t root)
+{
+    DIR *proc = opendir("/proc");
+    for (pid_t pid = next_pid(proc); pid != 0; pid = next_pid(proc)) {
+        pid_t parent = parent_of(pid);
+        if (parent == root || has_visited(walk, parent)) {
+            visit(walk, pid);
+        }
+    }
+    if (proc != NULL) {
+        closedir(proc);
+    }
+}
+
+static void visit_all(struct walk *walk, pid_t root, bool has_lists)
+{
+    size_t next = walk->count;
+    if (!has_lists) {
+        scan_all(walk, root);
+        return;
+    }
+    visit_listed_children(walk, root);
+    for (; next < walk->count; next++) {
+        visit_listed_children(walk, walk->pids[next]);
+    }
+}
+
+struct survivor tree_signal(pid_t root, pid_t group, int signal)
+{
+    struct walk walk = {.signal = signal};
+    if (group != 0 && kill(-group, signal) == 0) {
+        walk.group = group;
+    }
+    bool has_lists = access("/proc/thread-self/children", R_OK) == 0;
+    // A process whose parent dies during the walk moves to the root, where a second pass finds it.
+    visit_all(&walk, root, has_lists);
+    visit_all(&walk, root, has_lists);
+    free(walk.pids);
+    return walk.survivor;
+}
+
+void tree_warn(struct survivor survivor)
+{
+    if (survivor.error != 0) {
+        dprintf(STDERR_FILENO,
+                "actorctl: CANNOT KILL process %d: %s. It goes on running without the role. Kill "
+                "it by hand, and run actorctl as the command's user or with a delegated cgroup\n",
+                (int)survivor.pid, strerror(survivor.error));
+    } else if (survivor.pid != 0) {
+        dprintf(STDERR_FILENO,
+                "actorctl: process %d has not exited after SIGKILL; it may be blocked on a disk "
+                "or a file server\n",
+                (int)survivor.pid);
+    } else {
+        dprintf(STDERR_FILENO, "actorctl: CANNOT KILL the rest of the command: its processes are "
+                               "not visible in /proc, and go on running without the role\n");
+    }
+}

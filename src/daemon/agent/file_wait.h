@@ -1,0 +1,25 @@
+// SPDX-License-Identifier: MIT
+// Hooks on membership events wait until --peers and --hosts-file are written, so that the hooks
+// read current files.
+#ifndef DAEMON_FILE_WAIT_H
+#define DAEMON_FILE_WAIT_H
+
+#include "daemon/base/atomic_file.h"
+
+#include "asyncactor/actor.h"
+
+enum { FILE_WAIT_POLL_MS = 5 };
+
+// Such a hook starts from a timer: the directory changes with `peer`, which may follow `join` or
+// `leave` in the same step.
+static inline bool file_wait_applies(enum actor_event_type type)
+{
+    return type == ACTOR_EVENT_PEER || type == ACTOR_EVENT_JOIN || type == ACTOR_EVENT_LEAVE;
+}
+
+static inline bool file_wait_is_needed(enum actor_event_type type)
+{
+    return file_wait_applies(type) && saver_any_is_writing();
+}
+
+#endif

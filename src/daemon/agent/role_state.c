@@ -1,0 +1,143 @@
+// SPDX-License-Identifier: MIT
+// Classifies events by subject, and stores the last event of each role.
+#include "role_state.h"
+
+#include "format/exact_json.h"
+
+#include <jansson.h>
+#include <string.h>
+
+static const struct {
+    enum actor_event_type begin, end;
+} ends[ROLES] = {
+    [ABOUT_TURN] = {ACTOR_EVENT_TAG, ACTOR_EVENT_UNTAG},
+    [ABOUT_STEADY] = {ACTOR_EVENT_STEADY, ACTOR_EVENT_UNSTEADY},
+    [ABOUT_PLACE] = {ACTOR_EVENT_SETTLED, ACTOR_EVENT_SETTLING},
+};
+
+enum subject subject_of(enum actor_event_type type)
+{
+    switch (type) {
+    case ACTOR_EVENT_TAG:
+    case ACTOR_EVENT_RENEW:
+    case ACTOR_EVENT_UNTAG:
+    case ACTOR_EVENT_DETAG:
+        return ABOUT_TURN;
+    case ACTOR_EVENT_STEADY:
+    case ACTOR_EVENT_UNSTEADY:
+        return ABOUT_STEADY;
+    case ACTOR_EVENT_SETTLED:
+    case ACTOR_EVENT_SETTLING:
+        return ABOUT_PLACE;
+    case ACTOR_EVENT_LINK_UP:
+    case ACTOR_EVENT_LINK_DOWN:
+        return ABOUT_LINK;
+    case ACTOR_EVENT_SETUP:
+    case ACTOR_EVENT_PING:
+    case ACTOR_EVENT_SLOT:
+    case ACTOR_EVENT_GOOD_NODE:
+    case ACTOR_EVENT_ROSTER:
+    case ACTOR_EVENT_STEADY_PING:
+        return ABOUT_OTHERS;
+    case ACTOR_EVENT_RECOVER:
+    case ACTOR_EVENT_JOIN:
+    case ACTOR_EVENT_LEAVE:
+    case ACTOR_EVENT_DEAF:
+    case ACTOR_EVENT_NAME_TAKEN:
+    case ACTOR_EVENT_PEER:
+    case ACTOR_EVENT_RAW:
+    case ACTOR_EVENT_STRICT_READY:
+    case ACTOR_EVENT_STRICT_MEMBERS:
+    case ACTOR_EVENT_STRICT_FOREIGN:
+    case ACTOR_EVENT_STRICT_LOST:
+    case ACTOR_EVENT_STRICT_FAILED:
+    case ACTOR_EVENT_LOCK:
+    case ACTOR_EVENT_UNLOCK:
+    case ACTOR_EVENT_CHANGE:
+    case ACTOR_EVENT_STOPPING:
+        break;
+    }
+    return ABOUT_NOTHING;
+}
+
+bool event_begins(enum actor_event_type type)
+{
+    return type != ACTOR_EVENT_UNTAG && type != ACTOR_EVENT_DETAG && type != ACTOR_EVENT_UNSTEADY &&
+           type != ACTOR_EVENT_SETTLING && type != ACTOR_EVENT_LINK_DOWN;
+}
+
+bool event_is_renewal(const struct actor_event *event)
+{
+    return (event->type == ACTOR_EVENT_LOCK && strcmp(event->reason, "renewed") == 0) ||
+           (event->type == ACTOR_EVENT_RENEW && event->reason != NULL);
+}
+
+bool roles_init(struct roles *roles, const char *group, const char *node)
+{
+    bool has_memory = true;
+    *roles = (struct roles){0};
+    for (int role = 0; role < ROLES; role++) {
+        roles->last[role] = json_pack("{s:s, s:s, s:s}", "event", "", "group", group, "node", node);
+        has_memory &= roles->last[role] != NULL;
+    }
+    return has_memory;
+}
+
+void roles_free(struct roles *roles)
+{
+    for (int role = 0; role < ROLES; role++) {
+        json_decref(roles->last[role]);
+    }
+}
+
+// Fields that a renewal omits keep their values.
+static void remember(struct roles *roles, enum subject role, bool is_renewal, const char *json)
+{
+    json_t *event = json_loads(json, JSON_ALLOW_NUL, NULL);
+    if (event != NULL && is_renewal) {
+        json_object_update(roles->last[role], event);
+        json_decref(event);
+    } else if (event != NULL) {
+        json_decref(roles->last[role]);
+        roles->last[role] = event;
+    }
+}
+
+bool roles_event(struct roles *roles, const struct actor_event *event, const char *json)
+{
+    enum subject subject = subject_of(event->type);
+    roles->has_begun = true;
+    roles->was_down = event->type == ACTOR_EVENT_LINK_DOWN ||
+                      (roles->was_down && event->type != ACTOR_EVENT_LINK_UP);
+    if (subject >= ROLES) {
+        return !event_is_renewal(event);
+    }
+    bool has = event_begins(event->type), is_same = has == roles->has[subject];
+    if (event->type == ACTOR_EVENT_STEADY) {
+        is_same &= event->epoch == roles->epoch;
+        roles->epoch = event->epoch;
+    }
+    roles->has[subject] = has;
+    remember(roles, subject, has && is_same, json);
+    return !is_same || (event->type == ACTOR_EVENT_RENEW && !event_is_renewal(event));
+}
+
+bool roles_must_reassert(const struct roles *roles, const struct actor_event *event)
+{
+    return !roles->has_begun || event->type == ACTOR_EVENT_RECOVER ||
+           (event->type == ACTOR_EVENT_LINK_UP && roles->was_down);
+}
+
+char *roles_reassert(const struct roles *roles, enum subject role, struct roles_now now,
+                     enum actor_event_type *type)
+{
+    *type = roles->has[role] ? ends[role].begin : ends[role].end;
+    json_t *event = json_copy(roles->last[role]);
+    json_object_set_new(event, "event", json_string(actor_event_name(*type)));
+    json_object_set_new(event, "time", json_string(now.time));
+    json_object_set_new(event, "mono", json_real((double)now.mono_ns / 1e9));
+    json_object_set_new(event, "reason", json_string("reassert"));
+    char *text = exact_json_dumps(event, 0);
+    json_decref(event);
+    return text;
+}

@@ -1,0 +1,244 @@
+// SPDX-License-Identifier: MIT
+#include "api_state.h"
+
+#include "daemon/agent/agent.h"
+#include "daemon/base/now.h"
+#include "daemon/failover/runners.h"
+
+#include <jansson.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+enum { ABOUT_MAX = 4200, VALUE_MAX = 2048, STATUS_MAX = 65536 };
+
+bool state_init(struct state *state)
+{
+    state->members = json_object();
+    return state->members != NULL;
+}
+
+void state_free(struct state *state)
+{
+    free(state->slot);
+    free(state->setup);
+    free(state->settled);
+    json_decref(state->members);
+    *state = (struct state){0};
+}
+
+static json_t *seconds(int64_t ns)
+{
+    return ns != 0 ? json_real((double)ns / 1e9) : json_null();
+}
+
+// --- Events --------------------------------------------------------------------------------------
+
+static void keep(char **text, const char *json)
+{
+    free(*text);
+    *text = json != NULL ? strdup(json) : NULL;
+}
+
+static void name_steady(struct state *state, const char *name)
+{
+    snprintf(state->steady, sizeof state->steady, "%s", name);
+}
+
+static void member_left(struct state *state, const char *member)
+{
+    json_object_del(state->members, member);
+    if (strcmp(state->steady, member) == 0) {
+        name_steady(state, "");
+    }
+}
+
+void state_event(struct state *state, const struct actor_event *event, const char *json)
+{
+    watch_event(&state->watch, event);
+    switch (event->type) {
+    case ACTOR_EVENT_SLOT:
+        keep(&state->slot, json);
+        break;
+    case ACTOR_EVENT_SETUP:
+        keep(&state->setup, json);
+        break;
+    case ACTOR_EVENT_SETTLED:
+        keep(&state->settled, json);
+        break;
+    case ACTOR_EVENT_SETTLING:
+        keep(&state->settled, NULL);
+        break;
+    case ACTOR_EVENT_STEADY:
+        name_steady(state, event->node);
+        state->own_epoch = event->epoch;
+        break;
+    case ACTOR_EVENT_STEADY_PING:
+        name_steady(state, event->leader);
+        break;
+    case ACTOR_EVENT_UNSTEADY:
+    case ACTOR_EVENT_LINK_DOWN:
+        name_steady(state, "");
+        break;
+    case ACTOR_EVENT_JOIN:
+        json_object_set_new(state->members, event->member, seconds(event->mono_ns));
+        break;
+    case ACTOR_EVENT_LEAVE:
+        member_left(state, event->member);
+        break;
+    case ACTOR_EVENT_NAME_TAKEN:
+        state->is_silent = true;
+        break;
+    case ACTOR_EVENT_LINK_UP:
+    case ACTOR_EVENT_TAG:
+    case ACTOR_EVENT_RENEW:
+    case ACTOR_EVENT_UNTAG:
+    case ACTOR_EVENT_DETAG:
+    case ACTOR_EVENT_PING:
+    case ACTOR_EVENT_GOOD_NODE:
+    case ACTOR_EVENT_RECOVER:
+    case ACTOR_EVENT_DEAF:
+    case ACTOR_EVENT_ROSTER:
+    case ACTOR_EVENT_PEER:
+    case ACTOR_EVENT_RAW:
+    case ACTOR_EVENT_STRICT_READY:
+    case ACTOR_EVENT_STRICT_MEMBERS:
+    case ACTOR_EVENT_STRICT_FOREIGN:
+    case ACTOR_EVENT_STRICT_LOST:
+    case ACTOR_EVENT_STRICT_FAILED:
+    case ACTOR_EVENT_LOCK:
+    case ACTOR_EVENT_UNLOCK:
+    case ACTOR_EVENT_CHANGE:
+    case ACTOR_EVENT_STOPPING:
+        break;
+    }
+}
+
+// --- Queries -------------------------------------------------------------------------------------
+
+const char *state_leader(const struct state *state, const struct seat *seat)
+{
+    return seat_has_turn(seat) ? actor_link_name(seat->agent->link)
+                               : watch_leader(&state->watch, now_ns());
+}
+
+const char *state_steady(const struct state *state)
+{
+    return state->steady[0] != '\0' ? state->steady : NULL;
+}
+
+// Copies `keys` from an event to `to`. A missing key or a NULL event yields null.
+static void take_keys(json_t *to, const char *event, const char *const *keys)
+{
+    json_t *from = event != NULL ? json_loads(event, JSON_ALLOW_NUL, NULL) : NULL;
+    for (; *keys != NULL; keys++) {
+        json_t *item = json_object_get(from, *keys);
+        json_object_set(to, *keys, item != NULL ? item : json_null());
+    }
+    json_decref(from);
+}
+
+// Adds a member's liveness and readiness to `facts`, under the member's name.
+static void add_facts(void *facts, const struct actor_other *other)
+{
+    json_object_set_new(facts, other->name,
+                        json_pack("{s:o, s:o, s:b}", "heard", seconds(other->heard_ns), "back_by",
+                                  seconds(other->back_by_ns), "ready", !other->is_unready));
+}
+
+static json_t *list_members(const struct state *state, const struct seat *seat)
+{
+    json_t *list = json_array(), *facts = json_object(), *since;
+    const char *name;
+    char text[ABOUT_MAX];
+    if (seat->actor != NULL) {
+        actor_others(seat->actor, add_facts, facts);
+    }
+    json_object_foreach(state->members, name, since)
+    {
+        bool is_told = actor_peer_about(seat->agent->link, name, text, sizeof text) > 0;
+        json_t *about = is_told ? json_loads(text, 0, NULL) : NULL;
+        json_t *member =
+            json_pack("{s:s, s:O, s:o*}", "name", name, "since", since, "about", about);
+        json_object_update(member, json_object_get(facts, name));
+        json_array_append_new(list, member);
+    }
+    json_decref(facts);
+    return list;
+}
+
+static json_t *list_drops(const struct actor *actor)
+{
+    json_t *drops = json_object();
+    for (unsigned i = 0; actor != NULL && i < actor_drop_reasons(); i++) {
+        json_int_t count = (json_int_t)actor_dropped(actor, i);
+        if (count > 0) {
+            json_object_set_new(drops, actor_drop_reason(i), json_integer(count));
+        }
+    }
+    return drops;
+}
+
+static json_t *value_of(const struct actor *actor)
+{
+    char text[VALUE_MAX];
+    bool has_value = actor != NULL && actor_value(actor, text, sizeof text) > 0;
+    json_t *value = has_value ? json_loads(text, JSON_DECODE_ANY | JSON_ALLOW_NUL, NULL) : NULL;
+    return value != NULL ? value : json_null();
+}
+
+// Returns the member names in index order, or JSON null while the group settles.
+static json_t *list_places(const struct state *state)
+{
+    json_t *settled = state->settled != NULL ? json_loads(state->settled, 0, NULL) : NULL;
+    json_t *places = json_incref(json_object_get(settled, "members"));
+    json_decref(settled);
+    return places != NULL ? places : json_null();
+}
+
+// Returns the status of a strict group, or JSON null for any other group.
+static json_t *strict_json(const struct seat *seat)
+{
+    char *text = seat->strict != NULL ? malloc(STATUS_MAX) : NULL;
+    bool is_told = text != NULL && actor_strict_status(seat->strict, text, STATUS_MAX) > 0;
+    json_t *strict = is_told ? json_loads(text, 0, NULL) : NULL;
+    free(text);
+    return strict != NULL ? strict : json_null();
+}
+
+static const char *role_of(const struct state *state, const struct seat *seat)
+{
+    return state->is_silent         ? "silent"
+           : seat_has_turn(seat)    ? "leader"
+           : !seat_is_enabled(seat) ? "disabled"
+                                    : "follower";
+}
+
+json_t *state_json(const struct state *state, const struct seat *seat)
+{
+    static const char *const of_slot[] = {"slot", "ring", NULL};
+    static const char *const of_settled[] = {"index", "total", "view", NULL};
+    static const char *const of_setup[] = {"version", "cycle",    "gap", "nodes", "splits",
+                                           "n_hosts", "force_in", "by",  NULL};
+    const struct actor *actor = seat->actor;
+    json_t *parameters = json_object();
+    json_t *group = json_pack(
+        "{s:s, s:s, s:o, s:s, s:s?, s:o, s:s?, s:o, s:b, s:o, s:o, s:o, s:o}", "group",
+        seat->settings->name, "node", actor_link_name(seat->agent->link), "mono", seconds(now_ns()),
+        "role", role_of(state, seat), "leader", state_leader(state, seat), "until",
+        seconds(actor != NULL ? actor_tagged_until(actor) : 0), "steady", state_steady(state),
+        "steady_until", seconds(actor != NULL ? actor_steady_until(actor) : 0), "enabled",
+        seat_is_enabled(seat), "value", value_of(actor), "members", list_members(state, seat),
+        "parameters", parameters, "drops", list_drops(actor));
+    json_object_set_new(group, "ends", seconds(state->watch.holds ? state->watch.turn_ends_ns : 0));
+    take_keys(group, state->slot, of_slot);
+    take_keys(group, state->settled, of_settled);
+    uint64_t epoch = seat_is_steady(seat) ? state->own_epoch : actor_epoch(actor);
+    json_object_set_new(group, "epoch", json_integer((json_int_t)epoch));
+    json_object_set_new(group, "runners", json_integer(runners_count(seat)));
+    json_object_set_new(group, "stopping", json_boolean(seat->is_stopping));
+    json_object_set_new(group, "places", list_places(state));
+    json_object_set_new(group, "strict", strict_json(seat));
+    take_keys(parameters, state->setup, of_setup);
+    return group;
+}

@@ -1,0 +1,35 @@
+// SPDX-License-Identifier: MIT
+// The state of a group, derived from its events and rendered as JSON for the API.
+#ifndef DAEMON_STATE_H
+#define DAEMON_STATE_H
+
+#include "daemon/agent/group_state.h"
+#include "daemon/agent/module.h"
+
+struct json_t;
+
+struct state {
+    struct watch watch;
+    char steady[65];        // the steady leader; "": none
+    uint64_t own_epoch;     // epoch of this node's last steady event
+    char *slot;             // the last slot event as JSON, or NULL
+    char *setup;            // the last setup event as JSON, or NULL
+    char *settled;          // the last settled event; NULL while the group settles
+    struct json_t *members; // maps each other member's name to its join time
+    bool is_silent;         // another node uses this node's name
+};
+
+// `state` must be zeroed. Returns false if out of memory.
+bool state_init(struct state *state);
+void state_free(struct state *state);
+
+void state_event(struct state *state, const struct actor_event *event, const char *json);
+
+// Returns the node that is known to have the turn, or NULL.
+const char *state_leader(const struct state *state, const struct seat *seat);
+const char *state_steady(const struct state *state);
+
+// Returns the group object of doc/api.md as a new reference.
+struct json_t *state_json(const struct state *state, const struct seat *seat);
+
+#endif

@@ -1,0 +1,24 @@
+// SPDX-License-Identifier: MIT
+// Stub of the local API for builds without libmicrohttpd.
+#include "daemon/agent/module.h"
+#include "daemon/base/log.h"
+#include "listener_check.h"
+
+static enum status open_api(struct agent *agent, void **self)
+{
+    *self = agent; // any pointer, so that prepare() is called
+    if (agent->settings->listen_count == 0) {
+        return STATUS_OK;
+    }
+    log_say(ACTOR_LOG_ERROR, "--listen: this build has no HTTP (it was left out with "
+                             "--without-microhttpd)");
+    return STATUS_USAGE;
+}
+
+static void prepare(void *self, const struct settings *next, struct faults *errors)
+{
+    (void)self;
+    listener_check(next, errors);
+}
+
+const struct sink api_sink = {.open = open_api, .prepare = prepare};

@@ -1,0 +1,149 @@
+// SPDX-License-Identifier: MIT
+#include "auth.h"
+
+#include "daemon/base/secret_file.h"
+#include "daemon/http/http_place.h"
+
+#include <microhttpd.h>
+#include <netinet/in.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <strings.h>
+#include <sys/stat.h>
+
+enum { TOKEN_MAX = 4096 };
+
+void guard_init(struct guard *guard, const char *place, const struct agent *agent)
+{
+    *guard = (struct guard){.agent = agent};
+    if (!place_is_path(place)) {
+        snprintf(guard->host, sizeof guard->host, "%.*s", (int)(strrchr(place, ':') - place),
+                 place);
+    }
+}
+
+void guard_standard_place(char *place, size_t size, const char *node)
+{
+    const char *user = getenv("XDG_RUNTIME_DIR");
+    char directory[200];
+    snprintf(directory, sizeof directory, "%s/actord", user != NULL ? user : "/run");
+    mkdir(directory, 0750); // a failure is reported when the socket is bound
+    snprintf(place, size, "%s/%s.sock", directory, node);
+}
+
+// --- Host ----------------------------------------------------------------------------------------
+
+// Whether a Host header, "HOST[:PORT]", names `host`.
+static bool is_host(const char *header, const char *host)
+{
+    size_t len = strlen(host);
+    return strncasecmp(header, host, len) == 0 && (header[len] == '\0' || header[len] == ':');
+}
+
+// Blocks DNS rebinding: a request from a foreign web page carries that site's name as its Host. A
+// missing header is allowed, because browsers always send the header.
+static bool is_host_allowed(const struct guard *guard, const char *header)
+{
+    const struct settings *settings = guard->agent->settings;
+    bool is_allowed = header == NULL || is_host(header, guard->host) ||
+                      is_host(header, "localhost") || is_host(header, "127.0.0.1") ||
+                      is_host(header, "[::1]");
+    for (int i = 0; i < settings->allowed_host_count && !is_allowed; i++) {
+        is_allowed = is_host(header, settings->allowed_hosts[i]);
+    }
+    return is_allowed;
+}
+
+// --- Token ---------------------------------------------------------------------------------------
+
+static bool is_loopback(const struct sockaddr *address)
+{
+    if (address->sa_family == AF_INET) {
+        const struct sockaddr_in *v4 = (const struct sockaddr_in *)address;
+        return ntohl(v4->sin_addr.s_addr) >> 24 == 127;
+    }
+    const struct sockaddr_in6 *v6 = (const struct sockaddr_in6 *)address;
+    return address->sa_family == AF_INET6 &&
+           (IN6_IS_ADDR_LOOPBACK(&v6->sin6_addr) ||
+            (IN6_IS_ADDR_V4MAPPED(&v6->sin6_addr) && v6->sin6_addr.s6_addr[12] == 127));
+}
+
+// Reads the token for every request, so that the file can change at run time. Returns false if
+// there is no token.
+static bool read_token(const char *path, char token[TOKEN_MAX])
+{
+    if (path == NULL || secret_file_read(path, token, TOKEN_MAX) != NULL) {
+        return false;
+    }
+    size_t len = strlen(token);
+    while (len > 0 && (token[len - 1] == ' ' || token[len - 1] == '\t')) {
+        token[--len] = '\0'; // HTTP drops blanks at the end of a header
+    }
+    return len > 0;
+}
+
+// Compares in a time that does not depend on where the strings differ.
+static bool is_same(const char *a, const char *b)
+{
+    size_t a_len = strlen(a), b_len = strlen(b);
+    unsigned char differs = a_len != b_len;
+    for (size_t i = 0; i < a_len && b_len > 0; i++) {
+        differs |= (unsigned char)(a[i] ^ b[i % b_len]);
+    }
+    return differs == 0;
+}
+
+static bool has_token(const struct agent *agent, const struct request *request)
+{
+    static const char scheme[] = "Bearer ";
+    const char *header = request_header(request, "Authorization");
+    char token[TOKEN_MAX];
+    bool is_right = header != NULL && strncasecmp(header, scheme, sizeof scheme - 1) == 0 &&
+                    read_token(agent->settings->token_file, token) &&
+                    is_same(header + sizeof scheme - 1, token);
+    explicit_bzero(token, sizeof token);
+    return is_right;
+}
+
+// --- Admission -----------------------------------------------------------------------------------
+
+static const struct sockaddr *peer_of(const struct request *request)
+{
+    return MHD_get_connection_info(request->connection, MHD_CONNECTION_INFO_CLIENT_ADDRESS)
+        ->client_addr;
+}
+
+bool guard_may_change(const struct agent *agent, const struct request *request)
+{
+    const struct sockaddr *peer = peer_of(request);
+    return (peer != NULL && peer->sa_family == AF_UNIX) || has_token(agent, request);
+}
+
+bool guard_admit(const void *context, const struct request *request, struct answer *answer)
+{
+    const struct guard *guard = context;
+    if (guard->host[0] == '\0') {
+        return true;
+    }
+    const char *host = request_header(request, "Host");
+    if (!is_host_allowed(guard, host)) {
+        answer_refuse(answer, 403,
+                      "the host %s is not allowed (allowed: %s, localhost and what "
+                      "--allow-host names)",
+                      host, guard->host);
+        return false;
+    }
+    const struct sockaddr *peer = peer_of(request);
+    bool only_reads = strcmp(request->method, "GET") == 0;
+    bool is_page = only_reads && strcmp(request->path, "/") == 0; // the page prompts for the token
+    if (is_page || (only_reads && is_loopback(peer)) || has_token(guard->agent, request)) {
+        return true;
+    }
+    answer_refuse(
+        answer, 401,
+        "%s over TCP needs the header \"Authorization: Bearer TOKEN\", with what stands in "
+        "--token-file",
+        only_reads ? "a question from another host" : "to change something");
+    return false;
+}

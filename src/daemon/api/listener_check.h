@@ -1,0 +1,21 @@
+// SPDX-License-Identifier: MIT
+// Checks the settings of all HTTP listeners without opening them.
+#ifndef DAEMON_LISTENER_CHECK_H
+#define DAEMON_LISTENER_CHECK_H
+
+#include "daemon/config/settings.h"
+
+// An address that is in use passes: the running agent may hold it.
+void listener_check(const struct settings *settings, struct faults *errors);
+
+// The functions below compare the settings of the running agent with those of a reload.
+
+// Whether the port or path of `place`, a text of `next`, belongs to a listener that `next` closes.
+bool listener_is_moved(const struct settings *old, const struct settings *next, const char *place);
+bool listener_is_any_moved(const struct settings *old, const struct settings *next);
+
+// Adds an error for each new address of bloc, sync-listen or strict-listen that is in use.
+void listener_check_free(const struct settings *old, const struct settings *next,
+                         struct faults *errors);
+
+#endif

@@ -1,0 +1,584 @@
+// SPDX-License-Identifier: MIT
+#include "strict_routes.h"
+
+#include "daemon/base/now.h"
+#include "daemon/http/stream.h"
+#include "format/exact_json.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <inttypes.h>
+#include <jansson.h>
+#include <libgen.h>
+#include <limits.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+enum { BAD = 400, CONFLICT = 409, UNAVAILABLE = 503, STATUS_MAX = 65536 };
+
+#define TIMEOUT_S 10.0
+#define TTL_S 10.0
+
+static bool is_strict(const struct seat *seat, struct answer *answer)
+{
+    if (seat->strict == NULL) {
+        answer_refuse(answer, CONFLICT, "%s is no strict group (see actord --strict)",
+                      seat->settings->name);
+    }
+    return seat->strict != NULL;
+}
+
+void shared_status(struct seat *seat, struct answer *answer)
+{
+    char *text = is_strict(seat, answer) ? malloc(STATUS_MAX) : NULL;
+    if (text != NULL && actor_strict_status(seat->strict, text, STATUS_MAX) < 0) {
+        free(text);
+        text = NULL;
+    }
+    answer->body = text != NULL ? text : answer->body;
+}
+
+// Returns a new reference, or NULL.
+static json_t *load_status(const struct seat *seat)
+{
+    char *text = malloc(STATUS_MAX);
+    bool is_known = text != NULL && actor_strict_status(seat->strict, text, STATUS_MAX) > 0;
+    json_t *status = is_known ? json_loads(text, 0, NULL) : NULL;
+    free(text);
+    return status;
+}
+
+// --- Deferred responses --------------------------------------------------------------------------
+
+// A pending request. Freed once the result has arrived and the connection has closed.
+struct later {
+    const struct seat *seat;
+    struct stream *stream; // NULL: the connection has closed
+    bool is_answered;
+    char *export_path; // of an export's copy, or NULL
+};
+
+static void later_free(struct later *later)
+{
+    free(later->export_path);
+    free(later);
+}
+
+static void on_reader_gone(void *context, const struct stream *stream)
+{
+    struct later *later = context;
+    (void)stream;
+    later->stream = NULL;
+    if (later->is_answered) {
+        later_free(later);
+    } else if (later->seat->strict != NULL) {
+        actor_call_cancel(later->seat->strict, later); // or the call would consume an item
+    }
+}
+
+static struct later *answer_later(const struct seat *seat, struct answer *answer)
+{
+    struct later *later = calloc(1, sizeof *later);
+    struct stream *stream = later != NULL ? stream_new(on_reader_gone, later) : NULL;
+    if (stream == NULL) {
+        answer_refuse(answer, UNAVAILABLE, "no memory");
+        free(later);
+        return NULL;
+    }
+    later->seat = seat;
+    later->stream = stream;
+    answer->stream = stream;
+    return later;
+}
+
+// Returns the JSON text of an answer, or NULL. No value grows more than eightfold (a half float of
+// 3 bytes takes up to 24 characters), unless it has maps within the keys of maps.
+static char *answer_text(const void *value, size_t len)
+{
+    size_t size = 8 * len + sizeof "null";
+    char *text = malloc(size);
+    if (text != NULL && actor_cbor_to_json(value, len, text, size) < 0) {
+        free(text);
+        return NULL;
+    }
+    return text;
+}
+
+// The answer is copied as text: Jansson cannot hold every integer and key that a value can.
+static void write_result(struct stream *stream, int result, const void *value, size_t len,
+                         uint64_t index)
+{
+    char *text = answer_text(value, len), *line;
+    int used = asprintf(&line, "{\"result\": \"%s\", \"answer\": %s, \"index\": %" PRIu64 "}",
+                        actor_result_name(text != NULL ? result : ACTOR_FULL),
+                        text != NULL ? text : "null", index);
+    if (used >= 0) {
+        stream_write(stream, line, (size_t)used);
+        free(line);
+    }
+    free(text);
+}
+
+static void later_finish(struct later *later)
+{
+    later->is_answered = true;
+    if (later->stream != NULL) {
+        stream_end(later->stream); // on_reader_gone() frees `later`
+    } else {
+        later_free(later);
+    }
+}
+
+static void on_result(void *context, int result, const void *value, size_t len, uint64_t index)
+{
+    struct later *later = context;
+    if (later->stream != NULL) {
+        write_result(later->stream, result, value, len, index);
+    }
+    later_finish(later);
+}
+
+// --- Calls ---------------------------------------------------------------------------------------
+
+static int64_t time_of(const json_t *body, const char *key, double otherwise)
+{
+    const json_t *value = json_object_get(body, key);
+    double seconds = json_is_number(value) ? json_number_value(value) : otherwise;
+    return seconds >= 0 && seconds < 1e9 ? (int64_t)(seconds * 1e9) : 0;
+}
+
+// Encodes "arguments" as CBOR. Returns the length, 0 if the key is absent, or a negative value on
+// an error.
+static int read_arguments(const json_t *body, uint8_t *bytes, size_t size)
+{
+    const json_t *arguments = json_object_get(body, "arguments");
+    if (arguments == NULL) {
+        return 0;
+    }
+    char *text = json_is_array(arguments) ? json_dumps(arguments, JSON_REAL_PRECISION(17)) : NULL;
+    int len = text != NULL ? actor_json_to_cbor(text, bytes, size) : -1;
+    free(text);
+    return len;
+}
+
+// The body may contain U+0000 for the sake of the arguments. A name would be cut short there, so
+// this returns NULL for such a name, as for a missing one.
+static const char *name_of(const json_t *body, const char *key)
+{
+    const json_t *value = json_object_get(body, key);
+    const char *name = json_string_value(value);
+    return name != NULL && strlen(name) == json_string_length(value) ? name : NULL;
+}
+
+// Returns false for an unknown read level.
+static bool read_level(const json_t *body, bool *reads, enum actor_read *level)
+{
+    static const char *const levels[] = {"sure", "lease", "here"};
+    const char *word = name_of(body, "read");
+    *reads = json_is_string(json_object_get(body, "read"));
+    for (int i = 0; i < 3; i++) {
+        if (word != NULL && strcmp(word, levels[i]) == 0) {
+            *level = (enum actor_read)i;
+            return true;
+        }
+    }
+    return !*reads;
+}
+
+void shared_call(struct seat *seat, const json_t *body, struct answer *answer)
+{
+    uint8_t arguments[65536];
+    const char *object = name_of(body, "object");
+    const char *operation = name_of(body, "operation");
+    int len = read_arguments(body, arguments, sizeof arguments), error;
+    enum actor_read level = ACTOR_READ_SURE;
+    bool reads;
+    if (!is_strict(seat, answer)) {
+        return;
+    }
+    if (object == NULL || operation == NULL || len < 0 || !read_level(body, &reads, &level)) {
+        answer_refuse(
+            answer, BAD,
+            "must be {\"object\": \"KIND/NAME\", \"operation\": NAME, \"arguments\": [...]}, of at "
+            "most 64 KiB; \"read\" is sure, lease or here");
+        return;
+    }
+    struct later *later = answer_later(seat, answer);
+    if (later == NULL) {
+        return;
+    }
+    int64_t timeout_ns = time_of(body, "timeout", TIMEOUT_S);
+    const void *bytes = len > 0 ? arguments : NULL;
+    error = reads ? actor_read(seat->strict, level, object, operation, bytes, (size_t)len,
+                               timeout_ns, on_result, later)
+                  : actor_call(seat->strict, object, operation, bytes, (size_t)len, timeout_ns,
+                               on_result, later);
+    if (error != ACTOR_OK) {
+        on_result(later, ACTOR_BAD, NULL, 0, 0);
+    }
+}
+
+// --- Export --------------------------------------------------------------------------------------
+
+// A backup that the client writes, because a sandboxed agent does not see the client's files. The
+// client downloads the copy in parts, which bounds the agent's memory and the time of each request.
+
+enum { PART_BYTES = 256 * 1024 };
+
+// Each group's last copy, already unlinked. The last part or the next export closes it.
+static struct exported {
+    int64_t id; // 0: none
+    int64_t bytes;
+    int fd;
+} exports[GROUPS_MAX];
+
+static void export_close(struct exported *copy)
+{
+    if (copy->id != 0) {
+        close(copy->fd);
+        copy->id = 0;
+    }
+}
+
+// Returns the response as a new reference. Identifiers follow the clock, so that a restarted agent
+// does not repeat them.
+static json_t *export_open(struct exported *copy, const char *path)
+{
+    static int64_t last_id;
+    struct stat about;
+    export_close(copy);
+    int fd = open(path, O_RDONLY | O_CLOEXEC);
+    if (fd < 0 || fstat(fd, &about) != 0) {
+        json_t *error = json_sprintf("cannot open %s: %s", path, strerror(errno));
+        if (fd >= 0) {
+            close(fd);
+        }
+        return json_pack("{s:s, s:o}", "result", "bad", "answer", error);
+    }
+    int64_t time_ms = now_utc_ms();
+    last_id = time_ms > last_id ? time_ms : last_id + 1;
+    *copy = (struct exported){.id = last_id, .bytes = about.st_size, .fd = fd};
+    return json_pack("{s:s, s:{s:I, s:I}}", "result", "done", "answer", "id", (json_int_t)copy->id,
+                     "bytes", (json_int_t)copy->bytes);
+}
+
+static void respond_with_export(const struct later *later)
+{
+    json_t *response = export_open(&exports[later->seat->number], later->export_path);
+    char *text = json_dumps(response, 0);
+    if (text != NULL) {
+        stream_write(later->stream, text, strlen(text));
+    }
+    free(text);
+    json_decref(response);
+}
+
+static void on_exported(void *context, int result, const void *value, size_t len, uint64_t index)
+{
+    struct later *later = context;
+    if (later->stream != NULL && result == ACTOR_DONE) {
+        respond_with_export(later);
+    } else if (later->stream != NULL) {
+        write_result(later->stream, result, value, len, index);
+    }
+    unlink(later->export_path);
+    rmdir(dirname(later->export_path));
+    later_finish(later);
+}
+
+// The copy is made beside the store, where the agent has write access, in a directory that is as
+// private as the store. Returns the copy's path, or NULL after setting an error response.
+static char *prepare_export(const struct seat *seat, struct answer *answer)
+{
+    json_t *status = load_status(seat);
+    const char *store = json_string_value(json_object_get(status, "store"));
+    char directory[PATH_MAX], *path = NULL;
+    snprintf(directory, sizeof directory, "%s-export", store != NULL ? store : "");
+    if (store == NULL || strcmp(store, "none") == 0) {
+        answer_refuse(answer, CONFLICT, "this member has no store to copy (see actord --strict)");
+    } else if ((mkdir(directory, S_IRWXU) != 0 && errno != EEXIST) ||
+               asprintf(&path, "%s/copy", directory) < 0) {
+        answer_refuse(answer, UNAVAILABLE, "cannot create %s: %s", directory, strerror(errno));
+        path = NULL;
+    }
+    json_decref(status);
+    return path;
+}
+
+static void export_store(struct seat *seat, struct answer *answer)
+{
+    char *path = prepare_export(seat, answer);
+    struct later *later = path != NULL ? answer_later(seat, answer) : NULL;
+    if (later == NULL) {
+        free(path);
+        return;
+    }
+    later->export_path = path;
+    export_close(&exports[seat->number]);
+    unlink(path); // a crash may have left it
+    if (actor_strict_backup(seat->strict, path, on_exported, later) != ACTOR_OK) {
+        on_result(later, ACTOR_BUSY, NULL, 0, 0);
+    }
+}
+
+static void on_part_sent(void *context, const struct stream *stream)
+{
+    (void)context;
+    (void)stream;
+}
+
+static void send_part(struct exported *copy, int64_t offset, struct answer *answer)
+{
+    char *part = malloc(PART_BYTES);
+    ssize_t len = part != NULL ? pread(copy->fd, part, PART_BYTES, (off_t)offset) : -1;
+    answer->stream = len >= 0 ? stream_new(on_part_sent, NULL) : NULL;
+    if (answer->stream == NULL) {
+        answer_refuse(answer, UNAVAILABLE, "cannot read the export: %s", strerror(errno));
+    } else {
+        answer->type = "application/octet-stream";
+        stream_write(answer->stream, part, (size_t)len);
+        stream_end(answer->stream);
+    }
+    free(part);
+    if (answer->stream == NULL || offset + len == copy->bytes) {
+        export_close(copy);
+    }
+}
+
+static void download(const struct seat *seat, const json_t *body, struct answer *answer)
+{
+    struct exported *copy = &exports[seat->number];
+    json_int_t offset = json_integer_value(json_object_get(body, "offset"));
+    if (copy->id == 0 || copy->id != json_integer_value(json_object_get(body, "what"))) {
+        answer_refuse(answer, CONFLICT,
+                      "no such export: another backup or a restart has replaced it; try again");
+    } else if (offset < 0 || offset >= copy->bytes) {
+        answer_refuse(answer, BAD, "\"offset\" must be 0 to %" PRId64, copy->bytes - 1);
+    } else {
+        send_part(copy, offset, answer);
+    }
+}
+
+// --- Members -------------------------------------------------------------------------------------
+
+static void change_role(struct seat *seat, const char *node, enum actor_role role,
+                        int64_t timeout_ns, struct answer *answer)
+{
+    struct later *later = answer_later(seat, answer);
+    if (later != NULL &&
+        actor_strict_change(seat->strict, node, role, timeout_ns, on_result, later) != ACTOR_OK) {
+        on_result(later, ACTOR_NONE, NULL, 0, 0);
+    }
+}
+
+static void back_up(struct seat *seat, const char *file, struct answer *answer)
+{
+    struct later *later = file != NULL ? answer_later(seat, answer) : NULL;
+    if (file == NULL) {
+        answer_refuse(answer, BAD, "the name of a file is missing");
+    } else if (later != NULL &&
+               actor_strict_backup(seat->strict, file, on_result, later) != ACTOR_OK) {
+        on_result(later, ACTOR_NONE, NULL, 0, 0);
+    }
+}
+
+static void begin_anew(struct seat *seat, const char *backup, struct answer *answer)
+{
+    struct later *later = answer_later(seat, answer);
+    if (later != NULL && !seat->agent->begin_anew(seat, backup, on_result, later)) {
+        on_result(later, ACTOR_BUSY, NULL, 0, 0);
+    }
+}
+
+static void create(struct seat *seat, struct answer *answer)
+{
+    struct later *later = answer_later(seat, answer);
+    if (later != NULL && actor_strict_create(seat->strict, on_result, later) != ACTOR_OK) {
+        on_result(later, ACTOR_BUSY, NULL, 0, 0);
+    }
+}
+
+// Only a node outside any cluster may restore a backup. Otherwise two clusters would share a
+// history.
+static void restore(struct seat *seat, const char *file, struct answer *answer)
+{
+    json_t *status = load_status(seat);
+    bool is_free = json_is_null(json_object_get(status, "cluster"));
+    json_decref(status);
+    if (file == NULL || file[0] != '/') {
+        answer_refuse(answer, BAD, "the path of a backup is wanted, from / on");
+    } else if (!is_free) {
+        answer_refuse(answer, CONFLICT, "this node is in a cluster: reset it first");
+    } else if (access(file, R_OK) != 0) {
+        answer_refuse(answer, BAD, "the agent cannot read %s: %s", file, strerror(errno));
+    } else {
+        begin_anew(seat, file, answer);
+    }
+}
+
+static void set_version(struct seat *seat, const json_t *body, struct answer *answer)
+{
+    const json_t *version = json_object_get(body, "what");
+    json_int_t number = json_integer_value(version);
+    if (!json_is_integer(version) || number < 0 || number > INT32_MAX) {
+        answer_refuse(answer, BAD, "the number of a version is wanted");
+        return;
+    }
+    struct later *later = answer_later(seat, answer);
+    if (later != NULL && actor_strict_set_version(seat->strict, (unsigned)number,
+                                                  time_of(body, "timeout", TIMEOUT_S), on_result,
+                                                  later) != ACTOR_OK) {
+        on_result(later, ACTOR_DENIED, NULL, 0, 0);
+    }
+}
+
+static void say_done(int error, const char *why_not, struct answer *answer)
+{
+    if (error != ACTOR_OK) {
+        answer_refuse(answer, CONFLICT, "%s", why_not);
+        return;
+    }
+    answer->body = strdup("{\"result\": \"done\"}");
+}
+
+void shared_change(struct seat *seat, const json_t *body, struct answer *answer)
+{
+    static const struct {
+        const char *word;
+        enum actor_role role;
+    } roles[] = {{"add", ACTOR_OBSERVER},
+                 {"demote", ACTOR_OBSERVER},
+                 {"promote", ACTOR_VOTER},
+                 {"remove", ACTOR_NO_MEMBER},
+                 {"leave", ACTOR_NO_MEMBER}};
+    const char *word = json_string_value(json_object_get(body, "do"));
+    const char *node = json_string_value(json_object_get(body, "node"));
+    if (!is_strict(seat, answer)) {
+        return;
+    }
+    word = word != NULL ? word : "";
+    node = node != NULL ? node : actor_link_name(seat->agent->link);
+    for (size_t i = 0; i < sizeof roles / sizeof *roles; i++) {
+        if (strcmp(word, roles[i].word) == 0) {
+            change_role(seat, node, roles[i].role, time_of(body, "timeout", TIMEOUT_S), answer);
+            return;
+        }
+    }
+    if (strcmp(word, "create") == 0) {
+        create(seat, answer);
+    } else if (strcmp(word, "solo") == 0) {
+        say_done(actor_strict_solo(seat->strict), "this node is of no cluster, or busy: try again",
+                 answer);
+    } else if (strcmp(word, "handover") == 0) {
+        node = json_string_value(json_object_get(body, "what"));
+        say_done(actor_hand_over(seat->actor, node != NULL ? node : ""),
+                 "this node does not lead, or there is no such member", answer);
+    } else if (strcmp(word, "snapshot") == 0) {
+        actor_strict_snapshot(seat->strict);
+        say_done(ACTOR_OK, "", answer);
+    } else if (strcmp(word, "backup") == 0) {
+        back_up(seat, json_string_value(json_object_get(body, "what")), answer);
+    } else if (strcmp(word, "export") == 0) {
+        export_store(seat, answer);
+    } else if (strcmp(word, "download") == 0) {
+        download(seat, body, answer);
+    } else if (strcmp(word, "restore") == 0) {
+        restore(seat, json_string_value(json_object_get(body, "what")), answer);
+    } else if (strcmp(word, "reset") == 0) {
+        begin_anew(seat, NULL, answer);
+    } else if (strcmp(word, "version") == 0) {
+        set_version(seat, body, answer);
+    } else {
+        answer_refuse(
+            answer, BAD,
+            "\"do\" is create, add, remove, promote, demote, leave, handover, solo, reset, "
+            "version, snapshot, backup, export, download or restore");
+    }
+}
+
+// --- Locks ---------------------------------------------------------------------------------------
+
+// A lock held on behalf of a client, and released when the client disconnects.
+struct holding {
+    struct seat *seat;
+    struct stream *stream; // NULL: the client has disconnected
+    char name[264];
+    bool is_over;
+};
+
+static void tell(const struct holding *holding, const char *event, int64_t until_ns, uint64_t token,
+                 const char *reason)
+{
+    json_t *json = json_pack("{s:s, s:s, s:s, s:f, s:I, s:s?}", "event", event, "group",
+                             holding->seat->settings->name, "lock", holding->name, "until",
+                             (double)until_ns / 1e9, "token", (json_int_t)token, "reason", reason);
+    char *text = exact_json_dumps(json, 0);
+    if (text != NULL && holding->stream != NULL) {
+        stream_write(holding->stream, "data: ", 6);
+        stream_write(holding->stream, text, strlen(text));
+        stream_write(holding->stream, "\n\n", 2);
+    }
+    free(text);
+    json_decref(json);
+}
+
+static void on_lock(void *context, const char *lock, int64_t until_ns, uint64_t token,
+                    const char *reason)
+{
+    struct holding *holding = context;
+    (void)lock;
+    tell(holding, until_ns != 0 ? "lock" : "unlock", until_ns, token, reason);
+    if (until_ns == 0) {
+        holding->is_over = true;
+        if (holding->stream != NULL) {
+            stream_end(holding->stream);
+        }
+    }
+}
+
+static void on_holder_gone(void *context, const struct stream *stream)
+{
+    struct holding *holding = context;
+    (void)stream;
+    if (!holding->is_over && holding->seat->strict != NULL) {
+        actor_unlock(holding->seat->strict, holding->name);
+    }
+    free(holding);
+}
+
+void shared_lock(struct seat *seat, const struct request *request, struct answer *answer)
+{
+    const char *name = request_query(request, "name"), *ttl = request_query(request, "ttl");
+    double seconds = ttl != NULL ? strtod(ttl, NULL) : TTL_S;
+    struct holding *holding = is_strict(seat, answer) ? calloc(1, sizeof *holding) : NULL;
+    if (holding == NULL) {
+        return;
+    }
+    if (name == NULL || strlen(name) >= sizeof holding->name ||
+        !(seconds >= 1 && seconds <= 3600)) {
+        answer_refuse(answer, BAD, "name=NAME is wanted, and a ttl of 1 to 3600 s");
+        free(holding);
+        return;
+    }
+    holding->seat = seat;
+    snprintf(holding->name, sizeof holding->name, "%s", name);
+    holding->stream = stream_new(on_holder_gone, holding);
+    if (holding->stream == NULL ||
+        actor_lock(seat->strict, name, (int64_t)(seconds * 1e9),
+                   request_query(request, "wait") != NULL, on_lock, holding) != ACTOR_OK) {
+        holding->is_over = true;
+        answer_refuse(answer, CONFLICT, "this node has the lock %s, or waits for it already", name);
+        if (holding->stream != NULL) {
+            stream_free(holding->stream);
+        } else {
+            free(holding);
+        }
+        return;
+    }
+    tell(holding, "asked", 0, 0, NULL);
+    answer->type = "text/event-stream";
+    answer->stream = holding->stream;
+}

@@ -1,0 +1,136 @@
+// SPDX-License-Identifier: MIT
+#include "async_writer.h"
+
+#include "helper.h"
+
+#include <errno.h>
+#include <poll.h>
+#include <string.h>
+#include <time.h>
+#include <unistd.h>
+
+enum { FINISH_S = 1 };
+
+// --- Writing -------------------------------------------------------------------------------------
+
+// Another process that shares the descriptor may have made it non-blocking.
+static bool is_writable(int fd, int timeout_ms)
+{
+    struct pollfd one = {.fd = fd, .events = POLLOUT};
+    return poll(&one, 1, timeout_ms) > 0;
+}
+
+// Returns 0, or an errno.
+static int write_all(int fd, const char *bytes, size_t len)
+{
+    while (len > 0) {
+        ssize_t written = write(fd, bytes, len);
+        if (written >= 0) {
+            bytes += written;
+            len -= (size_t)written;
+        } else if (errno == EAGAIN) {
+            is_writable(fd, -1);
+        } else if (errno != EINTR) {
+            return errno;
+        }
+    }
+    return 0;
+}
+
+static size_t take_next(struct output *output, char *line)
+{
+    struct lost_lines lost;
+    if (lines_take_lost(&output->lines, &lost)) {
+        output->is_full = false;
+        return output->ops->tell_lost(output->context, &lost, line);
+    }
+    return lines_take(&output->lines, line);
+}
+
+// Returns false when there was nothing to write.
+static bool write_next(struct output *output)
+{
+    char line[LINE_MAX_BYTES + 1];
+    pthread_mutex_lock(&output->lock);
+    size_t len = take_next(output, line);
+    if (len == 0) {
+        output->is_writing = false;
+        pthread_cond_signal(&output->idle);
+    }
+    pthread_mutex_unlock(&output->lock);
+    if (len == 0) {
+        return false;
+    }
+    line[len] = '\n';
+    int error = write_all(output->fd, line, len + 1);
+    if (error != 0 && !output->is_refused && output->ops->refused != NULL) {
+        output->ops->refused(output->context, error);
+    }
+    output->is_refused |= error != 0;
+    return true;
+}
+
+static void *write_waiting(void *context)
+{
+    while (write_next(context)) {
+    }
+    return NULL;
+}
+
+// --- The thread ----------------------------------------------------------------------------------
+
+// If no thread can be created, the caller writes for as long as the descriptor is writable.
+static void start_writing(struct output *output)
+{
+    if (!helper_start(write_waiting, output)) {
+        while (is_writable(output->fd, 0) && write_next(output)) {
+        }
+        pthread_mutex_lock(&output->lock);
+        output->is_writing = false;
+        pthread_mutex_unlock(&output->lock);
+    }
+}
+
+// --- Interface -----------------------------------------------------------------------------------
+
+void output_open(struct output *output, int fd, const struct output_ops *ops, void *context)
+{
+    pthread_condattr_t monotonic;
+    output->fd = fd;
+    output->ops = ops;
+    output->context = context;
+    pthread_mutex_init(&output->lock, NULL);
+    pthread_condattr_init(&monotonic);
+    pthread_condattr_setclock(&monotonic, CLOCK_MONOTONIC);
+    pthread_cond_init(&output->idle, &monotonic);
+    pthread_condattr_destroy(&monotonic);
+}
+
+bool output_line(struct output *output, const struct line_stamp *stamp, const char *line)
+{
+    pthread_mutex_lock(&output->lock);
+    bool was_full = output->is_full, was_writing = output->is_writing;
+    output->is_full |= lines_put(&output->lines, stamp, line, strlen(line)) > 0;
+    output->is_writing = true;
+    bool is_full = output->is_full;
+    pthread_mutex_unlock(&output->lock);
+    if (!was_writing) {
+        start_writing(output);
+    }
+    return was_full || !is_full;
+}
+
+bool output_finish(struct output *output)
+{
+    struct timespec until;
+    int error = 0;
+    clock_gettime(CLOCK_MONOTONIC, &until);
+    until.tv_sec += FINISH_S;
+    pthread_mutex_lock(&output->lock);
+    while (output->is_writing && error == 0) {
+        error = pthread_cond_timedwait(&output->idle, &output->lock, &until);
+    }
+    bool is_idle = !output->is_writing;
+    pthread_mutex_unlock(&output->lock);
+    return is_idle;
+}

@@ -1,0 +1,17 @@
+// SPDX-License-Identifier: MIT
+// Stub of the bloc server for builds without libmicrohttpd.
+#include "daemon/agent/module.h"
+#include "daemon/base/log.h"
+
+static enum status open_bloc(struct agent *agent, void **self)
+{
+    (void)self;
+    if (agent->settings->bloc.place == NULL) {
+        return STATUS_OK;
+    }
+    log_say(ACTOR_LOG_ERROR, "--bloc: this build has no HTTP (it was left out with "
+                             "--without-microhttpd)");
+    return STATUS_USAGE;
+}
+
+const struct sink bloc_sink = {.open = open_bloc};

@@ -1,0 +1,455 @@
+// SPDX-License-Identifier: MIT
+#include "config_file.h"
+
+#include "config_scan.h"
+
+#include <confuse.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <glob.h>
+#include <jansson.h>
+#include <limits.h>
+#include <math.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+enum {
+    FILE_MAX_BYTES = 1 << 20,
+    DEPTH_MAX = 8, // of nested includes
+    KEYS_MAX = 96, // per section
+    SECTION_KEYS_MAX = 12,
+    FILES_MAX = 4096,    // included files in total
+    SECTIONS_MAX = 1024, // groups in one file, of which --group may select some
+};
+
+// The state of the file being parsed. A global, because libconfuse's callbacks have no user data.
+struct reading {
+    struct givens *givens;
+    const char *name;
+    struct faults *faults;
+    int first; // position of this file's first value in `givens`
+    // The last list element seen. libconfuse reports that element again at the end of the list.
+    const cfg_opt_t *list;
+    const char *element;
+    char *includes;                  // one "LINE PATTERN" per line, or NULL
+    int key_lines[SECTION_KEYS_MAX]; // line number of each key of the open hook or check
+};
+
+static struct reading *reading;
+
+// --- Errors --------------------------------------------------------------------------------------
+
+static void refuse_line(int line, const char *format, const char *a, const char *b)
+{
+    char where[SHOWN_MAX_BYTES], sentence[FAULT_MAX_BYTES / 2];
+    snprintf(where, sizeof where, "%s:%d", reading->name, line);
+    snprintf(sentence, sizeof sentence, format, a, b); // NOLINT(clang-diagnostic-format-nonliteral)
+    faults_add(reading->faults, where, "%s", sentence);
+}
+
+static void refuse(const cfg_t *cfg, const char *format, const char *a, const char *b)
+{
+    refuse_line(cfg != NULL ? cfg->line : 0, format, a, b);
+}
+
+// Reports an error of libconfuse. For an unknown key, suggests a similar setting.
+__attribute__((format(printf, 2, 0))) static void on_error(cfg_t *cfg, const char *format,
+                                                           va_list args)
+{
+    char sentence[FAULT_MAX_BYTES / 2], name[64];
+    vsnprintf(sentence, sizeof sentence, format, args);
+    const struct setting *like =
+        sscanf(sentence, "no such option '%63[^']'", name) == 1 ? setting_like(name) : NULL;
+    const char *key = like != NULL ? setting_key(like) : NULL;
+    if (key != NULL && strcmp(key, name) == 0) {
+        refuse(cfg, "%s belongs %s", key,
+               like->within != NULL ? "in a section tls { }, outside of groups"
+               : like->of_group     ? "in a group, or outside of all sections"
+                                    : "outside of all sections");
+    } else if (key != NULL) {
+        refuse(cfg, "there is no setting %s; is %s meant?", shown_word(name).text, key);
+    } else {
+        refuse(cfg, "%s%s", shown_word(sentence).text, "");
+    }
+}
+
+// --- Values --------------------------------------------------------------------------------------
+
+static const struct given *find_given(const struct setting *setting, const char *group)
+{
+    const struct givens *givens = reading->givens;
+    for (int i = reading->first; i < givens->count; i++) {
+        const struct given *given = &givens->all[i];
+        bool same_group = group == NULL ? given->group == NULL
+                                        : given->group != NULL && strcmp(given->group, group) == 0;
+        if (given->setting == setting && same_group) {
+            return given;
+        }
+    }
+    return NULL;
+}
+
+static void add(const cfg_t *cfg, const struct setting *setting, const char *text)
+{
+    const char *group = cfg_title((cfg_t *)cfg);
+    char where[SHOWN_MAX_BYTES + 64];
+    const struct given *before = setting->may_repeat ? NULL : find_given(setting, group);
+    if (before != NULL) {
+        refuse(cfg, "%s is set twice: there is %s", setting_key(setting), before->where);
+        return;
+    }
+    snprintf(where, sizeof where, "%s:%d: %s", reading->name, cfg->line, setting_key(setting));
+    if (!givens_add(reading->givens, setting, group != NULL ? BY_SECTION : BY_FILE, group, where,
+                    text)) {
+        refuse(cfg, "%s%s", "no memory", "");
+    }
+}
+
+// Compares the text too, because a replacement value may be allocated at the same address.
+static bool is_told_again(const cfg_opt_t *opt, const char *text)
+{
+    const struct givens *givens = reading->givens;
+    return (opt->flags & CFGF_LIST) != 0 && reading->list == opt && reading->element == text &&
+           givens->count > 0 && strcmp(givens->all[givens->count - 1].text, text) == 0;
+}
+
+static int on_value(cfg_t *cfg, cfg_opt_t *opt)
+{
+    const char *text = cfg_opt_getnstr(opt, cfg_opt_size(opt) - 1);
+    const struct setting *setting = setting_keyed(opt->name);
+    if (text != NULL && !is_told_again(opt, text)) {
+        add(cfg, setting, text);
+    }
+    reading->list = opt;
+    reading->element = text;
+    return 0;
+}
+
+// --- Sections that form one setting, as a JSON object --------------------------------------------
+
+// Returns a JSON number for numeric text, otherwise a string. Returns NULL for invalid UTF-8.
+static json_t *json_word(const char *text)
+{
+    char *end;
+    double number = strtod(text, &end);
+    if (end == text || *end != '\0' || !isfinite(number)) {
+        return json_string(text);
+    }
+    bool is_whole = fabs(number) < INT_MAX && number == (double)(int)number;
+    return is_whole ? json_integer((int)number) : json_real(number);
+}
+
+static json_t *json_list(cfg_opt_t *opt)
+{
+    json_t *list = json_array();
+    for (unsigned i = 0; i < cfg_opt_size(opt); i++) {
+        if (json_array_append_new(list, json_string(cfg_opt_getnstr(opt, i))) < 0) {
+            json_decref(list);
+            return NULL;
+        }
+    }
+    return list;
+}
+
+static int on_section_key(cfg_t *cfg, cfg_opt_t *opt)
+{
+    const char *const *keys = setting_keyed(cfg_name(cfg))->section;
+    for (int i = 0; keys[i] != NULL; i++) {
+        if (strcmp(keys[i], cfg_opt_name(opt)) == 0) {
+            reading->key_lines[i] = cfg->line;
+        }
+    }
+    return 0;
+}
+
+// Returns an error message, or NULL.
+static const char *add_item(json_t *object, cfg_opt_t *item)
+{
+    const char *key = cfg_opt_name(item);
+    json_t *value = strcmp(key, "exec") == 0 || cfg_opt_size(item) > 1
+                        ? json_list(item)
+                        : json_word(cfg_opt_getnstr(item, 0));
+    if (json_object_set_new(object, key, value) < 0) {
+        return strcmp(key, "exec") == 0 ? "exec must be UTF-8" : "the value must be UTF-8";
+    }
+    return task_key_fault(object, key);
+}
+
+static int on_section(cfg_t *cfg, cfg_opt_t *opt)
+{
+    cfg_t *section = cfg_opt_getnsec(opt, cfg_opt_size(opt) - 1);
+    const struct setting *setting = setting_keyed(opt->name);
+    json_t *object = json_object();
+    int before = reading->faults->count;
+    for (int i = 0; setting->section[i] != NULL; i++) {
+        cfg_opt_t *item = cfg_getopt(section, setting->section[i]);
+        const char *fault = cfg_opt_size(item) > 0 ? add_item(object, item) : NULL;
+        if (fault != NULL) {
+            refuse_line(reading->key_lines[i], "%s: %s", opt->name, fault);
+        }
+    }
+    char *text = json_dumps(object, JSON_COMPACT);
+    json_decref(object);
+    if (text != NULL && reading->faults->count == before) {
+        add(cfg, setting, text);
+    }
+    free(text);
+    return 0;
+}
+
+// --- File schema ---------------------------------------------------------------------------------
+
+// `exec` is a command with its arguments, and `event` may name several events.
+static void make_section(const struct setting *setting, cfg_opt_t *opts)
+{
+    int count = 0;
+    for (const char *const *key = setting->section; *key != NULL; key++) {
+        opts[count++] = strcmp(*key, "exec") == 0 || strcmp(*key, "event") == 0
+                            ? (cfg_opt_t)CFG_STR_LIST(*key, NULL, CFGF_NODEFAULT)
+                            : (cfg_opt_t)CFG_STR(*key, NULL, CFGF_NODEFAULT);
+    }
+    opts[count] = (cfg_opt_t)CFG_END();
+}
+
+static bool is_within(const struct setting *setting, const char *section)
+{
+    return section == NULL ? setting->within == NULL
+                           : setting->within != NULL && strcmp(setting->within, section) == 0;
+}
+
+// Adds the keys of `section` (NULL: the top level) to `opts`; with `of_group`, only the per-group
+// keys. Returns the count. libconfuse copies the options.
+static int add_keys(cfg_opt_t *opts, const char *section, bool of_group)
+{
+    static cfg_opt_t sections[8][SECTION_KEYS_MAX];
+    int count = 0, used = 0;
+    for (int i = 0; i < settings_count; i++) {
+        const struct setting *setting = &settings_table[i];
+        const char *key = setting_key(setting);
+        if (key == NULL || !is_within(setting, section) || (of_group && !setting->of_group)) {
+            continue;
+        }
+        if (setting->section != NULL) {
+            make_section(setting, sections[used]);
+            opts[count++] = (cfg_opt_t)CFG_SEC(key, sections[used++], CFGF_MULTI);
+        } else {
+            opts[count++] = setting->may_repeat ? (cfg_opt_t)CFG_STR_LIST(key, NULL, CFGF_NODEFAULT)
+                                                : (cfg_opt_t)CFG_STR(key, NULL, CFGF_NODEFAULT);
+        }
+    }
+    return count;
+}
+
+static void watch_keys(cfg_t *cfg, const char *before, bool of_group)
+{
+    char path[80];
+    for (int i = 0; i < settings_count; i++) {
+        const struct setting *setting = &settings_table[i];
+        const char *key = setting_key(setting);
+        if (key != NULL && (!of_group || setting->of_group)) {
+            const char *within = setting->within;
+            snprintf(path, sizeof path, "%s%s%s%s", before, within != NULL ? within : "",
+                     within != NULL ? "|" : "", key);
+            cfg_set_validate_func(cfg, path, setting->section != NULL ? on_section : on_value);
+            for (const char *const *item = setting->section; item != NULL && *item != NULL;
+                 item++) {
+                snprintf(path, sizeof path, "%s%s|%s", before, key, *item);
+                cfg_set_validate_func(cfg, path, on_section_key);
+            }
+        }
+    }
+}
+
+static int on_include(cfg_t *cfg, cfg_opt_t *opt, int argc, const char **argv)
+{
+    (void)opt;
+    for (int i = 0; i < argc; i++) {
+        char *more = NULL;
+        const char *before = reading->includes != NULL ? reading->includes : "";
+        if (strchr(argv[i], '\n') != NULL || strlen(before) > FILE_MAX_BYTES / 16 ||
+            asprintf(&more, "%s%d %s\n", before, cfg->line, argv[i]) < 0) {
+            refuse(cfg, "%s%s", "this file cannot be included", "");
+            return -1;
+        }
+        free(reading->includes);
+        reading->includes = more;
+    }
+    return 0;
+}
+
+// An empty section still declares a group.
+static int on_group(cfg_t *cfg, cfg_opt_t *opt)
+{
+    const char *name = cfg_title(cfg_opt_getnsec(opt, cfg_opt_size(opt) - 1));
+    if (cfg_opt_size(opt) > SECTIONS_MAX) {
+        refuse(cfg, "%s%s", "too many groups: an agent joins at most 64", "");
+        return -1;
+    }
+    if (!givens_add_group(reading->givens, name)) {
+        refuse(cfg, "%s%s", "no memory", "");
+    }
+    return 0;
+}
+
+static void parse(const char *text)
+{
+    cfg_opt_t of_group[KEYS_MAX], of_tls[KEYS_MAX], opts[KEYS_MAX];
+    of_group[add_keys(of_group, NULL, true)] = (cfg_opt_t)CFG_END();
+    of_tls[add_keys(of_tls, "tls", false)] = (cfg_opt_t)CFG_END();
+    int count = add_keys(opts, NULL, false);
+    opts[count++] = (cfg_opt_t)CFG_SEC("tls", of_tls, CFGF_NONE);
+    opts[count++] =
+        (cfg_opt_t)CFG_SEC("group", of_group, CFGF_MULTI | CFGF_TITLE | CFGF_NO_TITLE_DUPES);
+    opts[count++] = (cfg_opt_t)CFG_FUNC("include", on_include);
+    opts[count] = (cfg_opt_t)CFG_END();
+    cfg_t *cfg = cfg_init(opts, CFGF_NONE);
+    if (cfg == NULL) {
+        refuse(NULL, "%s%s", "no memory", "");
+        return;
+    }
+    cfg_set_error_function(cfg, on_error);
+    watch_keys(cfg, "", false);
+    watch_keys(cfg, "group|", true);
+    cfg_set_validate_func(cfg, "group", on_group);
+    cfg_parse_buf(cfg, text); // errors have gone to on_error()
+    cfg_free(cfg);
+}
+
+// Returns the includes of the text (see struct reading), or NULL. The caller frees them.
+static char *read_text(struct givens *givens, const char *name, const char *text,
+                       struct faults *faults)
+{
+    struct reading this = {
+        .givens = givens, .name = name, .faults = faults, .first = givens->count};
+    struct reading *before = reading;
+    char *plain = scan_text(name, text, faults);
+    if (plain != NULL) {
+        reading = &this;
+        parse(plain);
+        reading = before;
+    }
+    free(plain);
+    return this.includes;
+}
+
+void file_read_text(struct givens *givens, const char *name, const char *text,
+                    struct faults *faults)
+{
+    free(read_text(givens, name, text, faults));
+}
+
+// --- Files ---------------------------------------------------------------------------------------
+
+// Reads a regular file; the caller frees the text. NULL: `*why` is the cause.
+static char *load(int fd, const struct stat *about, const char **why)
+{
+    if (!S_ISREG(about->st_mode) || about->st_size > FILE_MAX_BYTES) {
+        *why = S_ISREG(about->st_mode) ? "must have at most 1 MiB" : "must be a regular file";
+        return NULL;
+    }
+    char *text = calloc(1, (size_t)about->st_size + 1);
+    ssize_t len = text != NULL ? read(fd, text, (size_t)about->st_size) : -1;
+    if (len >= 0 && strlen(text) == (size_t)len) {
+        return text;
+    }
+    *why =
+        len < 0 ? strerror(errno) : "must be text without zero bytes; save it as UTF-8, not UTF-16";
+    free(text);
+    return NULL;
+}
+
+// State shared by all files of one configuration.
+struct files {
+    struct givens *givens;
+    struct faults *faults;
+    int count;
+    bool has_stopped; // a limit was reached
+    int depth;
+    struct stat open[DEPTH_MAX + 1]; // the files that include the current file
+};
+
+static void read_file(struct files *files, const char *path, const char *where);
+
+// A missing directory matches nothing. An unreadable directory is an error.
+static int on_glob_error(const char *path, int error)
+{
+    (void)path;
+    errno = error;
+    return error != ENOENT && error != ENOTDIR;
+}
+
+// Reads the files of a pattern, which is relative to the including file.
+static void include(struct files *files, const char *from, const char *entry)
+{
+    char path[PATH_MAX], where[SHOWN_MAX_BYTES], *pattern;
+    glob_t found = {0};
+    long line = strtol(entry, &pattern, 10);
+    pattern++;
+    const char *slash = strrchr(from, '/');
+    int directory = pattern[0] == '/' || slash == NULL ? 0 : (int)(slash - from) + 1;
+    snprintf(path, sizeof path, "%.*s%s", directory, from, pattern);
+    snprintf(where, sizeof where, "%s:%ld", from, line);
+    bool is_pattern = strpbrk(pattern, "*?[") != NULL;
+    int error = glob(path, is_pattern ? 0 : GLOB_NOCHECK, on_glob_error, &found);
+    if (error != 0 && error != GLOB_NOMATCH) {
+        faults_add(files->faults, where, "cannot list %s: %s", shown_word(path).text,
+                   strerror(errno));
+    }
+    for (size_t i = 0; error == 0 && i < found.gl_pathc && !files->has_stopped; i++) {
+        read_file(files, found.gl_pathv[i], where);
+    }
+    globfree(&found);
+}
+
+// Returns why a file cannot be included here, or NULL.
+static const char *nesting_fault(const struct files *files, const struct stat *about)
+{
+    for (int i = 0; i < files->depth; i++) {
+        if (files->open[i].st_dev == about->st_dev && files->open[i].st_ino == about->st_ino) {
+            return "files include each other";
+        }
+    }
+    return files->depth > DEPTH_MAX   ? "includes are nested more than 8 deep"
+           : files->count > FILES_MAX ? "more than 4096 files are included"
+                                      : NULL;
+}
+
+// `where` is the location that names the file, for error messages.
+static void read_file(struct files *files, const char *path, const char *where)
+{
+    struct stat about;
+    char *text = NULL, *rest = NULL;
+    int fd = open(path, O_RDONLY | O_NONBLOCK | O_NOCTTY | O_CLOEXEC); // a pipe must not block
+    bool is_open = fd >= 0 && fstat(fd, &about) == 0;
+    const char *why = is_open ? nesting_fault(files, &about) : strerror(errno);
+    files->has_stopped = is_open && why != NULL;
+    files->count++;
+    if (is_open && why == NULL) {
+        text = load(fd, &about, &why);
+    }
+    if (fd >= 0) {
+        close(fd);
+    }
+    if (text == NULL) {
+        faults_add(files->faults, where, "cannot read %s: %s", shown_word(path).text, why);
+        return;
+    }
+    char *includes = read_text(files->givens, path, text, files->faults);
+    files->open[files->depth++] = about;
+    for (char *line = includes != NULL ? strtok_r(includes, "\n", &rest) : NULL;
+         line != NULL && !files->has_stopped; line = strtok_r(NULL, "\n", &rest)) {
+        include(files, path, line);
+    }
+    files->depth--;
+    free(includes);
+    free(text);
+}
+
+void file_read(struct givens *givens, const char *path, struct faults *faults)
+{
+    struct files files = {.givens = givens, .faults = faults};
+    read_file(&files, path, "configuration");
+}

@@ -1,0 +1,411 @@
+// SPDX-License-Identifier: MIT
+#include "config_scan.h"
+
+#include "spelling.h"
+
+#include <ctype.h>
+#include <stdarg.h>
+#include <stdbool.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+enum { DEPTH_MAX = 16, WORD_MAX = 64 };
+
+#define QUOTE_ADVICE "put a value with blanks, commas, brackets or # in quotes"
+
+// The role of the next word.
+enum position { KEY, TITLE, VALUE, ELEMENT };
+
+// The token that include( ) expects next.
+enum call { NO_CALL, ARGUMENT, SEPARATOR };
+
+struct scan {
+    const char *name, *at;
+    const char *last_brace; // "${" after it starts no variable; NULL: the text has no }
+    FILE *out;
+    struct faults *faults;
+    bool has_failed;
+    enum position position;
+    int line;
+    int token_line;     // of the previous token
+    char key[WORD_MAX]; // the most recent key
+    bool is_in_task;    // in a section "on" or "check"
+    char task_keys[128];
+    int opened[DEPTH_MAX]; // the lines of the open braces
+    int depth;
+    enum call call;
+};
+
+// Of several syntax errors only the first is reliable.
+__attribute__((format(printf, 3, 4))) static void refuse(struct scan *scan, int line,
+                                                         const char *format, ...)
+{
+    char where[SHOWN_MAX_BYTES], message[FAULT_MAX_BYTES / 2];
+    va_list args;
+    va_start(args, format);
+    vsnprintf(message, sizeof message, format, args);
+    va_end(args);
+    snprintf(where, sizeof where, "%s:%d", scan->name, line);
+    if (!scan->has_failed) {
+        faults_add(scan->faults, where, "%s", message);
+    }
+    scan->has_failed = true;
+}
+
+static bool starts(const char *text, const char *prefix)
+{
+    return strncmp(text, prefix, strlen(prefix)) == 0;
+}
+
+// --- Characters ----------------------------------------------------------------------------------
+
+// Moves on by one character. Line ends are always written, other characters if `keep` is set.
+static void step(struct scan *scan, bool keep)
+{
+    char c = *scan->at;
+    if (c != '\0' && (keep || c == '\n')) {
+        fputc(c, scan->out);
+    }
+    scan->line += c == '\n';
+    scan->at += c != '\0';
+}
+
+// Editors and web pages add byte order marks, no-break spaces and zero-width spaces.
+static size_t blank_len(const char *at)
+{
+    if (starts(at, "\xef\xbb\xbf") || starts(at, "\xe2\x80\x8b") || starts(at, "\xe2\x80\xaf")) {
+        return 3;
+    }
+    return starts(at, "\xc2\xa0") ? 2 : *at != '\0' && strchr(" \t\r\f\v\x1a", *at) != NULL;
+}
+
+// U+2018 to U+201F, and the guillemets.
+static bool is_typographic_quote(const char *at)
+{
+    return (starts(at, "\xe2\x80") && ((unsigned char)at[2] & 0xf8) == 0x98) ||
+           starts(at, "\xc2\xab") || starts(at, "\xc2\xbb");
+}
+
+// Returns a copy in which every line ends with LF.
+static char *with_unix_line_ends(const char *text)
+{
+    bool has_lf = strchr(text, '\n') != NULL;
+    char *copy = calloc(1, strlen(text) + 1), *to = copy;
+    for (const char *c = text; copy != NULL && *c != '\0'; c++) {
+        if (*c == '\r' && !has_lf) {
+            *to++ = '\n';
+        } else if (!starts(c, "\r\n")) {
+            *to++ = *c;
+        }
+    }
+    return copy;
+}
+
+// --- Comments ------------------------------------------------------------------------------------
+
+// A semicolon starts a comment as in INI files.
+static bool is_line_comment(const struct scan *scan)
+{
+    const char *at = scan->at;
+    return *at == '#' || starts(at, "//") ||
+           (*at == ';' && scan->position == KEY && scan->line != scan->token_line);
+}
+
+static void skip_block_comment(struct scan *scan)
+{
+    const char *end = strstr(scan->at + 2, "*/");
+    if (end == NULL) {
+        refuse(scan, scan->line, "this comment is not closed: */ is missing");
+        scan->at += strlen(scan->at);
+        return;
+    }
+    while (scan->at < end + 2) {
+        step(scan, false);
+    }
+}
+
+// --- Words ---------------------------------------------------------------------------------------
+
+static bool is_variable(const struct scan *scan)
+{
+    return starts(scan->at, "${") && scan->last_brace != NULL && scan->at < scan->last_brace;
+}
+
+// Copies ${NAME} or ${NAME:-DEFAULT}, which libconfuse expands.
+static void copy_variable(struct scan *scan)
+{
+    char name[4 * WORD_MAX];
+    const char *end = strchr(scan->at, '}');
+    size_t len = strcspn(scan->at + 2, ":}");
+    bool has_default = starts(scan->at + 2 + len, ":-");
+    snprintf(name, sizeof name, "%.*s", (int)(end - scan->at - 2), scan->at + 2);
+    if (!has_default && getenv(name) == NULL) {
+        refuse(scan, scan->line, "the environment has no %s (allowed too: ${NAME:-TEXT})",
+               shown_word(name).text);
+    }
+    while (scan->at <= end) {
+        step(scan, true);
+    }
+}
+
+// Digits after a backslash must be an octal number of one byte.
+static bool is_bad_escape(const char *at)
+{
+    size_t digits = strspn(at, "0123456789");
+    return digits > 3 || strspn(at, "01234567") < digits || (digits == 3 && at[0] > '3');
+}
+
+static void copy_quoted(struct scan *scan)
+{
+    char quote = *scan->at;
+    int line = scan->line;
+    step(scan, true);
+    while (*scan->at != '\0' && *scan->at != quote) {
+        if (quote == '"' && is_variable(scan)) {
+            copy_variable(scan);
+            continue;
+        }
+        if (*scan->at == '\\') {
+            if (quote == '"' && is_bad_escape(scan->at + 1)) {
+                refuse(scan, scan->line, "invalid escape; write a backslash as \\\\");
+            }
+            step(scan, true);
+        }
+        step(scan, true);
+    }
+    if (*scan->at == '\0') {
+        refuse(scan, line, "this quote is not closed: a %c is missing", quote);
+    }
+    step(scan, true);
+}
+
+static bool ends_word(const char *at)
+{
+    return *at == '\0' || strchr("\n#\"'{}(),", *at) != NULL || blank_len(at) > 0;
+}
+
+// Copies the unit of "500 ms". `number` is the value that ends at the current position.
+static void copy_detached_unit(struct scan *scan, const char *number)
+{
+    char joined[WORD_MAX];
+    int64_t ns;
+    const char *unit = scan->at + strspn(scan->at, " \t"), *end = unit;
+    while (isalpha((unsigned char)*end)) {
+        end++;
+    }
+    int len = snprintf(joined, sizeof joined, "%.*s", (int)(end - number), number);
+    if (end > unit && len < (int)sizeof joined && spelling_duration(joined, &ns)) {
+        while (scan->at < end) {
+            step(scan, true);
+        }
+    }
+}
+
+// An = is part of a value unless the word looks like the next setting: after a semicolon, or on the
+// line after a key without a value.
+static void copy_unquoted(struct scan *scan)
+{
+    bool is_value = scan->position == VALUE;
+    bool may_have_equals = is_value ? scan->line == scan->token_line : scan->position != KEY;
+    scan->at += scan->at[0] == '+' && (isdigit((unsigned char)scan->at[1]) || scan->at[1] == '.');
+    const char *start = scan->at;
+    fputc('"', scan->out);
+    while (!ends_word(scan->at) && !(is_value && *scan->at == ';' && ends_word(scan->at + 1))) {
+        if (is_variable(scan)) {
+            copy_variable(scan);
+            continue;
+        }
+        if (*scan->at == '=' && !may_have_equals) {
+            break;
+        }
+        may_have_equals &= *scan->at != ';';
+        if (*scan->at == '\\') {
+            fputc('\\', scan->out);
+        }
+        step(scan, true);
+    }
+    const char *next = scan->at + strspn(scan->at, " \t");
+    bool is_section = starts(start, "group ") && strcmp(scan->key, "topics") != 0 &&
+                      strchr("\n#/}", *next) == NULL;
+    if (is_value && !may_have_equals && (*next == '=' || *next == '{' || is_section)) {
+        refuse(scan, scan->token_line, "%s: the value is missing, or needs quotes", scan->key);
+    } else if (is_value) {
+        copy_detached_unit(scan, start);
+    }
+    fputc('"', scan->out);
+}
+
+// libconfuse would keep only the last of two equal keys in a hook or check.
+static void note_task_key(struct scan *scan)
+{
+    char entry[WORD_MAX + 2];
+    size_t used = strlen(scan->task_keys);
+    snprintf(entry, sizeof entry, " %s ", scan->key);
+    if (strstr(scan->task_keys, entry) != NULL) {
+        refuse(scan, scan->line, "%s is set twice in this section", scan->key);
+    }
+    snprintf(scan->task_keys + used, sizeof scan->task_keys - used, "%s", entry);
+}
+
+static void copy_key(struct scan *scan)
+{
+    char key[WORD_MAX] = "";
+    for (size_t len = 0; !ends_word(scan->at) && *scan->at != '=' && !starts(scan->at, "+=");
+         len++) {
+        if (len < sizeof key - 1) {
+            key[len] = (char)(*scan->at == '_' ? '-' : tolower((unsigned char)*scan->at));
+        }
+        scan->at++;
+    }
+    const char *next = scan->at;
+    while (blank_len(next) > 0) {
+        next += blank_len(next);
+    }
+    bool follows_value = scan->line == scan->token_line && scan->key[0] != '\0';
+    if (follows_value && strcmp(key, "group") != 0 && !starts(next, "/*") &&
+        (*next == '\0' || strchr("=+{(", *next) == NULL) && strcmp(key, "on") != 0 &&
+        strcmp(key, "check") != 0 && strcmp(key, "tls") != 0) {
+        refuse(scan, scan->line, "unexpected text after the value of %s; " QUOTE_ADVICE, scan->key);
+    }
+    snprintf(scan->key, sizeof scan->key, "%.*s", WORD_MAX - 1, shown_word(key).text);
+    fputs(key, scan->out);
+}
+
+static void copy_word(struct scan *scan)
+{
+    bool is_quoted = *scan->at == '"' || *scan->at == '\'';
+    if (is_typographic_quote(scan->at)) {
+        refuse(scan, scan->line, "typographic quotes are not allowed; use \" or '");
+    }
+    if (scan->position == KEY && !is_quoted && !is_variable(scan)) {
+        copy_key(scan);
+    } else if (is_quoted) {
+        if (scan->position == KEY) {
+            scan->key[0] = '\0';
+        }
+        copy_quoted(scan);
+    } else {
+        copy_unquoted(scan);
+    }
+    scan->position = scan->position == KEY ? TITLE : scan->position == VALUE ? KEY : scan->position;
+}
+
+// --- Punctuation ---------------------------------------------------------------------------------
+
+static void open_brace(struct scan *scan)
+{
+    if (scan->depth < DEPTH_MAX) {
+        scan->opened[scan->depth] = scan->line;
+    }
+    scan->depth++;
+    if (scan->position == VALUE || scan->position == ELEMENT) {
+        scan->position = ELEMENT;
+        return;
+    }
+    scan->is_in_task = strcmp(scan->key, "on") == 0 || strcmp(scan->key, "check") == 0;
+    scan->task_keys[0] = scan->key[0] = '\0';
+    scan->position = KEY;
+}
+
+static void copy_punctuation(struct scan *scan)
+{
+    char c = *scan->at;
+    if (scan->position == KEY && scan->key[0] != '\0' && strchr(",(=", c) != NULL) {
+        refuse(scan, scan->line, "unexpected %c after the value of %s; " QUOTE_ADVICE, c,
+               scan->key);
+    } else if (c == '{') {
+        open_brace(scan);
+    } else if (c == '}') {
+        scan->depth -= scan->depth > 0;
+        scan->is_in_task &= scan->position == ELEMENT;
+        scan->position = KEY;
+    } else if (c == '(' || c == ')') {
+        scan->position = c == '(' ? ELEMENT : KEY;
+    } else if (c == '+') {
+        step(scan, true);
+        scan->position = VALUE;
+    } else if (c == '=') {
+        if (scan->is_in_task && scan->key[0] != '\0') {
+            note_task_key(scan);
+        }
+        scan->position = VALUE;
+    }
+    step(scan, true);
+}
+
+// libconfuse leaks the arguments of a call that has a syntax error.
+static void follow_call(struct scan *scan, bool is_word)
+{
+    char c = *scan->at;
+    if (scan->call == NO_CALL) {
+        scan->call = c == '(' ? ARGUMENT : NO_CALL;
+    } else if (c == ')') {
+        scan->call = NO_CALL;
+    } else if (scan->call == ARGUMENT ? is_word : c == ',') {
+        scan->call = is_word ? SEPARATOR : ARGUMENT;
+    } else {
+        refuse(scan, scan->line, "must be include(\"FILE\")");
+    }
+}
+
+static void scan_next(struct scan *scan)
+{
+    const char *at = scan->at;
+    if (is_line_comment(scan)) {
+        scan->at += strcspn(at, "\n");
+    } else if (starts(at, "/*")) {
+        skip_block_comment(scan);
+    } else if (blank_len(at) > 0) {
+        scan->at += blank_len(at);
+    } else if (*at == '\n' || (*at == ';' && scan->position == KEY)) {
+        step(scan, false);
+    } else {
+        bool is_word = strchr("{}(),=", *at) == NULL && !starts(at, "+=");
+        follow_call(scan, is_word);
+        if (is_word) {
+            copy_word(scan);
+        } else {
+            copy_punctuation(scan);
+        }
+        fputc(' ', scan->out);
+        scan->token_line = scan->line;
+    }
+}
+
+static void scan_all(struct scan *scan)
+{
+    scan->last_brace = strrchr(scan->at, '}');
+    while (*scan->at != '\0') {
+        scan_next(scan);
+    }
+    if (scan->call != NO_CALL) {
+        refuse(scan, scan->token_line, "this ( is not closed: a ) is missing");
+    }
+    if (scan->position == VALUE) {
+        refuse(scan, scan->token_line, "%s: the value is missing", scan->key);
+    }
+    if (scan->depth > 0 && scan->depth <= DEPTH_MAX) {
+        refuse(scan, scan->opened[scan->depth - 1], "this { is not closed: a } is missing");
+    }
+}
+
+char *scan_text(const char *name, const char *text, struct faults *faults)
+{
+    char *input = with_unix_line_ends(text), *output = NULL;
+    size_t len;
+    struct scan scan = {.name = name, .at = input, .line = 1, .faults = faults};
+    scan.out = input != NULL ? open_memstream(&output, &len) : NULL;
+    if (scan.out != NULL) {
+        scan_all(&scan);
+    }
+    if (scan.out == NULL || fclose(scan.out) != 0) {
+        refuse(&scan, 1, "out of memory");
+    }
+    free(input);
+    if (scan.has_failed) {
+        free(output);
+        return NULL;
+    }
+    return output;
+}

@@ -1,0 +1,67 @@
+// SPDX-License-Identifier: MIT
+#include "diagnostics.h"
+
+#include <stdarg.h>
+#include <stdbool.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+void faults_add_line(struct faults *faults, const char *line)
+{
+    if (faults->count < FAULTS_MAX) {
+        faults->lines[faults->count] = strdup(line);
+    }
+    faults->count++;
+}
+
+void faults_add(struct faults *faults, const char *where, const char *format, ...)
+{
+    char line[FAULT_MAX_BYTES];
+    int used = snprintf(line, sizeof line, "%s: ", where);
+    va_list args;
+    va_start(args, format);
+    if (used < (int)sizeof line) {
+        vsnprintf(line + used, sizeof line - (size_t)used, format, args);
+    }
+    va_end(args);
+    faults_add_line(faults, line);
+}
+
+void faults_clear(struct faults *faults)
+{
+    for (int i = 0; i < faults->count && i < FAULTS_MAX; i++) {
+        free(faults->lines[i]);
+    }
+    *faults = (struct faults){0};
+}
+
+// Returns the byte length of the first character, or 0 for a control character or invalid UTF-8.
+static size_t plain_len(const char *text)
+{
+    unsigned char first = (unsigned char)text[0], second = (unsigned char)(first ? text[1] : 0);
+    size_t len = first < 0x80 ? 1 : first < 0xe0 ? 2 : first < 0xf0 ? 3 : 4, i = 1;
+    while (i < len && (text[i] & 0xc0) == 0x80) {
+        i++;
+    }
+    bool is_control = first < 0x20 || first == 0x7f || (first == 0xc2 && second < 0xa0);
+    return is_control || (first >= 0x80 && first < 0xc2) || first > 0xf4 || i < len ? 0 : len;
+}
+
+struct shown shown_word(const char *word)
+{
+    struct shown shown = {""};
+    size_t used = 0;
+    while (*word != '\0') {
+        size_t room = sizeof shown.text - used, len = plain_len(word);
+        int more = len > 0 ? snprintf(shown.text + used, room, "%.*s", (int)len, word)
+                           : snprintf(shown.text + used, room, "\\x%02x", (unsigned char)*word);
+        if ((size_t)more >= room) {
+            shown.text[used] = '\0';
+            break;
+        }
+        used += (size_t)more;
+        word += len > 0 ? len : 1;
+    }
+    return shown;
+}

@@ -1,0 +1,392 @@
+// SPDX-License-Identifier: MIT
+#include "hook_spec.h"
+
+#include "spelling.h"
+
+#include "likeness.h"
+
+#include "asyncactor/actor.h"
+
+#include <jansson.h>
+#include <math.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <strings.h>
+#include <unistd.h>
+
+_Static_assert(ACTOR_EVENT_CHANGE < 64, "a set of events has a bit for each");
+
+static char why[FAULT_MAX_BYTES];
+
+__attribute__((format(printf, 1, 2))) static const char *refuse(const char *format, ...)
+{
+    va_list args;
+    va_start(args, format);
+    vsnprintf(why, sizeof why, format, args);
+    va_end(args);
+    return why;
+}
+
+// --- Events --------------------------------------------------------------------------------------
+
+// Returns NULL after the last event type.
+static const char *event_name(int type)
+{
+    return type <= (int)ACTOR_EVENT_CHANGE ? actor_event_name((enum actor_event_type)type) : NULL;
+}
+
+static const char *refuse_event(const char *word)
+{
+    const char *like = NULL;
+    int least = WORDS_UNLIKE;
+    char all[512] = "";
+    for (int type = 0; event_name(type) != NULL; type++) {
+        int difference = words_difference(word, event_name(type));
+        if (difference < least) {
+            like = event_name(type);
+            least = difference;
+        }
+        snprintf(all + strlen(all), sizeof all - strlen(all), "%s, ", event_name(type));
+    }
+    return like != NULL ? refuse("there is no event %s; is %s meant?", shown_word(word).text, like)
+                        : refuse("there is no event %s; allowed are %sand * for all",
+                                 shown_word(word).text, all);
+}
+
+// Returns the mask for an event name or "*", or 0 for an unknown name.
+static uint64_t events_named(const char *word)
+{
+    uint64_t events = 0;
+    for (int type = 0; event_name(type) != NULL; type++) {
+        bool is_meant = strcasecmp(word, event_name(type)) == 0 || strcmp(word, "*") == 0;
+        events |= is_meant ? UINT64_C(1) << type : 0;
+    }
+    return events;
+}
+
+// Adds a comma-separated list of event names to the mask.
+static const char *add_events(const char *list, size_t len, uint64_t *events)
+{
+    const char *fault = NULL;
+    char *copy = strndup(list, len), *rest = copy;
+    if (copy == NULL) {
+        return "no memory";
+    }
+    while (rest != NULL && fault == NULL) {
+        const char *word = strsep(&rest, ",");
+        word += strspn(word, " ");
+        uint64_t named = events_named(word);
+        *events |= named;
+        fault = named == 0 ? refuse_event(word) : NULL;
+    }
+    free(copy);
+    return fault;
+}
+
+// --- Actions -------------------------------------------------------------------------------------
+
+void task_free(struct task *task)
+{
+    for (char **word = task->words; word != NULL && *word != NULL; word++) {
+        free(*word);
+    }
+    free(task->words);
+    free(task->url);
+    task->words = NULL;
+    task->url = NULL;
+}
+
+static bool is_url(const char *text)
+{
+    return strncasecmp(text, "http://", 7) == 0 || strncasecmp(text, "https://", 8) == 0;
+}
+
+const char *url_fault(const char *url)
+{
+#ifdef HAVE_CURL
+    const char *host = is_url(url) ? strstr(url, "//") + 2 : "";
+    return strcspn(host, "/?#") == 0 || strpbrk(url, " \t\r\n") != NULL
+               ? "a URL must be http://HOST[:PORT][/PATH], or https://"
+               : NULL;
+#else
+    (void)url;
+    return "this build asks nobody over HTTP (it has no libcurl)";
+#endif
+}
+
+static const char *set_url(struct task *task, const char *url)
+{
+    const char *fault = url_fault(url);
+    task->url = fault == NULL ? strdup(url) : NULL;
+    return fault != NULL ? fault : task->url != NULL ? NULL : "no memory";
+}
+
+static const char *set_words(struct task *task, const char *const *words, size_t count)
+{
+    task->words = calloc(count + 1, sizeof *task->words);
+    for (size_t i = 0; task->words != NULL && i < count; i++) {
+        task->words[i] = strdup(words[i]);
+        if (task->words[i] == NULL) {
+            return "no memory";
+        }
+    }
+    return task->words != NULL ? NULL : "no memory";
+}
+
+bool task_copy(const struct task *from, struct task *to)
+{
+    size_t count = 0;
+    *to = (struct task){.timeout_ns = from->timeout_ns};
+    if (from->url != NULL) {
+        to->url = strdup(from->url);
+        return to->url != NULL;
+    }
+    while (from->words[count] != NULL) {
+        count++;
+    }
+    return set_words(to, (const char *const *)from->words, count) == NULL;
+}
+
+bool task_is_same(const struct task *a, const struct task *b)
+{
+    size_t i = 0;
+    if (a->timeout_ns != b->timeout_ns || (a->url == NULL) != (b->url == NULL)) {
+        return false;
+    }
+    if (a->url != NULL) {
+        return strcmp(a->url, b->url) == 0;
+    }
+    while (a->words[i] != NULL && b->words[i] != NULL && strcmp(a->words[i], b->words[i]) == 0) {
+        i++;
+    }
+    return a->words[i] == NULL && b->words[i] == NULL;
+}
+
+// Parses the short form: a shell command or a URL.
+static const char *set_command(struct task *task, const char *command)
+{
+    const char *const words[] = {"/bin/sh", "-c", command};
+    if (command[strspn(command, " \t")] == '\0') {
+        return "a command is missing";
+    }
+    return is_url(command) ? set_url(task, command) : set_words(task, words, 3);
+}
+
+struct shown task_shown(const struct task *task)
+{
+    char place[SHOWN_MAX_BYTES];
+    if (task->words != NULL) {
+        bool is_shell = task->words[1] != NULL && strcmp(task->words[0], "/bin/sh") == 0 &&
+                        strcmp(task->words[1], "-c") == 0 && task->words[2] != NULL;
+        return shown_word(task->words[is_shell ? 2 : 0]);
+    }
+    const char *host = strstr(task->url, "//") + 2;
+    const char *login_end = memchr(host, '@', strcspn(host, "/?#"));
+    host = login_end != NULL ? login_end + 1 : host;
+    snprintf(place, sizeof place, "%.*s%.*s", (int)(strstr(task->url, "//") + 2 - task->url),
+             task->url, (int)strcspn(host, "?#"), host);
+    return shown_word(place);
+}
+
+// --- JSON form -----------------------------------------------------------------------------------
+
+static const char *set_exec(struct task *task, const json_t *exec)
+{
+    enum { WORDS_MAX = 64 };
+    const char *words[WORDS_MAX];
+    size_t count = json_array_size(exec);
+    for (size_t i = 0; i < count && i < WORDS_MAX; i++) {
+        words[i] = json_string_value(json_array_get(exec, i));
+        if (words[i] == NULL) {
+            count = 0;
+        }
+    }
+    if (count == 0 || count > WORDS_MAX || words[0][0] == '\0') {
+        return "exec must be a list of 1 to 64 words, a program and its arguments";
+    }
+    if (strpbrk(words[0], " \t") != NULL && access(words[0], F_OK) != 0) {
+        return "exec names no program; separate the program and its arguments, as in "
+               "{ \"/bin/echo\", \"hello\" }";
+    }
+    return set_words(task, words, count);
+}
+
+static const char *read_number(const json_t *object, const char *key, double least, double most,
+                               double *number)
+{
+    const json_t *given = json_object_get(object, key);
+    double value = json_number_value(given);
+    if (given == NULL) {
+        return NULL;
+    }
+    if (!json_is_number(given) || value < least || value > most) {
+        return refuse("%s must be %g to %g", key, least, most);
+    }
+    *number = value;
+    return NULL;
+}
+
+static const char *read_seconds(const json_t *object, const char *key, int64_t *ns)
+{
+    const char *text = json_string_value(json_object_get(object, key));
+    if (text != NULL && spelling_duration(text, ns) && *ns >= 100000000 &&
+        *ns <= INT64_C(86400000000000)) {
+        return NULL;
+    }
+    double seconds = (double)*ns / 1e9;
+    const char *fault = read_number(object, key, 0.1, 86400, &seconds);
+    *ns = llround(seconds * 1e9);
+    return fault;
+}
+
+static const char *read_count(const json_t *object, const char *key, int *count)
+{
+    double number = *count;
+    const char *fault = read_number(object, key, 1, 1000, &number);
+    *count = (int)number;
+    return fault != NULL || number == floor(number) ? fault
+                                                    : refuse("%s must be a whole number", key);
+}
+
+static const char *refuse_others(json_t *object, const char *const *allowed)
+{
+    const char *key;
+    json_t *value;
+    char all[120] = "";
+    for (int i = 0; allowed[i] != NULL; i++) {
+        snprintf(all + strlen(all), sizeof all - strlen(all), "%s%s", i > 0 ? ", " : "",
+                 allowed[i]);
+    }
+    json_object_foreach(object, key, value)
+    {
+        int i = 0;
+        while (allowed[i] != NULL && strcmp(allowed[i], key) != 0) {
+            i++;
+        }
+        if (allowed[i] == NULL) {
+            return refuse("there is no %s; allowed are %s", shown_word(key).text, all);
+        }
+    }
+    return NULL;
+}
+
+static const char *read_task(const json_t *object, struct task *task)
+{
+    const json_t *exec = json_object_get(object, "exec"), *http = json_object_get(object, "http");
+    const char *fault = read_seconds(object, "timeout", &task->timeout_ns);
+    if (fault != NULL) {
+        return fault;
+    }
+    if ((exec == NULL) == (http == NULL)) {
+        return "either exec or http must be there";
+    }
+    if (exec != NULL) {
+        return set_exec(task, exec);
+    }
+    return set_url(task, json_is_string(http) ? json_string_value(http) : "");
+}
+
+static const char *read_events(const json_t *object, uint64_t *events)
+{
+    const json_t *given = json_object_get(object, "event");
+    size_t count = json_is_array(given) ? json_array_size(given) : given != NULL;
+    const char *fault = count > 0 ? NULL : "event is missing";
+    for (size_t i = 0; i < count && fault == NULL; i++) {
+        const json_t *one = json_is_array(given) ? json_array_get(given, i) : given;
+        fault = json_is_string(one)
+                    ? add_events(json_string_value(one), json_string_length(one), events)
+                    : "event must be the name of one, or a list of names";
+    }
+    return fault;
+}
+
+static const char *read_hook(json_t *object, void *to)
+{
+    static const char *const allowed[] = {"event", "exec", "http", "timeout", NULL};
+    struct hook *hook = to;
+    const char *fault = refuse_others(object, allowed);
+    fault = fault != NULL ? fault : read_events(object, &hook->events);
+    return fault != NULL ? fault : read_task(object, &hook->task);
+}
+
+static const char *read_check(json_t *object, void *to)
+{
+    static const char *const allowed[] = {"exec", "http", "interval", "timeout",
+                                          "rise", "fall", NULL};
+    struct check *check = to;
+    const char *fault = refuse_others(object, allowed);
+    fault = fault != NULL ? fault : read_seconds(object, "interval", &check->interval_ns);
+    fault = fault != NULL ? fault : read_count(object, "rise", &check->rise);
+    fault = fault != NULL ? fault : read_count(object, "fall", &check->fall);
+    return fault != NULL ? fault : read_task(object, &check->task);
+}
+
+static const char *read_object(const char *text, const char *(*read)(json_t *object, void *to),
+                               void *to)
+{
+    json_error_t error;
+    json_t *object = json_loads(text, JSON_REJECT_DUPLICATES, &error);
+    const char *fault = object != NULL ? read(object, to) : refuse("no JSON: %s", error.text);
+    json_decref(object);
+    return fault;
+}
+
+// --- Interface -----------------------------------------------------------------------------------
+
+const char *task_key_fault(const json_t *object, const char *key)
+{
+    struct task task = {0};
+    uint64_t events = 0;
+    int count = 1;
+    const json_t *value = json_object_get(object, key);
+    const char *fault = NULL;
+    if (strcmp(key, "event") == 0) {
+        fault = read_events(object, &events);
+    } else if (strcmp(key, "exec") == 0) {
+        fault = set_exec(&task, value);
+    } else if (strcmp(key, "http") == 0) {
+        fault = url_fault(json_is_string(value) ? json_string_value(value) : "");
+    } else if (strcmp(key, "rise") == 0 || strcmp(key, "fall") == 0) {
+        fault = read_count(object, key, &count);
+    } else {
+        fault = read_seconds(object, key, &task.timeout_ns);
+    }
+    task_free(&task);
+    return fault;
+}
+
+static const char *read_short_hook(const char *text, struct hook *hook)
+{
+    const char *equals = strchr(text, '=');
+    if (equals == NULL) {
+        return "must be EVENT=COMMAND, or a JSON object";
+    }
+    const char *fault = add_events(text, (size_t)(equals - text), &hook->events);
+    return fault != NULL ? fault : set_command(&hook->task, equals + 1);
+}
+
+const char *hook_read(const char *text, struct hook *hook)
+{
+    *hook = (struct hook){.task.timeout_ns = 30000000000};
+    const char *fault =
+        text[0] == '{' ? read_object(text, read_hook, hook) : read_short_hook(text, hook);
+    if (fault != NULL) {
+        task_free(&hook->task);
+    }
+    return fault;
+}
+
+// The defaults for interval, rise and fall are those of keepalived.
+const char *check_read(const char *text, struct check *check)
+{
+    *check = (struct check){
+        .task.timeout_ns = 5000000000, .interval_ns = 1000000000, .rise = 1, .fall = 1};
+    const char *fault =
+        text[0] == '{' ? read_object(text, read_check, check) : set_command(&check->task, text);
+    if (fault != NULL) {
+        task_free(&check->task);
+    }
+    return fault;
+}

@@ -1,0 +1,105 @@
+// SPDX-License-Identifier: MIT
+// The agent's settings, from the command line and the configuration file.
+#ifndef DAEMON_SETTINGS_H
+#define DAEMON_SETTINGS_H
+
+#include "hook_spec.h"
+
+#include "diagnostics.h"
+
+#include "asyncactor/actor.h"
+#include "asyncactor/strict.h"
+
+enum { GROUPS_MAX = 64, LISTEN_MAX = 8, ALLOWED_HOSTS_MAX = 16, NOTIFY_MAX = 16 };
+
+// Which events are published where the transport has topics.
+enum topics {
+    TOPICS_ALL,
+    TOPICS_GROUP, // only group-wide events, not those of each node
+    TOPICS_NONE
+};
+
+struct bloc_settings {
+    const char *place;  // listening endpoint; NULL: disabled
+    int64_t timeout_ns; // a session expires after this time without a poll
+    int64_t settle_ns;  // required time without changes; 0: derived from timeout and gap
+};
+
+struct redis_settings {
+    const char *url;           // NULL: none
+    const char *password_file; // NULL: none
+    int64_t interval_ns;       // polling interval for entries written by other programs
+};
+
+// The state set by `actorctl enable` and `actorctl disable`.
+enum participation {
+    PARTICIPATION_UNSET, // the setting `disabled` decides
+    PARTICIPATION_ENABLED,
+    PARTICIPATION_DISABLED,
+    PARTICIPATION_DRAINED
+};
+
+struct group_settings {
+    const char *name;
+    struct actor_config *config;
+    struct actor_strict_config *strict; // NULL: no setting of strict groups was given
+    bool is_strict;                     // the leader is elected by majority
+    const char *store, *strict_listen;  // of a strict group; NULL: none
+    const char *value;                  // JSON
+    int64_t election_ns;
+    enum actor_takeover takeover;
+    bool is_disabled;                 // at startup
+    enum participation participation; // carried over from the settings before a reload
+    int64_t away_ns;                  // absence announced at shutdown; 0: none
+    struct hook *hooks;
+    int hook_count;
+    struct check *checks; // all must pass
+    int check_count;
+    const char *peers_file, *hosts_file; // output files of the directory; NULL: none
+};
+
+#define SETTINGS_FILE "/etc/actord/actord.conf"
+
+struct settings {
+    struct actor_link_config *link;
+    struct group_settings groups[GROUPS_MAX];
+    int group_count;
+    int listen_count; // 0: use the default socket
+    const char *listen[LISTEN_MAX];
+    int allowed_host_count;
+    const char *allowed_hosts[ALLOWED_HOSTS_MAX];
+    const char *token_file; // NULL: none
+    struct bloc_settings bloc;
+    int64_t forget_ns; // absence after which the directory drops a member
+    struct redis_settings redis;
+    int notify_count;
+    const char *notify[NOTIFY_MAX]; // URLs that receive this node's address
+    int64_t sync_ns;                // interval for calling nodes without an agent; 0: never
+    const char *sync_listen;        // endpoint for calls from such nodes; NULL: none
+    bool events;
+    bool is_sealed;     // packets are encrypted and authenticated
+    bool misses_deaths; // the transport does not report at once that a process has died
+    enum topics topics;
+    bool homeassistant;    // publish Home Assistant discovery topics
+    const char *events_to; // broker for events; NULL: the groups' transport
+    enum actor_log_level log_level;
+    bool is_unconfigured; // neither a group nor a transport was given
+    bool check, help, version;
+    struct givens *givens; // owns all strings
+};
+
+// Reads the command line and the configuration file. Returns false with the errors in `faults`.
+// Call settings_free() in either case.
+bool settings_read(struct settings *settings, int argc, char **argv, struct faults *faults);
+void settings_free(struct settings *settings);
+
+// Sets the defaults, for a caller that adds and applies the raw values itself. Returns as above.
+bool settings_init(struct settings *settings, struct faults *faults);
+
+// The group of that name, or NULL.
+const struct group_settings *settings_group(const struct settings *settings, const char *name);
+
+// Whether the group is disabled when these settings come into force.
+bool settings_is_disabled(const struct group_settings *group);
+
+#endif

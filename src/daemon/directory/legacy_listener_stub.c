@@ -1,0 +1,17 @@
+// SPDX-License-Identifier: MIT
+// Refuses --sync-listen in a build without libmicrohttpd.
+#include "daemon/agent/module.h"
+#include "daemon/base/log.h"
+
+static enum status open_nothing(struct agent *agent, void **self)
+{
+    (void)self;
+    if (agent->settings->sync_listen == NULL) {
+        return STATUS_OK;
+    }
+    log_say(ACTOR_LOG_ERROR, "--sync-listen: this build has no HTTP (it was left out with "
+                             "--without-microhttpd)");
+    return STATUS_USAGE;
+}
+
+const struct sink sync_port_sink = {.open = open_nothing};

@@ -1,0 +1,196 @@
+// SPDX-License-Identifier: MIT
+// Maintains the directory of each group, which other modules export and the API serves.
+#include "daemon/agent/module.h"
+
+#include "daemon/agent/agent.h"
+#include "daemon/base/log.h"
+#include "daemon/base/now.h"
+#include "directory.h"
+
+#include <stdlib.h>
+#include <string.h>
+#include <uv.h>
+
+// A transport reports all present nodes within TOLD_WITHIN_MS after the link is up (H1).
+enum { TOLD_WITHIN_MS = 5000, WAIT_MAX_MS = 86400000 };
+
+struct keeper {
+    struct agent *agent;
+    uv_timer_t timer;
+    char *about; // this node's announcement; NULL: none yet
+    bool is_about_new;
+    int64_t doubted_until_ms[GROUPS_MAX]; // when unconfirmed restored entries expire; 0: done
+    bool has_left[GROUPS_MAX];
+};
+
+static void tell(struct seat *seat, bool has_changed)
+{
+    if (has_changed) {
+        seat->agent->listed(seat);
+    }
+}
+
+// --- Expiry --------------------------------------------------------------------------------------
+
+static void set_self(struct keeper *keeper, struct seat *seat)
+{
+    const char *name = actor_link_name(keeper->agent->link);
+    if (keeper->about != NULL) {
+        tell(seat, directory_set_self(seat->directory, name, keeper->about, now_utc_ms()));
+    }
+}
+
+// Expires entries. Returns the milliseconds until the next expiry.
+static int64_t look_at(struct keeper *keeper, struct seat *seat)
+{
+    int64_t *until_ms = &keeper->doubted_until_ms[seat->number];
+    int64_t now_ms = now_utc_ms(), after_ms = keeper->agent->settings->forget_ns / 1000000;
+    int64_t clock_ms = now_ns() / 1000000;
+    if (*until_ms != 0 && clock_ms >= *until_ms) {
+        *until_ms = 0;
+        tell(seat, directory_end_doubt(seat->directory, now_ms));
+    }
+    tell(seat, directory_forget(seat->directory, now_ms, after_ms));
+    int64_t due_ms = directory_forget_due_ms(seat->directory, after_ms);
+    int64_t wait_ms = due_ms == INT64_MAX ? WAIT_MAX_MS : due_ms - now_ms;
+    return *until_ms != 0 && *until_ms - clock_ms < wait_ms ? *until_ms - clock_ms : wait_ms;
+}
+
+static void look(uv_timer_t *timer)
+{
+    struct keeper *keeper = timer->data;
+    int64_t wait_ms = WAIT_MAX_MS;
+    for (struct seat *seat = seat_next(keeper->agent, NULL); seat != NULL;
+         seat = seat_next(keeper->agent, seat)) {
+        if (keeper->is_about_new) {
+            set_self(keeper, seat);
+        }
+        int64_t its_ms = look_at(keeper, seat);
+        wait_ms = its_ms < wait_ms ? its_ms : wait_ms;
+    }
+    keeper->is_about_new = false;
+    if (wait_ms < WAIT_MAX_MS) {
+        uv_timer_start(timer, look, (uint64_t)(wait_ms > 0 ? wait_ms + 1 : 1), 0);
+    }
+}
+
+static void look_soon(struct keeper *keeper)
+{
+    uv_timer_start(&keeper->timer, look, 0, 0);
+}
+
+// --- Events --------------------------------------------------------------------------------------
+
+// This callback must not call the library.
+static void on_announced(void *self, const char *about)
+{
+    struct keeper *keeper = self;
+    free(keeper->about);
+    keeper->about = strdup(about);
+    keeper->is_about_new = true;
+    look_soon(keeper);
+}
+
+static void on_link(struct keeper *keeper, struct seat *seat, bool is_up)
+{
+    struct actor_times times;
+    int64_t *until_ms = &keeper->doubted_until_ms[seat->number];
+    actor_config_times(seat->settings->config, &times);
+    if (is_up && *until_ms != 0) {
+        *until_ms = now_ns() / 1000000 + TOLD_WITHIN_MS + times.settle_ns / 1000000;
+        look_soon(keeper);
+    }
+    tell(seat, directory_set_link(seat->directory, is_up));
+}
+
+static void on_event(void *self, struct seat *seat, const struct actor_event *event,
+                     const char *json)
+{
+    struct keeper *keeper = self;
+    (void)json;
+    if (keeper->has_left[seat->number]) {
+        return;
+    }
+    if (event->type == ACTOR_EVENT_PEER) {
+        tell(seat, directory_take_peer(seat->directory, event));
+        if (!event->here) {
+            look_soon(keeper);
+        }
+    } else if (event->type == ACTOR_EVENT_LINK_UP || event->type == ACTOR_EVENT_LINK_DOWN) {
+        on_link(keeper, seat, event->type == ACTOR_EVENT_LINK_UP);
+    }
+}
+
+// --- Life cycle ----------------------------------------------------------------------------------
+
+static enum status open_keeper(struct agent *agent, void **self)
+{
+    struct keeper *keeper = calloc(1, sizeof *keeper);
+    if (keeper == NULL) {
+        return STATUS_TROUBLE;
+    }
+    keeper->agent = agent;
+    uv_timer_init(actor_link_loop(agent->link), &keeper->timer);
+    keeper->timer.data = keeper;
+    *self = keeper;
+    return STATUS_OK;
+}
+
+// Restored entries cannot expire before the link is up, because absence is unknown until then.
+static void join(void *self, struct seat *seat, bool *has_memory)
+{
+    struct keeper *keeper = self;
+    seat->directory = directory_new();
+    keeper->doubted_until_ms[seat->number] = INT64_MAX;
+    keeper->has_left[seat->number] = false;
+    if (seat->directory == NULL) {
+        *has_memory = false;
+        return;
+    }
+    set_self(keeper, seat);
+}
+
+// --forget may have changed.
+static void on_reloaded(void *self, const struct reload_report *report)
+{
+    (void)report;
+    look_soon(self);
+}
+
+// Later events are ignored: the entries keep their last state, and the link is shown as down.
+static void leave(void *self, struct seat *seat)
+{
+    struct keeper *keeper = self;
+    keeper->has_left[seat->number] = true;
+    tell(seat, directory_set_link(seat->directory, false));
+}
+
+static void part(void *self, struct seat *seat)
+{
+    (void)self;
+    directory_free(seat->directory);
+    seat->directory = NULL;
+}
+
+static void stop(void *self)
+{
+    struct keeper *keeper = self;
+    uv_close((uv_handle_t *)&keeper->timer, NULL);
+}
+
+static void free_keeper(void *self)
+{
+    struct keeper *keeper = self;
+    free(keeper->about);
+    free(keeper);
+}
+
+const struct sink keeper_sink = {.open = open_keeper,
+                                 .join = join,
+                                 .event = on_event,
+                                 .announced = on_announced,
+                                 .reloaded = on_reloaded,
+                                 .leave = leave,
+                                 .part = part,
+                                 .stop = stop,
+                                 .free = free_keeper};

@@ -1,0 +1,118 @@
+// SPDX-License-Identifier: MIT
+// Stores the highest epoch of each group in $STATE_DIRECTORY, so that epochs keep growing when all
+// nodes restart with a wrong clock.
+#include "daemon/agent/module.h"
+
+#include "daemon/base/atomic_file.h"
+#include "daemon/base/log.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <inttypes.h>
+#include <limits.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+struct epoch_file {
+    struct saver *saver; // NULL: a strict group, which stores its term itself
+    uint64_t stored;
+    bool is_restored; // the actor has been given the stored epoch
+};
+
+struct epoch_files {
+    char directory[PATH_MAX];
+    struct epoch_file of_seat[GROUPS_MAX];
+};
+
+// Returns 0 if the file is missing or unusable.
+static uint64_t read_epoch(const char *path)
+{
+    char text[32] = "", *end;
+    int fd = open(path, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
+    if (fd < 0 && errno == ENOENT) {
+        return 0;
+    }
+    const char *fault = fd < 0 || read(fd, text, sizeof text - 1) < 0 ? strerror(errno) : NULL;
+    if (fd >= 0) {
+        close(fd);
+    }
+    uint64_t epoch = strtoull(text, &end, 10);
+    if (fault == NULL && (end == text || strcmp(end, "\n") != 0 || epoch >= UINT64_C(1) << 53)) {
+        fault = "not a line with a number below 2^53";
+    }
+    if (fault != NULL) {
+        log_say(ACTOR_LOG_WARNING,
+                "%s: %s -> the stored epoch is ignored (actorctl epoch N raises the epoch)", path,
+                fault);
+    }
+    return fault == NULL ? epoch : 0;
+}
+
+static enum status open_files(struct agent *agent, void **self)
+{
+    const char *directories = getenv("STATE_DIRECTORY"); // systemd separates several by colons
+    (void)agent;
+    if (directories == NULL || directories[0] == '\0') {
+        return STATUS_OK;
+    }
+    struct epoch_files *files = calloc(1, sizeof *files);
+    if (files == NULL) {
+        return STATUS_TROUBLE;
+    }
+    snprintf(files->directory, sizeof files->directory, "%.*s", (int)strcspn(directories, ":"),
+             directories);
+    *self = files;
+    return STATUS_OK;
+}
+
+// Several agents may share the directory. A name cannot contain a plus sign.
+static void join(void *self, struct seat *seat, bool *has_memory)
+{
+    struct epoch_files *files = self;
+    struct epoch_file *file = &files->of_seat[seat->number];
+    char *path;
+    if (seat->settings->is_strict) {
+        return;
+    }
+    if (asprintf(&path, "%s/%s+%s.epoch", files->directory, seat->settings->name,
+                 actor_link_name(seat->agent->link)) < 0) {
+        *has_memory = false;
+        return;
+    }
+    *file = (struct epoch_file){.saver = saver_new(path), .stored = read_epoch(path)};
+    *has_memory &= file->saver != NULL;
+    free(path);
+}
+
+static void on_event(void *self, struct seat *seat, const struct actor_event *event,
+                     const char *json)
+{
+    struct epoch_files *files = self;
+    struct epoch_file *file = &files->of_seat[seat->number];
+    char *text;
+    (void)event;
+    (void)json;
+    if (file->saver == NULL) {
+        return;
+    }
+    if (!file->is_restored) { // the first event comes long before the first claim
+        file->is_restored = actor_raise_epoch(seat->actor, file->stored) == ACTOR_OK;
+    }
+    uint64_t epoch = actor_epoch(seat->actor);
+    if (epoch > file->stored && asprintf(&text, "%" PRIu64 "\n", epoch) >= 0) {
+        file->stored = epoch;
+        saver_write(file->saver, text);
+    }
+}
+
+static void part(void *self, struct seat *seat)
+{
+    struct epoch_files *files = self;
+    saver_free(files->of_seat[seat->number].saver);
+    files->of_seat[seat->number] = (struct epoch_file){0};
+}
+
+const struct sink epoch_file_sink = {
+    .open = open_files, .join = join, .event = on_event, .part = part, .free = free};

@@ -1,0 +1,502 @@
+// SPDX-License-Identifier: MIT
+// Registers runners, announces them to the group, and carries out the hand-overs of placement.h.
+#include "runners.h"
+
+#include "placement.h"
+
+#include "daemon/agent/agent.h"
+#include "daemon/base/log.h"
+#include "daemon/base/now.h"
+
+#include <jansson.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/param.h>
+#include <uv.h>
+
+#define MS_NS INT64_C(1000000)
+#define NEVER INT64_MAX
+
+enum {
+    RUNNERS_MAX = 32,
+    ANSWER_MIN_MS = 2000,   // the minimum time for a runner to confirm the role
+    LOOK_MS = 100,          // how often a leader without its runners looks for a successor
+    MEMBERS_PER_CYCLE = 16, // larger groups announce less often
+    CALM_PERIODS = 30,      // the interval grows by this factor while the leader runs the service
+    NUMBER_MAX = 2000000000 // in an announcement
+};
+
+// Programs share the channel of actor_tell(), so announcements begin with this.
+static const char mark[] = "runners:";
+
+// A runner refers to its group by name, because a reload may leave and rejoin the group.
+struct runner {
+    char id[RUNNER_ID_MAX + 1]; // "": free
+    char group[65];
+    int64_t grace_ns;
+    bool is_once;
+    void *connection; // NULL: lost, but the command may live until `expires_ns`
+    void (*send)(void *connection, const char *json);
+    int64_t expires_ns;
+    bool is_engaged;      // was sent the role, and has not reported its command dead since
+    bool has_started;     // has confirmed the role
+    bool is_unresponsive; // has missed the confirmation deadline
+    int64_t answer_by_ns; // 0: no confirmation is due
+    int64_t stop_by_ns;   // the end of the grace period after the role has ended
+};
+
+struct group_runners {
+    struct placement placement;
+    int64_t until_ns;    // of the last `steady`
+    uint64_t epoch;      // of the last leader that was seen
+    int64_t move_ns;     // a hand-over is under way until then
+    int announced;       // the number of runners in the last announcement
+    int64_t announce_ns; // when the next announcement is due
+    int64_t sent_ns;     // when the last announcement was sent
+    bool repeats;        // a changed announcement is sent twice, in case of loss
+    bool is_suspended;   // preemption is suspended
+};
+
+struct runners {
+    struct agent *agent;
+    struct runner list[RUNNERS_MAX];
+    struct group_runners *groups[GROUPS_MAX];
+    uv_timer_t timer;
+};
+
+static struct actor_params params_of(const struct seat *seat)
+{
+    struct actor_params params = {0};
+    actor_params(seat->actor, &params);
+    return params;
+}
+
+static bool is_of(const struct runner *runner, const struct seat *seat)
+{
+    return runner->id[0] != '\0' && strcmp(runner->group, seat->settings->name) == 0;
+}
+
+// The group's runner after `runner` (NULL: the first), or NULL.
+static struct runner *next_runner(const struct seat *seat, struct runner *runner)
+{
+    struct runner *list = seat->agent->runners->list;
+    for (runner = runner != NULL ? runner + 1 : list; runner < list + RUNNERS_MAX; runner++) {
+        if (is_of(runner, seat)) {
+            return runner;
+        }
+    }
+    return NULL;
+}
+
+// A disconnected runner counts until it expires or a new runner replaces it.
+int runners_count(const struct seat *seat)
+{
+    const struct group_runners *group = seat->agent->runners->groups[seat->number];
+    int count = 0, connected = 0;
+    for (struct runner *one = next_runner(seat, NULL); one != NULL; one = next_runner(seat, one)) {
+        bool is_able = !one->is_once && !one->is_unresponsive;
+        count += is_able;
+        connected += is_able && one->connection != NULL;
+    }
+    return MAX(connected, MIN(count, group != NULL ? group->placement.runners : 0));
+}
+
+bool runners_would_strand(const struct seat *seat, const char *node)
+{
+    const struct group_runners *group = seat->agent->runners->groups[seat->number];
+    return group != NULL && placement_would_strand(&group->placement, node, now_ns());
+}
+
+// --- Announcements -------------------------------------------------------------------------------
+
+static void announce_now(struct group_runners *group)
+{
+    group->announce_ns = 0;
+    group->repeats = true;
+}
+
+static bool leader_has_runners(const struct group_runners *group, const struct seat *seat,
+                               int64_t now)
+{
+    char leader[65];
+    return seat->is_steady || (actor_steady_leader(seat->actor, leader, sizeof leader) > 0 &&
+                               placement_is_able(&group->placement, leader, now));
+}
+
+// A node that cannot lead offers no runners. A group without runners sends nothing.
+static void announce(struct group_runners *group, const struct seat *seat, int64_t now)
+{
+    int count = seat_is_enabled(seat) ? group->placement.runners : 0;
+    if (count != group->announced) {
+        announce_now(group);
+    }
+    if (now < group->announce_ns) {
+        return;
+    }
+    const struct actor_params params = params_of(seat);
+    int64_t period_ns =
+        params.cycle_ns * (1 + actor_members(seat->actor, NULL, NULL) / MEMBERS_PER_CYCLE);
+    int64_t calm_ns = CALM_PERIODS * period_ns;
+    bool is_repetition = group->announce_ns >= group->sent_ns + period_ns; // nothing has changed
+    if (is_repetition && now < group->sent_ns + calm_ns && leader_has_runners(group, seat, now)) {
+        group->announce_ns = now + period_ns;
+        return;
+    }
+    char text[160];
+    int len =
+        snprintf(text, sizeof text, "%s{\"count\":%d,\"prefer\":%d,\"backoff\":%d,\"for\":%d}",
+                 mark, count, actor_config_prefer(seat->settings->config),
+                 (int)(MAX(group->placement.backoff_end_ns - now, 0) / MS_NS),
+                 (int)MIN(4 * (calm_ns / MS_NS), NUMBER_MAX));
+    actor_tell(seat->actor, text, (size_t)len);
+    group->announced = count;
+    group->sent_ns = now;
+    group->announce_ns = group->repeats ? now + params.gap_ns / 2
+                         : count > 0    ? now + period_ns
+                                        : NEVER;
+    group->repeats = false;
+}
+
+static int number_of(const json_t *object, const char *key)
+{
+    json_int_t number = json_integer_value(json_object_get(object, key));
+    return (int)MIN(MAX(number, 0), NUMBER_MAX);
+}
+
+// --- Reviewing a group ---------------------------------------------------------------------------
+
+// Returns the time of the runner's next review.
+static int64_t review_runner(struct runner *runner, const struct seat *seat, int64_t now)
+{
+    if (runner->connection == NULL && now >= runner->expires_ns) {
+        *runner = (struct runner){0};
+        return NEVER;
+    }
+    if (runner->connection == NULL) {
+        return runner->expires_ns;
+    }
+    if (!seat->is_steady || runner->has_started || runner->is_unresponsive) {
+        runner->answer_by_ns = 0;
+        return NEVER;
+    }
+    if (runner->answer_by_ns == 0) {
+        runner->answer_by_ns = now + MAX(2 * params_of(seat).gap_ns, ANSWER_MIN_MS * MS_NS);
+    } else if (now >= runner->answer_by_ns) {
+        log_say(ACTOR_LOG_WARNING, "group %s: runner %s has not started its command: is it frozen?",
+                runner->group, runner->id);
+        runner->is_unresponsive = true;
+    }
+    return runner->answer_by_ns;
+}
+
+// A successor that does not answer is given up after 2 gap + gap/8 (L5).
+static void hand_over(struct group_runners *group, const struct seat *seat, int64_t now)
+{
+    int64_t gap_ns = params_of(seat).gap_ns;
+    struct standby *successor = NULL;
+    while (now >= group->move_ns &&
+           (successor = placement_successor(&group->placement, now)) != NULL) {
+        successor->retry_ns = now + gap_ns;
+        if (actor_hand_over_steady(seat->actor, successor->node) == ACTOR_OK) {
+            log_say(ACTOR_LOG_NOTICE, "group %s: %s -> handing the steady role to %s",
+                    seat->settings->name,
+                    now < group->placement.backoff_end_ns ? "a command has failed on this node"
+                                                          : "a runner is missing on this node",
+                    successor->node);
+            group->move_ns = now + 9 * gap_ns / 4;
+            successor->retry_ns = now + 4 * gap_ns;
+        }
+    }
+}
+
+// Returns the time of the group's next review.
+static int64_t review_group(struct group_runners *group, const struct seat *seat, int64_t now)
+{
+    int64_t next_ns = NEVER;
+    for (struct runner *one = next_runner(seat, NULL); one != NULL; one = next_runner(seat, one)) {
+        int64_t its_ns = review_runner(one, seat, now);
+        next_ns = MIN(next_ns, its_ns);
+    }
+    placement_set_runners(&group->placement, runners_count(seat), now);
+    announce(group, seat, now);
+    hand_over(group, seat, now);
+    bool is_suspended = !placement_may_preempt(&group->placement, now);
+    if (is_suspended != group->is_suspended) {
+        group->is_suspended = is_suspended;
+        actor_suspend_preempt(seat->actor, is_suspended);
+    }
+    if (placement_is_unsettled(&group->placement, now)) {
+        next_ns = MIN(next_ns, now + LOOK_MS * MS_NS);
+    }
+    return MIN(next_ns, group->announce_ns);
+}
+
+static void review(uv_timer_t *timer)
+{
+    struct runners *runners = timer->data;
+    int64_t now = now_ns(), next_ns = NEVER;
+    for (struct seat *seat = seat_next(runners->agent, NULL); seat != NULL;
+         seat = seat_next(runners->agent, seat)) {
+        int64_t its_ns = review_group(runners->groups[seat->number], seat, now);
+        next_ns = MIN(next_ns, its_ns);
+    }
+    if (next_ns != NEVER && !uv_is_active((uv_handle_t *)timer)) {
+        uv_timer_start(timer, review, (uint64_t)(MAX(next_ns - now, 0) / MS_NS + 1), 0);
+    }
+}
+
+// Decisions are taken outside the library's callbacks.
+static void review_soon(struct runners *runners)
+{
+    if (!uv_is_closing((uv_handle_t *)&runners->timer)) {
+        uv_timer_start(&runners->timer, review, 0, 0);
+    }
+}
+
+// --- Reports from runners ------------------------------------------------------------------------
+
+static struct runner *find(const struct seat *seat, const char *id)
+{
+    struct runner *runner = next_runner(seat, NULL);
+    while (runner != NULL && strcmp(runner->id, id) != 0) {
+        runner = next_runner(seat, runner);
+    }
+    return runner;
+}
+
+static struct runner *find_free(struct runners *runners)
+{
+    for (struct runner *one = runners->list; one < runners->list + RUNNERS_MAX; one++) {
+        if (one->id[0] == '\0' || (one->connection == NULL && now_ns() >= one->expires_ns)) {
+            *one = (struct runner){0};
+            return one;
+        }
+    }
+    return NULL;
+}
+
+bool runners_add(struct seat *seat, const struct runner_terms *terms)
+{
+    struct runner *runner = find(seat, terms->id);
+    runner = runner != NULL ? runner : find_free(seat->agent->runners);
+    if (runner == NULL) {
+        return false;
+    }
+    snprintf(runner->id, sizeof runner->id, "%s", terms->id);
+    snprintf(runner->group, sizeof runner->group, "%s", seat->settings->name);
+    runner->grace_ns = terms->grace_ns;
+    runner->is_once = terms->is_once;
+    runner->connection = terms->connection;
+    runner->send = terms->send;
+    runner->is_engaged |= seat->is_steady;
+    runner->is_unresponsive = false;
+    seat_retain_lease(seat);
+    review_soon(seat->agent->runners);
+    return true;
+}
+
+// A command outlives its runner, or the runner's connection, by half a gap at most.
+void runners_disconnect(struct agent *agent, const void *connection)
+{
+    struct runners *runners = agent->runners;
+    for (struct runner *one = runners->list; one < runners->list + RUNNERS_MAX; one++) {
+        if (one->connection != connection) {
+            continue;
+        }
+        const struct seat *seat = seat_of(agent, one->group);
+        if (one->is_engaged && seat != NULL) {
+            one->connection = NULL;
+            one->expires_ns = now_ns() + params_of(seat).gap_ns;
+        } else {
+            *one = (struct runner){0};
+        }
+        review_soon(runners);
+    }
+}
+
+static void note_outcome(const struct seat *seat, bool has_failed)
+{
+    struct group_runners *group = seat->agent->runners->groups[seat->number];
+    if (group == NULL) {
+        return;
+    }
+    placement_command_ended(&group->placement, has_failed, now_ns());
+    placement_set_runners(&group->placement, runners_count(seat), now_ns());
+    announce_now(group);
+}
+
+bool runners_report(struct seat *seat, const char *id, enum runner_report report)
+{
+    struct runner *runner = find(seat, id);
+    if (runner == NULL) {
+        return false;
+    }
+    bool moves_role = !runner->is_once && (report == RUNNER_FINISHED || report == RUNNER_FAILED);
+    runner->is_unresponsive = false;
+    runner->answer_by_ns = 0;
+    runner->has_started = report == RUNNER_STARTED;
+    if (report == RUNNER_STOPPED) {
+        runner->is_engaged = seat->is_steady; // the role may have come back meanwhile
+    } else if (report != RUNNER_STARTED) {
+        *runner = (struct runner){0};
+    }
+    if (moves_role) {
+        note_outcome(seat, report == RUNNER_FAILED);
+    }
+    review_soon(seat->agent->runners);
+    return true;
+}
+
+// --- Module callbacks ----------------------------------------------------------------------------
+
+// A runner that is frozen reads no renewals, so its command may live until the last `until`.
+static void follow_role(struct group_runners *group, const struct seat *seat,
+                        const struct actor_event *event)
+{
+    int64_t gap_ns = params_of(seat).gap_ns;
+    group->until_ns = seat->is_steady ? event->until_ns : group->until_ns;
+    for (struct runner *one = next_runner(seat, NULL); one != NULL; one = next_runner(seat, one)) {
+        int64_t grace_ns = one->grace_ns >= 0 ? one->grace_ns : gap_ns;
+        one->is_engaged |= seat->is_steady;
+        one->stop_by_ns =
+            MAX(group->until_ns, one->is_unresponsive ? 0 : event->mono_ns + grace_ns + gap_ns);
+    }
+    if (!seat->is_steady) {
+        group->move_ns = 0;
+    }
+    placement_set_leader(&group->placement, seat->is_steady, event->mono_ns);
+}
+
+// A new leader must learn of all runners, and the other members must learn if the leader has none.
+static void on_event(void *self, struct seat *seat, const struct actor_event *event,
+                     const char *json)
+{
+    struct runners *runners = self;
+    struct group_runners *group = runners->groups[seat->number];
+    bool is_steady = event->type == ACTOR_EVENT_STEADY;
+    bool is_new_leader =
+        (is_steady || event->type == ACTOR_EVENT_STEADY_PING) && event->epoch != group->epoch;
+    bool has_standbys = placement_has_standbys(&group->placement, event->mono_ns);
+    (void)json;
+    if (is_steady || event->type == ACTOR_EVENT_UNSTEADY) {
+        follow_role(group, seat, event);
+    } else if (event->type == ACTOR_EVENT_LEAVE) {
+        placement_forget(&group->placement, event->member);
+    }
+    if (is_new_leader) {
+        group->epoch = event->epoch;
+    }
+    bool has_audience = is_new_leader || event->type == ACTOR_EVENT_LINK_UP ||
+                        (event->type == ACTOR_EVENT_JOIN && seat->is_steady);
+    if ((has_audience && group->announced > 0) || (is_new_leader && is_steady && has_standbys)) {
+        announce_now(group);
+    }
+    if (has_standbys || next_runner(seat, NULL) != NULL || group->is_suspended) {
+        review_soon(runners);
+    }
+}
+
+static void on_told(void *self, struct seat *seat, const char *who, const void *payload, size_t len)
+{
+    struct runners *runners = self;
+    size_t skip = sizeof mark - 1;
+    if (len <= skip || memcmp(payload, mark, skip) != 0) {
+        return;
+    }
+    int64_t now = now_ns();
+    json_t *json = json_loadb((const char *)payload + skip, len - skip, 0, NULL);
+    struct standby standby = {.runners = number_of(json, "count"),
+                              .prefer = number_of(json, "prefer"),
+                              .backoff_end_ns = now + number_of(json, "backoff") * MS_NS,
+                              .expires_ns = now + number_of(json, "for") * MS_NS};
+    json_decref(json);
+    snprintf(standby.node, sizeof standby.node, "%s", who);
+    struct group_runners *group = runners->groups[seat->number];
+    bool had_runners = leader_has_runners(group, seat, now);
+    placement_hear(&group->placement, &standby, now);
+    if (had_runners && !leader_has_runners(group, seat, now) && group->announced > 0) {
+        announce_now(group); // the leader may have missed or forgotten the last announcement
+    }
+    review_soon(runners);
+}
+
+// No runner is promised more than its own grace, because the agent does not wait longer.
+static void on_retained(void *self, struct seat *seat, int64_t until_ns)
+{
+    (void)self;
+    for (struct runner *one = next_runner(seat, NULL); one != NULL; one = next_runner(seat, one)) {
+        if (!one->is_engaged || one->connection == NULL) {
+            continue;
+        }
+        json_t *event = json_pack("{s:s, s:s, s:f}", "event", "stopping", "group", one->group,
+                                  "until", (double)MIN(until_ns, one->stop_by_ns) / 1e9);
+        char *text = json_dumps(event, 0);
+        if (text != NULL) {
+            one->send(one->connection, text);
+        }
+        free(text);
+        json_decref(event);
+    }
+}
+
+static bool is_stopping(const void *self, const struct seat *seat)
+{
+    bool is_any = false;
+    (void)self;
+    for (struct runner *one = next_runner(seat, NULL); one != NULL; one = next_runner(seat, one)) {
+        is_any |= one->is_engaged && now_ns() < one->stop_by_ns;
+    }
+    return is_any;
+}
+
+static void on_join(void *self, struct seat *seat, bool *has_memory)
+{
+    struct runners *runners = self;
+    struct group_runners *group = calloc(1, sizeof *group);
+    runners->groups[seat->number] = group;
+    if (group == NULL) {
+        *has_memory = false;
+        return;
+    }
+    group->announce_ns = NEVER;
+    if (next_runner(seat, NULL) != NULL) {
+        seat_retain_lease(seat);
+    }
+}
+
+static void on_part(void *self, struct seat *seat)
+{
+    struct runners *runners = self;
+    free(runners->groups[seat->number]);
+    runners->groups[seat->number] = NULL;
+}
+
+static enum status open_runners(struct agent *agent, void **self)
+{
+    struct runners *runners = calloc(1, sizeof *runners);
+    if (runners == NULL) {
+        return STATUS_TROUBLE;
+    }
+    runners->agent = agent;
+    uv_timer_init(actor_link_loop(agent->link), &runners->timer);
+    runners->timer.data = runners;
+    *self = agent->runners = runners;
+    return STATUS_OK;
+}
+
+static void stop(void *self)
+{
+    struct runners *runners = self;
+    uv_close((uv_handle_t *)&runners->timer, NULL);
+}
+
+const struct sink runners_sink = {.open = open_runners,
+                                  .join = on_join,
+                                  .event = on_event,
+                                  .told = on_told,
+                                  .retained = on_retained,
+                                  .is_stopping = is_stopping,
+                                  .part = on_part,
+                                  .stop = stop,
+                                  .free = free};

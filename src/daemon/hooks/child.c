@@ -1,0 +1,280 @@
+// SPDX-License-Identifier: MIT
+#include "child.h"
+
+#include "daemon/base/descriptors.h"
+#include "daemon/base/proxy_variables.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <pthread.h>
+#include <signal.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/mman.h>
+#include <sys/prctl.h>
+#include <sys/queue.h>
+#include <sys/wait.h>
+#include <unistd.h>
+#include <uv.h>
+
+enum { LOOK_MS = 20 }; // interval for polling the process group after SIGTERM
+
+struct child {
+    LIST_ENTRY(child) entry;
+    uv_signal_t signal;
+    uv_timer_t timer;
+    int open_handles;
+    pid_t pid;    // also the ID of the process group
+    int fault_fd; // delivers the errno of a failed exec
+    uint64_t kill_at_ms;
+    int64_t grace_ms;
+    bool is_late, is_killed, has_ended;
+    int status;
+    child_ended_fn *ended;
+    void *context;
+};
+
+static LIST_HEAD(child_list, child) children = LIST_HEAD_INITIALIZER(children);
+
+// --- In the child process ------------------------------------------------------------------------
+
+// Signals stay blocked until their handlers are reset, because libuv's handlers would write to the
+// parent loop's pipe. Only the standard descriptors survive the exec: an inherited connection would
+// make a dead agent look alive to the broker.
+static _Noreturn void become(const struct child_plan *plan, int input_fd, int fault_fd,
+                             pid_t parent)
+{
+    sigset_t none;
+    for (int number = 1; number < NSIG; number++) {
+        signal(number, SIG_DFL); // fails for SIGKILL and a few others
+    }
+    setpgid(0, 0);
+    prctl(PR_SET_PDEATHSIG, SIGTERM);
+    dup2(input_fd, STDIN_FILENO);
+    if (plan->is_silent) {
+        dup2(input_fd, STDERR_FILENO); // /dev/null
+    }
+    dup2(STDERR_FILENO, STDOUT_FILENO);
+    descriptors_close_on_exec();
+    descriptors_restore();
+    sigemptyset(&none);
+    sigprocmask(SIG_SETMASK, &none, NULL);
+    if (getppid() == parent) {
+        execvpe(plan->words[0], plan->words, plan->environment);
+    }
+    int error = errno;
+    ssize_t written = write(fault_fd, &error, sizeof error);
+    _exit(written > 0 ? 127 : 126);
+}
+
+// --- Exit ----------------------------------------------------------------------------------------
+
+static void on_closed(uv_handle_t *handle)
+{
+    struct child *child = handle->data;
+    if (--child->open_handles == 0) {
+        free(child);
+    }
+}
+
+static void forget(struct child *child)
+{
+    LIST_REMOVE(child, entry);
+    close(child->fault_fd);
+    uv_close((uv_handle_t *)&child->signal, on_closed);
+    uv_close((uv_handle_t *)&child->timer, on_closed);
+}
+
+static struct child_result result_of(const struct child *child)
+{
+    int error;
+    if (read(child->fault_fd, &error, sizeof error) == sizeof error) {
+        return (struct child_result){CHILD_NOT_RUN, error};
+    }
+    if (child->is_late) {
+        return (struct child_result){CHILD_TIMED_OUT, 0};
+    }
+    return WIFSIGNALED(child->status)
+               ? (struct child_result){CHILD_KILLED, WTERMSIG(child->status)}
+               : (struct child_result){CHILD_EXITED, WEXITSTATUS(child->status)};
+}
+
+// A child that timed out is finished only when its whole process group is gone or has been killed.
+static void look(struct child *child)
+{
+    bool is_group_gone = !child->is_late || child->is_killed || kill(-child->pid, 0) != 0;
+    if (child->has_ended && is_group_gone) {
+        struct child_result result = result_of(child);
+        forget(child);
+        child->ended(child->context, &result);
+    }
+}
+
+static void on_signal(uv_signal_t *handle, int number)
+{
+    struct child *child = handle->data;
+    (void)number;
+    if (!child->has_ended && waitpid(child->pid, &child->status, WNOHANG) == child->pid) {
+        child->has_ended = true;
+    }
+    look(child);
+}
+
+// A program of child_start() gets its own SIGCHLD callback, which finds the status stored here.
+void child_reap_all(void)
+{
+    int status;
+    pid_t pid;
+    while ((pid = waitpid(-1, &status, WNOHANG)) > 0) {
+        for (struct child *child = LIST_FIRST(&children); child != NULL;
+             child = LIST_NEXT(child, entry)) {
+            if (child->pid == pid && !child->has_ended) {
+                child->status = status;
+                child->has_ended = true;
+            }
+        }
+    }
+}
+
+// --- Timeout -------------------------------------------------------------------------------------
+
+static void on_timer(uv_timer_t *timer)
+{
+    struct child *child = timer->data;
+    uint64_t now_ms = uv_now(timer->loop);
+    if (!child->is_late) {
+        child->is_late = true;
+        child->kill_at_ms = now_ms + (uint64_t)child->grace_ms;
+        kill(-child->pid, SIGTERM);
+        uv_timer_start(timer, on_timer, LOOK_MS, LOOK_MS);
+    } else if (now_ms >= child->kill_at_ms && !child->is_killed) {
+        child->is_killed = true;
+        kill(-child->pid, SIGKILL);
+    }
+    look(child);
+}
+
+void child_limit(struct child *child, int64_t timeout_ms, int64_t grace_ms)
+{
+    uint64_t left_ms = uv_timer_get_due_in(&child->timer);
+    child->grace_ms = grace_ms;
+    if (!child->is_late && (uint64_t)timeout_ms < left_ms) {
+        uv_update_time(child->timer.loop);
+        uv_timer_start(&child->timer, on_timer, (uint64_t)timeout_ms, 0);
+    }
+}
+
+void child_kill(struct child *child)
+{
+    if (child != NULL) {
+        kill(-child->pid, SIGKILL);
+        waitpid(child->pid, &child->status, WNOHANG);
+        forget(child);
+    }
+}
+
+// --- Start ---------------------------------------------------------------------------------------
+
+// Unlike a pipe, a memfd takes a line of any length without blocking. The child can also open the
+// memfd as /dev/stdin.
+static int make_input(const char *line)
+{
+    int fd =
+        line != NULL ? memfd_create("event", MFD_CLOEXEC) : open("/dev/null", O_RDWR | O_CLOEXEC);
+    if (fd >= 0 && line != NULL && (dprintf(fd, "%s\n", line) < 0 || lseek(fd, 0, SEEK_SET) != 0)) {
+        close(fd);
+        return -1;
+    }
+    return fd;
+}
+
+static pid_t fork_program(const struct child_plan *plan, int input_fd, int fault_fd)
+{
+    sigset_t all, before;
+    pid_t parent = getpid();
+    struct child_plan completed = *plan;
+    char **environment = proxy_variables_add_to(plan->environment);
+    if (environment == NULL) {
+        return -1;
+    }
+    completed.environment = environment;
+    sigfillset(&all);
+    pthread_sigmask(SIG_SETMASK, &all, &before);
+    pid_t pid = fork();
+    if (pid == 0) {
+        become(&completed, input_fd, fault_fd, parent);
+    }
+    int error = errno;
+    free(environment);
+    pthread_sigmask(SIG_SETMASK, &before, NULL);
+    if (pid > 0) {
+        setpgid(pid, pid); // the child does the same, since either may run first
+    }
+    errno = error;
+    return pid;
+}
+
+static int start(struct child *child, const struct child_plan *plan)
+{
+    int fault[2] = {-1, -1}, input_fd = make_input(plan->input);
+    if (input_fd >= 0 && pipe2(fault, O_CLOEXEC | O_NONBLOCK) == 0) {
+        child->pid = fork_program(plan, input_fd, fault[1]);
+    }
+    int error = errno;
+    if (input_fd >= 0) {
+        close(input_fd);
+    }
+    if (fault[1] >= 0) {
+        close(fault[1]);
+    }
+    child->fault_fd = fault[0];
+    return child->pid > 0 ? 0 : -error;
+}
+
+int child_start(struct child **result, uv_loop_t *loop, const struct child_plan *plan,
+                child_ended_fn *ended, void *context)
+{
+    struct child *child = malloc(sizeof *child);
+    if (child == NULL) {
+        return -ENOMEM;
+    }
+    *child = (struct child){.open_handles = 2, .grace_ms = plan->grace_ms, .pid = -1};
+    LIST_INSERT_HEAD(&children, child, entry);
+    child->ended = ended;
+    child->context = context;
+    uv_signal_init(loop, &child->signal);
+    uv_timer_init(loop, &child->timer);
+    child->signal.data = child->timer.data = child;
+    int error = uv_signal_start(&child->signal, on_signal, SIGCHLD);
+    error = error == 0 ? start(child, plan) : error;
+    if (error != 0) {
+        forget(child);
+        return error;
+    }
+    uv_update_time(loop);
+    uv_timer_start(&child->timer, on_timer, (uint64_t)plan->timeout_ms, 0);
+    *result = child;
+    return 0;
+}
+
+struct child_text child_text(const struct child_result *result)
+{
+    struct child_text text;
+    switch (result->end) {
+    case CHILD_EXITED:
+        snprintf(text.text, sizeof text.text, "has ended with status %d", result->number);
+        break;
+    case CHILD_KILLED:
+        snprintf(text.text, sizeof text.text, "was ended by signal %d (%s)", result->number,
+                 strsignal(result->number));
+        break;
+    case CHILD_TIMED_OUT:
+        snprintf(text.text, sizeof text.text, "has not ended in time, and was ended");
+        break;
+    case CHILD_NOT_RUN:
+        snprintf(text.text, sizeof text.text, "cannot be run: %s", strerror(result->number));
+        break;
+    }
+    return text;
+}

@@ -1,0 +1,106 @@
+// SPDX-License-Identifier: MIT
+// Event filters, and the conversion of an event to environment variables.
+#include "hook_event.h"
+
+#include "format/exact_json.h"
+
+#include <ctype.h>
+#include <jansson.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#define PREFIX "ACTOR_"
+
+static bool has_event(uint64_t events, enum actor_event_type type)
+{
+    return (events >> type & 1) != 0;
+}
+
+bool retell_is_for(uint64_t events, enum actor_event_type type)
+{
+    return has_event(events, type) ||
+           (type == ACTOR_EVENT_DETAG && has_event(events, ACTOR_EVENT_UNTAG));
+}
+
+char *retell_event(uint64_t events, enum actor_event_type type, const char *json)
+{
+    if (has_event(events, type)) {
+        return strdup(json);
+    }
+    json_t *event = json_loads(json, JSON_ALLOW_NUL, NULL);
+    json_object_set_new(event, "event", json_string(actor_event_name(ACTOR_EVENT_UNTAG)));
+    json_object_set_new(event, "reason", json_string(actor_event_name(type)));
+    char *text = exact_json_dumps(event, 0);
+    json_decref(event);
+    return text;
+}
+
+static char *make_variable(const char *key, const json_t *value)
+{
+    // A variable cannot hold U+0000, so a string with that character is passed as JSON.
+    const char *string = json_string_value(value);
+    bool is_plain = string != NULL && strlen(string) == json_string_length(value);
+    char *text = is_plain ? NULL : exact_json_dumps(value, 0);
+    const char *shown = is_plain ? string : text;
+    char *variable = NULL;
+    if (shown == NULL || asprintf(&variable, PREFIX "%s=%s", key, shown) < 0) {
+        variable = NULL;
+    }
+    for (char *at = variable; at != NULL && *at != '='; at++) {
+        *at = (char)(*at == '-' ? '_' : toupper((unsigned char)*at));
+    }
+    free(text);
+    return variable;
+}
+
+static size_t inherit(char **environment)
+{
+    size_t count = 0;
+    for (char **one = environ; *one != NULL; one++) {
+        if (strncmp(*one, PREFIX, strlen(PREFIX)) != 0) {
+            environment[count++] = strdup(*one);
+        }
+    }
+    return count;
+}
+
+static size_t count_inherited(void)
+{
+    size_t count = 0;
+    while (environ[count] != NULL) {
+        count++;
+    }
+    return count;
+}
+
+static void add_variables(char **environment, json_t *event)
+{
+    const char *key;
+    json_t *value;
+    json_object_foreach(event, key, value)
+    {
+        *environment++ = make_variable(key, value);
+    }
+}
+
+char **retell_environment(const char *json)
+{
+    json_t *event = json_loads(json, JSON_ALLOW_NUL, NULL);
+    size_t most = count_inherited() + json_object_size(event) + 1;
+    char **environment = calloc(most, sizeof *environment);
+    if (environment != NULL) {
+        add_variables(environment + inherit(environment), event);
+    }
+    json_decref(event);
+    return environment;
+}
+
+void retell_free_environment(char **environment)
+{
+    for (char **one = environment; one != NULL && *one != NULL; one++) {
+        free(*one);
+    }
+    free(environment);
+}

@@ -1,0 +1,41 @@
+// SPDX-License-Identifier: MIT
+// Reaps killed hooks and checks and, as process 1 of a container, their orphaned children.
+#include "daemon/agent/module.h"
+
+#include "child.h"
+
+#include <signal.h>
+#include <stdlib.h>
+#include <uv.h>
+
+static void on_child(uv_signal_t *handle, int number)
+{
+    (void)handle;
+    (void)number;
+    child_reap_all();
+}
+
+static enum status open_reaper(struct agent *agent, void **self)
+{
+    uv_signal_t *handle = calloc(1, sizeof *handle);
+    if (handle == NULL) {
+        return STATUS_TROUBLE;
+    }
+    uv_signal_init(actor_link_loop(agent->link), handle);
+    uv_signal_start(handle, on_child, SIGCHLD);
+    child_reap_all(); // children that exited while the agent restarted
+    *self = handle;
+    return STATUS_OK;
+}
+
+static void on_closed(uv_handle_t *handle)
+{
+    free(handle);
+}
+
+static void stop(void *self)
+{
+    uv_close(self, on_closed);
+}
+
+const struct sink reaper_sink = {.open = open_reaper, .stop = stop};

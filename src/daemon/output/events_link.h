@@ -1,0 +1,25 @@
+// SPDX-License-Identifier: MIT
+// A second link that only publishes events (--events-to), for groups whose transport has no topics.
+#ifndef DAEMON_EVENTS_LINK_H
+#define DAEMON_EVENTS_LINK_H
+
+#include "daemon/agent/module.h"
+
+struct events_link;
+
+// Opens the link if the settings name an endpoint; otherwise `*link` stays NULL. Errors are logged.
+enum status events_link_open(struct events_link **link, struct agent *agent);
+
+// Returns the link for publishing: the events link, or the agent's link if `link` is NULL.
+struct actor_link *events_link_of(struct events_link *link, const struct agent *agent);
+
+// Sets a function that is called after each connect.
+void events_link_on_up(struct events_link *link, void (*on_up)(void *context), void *context);
+
+// Removes the link from the agent's loop before that loop ends. NULL is allowed.
+void events_link_stop(struct events_link *link);
+
+// Flushes published messages for at most two seconds, and frees the link. NULL is allowed.
+void events_link_free(struct events_link *link);
+
+#endif

@@ -1,0 +1,145 @@
+// SPDX-License-Identifier: MIT
+// Discovery topics of Home Assistant. Each group is a device with sensors for its steady leader and
+// its turn holder, and each node is a device with a connectivity sensor.
+#include "daemon/agent/module.h"
+#include "events_link.h"
+
+#include "daemon/agent/agent.h"
+
+#include <inttypes.h>
+#include <jansson.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#define PLAIN "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-"
+
+enum { TOPIC_MAX_BYTES = 320 };
+
+struct discovery {
+    struct agent *agent;
+    json_int_t expiry_s[GROUPS_MAX]; // 0: the group's timing is not known yet
+};
+
+// Letters, digits, _ and -.
+struct identifier {
+    char text[200];
+};
+
+// PREFIX_NAME where that is unambiguous. Otherwise a hash (FNV-1a), which has no underscore.
+static struct identifier identifier_of(const char *prefix, const char *name)
+{
+    struct identifier id;
+    if (prefix[strspn(prefix, PLAIN)] == '\0' && name[strspn(name, PLAIN "_")] == '\0') {
+        snprintf(id.text, sizeof id.text, "%s_%s", prefix, name);
+        return id;
+    }
+    uint64_t hash = UINT64_C(14695981039346656037);
+    snprintf(id.text, sizeof id.text, "%s+%s", prefix, name); // neither may contain a +
+    for (const char *c = id.text; *c != '\0'; c++) {
+        hash = (hash ^ (unsigned char)*c) * UINT64_C(1099511628211);
+    }
+    snprintf(id.text, sizeof id.text, "actord-%016" PRIx64, hash);
+    return id;
+}
+
+static json_t *device(const char *kind, const char *id, const char *name)
+{
+    return json_pack("{s:[s++], s:s, s:s+}", "identifiers", kind, ":", id, "name", name, "model",
+                     "actord ", kind);
+}
+
+// Publishes a discovery message and frees `about`. The next connect repeats a failed publication.
+static void describe(struct actor_link *link, const char *kind, const char *id, const char *suffix,
+                     json_t *about)
+{
+    char topic[TOPIC_MAX_BYTES];
+    snprintf(topic, sizeof topic, "homeassistant/%s/%s%s/config", kind, id, suffix);
+    json_object_set_new(about, "unique_id", json_pack("s+", id, suffix));
+    char *text = json_dumps(about, JSON_COMPACT);
+    if (text != NULL) {
+        (void)actor_link_publish(link, topic, text, strlen(text), true);
+    }
+    free(text);
+    json_decref(about);
+}
+
+static void describe_group(struct actor_link *link, const char *group, json_int_t expiry_s)
+{
+    static const struct {
+        const char *name, *topic, *suffix, *icon;
+    } sensors[] = {{"Steady leader", "/steady", "/steady", "mdi:crown"},
+                   {"Turn holder", "/leader", "", "mdi:autorenew"}};
+    const char *prefix = actor_link_prefix(link);
+    const struct identifier id = identifier_of(prefix, group);
+    for (size_t i = 0; i < sizeof sensors / sizeof *sensors; i++) {
+        describe(link, "sensor", id.text, sensors[i].suffix,
+                 json_pack("{s:s, s:s+++, s:s, s:s, s:I, s:o}", "name", sensors[i].name,
+                           "state_topic", prefix, "/", group, sensors[i].topic, "value_template",
+                           "{{ value_json.node if value_json is defined else 'nobody' }}", "icon",
+                           sensors[i].icon, "expire_after", expiry_s, "device",
+                           device("group", id.text, group)));
+    }
+}
+
+// The broker clears the state topic when the node's connection ends, so no expiry is needed.
+static void describe_node(struct actor_link *link)
+{
+    const char *prefix = actor_link_prefix(link), *node = actor_link_name(link);
+    const struct identifier id = identifier_of(prefix, node);
+    describe(link, "binary_sensor", id.text, "",
+             json_pack("{s:s, s:s++, s:s, s:s, s:o}", "name", "Connection", "state_topic", prefix,
+                       "/@/", node, "value_template", "{{ 'ON' if value | length > 0 else 'OFF' }}",
+                       "device_class", "connectivity", "device", device("node", id.text, node)));
+}
+
+static void describe_all(void *self)
+{
+    const struct discovery *discovery = self;
+    struct agent *agent = discovery->agent;
+    struct actor_link *link = events_link_of(agent->events_link, agent);
+    describe_node(link);
+    for (const struct seat *seat = seat_next(agent, NULL); seat != NULL;
+         seat = seat_next(agent, seat)) {
+        if (discovery->expiry_s[seat->number] > 0) {
+            describe_group(link, seat->settings->name, discovery->expiry_s[seat->number]);
+        }
+    }
+}
+
+static enum status open_discovery(struct agent *agent, void **self)
+{
+    if (!agent->settings->homeassistant) {
+        return STATUS_OK;
+    }
+    struct discovery *discovery = calloc(1, sizeof *discovery);
+    if (discovery == NULL) {
+        return STATUS_TROUBLE;
+    }
+    discovery->agent = agent;
+    if (agent->events_link != NULL) {
+        events_link_on_up(agent->events_link, describe_all, discovery);
+    }
+    *self = discovery;
+    return STATUS_OK;
+}
+
+// Both state topics of a group are published at least once a cycle.
+static void on_event(void *self, struct seat *seat, const struct actor_event *event,
+                     const char *json)
+{
+    struct discovery *discovery = self;
+    struct actor_link *link = events_link_of(seat->agent->events_link, seat->agent);
+    json_int_t *expiry_s = &discovery->expiry_s[seat->number];
+    (void)json;
+    if (event->type == ACTOR_EVENT_SETUP) {
+        *expiry_s = 2 * (event->cycle_ns + event->gap_ns) / 1000000000 + 1;
+    }
+    if ((event->type == ACTOR_EVENT_SETUP || event->type == ACTOR_EVENT_LINK_UP) && *expiry_s > 0 &&
+        actor_link_is_up(link)) {
+        describe_group(link, event->group, *expiry_s);
+        describe_node(link);
+    }
+}
+
+const struct sink homeassistant_sink = {.open = open_discovery, .event = on_event, .free = free};

@@ -1,0 +1,94 @@
+// SPDX-License-Identifier: MIT
+// Prints events on standard output, one JSON line each. A slow reader never blocks the agent: the
+// oldest lines are dropped, and a `lost` event gives their number.
+#include "daemon/agent/module.h"
+
+#include "daemon/base/async_writer.h"
+#include "daemon/base/log.h"
+#include "daemon/base/utc.h"
+
+#include <inttypes.h>
+#include <jansson.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+struct printer {
+    struct output output;
+    char node[65];
+    char groups[GROUPS_MAX][65];
+};
+
+// Writes the common fields of a `lost` event, without the closing brace. Returns the length, or 0
+// if out of memory.
+static size_t print_head(const struct printer *printer, const struct line_stamp *stamp, char *line)
+{
+    json_t *head =
+        json_pack("{s:s, s:s, s:s, s:s}", "event", "lost", "group", printer->groups[stamp->source],
+                  "node", printer->node, "time", utc_text(stamp->time_ms).text);
+    size_t len = json_dumpb(head, line, LINE_MAX_BYTES / 2, 0);
+    json_decref(head);
+    return len > 0 ? len - 1 : 0;
+}
+
+// The `lost` event has the timestamps of the last dropped event.
+static size_t tell_lost(void *context, const struct lost_lines *lost, char *line)
+{
+    size_t len = print_head(context, &lost->last, line);
+    if (len == 0) {
+        len = (size_t)sprintf(line, "{\"event\": \"lost\"");
+    }
+    return len + (size_t)sprintf(
+                     line + len, ", \"mono\": %" PRId64 ".%09" PRId64 ", \"count\": %" PRIu64 "}",
+                     lost->last.mono_ns / 1000000000, lost->last.mono_ns % 1000000000, lost->count);
+}
+
+static void refused(void *context, int error)
+{
+    char line[160];
+    (void)context;
+    snprintf(line, sizeof line, "standard output: %s -> events are not printed", strerror(error));
+    log_line(NULL, ACTOR_LOG_ERROR, line);
+}
+
+static enum status open_printer(struct agent *agent, void **self)
+{
+    static const struct output_ops ops = {.tell_lost = tell_lost, .refused = refused};
+    struct printer *printer = agent->settings->events ? calloc(1, sizeof *printer) : NULL;
+    if (printer != NULL) {
+        snprintf(printer->node, sizeof printer->node, "%s", actor_link_name(agent->link));
+        output_open(&printer->output, STDOUT_FILENO, &ops, printer);
+    }
+    *self = printer;
+    return STATUS_OK;
+}
+
+static void name_group(void *self, struct seat *seat, bool *has_memory)
+{
+    struct printer *printer = self;
+    (void)has_memory;
+    snprintf(printer->groups[seat->number], sizeof *printer->groups, "%s", seat->settings->name);
+}
+
+static void print(void *self, struct seat *seat, const struct actor_event *event, const char *json)
+{
+    struct printer *printer = self;
+    struct line_stamp stamp = {seat->number, event->time_ms, event->mono_ns};
+    if (!output_line(&printer->output, &stamp, json)) {
+        log_line(NULL, ACTOR_LOG_WARNING,
+                 "standard output is not read -> the oldest events are dropped");
+    }
+}
+
+// The printer is not freed while the writer thread may still use it.
+static void finish(void *self)
+{
+    struct printer *printer = self;
+    if (output_finish(&printer->output)) {
+        free(printer);
+    }
+}
+
+const struct sink print_sink = {
+    .open = open_printer, .join = name_group, .event = print, .free = finish};

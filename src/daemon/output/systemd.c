@@ -1,0 +1,149 @@
+// SPDX-License-Identifier: MIT
+// Notifies the service manager (sd_notify): readiness, a status line and watchdog keepalives.
+#include "daemon/agent/module.h"
+
+#include "daemon/agent/agent.h"
+#include "daemon/agent/leader_track.h"
+#include "systemd_notify.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <uv.h>
+
+// After READY_AT_LAST_MS the agent reports readiness even if the broker is unreachable.
+enum { READY_AT_LAST_MS = 10000, STATUS_MAX = 240 };
+
+struct service {
+    struct agent *agent;
+    uv_timer_t ready; // stopped once READY=1 has been sent
+    uv_timer_t watchdog;
+    int open_handles;
+    struct leader_track tracks[GROUPS_MAX];
+    int others[GROUPS_MAX]; // members besides this node
+    char status[STATUS_MAX];
+};
+
+static void say_ready(uv_timer_t *timer)
+{
+    if (uv_is_active((uv_handle_t *)timer)) {
+        uv_timer_stop(timer);
+        notify("READY=1");
+    }
+}
+
+static void on_late(uv_timer_t *timer)
+{
+    (void)timer;
+    notify("READY=1");
+}
+
+// Only the event loop sends keepalives, so a hung loop triggers the watchdog.
+static void feed(uv_timer_t *timer)
+{
+    (void)timer;
+    notify("WATCHDOG=1");
+}
+
+static enum status open_service(struct agent *agent, void **self)
+{
+    uint64_t watchdog_ms = notify_watchdog_ms();
+    struct service *service = notify_is_wanted() ? calloc(1, sizeof *service) : NULL;
+    if (service == NULL) {
+        return STATUS_OK;
+    }
+    service->agent = agent;
+    service->open_handles = 2;
+    uv_timer_init(actor_link_loop(agent->link), &service->ready);
+    uv_timer_init(actor_link_loop(agent->link), &service->watchdog);
+    service->ready.data = service->watchdog.data = service;
+    uv_timer_start(&service->ready, on_late, READY_AT_LAST_MS, 0);
+    if (watchdog_ms > 0) {
+        feed(&service->watchdog);
+        uv_timer_start(&service->watchdog, feed, watchdog_ms / 3, watchdog_ms / 3);
+    }
+    *self = service;
+    return STATUS_OK;
+}
+
+static const char *verdict(struct service *service)
+{
+    const char *verdict = "ok";
+    struct agent *agent = service->agent;
+    for (const struct seat *seat = seat_next(agent, NULL); seat != NULL;
+         seat = seat_next(agent, seat)) {
+        if (service->tracks[seat->number].leader[0] == '\0') {
+            verdict = "a group has no steady leader";
+        }
+        if (!seat_is_enabled(seat)) {
+            return (seat->held_back & HELD_BY_HEALTH) != 0 ? "a health check fails"
+                                                           : "this node is disabled";
+        }
+    }
+    return verdict;
+}
+
+// Describes the first group; the verdict covers all groups.
+static void say_status(struct service *service)
+{
+    char status[STATUS_MAX];
+    const struct actor_link *link = service->agent->link;
+    const struct seat *seat = seat_next(service->agent, NULL);
+    if (seat == NULL) {
+        return;
+    }
+    const char *group = seat->settings->name, *leader = service->tracks[seat->number].leader;
+    int members = service->others[seat->number] + 1;
+    if (!actor_link_is_up(link)) {
+        snprintf(status, sizeof status, "%s: steady leader unknown; link down", group);
+    } else {
+        snprintf(status, sizeof status, "%s: %s%s%s; link up; %d member%s; %s", group,
+                 leader[0] != '\0' ? "steady leader " : "no steady leader", leader,
+                 strcmp(leader, actor_link_name(link)) == 0 ? " (this node)" : "", members,
+                 members == 1 ? "" : "s", verdict(service));
+    }
+    if (strcmp(status, service->status) != 0) {
+        memcpy(service->status, status, sizeof status);
+        notify("STATUS=%s", status);
+    }
+}
+
+static void on_event(void *self, struct seat *seat, const struct actor_event *event,
+                     const char *json)
+{
+    struct service *service = self;
+    (void)json;
+    if (event->type == ACTOR_EVENT_LINK_UP) {
+        say_ready(&service->ready);
+    }
+    leader_track_event(&service->tracks[seat->number], event);
+    service->others[seat->number] +=
+        (event->type == ACTOR_EVENT_JOIN) - (event->type == ACTOR_EVENT_LEAVE);
+    say_status(service);
+}
+
+static void join(void *self, struct seat *seat, bool *has_memory)
+{
+    struct service *service = self;
+    (void)has_memory;
+    service->tracks[seat->number] = (struct leader_track){0};
+    service->others[seat->number] = 0;
+}
+
+static void on_closed(uv_handle_t *handle)
+{
+    struct service *service = handle->data;
+    if (--service->open_handles == 0) {
+        free(service);
+    }
+}
+
+static void stop(void *self)
+{
+    struct service *service = self;
+    uv_close((uv_handle_t *)&service->ready, on_closed);
+    uv_close((uv_handle_t *)&service->watchdog, on_closed);
+}
+
+const struct sink service_sink = {
+    .open = open_service, .join = join, .event = on_event, .stop = stop};

@@ -1,0 +1,270 @@
+// SPDX-License-Identifier: MIT
+// Publishes events to MQTT topics: each node's events, the group's events, and the retained state.
+#include "daemon/agent/group_state.h"
+#include "daemon/agent/module.h"
+#include "daemon/agent/role_state.h"
+#include "events_link.h"
+#include "retained.h"
+
+#include "daemon/base/now.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <time.h>
+#include <uv.h>
+
+enum { PENDING_MAX = 64 };
+
+struct publisher {
+    struct actor_link *link;
+    enum topics topics; // also TOPICS_NONE if the transport has no topics
+    bool has_left;      // the retained state is no longer updated
+    struct watch watch;
+    struct kept kept;
+    uv_timer_t timer;           // for `watch` and `kept`
+    char *pending[PENDING_MAX]; // membership events from a time without a turn holder
+    int pending_count;
+    int64_t steady_due_ns;       // a repeated `steady` is not published before then
+    uint64_t steady_epoch;       // of the last published `steady`
+    char node_topic[TOPIC_MAX];  // PREFIX/GROUP/event/NODE
+    char group_topic[TOPIC_MAX]; // PREFIX/GROUP/event
+};
+
+struct publishers {
+    struct events_link *events_link; // NULL: events use the agent's link
+    struct publisher *of_seat[GROUPS_MAX];
+};
+
+static void publish(struct publisher *publisher, const char *topic, const char *json)
+{
+    if (publisher->topics != TOPICS_NONE) {
+        int error = actor_link_publish(publisher->link, topic, json, strlen(json), false);
+        publisher->topics = error == ACTOR_EUNSUPPORTED ? TOPICS_NONE : publisher->topics;
+    }
+}
+
+// --- Retained state ------------------------------------------------------------------------------
+
+static void on_timer(uv_timer_t *timer);
+
+static void set_timer(struct publisher *publisher)
+{
+    int64_t vacant_ns = publisher->has_left ? WATCH_NEVER : publisher->watch.vacant_ns;
+    int64_t renew_ns = publisher->kept.renew_ns;
+    int64_t due_ns = vacant_ns < renew_ns ? vacant_ns : renew_ns;
+    if (publisher->topics == TOPICS_NONE || due_ns == WATCH_NEVER) {
+        uv_timer_stop(&publisher->timer);
+    } else {
+        int64_t left_ns = due_ns - now_ns();
+        uint64_t left_ms = left_ns < 0 ? 0 : (uint64_t)left_ns / 1000000 + 1;
+        uv_timer_start(&publisher->timer, on_timer, left_ms, 0);
+    }
+}
+
+// Without a turn holder the retained state names departed nodes, and is cleared. A timer that is
+// late by more than a gap indicates a stall with possibly unread messages, so the wait restarts.
+static void on_vacant(struct publisher *publisher, int64_t late_ns)
+{
+    if (late_ns > publisher->watch.gap_ns) {
+        watch_restart(&publisher->watch, now_ns());
+    } else {
+        watch_found_vacant(&publisher->watch);
+        kept_clear(&publisher->kept);
+    }
+}
+
+static void on_timer(uv_timer_t *timer)
+{
+    struct publisher *publisher = timer->data;
+    const struct kept_now now = {.time_ms = now_utc_ms(), .mono_ns = now_ns()};
+    if (now.mono_ns >= publisher->kept.renew_ns) {
+        kept_renew(&publisher->kept, now);
+    }
+    if (now.mono_ns >= publisher->watch.vacant_ns) {
+        on_vacant(publisher, now.mono_ns - publisher->watch.vacant_ns);
+    }
+    set_timer(publisher);
+}
+
+// --- Membership events ---------------------------------------------------------------------------
+
+static void forget_pending(struct publisher *publisher)
+{
+    while (publisher->pending_count > 0) {
+        free(publisher->pending[--publisher->pending_count]);
+    }
+}
+
+// The next turn holder publishes the events that had no publisher.
+static void keep_pending(struct publisher *publisher, const char *json)
+{
+    char *copy = publisher->pending_count < PENDING_MAX ? strdup(json) : NULL;
+    if (copy != NULL) {
+        publisher->pending[publisher->pending_count++] = copy;
+    }
+}
+
+static void publish_pending(struct publisher *publisher)
+{
+    for (int i = 0; i < publisher->pending_count; i++) {
+        publish(publisher, publisher->group_topic, publisher->pending[i]);
+    }
+    forget_pending(publisher);
+}
+
+static void tell_group(struct publisher *publisher, const struct actor_event *event,
+                       const char *json)
+{
+    if (publisher->watch.holds) {
+        publish(publisher, publisher->group_topic, json);
+    } else if (event->mono_ns >= publisher->watch.led_until_ns) {
+        keep_pending(publisher, json);
+    }
+}
+
+// --- Events --------------------------------------------------------------------------------------
+
+// `steady` comes with every heartbeat, but is published once a cycle and for each new epoch. A
+// strict group has no heartbeats of that kind.
+static bool skips_repeat(struct publisher *publisher, const struct actor_event *event)
+{
+    if (event->type == ACTOR_EVENT_UNSTEADY) {
+        publisher->steady_due_ns = 0;
+    }
+    if (event->type != ACTOR_EVENT_STEADY || event->term != 0) {
+        return false;
+    }
+    if (event->epoch == publisher->steady_epoch && event->mono_ns < publisher->steady_due_ns) {
+        return true;
+    }
+    publisher->steady_epoch = event->epoch;
+    publisher->steady_due_ns = event->mono_ns + publisher->watch.cycle_ns - publisher->watch.gap_ns;
+    return false;
+}
+
+// Only the turn holder publishes the group's events, so that a subscriber sees each event once.
+static void publish_event(struct publisher *publisher, const struct actor_event *event,
+                          const char *json)
+{
+    if (event->type == ACTOR_EVENT_RAW || event->type == ACTOR_EVENT_PEER ||
+        event_is_renewal(event)) {
+        return; // subscribers can read raw messages and announcements directly
+    }
+    bool is_mine = event->leader != NULL && strcmp(event->leader, event->node) == 0;
+    if (event->type == ACTOR_EVENT_JOIN || event->type == ACTOR_EVENT_LEAVE ||
+        event->type == ACTOR_EVENT_DEAF) {
+        tell_group(publisher, event, json);
+    } else if (event->type == ACTOR_EVENT_ROSTER || (event->type == ACTOR_EVENT_SLOT && is_mine)) {
+        publish(publisher, publisher->group_topic, json);
+    } else if (event->type != ACTOR_EVENT_SLOT && publisher->topics == TOPICS_ALL) {
+        publish(publisher, publisher->node_topic, json);
+    }
+}
+
+static void on_event(void *self, struct seat *seat, const struct actor_event *event,
+                     const char *json)
+{
+    const struct publishers *publishers = self;
+    struct publisher *publisher = publishers->of_seat[seat->number];
+    watch_event(&publisher->watch, event);
+    if (publisher->topics != TOPICS_NONE && !publisher->has_left) {
+        kept_event(&publisher->kept, event);
+    }
+    if (!skips_repeat(publisher, event)) {
+        publish_event(publisher, event, json);
+    }
+    if (event->type == ACTOR_EVENT_TAG) {
+        publish_pending(publisher);
+    } else if (event->type == ACTOR_EVENT_PING) {
+        forget_pending(publisher); // the new turn holder publishes them
+    }
+    set_timer(publisher);
+}
+
+// --- Life cycle ----------------------------------------------------------------------------------
+
+static enum status open_topics(struct agent *agent, void **self)
+{
+    struct publishers *publishers = calloc(1, sizeof *publishers);
+    *self = publishers;
+    return publishers != NULL ? events_link_open(&publishers->events_link, agent) : STATUS_TROUBLE;
+}
+
+static void join(void *self, struct seat *seat, bool *has_memory)
+{
+    struct publishers *publishers = self;
+    struct actor_link *link = events_link_of(publishers->events_link, seat->agent);
+    const char *prefix = actor_link_prefix(link), *group = seat->settings->name;
+    struct actor_times times;
+    struct publisher *publisher = calloc(1, sizeof *publisher);
+    publishers->of_seat[seat->number] = publisher;
+    if (publisher == NULL) {
+        *has_memory = false;
+        return;
+    }
+    actor_config_times(seat->settings->config, &times);
+    publisher->link = link;
+    publisher->topics = seat->agent->settings->topics;
+    publisher->watch.vacant_ns = WATCH_NEVER;
+    snprintf(publisher->group_topic, TOPIC_MAX, "%s/%s/event", prefix, group);
+    snprintf(publisher->node_topic, TOPIC_MAX, "%s/%s/event/%s", prefix, group,
+             actor_link_name(link));
+    kept_init(&publisher->kept, link, group, times.drain_ns);
+    uv_timer_init(actor_link_loop(seat->agent->link), &publisher->timer);
+    publisher->timer.data = publisher;
+}
+
+// Clears the retained state that names this node or a departed node.
+static void leave(void *self, struct seat *seat)
+{
+    const struct publishers *publishers = self;
+    struct publisher *publisher = publishers->of_seat[seat->number];
+    if (publisher->has_left) {
+        return;
+    }
+    publisher->has_left = true;
+    if (watch_is_alone(&publisher->watch)) {
+        kept_clear(&publisher->kept);
+    } else if (watch_ends_leader(&publisher->watch, now_ns())) {
+        kept_clear_leader(&publisher->kept);
+    }
+    kept_leave(&publisher->kept);
+    set_timer(publisher);
+}
+
+static void on_closed(uv_handle_t *handle)
+{
+    free(handle->data);
+}
+
+static void part(void *self, struct seat *seat)
+{
+    struct publishers *publishers = self;
+    struct publisher *publisher = publishers->of_seat[seat->number];
+    publishers->of_seat[seat->number] = NULL;
+    forget_pending(publisher);
+    kept_free(&publisher->kept);
+    uv_close((uv_handle_t *)&publisher->timer, on_closed);
+}
+
+static void stop(void *self)
+{
+    const struct publishers *publishers = self;
+    events_link_stop(publishers->events_link);
+}
+
+static void free_topics(void *self)
+{
+    struct publishers *publishers = self;
+    events_link_free(publishers->events_link);
+    free(publishers);
+}
+
+const struct sink topics_sink = {.open = open_topics,
+                                 .join = join,
+                                 .event = on_event,
+                                 .leave = leave,
+                                 .part = part,
+                                 .stop = stop,
+                                 .free = free_topics};

@@ -1,0 +1,210 @@
+// SPDX-License-Identifier: MIT
+// Callbacks for hiredis's reader that build replies and enforce their limits.
+#include "resp.h"
+
+#include <hiredis/hiredis.h>
+#include <stdlib.h>
+#include <string.h>
+
+#if HIREDIS_MAJOR > 0
+typedef size_t item_count;
+#else
+typedef int item_count;
+#endif
+
+enum { DEPTH_MAX = 7 }; // of nested lists: the limit of hiredis 0.14, which 1.x does not have
+
+struct replies {
+    redisReader *reader;
+    const char *refusal; // why a callback returned NULL, which hiredis reports as "Out of memory"
+    size_t unanswered;   // bytes since the last complete reply
+};
+
+// --- hiredis callbacks ---------------------------------------------------------------------------
+
+static void *refuse(const redisReadTask *task, const char *why)
+{
+    ((struct replies *)task->privdata)->refusal = why;
+    return NULL;
+}
+
+// The agent never asks for RESP3, but hiredis 1.x parses it regardless.
+static void *refuse_resp3(const redisReadTask *task)
+{
+    return refuse(task, "Protocol error, got a RESP3 type in a RESP2 session");
+}
+
+#if HIREDIS_MAJOR > 0
+// NOLINTNEXTLINE(readability-non-const-parameter): hiredis dictates the signature
+static void *refuse_double(const redisReadTask *task, double number, char *text, size_t len)
+{
+    (void)number;
+    (void)text;
+    (void)len;
+    return refuse_resp3(task);
+}
+
+static void *refuse_bool(const redisReadTask *task, int truth)
+{
+    (void)truth;
+    return refuse_resp3(task);
+}
+#endif
+
+static int depth_of(const redisReadTask *task)
+{
+    int depth = 0;
+    for (; task->parent != NULL; task = task->parent) {
+        depth++;
+    }
+    return depth;
+}
+
+static void *add_reply(const redisReadTask *task, enum reply_type type)
+{
+    struct reply *reply = calloc(1, sizeof *reply);
+    if (reply != NULL) {
+        reply->type = type;
+        if (task->parent != NULL) {
+            struct reply *list = task->parent->obj;
+            list->items[task->idx] = reply;
+        }
+    }
+    return reply;
+}
+
+static void *make_text(const redisReadTask *task, char *text, size_t len)
+{
+    if (task->type != REDIS_REPLY_STRING && task->type != REDIS_REPLY_STATUS &&
+        task->type != REDIS_REPLY_ERROR) {
+        return refuse_resp3(task);
+    }
+    char *copy = malloc(len + 1);
+    struct reply *reply =
+        copy != NULL ? add_reply(task, task->type == REDIS_REPLY_ERROR ? REPLY_ERROR : REPLY_TEXT)
+                     : NULL;
+    if (reply == NULL) {
+        free(copy);
+        return NULL;
+    }
+    memcpy(copy, text, len);
+    copy[len] = '\0';
+    reply->text = copy;
+    reply->len = len;
+    return reply;
+}
+
+static void *make_list(const redisReadTask *task, item_count count)
+{
+    if (task->type != REDIS_REPLY_ARRAY) {
+        return refuse_resp3(task);
+    }
+    if (depth_of(task) > DEPTH_MAX) {
+        return refuse(task, "an answer is nested deeper than 7 lists");
+    }
+    if (count > (item_count)REPLY_MAX_ITEMS) {
+        return refuse(task, "a list has more than 8192 items");
+    }
+    struct reply *reply = add_reply(task, REPLY_LIST);
+    if (reply != NULL && count > 0) {
+        reply->items = calloc((size_t)count, sizeof(struct reply *));
+        reply->count = reply->items != NULL ? (size_t)count : 0;
+    }
+    return reply != NULL && (count <= 0 || reply->items != NULL) ? reply : NULL;
+}
+
+static void *make_number(const redisReadTask *task, long long number)
+{
+    struct reply *reply = add_reply(task, REPLY_NUMBER);
+    if (reply != NULL) {
+        reply->number = number;
+    }
+    return reply;
+}
+
+static void *make_nothing(const redisReadTask *task)
+{
+    return add_reply(task, REPLY_NOTHING);
+}
+
+void reply_free(struct reply *reply)
+{
+    if (reply != NULL) {
+        for (size_t i = 0; i < reply->count; i++) {
+            reply_free(reply->items[i]);
+        }
+        free(reply->items);
+        free(reply->text);
+    }
+    free(reply);
+}
+
+static void free_object(void *reply)
+{
+    reply_free(reply);
+}
+
+// --- Reading -------------------------------------------------------------------------------------
+
+struct replies *replies_new(void)
+{
+    static redisReplyObjectFunctions functions = {
+        .createString = make_text,
+        .createArray = make_list,
+        .createInteger = make_number,
+        .createNil = make_nothing,
+#if HIREDIS_MAJOR > 0
+        .createDouble = refuse_double,
+        .createBool = refuse_bool,
+#endif
+        .freeObject = free_object
+    };
+    struct replies *replies = calloc(1, sizeof *replies);
+    if (replies == NULL) {
+        return NULL;
+    }
+    replies->reader = redisReaderCreateWithFunctions(&functions);
+    if (replies->reader == NULL) {
+        free(replies);
+        return NULL;
+    }
+    replies->reader->privdata = replies;
+    return replies;
+}
+
+void replies_free(struct replies *replies)
+{
+    if (replies != NULL) {
+        redisReaderFree(replies->reader);
+    }
+    free(replies);
+}
+
+void replies_feed(struct replies *replies, const char *bytes, size_t len)
+{
+    replies->unanswered += len;
+    redisReaderFeed(replies->reader, bytes, len);
+}
+
+struct reply *replies_take(struct replies *replies, const char **why)
+{
+    void *reply = NULL;
+    *why = NULL;
+    if (redisReaderGetReply(replies->reader, &reply) != REDIS_OK) {
+        *why = replies->refusal != NULL ? replies->refusal : replies->reader->errstr;
+    } else if (reply != NULL) {
+        replies->unanswered = replies->reader->len - replies->reader->pos;
+    } else if (replies->unanswered > REPLY_MAX_BYTES) {
+        *why = "an answer has more than 65536 bytes";
+    }
+    return reply;
+}
+
+const char *reply_error(const struct reply *reply)
+{
+    const char *error = reply->type == REPLY_ERROR ? reply->text : NULL;
+    for (size_t i = 0; i < reply->count && error == NULL; i++) {
+        error = reply_error(reply->items[i]);
+    }
+    return error;
+}

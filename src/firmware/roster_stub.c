@@ -1,0 +1,354 @@
+// SPDX-License-Identifier: MIT
+// Stubs that replace src/core/{away,drain,index,places,publish,roster,steady,wishes}.c in builds
+// without views. Such a build has no index, draining or steady leader, and its core is a third
+// smaller.
+#include "core/base/lease_query.h"
+#include "core/lease/steady.h"
+#include "core/membership/absence.h"
+#include "core/membership/drain.h"
+#include "core/membership/index.h"
+#include "core/membership/preference.h"
+#include "core/membership/ranks.h"
+#include "core/membership/roster.h"
+#include "core/membership/view_timer.h"
+
+void away_init(struct engine *e)
+{
+    (void)e;
+}
+
+void away_announce(struct engine *e, int64_t span_ns)
+{
+    (void)e;
+    (void)span_ns;
+}
+
+uint32_t away_announced_s(const struct engine *e)
+{
+    (void)e;
+    return 0;
+}
+
+void away_heard(struct engine *e, node_id id, uint32_t away_s)
+{
+    (void)e;
+    (void)id;
+    (void)away_s;
+}
+
+bool away_begins(struct engine *e, node_id id)
+{
+    (void)e;
+    (void)id;
+    return false;
+}
+
+void away_ends(struct engine *e, node_id id)
+{
+    (void)e;
+    (void)id;
+}
+
+int64_t away_due_ns(const struct engine *e)
+{
+    (void)e;
+    return NEVER;
+}
+
+node_id away_due(struct engine *e)
+{
+    (void)e;
+    return NODE_ABSENT;
+}
+
+void drain_init(struct engine *e)
+{
+    e->drain.due_ns = NEVER;
+}
+
+void drain_drop(struct engine *e)
+{
+    (void)e;
+}
+
+bool drain_heard(struct engine *e, const struct message *m)
+{
+    (void)e;
+    (void)m;
+    return false;
+}
+
+bool drain_left(struct engine *e, node_id id)
+{
+    (void)e;
+    (void)id;
+    return false;
+}
+
+void drain_returned(struct engine *e, node_id id)
+{
+    (void)e;
+    (void)id;
+}
+
+bool drain_done(struct engine *e)
+{
+    (void)e;
+    return false;
+}
+
+void drain_due(struct engine *e, struct effects *fx)
+{
+    (void)e;
+    (void)fx;
+}
+
+void index_init(struct engine *e)
+{
+    e->index.end_ns = e->index.view_due_ns = NEVER;
+}
+
+void index_link_up(struct engine *e, struct effects *fx)
+{
+    (void)e;
+    (void)fx;
+}
+
+void index_doubt(struct engine *e, struct effects *fx)
+{
+    (void)e;
+    (void)fx;
+}
+
+void index_expire(struct engine *e, struct effects *fx)
+{
+    (void)e;
+    (void)fx;
+}
+
+void index_drop_view(struct engine *e)
+{
+    (void)e;
+}
+
+void index_turn_begins(struct engine *e, struct effects *fx)
+{
+    (void)e;
+    (void)fx;
+}
+
+void index_view_due(struct engine *e, struct effects *fx)
+{
+    (void)e;
+    (void)fx;
+}
+
+void index_hears(struct engine *e)
+{
+    (void)e;
+}
+
+size_t places_bytes(uint32_t room)
+{
+    (void)room;
+    return 0;
+}
+
+void places_init(struct engine *e, void *memory)
+{
+    (void)e;
+    (void)memory;
+}
+
+void places_move(struct engine *e, void *memory)
+{
+    (void)e;
+    (void)memory;
+}
+
+void places_watch(struct engine *e, node_id id, struct effects *fx)
+{
+    (void)e;
+    (void)id;
+    (void)fx;
+}
+
+void places_heard(struct engine *e, node_id id)
+{
+    (void)e;
+    (void)id;
+}
+
+void places_forget(struct engine *e, node_id id)
+{
+    (void)e;
+    (void)id;
+}
+
+void publish_init(struct engine *e)
+{
+    e->publish.due_ns = e->publish.answer_ns = NEVER;
+}
+
+void publish_tagged(struct engine *e)
+{
+    (void)e;
+}
+
+void publish_untagged(struct engine *e)
+{
+    (void)e;
+}
+
+void publish_drop_answer(struct engine *e)
+{
+    (void)e;
+}
+
+void roster_heard(struct engine *e, const struct message *m, struct effects *fx)
+{
+    (void)e;
+    (void)m;
+    (void)fx;
+}
+
+void roster_drained(struct engine *e)
+{
+    (void)e;
+}
+
+void roster_due(struct engine *e, struct effects *fx)
+{
+    (void)e;
+    (void)fx;
+}
+
+void roster_word_heard(struct engine *e, const struct message *m)
+{
+    (void)e;
+    (void)m;
+}
+
+void roster_spoke(struct engine *e, struct effects *fx)
+{
+    (void)e;
+    (void)fx;
+}
+
+void roster_answer_due(struct engine *e, struct effects *fx)
+{
+    (void)e;
+    (void)fx;
+}
+
+void steady_init(struct engine *e)
+{
+    (void)e;
+}
+
+void steady_link_up(struct engine *e)
+{
+    (void)e;
+}
+
+void steady_link_down(struct engine *e, enum untag_reason reason, struct effects *fx)
+{
+    (void)e;
+    (void)reason;
+    (void)fx;
+}
+
+void steady_step_down(struct engine *e, enum untag_reason reason, struct effects *fx)
+{
+    (void)e;
+    (void)reason;
+    (void)fx;
+}
+
+void steady_heard(struct engine *e, const struct message *m, struct effects *fx)
+{
+    (void)e;
+    (void)m;
+    (void)fx;
+}
+
+void steady_input(struct engine *e, const struct input *input, struct effects *fx)
+{
+    (void)e;
+    (void)input;
+    (void)fx;
+}
+
+void steady_fit(struct engine *e)
+{
+    (void)e;
+}
+
+void steady_expire(struct engine *e, struct effects *fx)
+{
+    (void)e;
+    (void)fx;
+}
+
+void steady_due(struct engine *e, bool is_timer, struct effects *fx)
+{
+    (void)e;
+    (void)is_timer;
+    (void)fx;
+}
+
+int64_t steady_due_ns(const struct engine *e)
+{
+    (void)e;
+    return NEVER;
+}
+
+bool steady_may_move(const struct engine *e, struct name successor)
+{
+    (void)e;
+    (void)successor;
+    return false;
+}
+
+int64_t highest_epoch(const struct engine *e)
+{
+    (void)e;
+    return 0;
+}
+
+int64_t steady_until_ns(const struct engine *e)
+{
+    (void)e;
+    return 0;
+}
+
+bool holds_lease(const struct engine *e)
+{
+    (void)e;
+    return false;
+}
+
+bool lease_hides_unready(const struct engine *e)
+{
+    (void)e;
+    return false;
+}
+
+bool lease_refers_to(const struct engine *e, node_id id)
+{
+    (void)e;
+    (void)id;
+    return false;
+}
+
+struct wish wish_normal(struct wish wish)
+{
+    return wish;
+}
+
+void wishes_heard(struct engine *e, node_id id, struct wish wish)
+{
+    (void)e;
+    (void)id;
+    (void)wish;
+}

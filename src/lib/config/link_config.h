@@ -1,0 +1,63 @@
+// SPDX-License-Identifier: MIT
+// The configuration of a link, filled by the public setters.
+#ifndef LIB_LINK_CONFIG_H
+#define LIB_LINK_CONFIG_H
+
+#include "asyncactor/actor.h"
+#include "asyncactor/transport.h"
+#include "core/base/name.h"
+#include "core/base/params.h"
+#include "link_url.h"
+#include "refusals.h"
+
+enum {
+    PREFIX_MAX = 128,
+    TAGS_MAX = 16,
+    TAG_KEY_MAX = 64,
+    TAG_TEXT_MAX = 256,
+    CLIENT_ID_MAX = 120,
+    ADDRESS_MAX = 45, // an IPv6 address as text
+    FILE_MAX = 255
+};
+
+// A key-value pair in this node's metadata.
+struct tag {
+    char key[TAG_KEY_MAX + 1];
+    char text[TAG_TEXT_MAX + 1];
+};
+
+// Only the setters write the settings. A link keeps its own copy, whose tags it may replace.
+struct actor_link_config {
+    char name[NAME_MAX_BYTES + 1];
+    char prefix[PREFIX_MAX + 1];
+    struct url url;
+    bool has_login; // `user` and `password` override the URL's
+    char user[128], password[128];
+    char password_file[FILE_MAX + 1]; // "": none, as for the following files
+    char ca_file[FILE_MAX + 1], cert_file[FILE_MAX + 1], key_file[FILE_MAX + 1];
+    char keys_file[FILE_MAX + 1];      // the keys for packet encryption
+    char client_id[CLIENT_ID_MAX + 1]; // "": the default
+    char address[ADDRESS_MAX + 1];     // the announced address or its interface; "": automatic
+    char uuid[NAME_MAX_BYTES + 1];     // "": the node's name
+    int64_t keepalive_ns;
+    int tag_count;
+    struct tag tags[TAGS_MAX];
+    const struct actor_transport_ops *ops; // NULL: the built-in transport for the scheme
+    enum actor_log_level log_level;
+    actor_log_fn *log;
+    void *log_context;
+    actor_announced_fn *announced; // NULL: no callback
+    void *announced_context;
+    struct refusals refusals;
+};
+
+// The refusals of a configuration, or NULL if the configuration is NULL.
+#define REFUSALS_OF(config) ((config) != NULL ? &(config)->refusals : NULL)
+
+// Returns the transport for the URL's scheme, or NULL if none exists.
+const struct actor_transport_ops *link_config_transport(const struct actor_link_config *config);
+
+// Erases the passwords. Call before freeing the configuration.
+void link_config_wipe(struct actor_link_config *config);
+
+#endif

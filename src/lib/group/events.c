@@ -1,0 +1,290 @@
+// SPDX-License-Identifier: MIT
+// Converts the engine's events to struct actor_event, and maps its notes to log levels.
+#include "events.h"
+#include "event_json.h"
+#include "lib/link/link.h"
+#include "raw.h"
+
+#include <string.h>
+#include <time.h>
+
+enum { VALUE_JSON_MAX = 4096 };
+
+// --- Events of the engine ------------------------------------------------------------------------
+
+// Scratch space for an event's strings, because the engine's names are not NUL-terminated.
+struct strings {
+    size_t used;
+    char text[(2 * HISTORY_MAX + 2) * (NAME_MAX_BYTES + 1)];
+    const char *ring[HISTORY_MAX], *remote[HISTORY_MAX], *roster[MEMBERS_MAX];
+    char value[VALUE_JSON_MAX];
+};
+
+static const char *keep(struct strings *strings, struct name name)
+{
+    if (name_is_none(name)) {
+        return NULL;
+    }
+    char *text = strings->text + strings->used;
+    memcpy(text, name.text, name.len);
+    text[name.len] = '\0';
+    strings->used += name.len + 1;
+    return text;
+}
+
+static struct actor_names keep_all(struct strings *strings, const char **names,
+                                   const struct history *history)
+{
+    for (size_t i = 0; i < history->count; i++) {
+        names[i] = keep(strings, history->names[i]);
+    }
+    return (struct actor_names){history->count, names};
+}
+
+// A view fits into one packet, so its names fit into `strings`.
+static struct actor_names keep_members(struct strings *strings, const struct members *members)
+{
+    for (size_t i = 0; i < members->count; i++) {
+        strings->roster[i] = keep(strings, members->names[i]);
+    }
+    return (struct actor_names){members->count, strings->roster};
+}
+
+static const char *value_text(struct strings *strings, struct value value)
+{
+    if (value_is_null(value) ||
+        json_value_from_cbor(value.cbor, value.len, strings->value, sizeof strings->value) != 0) {
+        return "null";
+    }
+    return strings->value;
+}
+
+int64_t events_time_ms(void)
+{
+    struct timespec now;
+    clock_gettime(CLOCK_REALTIME, &now);
+    return now.tv_sec * INT64_C(1000) + now.tv_nsec / 1000000;
+}
+
+static struct actor_event new_event(const struct listener *to, enum actor_event_type type)
+{
+    return (struct actor_event){
+        .type = type,
+        .group = to->group,
+        .node = to->node,
+        .time_ms = events_time_ms(),
+        .mono_ns = link_now_ns(),
+        .until_ns = atomic_load_explicit(&to->until_ns[0], memory_order_relaxed),
+    };
+}
+
+static void deliver_event(const struct listener *to, const struct actor_event *event)
+{
+    if (to->on_event != NULL) {
+        to->on_event(to->context, to->actor, event);
+    }
+}
+
+static void set_params_of(struct actor_event *event, const struct params *params)
+{
+    event->version = params->version;
+    event->cycle_ns = params->cycle_ns;
+    event->gap_ns = params->gap_ns;
+    event->nodes = params->nodes;
+    event->splits = params->splits;
+    event->n_hosts = params->n_hosts;
+    event->force_in = params->force_in;
+}
+
+static enum actor_event_type public_type(enum event_type type)
+{
+    switch (type) {
+    case EVENT_SETUP:
+        return ACTOR_EVENT_SETUP;
+    case EVENT_TAG:
+        return ACTOR_EVENT_TAG;
+    case EVENT_RENEW:
+        return ACTOR_EVENT_RENEW;
+    case EVENT_UNTAG:
+        return ACTOR_EVENT_UNTAG;
+    case EVENT_DETAG:
+        return ACTOR_EVENT_DETAG;
+    case EVENT_PING:
+        return ACTOR_EVENT_PING;
+    case EVENT_SLOT:
+        return ACTOR_EVENT_SLOT;
+    case EVENT_GOOD_NODE:
+        return ACTOR_EVENT_GOOD_NODE;
+    case EVENT_RECOVER:
+        return ACTOR_EVENT_RECOVER;
+    case EVENT_JOIN:
+        return ACTOR_EVENT_JOIN;
+    case EVENT_LEAVE:
+        return ACTOR_EVENT_LEAVE;
+    case EVENT_DEAF:
+        return ACTOR_EVENT_DEAF;
+    case EVENT_SETTLING:
+        return ACTOR_EVENT_SETTLING;
+    case EVENT_SETTLED:
+        return ACTOR_EVENT_SETTLED;
+    case EVENT_ROSTER:
+        return ACTOR_EVENT_ROSTER;
+    case EVENT_STEADY:
+        return ACTOR_EVENT_STEADY;
+    case EVENT_UNSTEADY:
+        return ACTOR_EVENT_UNSTEADY;
+    case EVENT_STEADY_PING:
+        return ACTOR_EVENT_STEADY_PING;
+    case EVENT_STOPPING:
+        return ACTOR_EVENT_STOPPING;
+    case EVENT_NAME_TAKEN:
+        break;
+    }
+    return ACTOR_EVENT_NAME_TAKEN;
+}
+
+static void set_roster_of(struct actor_event *event, const struct event *from)
+{
+    event->view = from->view;
+    event->total = (uint32_t)from->roster.count;
+    if (from->type == EVENT_SETTLED) {
+        event->index = from->index;
+    } else {
+        event->settled = from->settled;
+    }
+}
+
+int64_t events_turn_until_ns(const struct listener *to, int64_t ends_ns)
+{
+    int64_t until_ns = atomic_load_explicit(&to->until_ns[0], memory_order_relaxed);
+    return until_ns != 0 && until_ns < ends_ns ? until_ns : ends_ns;
+}
+
+void events_tell(const struct listener *to, const struct event *from, uint32_t members,
+                 bool was_steady)
+{
+    struct strings strings;
+    strings.used = 0;
+    struct actor_event event = new_event(to, public_type(from->type));
+    event.slot = from->slot;
+    event.epoch = (uint64_t)from->epoch;
+    event.value = value_text(&strings, from->value);
+    event.ring = keep_all(&strings, strings.ring, &from->ring);
+    event.remote = keep_all(&strings, strings.remote, &from->remote);
+    event.roster = keep_members(&strings, &from->roster);
+    event.by = event.leader = event.member = keep(&strings, from->who);
+    if (from->type == EVENT_TAG || from->type == EVENT_RENEW) {
+        event.until_ns = events_turn_until_ns(to, from->until_ns);
+        event.ends_ns = from->until_ns;
+        event.again = from->type == EVENT_RENEW;
+    } else if (from->type == EVENT_STEADY || from->type == EVENT_STOPPING) {
+        event.until_ns = from->until_ns;
+        event.again = from->type == EVENT_STEADY && was_steady;
+    } else if (from->type == EVENT_UNTAG || from->type == EVENT_UNSTEADY) {
+        event.reason = untag_text(from->reason);
+    } else if (from->type == EVENT_SLOT) {
+        event.full = from->full;
+        event.members = members;
+    } else if (from->type == EVENT_RECOVER) {
+        event.prio = from->prio;
+        event.replace = from->replace;
+    } else if (from->type == EVENT_JOIN || from->type == EVENT_LEAVE) {
+        event.reason = member_text(from->member_reason);
+    } else if (from->type == EVENT_SETUP) {
+        set_params_of(&event, from->params);
+    } else if (from->type == EVENT_SETTLED || from->type == EVENT_ROSTER) {
+        set_roster_of(&event, from);
+    }
+    if (from->type == EVENT_SETTLED) {
+        event.until_ns = atomic_load_explicit(&to->until_ns[2], memory_order_relaxed);
+    }
+    deliver_event(to, &event);
+}
+
+void events_tell_other(const struct listener *to, struct actor_event *event)
+{
+    struct actor_event whole = new_event(to, event->type);
+    event->group = whole.group;
+    event->node = whole.node;
+    event->time_ms = whole.time_ms;
+    event->mono_ns = whole.mono_ns;
+    deliver_event(to, event);
+}
+
+// --- Events of the link --------------------------------------------------------------------------
+
+void events_tell_raw(const struct listener *to, const uint8_t *cbor, size_t len)
+{
+    char json[ACTOR_EVENT_JSON_MAX - 1024];
+    struct actor_event event = new_event(to, ACTOR_EVENT_RAW);
+    if (raw_json(cbor, len, json, sizeof json)) {
+        event.value = json;
+        deliver_event(to, &event);
+    }
+}
+
+void events_tell_peer(const struct listener *to, const struct events_peer *peer)
+{
+    struct actor_event event = new_event(to, ACTOR_EVENT_PEER);
+    event.member = peer->node;
+    event.here = peer->here;
+    event.ip = peer->ip;
+    event.uuid = peer->uuid;
+    event.addresses = peer->addresses;
+    event.tags = peer->tags;
+    event.since_ms = peer->since_ms;
+    deliver_event(to, &event);
+}
+
+void events_tell_link(const struct listener *to, bool up, const char *url, const char *reason)
+{
+    struct actor_event event = new_event(to, up ? ACTOR_EVENT_LINK_UP : ACTOR_EVENT_LINK_DOWN);
+    event.url = url;
+    event.reason = up ? NULL : reason;
+    deliver_event(to, &event);
+}
+
+// --- Log levels ----------------------------------------------------------------------------------
+
+enum actor_log_level events_level(enum note note)
+{
+    switch (note) {
+    case NOTE_SUSPENDED:
+    case NOTE_NO_PROOF:
+    case NOTE_VIEW_TOO_LONG:
+    case NOTE_VIEW_HEADLESS:
+    case NOTE_DEAF:
+    case NOTE_VIEW_MISSED:
+    case NOTE_OLDER_RULES:
+    case NOTE_PARAMS_LOCKED:
+    case NOTE_NO_SUCCESSOR:
+        return ACTOR_LOG_WARNING;
+    case NOTE_LEASE_EXPIRED:
+    case NOTE_OTHER_LEADER:
+    case NOTE_FORCED_OUT:
+        return ACTOR_LOG_NOTICE;
+    case NOTE_MET:
+        return ACTOR_LOG_INFO;
+    case NOTE_OWN_NAME: // the dropped packet is logged instead
+    case NOTE_JOIN_LISTEN:
+    case NOTE_JOIN_FIRST:
+    case NOTE_JOIN_RING:
+    case NOTE_COPY:
+    case NOTE_AGAIN:
+    case NOTE_NEXT:
+    case NOTE_WILLING:
+    case NOTE_CROSSED_WON:
+    case NOTE_CROSSED_LOST:
+    case NOTE_NO_VALUE:
+    case NOTE_STILL_DEAF:
+    case NOTE_OBEY:
+    case NOTE_PARAMS_OLD:
+    case NOTE_VIEW_DEAF:
+    case NOTE_VIEW_NEW:
+    case NOTE_VIEW_OTHER:
+    case NOTE_CLAIM:
+    case NOTE_INHERIT:
+        break;
+    }
+    return ACTOR_LOG_DEBUG;
+}

@@ -1,0 +1,310 @@
+// SPDX-License-Identifier: MIT
+// Turns the engine's events and notes into the sentences of actor_why().
+#include "explain.h"
+#include "format/decimal.h"
+
+#include <stdarg.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+// Expands to the arguments for "%.*s".
+#define NAME(name) (int)(name).len, (name).text
+
+// The history and the timestamp for the current call.
+struct story {
+    struct why *why;
+    struct why_time at;
+};
+
+void why_free(struct why *why)
+{
+    for (int i = 0; i < WHY_TOPICS * WHY_KEPT; i++) {
+        free(why->kept[i / WHY_KEPT][i % WHY_KEPT]);
+    }
+}
+
+__attribute__((format(printf, 3, 4))) static void say(const struct story *story,
+                                                      enum why_topic topic, const char *format, ...)
+{
+    struct why *why = story->why;
+    struct why_reason **kept = &why->kept[topic][why->counts[topic]++ % WHY_KEPT];
+    char sentence[WHY_SENTENCE_MAX];
+    va_list args;
+    va_start(args, format);
+    vsnprintf(sentence, sizeof sentence, format, args);
+    va_end(args);
+    size_t size = strlen(sentence) + 1;
+    free(*kept);
+    *kept = malloc(sizeof **kept + size);
+    if (*kept != NULL) {
+        **kept = (struct why_reason){++why->count, story->at.time_ms, story->at.mono_ns};
+        memcpy((*kept)->sentence, sentence, size);
+    }
+}
+
+static void keep_name(char to[NAME_MAX_BYTES + 1], struct name name)
+{
+    snprintf(to, NAME_MAX_BYTES + 1, "%.*s", NAME(name));
+}
+
+// --- Events --------------------------------------------------------------------------------------
+
+static const char *why_given_up(enum untag_reason reason)
+{
+    switch (reason) {
+    case UNTAG_END:
+        return "its time is over";
+    case UNTAG_HANDOVER:
+        return "the turn has gone to another node";
+    case UNTAG_DISABLED:
+        return "this node was disabled, or is not ready any longer";
+    case UNTAG_LEASE:
+        return "the other end of the link has not answered for too long";
+    case UNTAG_SUSPEND:
+        return "this node slept, or was held up, past its end";
+    case UNTAG_LINK:
+        return "the link is down";
+    case UNTAG_STOP:
+        return "this node leaves the group";
+    }
+    return "?";
+}
+
+static const char *why_gone(enum member_reason reason)
+{
+    switch (reason) {
+    case MEMBER_LEFT:
+        return "said good-bye";
+    case MEMBER_LOST:
+        return "was lost (its connection)";
+    case MEMBER_EXPIRED:
+        return "was not heard for too long";
+    case MEMBER_DEAF:
+        return "does not hear this node";
+    case MEMBER_NEW:
+    case MEMBER_RETURNED:
+        break;
+    }
+    return "?";
+}
+
+// H2: describes when the turn of a lost leader becomes free.
+static const char *free_turn(enum takeover takeover)
+{
+    switch (takeover) {
+    case TAKEOVER_AT_ONCE:
+        return "its turn is free";
+    case TAKEOVER_AFTER_LEASE:
+        return "its turn is free one keepalive later";
+    case TAKEOVER_SLOT:
+        return "its turn is free when it would have ended";
+    }
+    return "?";
+}
+
+static void say_gone(const struct story *story, const struct event *event)
+{
+    struct why *why = story->why;
+    enum takeover takeover = event->member_reason == MEMBER_LOST ? why->takeover : TAKEOVER_AT_ONCE;
+    bool had_turn = name_equal(event->who, name_of(why->leader));
+    say(story, WHY_MEMBERS, "%.*s %s -> %s", NAME(event->who), why_gone(event->member_reason),
+        had_turn ? free_turn(takeover) : "it is no member any longer");
+}
+
+// The event repeats with each heartbeat, so only a change of leader is recorded.
+static void say_steady(const struct story *story, struct name who, bool is_me)
+{
+    char *steady = story->why->steady;
+    struct name present = is_me ? name_of(".") : who;
+    if (!name_equal(present, name_of(steady))) {
+        keep_name(steady, present);
+        who = is_me ? name_of("this node") : who;
+        say(story, WHY_STEADY, "%.*s holds the lease -> it is the steady leader", NAME(who));
+    }
+}
+
+static struct decimal seconds_until(const struct story *story, int64_t until_ns)
+{
+    return decimal_fixed((double)(until_ns - story->at.mono_ns) / 1e9, 1);
+}
+
+static void take_event(const struct story *story, const struct event *event)
+{
+    switch (event->type) {
+    case EVENT_TAG:
+        say(story, WHY_TURN, "the turn is this node's -> it leads for the next %s s",
+            seconds_until(story, event->until_ns).text);
+        break;
+    case EVENT_RENEW:
+        say(story, WHY_TURN, "the next turn is this node's too -> it leads for another %s s",
+            seconds_until(story, event->until_ns).text);
+        break;
+    case EVENT_UNTAG:
+        say(story, WHY_TURN, "%s -> this node leads no longer", why_given_up(event->reason));
+        break;
+    case EVENT_DETAG:
+        say(story, WHY_TURN,
+            "%.*s spoke at the same time, and comes first -> this node leads no longer",
+            NAME(event->who));
+        break;
+    case EVENT_PING:
+        say(story, WHY_TURN, "the turn is that of %.*s -> this node follows", NAME(event->who));
+        break;
+    case EVENT_JOIN:
+        say(story, WHY_MEMBERS, "%.*s %s -> it is a member", NAME(event->who),
+            event->member_reason == MEMBER_NEW ? "has come" : "is back");
+        break;
+    case EVENT_LEAVE:
+        say_gone(story, event);
+        break;
+    case EVENT_SETTLING:
+        say(story, WHY_INDEX, "it is not sure who the members are -> this node has no index");
+        break;
+    case EVENT_SETTLED:
+        say(story, WHY_INDEX, "the members have not changed for a while -> this node is %u of %zu",
+            event->index, event->roster.count);
+        break;
+    case EVENT_STEADY:
+        say_steady(story, NAME_NONE, true);
+        break;
+    case EVENT_STEADY_PING:
+        say_steady(story, event->who, false);
+        break;
+    case EVENT_UNSTEADY:
+        story->why->steady[0] = '\0';
+        say(story, WHY_STEADY, "%s -> this node is the steady leader no longer",
+            why_given_up(event->reason));
+        break;
+    case EVENT_NAME_TAKEN:
+        say(story, WHY_LINK, "another process has this node's name -> this one is silent for good");
+        break;
+    case EVENT_SETUP:
+    case EVENT_SLOT:
+    case EVENT_GOOD_NODE:
+    case EVENT_RECOVER:
+    case EVENT_DEAF: // NOTE_DEAF has more detail
+    case EVENT_ROSTER:
+    case EVENT_STOPPING:
+        break;
+    }
+}
+
+// --- Notes ---------------------------------------------------------------------------------------
+
+// Sentences for the notes that explain a departure from the election order, or a missing leader.
+// The other notes are not recorded.
+static const struct {
+    enum why_topic topic;
+    bool has_name; // the node's name precedes the words
+    const char *words;
+} of_notes[] = {
+    [NOTE_JOIN_LISTEN] = {WHY_LINK, false, "the link is up -> this node listens before it speaks"},
+    [NOTE_JOIN_FIRST] = {WHY_LINK, false, "nobody spoke -> this node begins"},
+    [NOTE_JOIN_RING] = {WHY_LINK, true, "leads already -> this node gets in line"},
+    [NOTE_MET] =
+        {WHY_TURN, true,
+         "led a part of the group that this node did not hear, and now does -> it follows"},
+    [NOTE_CROSSED_WON] = {WHY_TURN, true,
+                          "spoke at the same time as the leader, which comes first -> the leader "
+                          "stays"},
+    [NOTE_CROSSED_LOST] = {WHY_TURN, true,
+                           "spoke at the same time as the leader, and comes first -> the turn is "
+                           "its own"},
+    [NOTE_OBEY] = {WHY_TURN, false,
+                   "this node was told of a turn that it had not heard -> it follows"},
+    [NOTE_SUSPENDED] = {WHY_TURN, false,
+                        "this node slept, or was held up -> it says nothing for one gap"},
+    [NOTE_NO_PROOF] = {WHY_TURN, false,
+                       "the other end of the link does not answer -> this node cannot lead"},
+    [NOTE_DEAF] = {WHY_MEMBERS, true,
+                   "goes on as if this node had said nothing -> it is deaf to it"},
+    [NOTE_PARAMS_LOCKED] = {WHY_TURN, false,
+                            "the group uses other parameters, and this node keeps its own (locked) "
+                            "-> two may lead"},
+    [NOTE_OLDER_RULES] = {WHY_MEMBERS, true, "is of an older version -> two may lead for a moment"},
+    [NOTE_VIEW_MISSED] = {WHY_INDEX, true,
+                          "leads, and its list of members is not heard -> no index"},
+    [NOTE_VIEW_TOO_LONG] = {WHY_INDEX, false,
+                            "there are more members than a message can name -> no index"},
+    [NOTE_VIEW_HEADLESS] = {WHY_INDEX, false,
+                            "nobody may be index 1 -> no index, and no steady leader"},
+    [NOTE_CLAIM] = {WHY_STEADY, false,
+                    "no heartbeat from a steady leader -> this node claims the role"},
+    [NOTE_INHERIT] = {WHY_STEADY, false,
+                      "the steady leader hands over -> this node takes the role"},
+    [NOTE_LEASE_EXPIRED] = {WHY_STEADY, true, "sent no heartbeat for a whole lease -> it is gone"},
+    [NOTE_OTHER_LEADER] = {WHY_STEADY, true, "leads too, with a higher epoch -> this node yields"},
+    [NOTE_FORCED_OUT] = {WHY_STEADY, true,
+                         "was notified that this node is gone -> this node yields"},
+    [NOTE_NO_SUCCESSOR] = {WHY_STEADY, true,
+                           "did not answer the hand-over -> this node keeps the role"},
+};
+
+// Whether the note gives the turn to the node that it names. The event follows one gap later.
+static bool begins_turn(enum note note)
+{
+    return note == NOTE_JOIN_RING || note == NOTE_NEXT || note == NOTE_AGAIN ||
+           note == NOTE_WILLING || note == NOTE_MET || note == NOTE_CROSSED_LOST ||
+           note == NOTE_OBEY;
+}
+
+static void take_note(const struct story *story, enum note note, struct name who)
+{
+    if (begins_turn(note)) {
+        keep_name(story->why->leader, who);
+    }
+    const char *words = of_notes[note].words;
+    if (words != NULL && of_notes[note].has_name) {
+        say(story, of_notes[note].topic, "%.*s %s", NAME(who), words);
+    } else if (words != NULL) {
+        say(story, of_notes[note].topic, "%s", words);
+    }
+}
+
+// --- Recording and reading -----------------------------------------------------------------------
+
+void why_take(struct why *why, struct why_time at, const struct effect *effect, int64_t gap_ns)
+{
+    const struct story story = {why, at};
+    if (effect->type == EFFECT_EVENT) {
+        take_event(&story, &effect->event);
+    } else if (effect->type == EFFECT_NOTE) {
+        take_note(&story, effect->noted.note, effect->noted.who);
+    } else if (effect->type == EFFECT_SEND && effect->send.type == MESSAGE_PING) {
+        why->leader[0] = '\0';
+        say(&story, WHY_TURN,
+            "it is for this node to lead next -> it says so, and leads unless another that comes "
+            "first speaks within %s s",
+            decimal_short((double)gap_ns / 1e9, 3).text);
+    }
+}
+
+void why_take_link_down(struct why *why, struct why_time at, const char *reason)
+{
+    const struct story story = {why, at};
+    say(&story, WHY_LINK, "the link is down (%.180s) -> this node leads nothing", reason);
+    why->steady[0] = '\0';
+}
+
+// Returns the first entry after `number`, or NULL.
+static const struct why_reason *next_reason(const struct why *why, uint64_t number)
+{
+    const struct why_reason *next = NULL;
+    for (int i = 0; i < WHY_TOPICS * WHY_KEPT; i++) {
+        const struct why_reason *reason = why->kept[i / WHY_KEPT][i % WHY_KEPT];
+        bool is_later = reason != NULL && reason->number > number;
+        if (is_later && (next == NULL || reason->number < next->number)) {
+            next = reason;
+        }
+    }
+    return next;
+}
+
+void why_tell(const struct why *why, actor_reason_fn *tell, void *context)
+{
+    const struct why_reason *reason = next_reason(why, 0);
+    for (; reason != NULL; reason = next_reason(why, reason->number)) {
+        tell(context, &(struct actor_reason){reason->time_ms, reason->mono_ns, reason->sentence});
+    }
+}

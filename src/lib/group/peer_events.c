@@ -1,0 +1,118 @@
+// SPDX-License-Identifier: MIT
+// Builds `peer` events from untrusted metadata.
+#include "peer_events.h"
+
+#include <arpa/inet.h>
+#include <jansson.h>
+#include <stdlib.h>
+#include <string.h>
+
+// --- Validating metadata -------------------------------------------------------------------------
+
+// Returns the text if it is an IP address, else NULL.
+static const char *read_ip(const json_t *item)
+{
+    struct in6_addr unused;
+    const char *text = json_string_value(item);
+    bool is_ip = text != NULL && (inet_pton(AF_INET, text, &unused) == 1 ||
+                                  inet_pton(AF_INET6, text, &unused) == 1);
+    return is_ip ? text : NULL;
+}
+
+static const char *read_uuid(const json_t *item, const char *node)
+{
+    const char *text = json_string_value(item);
+    size_t len = json_string_length(item);
+    bool is_uuid = text != NULL && len > 0 && len <= NAME_MAX_BYTES && text_is_plain(text, len);
+    return is_uuid ? text : node;
+}
+
+static char *write_addresses(const json_t *all)
+{
+    json_t *addresses = json_array();
+    size_t index;
+    json_t *item;
+    json_array_foreach(all, index, item)
+    {
+        if (read_ip(item) != NULL) {
+            json_array_append(addresses, item);
+        }
+    }
+    char *text = json_dumps(addresses, JSON_COMPACT);
+    json_decref(addresses);
+    return text;
+}
+
+static char *write_tags(json_t *all)
+{
+    json_t *tags = json_object(), *item;
+    const char *key;
+    json_object_foreach(all, key, item)
+    {
+        if (json_is_string(item)) {
+            json_object_set(tags, key, item);
+        }
+    }
+    char *text = json_dumps(tags, JSON_COMPACT);
+    json_decref(tags);
+    return text;
+}
+
+// --- The event -----------------------------------------------------------------------------------
+
+static void tell(const struct listener *to, const struct peers *peers, const char *node, bool here,
+                 int64_t since_ms)
+{
+    json_t *about = peers_read(peers, node);
+    char *addresses = write_addresses(json_object_get(about, "addresses"));
+    char *tags = write_tags(json_object_get(about, "tags"));
+    const struct events_peer peer = {
+        .node = node,
+        .here = here,
+        .ip = read_ip(json_object_get(about, "ip")),
+        .uuid = read_uuid(json_object_get(about, "uuid"), node),
+        .addresses = addresses != NULL ? addresses : "[]",
+        .tags = tags != NULL ? tags : "{}",
+        .since_ms = since_ms,
+    };
+    events_tell_peer(to, &peer);
+    free(addresses);
+    free(tags);
+    json_decref(about);
+}
+
+void roll_event(struct roll *roll, const struct listener *to, const struct peers *peers,
+                const struct event *event)
+{
+    char node[NAME_MAX_BYTES + 1] = "";
+    bool is_here = event->type == EVENT_JOIN;
+    if (!is_here && event->type != EVENT_LEAVE) {
+        return;
+    }
+    int64_t now_ms = events_time_ms();
+    memcpy(node, event->who.text, event->who.len);
+    if (roll->since == NULL) {
+        roll->since = json_object();
+    }
+    if (is_here) {
+        json_object_set_new(roll->since, node, json_integer(now_ms));
+    } else {
+        json_object_del(roll->since, node);
+    }
+    tell(to, peers, node, is_here, now_ms);
+}
+
+void roll_changed(const struct roll *roll, const struct listener *to, const struct peers *peers,
+                  const char *node)
+{
+    const json_t *since = json_object_get(roll->since, node);
+    if (since != NULL) {
+        tell(to, peers, node, true, json_integer_value(since));
+    }
+}
+
+void roll_free(struct roll *roll)
+{
+    json_decref(roll->since);
+    roll->since = NULL;
+}

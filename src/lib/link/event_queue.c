@@ -1,0 +1,293 @@
+// SPDX-License-Identifier: MIT
+// Copies events into the queue, and drops or merges events when the queue overflows.
+#include "event_queue.h"
+
+#include <stdlib.h>
+#include <string.h>
+#include <sys/eventfd.h>
+#include <unistd.h>
+
+struct letter {
+    TAILQ_ENTRY(letter) entry, plain;
+    struct actor_event event;
+    const char *names[]; // the entries of the event's lists, followed by all strings
+};
+
+// --- Copies --------------------------------------------------------------------------------------
+
+static size_t size_of(const char *text)
+{
+    return text != NULL ? strlen(text) + 1 : 0;
+}
+
+static size_t sizes_of(const struct actor_names *names)
+{
+    size_t size = 0;
+    for (size_t i = 0; i < names->count; i++) {
+        size += size_of(names->names[i]);
+    }
+    return size;
+}
+
+// The next free positions in a copy's allocation.
+struct room {
+    const char **names;
+    char *text;
+};
+
+static void keep(struct room *room, const char **text)
+{
+    size_t size = size_of(*text);
+    if (size > 0) {
+        memcpy(room->text, *text, size);
+        *text = room->text;
+        room->text += size;
+    }
+}
+
+static void keep_all(struct room *room, struct actor_names *names)
+{
+    const char *const *from = names->names;
+    names->names = room->names;
+    for (size_t i = 0; i < names->count; i++) {
+        room->names[i] = from[i];
+        keep(room, &room->names[i]);
+    }
+    room->names += names->count;
+}
+
+static struct letter *copy_event(const struct actor_event *event)
+{
+    size_t count =
+        event->ring.count + event->remote.count + event->roster.count + event->voters.count;
+    size_t text = size_of(event->group) + size_of(event->node) + size_of(event->url) +
+                  size_of(event->reason) + size_of(event->member) + size_of(event->by) +
+                  size_of(event->leader) + size_of(event->value) + size_of(event->object) +
+                  size_of(event->key) + size_of(event->ip) + size_of(event->uuid) +
+                  size_of(event->addresses) + size_of(event->tags) + sizes_of(&event->voters) +
+                  sizes_of(&event->ring) + sizes_of(&event->remote) + sizes_of(&event->roster);
+    struct letter *letter = malloc(sizeof *letter + count * sizeof *letter->names + text);
+    if (letter == NULL) {
+        return NULL;
+    }
+    letter->event = *event;
+    struct actor_event *copy = &letter->event;
+    struct room room = {letter->names, (char *)(letter->names + count)};
+    keep_all(&room, &copy->ring);
+    keep_all(&room, &copy->remote);
+    keep_all(&room, &copy->roster);
+    keep_all(&room, &copy->voters);
+    const char **const texts[] = {&copy->group,     &copy->node, &copy->url,    &copy->reason,
+                                  &copy->member,    &copy->by,   &copy->leader, &copy->value,
+                                  &copy->object,    &copy->key,  &copy->ip,     &copy->uuid,
+                                  &copy->addresses, &copy->tags};
+    for (size_t i = 0; i < sizeof texts / sizeof *texts; i++) {
+        keep(&room, texts[i]);
+    }
+    return letter;
+}
+
+// --- Overflow ------------------------------------------------------------------------------------
+
+// The states whose events must stay consistent. Each state begins, may be renewed, and ends.
+enum role { NO_ROLE, THE_LINK, THE_TURN, THE_STEADY_ROLE, THE_INDEX, A_LOCK, FOR_GOOD };
+enum word { BEGINS, GOES_ON, ENDS };
+
+struct news {
+    enum role role;
+    enum word word;
+};
+
+static struct news news_of(const struct letter *letter)
+{
+    switch (letter->event.type) {
+    case ACTOR_EVENT_LINK_UP:
+        return (struct news){THE_LINK, BEGINS};
+    case ACTOR_EVENT_LINK_DOWN:
+        return (struct news){THE_LINK, ENDS};
+    case ACTOR_EVENT_TAG:
+        return (struct news){THE_TURN, BEGINS};
+    case ACTOR_EVENT_RENEW:
+        return (struct news){THE_TURN, GOES_ON};
+    case ACTOR_EVENT_UNTAG:
+    case ACTOR_EVENT_DETAG:
+        return (struct news){THE_TURN, ENDS};
+    case ACTOR_EVENT_STEADY:
+        return (struct news){THE_STEADY_ROLE, letter->event.again ? GOES_ON : BEGINS};
+    case ACTOR_EVENT_UNSTEADY:
+        return (struct news){THE_STEADY_ROLE, ENDS};
+    case ACTOR_EVENT_SETTLED:
+        return (struct news){THE_INDEX, BEGINS};
+    case ACTOR_EVENT_SETTLING:
+        return (struct news){THE_INDEX, ENDS};
+    case ACTOR_EVENT_LOCK: // a grant cannot be distinguished from a renewal
+        return (struct news){A_LOCK, GOES_ON};
+    case ACTOR_EVENT_UNLOCK:
+        return (struct news){A_LOCK, ENDS};
+    case ACTOR_EVENT_NAME_TAKEN:
+    case ACTOR_EVENT_STRICT_FAILED:
+        return (struct news){FOR_GOOD, ENDS};
+    case ACTOR_EVENT_SETUP:
+    case ACTOR_EVENT_PING:
+    case ACTOR_EVENT_SLOT:
+    case ACTOR_EVENT_GOOD_NODE:
+    case ACTOR_EVENT_RECOVER:
+    case ACTOR_EVENT_JOIN:
+    case ACTOR_EVENT_LEAVE:
+    case ACTOR_EVENT_DEAF:
+    case ACTOR_EVENT_ROSTER:
+    case ACTOR_EVENT_STEADY_PING:
+    case ACTOR_EVENT_PEER:
+    case ACTOR_EVENT_RAW:
+    case ACTOR_EVENT_STRICT_READY:
+    case ACTOR_EVENT_STRICT_MEMBERS:
+    case ACTOR_EVENT_STRICT_FOREIGN:
+    case ACTOR_EVENT_STRICT_LOST:
+    case ACTOR_EVENT_CHANGE:
+    case ACTOR_EVENT_STOPPING:
+        break;
+    }
+    return (struct news){NO_ROLE, GOES_ON};
+}
+
+static void take_out(struct mailbox *mailbox, struct letter *letter)
+{
+    TAILQ_REMOVE(&mailbox->letters, letter, entry);
+    if (news_of(letter).role == NO_ROLE) {
+        TAILQ_REMOVE(&mailbox->plain, letter, plain);
+    }
+    mailbox->count--;
+}
+
+static void drop(struct mailbox *mailbox, struct letter *letter)
+{
+    take_out(mailbox, letter);
+    mailbox->skipped++;
+    free(letter);
+}
+
+static bool is_same(const char *a, const char *b)
+{
+    return a == b || (a != NULL && b != NULL && strcmp(a, b) == 0);
+}
+
+// Whether the event concerns `role` in the same group as `other` and, for a lock, the same lock.
+static bool is_about(const struct letter *letter, enum role role, const struct letter *other)
+{
+    return news_of(letter).role == role && is_same(letter->event.group, other->event.group) &&
+           (role != A_LOCK || is_same(letter->event.object, other->event.object));
+}
+
+// Merges an event with the next event of its role, or drops the events that have become obsolete.
+// Returns whether an event was dropped.
+static bool shorten(struct mailbox *mailbox, struct letter *letter)
+{
+    struct news news = news_of(letter);
+    struct letter *next = TAILQ_NEXT(letter, entry);
+    while (next != NULL && !is_about(next, news.role, letter)) {
+        next = TAILQ_NEXT(next, entry);
+    }
+    enum word then = next != NULL ? news_of(next).word : BEGINS;
+    if (next == NULL || (news.word == ENDS && then == BEGINS)) {
+        return false;
+    }
+    if (news.word == BEGINS && then == GOES_ON) {
+        letter->event.until_ns = next->event.until_ns;
+        letter->event.epoch = next->event.epoch;
+        drop(mailbox, next);
+        return true;
+    }
+    if (news.word == BEGINS && then == ENDS) {
+        drop(mailbox, next);
+    }
+    drop(mailbox, letter);
+    return true;
+}
+
+// Drops the oldest event that concerns no role. Without such an event, compacts the events of the
+// newest event's role, so that few events remain for each group.
+static void keep_bounded(struct mailbox *mailbox, const struct letter *last)
+{
+    struct letter *plain = TAILQ_FIRST(&mailbox->plain), *letter;
+    if (plain != NULL) {
+        drop(mailbox, plain);
+        return;
+    }
+    enum role role = news_of(last).role;
+    TAILQ_FOREACH(letter, &mailbox->letters, entry)
+    {
+        if (letter != last && is_about(letter, role, last) && shorten(mailbox, letter)) {
+            return;
+        }
+    }
+}
+
+// --- Queue operations ----------------------------------------------------------------------------
+
+void mailbox_open(struct mailbox *mailbox)
+{
+    *mailbox = (struct mailbox){.fd = -1};
+    TAILQ_INIT(&mailbox->letters);
+    TAILQ_INIT(&mailbox->plain);
+}
+
+void mailbox_close(struct mailbox *mailbox)
+{
+    while (mailbox_take(mailbox) != NULL) {
+    }
+    if (mailbox->fd >= 0) {
+        close(mailbox->fd);
+    }
+}
+
+int mailbox_fd(struct mailbox *mailbox)
+{
+    if (mailbox->fd < 0) {
+        mailbox->fd = eventfd(mailbox->count > 0, EFD_CLOEXEC | EFD_NONBLOCK);
+    }
+    return mailbox->fd;
+}
+
+void mailbox_end(struct mailbox *mailbox)
+{
+    if (mailbox->fd >= 0) {
+        eventfd_write(mailbox->fd, 1);
+    }
+}
+
+void mailbox_put(struct mailbox *mailbox, const struct actor_event *event)
+{
+    struct letter *letter = copy_event(event);
+    if (letter == NULL) {
+        mailbox->skipped++;
+        return;
+    }
+    letter->event.skipped = mailbox->skipped;
+    mailbox->skipped = 0;
+    TAILQ_INSERT_TAIL(&mailbox->letters, letter, entry);
+    if (news_of(letter).role == NO_ROLE) {
+        TAILQ_INSERT_TAIL(&mailbox->plain, letter, plain);
+    }
+    if (mailbox->count++ == 0 && mailbox->fd >= 0) {
+        eventfd_write(mailbox->fd, 1);
+    }
+    if (mailbox->count > MAILBOX_MAX) {
+        keep_bounded(mailbox, letter);
+    }
+}
+
+const struct actor_event *mailbox_take(struct mailbox *mailbox)
+{
+    struct letter *letter = TAILQ_FIRST(&mailbox->letters);
+    free(mailbox->taken);
+    mailbox->taken = letter;
+    if (letter == NULL) {
+        return NULL;
+    }
+    take_out(mailbox, letter);
+    if (mailbox->count == 0 && mailbox->fd >= 0) {
+        eventfd_t count;
+        eventfd_read(mailbox->fd, &count);
+    }
+    return &letter->event;
+}

@@ -1,0 +1,287 @@
+// SPDX-License-Identifier: MIT
+#include "canonical.h"
+
+#include <cbor.h>
+#include <string.h>
+
+// --- Validation --------------------------------------------------------------------------------
+
+static bool take_item(struct span *from, int depth);
+
+static bool take_pairs(struct span *from, uint64_t count, int depth)
+{
+    struct span last = {0};
+    for (uint64_t i = 0; i < count; i++) {
+        struct span key = {from->at, 0};
+        if (!take_item(from, depth)) {
+            return false;
+        }
+        key.len = (size_t)(from->at - key.at);
+        if ((i > 0 && span_compare(last, key) >= 0) || !take_item(from, depth)) {
+            return false;
+        }
+        last = key;
+    }
+    return true;
+}
+
+static bool take_item(struct span *from, int depth)
+{
+    struct item item;
+    if (!item_read(from, &item) || !item.is_shortest) {
+        return false;
+    }
+    if (item.kind != ITEM_ARRAY && item.kind != ITEM_MAP) {
+        return true;
+    }
+    if (depth == VALUE_DEPTH_MAX) {
+        return false;
+    }
+    if (item.kind == ITEM_MAP) {
+        return take_pairs(from, item.number, depth + 1);
+    }
+    for (uint64_t left = item.number; left > 0; left--) {
+        if (!take_item(from, depth + 1)) {
+            return false;
+        }
+    }
+    return true;
+}
+
+bool value_take(struct span *from, struct span *value)
+{
+    *value = *from;
+    bool taken = take_item(from, 0);
+    value->len = (size_t)(from->at - value->at);
+    return taken;
+}
+
+struct span value_next(struct span *from)
+{
+    struct span value = *from;
+    struct item item;
+    for (uint64_t left = 1; left > 0 && item_read(from, &item); left--) {
+        left += item.kind == ITEM_ARRAY ? item.number : item.kind == ITEM_MAP ? 2 * item.number : 0;
+    }
+    value.len = (size_t)(from->at - value.at);
+    return value;
+}
+
+// --- Sorting map keys --------------------------------------------------------------------------
+
+static void skip_pairs(struct span *from, uint64_t count)
+{
+    for (; count > 0 && from->len > 0; count--) {
+        value_next(from);
+        value_next(from);
+    }
+}
+
+// Returns whether the keys are strictly ascending, which also excludes duplicates.
+static bool is_ascending(struct span pairs)
+{
+    struct span last = {0};
+    while (pairs.len > 0) {
+        struct span key = value_next(&pairs);
+        value_next(&pairs);
+        if (last.at != NULL && span_compare(last, key) >= 0) {
+            return false;
+        }
+        last = key;
+    }
+    return true;
+}
+
+// Moves the pair with the lower key from the front of run `a` or `b` to `to`.
+static uint8_t *merge_pair(struct span *a, struct span *b, uint8_t *to)
+{
+    struct span first = *a, second = *b;
+    bool is_first =
+        b->len == 0 || (a->len > 0 && span_compare(value_next(&first), value_next(&second)) <= 0);
+    struct span *from = is_first ? a : b;
+    const uint8_t *start = from->at;
+    skip_pairs(from, 1);
+    memcpy(to, start, (size_t)(from->at - start));
+    return to + (from->at - start);
+}
+
+// Merges neighbouring runs of `width` pairs.
+static void merge_runs(struct span from, uint8_t *to, uint64_t width)
+{
+    while (from.len > 0) {
+        struct span a = from, b;
+        skip_pairs(&from, width);
+        a.len = (size_t)(from.at - a.at);
+        b = from;
+        skip_pairs(&from, width);
+        b.len = (size_t)(from.at - b.at);
+        while (a.len + b.len > 0) {
+            to = merge_pair(&a, &b, to);
+        }
+    }
+}
+
+// Not inlined, so that the 64 KiB buffer is not part of every stack frame of the recursive encoder.
+__attribute__((noinline)) static bool sort_pairs(uint8_t *pairs, size_t len, uint64_t count)
+{
+    uint8_t merged[64 * 1024];
+    if (is_ascending((struct span){pairs, len})) {
+        return true;
+    }
+    if (len > sizeof merged) {
+        return false;
+    }
+    for (uint64_t width = 1; width < count; width *= 2) {
+        merge_runs((struct span){pairs, len}, merged, width);
+        memcpy(pairs, merged, len);
+    }
+    return is_ascending((struct span){pairs, len});
+}
+
+// --- Canonical encoding ------------------------------------------------------------------------
+
+// Encodes an item without its string contents or nested items. Returns the length, or 0 if `room`
+// is too small.
+static size_t write_head(const struct item *item, uint8_t *to, size_t room)
+{
+    uint8_t real[FLOAT_BYTES_MAX];
+    size_t len;
+    switch (item->kind) {
+    case ITEM_NULL:
+        return cbor_encode_null(to, room);
+    case ITEM_TRUTH:
+        return cbor_encode_bool(item->number != 0, to, room);
+    case ITEM_NUMBER:
+        return item->is_negative ? cbor_encode_negint(item->number, to, room)
+                                 : cbor_encode_uint(item->number, to, room);
+    case ITEM_FLOAT:
+        len = float_write(real, item->real);
+        return len > room ? 0 : (memcpy(to, real, len), len);
+    case ITEM_TEXT:
+        return cbor_encode_string_start(item->content.len, to, room);
+    case ITEM_BYTES:
+        return cbor_encode_bytestring_start(item->content.len, to, room);
+    case ITEM_ARRAY:
+        return cbor_encode_array_start((size_t)item->number, to, room);
+    case ITEM_MAP:
+        return cbor_encode_map_start((size_t)item->number, to, room);
+    case ITEM_REFUSED:
+        break;
+    }
+    return 0;
+}
+
+static uint8_t *write_item(struct span *from, uint8_t *to, const uint8_t *end, int depth);
+
+static uint8_t *write_items(struct span *from, uint64_t count, uint8_t *to, const uint8_t *end,
+                            int depth)
+{
+    for (; count > 0 && to != NULL; count--) {
+        to = write_item(from, to, end, depth);
+    }
+    return to;
+}
+
+static uint8_t *write_content(struct span content, uint8_t *to, const uint8_t *end)
+{
+    if (content.len > (size_t)(end - to)) {
+        return NULL;
+    }
+    if (content.len > 0) {
+        memcpy(to, content.at, content.len);
+    }
+    return to + content.len;
+}
+
+static uint8_t *write_item(struct span *from, uint8_t *to, const uint8_t *end, int depth)
+{
+    struct item item;
+    size_t len = item_read(from, &item) ? write_head(&item, to, (size_t)(end - to)) : 0;
+    if (len == 0) {
+        return NULL;
+    }
+    uint8_t *inside = to + len;
+    if (item.kind == ITEM_TEXT || item.kind == ITEM_BYTES) {
+        return write_content(item.content, inside, end);
+    }
+    if (item.kind != ITEM_ARRAY && item.kind != ITEM_MAP) {
+        return inside;
+    }
+    // Each item takes at least one byte, so the count cannot exceed the remaining input.
+    if (depth == VALUE_DEPTH_MAX || item.number > from->len) {
+        return NULL;
+    }
+    bool is_map = item.kind == ITEM_MAP;
+    to = write_items(from, item.number << is_map, inside, end, depth + 1);
+    bool is_written =
+        to != NULL && (!is_map || sort_pairs(inside, (size_t)(to - inside), item.number));
+    return is_written ? to : NULL;
+}
+
+uint8_t *value_write(struct span *from, uint8_t *to, const uint8_t *end)
+{
+    return write_item(from, to, end, 0);
+}
+
+// --- Value ordering ----------------------------------------------------------------------------
+
+static double real_of(const struct item *item)
+{
+    return item->kind == ITEM_FLOAT ? item->real
+           : item->is_negative      ? -1.0 - (double)item->number
+                                    : (double)item->number;
+}
+
+// If an integer and a float are equal as doubles, the integer sorts first. This keeps the order
+// total even for integers that a double cannot represent.
+static int compare_numbers(const struct item *a, const struct item *b)
+{
+    double first = real_of(a), second = real_of(b);
+    if (first < second || first > second) {
+        return first < second ? -1 : 1;
+    }
+    if (a->kind != b->kind || a->kind == ITEM_FLOAT) {
+        return (int)a->kind - (int)b->kind;
+    }
+    int order = (a->number > b->number) - (a->number < b->number);
+    return a->is_negative ? -order : order;
+}
+
+static enum item_kind rank(enum item_kind kind)
+{
+    return kind == ITEM_FLOAT ? ITEM_NUMBER : kind;
+}
+
+// Fast path that avoids decoding the most common values. Non-negative integers sort by their
+// encoded bytes, and short strings by the bytes after the one-byte header.
+static bool are_simple(struct span a, struct span b, size_t *head)
+{
+    uint8_t first = a.len > 0 ? a.at[0] : 0xff, second = b.len > 0 ? b.at[0] : 0xff;
+    bool are_texts = first >= 0x60 && first < 0x78 && second >= 0x60 && second < 0x78;
+    *head = are_texts;
+    return are_texts || (first < 0x20 && second < 0x20);
+}
+
+int value_compare_order(struct span a, struct span b)
+{
+    size_t head;
+    if (are_simple(a, b, &head)) {
+        return span_compare((struct span){a.at + head, a.len - head},
+                            (struct span){b.at + head, b.len - head});
+    }
+    struct span first = a, second = b;
+    struct item one, other;
+    int order = 0;
+    if (!item_read(&first, &one) || !item_read(&second, &other)) {
+        return span_compare(a, b); // unreachable: stored values were validated
+    }
+    if (rank(one.kind) != rank(other.kind)) {
+        return (int)one.kind - (int)other.kind;
+    }
+    if (rank(one.kind) == ITEM_NUMBER) {
+        order = compare_numbers(&one, &other);
+    } else if (one.kind == ITEM_TEXT || one.kind == ITEM_BYTES) {
+        order = span_compare(one.content, other.content);
+    }
+    return order != 0 ? order : span_compare(a, b);
+}

@@ -1,0 +1,101 @@
+// SPDX-License-Identifier: MIT
+// The data structures of the state machine. Each part is managed by the source file of that name.
+#ifndef OBJECTS_STATE_H
+#define OBJECTS_STATE_H
+
+#include "deque.h"
+#include "objects/objects.h"
+#include "ordered_map.h"
+#include "snapshot.h"
+#include "ttl.h"
+
+// --- Sessions ----------------------------------------------------------------------------------
+
+struct kept {
+    union cell value;
+    uint64_t index;
+    int result; // an enum objects_result, or KEPT_READ
+};
+
+// Marks a read-only call. Its response is not cached; a retry executes the read again.
+enum { KEPT_READ = -1 };
+
+// The final response of a blocked call that completed after `confirmed` had passed its number.
+struct late {
+    uint64_t number;
+    struct kept kept;
+};
+
+struct session {
+    struct part part;
+    uint64_t id, mark;
+    uint64_t last, confirmed; // numbers of the last executed and the last acknowledged call
+    struct kept *kept;        // cached responses after `confirmed`, indexed by number modulo `room`
+    uint32_t room;
+    size_t bytes; // total size of the cached response values
+    struct late *late;
+    uint32_t late_count, late_room;
+    uint32_t waiting; // number of blocked calls
+    struct signs signs;
+    struct lease lease, lines; // `lines`: TTL of the blocked calls; active only if there are any
+    char node[];               // NUL-terminated
+};
+
+struct sessions {
+    struct session **list; // sorted by id
+    uint32_t count, room;
+};
+
+// --- Objects -----------------------------------------------------------------------------------
+
+struct waiter {
+    uint64_t session, number;
+    uint32_t ttl_ms; // the TTL requested for a lock
+};
+
+struct object {
+    struct part part;
+    const struct kind *kind;
+    struct object *next;          // hash chain
+    struct object *older, *newer; // list in creation order
+    size_t bytes;                 // this object's share of objects.bytes
+    struct waiter *waiters;       // wait queue, oldest first
+    uint32_t waiting, waiters_room;
+    uint32_t limit; // maximum length of a queue; 0: unlimited
+    union {
+        int64_t number;         // counter
+        struct row row;         // list, queue
+        struct catalog catalog; // dict, set
+        struct lease lease;     // lock: the holder's lease; token 0 means free
+        struct {
+            const struct objects_own_ops *ops;
+            void *own;
+            size_t own_bytes; // last result of ops->bytes()
+        };
+    };
+    uint32_t len;
+    char name[]; // NUL-terminated
+};
+
+struct registry {
+    struct object **buckets;
+    uint32_t room, count;
+    struct object *oldest, *newest;
+};
+
+struct objects {
+    struct objects_config config;
+    struct memory memory;
+    size_t bytes; // memory accounted to all objects and cached responses
+    uint64_t index;
+    uint32_t version;
+    struct sessions sessions;
+    struct registry registry;
+    struct leases leases;
+    struct snapshot snapshot;
+    struct buffer reply;   // the response to the current call
+    struct buffer request; // scratch buffer, mainly for the request of objects_peek()
+    struct loading *loading;
+};
+
+#endif

@@ -1,0 +1,82 @@
+// SPDX-License-Identifier: MIT
+// The interface that each object type ("kind") implements, and the call context that its operations
+// receive.
+#ifndef OBJECTS_KIND_H
+#define OBJECTS_KIND_H
+
+#include "objects_state.h"
+
+struct options {
+    uint32_t ttl_ms; // 0: not specified
+    bool is_for_session, waits;
+};
+
+struct argument {
+    struct span item;
+    struct span content; // the contents of a string, array or map
+    int64_t number;      // an integer, a boolean, or the element count of an array or map
+    struct options options;
+};
+
+struct call {
+    struct objects *objects;
+    struct object *object;   // a read of a missing object gets a temporary empty object
+    struct session *session; // NULL: a read without a session
+    uint64_t number;
+    bool is_too_many; // the object is new and exceeds a limit, so the object must stay empty
+    uint32_t count;   // number of arguments given
+    // OBJECTS_ARGUMENTS_MAX slots. The slot of a repeated argument holds its last occurrence.
+    struct argument *arguments;
+    struct span rest; // with is_many: the encoded items of all occurrences of the last argument
+    uint32_t rest_count;
+};
+
+// Executes an operation. Returns a result code and writes the response value to objects->reply.
+typedef int call_fn(struct call *call);
+
+struct operation {
+    struct objects_operation row;
+    call_fn *run;
+};
+
+struct kind {
+    const char *name;
+    const struct operation *operations;
+    uint32_t count;
+    // An empty object without waiters is deleted, and is indistinguishable from a missing object.
+    bool (*is_empty)(const struct object *object);
+    // Frees the object's contents and ends its leases.
+    void (*clear)(struct objects *objects, struct object *object);
+    // Snapshot support. write() encodes the record at the cursor *at, initially 0, and advances the
+    // cursor; false means no more records. load() decodes record number `nth`, counted from 0;
+    // false means an invalid record.
+    bool (*write)(const struct object *object, uint32_t *at, struct buffer *record);
+    bool (*load)(struct objects *objects, struct object *object, uint32_t nth, struct span record);
+    bool (*may_be_waited_for)(const struct object *object); // NULL: calls never block on this type
+    // find_lease() returns the lease of a key or of the whole object, or NULL. on_lease_over()
+    // handles the expiry of that lease.
+    struct lease *(*find_lease)(struct object *object, struct span key);
+    void (*on_lease_over)(struct objects *objects, struct lease *lease);
+};
+
+// Returns whether `more` additional bytes fit within the memory limit.
+static inline bool has_memory(const struct objects *objects, size_t more)
+{
+    return objects->bytes + more <= objects->config.bytes_max;
+}
+
+// Returns whether the call may add `more` bytes to its object.
+static inline bool has_room(const struct call *call, size_t more)
+{
+    return !call->is_too_many && (more == 0 || has_memory(call->objects, more));
+}
+
+// Updates the memory accounting: `came` bytes were added to the object and `went` bytes removed.
+static inline void count_bytes(struct objects *objects, struct object *object, size_t came,
+                               size_t went)
+{
+    object->bytes += came - went;
+    objects->bytes += came - went;
+}
+
+#endif

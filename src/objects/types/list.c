@@ -1,0 +1,278 @@
+// SPDX-License-Identifier: MIT
+// The list type: a sequence of values addressed by position.
+#include "objects/base/canonical.h"
+#include "objects/base/reply.h"
+#include "types.h"
+
+// VALUE_COST is the accounted overhead per value, in bytes. SORT_MAX limits the length of a list to
+// sort, because sorting blocks all members at once (10 to 40 ms at the limit).
+enum { VALUE_COST = 32, SORT_MAX = 65536 };
+
+static size_t cost_of(struct span values, uint32_t count)
+{
+    return values.len + (size_t)count * VALUE_COST;
+}
+
+static void insert(struct objects *objects, struct object *list, uint32_t place, struct span value)
+{
+    row_insert(&objects->memory, &list->row, place, value);
+    count_bytes(objects, list, cost_of(value, 1), 0);
+}
+
+static void take_out(struct objects *objects, struct object *list, uint32_t place)
+{
+    count_bytes(objects, list, 0, cost_of(cell_value(row_at(&list->row, place)), 1));
+    row_remove(&objects->memory, &list->row, place);
+}
+
+// Converts the position argument, which may be negative, to an index. Returns false if out of
+// range.
+static bool find_place(const struct call *call, uint32_t *place)
+{
+    int64_t position = call->arguments[0].number, end = call->object->row.count;
+    position += position < 0 ? end : 0;
+    *place = (uint32_t)position;
+    return position >= 0 && position < end;
+}
+
+static void reply_at(struct call *call, uint32_t place)
+{
+    reply_value(call, cell_value(row_at(&call->object->row, place)));
+}
+
+// --- Read operations ---------------------------------------------------------------------------
+
+static int get(struct call *call)
+{
+    uint32_t place;
+    if (!find_place(call, &place)) {
+        return OBJECTS_NONE;
+    }
+    reply_at(call, place);
+    return OBJECTS_DONE;
+}
+
+static int size(struct call *call)
+{
+    reply_number(call, call->object->row.count);
+    return OBJECTS_DONE;
+}
+
+static int all(struct call *call)
+{
+    struct page page = reply_page(call, call->object->row.count);
+    reply_array(call, page.count);
+    for (uint32_t i = 0; i < page.count; i++) {
+        if (!reply_value(call, cell_value(row_at(&call->object->row, page.from + i)))) {
+            return reply_fits(call, i);
+        }
+    }
+    return OBJECTS_DONE;
+}
+
+// Returns the index of the first value at or after `place` that equals the first argument, or the
+// list's length if no value matches.
+static uint32_t find_value(const struct call *call, uint32_t place)
+{
+    const struct row *row = &call->object->row;
+    while (place < row->count &&
+           !span_equal(cell_value(row_at(row, place)), call->arguments[0].item)) {
+        place++;
+    }
+    return place;
+}
+
+static int find(struct call *call)
+{
+    uint32_t place = find_value(call, 0);
+    if (place == call->object->row.count) {
+        return OBJECTS_NONE;
+    }
+    reply_number(call, place);
+    return OBJECTS_DONE;
+}
+
+static int count(struct call *call)
+{
+    int64_t found = 0;
+    for (uint32_t i = find_value(call, 0); i < call->object->row.count;
+         i = find_value(call, i + 1)) {
+        found++;
+    }
+    reply_number(call, found);
+    return OBJECTS_DONE;
+}
+
+// --- Write operations --------------------------------------------------------------------------
+
+static int push(struct call *call)
+{
+    if (!has_room(call, cost_of(call->rest, call->rest_count))) {
+        return OBJECTS_FULL;
+    }
+    for (uint32_t i = 0; i < call->rest_count; i++) {
+        insert(call->objects, call->object, call->object->row.count, value_next(&call->rest));
+    }
+    return size(call);
+}
+
+static void clear(struct objects *objects, struct object *list)
+{
+    for (uint32_t i = 0; i < list->row.count; i++) {
+        count_bytes(objects, list, 0, cost_of(cell_value(row_at(&list->row, i)), 1));
+    }
+    row_clear(&objects->memory, &list->row);
+}
+
+static int put_all(struct call *call)
+{
+    const struct argument *given = &call->arguments[0];
+    call->rest = given->content;
+    call->rest_count = (uint32_t)given->number;
+    if (!has_room(call, cost_of(call->rest, call->rest_count))) {
+        return OBJECTS_FULL;
+    }
+    clear(call->objects, call->object);
+    return push(call);
+}
+
+static int set(struct call *call)
+{
+    uint32_t place;
+    struct span value = call->arguments[1].item;
+    if (!find_place(call, &place)) {
+        return OBJECTS_NONE;
+    }
+    if (!has_room(call, cost_of(value, 1))) {
+        return OBJECTS_FULL;
+    }
+    union cell *cell = row_at(&call->object->row, place);
+    count_bytes(call->objects, call->object, value.len, cell->len);
+    cell_free(&call->objects->memory, cell);
+    *cell = cell_new(&call->objects->memory, value);
+    return OBJECTS_DONE;
+}
+
+static int insert_at(struct call *call)
+{
+    uint32_t place, end = call->object->row.count;
+    if (call->arguments[0].number == end) {
+        place = end;
+    } else if (!find_place(call, &place)) {
+        return OBJECTS_NONE;
+    }
+    if (!has_room(call, cost_of(call->arguments[1].item, 1))) {
+        return OBJECTS_FULL;
+    }
+    insert(call->objects, call->object, place, call->arguments[1].item);
+    return OBJECTS_DONE;
+}
+
+static int remove_value(struct call *call)
+{
+    uint32_t place = find_value(call, 0);
+    if (place == call->object->row.count) {
+        return OBJECTS_NONE;
+    }
+    take_out(call->objects, call->object, place);
+    return OBJECTS_DONE;
+}
+
+static int pop(struct call *call)
+{
+    uint32_t place;
+    if (call->count == 0) {
+        call->arguments[0].number = -1;
+    }
+    if (!find_place(call, &place)) {
+        return OBJECTS_NONE;
+    }
+    reply_at(call, place);
+    take_out(call->objects, call->object, place);
+    return OBJECTS_DONE;
+}
+
+static int sort(struct call *call)
+{
+    if (call->object->row.count > SORT_MAX) {
+        return OBJECTS_FULL;
+    }
+    row_sort(&call->objects->memory, &call->object->row,
+             call->count > 0 && call->arguments[0].number != 0);
+    return OBJECTS_DONE;
+}
+
+static const struct operation operations[] = {
+    {{"list", "get", .reads = true, .least = 1, .count = 1, .arguments = {OBJECTS_POSITION},
+      .what = "Returns the value at a position: 0 is the first, -1 the last."},
+     get},
+    {{"list", "size", .reads = true, .what = "Returns the number of values."}, size},
+    {{"list", "all", .reads = true, .count = 2, .arguments = {OBJECTS_FROM, OBJECTS_COUNT},
+      .what = "Returns up to COUNT values from FROM, by default all. If they exceed the response "
+              "size: `full` with the number that fit."},
+     all},
+    {{"list", "find", .reads = true, .least = 1, .count = 1, .arguments = {OBJECTS_VALUE},
+      .what = "Returns the position of the first equal value."},
+     find},
+    {{"list", "count", .reads = true, .least = 1, .count = 1, .arguments = {OBJECTS_VALUE},
+      .what = "Returns the number of equal values."},
+     count},
+    {{"list", "put-all", .least = 1, .count = 1, .arguments = {OBJECTS_LIST},
+      .what = "Replaces all values and returns the new size."},
+     put_all},
+    {{"list", "set", .least = 2, .count = 2, .arguments = {OBJECTS_POSITION, OBJECTS_VALUE},
+      .what = "Replaces the value at a position."},
+     set},
+    {{"list", "push", .is_many = true, .least = 1, .count = 1, .arguments = {OBJECTS_VALUE},
+      .what = "Appends values and returns the new size."},
+     push},
+    {{"list", "insert", .least = 2, .count = 2, .arguments = {OBJECTS_POSITION, OBJECTS_VALUE},
+      .what = "Inserts a value before the position; a position equal to the size appends."},
+     insert_at},
+    {{"list", "remove", .least = 1, .count = 1, .arguments = {OBJECTS_VALUE},
+      .what = "Removes the first equal value."},
+     remove_value},
+    {{"list", "pop", .count = 1, .arguments = {OBJECTS_POSITION},
+      .what = "Removes and returns the value at a position, by default the last."},
+     pop},
+    {{"list", "sort", .count = 1, .arguments = {OBJECTS_TRUTH},
+      .what = "Sorts in the order null, false, true, numbers, strings, others, or in reverse with "
+              "`true`; `full` above 65,536 values."},
+     sort},
+};
+
+// --- Type callbacks ----------------------------------------------------------------------------
+
+static bool is_empty(const struct object *list)
+{
+    return list->row.count == 0;
+}
+
+static bool write(const struct object *list, uint32_t *at, struct buffer *record)
+{
+    if (*at == list->row.count) {
+        return false;
+    }
+    bytes_add(record, cell_value(row_at(&list->row, (*at)++)));
+    return true;
+}
+
+static bool load(struct objects *objects, struct object *list, uint32_t nth, struct span record)
+{
+    struct span value;
+    if (!value_take(&record, &value) || record.len > 0) {
+        return false;
+    }
+    insert(objects, list, nth, value);
+    return true;
+}
+
+const struct kind kind_list = {
+    .name = "list",
+    .operations = operations,
+    .count = sizeof operations / sizeof *operations,
+    .is_empty = is_empty,
+    .clear = clear,
+    .write = write,
+    .load = load,
+};

@@ -1,0 +1,299 @@
+// SPDX-License-Identifier: MIT
+// The queue and priority queue types, which differ only in where a value is inserted. A blocking
+// `take` waits in FIFO order, so a queue never has both values and waiters.
+#include "objects/base/canonical.h"
+#include "objects/base/reply.h"
+#include "objects/base/session.h"
+#include "objects/base/waiters.h"
+#include "types.h"
+
+#include <string.h>
+
+// VALUE_COST is the accounted overhead per value, in bytes. A priority queue stores each value with
+// a prefix of PRIORITY_BYTES.
+enum { VALUE_COST = 32, PRIORITY_BYTES = 8 };
+
+static size_t cost_of(struct span values, uint32_t count)
+{
+    return values.len + (size_t)count * VALUE_COST;
+}
+
+static struct span value_at(const struct object *queue, uint32_t place)
+{
+    struct span value = cell_value(row_at(&queue->row, place));
+    size_t before = queue->kind == &kind_pqueue ? PRIORITY_BYTES : 0;
+    return (struct span){value.at + before, value.len - before};
+}
+
+static void insert(struct objects *objects, struct object *queue, uint32_t place, struct span value)
+{
+    row_insert(&objects->memory, &queue->row, place, value);
+    count_bytes(objects, queue, cost_of(value, 1), 0);
+}
+
+static void take_first(struct objects *objects, struct object *queue)
+{
+    count_bytes(objects, queue, 0, cost_of(cell_value(row_at(&queue->row, 0)), 1));
+    row_remove(&objects->memory, &queue->row, 0);
+}
+
+// Delivers queued values to blocked `take` calls.
+static void serve(struct objects *objects, struct object *queue)
+{
+    struct waiter next;
+    while (queue->row.count > 0 && waiters_take(queue, &next)) {
+        session_answer(objects, next.session, next.number, OBJECTS_DONE, value_at(queue, 0));
+        take_first(objects, queue);
+    }
+}
+
+// --- Operations --------------------------------------------------------------------------------
+
+static int size(struct call *call)
+{
+    reply_number(call, call->object->row.count);
+    return OBJECTS_DONE;
+}
+
+static int waiting(struct call *call)
+{
+    reply_number(call, call->object->waiting);
+    return OBJECTS_DONE;
+}
+
+static int first(struct call *call)
+{
+    if (call->object->row.count == 0) {
+        return OBJECTS_NONE;
+    }
+    reply_value(call, value_at(call->object, 0));
+    return OBJECTS_DONE;
+}
+
+static int all(struct call *call)
+{
+    struct page page = reply_page(call, call->object->row.count);
+    reply_array(call, page.count);
+    for (uint32_t i = 0; i < page.count; i++) {
+        if (!reply_value(call, value_at(call->object, page.from + i))) {
+            return reply_fits(call, i);
+        }
+    }
+    return OBJECTS_DONE;
+}
+
+static bool takes_more(const struct call *call, struct span values, uint32_t count)
+{
+    const struct object *queue = call->object;
+    return (queue->limit == 0 || (uint64_t)queue->row.count + count <= queue->limit) &&
+           has_room(call, cost_of(values, count) + count * (size_t)PRIORITY_BYTES);
+}
+
+static int put(struct call *call)
+{
+    if (!takes_more(call, call->rest, call->rest_count)) {
+        return OBJECTS_FULL;
+    }
+    for (uint32_t i = 0; i < call->rest_count; i++) {
+        insert(call->objects, call->object, call->object->row.count, value_next(&call->rest));
+    }
+    serve(call->objects, call->object);
+    return OBJECTS_DONE;
+}
+
+// Returns the position after all values whose priority number is at most `priority`.
+static uint32_t place_for(const struct row *row, const uint8_t priority[PRIORITY_BYTES])
+{
+    uint32_t low = 0, high = row->count;
+    while (low < high) {
+        uint32_t middle = low + (high - low) / 2;
+        if (memcmp(cell_value(row_at(row, middle)).at, priority, PRIORITY_BYTES) <= 0) {
+            low = middle + 1;
+        } else {
+            high = middle;
+        }
+    }
+    return low;
+}
+
+// The priority is stored big-endian with the sign bit flipped, so that memcmp() gives numeric
+// order.
+static int put_by_priority(struct call *call)
+{
+    struct span value = call->arguments[1].item;
+    uint64_t priority = (uint64_t)call->arguments[0].number ^ UINT64_C(1) << 63;
+    if (!takes_more(call, value, 1)) {
+        return OBJECTS_FULL;
+    }
+    struct buffer *request = &call->objects->request;
+    request->len = 0;
+    uint8_t *bytes = bytes_more(request, PRIORITY_BYTES + value.len);
+    for (int i = 0; i < PRIORITY_BYTES; i++) {
+        bytes[i] = (uint8_t)(priority >> 8 * (PRIORITY_BYTES - 1 - i));
+    }
+    memcpy(bytes + PRIORITY_BYTES, value.at, value.len);
+    insert(call->objects, call->object, place_for(&call->object->row, bytes),
+           (struct span){bytes, request->len});
+    serve(call->objects, call->object);
+    return OBJECTS_DONE;
+}
+
+static int take(struct call *call)
+{
+    if (first(call) == OBJECTS_DONE) {
+        take_first(call->objects, call->object);
+        return OBJECTS_DONE;
+    }
+    if (call->count == 0 || !call->arguments[0].options.waits) {
+        return OBJECTS_NONE;
+    }
+    const struct waiter waiter = {.session = call->session->id, .number = call->number};
+    return has_room(call, 0) && waiters_add(call->objects, call->object, call->session, &waiter)
+               ? OBJECTS_WAITING
+               : OBJECTS_FULL;
+}
+
+static int withdraw(struct call *call)
+{
+    return waiters_withdraw(call->objects, call->object, call->session->id,
+                            (uint64_t)call->arguments[0].number);
+}
+
+static int limit(struct call *call)
+{
+    if (call->arguments[0].number > UINT32_MAX) {
+        return OBJECTS_BAD;
+    }
+    if (!has_room(call, 0)) {
+        return OBJECTS_FULL;
+    }
+    call->object->limit = (uint32_t)call->arguments[0].number;
+    return OBJECTS_DONE;
+}
+
+static void clear(struct objects *objects, struct object *queue)
+{
+    while (queue->row.count > 0) {
+        take_first(objects, queue);
+    }
+    row_clear(&objects->memory, &queue->row);
+}
+
+static int clear_all(struct call *call)
+{
+    clear(call->objects, call->object);
+    return OBJECTS_DONE;
+}
+
+#define ROWS(kind)                                                                                \
+    {{kind, "size", .reads = true, .what = "Returns the number of values."}, size},               \
+        {{kind, "waiting", .reads = true, .what = "Returns the number of waiting `take` calls."}, \
+         waiting},                                                                                \
+        {{kind, "first", .reads = true, .what = "Returns the first value without removing it."},  \
+         first},                                                                                  \
+        {{kind, "all", .reads = true, .count = 2, .arguments = {OBJECTS_FROM, OBJECTS_COUNT},     \
+          .what = "Returns values in queue order; `full` as for a list's `all`."},                \
+         all},                                                                                    \
+        {{kind, "take", .count = 1, .arguments = {OBJECTS_TAKE_WAIT},                             \
+          .what =                                                                                 \
+              "Removes and returns the first value. If empty: `none`, or blocks with `wait`."},   \
+         take},                                                                                   \
+        {{kind, "withdraw", .least = 1, .count = 1, .arguments = {OBJECTS_NUMBER},                \
+          .what = "Cancels this session's waiting call NUMBER, which then returns `none`."},      \
+         withdraw},                                                                               \
+        {{kind, "limit", .least = 1, .count = 1, .arguments = {OBJECTS_COUNT},                    \
+          .what = "Limits the number of values; 0 removes the limit."},                           \
+         limit},                                                                                  \
+    {                                                                                             \
+        {kind, "clear", .what = "Removes all values."}, clear_all                                 \
+    }
+
+static const struct operation queue_operations[] = {
+    {{"queue", "put", .is_many = true, .least = 1, .count = 1, .arguments = {OBJECTS_VALUE},
+      .what = "Appends values; `full` unless all of them fit."},
+     put},
+    ROWS("queue"),
+};
+
+static const struct operation pqueue_operations[] = {
+    {{"pqueue", "put", .least = 2, .count = 2, .arguments = {OBJECTS_PRIORITY, OBJECTS_VALUE},
+      .what = "Inserts a value after all with the same or a lower priority number; `full` at the "
+              "limit."},
+     put_by_priority},
+    ROWS("pqueue"),
+};
+
+// --- Type callbacks ----------------------------------------------------------------------------
+
+static bool is_empty(const struct object *queue)
+{
+    return queue->row.count == 0 && queue->limit == 0;
+}
+
+static bool may_be_waited_for(const struct object *queue)
+{
+    return queue->row.count == 0;
+}
+
+// The first record holds the length limit, and each further record holds one value.
+static bool write(const struct object *queue, uint32_t *at, struct buffer *record)
+{
+    if (*at > queue->row.count) {
+        return false;
+    }
+    if (*at == 0) {
+        bytes_add_number(record, queue->limit);
+    } else {
+        bytes_add(record, cell_value(row_at(&queue->row, *at - 1)));
+    }
+    (*at)++;
+    return true;
+}
+
+static bool load_limit(struct object *queue, struct span record)
+{
+    uint64_t number;
+    if (!span_take_number(&record, &number) || number > UINT32_MAX || record.len > 0) {
+        return false;
+    }
+    queue->limit = (uint32_t)number;
+    return true;
+}
+
+static bool load(struct objects *objects, struct object *queue, uint32_t nth, struct span record)
+{
+    struct span value = record, priority;
+    bool has_priority = queue->kind == &kind_pqueue;
+    if (nth == 0) {
+        return load_limit(queue, record);
+    }
+    if ((has_priority && !span_take(&value, PRIORITY_BYTES, &priority)) ||
+        !value_take(&value, &(struct span){0}) || value.len > 0 ||
+        (has_priority && place_for(&queue->row, priority.at) != nth - 1)) {
+        return false;
+    }
+    insert(objects, queue, nth - 1, record);
+    return true;
+}
+
+const struct kind kind_queue = {
+    .name = "queue",
+    .operations = queue_operations,
+    .count = sizeof queue_operations / sizeof *queue_operations,
+    .is_empty = is_empty,
+    .clear = clear,
+    .write = write,
+    .load = load,
+    .may_be_waited_for = may_be_waited_for,
+};
+
+const struct kind kind_pqueue = {
+    .name = "pqueue",
+    .operations = pqueue_operations,
+    .count = sizeof pqueue_operations / sizeof *pqueue_operations,
+    .is_empty = is_empty,
+    .clear = clear,
+    .write = write,
+    .load = load,
+    .may_be_waited_for = may_be_waited_for,
+};

@@ -1,0 +1,138 @@
+// SPDX-License-Identifier: MIT
+#include "follower.h"
+
+#include "commit.h"
+#include "configuration.h"
+#include "keep.h"
+#include "output.h"
+#include "term.h"
+
+void follow_init(struct raft *r)
+{
+    r->matched = r->committed;
+}
+
+static void report_paradox(struct raft_effects *fx, const char *text)
+{
+    emit(fx, RAFT_PARADOX)->text = text;
+}
+
+// Accepts the sender as leader. Under a new leader, only committed entries are known to match.
+static bool hear_leader(struct raft *r, const struct raft_message *m, struct raft_effects *fx)
+{
+    if (r->term.office == LEADS) {
+        report_paradox(fx, "another member leads in the term that this one leads in");
+        return false;
+    }
+    if (r->term.leader != m->from) {
+        r->matched = r->committed;
+        r->owed_ns = 0;
+    }
+    term_heard(r, m->from);
+    return true;
+}
+
+// --- Log matching --------------------------------------------------------------------------------
+
+static void refuse(const struct raft *r, const struct raft_message *m, struct raft_effects *fx)
+{
+    struct raft_message *answer = emit_message(r, fx, RAFT_ANSWER, m->from);
+    uint64_t before = m->index > 0 ? m->index - 1 : 0;
+    answer->index = m->index;
+    answer->index_hint = entries_before_term(&r->keep.log, before, m->index_term);
+    answer->index_term = entries_term(&r->keep.log, answer->index_hint);
+    answer->round_ns = m->round_ns;
+}
+
+static void accept(struct raft *r, uint64_t to, int64_t round_ns, struct raft_effects *fx)
+{
+    struct raft_message *answer = emit_message(r, fx, RAFT_ANSWER, to);
+    answer->ok = true;
+    answer->index = r->matched < r->keep.stored ? r->matched : r->keep.stored;
+    answer->round_ns = round_ns;
+    r->owed_ns = 0;
+}
+
+static bool is_same_before(const struct raft *r, const struct raft_message *m)
+{
+    return m->index <= r->committed || entries_term(&r->keep.log, m->index) == m->index_term;
+}
+
+// Stores one entry at `index`, truncating a conflicting suffix. Returns whether the log now has the
+// entry.
+static bool take_entry(struct raft *r, uint64_t index, const struct raft_entry *entry,
+                       struct raft_effects *fx)
+{
+    const struct entries *log = &r->keep.log;
+    if (index <= log->base || entries_term(log, index) == entry->term) {
+        return true;
+    }
+    if (index <= r->committed) {
+        report_paradox(fx, "the leader has another entry where one is committed");
+        return false;
+    }
+    if (index <= log->last) {
+        keep_cut(r, index - 1);
+        roll_cut(r);
+    }
+    if (!entries_has_room(log, entry->len, false)) {
+        return false; // full until the next snapshot; the leader will resend the entry
+    }
+    keep_append(r, entry);
+    roll_appended(r);
+    return true;
+}
+
+void follow_append(struct raft *r, const struct raft_message *m, struct raft_effects *fx)
+{
+    if (!hear_leader(r, m, fx)) {
+        return;
+    }
+    if (!is_same_before(r, m)) {
+        refuse(r, m, fx);
+        return;
+    }
+    uint64_t same = m->index;
+    for (uint32_t i = 0; i < m->count && take_entry(r, same + 1, &m->entries[i], fx); i++) {
+        same++;
+    }
+    r->matched = same > r->matched ? same : r->matched;
+    // Q8: entries beyond the range just compared may differ from the leader's.
+    commit_to(r, m->commit < same ? m->commit : same);
+    term_fit_roll(r);
+    if (m->round_ns != 0 && (m->count == 0 || r->keep.stored >= r->matched)) {
+        accept(r, m->from, m->round_ns, fx);
+    } else if (m->round_ns != 0) {
+        r->owed_ns = m->round_ns;
+    }
+}
+
+void follow_stored(struct raft *r, struct raft_effects *fx)
+{
+    if (r->owed_ns != 0 && r->term.leader != 0 && r->keep.stored >= r->matched) {
+        accept(r, r->term.leader, r->owed_ns, fx);
+    }
+}
+
+// --- Snapshots (Q8) ------------------------------------------------------------------------------
+
+void follow_snapshot(struct raft *r, const struct raft_message *m,
+                     const struct raft_snapshot *snapshot, struct raft_effects *fx)
+{
+    if (!hear_leader(r, m, fx)) {
+        return;
+    }
+    const struct entries *log = &r->keep.log;
+    if (snapshot->index > r->committed && snapshot->index <= log->last &&
+        entries_term(log, snapshot->index) == snapshot->term) {
+        commit_to(r, snapshot->index); // the log already has every entry that the snapshot covers
+    } else if (snapshot->index > r->committed) {
+        keep_reset(r, snapshot->index, snapshot->term);
+        roll_reset(r, snapshot);
+        commit_to(r, snapshot->index);
+        term_fit_roll(r);
+        emit(fx, RAFT_INSTALL);
+    }
+    r->matched = r->matched > r->committed ? r->matched : r->committed;
+    accept(r, m->from, m->round_ns, fx);
+}

@@ -1,0 +1,219 @@
+// SPDX-License-Identifier: MIT
+#include "record_input.h"
+
+#include "wire/codec.h"
+
+#include <string.h>
+
+static const struct taken_words words[TAKEN_TYPES] = {
+    [INPUT_TIMER] = {.input = "timer"},
+    [INPUT_MESSAGE] = {.input = "message", .numbers = {"is_view"}, .bytes = "packet"},
+    [INPUT_LINK_UP] = {.input = "link-up",
+                       .numbers = {"lease_ns", "packet_max", "view_max", "crowd"}},
+    [INPUT_LINK_DOWN] = {.input = "link-down"},
+    [INPUT_PROOF] = {.input = "proof", .numbers = {"sent_ns"}},
+    [INPUT_VALUE] = {.input = "value", .bytes = "value"},
+    [INPUT_ENABLE] = {.input = "enable"},
+    [INPUT_DISABLE] = {.input = "disable"},
+    [INPUT_PARAMS] = {.input = "parameters",
+                      .numbers = {"version", "cycle_ns", "gap_ns", "nodes", "splits", "n_hosts",
+                                  "force_in"}},
+    [INPUT_GONE] = {.input = "gone", .numbers = {"incarnation"}, .bytes = "node", .is_name = true},
+    [INPUT_HERE] = {.input = "here", .numbers = {"incarnation"}, .bytes = "node", .is_name = true},
+    [INPUT_GIVE] = {.input = "give", .bytes = "node", .is_name = true},
+    [INPUT_AWAY] = {.input = "away", .numbers = {"span_ns"}},
+    [INPUT_DRAINED] = {.input = "drained"},
+    [INPUT_OVERRUN] = {.input = "overrun"},
+    [INPUT_CLOCK] = {.input = "clock", .numbers = {"offset_us"}},
+    [INPUT_EPOCH] = {.input = "epoch", .numbers = {"epoch"}},
+    [INPUT_MOVE] = {.input = "move", .bytes = "node", .is_name = true},
+    [INPUT_RETAIN] = {.input = "retain", .numbers = {"retains"}},
+    [INPUT_STOP] = {.input = "stop"},
+};
+
+const struct taken_words *taken_words(enum input_type type)
+{
+    return &words[type];
+}
+
+// --- Engine input to recorded input --------------------------------------------------------------
+
+static void keep_params(struct taken *taken, const struct params *params)
+{
+    const int64_t numbers[TAKEN_NUMBERS] = {params->version, params->cycle_ns, params->gap_ns,
+                                            params->nodes,   params->splits,   params->n_hosts,
+                                            params->force_in};
+    memcpy(taken->numbers, numbers, sizeof numbers);
+}
+
+static void keep_name(struct taken *taken, struct name name)
+{
+    taken->bytes = (const uint8_t *)name.text;
+    taken->len = name.len;
+}
+
+struct taken taken_from(const struct input *input, const struct heard *heard)
+{
+    struct taken taken = {.type = input->type, .now_ns = input->now_ns};
+    switch (input->type) {
+    case INPUT_MESSAGE:
+        taken.numbers[0] = heard->is_view;
+        taken.bytes = heard->packet;
+        taken.len = heard->len;
+        break;
+    case INPUT_LINK_UP:
+        taken.numbers[0] = input->limits.lease_ns;
+        taken.numbers[1] = (int64_t)input->limits.packet_max;
+        taken.numbers[2] = (int64_t)input->limits.view_max;
+        taken.numbers[3] = input->limits.crowd;
+        break;
+    case INPUT_PROOF:
+        taken.numbers[0] = input->sent_ns;
+        break;
+    case INPUT_VALUE:
+        taken.bytes = input->value.cbor;
+        taken.len = input->value.len;
+        break;
+    case INPUT_PARAMS:
+        keep_params(&taken, input->params);
+        break;
+    case INPUT_GONE:
+    case INPUT_HERE:
+        taken.numbers[0] = (int64_t)input->peer.incarnation;
+        keep_name(&taken, input->peer.name);
+        break;
+    case INPUT_GIVE:
+    case INPUT_MOVE:
+        keep_name(&taken, input->name);
+        break;
+    case INPUT_AWAY:
+        taken.numbers[0] = input->span_ns;
+        break;
+    case INPUT_CLOCK:
+    case INPUT_EPOCH:
+    case INPUT_RETAIN:
+        taken.numbers[0] = input->number;
+        break;
+    case INPUT_OVERRUN:
+    case INPUT_TIMER:
+    case INPUT_LINK_DOWN:
+    case INPUT_ENABLE:
+    case INPUT_DISABLE:
+    case INPUT_DRAINED:
+    case INPUT_STOP:
+        break;
+    }
+    return taken;
+}
+
+// --- Recorded input to engine input --------------------------------------------------------------
+
+static const char *read_message(const struct taken *taken, struct taken_room *room,
+                                struct input *input)
+{
+    struct message *message = &room->message;
+    enum drop drop = taken->numbers[0] != 0
+                         ? codec_decode_view(taken->bytes, taken->len, &room->members, message)
+                         : codec_decode(taken->bytes, taken->len, message);
+    input->message = message;
+    return drop != DROP_NONE               ? drop_text(drop)
+           : message->type == MESSAGE_TELL ? "what programs tell each other is no input"
+                                           : NULL;
+}
+
+static const char *read_params(const struct taken *taken, struct taken_room *room,
+                               struct input *input)
+{
+    const int64_t *numbers = taken->numbers;
+    room->params = (struct params){
+        .version = numbers[0],
+        .cycle_ns = numbers[1],
+        .gap_ns = numbers[2],
+        .nodes = (int32_t)numbers[3],
+        .splits = (int32_t)numbers[4],
+        .n_hosts = (int32_t)numbers[5],
+        .force_in = numbers[6] != 0,
+    };
+    input->params = &room->params;
+    return params_fault(&room->params);
+}
+
+static const char *read_limits(const struct taken *taken, struct input *input)
+{
+    const int64_t *numbers = taken->numbers;
+    if (numbers[3] < 0 || numbers[3] > ENGINE_NODES_MAX) {
+        return "a crowd has at most 65536 nodes";
+    }
+    input->limits = (struct link_limits){numbers[0], (size_t)numbers[1], (size_t)numbers[2],
+                                         (uint32_t)numbers[3]};
+    bool is_allowed = input->limits.packet_max <= MESSAGE_MAX_BYTES &&
+                      input->limits.view_max <= MESSAGE_MAX_BYTES;
+    return is_allowed ? NULL : "a packet has at most 4096 bytes";
+}
+
+static const char *read_value(const struct taken *taken, struct input *input)
+{
+    input->value = (struct value){taken->bytes, taken->len};
+    bool is_allowed =
+        taken->len <= VALUE_MAX_BYTES && codec_check_value(taken->bytes, taken->len) == DROP_NONE;
+    return is_allowed ? NULL : "not a value";
+}
+
+static const char *read_name(const struct taken *taken, struct name *name)
+{
+    *name = (struct name){(const char *)taken->bytes, taken->len};
+    return name_is_valid(*name) ? NULL : "not a node's name";
+}
+
+static const char *read_number(const struct taken *taken, int64_t least, int64_t most,
+                               struct input *input)
+{
+    input->number = taken->numbers[0];
+    return input->number >= least && input->number <= most ? NULL : "a number is out of range";
+}
+
+const char *taken_to_input(const struct taken *taken, struct taken_room *room, struct input *input)
+{
+    *input = (struct input){.type = taken->type, .now_ns = taken->now_ns};
+    switch (taken->type) {
+    case INPUT_MESSAGE:
+        return read_message(taken, room, input);
+    case INPUT_LINK_UP:
+        return read_limits(taken, input);
+    case INPUT_PROOF:
+        input->sent_ns = taken->numbers[0];
+        break;
+    case INPUT_VALUE:
+        return read_value(taken, input);
+    case INPUT_PARAMS:
+        return read_params(taken, room, input);
+    case INPUT_GONE:
+    case INPUT_HERE:
+        input->peer.incarnation = (uint64_t)taken->numbers[0];
+        return read_name(taken, &input->peer.name);
+    case INPUT_GIVE:
+        return read_name(taken, &input->name);
+    case INPUT_AWAY:
+        input->span_ns = taken->numbers[0];
+        return input->span_ns >= 0 && input->span_ns <= AWAY_MAX_S * NS_PER_S
+                   ? NULL
+                   : "a node may be away for 0 to 604800 s";
+    case INPUT_MOVE:
+        return taken->len > 0 ? read_name(taken, &input->name) : NULL;
+    case INPUT_CLOCK:
+        return read_number(taken, -EPOCH_MAX, EPOCH_MAX, input);
+    case INPUT_EPOCH:
+        return read_number(taken, 0, EPOCH_MAX, input);
+    case INPUT_RETAIN:
+        return read_number(taken, 0, 1, input);
+    case INPUT_OVERRUN:
+    case INPUT_TIMER:
+    case INPUT_LINK_DOWN:
+    case INPUT_ENABLE:
+    case INPUT_DISABLE:
+    case INPUT_DRAINED:
+    case INPUT_STOP:
+        break;
+    }
+    return NULL;
+}

@@ -1,0 +1,177 @@
+// SPDX-License-Identifier: MIT
+#include "record_reader.h"
+
+#include "core/checkpoint.h"
+#include "hex.h"
+
+#include <inttypes.h>
+#include <jansson.h>
+#include <stdlib.h>
+#include <string.h>
+
+// The latest timestamp accepted, about a century: the range that the engine's arithmetic supports.
+#define TIME_MAX_NS (INT64_C(3200000000) * NS_PER_S)
+
+static int refuse(struct reader *reader, const char *fault)
+{
+    snprintf(reader->why, sizeof reader->why, "line %d: %s", reader->number, fault);
+    return -1;
+}
+
+// Returns false at the end of the file.
+static bool next_line(struct reader *reader)
+{
+    reader->number++;
+    return getline(&reader->line, &reader->line_size, reader->file) > 0;
+}
+
+// --- Header line ---------------------------------------------------------------------------------
+
+static int take_image(struct reader *reader, const char *hex, uint32_t (*draw)(void *context),
+                      void *draw_context)
+{
+    size_t size = strlen(hex) / 2 + 1;
+    uint8_t *image = malloc(size);
+    reader->memory = calloc(1, engine_bytes(ENGINE_NODES_MAX));
+    if (image != NULL && reader->memory != NULL) {
+        size_t len = hex_to_bytes(hex, image, size);
+        reader->engine =
+            len != SIZE_MAX ? image_read(reader->memory, image, len, draw, draw_context) : NULL;
+    }
+    free(image);
+    return reader->engine != NULL ? 0 : refuse(reader, "image is not the state of a node");
+}
+
+static int read_head(struct reader *reader, const json_t *head, uint32_t (*draw)(void *context),
+                     void *draw_context)
+{
+    const char *version = json_string_value(json_object_get(head, "record"));
+    const char *node = json_string_value(json_object_get(head, "node"));
+    const char *group = json_string_value(json_object_get(head, "group"));
+    const char *form = json_string_value(json_object_get(head, "form"));
+    const char *image = json_string_value(json_object_get(head, "image"));
+    char present[17];
+    if (version == NULL || node == NULL || group == NULL || form == NULL || image == NULL) {
+        return refuse(reader, "not the beginning of a record, as `actorctl record` writes it");
+    }
+    snprintf(present, sizeof present, "%016" PRIx64, image_form());
+    snprintf(reader->version, sizeof reader->version, "%s", version);
+    snprintf(reader->node, sizeof reader->node, "%s", node);
+    snprintf(reader->group, sizeof reader->group, "%s", group);
+    reader->steps = json_integer_value(json_object_get(head, "steps"));
+    bool has_same_form = strcmp(form, present) == 0;
+    reader->is_foreign = !has_same_form || strcmp(version, PACKAGE_VERSION) != 0;
+    int status = has_same_form ? take_image(reader, image, draw, draw_context) : 0;
+    return reader->is_foreign ? 0 : status;
+}
+
+int reader_open(struct reader *reader, FILE *file, uint32_t (*draw)(void *context),
+                void *draw_context)
+{
+    *reader = (struct reader){.file = file};
+    json_t *head = next_line(reader) ? json_loads(reader->line, 0, NULL) : NULL;
+    int status = read_head(reader, head, draw, draw_context);
+    json_decref(head);
+    reader->now_ns = reader->engine != NULL ? image_time_ns(reader->engine) : 0;
+    return status;
+}
+
+void reader_close(struct reader *reader)
+{
+    free(reader->line);
+    free(reader->memory);
+}
+
+// --- Steps ---------------------------------------------------------------------------------------
+
+static int check_end(struct reader *reader)
+{
+    return reader->steps_read == reader->steps
+               ? 0
+               : refuse(reader,
+                        "the record ends here, and has not as many steps as its first line says");
+}
+
+int reader_next(struct reader *reader, struct step *step, struct input *input)
+{
+    char why[STEP_WHY_MAX];
+    if (!next_line(reader)) {
+        return check_end(reader);
+    }
+    reader->has_refused_line = true;
+    if (step_from_line(reader->line, &reader->room, step, input, why) != 0) {
+        return refuse(reader, why);
+    }
+    if (input->now_ns < reader->now_ns || input->now_ns < 0 || input->now_ns > TIME_MAX_NS) {
+        return refuse(reader, "at_ns goes back, or is no time at all");
+    }
+    reader->now_ns = input->now_ns;
+    reader->has_refused_line = false;
+    reader->steps_read++;
+    return 1;
+}
+
+// --- Printing without an engine ------------------------------------------------------------------
+
+// This part relies only on the keys that every release writes: at_ns, input, hears and did. It must
+// not use the tables of input and message types, which change between releases.
+
+static void print_arguments(json_t *line, FILE *out)
+{
+    const char *key;
+    json_t *value;
+    json_object_foreach(line, key, value)
+    {
+        if (strcmp(key, "at_ns") == 0 || strcmp(key, "input") == 0 || strcmp(key, "next_ns") == 0) {
+            continue;
+        }
+        if (json_is_integer(value)) {
+            fprintf(out, " %s=%" JSON_INTEGER_FORMAT, key, json_integer_value(value));
+        } else if (json_is_string(value) && strcmp(key, "node") == 0) {
+            fprintf(out, " %s", json_string_value(value));
+        } else if (json_is_string(value)) {
+            fprintf(out, " %s=%s", key, json_string_value(value));
+        }
+    }
+}
+
+static bool print_step(json_t *line, FILE *out)
+{
+    json_int_t at_ns;
+    const char *input, *hears = NULL;
+    json_t *did;
+    if (json_unpack(line, "{s:I, s:s, s?s, s:o}", "at_ns", &at_ns, "input", &input, "hears", &hears,
+                    "did", &did) != 0 ||
+        !json_is_array(did)) {
+        return false;
+    }
+    double time_s = (double)at_ns / 1e9;
+    fprintf(out, "%.6f < %s", time_s, hears != NULL ? hears : input);
+    if (hears == NULL) {
+        print_arguments(line, out);
+    }
+    fputc('\n', out);
+    for (size_t i = 0; i < json_array_size(did); i++) {
+        const char *decision = json_string_value(json_array_get(did, i));
+        if (decision == NULL) {
+            return false;
+        }
+        fprintf(out, "%.6f %s\n", time_s, decision);
+    }
+    return true;
+}
+
+int reader_print_rest(struct reader *reader, FILE *out)
+{
+    while (reader->has_refused_line || next_line(reader)) {
+        json_t *line = json_loads(reader->line, 0, NULL);
+        bool is_step = print_step(line, out);
+        json_decref(line);
+        if (!is_step) {
+            return refuse(reader, "not a step: expected a JSON object with at_ns, input and did");
+        }
+        reader->has_refused_line = false;
+        reader->steps_read++;
+    }
+    return check_end(reader);
+}

@@ -1,0 +1,29 @@
+// SPDX-License-Identifier: MIT
+// Renders a run as a self-contained HTML page: a timeline, the events, and the decisions behind
+// them.
+#ifndef SIM_HTML_H
+#define SIM_HTML_H
+
+#include "sim/world/world.h"
+
+#include <stdio.h>
+
+enum { HTML_EVENTS_MAX = 20000 }; // a longer run keeps only its last events
+
+struct html;
+
+struct html *html_new(void);
+void html_free(struct html *html);
+void html_begin(struct html *html, const struct world *world); // discards the previous run
+void html_news(struct html *html, const struct news *news);
+
+// Metadata of the run, shown on the page.
+struct html_head {
+    const char *title;
+    uint64_t seed;
+    int nodes;
+    struct params params;
+};
+void html_write(const struct html *html, const struct html_head *head, FILE *out);
+
+#endif

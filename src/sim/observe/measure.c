@@ -1,0 +1,416 @@
+// SPDX-License-Identifier: MIT
+#include "measure.h"
+
+#include "role_stats.h"
+#include "sim/world/slots.h"
+#include "sim/world/xalloc.h"
+
+#include <string.h>
+
+struct seat {
+    uint64_t turns;
+    uint64_t head; // hash of the ring's head in the node's last slot event
+    bool full;
+    size_t total; // S2: number of members when the node got its index; 0 without an index
+};
+
+// State of the current run.
+struct run {
+    const struct world *world;
+    struct params params;
+    struct slots slots; // counted from the start, and reset when the rings are full
+    uint64_t ring_full_slots;
+    struct seat *seats;
+    int seat_count;
+    int64_t healed_ns;  // when a partition healed, until there is one ring; otherwise NEVER
+    int64_t changed_ns; // last membership change, until all have an index; otherwise NEVER
+};
+
+struct measure {
+    struct run run;
+    struct terms tags, steady;
+    uint64_t slots, beacons, collided, bytes, deliveries;
+    uint64_t ring_full_slots; // maximum over all runs; UINT64_MAX if a run never got there
+    double node_seconds, virtual_s;
+    struct samples heals, settled, turns;
+};
+
+// --- Message sizes (M1) --------------------------------------------------------------------------
+
+static uint64_t head_bytes(uint64_t argument)
+{
+    return argument < 24 ? 1 : argument < 256 ? 2 : argument < 65536 ? 3 : 5;
+}
+
+static uint64_t text_bytes(size_t len)
+{
+    return head_bytes(len) + len;
+}
+
+// Returns the size of a key with its list of per-member numbers. Trailing zeros are omitted.
+static uint64_t list_bytes(const char *key, const uint32_t *numbers, size_t count)
+{
+    while (count > 0 && (numbers == NULL || numbers[count - 1] == 0)) {
+        count--;
+    }
+    uint64_t bytes = numbers != NULL ? text_bytes(strlen(key)) + head_bytes(count) : 0;
+    for (size_t i = 0; i < count; i++) {
+        bytes += head_bytes(numbers[i]);
+    }
+    return bytes;
+}
+
+// Returns the size of the fields that are specific to a view.
+static uint64_t view_bytes(const struct message *m)
+{
+    uint64_t bytes = 5 + head_bytes((uint64_t)m->view) + 9 + 8 + head_bytes(m->members.count);
+    for (size_t i = 0; i < m->members.count; i++) {
+        bytes += text_bytes(m->members.names[i].len);
+    }
+    const struct members *members = &m->members;
+    bytes += (m->rules > 0 ? 7U : 0) + (m->epoch > 0 ? 15U : 0);
+    return bytes + list_bytes("wishes", members->wishes, members->count) +
+           list_bytes("waits", members->waits, members->count + 1) + (m->shared ? 8 : 0) +
+           (m->turn > 0 ? 5 + head_bytes(m->turn) : 0) +
+           (m->steady > 0 ? 7 + head_bytes(m->steady) : 0) +
+           list_bytes("away", members->away_s, members->count);
+}
+
+static uint64_t wish_bytes(const struct wish *wish)
+{
+    return (wish->prefer > 0 ? 7 + head_bytes(wish->prefer) : 0) + (wish->never ? 7 : 0) +
+           (wish->preempt ? 9 : 0);
+}
+
+// Counts nonce and epoch at their usual nine bytes.
+static uint64_t lease_bytes(const struct message *m)
+{
+    const struct lease_fields *lease = &m->lease;
+    return (m->type == MESSAGE_RELEASE ? 3U
+            : m->type == MESSAGE_CLAIM ? 1U
+                                       : 0) +
+           15 + 15 + 4 + head_bytes((uint64_t)lease->seq) +
+           (lease->for_ms > 0 ? 4 + head_bytes(lease->for_ms) : 0) +
+           (lease->deputy.len > 0 ? 7 + text_bytes(lease->deputy.len) : 0) +
+           (m->heir.len > 0 ? 5 + text_bytes(m->heir.len) : 0) +
+           (lease->heard > 0 ? 6 + head_bytes((uint64_t)lease->heard) : 0) +
+           (lease->forced ? 8 : 0) + (lease->confirm ? 6 : 0) + (lease->offer ? 7 : 0);
+}
+
+// Returns a message's size in CBOR, with the keys of PROTOCOL.md. The key `t` and a four-letter
+// type take 7 bytes.
+static uint64_t message_bytes(const struct message *m)
+{
+    uint64_t bytes = 1 + 7, node = 5 + text_bytes(m->node.len);
+    uint64_t turn = 6 + (m->value.len > 0 ? m->value.len : 1) + 8 + head_bytes(m->history.count);
+    for (size_t i = 0; i < m->history.count; i++) {
+        turn += text_bytes(m->history.names[i].len);
+    }
+    switch (m->type) {
+    case MESSAGE_INIT:
+        return bytes + node;
+    case MESSAGE_VERS:
+        return bytes + node + 8 + head_bytes((uint64_t)m->params.version) + 6 +
+               (uint64_t)params_float_bytes((double)m->params.cycle_ns / 1e9) + 1 + 4 +
+               (uint64_t)params_float_bytes((double)m->params.gap_ns / 1e9) + 1 + 7 + 8 + 8 + 2 +
+               10 + 15 + (m->epoch > 0 ? 15 : 0) + (m->unready ? 7 : 0) + (m->left ? 6 : 0) +
+               (m->resigns ? 8 : 0) + (m->heir.len > 0 ? 5 + text_bytes(m->heir.len) : 0) +
+               (m->follows.len > 0 ? 8 + text_bytes(m->follows.len) : 0) + wish_bytes(&m->wish) +
+               (m->away_s > 0 ? 5 + head_bytes(m->away_s) : 0);
+    case MESSAGE_PING:
+        return bytes + node + turn;
+    case MESSAGE_HIST:
+        return bytes + turn;
+    case MESSAGE_VIEW:
+        return bytes + node + view_bytes(m);
+    case MESSAGE_DRAINED:
+        return bytes + 3 + node + 5 + head_bytes((uint64_t)m->view);
+    case MESSAGE_CLAIM:
+    case MESSAGE_BEAT:
+    case MESSAGE_RELEASE:
+    case MESSAGE_WAIT:
+        return bytes + node + lease_bytes(m);
+    case MESSAGE_TELL:
+        break; // never sent by an engine
+    }
+    return 0;
+}
+
+// --- Nodes ---------------------------------------------------------------------------------------
+
+static void make_seats(struct run *run)
+{
+    int count = world_count(run->world);
+    if (count > run->seat_count) {
+        size_t added = (size_t)(count - run->seat_count);
+        run->seats = grow(run->seats, (size_t)count, sizeof *run->seats);
+        memset(run->seats + run->seat_count, 0, added * sizeof *run->seats);
+        run->seat_count = count;
+    }
+}
+
+static double seconds(int64_t ns)
+{
+    return (double)ns / 1e9;
+}
+
+// --- Rings ---------------------------------------------------------------------------------------
+
+// Returns whether all nodes that are up and not frozen follow this head.
+static bool is_one_ring(const struct run *run, uint64_t head)
+{
+    for (int i = 0; i < run->seat_count; i++) {
+        bool there = world_is_up(run->world, i) && !world_is_frozen(run->world, i);
+        if (there && run->seats[i].head != head) {
+            return false;
+        }
+    }
+    return true;
+}
+
+static bool are_all_full(const struct run *run)
+{
+    for (int i = 0; i < run->seat_count; i++) {
+        if (world_is_up(run->world, i) && !run->seats[i].full) {
+            return false;
+        }
+    }
+    return true;
+}
+
+static bool is_full(const struct run *run, const struct history *ring)
+{
+    size_t size = (size_t)params_ring_size(&run->params), ready = 0;
+    for (int i = 0; i < run->seat_count; i++) {
+        ready += world_is_ready(run->world, i);
+    }
+    return ring->count >= (ready < size ? ready : size);
+}
+
+static void see_slot(struct measure *m, const struct news *news)
+{
+    struct run *run = &m->run;
+    const struct event *event = &news->effect->event;
+    struct seat *seat = &run->seats[news->node];
+    seat->head = name_hash(event->ring.names[0]);
+    if (run->ring_full_slots == 0) {
+        seat->full = is_full(run, &event->ring);
+        if (seat->full && are_all_full(run)) {
+            run->ring_full_slots = run->slots.count;
+            run->slots = (struct slots){0};
+        }
+    }
+    if (run->healed_ns != NEVER && is_one_ring(run, seat->head)) {
+        samples_add(&m->heals, seconds(news->now_ns - run->healed_ns));
+        run->healed_ns = NEVER;
+    }
+}
+
+// --- Indexes -------------------------------------------------------------------------------------
+
+static size_t count_up(const struct run *run, int island)
+{
+    size_t count = 0;
+    for (int i = 0; i < run->seat_count; i++) {
+        count += world_is_up(run->world, i) && world_island(run->world, i) == island;
+    }
+    return count;
+}
+
+// Returns whether every node that is up has an index, with a total equal to the number of nodes
+// that are up in its partition.
+static bool have_all_an_index(const struct run *run)
+{
+    int island = -1;
+    size_t count = 0;
+    for (int i = 0; i < run->seat_count; i++) {
+        if (!world_is_up(run->world, i)) {
+            continue;
+        }
+        if (world_island(run->world, i) != island) {
+            island = world_island(run->world, i);
+            count = count_up(run, island);
+        }
+        if (run->seats[i].total != count) {
+            return false;
+        }
+    }
+    return true;
+}
+
+static void see_settled(struct measure *m, const struct news *news)
+{
+    struct run *run = &m->run;
+    run->seats[news->node].total = news->effect->event.roster.count;
+    if (run->changed_ns != NEVER && have_all_an_index(run)) {
+        samples_add(&m->settled, seconds(news->now_ns - run->changed_ns));
+        run->changed_ns = NEVER;
+    }
+}
+
+// --- Events --------------------------------------------------------------------------------------
+
+static void see_event(struct measure *m, const struct news *news)
+{
+    switch (news->effect->event.type) {
+    case EVENT_TAG:
+    case EVENT_RENEW:
+        m->run.seats[news->node].turns++;
+        terms_take(&m->tags, news->node, news->now_ns, news->effect->event.until_ns);
+        break;
+    case EVENT_UNTAG:
+    case EVENT_DETAG:
+        terms_drop(&m->tags, news->node);
+        break;
+    case EVENT_SLOT:
+        see_slot(m, news);
+        break;
+    case EVENT_SETTLED:
+        see_settled(m, news);
+        break;
+    case EVENT_STEADY:
+        terms_take(&m->steady, news->node, news->now_ns, news->effect->event.until_ns);
+        break;
+    case EVENT_UNSTEADY:
+        terms_drop(&m->steady, news->node);
+        break;
+    case EVENT_SETTLING:
+        m->run.seats[news->node].total = 0;
+        break;
+    case EVENT_SETUP:
+    case EVENT_PING:
+    case EVENT_GOOD_NODE:
+    case EVENT_RECOVER:
+    case EVENT_JOIN:
+    case EVENT_LEAVE:
+    case EVENT_DEAF:
+    case EVENT_ROSTER:
+    case EVENT_STEADY_PING:
+    case EVENT_STOPPING:
+    case EVENT_NAME_TAKEN:
+        break;
+    }
+}
+
+static void see_end(struct measure *m, const struct news *news)
+{
+    m->run.seats[news->node].total = 0;
+    terms_orphan(&m->steady, news->node, news->now_ns);
+    if (terms_orphan(&m->tags, news->node, news->now_ns)) {
+        slots_end(&m->run.slots);
+    }
+}
+
+void measure_news(struct measure *m, const struct news *news)
+{
+    struct run *run = &m->run;
+    make_seats(run);
+    terms_count(&m->tags, news->now_ns);
+    terms_count(&m->steady, news->now_ns);
+    if (news->type == NEWS_KILLED || news->type == NEWS_STARTED || news->type == NEWS_MOVED) {
+        run->changed_ns = news->now_ns;
+    }
+    if (news->type == NEWS_KILLED) {
+        see_end(m, news);
+    } else if (news->type == NEWS_STARTED) {
+        terms_started(&m->tags, news->now_ns);
+        terms_started(&m->steady, news->now_ns);
+    }
+    if (news->type != NEWS_EFFECT) {
+        return;
+    }
+    if (news->effect->type == EFFECT_EVENT) {
+        see_event(m, news);
+    } else if (news->effect->type == EFFECT_SEND) {
+        m->bytes += message_bytes(&news->effect->send);
+        if (news->effect->send.type == MESSAGE_PING) {
+            slots_beacon(&run->slots, &run->params, news->now_ns);
+        }
+    }
+}
+
+void measure_heal(struct measure *m, int64_t now_ns)
+{
+    m->run.healed_ns = now_ns;
+}
+
+// --- Runs and statistics -------------------------------------------------------------------------
+
+void measure_begin(struct measure *m, const struct world *world, const struct params *params)
+{
+    m->run = (struct run){
+        .world = world,
+        .params = *params,
+        .healed_ns = NEVER,
+        .changed_ns = NEVER,
+    };
+    terms_begin(&m->tags, world);
+    terms_begin(&m->steady, world);
+}
+
+void measure_end(struct measure *m, int64_t now_ns)
+{
+    struct run *run = &m->run;
+    double virtual_s = m->tags.started_ns != NEVER ? seconds(now_ns - m->tags.started_ns) : 0;
+    uint64_t full = run->ring_full_slots > 0 ? run->ring_full_slots : UINT64_MAX;
+    terms_count(&m->tags, now_ns);
+    terms_count(&m->steady, now_ns);
+    for (int i = 0; i < run->seat_count; i++) {
+        if (world_is_ready(run->world, i)) {
+            samples_add(&m->turns, (double)run->seats[i].turns);
+        }
+    }
+    m->slots += run->slots.count;
+    m->beacons += run->slots.beacons;
+    m->collided += run->slots.collided;
+    m->ring_full_slots = full > m->ring_full_slots ? full : m->ring_full_slots;
+    m->virtual_s += virtual_s;
+    m->deliveries += world_deliveries(run->world);
+    m->node_seconds += virtual_s * run->seat_count;
+    release(run->seats);
+    terms_end(&m->tags);
+    terms_end(&m->steady);
+    *run = (struct run){0};
+}
+
+void measure_figures(struct measure *m, struct figures *f)
+{
+    *f = (struct figures){
+        .slots = m->slots,
+        .beacons = m->beacons,
+        .collided = m->collided,
+        .first_tag_s = samples_spread(&m->tags.firsts),
+        .ring_full_slots = m->ring_full_slots < UINT64_MAX ? m->ring_full_slots : 0,
+        .takeover_s = samples_spread(&m->tags.takeovers),
+        .first_steady_s = samples_spread(&m->steady.firsts),
+        .steady_takeover_s = samples_spread(&m->steady.takeovers),
+        .heal_s = samples_spread(&m->heals),
+        .settled_s = samples_spread(&m->settled),
+        .turns = samples_spread(&m->turns),
+        .deliveries = m->deliveries,
+        .virtual_s = m->virtual_s,
+    };
+    terms_shares(&m->tags, f->tagged_share);
+    terms_shares(&m->steady, f->steady_share);
+    if (m->node_seconds > 0) {
+        f->bytes_per_day = (double)m->bytes * 86400 / m->node_seconds;
+    }
+}
+
+struct measure *measure_new(void)
+{
+    return make(1, sizeof(struct measure));
+}
+
+void measure_free(struct measure *m)
+{
+    if (m != NULL) {
+        release(m->run.seats);
+        terms_free(&m->tags);
+        terms_free(&m->steady);
+        samples_free(&m->heals);
+        samples_free(&m->settled);
+        samples_free(&m->turns);
+    }
+    release(m);
+}

@@ -1,0 +1,25 @@
+// SPDX-License-Identifier: MIT
+// The command line of actor-sim. One table drives both parsing and the help text.
+#ifndef SIM_OPTIONS_H
+#define SIM_OPTIONS_H
+
+#include "sim/script/run.h"
+
+struct options {
+    struct plan plan;
+    uint64_t seed; // of the first run
+    uint64_t runs;
+    bool seeded; // the command line gave a seed
+    bool json, trace, plot, help, version;
+    const char *scenario; // scenario file, or NULL
+    const char *html;     // output file for the HTML page, or NULL
+    const char *replay;   // record file, or NULL
+    const char *planned;  // last option given that conflicts with --scenario, or NULL
+    char why[256];
+};
+
+// Returns 0, or -1 with an error message in `why`.
+int options_read(struct options *options, int argc, char **argv);
+void options_print_help(void);
+
+#endif

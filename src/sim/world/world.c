@@ -1,0 +1,905 @@
+// SPDX-License-Identifier: MIT
+#include "world.h"
+
+#include "event_heap.h"
+#include "sim_packet.h"
+#include "xalloc.h"
+
+#include <assert.h>
+#include <stdio.h>
+#include <string.h>
+
+// Incarnations count from 1, so these values are free to mark queue entries of the network itself.
+#define LIFE_OF_CHECKS 0u
+#define LIFE_OF_BROKER UINT32_MAX
+
+struct member {
+    char name[NAME_MAX_BYTES + 1];
+    uint64_t nonce;
+    bool *told; // H1: by peer: the peer's last notification said that this node is present
+    int told_room;
+    bool dropped;          // H1: timed out by the network; the node will find its link down
+    void *memory;          // of the engine
+    struct engine *engine; // NULL while not running
+    uint8_t value[2];
+    struct wish wish;
+    struct params params; // used at the next start
+    bool has_index;
+    uint64_t works; // S4: number of indexes that the node has lost
+    bool enabled, frozen, cut, deaf, up;
+    int island, part;
+    int skew_ppm;
+    uint32_t life;           // incarnation; packets for an earlier incarnation are dropped
+    int64_t timer_ns;        // earliest queued timer of this incarnation, or NEVER
+    struct packet **waiting; // packets that arrived while frozen
+    size_t waiting_count, waiting_room;
+};
+
+struct world {
+    struct world_config config;
+    struct chance chance, view_chance; // separate, so that views do not alter the rest of a run
+    struct queue queue;
+    int64_t now_ns;
+    struct member *nodes;
+    int count, room;
+    uint64_t deliveries;
+    int64_t broker_free_ns; // when the broker's queue will be empty
+    struct effects effects; // of the last step; too large for a deep call stack
+};
+
+static void tell(struct world *w, enum news_type type, int node, const struct effect *effect)
+{
+    if (w->config.watch != NULL) {
+        const struct news news = {type, w->now_ns, node, effect, -1};
+        w->config.watch(w->config.watch_context, &news);
+    }
+}
+
+// --- Clocks ------------------------------------------------------------------------------------
+
+static int64_t local_ns(const struct member *member, int64_t world_ns)
+{
+    return world_ns + world_ns / 1000000 * member->skew_ppm +
+           world_ns % 1000000 * member->skew_ppm / 1000000;
+}
+
+// Returns the earliest world time at which the node's clock shows at least `wanted_ns`.
+static int64_t world_ns(const struct member *member, int64_t wanted_ns)
+{
+    int64_t at_ns = wanted_ns;
+    for (int i = 0; i < 3; i++) {
+        at_ns += wanted_ns - local_ns(member, at_ns); // converges to within 1 or 2 ns
+    }
+    while (local_ns(member, at_ns) >= wanted_ns) {
+        at_ns--;
+    }
+    while (local_ns(member, at_ns) < wanted_ns) {
+        at_ns++;
+    }
+    return at_ns;
+}
+
+int64_t world_time_of(const struct world *w, int node, int64_t ns)
+{
+    return world_ns(&w->nodes[node], ns);
+}
+
+// --- Steps -------------------------------------------------------------------------------------
+
+static int64_t draw_latency(struct world *w, struct chance *chance, int from, int to)
+{
+    const struct latency *latency = &w->config.latency;
+    if (w->config.choose_latency != NULL) {
+        return w->config.choose_latency(w->config.choose_context, from, to);
+    }
+    if (from >= 0 && from != to && chance_of(chance, w->config.loss)) {
+        return -1;
+    }
+    int64_t span_ns = latency->max_ns - latency->min_ns;
+    if (latency->tailed) {
+        // Halves the span 0 to 4 times: most latencies are short, and about one in ten exceeds half
+        // the span.
+        span_ns >>= (int)chance_below(chance, 5);
+    }
+    return latency->min_ns + chance_between(chance, 0, span_ns);
+}
+
+static void deliver(struct world *w, struct chance *chance, int from, int to, struct packet *packet)
+{
+    int64_t latency_ns = draw_latency(w, chance, from, to);
+    if (latency_ns < 0) {
+        return;
+    }
+    w->deliveries++;
+    queue_put(&w->queue, (struct entry){.at_ns = w->now_ns + latency_ns,
+                                        .packet = packet_take(packet),
+                                        .node = (uint32_t)to,
+                                        .life = w->nodes[to].life});
+}
+
+static bool is_parted(const struct world *w, int from, int to, enum message_type type)
+{
+    return message_is_beside(type) && from >= 0 && w->nodes[from].part != w->nodes[to].part;
+}
+
+static void pass_on(struct world *w, int from, int island, struct packet *packet)
+{
+    enum message_type type = packet_input(packet).message->type;
+    struct chance *chance = message_is_beside(type) ? &w->view_chance : &w->chance;
+    for (int to = 0; to < w->count; to++) {
+        const struct member *member = &w->nodes[to];
+        bool hears = member->engine != NULL && member->up && !member->cut &&
+                     member->island == island && (to != from || w->config.echoes) &&
+                     !is_parted(w, from, to, type);
+        if (!hears) {
+            continue;
+        }
+        deliver(w, chance, from, to, packet);
+        if (w->config.duplicates > 0 && chance_of(chance, w->config.duplicates)) {
+            deliver(w, chance, from, to, packet);
+        }
+    }
+}
+
+// Returns a packet's delay in the broker: queueing plus service time. A packet that is only
+// acknowledged, not forwarded, takes no service time.
+static int64_t queue_at_broker(struct world *w, bool is_for_all)
+{
+    int64_t from_ns = w->broker_free_ns > w->now_ns ? w->broker_free_ns : w->now_ns;
+    w->broker_free_ns = from_ns + (is_for_all ? w->config.broker_ns : 0);
+    return w->broker_free_ns - w->now_ns;
+}
+
+// The broker forwards packets in FIFO order and acknowledges each packet when forwarding it.
+static void give_to_broker(struct world *w, int from, struct packet *packet)
+{
+    packet_send_at(packet, local_ns(&w->nodes[from], w->now_ns));
+    bool is_for_all = packet_input(packet).type == INPUT_MESSAGE;
+    queue_put(&w->queue, (struct entry){.at_ns = w->now_ns + queue_at_broker(w, is_for_all),
+                                        .packet = packet_take(packet),
+                                        .node = (uint32_t)from,
+                                        .life = LIFE_OF_BROKER});
+}
+
+static void broadcast(struct world *w, int from, int island, const struct message *message)
+{
+    struct packet *packet = packet_new(message);
+    if (w->config.broker_ns > 0 && from >= 0) {
+        give_to_broker(w, from, packet);
+    } else {
+        pass_on(w, from, island, packet);
+    }
+    packet_drop(packet);
+}
+
+static void arm(struct world *w, int index)
+{
+    struct member *member = &w->nodes[index];
+    int64_t deadline_ns = engine_deadline_ns(member->engine);
+    if (deadline_ns == NEVER) {
+        return;
+    }
+    int64_t at_ns = world_ns(member, deadline_ns);
+    at_ns = at_ns > w->now_ns ? at_ns : w->now_ns;
+    if (w->config.late_ns > 0) {
+        at_ns += chance_between(&w->chance, 0, w->config.late_ns);
+    }
+    if (at_ns >= member->timer_ns) {
+        return; // rearmed when the earlier timer fires
+    }
+    member->timer_ns = at_ns;
+    queue_put(&w->queue,
+              (struct entry){.at_ns = at_ns, .node = (uint32_t)index, .life = member->life});
+}
+
+static void step(struct world *w, int index, struct input input);
+
+static void tell_proof(struct world *w, int index, int64_t sent_ns)
+{
+    const struct member *member = &w->nodes[index];
+    if (w->config.lease_ns > 0 && !member->cut && !member->deaf && member->up) {
+        step(w, index, (struct input){.type = INPUT_PROOF, .sent_ns = sent_ns});
+    }
+}
+
+// Without a slow broker, packets are acknowledged at once, because a round trip is short compared
+// with the lease.
+static void prove(struct world *w, int index, bool is_asked)
+{
+    if (w->config.broker_ns == 0) {
+        tell_proof(w, index, local_ns(&w->nodes[index], w->now_ns));
+    } else if (is_asked) {
+        struct packet *packet = packet_new_sign(INPUT_PROOF);
+        give_to_broker(w, index, packet);
+        packet_drop(packet);
+    }
+}
+
+// S4: starts draining the application of a node that has lost its index.
+static void stop_work(struct world *w, int index)
+{
+    struct member *member = &w->nodes[index];
+    const struct work *work = &w->config.work;
+    member->works++;
+    if (!work->given || chance_of(&w->view_chance, work->silent)) {
+        return;
+    }
+    int64_t span_ns = chance_between(&w->view_chance, work->span.min_ns, work->span.max_ns);
+    queue_put(&w->queue, (struct entry){.at_ns = w->now_ns + span_ns,
+                                        .packet = packet_new_word(member->works),
+                                        .node = (uint32_t)index,
+                                        .life = member->life});
+}
+
+static void see_event(struct world *w, int index, const struct event *event)
+{
+    struct member *member = &w->nodes[index];
+    bool had_index = member->has_index;
+    if (event->type == EVENT_SETTLED || event->type == EVENT_SETTLING) {
+        member->has_index = event->type == EVENT_SETTLED;
+    }
+    if (had_index && !member->has_index) {
+        stop_work(w, index);
+    }
+}
+
+static void carry(struct world *w, int index, const struct effect *effect, bool *proves,
+                  bool *is_asked)
+{
+    const struct member *member = &w->nodes[index];
+    tell(w, NEWS_EFFECT, index, effect);
+    switch (effect->type) {
+    case EFFECT_SEND:
+        if (member->up && !member->cut) {
+            broadcast(w, index, member->island, &effect->send);
+        }
+        *proves = true;
+        break;
+    case EFFECT_PROVE:
+        *proves = *is_asked = true;
+        break;
+    case EFFECT_EVENT:
+        see_event(w, index, &effect->event);
+        break;
+    case EFFECT_NOTE:
+    case EFFECT_DROP:
+        break;
+    }
+}
+
+static void step(struct world *w, int index, struct input input)
+{
+    struct member *member = &w->nodes[index];
+    struct effects *effects = &w->effects;
+    bool proves = false, is_asked = false;
+    assert(!member->frozen);
+    input.now_ns = local_ns(member, w->now_ns);
+    engine_step(member->engine, &input, effects);
+    for (uint32_t i = 0; i < effects->count; i++) {
+        carry(w, index, &effects->items[i], &proves, &is_asked);
+    }
+    if (proves) {
+        prove(w, index, is_asked);
+    }
+    arm(w, index);
+}
+
+// --- Presence notifications (H1) -----------------------------------------------------------------
+
+static bool has_hints(const struct world *w)
+{
+    return w->config.hints.given;
+}
+
+static bool *told(struct world *w, int about, int to)
+{
+    struct member *member = &w->nodes[about];
+    if (to >= member->told_room) {
+        bool *more = make((size_t)w->room, sizeof *more);
+        if (member->told_room > 0) {
+            memcpy(more, member->told, (size_t)member->told_room * sizeof *more);
+        }
+        release(member->told);
+        member->told = more;
+        member->told_room = w->room;
+    }
+    return &member->told[to];
+}
+
+static int64_t draw_hint(struct world *w, int about, int to)
+{
+    const struct hints *hints = &w->config.hints;
+    if (w->config.choose_hint != NULL) {
+        return w->config.choose_hint(w->config.choose_context, about, to);
+    }
+    if (chance_of(&w->chance, hints->loss)) {
+        return -1;
+    }
+    return chance_between(&w->chance, hints->latency.min_ns, hints->latency.max_ns);
+}
+
+static void hint(struct world *w, int about, int to, bool is_here, int64_t queued_ns)
+{
+    struct member *member = &w->nodes[to];
+    *told(w, about, to) = is_here;
+    int64_t under_way_ns = draw_hint(w, about, to);
+    if (under_way_ns < 0) {
+        return;
+    }
+    const struct peer peer = {name_of(w->nodes[about].name), w->nodes[about].nonce};
+    queue_put(&w->queue, (struct entry){.at_ns = w->now_ns + queued_ns + under_way_ns,
+                                        .packet = packet_new_hint(&peer, is_here),
+                                        .node = (uint32_t)to,
+                                        .life = member->life});
+}
+
+static bool is_connected(const struct member *member)
+{
+    return member->engine != NULL && member->up && !member->dropped;
+}
+
+// Notifies the peers of a change in one node's presence, and notifies that node of its peers. A new
+// link starts without any presence information.
+static void hint_changes(struct world *w, int index)
+{
+    const struct member *member = &w->nodes[index];
+    int64_t queued_ns = has_hints(w) && w->config.broker_ns > 0 ? queue_at_broker(w, true) : 0;
+    for (int other = 0; has_hints(w) && other < w->count; other++) {
+        const struct member *peer = &w->nodes[other];
+        bool here = is_connected(member) && peer->island == member->island;
+        if (other == index) {
+            continue;
+        }
+        if (is_connected(peer) && *told(w, index, other) != here) {
+            hint(w, index, other, here, queued_ns);
+        }
+        if (is_connected(member)) {
+            bool peer_is_here = here && is_connected(peer);
+            if (peer_is_here || *told(w, other, index)) {
+                hint(w, other, index, peer_is_here, queued_ns);
+            }
+        } else {
+            *told(w, other, index) = false;
+        }
+    }
+}
+
+// A slow broker delivers the presence of the peers before the link comes up.
+static void find_link_up(struct world *w, int index)
+{
+    if (w->config.broker_ns == 0) {
+        step(w, index, (struct input){.type = INPUT_LINK_UP});
+        hint_changes(w, index);
+        return;
+    }
+    hint_changes(w, index);
+    int64_t under_way_ns = queue_at_broker(w, false) + w->config.hints.latency.max_ns;
+    queue_put(&w->queue, (struct entry){.at_ns = w->now_ns + under_way_ns,
+                                        .packet = packet_new_sign(INPUT_LINK_UP),
+                                        .node = (uint32_t)index,
+                                        .life = w->nodes[index].life});
+}
+
+// Schedules the detection of a silent node. Without presence notifications there is no detection.
+static void look_later(struct world *w, int index)
+{
+    if (has_hints(w)) {
+        queue_put(&w->queue, (struct entry){.at_ns = w->now_ns + w->config.hints.silence_ns,
+                                            .node = (uint32_t)index,
+                                            .life = LIFE_OF_CHECKS});
+    }
+}
+
+// Checks whether a node is still silent or has changed partition, and notifies its peers.
+static void look(struct world *w, int index)
+{
+    struct member *member = &w->nodes[index];
+    if (member->cut || member->frozen) {
+        member->dropped = true;
+    }
+    hint_changes(w, index);
+}
+
+// If the network timed the node out meanwhile, the node now loses its link and reconnects.
+static void find_dropped(struct world *w, int index)
+{
+    struct member *member = &w->nodes[index];
+    if (member->dropped && member->engine != NULL && !member->cut && !member->frozen) {
+        world_link(w, index, false);
+        world_link(w, index, true);
+    }
+}
+
+static int find_node(const struct world *w, struct name name)
+{
+    int index = w->count - 1;
+    while (index >= 0 && !name_equal(name_of(w->nodes[index].name), name)) {
+        index--;
+    }
+    return index;
+}
+
+// Passes a message or a presence notification to the node.
+static void read_packet(struct world *w, int index, const struct packet *packet)
+{
+    const struct input input = packet_input(packet);
+    if (input.type == INPUT_GONE && w->config.watch != NULL) {
+        const struct news news = {NEWS_TOLD, w->now_ns, index, NULL, find_node(w, input.peer.name)};
+        w->config.watch(w->config.watch_context, &news);
+    }
+    step(w, index, input);
+}
+
+void world_hint(struct world *w, int about, int to, bool here)
+{
+    tell(w, NEWS_HINTED, about, NULL);
+    hint(w, about, to, here, 0);
+}
+
+// --- Nodes -------------------------------------------------------------------------------------
+
+struct world *world_new(const struct world_config *config)
+{
+    struct world *w = make(1, sizeof *w);
+    w->config = *config;
+    w->chance.state = config->seed;
+    w->view_chance.state = ~config->seed;
+    w->now_ns = config->begin_ns > 0 ? config->begin_ns : NS_PER_S;
+    if (w->config.capacity == 0) {
+        w->config.capacity = ENGINE_NODES_MIN;
+    }
+    return w;
+}
+
+static void forget_waiting(struct member *member)
+{
+    for (size_t i = 0; i < member->waiting_count; i++) {
+        packet_drop(member->waiting[i]);
+    }
+    member->waiting_count = 0;
+}
+
+void world_free(struct world *w)
+{
+    while (w->queue.count > 0) {
+        packet_drop(queue_take(&w->queue).packet);
+    }
+    for (int i = 0; i < w->count; i++) {
+        forget_waiting(&w->nodes[i]);
+        release(w->nodes[i].waiting);
+        release(w->nodes[i].told);
+        release(w->nodes[i].memory);
+    }
+    queue_free(&w->queue);
+    release(w->nodes);
+    release(w);
+}
+
+int world_add(struct world *w, const char *name, int value)
+{
+    if (w->count == w->room) {
+        w->room = w->room * 2 + 8;
+        w->nodes = grow(w->nodes, (size_t)w->room, sizeof *w->nodes);
+    }
+    struct member *member = &w->nodes[w->count];
+    *member = (struct member){.enabled = true, .timer_ns = NEVER, .params = w->config.params};
+    snprintf(member->name, sizeof member->name, "%s", name);
+    if (w->config.skew_ppm > 0) {
+        member->skew_ppm = (int)chance_between(&w->chance, -w->config.skew_ppm, w->config.skew_ppm);
+    }
+    world_set_value(w, w->count, value);
+    return w->count++;
+}
+
+static struct value value_of(const struct member *member)
+{
+    return (struct value){member->value, member->value[0] == 0x18 ? 2 : 1};
+}
+
+void world_set_value(struct world *w, int index, int value)
+{
+    struct member *member = &w->nodes[index];
+    member->value[0] = value < 0 ? 0xf6 : value < 24 ? (uint8_t)value : 0x18;
+    member->value[1] = (uint8_t)value;
+    if (member->engine != NULL) {
+        tell(w, NEWS_VALUE, index, NULL);
+        step(w, index, (struct input){.type = INPUT_VALUE, .value = value_of(member)});
+    }
+}
+
+void world_set_wish(struct world *w, int index, struct wish wish)
+{
+    w->nodes[index].wish = wish;
+}
+
+void world_set_first_params(struct world *w, int index, const struct params *params)
+{
+    w->nodes[index].params = *params;
+}
+
+static uint32_t draw(void *world)
+{
+    struct world *w = world;
+    return (uint32_t)(chance_bits(&w->chance) >> 32);
+}
+
+static void begin_life(struct member *member)
+{
+    member->life++;
+    member->timer_ns = NEVER;
+    member->frozen = member->has_index = false;
+    forget_waiting(member);
+}
+
+void world_start(struct world *w, int index)
+{
+    struct member *member = &w->nodes[index];
+    member->nonce = chance_below(&w->chance, NONCE_MAX) + 1;
+    const struct engine_config config = {
+        .name = name_of(member->name),
+        .nonce = member->nonce,
+        .params = member->params,
+        .enabled = member->enabled,
+        .value = value_of(member),
+        .lease_ns = w->config.lease_ns,
+        .echoes = w->config.echoes,
+        .takeover = w->config.takeover,
+        .steady_lease_ns = w->config.steady_lease_ns > 0 ? w->config.steady_lease_ns : 1,
+        .has_roster = w->config.has_roster,
+        .settle_ns = w->config.settle_ns,
+        .wish = member->wish,
+        .drain_ns = w->config.drain_ns,
+        .capacity = w->config.capacity,
+        .draw = draw,
+        .draw_context = w,
+    };
+    if (member->memory == NULL) {
+        member->memory = make(1, engine_bytes(w->config.capacity));
+    }
+    begin_life(member);
+    member->engine = engine_init(member->memory, &config);
+    member->up = true;
+    member->dropped = false;
+    tell(w, NEWS_STARTED, index, NULL);
+    find_link_up(w, index);
+}
+
+void world_kill(struct world *w, int index)
+{
+    struct member *member = &w->nodes[index];
+    begin_life(member);
+    member->engine = NULL;
+    tell(w, NEWS_KILLED, index, NULL);
+    hint_changes(w, index);
+}
+
+void world_stop(struct world *w, int index)
+{
+    step(w, index, (struct input){.type = INPUT_STOP});
+    world_kill(w, index);
+}
+
+void world_freeze(struct world *w, int index)
+{
+    w->nodes[index].frozen = true;
+    tell(w, NEWS_FROZEN, index, NULL);
+    look_later(w, index);
+}
+
+// Returns whether the node was frozen past its deadline by more than the slack. On a thaw, queued
+// messages normally precede the timer (A2). After such an oversleep the order is random, so that a
+// timer that fires first exercises J4.
+static bool has_slept(const struct world *w, const struct member *member)
+{
+    int64_t due_ns = engine_deadline_ns(member->engine);
+    return due_ns < local_ns(member, w->now_ns) - params_slack_ns(engine_params(member->engine));
+}
+
+void world_thaw(struct world *w, int index)
+{
+    struct member *member = &w->nodes[index];
+    size_t count = member->waiting_count, timer_at = (size_t)chance_below(&w->chance, 2) * count;
+    timer_at = has_slept(w, member) ? timer_at : count;
+    member->frozen = false;
+    member->waiting_count = 0;
+    tell(w, NEWS_THAWED, index, NULL);
+    for (size_t i = 0; i <= count; i++) {
+        if (i == timer_at) {
+            step(w, index, (struct input){.type = INPUT_TIMER});
+        }
+        if (i < count) {
+            read_packet(w, index, member->waiting[i]);
+            packet_drop(member->waiting[i]);
+        }
+    }
+    find_dropped(w, index);
+}
+
+void world_cut(struct world *w, int index, bool cut)
+{
+    w->nodes[index].cut = cut;
+    tell(w, cut ? NEWS_CUT : NEWS_BACK, index, NULL);
+    if (cut) {
+        look_later(w, index);
+    } else {
+        find_dropped(w, index);
+    }
+}
+
+void world_deafen(struct world *w, int index, bool deaf)
+{
+    w->nodes[index].deaf = deaf;
+    tell(w, deaf ? NEWS_DEAF : NEWS_HEARS, index, NULL);
+}
+
+void world_part(struct world *w, int index, int part)
+{
+    w->nodes[index].part = part;
+    tell(w, NEWS_PARTED, index, NULL);
+}
+
+void world_link(struct world *w, int index, bool up)
+{
+    struct member *member = &w->nodes[index];
+    begin_life(member); // packets in flight to the node are lost
+    member->up = up;
+    member->dropped = false;
+    tell(w, up ? NEWS_LINK_UP : NEWS_LINK_DOWN, index, NULL);
+    if (up) {
+        find_link_up(w, index);
+    } else {
+        step(w, index, (struct input){.type = INPUT_LINK_DOWN});
+        hint_changes(w, index);
+    }
+}
+
+void world_move(struct world *w, int index, int island)
+{
+    w->nodes[index].island = island;
+    tell(w, NEWS_MOVED, index, NULL);
+    look_later(w, index);
+}
+
+void world_enable(struct world *w, int index, bool enabled)
+{
+    w->nodes[index].enabled = enabled;
+    if (w->nodes[index].engine != NULL) {
+        tell(w, enabled ? NEWS_ENABLED : NEWS_DISABLED, index, NULL);
+        step(w, index, (struct input){.type = enabled ? INPUT_ENABLE : INPUT_DISABLE});
+    }
+}
+
+void world_away(struct world *w, int index, int64_t span_ns)
+{
+    tell(w, NEWS_AWAY, index, NULL);
+    step(w, index, (struct input){.type = INPUT_AWAY, .span_ns = span_ns});
+}
+
+void world_drained(struct world *w, int index)
+{
+    tell(w, NEWS_DRAINED, index, NULL);
+    step(w, index, (struct input){.type = INPUT_DRAINED});
+}
+
+void world_give(struct world *w, int index, int heir)
+{
+    const struct name name = name_of(w->nodes[heir].name);
+    if (engine_may_give(w->nodes[index].engine, name)) {
+        tell(w, NEWS_GIVES, index, NULL);
+    }
+    step(w, index, (struct input){.type = INPUT_GIVE, .name = name});
+}
+
+void world_move_role(struct world *w, int index, int successor)
+{
+    const struct name name = name_of(w->nodes[successor].name);
+    if (engine_may_move(w->nodes[index].engine, name)) {
+        tell(w, NEWS_GIVES, index, NULL);
+        step(w, index, (struct input){.type = INPUT_MOVE, .name = name});
+    }
+}
+
+void world_set_params(struct world *w, int index, const struct params *params)
+{
+    tell(w, NEWS_PARAMS, index, NULL);
+    step(w, index, (struct input){.type = INPUT_PARAMS, .params = params});
+}
+
+void world_set_latency(struct world *w, const struct latency *latency)
+{
+    w->config.latency = *latency;
+}
+
+void world_inject(struct world *w, const struct message *message)
+{
+    broadcast(w, -1, 0, message);
+}
+
+// --- Event loop ----------------------------------------------------------------------------------
+
+static void keep_waiting(struct member *member, struct packet *packet)
+{
+    if (member->waiting_count == member->waiting_room) {
+        member->waiting_room = member->waiting_room * 2 + 16;
+        member->waiting = grow(member->waiting, member->waiting_room, sizeof *member->waiting);
+    }
+    member->waiting[member->waiting_count++] = packet_take(packet);
+}
+
+// The report is dropped if the application is frozen, has an index again, or has started a newer
+// drain.
+static void say_drained(struct world *w, int index, uint64_t works)
+{
+    const struct member *member = &w->nodes[index];
+    if (!member->frozen && !member->has_index && works == member->works) {
+        world_drained(w, index);
+    }
+}
+
+static void hear(struct world *w, int index, struct packet *packet)
+{
+    struct member *member = &w->nodes[index];
+    if (packet_words(packet) > 0) {
+        say_drained(w, index, packet_words(packet));
+    } else if (member->frozen && !member->deaf) {
+        keep_waiting(member, packet);
+    } else if (!member->cut && !member->deaf) {
+        read_packet(w, index, packet);
+    }
+}
+
+static void run_timer(struct world *w, int index)
+{
+    struct member *member = &w->nodes[index];
+    member->timer_ns = NEVER;
+    if (member->frozen) {
+        return; // world_thaw() runs the timer
+    }
+    if (engine_deadline_ns(member->engine) > local_ns(member, w->now_ns)) {
+        arm(w, index); // the deadline was postponed
+        return;
+    }
+    step(w, index, (struct input){.type = INPUT_TIMER});
+}
+
+// A frozen or stopped node does not receive the acknowledgement.
+static void run_broker(struct world *w, int from, struct packet *packet)
+{
+    const struct member *member = &w->nodes[from];
+    if (packet_input(packet).type == INPUT_MESSAGE) {
+        pass_on(w, from, member->island, packet);
+    }
+    if (member->engine != NULL && !member->frozen) {
+        tell_proof(w, from, packet_sent_ns(packet));
+    }
+}
+
+static void happen(struct world *w, struct entry entry)
+{
+    const struct member *member = &w->nodes[entry.node];
+    if (entry.life == LIFE_OF_BROKER) {
+        w->now_ns = entry.at_ns;
+        run_broker(w, (int)entry.node, entry.packet);
+        packet_drop(entry.packet);
+        return;
+    }
+    if (entry.packet == NULL && entry.life == LIFE_OF_CHECKS) {
+        w->now_ns = entry.at_ns;
+        look(w, (int)entry.node);
+        return;
+    }
+    bool counts = member->engine != NULL && entry.life == member->life;
+    w->now_ns = entry.at_ns;
+    if (counts && entry.packet != NULL) {
+        hear(w, (int)entry.node, entry.packet);
+    } else if (counts && entry.at_ns == member->timer_ns) {
+        run_timer(w, (int)entry.node);
+    }
+    packet_drop(entry.packet);
+}
+
+void world_run(struct world *w, int64_t until_ns)
+{
+    assert(until_ns >= w->now_ns);
+    while (w->queue.count > 0 && w->queue.entries[0].at_ns <= until_ns) {
+        happen(w, queue_take(&w->queue));
+    }
+    w->now_ns = until_ns;
+}
+
+// --- Queries -------------------------------------------------------------------------------------
+
+int64_t world_now_ns(const struct world *w)
+{
+    return w->now_ns;
+}
+
+int world_count(const struct world *w)
+{
+    return w->count;
+}
+
+const char *world_name(const struct world *w, int node)
+{
+    return w->nodes[node].name;
+}
+
+int world_island(const struct world *w, int node)
+{
+    return w->nodes[node].island;
+}
+
+bool world_runs(const struct world *w, int node)
+{
+    return w->nodes[node].engine != NULL;
+}
+
+bool world_is_frozen(const struct world *w, int node)
+{
+    return w->nodes[node].frozen;
+}
+
+bool world_is_cut(const struct world *w, int node)
+{
+    return w->nodes[node].cut;
+}
+
+bool world_is_deaf(const struct world *w, int node)
+{
+    return w->nodes[node].deaf;
+}
+
+bool world_is_up(const struct world *w, int node)
+{
+    return w->nodes[node].engine != NULL && w->nodes[node].up;
+}
+
+bool world_is_ready(const struct world *w, int node)
+{
+    return world_is_up(w, node) && w->nodes[node].enabled && w->nodes[node].value[0] != 0xf6;
+}
+
+struct wish world_wish(const struct world *w, int node)
+{
+    return wish_normal(w->nodes[node].wish);
+}
+
+static int64_t until_of(const struct world *w, int node,
+                        int64_t (*until_ns_of)(const struct engine *engine))
+{
+    const struct engine *engine = w->nodes[node].engine;
+    int64_t until_ns = engine != NULL ? until_ns_of(engine) : 0;
+    return until_ns > 0 ? world_ns(&w->nodes[node], until_ns) : 0;
+}
+
+int64_t world_tagged_until_ns(const struct world *w, int node)
+{
+    return until_of(w, node, engine_tagged_until_ns);
+}
+
+int64_t world_steady_until_ns(const struct world *w, int node)
+{
+    return until_of(w, node, engine_steady_until_ns);
+}
+
+uint64_t world_deliveries(const struct world *w)
+{
+    return w->deliveries;
+}
+
+struct chance *world_chance(struct world *w)
+{
+    return &w->chance;
+}
+
+bool takeover_of(const char *name, enum takeover *takeover)
+{
+    static const char *const names[] = {"at-once", "after-lease", "slot"};
+    for (int i = 0; i < (int)(sizeof names / sizeof *names); i++) {
+        if (strcmp(name, names[i]) == 0) {
+            *takeover = (enum takeover)i;
+            return true;
+        }
+    }
+    return false;
+}

@@ -1,0 +1,68 @@
+// SPDX-License-Identifier: MIT
+// Deletes a store file for a reset, and copies a backup into its place for a restore.
+#include "admin.h"
+
+#include <errno.h>
+#include <stdio.h>
+#include <string.h>
+#include <unistd.h>
+
+static bool remove_part(const char *store, const char *part)
+{
+    char path[STRICT_PATH_MAX + 8];
+    snprintf(path, sizeof path, "%s%s", store, part);
+    return unlink(path) == 0 || errno == ENOENT;
+}
+
+static bool copy_bytes(FILE *from, FILE *to)
+{
+    char block[65536];
+    size_t len;
+    while ((len = fread(block, 1, sizeof block, from)) > 0) {
+        if (fwrite(block, 1, len, to) != len) {
+            return false;
+        }
+    }
+    return ferror(from) == 0;
+}
+
+static bool copy_file(const char *from, const char *to)
+{
+    FILE *in = fopen(from, "re"), *out = in != NULL ? fopen(to, "wxe") : NULL;
+    bool is_good = out != NULL && copy_bytes(in, out);
+    int error = errno;
+    if (in != NULL) {
+        fclose(in);
+    }
+    if (out != NULL && fclose(out) != 0) {
+        return false;
+    }
+    errno = error;
+    return is_good;
+}
+
+// SQLite's -wal and -shm files must be deleted together with the store.
+bool anew_prepare(const struct actor_strict_config *config, char *why, size_t why_size)
+{
+    const char *store = config->store, *backup = config->backup;
+    bool is_good = true;
+    if (!config->is_reset || (store[0] == '\0' && backup[0] == '\0')) {
+        return true;
+    }
+    if (store[0] == '\0') {
+        snprintf(why, why_size, "a backup needs a store to go to: this member has none");
+        return false;
+    }
+    if (backup[0] != '\0' && access(backup, R_OK) != 0) {
+        snprintf(why, why_size, "%s cannot be read: %s", backup, strerror(errno));
+        return false;
+    }
+    is_good = remove_part(store, "") && remove_part(store, "-wal") && remove_part(store, "-shm");
+    if (is_good && backup[0] != '\0') {
+        is_good = copy_file(backup, store);
+    }
+    if (!is_good) {
+        snprintf(why, why_size, "%s cannot be made anew: %s", store, strerror(errno));
+    }
+    return is_good;
+}

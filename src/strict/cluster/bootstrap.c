@@ -1,0 +1,106 @@
+// SPDX-License-Identifier: MIT
+// Chooses the member list for a bootstrap and counts the votes for it.
+#include "bootstrap.h"
+
+#include <stddef.h>
+#include <string.h>
+
+void founder_init(struct founder *f, uint64_t id, uint32_t expect)
+{
+    *f = (struct founder){.id = id, .expect = expect};
+}
+
+uint64_t founder_name(const uint64_t *list, uint32_t count)
+{
+    uint64_t hash = UINT64_C(0x9e3779b97f4a7c15) * (count + 1);
+    for (uint32_t i = 0; i < count; i++) { // the SplitMix64 mixing function
+        hash ^= list[i] + UINT64_C(0x9e3779b97f4a7c15);
+        hash = (hash ^ hash >> 30) * UINT64_C(0xbf58476d1ce4e5b9);
+        hash = (hash ^ hash >> 27) * UINT64_C(0x94d049bb133111eb);
+        hash ^= hash >> 31;
+    }
+    return hash != 0 ? hash : 1;
+}
+
+static void insert(uint64_t *list, uint32_t count, uint64_t id)
+{
+    for (; count > 0 && list[count - 1] > id; count--) {
+        list[count] = list[count - 1];
+    }
+    list[count] = id;
+}
+
+static void take_list(struct founder *f, const uint64_t *list, uint64_t cluster)
+{
+    if (f->cluster != cluster) {
+        f->cluster = cluster;
+        f->promised_count = 0;
+        memcpy(f->list, list, f->expect * sizeof *list);
+    }
+}
+
+// The store holds only the hash of the list that this node voted for. After a restart, the list is
+// recovered by trying every subset of the visible nodes.
+static bool find_promised(struct founder *f, const uint64_t *all, uint32_t count, uint64_t promise)
+{
+    for (uint32_t chosen = 1; chosen < 1U << count; chosen++) {
+        uint64_t list[FOUNDERS_SEEN_MAX] = {0};
+        uint32_t len = 0;
+        for (uint32_t i = 0; i < count; i++) {
+            if ((chosen >> i & 1) != 0) {
+                list[len++] = all[i];
+            }
+        }
+        if (len == f->expect && founder_name(list, len) == promise) {
+            take_list(f, list, promise);
+            return true;
+        }
+    }
+    return false;
+}
+
+uint64_t founder_look(struct founder *f, const uint64_t *others, uint32_t count, uint64_t promise)
+{
+    uint64_t all[FOUNDERS_SEEN_MAX];
+    if (promise != 0 && f->cluster == promise) {
+        return promise;
+    }
+    if (count + 1 > FOUNDERS_SEEN_MAX || count + 1 < f->expect) {
+        return 0;
+    }
+    for (uint32_t i = 0; i < count; i++) {
+        insert(all, i, others[i]);
+    }
+    insert(all, count, f->id);
+    if (promise != 0) {
+        return find_promised(f, all, count + 1, promise) ? promise : 0;
+    }
+    if (count + 1 != f->expect) {
+        return 0;
+    }
+    take_list(f, all, founder_name(all, count + 1));
+    return f->cluster;
+}
+
+static bool has(const uint64_t *list, uint32_t count, uint64_t id)
+{
+    for (uint32_t i = 0; i < count; i++) {
+        if (list[i] == id) {
+            return true;
+        }
+    }
+    return false;
+}
+
+void founder_promised(struct founder *f, uint64_t id, uint64_t cluster)
+{
+    if (cluster != 0 && cluster == f->cluster && has(f->list, f->expect, id) &&
+        !has(f->promised, f->promised_count, id)) {
+        f->promised[f->promised_count++] = id;
+    }
+}
+
+bool founder_is_complete(const struct founder *f)
+{
+    return f->cluster != 0 && f->promised_count == f->expect;
+}

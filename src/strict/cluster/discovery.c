@@ -1,0 +1,129 @@
+// SPDX-License-Identifier: MIT
+// The text format of hellos, and the table of discovered nodes.
+#include "discovery.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+// Format: "strict 1 ID CLUSTER EXPECT VERSION FLAGS ENDPOINT...", with hexadecimal ids.
+static const char begin[] = "strict 1 ";
+
+size_t hello_write(const struct hello *hello, char *text, size_t size)
+{
+    int len =
+        snprintf(text, size, "%s%016" PRIx64 " %016" PRIx64 " %" PRIu32 " %" PRIu32 " %s%s%s-",
+                 begin, hello->id, hello->cluster, hello->expect, hello->version,
+                 hello->may_vote ? "v" : "", hello->wants_in ? "w" : "", hello->asks ? "a" : "");
+    size_t used = (size_t)len;
+    for (int i = 0; i < PLACES_MAX && hello->places[i][0] != '\0'; i++) {
+        if (used + strlen(hello->places[i]) + 2 > size) {
+            break; // receivers try the endpoints that fit
+        }
+        used += (size_t)snprintf(text + used, size - used, " %s", hello->places[i]);
+    }
+    return used;
+}
+
+static bool take_number(char **rest, int base, uint64_t most, uint64_t *number)
+{
+    const char *word = strsep(rest, " ");
+    char *end;
+    if (word == NULL || strspn(word, "0123456789abcdef") != strlen(word) || word[0] == '\0') {
+        return false;
+    }
+    *number = strtoull(word, &end, base);
+    return *end == '\0' && *number <= most;
+}
+
+bool hello_read(struct hello *hello, const char *bytes, size_t len)
+{
+    char text[HELLO_MAX + 1], *rest = text + sizeof begin - 1;
+    uint64_t expect, version;
+    if (len < sizeof begin - 1 || len > HELLO_MAX || memcmp(bytes, begin, sizeof begin - 1) != 0) {
+        return false;
+    }
+    memcpy(text, bytes, len);
+    text[len] = '\0';
+    *hello = (struct hello){0};
+    if (!take_number(&rest, 16, UINT64_MAX, &hello->id) || hello->id == 0 ||
+        !take_number(&rest, 16, UINT64_MAX, &hello->cluster) ||
+        !take_number(&rest, 10, RAFT_VOTERS_MAX, &expect) ||
+        !take_number(&rest, 10, UINT32_MAX, &version) || rest == NULL) {
+        return false;
+    }
+    const char *flags = strsep(&rest, " ");
+    hello->expect = (uint32_t)expect;
+    hello->version = (uint32_t)version;
+    hello->may_vote = strchr(flags, 'v') != NULL;
+    hello->wants_in = strchr(flags, 'w') != NULL;
+    hello->asks = strchr(flags, 'a') != NULL;
+    for (int i = 0; i < PLACES_MAX && rest != NULL; i++) {
+        snprintf(hello->places[i], PLACE_TEXT_MAX, "%s", strsep(&rest, " "));
+    }
+    return true;
+}
+
+// --- The table of discovered nodes ---------------------------------------------------------------
+
+struct neighbour *neighbours_find(const struct neighbours *all, uint64_t id)
+{
+    for (uint32_t i = 0; i < all->count; i++) {
+        if (all->list[i]->hello.id == id) {
+            return all->list[i];
+        }
+    }
+    return NULL;
+}
+
+struct neighbour *neighbours_named(const struct neighbours *all, const char *name)
+{
+    struct neighbour *found = NULL;
+    for (uint32_t i = 0; i < all->count; i++) {
+        struct neighbour *one = all->list[i];
+        if (strcmp(one->name, name) == 0 && (found == NULL || one->heard_ns > found->heard_ns)) {
+            found = one;
+        }
+    }
+    return found;
+}
+
+static struct neighbour *oldest(const struct neighbours *all)
+{
+    struct neighbour *found = all->list[0];
+    for (uint32_t i = 1; i < all->count; i++) {
+        bool is_older = all->list[i]->heard_ns < found->heard_ns;
+        if ((found->is_up && !all->list[i]->is_up) || (is_older && !all->list[i]->is_up)) {
+            found = all->list[i];
+        }
+    }
+    return found;
+}
+
+struct neighbour *neighbours_hear(struct neighbours *all, const char *name,
+                                  const struct hello *hello, int64_t now_ns)
+{
+    struct neighbour *one = neighbours_find(all, hello->id);
+    if (one == NULL && all->count == NEIGHBOURS_MAX) {
+        one = oldest(all);
+        *one = (struct neighbour){0};
+    } else if (one == NULL) {
+        one = calloc(1, sizeof *one);
+        if (one == NULL) {
+            return NULL;
+        }
+        all->list[all->count++] = one;
+    }
+    snprintf(one->name, sizeof one->name, "%s", name);
+    one->hello = *hello;
+    one->told_ns = one->heard_ns = now_ns;
+    return one;
+}
+
+void neighbours_free(struct neighbours *all)
+{
+    while (all->count > 0) {
+        free(all->list[--all->count]);
+    }
+}

@@ -1,0 +1,86 @@
+// SPDX-License-Identifier: MIT
+// Chooses the leader's next automatic membership change.
+#include "promotion.h"
+
+#include <stddef.h>
+
+struct counts {
+    uint32_t voters, voters_here; // all voters, and the reachable voters
+    uint32_t successors;          // observers that are eligible for promotion
+};
+
+static bool can_vote(const struct policy_node *node)
+{
+    return node->role == RAFT_OBSERVER && node->is_here && node->is_level && node->may_vote &&
+           !node->is_replaced;
+}
+
+static struct counts count_all(const struct policy_node *nodes, uint32_t count)
+{
+    struct counts counts = {0};
+    for (uint32_t i = 0; i < count; i++) {
+        bool votes = nodes[i].role == RAFT_VOTER;
+        counts.voters += votes;
+        counts.voters_here += votes && nodes[i].is_here;
+        counts.successors += can_vote(&nodes[i]);
+    }
+    return counts;
+}
+
+static bool is_given_up(const struct policy_node *node, int64_t replace_ns)
+{
+    return !node->is_here &&
+           (node->is_replaced || (replace_ns > 0 && node->silent_ns >= replace_ns));
+}
+
+// A dead voter is demoted only if a replacement is ready, and the reachable voters are a majority
+// of both the old and the new configuration.
+static bool may_lose_vote(const struct counts *counts)
+{
+    return counts->successors > 0 && 2 * counts->voters_here > counts->voters;
+}
+
+// An even number of voters tolerates no more failures than the odd number below it. A promotion to
+// an even number therefore requires a second candidate.
+static bool may_gain_vote(const struct counts *counts, uint32_t voters)
+{
+    bool gets_even = counts->voters % 2 == 1;
+    return counts->voters < voters && counts->successors > (gets_even ? 1 : 0);
+}
+
+static const struct policy_node *find(const struct policy_node *nodes, uint32_t count,
+                                      enum raft_role role, int64_t replace_ns)
+{
+    for (uint32_t i = 0; i < count; i++) {
+        if (nodes[i].role == role && is_given_up(&nodes[i], replace_ns)) {
+            return &nodes[i];
+        }
+    }
+    return NULL;
+}
+
+struct policy_step policy_next(const struct policy_node *nodes, uint32_t count, uint32_t voters,
+                               int64_t replace_ns)
+{
+    struct counts counts = count_all(nodes, count);
+    const struct policy_node *gone = find(nodes, count, RAFT_OBSERVER, replace_ns);
+    if (gone != NULL) {
+        return (struct policy_step){gone->id, RAFT_NO_MEMBER};
+    }
+    for (uint32_t i = 0; i < count; i++) {
+        if (nodes[i].role == RAFT_NO_MEMBER && nodes[i].wants_in && nodes[i].is_here) {
+            return (struct policy_step){nodes[i].id, RAFT_OBSERVER};
+        }
+    }
+    for (uint32_t i = 0; i < count && may_gain_vote(&counts, voters); i++) {
+        if (can_vote(&nodes[i])) {
+            return (struct policy_step){nodes[i].id, RAFT_VOTER};
+        }
+    }
+    // Demotion comes last, so that the previously demoted voter is replaced first.
+    gone = find(nodes, count, RAFT_VOTER, replace_ns);
+    if (gone != NULL && may_lose_vote(&counts)) {
+        return (struct policy_step){gone->id, RAFT_OBSERVER};
+    }
+    return (struct policy_step){0};
+}

@@ -1,0 +1,50 @@
+// SPDX-License-Identifier: MIT
+// Splits a byte stream into frames, and writes frames.
+#include "framing.h"
+#include "mesh.h"
+#include "strict/number.h"
+
+#include <string.h>
+
+enum { LENGTH_BYTES = 4 };
+
+static size_t size_of_frame(void *context, const uint8_t *bytes, size_t len)
+{
+    (void)context;
+    if (len < LENGTH_BYTES) {
+        return FRAME_HEAD_BYTES;
+    }
+    uint64_t body = number_get(bytes, LENGTH_BYTES);
+    return body <= WIRE_FRAME_MAX ? FRAME_HEAD_BYTES + (size_t)body : 0;
+}
+
+static bool take_frame(void *context, const uint8_t *frame, size_t len)
+{
+    const struct frames *frames = context;
+    return frames->on_frame(frames->context, frame[LENGTH_BYTES], frame + FRAME_HEAD_BYTES,
+                            len - FRAME_HEAD_BYTES);
+}
+
+bool frames_read(struct frames *frames, const uint8_t *bytes, size_t len)
+{
+    static const struct pieces kind = {.size = size_of_frame, .take = take_frame};
+    return pieces_read(&kind, frames, &frames->begun, bytes, len);
+}
+
+bool frames_write(struct buffer *to, uint8_t type, const uv_buf_t *parts, size_t count, size_t len)
+{
+    uint8_t *frame = buffer_extend(to, FRAME_HEAD_BYTES + len);
+    if (frame == NULL) {
+        return false;
+    }
+    number_put(frame, len, LENGTH_BYTES);
+    frame[LENGTH_BYTES] = type;
+    frame += FRAME_HEAD_BYTES;
+    for (size_t i = 0; i < count; i++) {
+        if (parts[i].len > 0) {
+            memcpy(frame, parts[i].base, parts[i].len);
+            frame += parts[i].len;
+        }
+    }
+    return true;
+}

@@ -1,0 +1,128 @@
+// SPDX-License-Identifier: MIT
+// The handshake and record encryption of the secure channel; secure_channel.h describes the format.
+#include "secure_channel.h"
+#include "strict/number.h"
+
+#include <string.h>
+
+// Field offsets and sizes of a hello.
+enum {
+    MAGIC_BYTES = 7,
+    VERSION_AT = 7,
+    CLUSTER_AT = 8,
+    ID_AT = 16,
+    LIFE_AT = 24,
+    KEY_AT = 32,
+    TAG_AT = 64,
+    TAG_BYTES = HELLO_BYTES - TAG_AT,
+    THIS_VERSION = 1,
+    LENGTH_BYTES = 4,
+};
+_Static_assert(TAG_BYTES >= crypto_generichash_BYTES_MIN, "as long as a tag must be");
+
+static const char magic[] = "actwire";
+
+// --- Hellos --------------------------------------------------------------------------------------
+
+void channel_greet(struct channel *c, const struct identity *own, const uint8_t *key)
+{
+    uint8_t *hello = c->hello;
+    memcpy(hello, magic, MAGIC_BYTES);
+    hello[VERSION_AT] = THIS_VERSION;
+    number_put(hello + CLUSTER_AT, own->cluster, 8);
+    number_put(hello + ID_AT, own->id, 8);
+    number_put(hello + LIFE_AT, own->life, 8);
+    crypto_box_keypair(hello + KEY_AT, c->secret);
+    crypto_generichash(hello + TAG_AT, TAG_BYTES, hello, TAG_AT, key, WIRE_KEY_BYTES);
+}
+
+bool channel_is_hello(const uint8_t *bytes, size_t len)
+{
+    return memcmp(bytes, magic, len < MAGIC_BYTES ? len : MAGIC_BYTES) == 0;
+}
+
+enum wire_drop channel_read_hello(const uint8_t *hello, const uint8_t *key, struct identity *who)
+{
+    uint8_t tag[TAG_BYTES];
+    if (hello[VERSION_AT] != THIS_VERSION) {
+        return WIRE_DROP_VERSION;
+    }
+    crypto_generichash(tag, TAG_BYTES, hello, TAG_AT, key, WIRE_KEY_BYTES);
+    if (sodium_memcmp(tag, hello + TAG_AT, TAG_BYTES) != 0) {
+        return WIRE_DROP_KEY;
+    }
+    *who = (struct identity){
+        .cluster = number_get(hello + CLUSTER_AT, 8),
+        .id = number_get(hello + ID_AT, 8),
+        .life = number_get(hello + LIFE_AT, 8),
+    };
+    return who->id != 0 ? WIRE_DROPS : WIRE_DROP_BROKEN;
+}
+
+// --- Keys ----------------------------------------------------------------------------------------
+
+// One key for each direction.
+struct keys {
+    uint8_t of_dialler[crypto_secretstream_xchacha20poly1305_KEYBYTES];
+    uint8_t of_listener[crypto_secretstream_xchacha20poly1305_KEYBYTES];
+};
+
+static void derive(const uint8_t *secret, const uint8_t *of_dialler, const uint8_t *of_listener,
+                   const uint8_t *key, struct keys *keys)
+{
+    crypto_generichash_state state;
+    crypto_generichash_init(&state, key, WIRE_KEY_BYTES, sizeof *keys);
+    crypto_generichash_update(&state, secret, crypto_scalarmult_BYTES);
+    crypto_generichash_update(&state, of_dialler, HELLO_BYTES);
+    crypto_generichash_update(&state, of_listener, HELLO_BYTES);
+    crypto_generichash_final(&state, (uint8_t *)keys, sizeof *keys);
+}
+
+bool channel_meet(struct channel *c, const uint8_t *hello, bool has_dialled, const uint8_t *key,
+                  uint8_t header[HEADER_BYTES])
+{
+    struct keys keys;
+    uint8_t secret[crypto_scalarmult_BYTES];
+    if (crypto_scalarmult(secret, c->secret, hello + KEY_AT) != 0) {
+        return false;
+    }
+    derive(secret, has_dialled ? c->hello : hello, has_dialled ? hello : c->hello, key, &keys);
+    crypto_secretstream_xchacha20poly1305_init_push(
+        &c->out, header, has_dialled ? keys.of_dialler : keys.of_listener);
+    memcpy(c->key_in, has_dialled ? keys.of_listener : keys.of_dialler, sizeof c->key_in);
+    sodium_memzero(&keys, sizeof keys);
+    sodium_memzero(secret, sizeof secret);
+    sodium_memzero(c->secret, sizeof c->secret);
+    return true;
+}
+
+void channel_begin(struct channel *c, const uint8_t header[HEADER_BYTES])
+{
+    crypto_secretstream_xchacha20poly1305_init_pull(&c->in, header, c->key_in);
+    sodium_memzero(c->key_in, sizeof c->key_in);
+}
+
+// --- Records -------------------------------------------------------------------------------------
+
+size_t channel_record_size(const uint8_t *bytes, size_t len)
+{
+    if (len < LENGTH_BYTES) {
+        return RECORD_EXTRA;
+    }
+    uint64_t size = LENGTH_BYTES + number_get(bytes, LENGTH_BYTES);
+    return size >= RECORD_EXTRA && size <= RECORD_MAX ? (size_t)size : 0;
+}
+
+void channel_seal(struct channel *c, const uint8_t *bytes, size_t len, uint8_t *record)
+{
+    number_put(record, len + RECORD_EXTRA - LENGTH_BYTES, LENGTH_BYTES);
+    crypto_secretstream_xchacha20poly1305_push(&c->out, record + LENGTH_BYTES, NULL, bytes, len,
+                                               NULL, 0, 0);
+}
+
+bool channel_open(struct channel *c, const uint8_t *record, size_t len, uint8_t *bytes)
+{
+    unsigned char tag;
+    return crypto_secretstream_xchacha20poly1305_pull(
+               &c->in, bytes, NULL, &tag, record + LENGTH_BYTES, len - LENGTH_BYTES, NULL, 0) == 0;
+}

@@ -1,0 +1,59 @@
+// SPDX-License-Identifier: MIT
+// The secure channel between two members: a handshake that proves knowledge of the group key,
+// followed by encrypted and authenticated records. Each side sends:
+//
+//     hello    80 bytes: "actwire", version, cluster, id, incarnation, an ephemeral X25519 key,
+//              and a BLAKE2b tag over these, keyed with the group key; the dialler sends first
+//     header   24 bytes that start a crypto_secretstream
+//     records  a 4-byte big-endian length and one stream message; the first record is empty
+//
+// The stream keys are a BLAKE2b hash of the X25519 secret and both hellos, keyed with the group
+// key. A replayed or reflected hello therefore gets a response but yields no usable key. The
+// contents of a hello are trusted only after the first record has been authenticated.
+#ifndef STRICT_CHANNEL_H
+#define STRICT_CHANNEL_H
+
+#include "mesh.h"
+
+#include <sodium.h>
+
+enum {
+    HELLO_BYTES = 80,
+    HEADER_BYTES = crypto_secretstream_xchacha20poly1305_HEADERBYTES,
+    RECORD_MAX = 64 * 1024,                                          // includes RECORD_EXTRA
+    RECORD_EXTRA = 4 + crypto_secretstream_xchacha20poly1305_ABYTES, // length and MAC
+};
+
+struct identity {
+    uint64_t cluster, id;
+    uint64_t life; // the incarnation: random for each process
+};
+
+struct channel {
+    uint8_t hello[HELLO_BYTES]; // this member's hello
+    uint8_t secret[crypto_box_SECRETKEYBYTES];
+    uint8_t key_in[crypto_secretstream_xchacha20poly1305_KEYBYTES];
+    crypto_secretstream_xchacha20poly1305_state in, out;
+};
+
+// Generates an ephemeral key pair and writes channel->hello.
+void channel_greet(struct channel *channel, const struct identity *own, const uint8_t *key);
+
+bool channel_is_hello(const uint8_t *bytes, size_t len); // checks the magic, even if partial
+// Verifies and parses the peer's hello. Returns the reason to reject it, or WIRE_DROPS if valid.
+enum wire_drop channel_read_hello(const uint8_t *hello, const uint8_t *key, struct identity *who);
+
+// Derives the stream keys from both hellos, and writes the header of the outgoing stream. Returns
+// false if the peer's X25519 key is invalid.
+bool channel_meet(struct channel *channel, const uint8_t *hello, bool has_dialled,
+                  const uint8_t *key, uint8_t header[HEADER_BYTES]);
+// Starts the incoming stream with the peer's header.
+void channel_begin(struct channel *channel, const uint8_t header[HEADER_BYTES]);
+
+size_t channel_record_size(const uint8_t *bytes, size_t len); // see pieces.size
+// Encrypts `len` bytes into a record of `len` + RECORD_EXTRA bytes.
+void channel_seal(struct channel *channel, const uint8_t *bytes, size_t len, uint8_t *record);
+// Decrypts a record. Returns false if it is forged, corrupted or out of order.
+bool channel_open(struct channel *channel, const uint8_t *record, size_t len, uint8_t *bytes);
+
+#endif

@@ -1,0 +1,964 @@
+// SPDX-License-Identifier: MIT
+// The replica's event loop: steps Raft, applies committed entries, persists the log, takes
+// snapshots and routes frames.
+#include "replica.h"
+
+#include "raft_codec.h"
+#include "snapshots.h"
+#include "strict/boot_timer.h"
+
+#include <assert.h>
+#include <sodium.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/queue.h>
+
+enum {
+    LOG_BYTES = 6 * 1024 * 1024,
+    LOG_ENTRIES = 128 * 1024,
+    APPEND_BYTES = 256 * 1024, // the maximum of entry bytes per message
+    STORE_ENTRIES = 8192,      // the maximum of entries per transaction
+    COMPACT_BYTES = 1024 * 1024,
+    TAIL_BYTES = 1024 * 1024, // the log tail that survives compaction
+    ROUNDS_MAX = 64,          // the maximum of Raft timer steps per loop iteration
+    HANDLES = 3,
+    COMMAND_BYTES = 1024, // buffer size for the member's own expiry commands
+};
+
+// A frame that must wait until the state that it reveals is durable (doc/strict.md, Q1).
+struct held {
+    STAILQ_ENTRY(held) next;
+    uint64_t after, to;
+    size_t len;
+    uint8_t body[];
+};
+
+struct member {
+    struct member_config config;
+    struct store_me me;
+    struct raft *raft;
+    void *heads;
+    uint8_t *log;
+    struct raft_effects effects;
+    struct objects *objects;
+    uint64_t applied;
+    struct store *store;
+    struct wire *wire;
+    struct shots shots;
+
+    bool is_writing, has_failed, is_closing, wants_snapshot;
+    char why[256]; // the failure message; "" once reported
+    struct raft_save save;
+    uint64_t stored_seq, stored_promise;
+    bool has_news_of_me;      // `me` has changes that are not in the file
+    uint64_t stored_snapshot; // the index of the snapshot in the file
+    STAILQ_HEAD(held_list, held) held;
+    struct raft_effect *news; // effects queued for the `told` callback
+    size_t news_count, news_room;
+
+    struct buffer letter;
+    struct raft_entry *entries;
+    uint32_t entries_room;
+    struct store_entry *to_store;
+
+    struct boot_timer timer;
+    uv_check_t after_reading;
+    uv_idle_t stay_awake;
+    int64_t wake_ns;
+    int open_handles;
+    void (*on_closed)(void *context);
+    void *closed_context;
+};
+
+int64_t member_now_ns(void)
+{
+    return boot_now_ns();
+}
+
+static void do_nothing(uv_idle_t *idle)
+{
+    (void)idle; // an active idle handle keeps the loop from blocking
+}
+
+// Schedules run() for after the loop's next I/O phase.
+static void be_due(struct member *m)
+{
+    if (!m->is_closing) {
+        uv_idle_start(&m->stay_awake, do_nothing);
+    }
+}
+
+// Stops the member for good. after_reading() reports the failure.
+static void fail(struct member *m, const char *why)
+{
+    if (!m->has_failed) {
+        m->has_failed = true;
+        snprintf(m->why, sizeof m->why, "%s", why);
+        be_due(m);
+    }
+}
+
+// --- Raft effects --------------------------------------------------------------------------------
+
+static void step(struct member *m, struct raft_input input);
+
+static void send_or_hold(struct member *m, const struct raft_effect *effect)
+{
+    uint64_t to = effect->send.message.to;
+    m->letter.from = m->letter.to = 0;
+    if (!letter_write(&m->letter, m->raft, &effect->send.message)) {
+        return; // Raft treats this as a lost message
+    }
+    size_t len = buffer_len(&m->letter);
+    // The successor may lead at once, so the program must first learn that its own role has ended.
+    bool follows_events = effect->send.message.type == RAFT_TIMEOUT_NOW;
+    if (effect->send.after <= m->stored_seq && STAILQ_EMPTY(&m->held) && !follows_events) {
+        uv_buf_t body = uv_buf_init((char *)m->letter.bytes, (unsigned)len);
+        wire_send(m->wire, to, FRAME_RAFT, &body, 1);
+        return;
+    }
+    struct held *held = malloc(sizeof *held + len);
+    if (held != NULL) {
+        held->after = effect->send.after;
+        held->to = to;
+        held->len = len;
+        memcpy(held->body, m->letter.bytes, len);
+        STAILQ_INSERT_TAIL(&m->held, held, next);
+    }
+}
+
+static void send_held(struct member *m)
+{
+    struct held *held;
+    while ((held = STAILQ_FIRST(&m->held)) != NULL && held->after <= m->stored_seq) {
+        uv_buf_t body = uv_buf_init((char *)held->body, (unsigned)held->len);
+        wire_send(m->wire, held->to, FRAME_RAFT, &body, 1);
+        STAILQ_REMOVE_HEAD(&m->held, next);
+        free(held);
+    }
+}
+
+static void add_news(struct member *m, const struct raft_effect *effect)
+{
+    if (m->news_count == m->news_room) {
+        size_t room = m->news_room * 2 + 16;
+        struct raft_effect *news = realloc(m->news, room * sizeof *news);
+        if (news == NULL) {
+            fail(m, "there is no memory");
+            return;
+        }
+        m->news = news;
+        m->news_room = room;
+    }
+    m->news[m->news_count++] = *effect;
+}
+
+static void apply(struct member *m)
+{
+    if (m->applied == raft_committed(m->raft)) {
+        return;
+    }
+    objects_set_time(m->objects, boot_now_ns());
+    while (m->applied < raft_committed(m->raft)) {
+        struct raft_entry entry = raft_entry(m->raft, ++m->applied);
+        if (entry.kind == RAFT_COMMAND) {
+            objects_apply(m->objects, m->applied, entry.data, entry.len);
+        }
+    }
+}
+
+static bool load(struct member *m, const uint8_t *bytes, size_t len)
+{
+    objects_load_begin(m->objects);
+    return objects_load_next(m->objects, bytes, len) && objects_load_end(m->objects);
+}
+
+static void install(struct member *m)
+{
+    struct shots_arrival *arrival = &m->shots.arrival;
+    if (!load(m, buffer_front(&arrival->bytes), buffer_len(&arrival->bytes))) {
+        fail(m, "the leader's snapshot is no state that this version knows");
+        return;
+    }
+    m->applied = arrival->about.index;
+    shots_install(&m->shots, &arrival->about, &arrival->bytes);
+}
+
+static void carry_out(struct member *m, const struct raft_effect *effect)
+{
+    switch (effect->type) {
+    case RAFT_SEND:
+        send_or_hold(m, effect);
+        return;
+    case RAFT_OFFER:
+        if (m->shots.about.index + 1 < raft_first(m->raft)) {
+            shots_outdate(&m->shots);
+        }
+        shots_offer(&m->shots, effect->id);
+        return;
+    case RAFT_INSTALL: // step() has already installed the snapshot
+        break;
+    case RAFT_PARADOX:
+        fail(m, effect->text);
+        return;
+    case RAFT_TAG:
+        objects_lead(m->objects, raft_term(m->raft), boot_now_ns());
+        break;
+    case RAFT_UNTAG:
+        objects_follow(m->objects);
+        break;
+    case RAFT_RENEW:
+    case RAFT_LEADER:
+    case RAFT_READY:
+    case RAFT_UNREADY:
+    case RAFT_CHANGED:
+    case RAFT_REMOVED:
+        break;
+    }
+    add_news(m, effect);
+}
+
+// Applies all committed entries before handling the other effects, so that they see current state.
+static void step(struct member *m, struct raft_input input)
+{
+    if (m->has_failed) {
+        return;
+    }
+    input.now_ns = boot_now_ns();
+    raft_step(m->raft, &input, &m->effects);
+    for (uint32_t i = 0; i < m->effects.count; i++) {
+        if (m->effects.items[i].type == RAFT_INSTALL) {
+            install(m);
+        }
+    }
+    apply(m);
+    for (uint32_t i = 0; i < m->effects.count && !m->has_failed; i++) {
+        carry_out(m, &m->effects.items[i]);
+    }
+    be_due(m);
+}
+
+// --- Persistence ---------------------------------------------------------------------------------
+
+// Discards the log up to `index`, except for a tail that lagging members can catch up from.
+static void compact(struct member *m, uint64_t index)
+{
+    uint64_t kept = 0, first = raft_first(m->raft);
+    for (uint64_t bytes = 0; index >= first && bytes < TAIL_BYTES && kept < LOG_ENTRIES / 8;
+         kept++) {
+        bytes += raft_entry(m->raft, index--).len + 1;
+    }
+    if (index >= first) {
+        step(m, (struct raft_input){.type = RAFT_IN_COMPACT, .index = index});
+    }
+}
+
+static void note_stored(struct member *m)
+{
+    bool has_snapshot = m->shots.stage == SHOTS_STORING;
+    uint64_t index = m->shots.about.index;
+    m->is_writing = false;
+    m->stored_seq = m->save.seq;
+    m->stored_snapshot = has_snapshot ? index : m->stored_snapshot;
+    step(m, (struct raft_input){.type = RAFT_IN_STORED, .save = m->save});
+    send_held(m);
+    if (has_snapshot) {
+        bool is_own = m->shots.is_own;
+        shots_stored(&m->shots);
+        if (is_own) {
+            compact(m, index);
+        }
+    }
+}
+
+static void on_stored(void *context, int error)
+{
+    struct member *m = context;
+    if (error != 0) {
+        fail(m, store_why(m->store));
+        return;
+    }
+    m->stored_promise = m->me.promise;
+    note_stored(m);
+}
+
+// Collects the entries for the next transaction, starting at `first`. Returns their count.
+static size_t choose_entries(struct member *m, uint64_t first)
+{
+    size_t count = 0;
+    for (uint64_t i = first; i <= m->save.last && count < STORE_ENTRIES; i++) {
+        struct raft_entry entry = raft_entry(m->raft, i);
+        m->to_store[count++] = (struct store_entry){.index = i,
+                                                    .term = entry.term,
+                                                    .kind = (uint8_t)entry.kind,
+                                                    .data = entry.data,
+                                                    .len = entry.len};
+    }
+    if (count == STORE_ENTRIES) {
+        m->save.last = first + count - 1;
+    }
+    return count;
+}
+
+// Starts a transaction. Entries that the snapshot covers are skipped.
+static void write_file(struct member *m)
+{
+    struct store_snapshot snapshot; // store_write() copies it
+    bool has_snapshot = m->shots.stage == SHOTS_PREPARED;
+    uint64_t done = has_snapshot ? m->shots.about.index : m->stored_snapshot;
+    struct store_batch batch = {.me = &m->me, .entries = m->to_store};
+    batch.from = m->save.from > done ? m->save.from : done + 1;
+    batch.count = choose_entries(m, batch.from);
+    if (has_snapshot) {
+        snapshot.index = m->shots.about.index;
+        snapshot.term = m->shots.about.term;
+        snapshot.members_len = letter_write_members(&m->shots.about.members, snapshot.members);
+        batch.snapshot = &snapshot;
+        shots_store(&m->shots);
+    }
+    m->is_writing = true;
+    m->has_news_of_me = false;
+    store_write(m->store, &batch, on_stored, m);
+}
+
+static void save(struct member *m)
+{
+    bool has_snapshot = m->shots.stage == SHOTS_PREPARED;
+    if (m->is_writing || shots_blocks(&m->shots)) {
+        return;
+    }
+    bool is_unsaved = raft_unsaved(m->raft, &m->save);
+    if (!is_unsaved && !has_snapshot && !m->has_news_of_me) {
+        return;
+    }
+    m->me.term = raft_term(m->raft);
+    m->me.vote = raft_vote(m->raft);
+    if (m->store != NULL) {
+        write_file(m);
+        return;
+    }
+    if (has_snapshot) {
+        shots_store(&m->shots);
+    }
+    m->has_news_of_me = false;
+    m->stored_promise = m->me.promise;
+    note_stored(m);
+}
+
+// --- Snapshots -----------------------------------------------------------------------------------
+
+// Returns whether the log is due for compaction, relative to the size of the objects and to the
+// log's capacity. The tail that compaction retains is not counted.
+static bool is_log_long(const struct member *m)
+{
+    uint64_t most = 4 * objects_bytes(m->objects);
+    most = most < COMPACT_BYTES ? COMPACT_BYTES : most < LOG_BYTES / 3 ? most : LOG_BYTES / 3;
+    return raft_bytes_used(m->raft) > TAIL_BYTES + most ||
+           raft_last(m->raft) - raft_first(m->raft) > LOG_ENTRIES / 2;
+}
+
+static void look_at_log(struct member *m)
+{
+    bool is_wanted = shots_are_wanted(&m->shots);
+    bool is_long = m->wants_snapshot || is_log_long(m);
+    is_long = is_long && m->applied >= raft_first(m->raft);
+    if (m->shots.stage != SHOTS_IDLE || !(is_wanted || is_long)) {
+        return;
+    }
+    m->wants_snapshot = false;
+    if (m->store == NULL && !is_wanted) {
+        compact(m, m->applied); // without a store, snapshots exist only to be sent
+        return;
+    }
+    struct raft_snapshot about;
+    raft_describe(m->raft, m->applied, &about);
+    shots_begin(&m->shots, &about);
+}
+
+// Installs a received snapshot once no other snapshot or write is in progress.
+static void look_at_arrival(struct member *m)
+{
+    struct shots_arrival *arrival = &m->shots.arrival;
+    if (shots_has_arrived(&m->shots) && m->shots.stage == SHOTS_IDLE && !m->is_writing) {
+        step(m, (struct raft_input){.type = RAFT_IN_SNAPSHOT,
+                                    .message = &arrival->message,
+                                    .snapshot = &arrival->about});
+        arrival->from = 0;
+        buffer_free(&arrival->bytes);
+    }
+}
+
+// --- Loop iterations -----------------------------------------------------------------------------
+
+static void expire(struct member *m)
+{
+    uint8_t command[COMMAND_BYTES];
+    size_t len;
+    uint64_t index;
+    int64_t now_ns = boot_now_ns();
+    while (objects_due_ns(m->objects) <= now_ns &&
+           (len = objects_expire(m->objects, now_ns, command, sizeof command)) > 0) {
+        member_propose(m, command, len, &index);
+    }
+}
+
+static void tell_news(struct member *m)
+{
+    for (size_t i = 0; i < m->news_count && !m->is_closing; i++) {
+        struct raft_effect effect = m->news[i]; // copied: the callback may grow the array
+        m->config.face->told(m->config.context, &effect);
+    }
+    m->news_count = 0;
+}
+
+static void arm(struct member *m)
+{
+    int64_t at_ns = raft_deadline_ns(m->raft), due_ns = objects_due_ns(m->objects);
+    at_ns = due_ns < at_ns ? due_ns : at_ns;
+    at_ns = m->wake_ns < at_ns ? m->wake_ns : at_ns;
+    boot_timer_set(&m->timer, m->has_failed ? INT64_MAX : at_ns);
+}
+
+static void run(struct member *m)
+{
+    m->shots.term = raft_term(m->raft);
+    for (int i = 0; i < ROUNDS_MAX && raft_deadline_ns(m->raft) <= boot_now_ns(); i++) {
+        step(m, (struct raft_input){.type = RAFT_IN_TIMER});
+    }
+    look_at_arrival(m);
+    look_at_log(m);
+    bool goes_on = shots_run(&m->shots);
+    if (m->shots.has_failed) {
+        fail(m, store_why(m->store));
+    }
+    save(m);
+    expire(m);
+    tell_news(m);
+    m->wake_ns = INT64_MAX;
+    if (!m->is_closing && !m->has_failed) {
+        send_held(m);
+        m->config.face->round(m->config.context, boot_now_ns());
+    }
+    if (goes_on) {
+        be_due(m);
+    }
+}
+
+static void after_reading(uv_check_t *check)
+{
+    struct member *m = check->data;
+    if (!uv_is_active((uv_handle_t *)&m->stay_awake)) {
+        return;
+    }
+    uv_idle_stop(&m->stay_awake);
+    if (!m->has_failed) {
+        run(m);
+    }
+    if (m->has_failed && m->why[0] != '\0' && !m->is_closing) {
+        char why[sizeof m->why];
+        memcpy(why, m->why, sizeof why);
+        m->why[0] = '\0';
+        m->config.face->failed(m->config.context, why);
+    }
+    if (!m->is_closing) {
+        arm(m);
+    }
+}
+
+static void on_due(void *context)
+{
+    be_due(context);
+}
+
+void member_wake(struct member *m, int64_t at_ns)
+{
+    if (at_ns < m->wake_ns) {
+        m->wake_ns = at_ns;
+    }
+    if (at_ns <= boot_now_ns()) {
+        be_due(m);
+    }
+}
+
+// --- Connections ---------------------------------------------------------------------------------
+
+// A member without a cluster joins the sender's cluster, because a leader sends Raft traffic only
+// to nodes that it has added. Returns whether both are now in the same cluster.
+static bool enter_cluster(struct member *m, uint64_t from)
+{
+    uint64_t cluster = wire_cluster(m->wire, from);
+    if (m->me.cluster == 0 && cluster != 0 && (m->me.promise == 0 || m->me.promise == cluster)) {
+        m->me.cluster = cluster;
+        m->has_news_of_me = true;
+        wire_set_cluster(m->wire, cluster);
+    }
+    return m->me.cluster != 0 && (cluster == 0 || cluster == m->me.cluster);
+}
+
+static bool hear_letter(struct member *m, uint64_t from, const uint8_t *body, size_t len)
+{
+    struct raft_message message;
+    if (!letter_read(&message, &m->entries, &m->entries_room, body, len) || message.from != from) {
+        return false;
+    }
+    if (!enter_cluster(m, from)) {
+        return true; // ignored; the sender reconnects once it has a cluster
+    }
+    message.to = m->me.id;
+    step(m, (struct raft_input){.type = RAFT_IN_MESSAGE, .message = &message});
+    return true;
+}
+
+static bool on_frame(void *context, uint64_t from, uint8_t type, const uint8_t *body, size_t len)
+{
+    struct member *m = context;
+    if (m->has_failed) {
+        return true;
+    }
+    be_due(m);
+    if (type == FRAME_RAFT) {
+        return hear_letter(m, from, body, len);
+    }
+    if (type == FRAME_PART) {
+        return !enter_cluster(m, from) || shots_part(&m->shots, from, body, len);
+    }
+    if (type == FRAME_PART_TAKEN) {
+        if (shots_taken(&m->shots, from, body, len)) {
+            step(m, (struct raft_input){.type = RAFT_IN_SENT, .id = from});
+        }
+        return len == 8;
+    }
+    return m->config.face->frame(m->config.context, from, type, body, len);
+}
+
+static void on_up(void *context, uint64_t id, uint64_t cluster)
+{
+    struct member *m = context;
+    m->config.face->connected(m->config.context, id, cluster, true);
+    be_due(m);
+}
+
+static void on_down(void *context, uint64_t id)
+{
+    struct member *m = context;
+    if (shots_lost(&m->shots, id)) {
+        step(m, (struct raft_input){.type = RAFT_IN_SENT, .id = id});
+    }
+    step(m, (struct raft_input){.type = RAFT_IN_LOST, .id = id});
+    m->config.face->connected(m->config.context, id, 0, false);
+}
+
+static void on_foreign(void *context, uint64_t id, uint64_t cluster)
+{
+    struct member *m = context;
+    m->config.face->foreign(m->config.context, id, cluster);
+}
+
+static void on_log(void *context, int level, const char *text)
+{
+    struct member *m = context;
+    m->config.face->log(m->config.context, level, text);
+}
+
+// --- Opening -------------------------------------------------------------------------------------
+
+static uint32_t draw(void *context)
+{
+    (void)context;
+    return randombytes_random();
+}
+
+static void begin_raft(struct member *m, const struct raft_snapshot *snapshot, bool is_new)
+{
+    struct raft_config config = {.id = m->me.id,
+                                 .election_ns = m->config.election_ns,
+                                 .heads = m->heads,
+                                 .heads_max = LOG_ENTRIES,
+                                 .bytes = m->log,
+                                 .bytes_max = LOG_BYTES,
+                                 .append_max = APPEND_BYTES,
+                                 .draw = draw};
+    struct raft_saved saved = {
+        .term = m->me.term, .vote = m->me.vote, .snapshot = *snapshot, .is_new = is_new};
+    m->raft = raft_init(m->raft, &config, &saved, boot_now_ns());
+    m->applied = m->stored_snapshot = snapshot->index;
+    m->stored_seq = 0;
+}
+
+struct restoring {
+    struct member *member;
+    bool is_bad;
+};
+
+static void restore_entry(void *context, const struct store_entry *entry)
+{
+    struct restoring *r = context;
+    struct raft_entry one = {.term = entry->term,
+                             .kind = (enum raft_kind)entry->kind,
+                             .len = (uint32_t)entry->len,
+                             .data = entry->data};
+    r->is_bad |= entry->kind > RAFT_MEMBERS || entry->index != raft_last(r->member->raft) + 1 ||
+                 !raft_restore(r->member->raft, &one);
+}
+
+static void restore_part(void *context, const uint8_t *bytes, size_t len)
+{
+    struct restoring *r = context;
+    r->is_bad |= !objects_load_next(r->member->objects, bytes, len);
+}
+
+static int read_store(struct member *m, const struct store_snapshot *snapshot, char *why,
+                      size_t size)
+{
+    struct restoring restoring = {.member = m};
+    struct raft_snapshot about = {.index = snapshot->index, .term = snapshot->term};
+    bool is_good = letter_read_members(&about.members, snapshot->members, snapshot->members_len);
+    if (snapshot->index > 0) {
+        objects_load_begin(m->objects);
+        is_good = is_good && store_read_snapshot(m->store, restore_part, &restoring) == 0 &&
+                  objects_load_end(m->objects);
+    }
+    begin_raft(m, &about, false);
+    is_good = is_good && store_read_log(m->store, restore_entry, &restoring) == 0;
+    if (!is_good || restoring.is_bad) {
+        snprintf(why, size, "%s holds nothing that this version can go on with", m->config.file);
+        return -1;
+    }
+    return 0;
+}
+
+static int open_store(struct member *m, char *why, size_t why_size)
+{
+    static const struct raft_snapshot nothing;
+    struct store_snapshot snapshot = {0};
+    if (m->config.file == NULL) {
+        randombytes_buf(&m->me.id, sizeof m->me.id);
+        begin_raft(m, &nothing, false);
+        return 0;
+    }
+    if (store_open(&m->store, m->config.loop, m->config.file, &m->me, &snapshot, why, why_size) !=
+        0) {
+        return -1;
+    }
+    m->shots.store = m->store;
+    m->stored_promise = m->me.promise;
+    if (m->me.id == 0 || m->config.is_copy) {
+        randombytes_buf(&m->me.id, sizeof m->me.id);
+        m->has_news_of_me = true;
+    }
+    return read_store(m, &snapshot, why, why_size);
+}
+
+static int open_wire(struct member *m, char *why, size_t why_size)
+{
+    struct wire_config config = {.loop = m->config.loop,
+                                 .id = m->me.id,
+                                 .cluster = m->me.cluster,
+                                 .key = m->config.key,
+                                 .listen = m->config.listen,
+                                 .patience_ms = (uint32_t)(m->config.election_ns / 1000000),
+                                 .context = m,
+                                 .on_up = on_up,
+                                 .on_down = on_down,
+                                 .on_frame = on_frame,
+                                 .on_foreign = on_foreign,
+                                 .log = on_log};
+    config.patience_ms = config.patience_ms < 300 ? 300 : config.patience_ms;
+    return wire_new(&m->wire, &config, why, why_size);
+}
+
+static void *resize(void *context, void *old, size_t len)
+{
+    (void)context;
+    if (len == 0) {
+        free(old);
+        return NULL;
+    }
+    void *block = realloc(old, len);
+    if (block == NULL) {
+        abort(); // a member that cannot apply an entry must not go on
+    }
+    return block;
+}
+
+static void on_answer(void *context, const struct objects_answer *answer)
+{
+    struct member *m = context;
+    m->config.face->answer(m->config.context, answer);
+}
+
+static void on_change(void *context, const char *object, const char *key, uint64_t index)
+{
+    struct member *m = context;
+    m->config.face->change(m->config.context, object, key, index);
+}
+
+static bool make_parts(struct member *m)
+{
+    struct objects_config config = {.bytes_max = m->config.memory,
+                                    .resize = resize,
+                                    .on_answer = on_answer,
+                                    .on_change = on_change,
+                                    .context = m};
+    m->raft = malloc(raft_bytes());
+    m->heads = calloc(LOG_ENTRIES, raft_head_bytes()); // unused pages stay unmapped
+    m->log = malloc(LOG_BYTES);
+    m->to_store = malloc(STORE_ENTRIES * sizeof *m->to_store);
+    m->objects = m->config.make_objects(m->config.context, &config);
+    return m->raft != NULL && m->heads != NULL && m->log != NULL && m->to_store != NULL &&
+           m->objects != NULL;
+}
+
+static void free_parts(struct member *m)
+{
+    struct held *held;
+    while ((held = STAILQ_FIRST(&m->held)) != NULL) {
+        STAILQ_REMOVE_HEAD(&m->held, next);
+        free(held);
+    }
+    if (m->objects != NULL) {
+        objects_free(m->objects);
+    }
+    shots_free(&m->shots);
+    buffer_free(&m->letter);
+    free(m->news);
+    free(m->entries);
+    free(m->to_store);
+    free(m->log);
+    free(m->heads);
+    free(m->raft);
+    free(m);
+}
+
+static bool open_handles(struct member *m)
+{
+    if (!boot_timer_open(&m->timer, m->config.loop, on_due, m)) {
+        return false;
+    }
+    uv_check_init(m->config.loop, &m->after_reading);
+    uv_idle_init(m->config.loop, &m->stay_awake);
+    m->after_reading.data = m->stay_awake.data = m->timer.poll.data = m;
+    uv_check_start(&m->after_reading, after_reading);
+    m->open_handles = HANDLES;
+    return true;
+}
+
+static void store_gone(void *context)
+{
+    free_parts(context);
+}
+
+int member_open(struct member **result, const struct member_config *config, char *why,
+                size_t why_size)
+{
+    struct member *m = calloc(1, sizeof *m);
+    if (m == NULL || sodium_init() < 0) {
+        free(m);
+        snprintf(why, why_size, "there is no memory");
+        return -1;
+    }
+    m->config = *config;
+    m->wake_ns = INT64_MAX;
+    STAILQ_INIT(&m->held);
+    snprintf(why, why_size, "there is no memory, or no descriptor left");
+    if (!make_parts(m) || open_store(m, why, why_size) != 0 || open_wire(m, why, why_size) != 0 ||
+        !open_handles(m)) {
+        if (m->store != NULL) {
+            store_close(m->store, store_gone, m);
+        } else {
+            free_parts(m);
+        }
+        return -1;
+    }
+    m->shots.objects = m->objects;
+    m->shots.wire = m->wire;
+    m->shots.id = m->me.id;
+    m->shots.bytes_max = 2 * config->memory + COMPACT_BYTES;
+    *result = m;
+    be_due(m);
+    return 0;
+}
+
+// --- Closing -------------------------------------------------------------------------------------
+
+static void count_closed(struct member *m)
+{
+    if (--m->open_handles == 0) {
+        void (*on_closed)(void *context) = m->on_closed;
+        void *context = m->closed_context;
+        free_parts(m);
+        on_closed(context);
+    }
+}
+
+static void on_part_closed(void *context)
+{
+    count_closed(context);
+}
+
+static void on_handle_closed(uv_handle_t *handle)
+{
+    count_closed(handle->data);
+}
+
+void member_leave(struct member *m)
+{
+    for (int i = 0; i < ROUNDS_MAX && raft_deadline_ns(m->raft) <= boot_now_ns(); i++) {
+        step(m, (struct raft_input){.type = RAFT_IN_TIMER});
+    }
+    step(m, (struct raft_input){.type = RAFT_IN_STOP});
+    send_held(m);
+    wire_flush(m->wire);
+}
+
+void member_close(struct member *m, void (*on_closed)(void *context), void *context)
+{
+    m->is_closing = true;
+    m->on_closed = on_closed;
+    m->closed_context = context;
+    m->open_handles++; // for the connection mesh
+    wire_free(m->wire, on_part_closed);
+    if (m->store != NULL) {
+        m->open_handles++;
+        store_close(m->store, on_part_closed, m);
+    }
+    boot_timer_close(&m->timer, on_handle_closed);
+    uv_close((uv_handle_t *)&m->after_reading, on_handle_closed);
+    uv_close((uv_handle_t *)&m->stay_awake, on_handle_closed);
+}
+
+// --- Getters and commands ------------------------------------------------------------------------
+
+uint64_t member_id(const struct member *m)
+{
+    return m->me.id;
+}
+
+uint64_t member_cluster(const struct member *m)
+{
+    return m->me.cluster;
+}
+
+uint64_t member_promise(const struct member *m)
+{
+    return m->me.promise;
+}
+
+const struct raft *member_raft(const struct member *m)
+{
+    return m->raft;
+}
+
+struct objects *member_objects(struct member *m)
+{
+    return m->objects;
+}
+
+struct wire *member_wire(struct member *m)
+{
+    return m->wire;
+}
+
+uint64_t member_applied(const struct member *m)
+{
+    return m->applied;
+}
+
+enum raft_refusal member_propose(struct member *m, const uint8_t *command, size_t len,
+                                 uint64_t *index)
+{
+    struct raft_entry entry = {.len = (uint32_t)len, .data = command};
+    step(m, (struct raft_input){.type = RAFT_IN_CALL, .entry = entry});
+    *index = m->effects.index;
+    return m->has_failed ? RAFT_NOT_LEADER : m->effects.refusal;
+}
+
+enum raft_refusal member_input(struct member *m, struct raft_input input)
+{
+    step(m, input);
+    return m->has_failed ? RAFT_NOT_LEADER : m->effects.refusal;
+}
+
+void member_promise_to(struct member *m, uint64_t cluster)
+{
+    m->me.promise = cluster;
+    m->has_news_of_me = true;
+    be_due(m);
+}
+
+bool member_has_promised(const struct member *m, uint64_t cluster)
+{
+    return m->stored_promise == cluster;
+}
+
+bool member_found(struct member *m, uint64_t cluster, const uint64_t *ids, uint32_t count)
+{
+    struct raft_snapshot first = {.index = 1, .term = 1};
+    assert(m->me.cluster == 0 && count <= RAFT_VOTERS_MAX);
+    if (m->is_writing || m->shots.stage != SHOTS_IDLE) {
+        return false;
+    }
+    for (uint32_t i = 0; i < count; i++) {
+        first.members.list[first.members.count++] = (struct raft_member){ids[i], true};
+    }
+    m->me.cluster = cluster;
+    m->me.term = 1;
+    m->me.vote = 0;
+    m->has_news_of_me = true;
+    begin_raft(m, &first, true);
+    m->stored_snapshot = 0;
+    shots_install(&m->shots, &first, NULL);
+    wire_set_cluster(m->wire, cluster);
+    be_due(m);
+    return true;
+}
+
+// The commit index is never stored, so a restarted member does not know it. The whole log is
+// therefore applied, which may include calls that were never acknowledged.
+static void apply_all(struct member *m)
+{
+    while (m->applied < raft_last(m->raft)) {
+        struct raft_entry entry = raft_entry(m->raft, ++m->applied);
+        if (entry.kind == RAFT_COMMAND) {
+            objects_apply(m->objects, m->applied, entry.data, entry.len);
+        }
+    }
+}
+
+bool member_go_solo(struct member *m)
+{
+    if (m->me.cluster == 0 || m->is_writing || m->shots.stage != SHOTS_IDLE) {
+        return false;
+    }
+    apply_all(m);
+    struct raft_snapshot about = {.index = m->applied, .term = raft_term(m->raft)};
+    about.members = (struct raft_members){.count = 1, .list = {{m->me.id, true}}};
+    m->me.term = raft_term(m->raft) + 1;
+    m->me.vote = 0;
+    randombytes_buf(&m->me.cluster, sizeof m->me.cluster);
+    m->has_news_of_me = true;
+    begin_raft(m, &about, true);
+    m->stored_snapshot = 0;
+    shots_install(&m->shots, &about, NULL);
+    wire_set_cluster(m->wire, m->me.cluster);
+    be_due(m);
+    return true;
+}
+
+void member_compact(struct member *m)
+{
+    m->wants_snapshot = true;
+    be_due(m);
+}
+
+void member_backup(struct member *m, const char *file, store_stored_fn *on_over, void *context)
+{
+    assert(m->store != NULL);
+    store_backup(m->store, file, on_over, context);
+}
+
+const char *member_backup_why(const struct member *m)
+{
+    return store_why(m->store);
+}

@@ -1,0 +1,310 @@
+// SPDX-License-Identifier: MIT
+// Creates, sends and receives snapshots in chunks.
+#include "snapshots.h"
+
+#include "raft_codec.h"
+#include "strict/number.h"
+
+#include <assert.h>
+#include <string.h>
+
+enum {
+    SLICE_BYTES = 256 * 1024, // serialized per loop iteration, in about 1 ms
+    PART_BYTES = 64 * 1024,
+    WINDOW_BYTES = 512 * 1024, // the maximum of unacknowledged bytes per member
+    PART_HEAD_BYTES = 16,      // the chunk's offset and the total length
+    ABOUT_BYTES = 5 * 8 + 2,   // term, index, index term, sender, receiver, member list length
+};
+
+void shots_free(struct shots *s)
+{
+    buffer_free(&s->bytes);
+    buffer_free(&s->arrival.bytes);
+}
+
+// --- Creating a snapshot -------------------------------------------------------------------------
+
+static void forget_bytes(struct shots *s)
+{
+    if (s->count == 0 && s->stage == SHOTS_IDLE) {
+        buffer_free(&s->bytes);
+        s->is_whole = false;
+    }
+}
+
+static void end(struct shots *s)
+{
+    s->stage = SHOTS_IDLE;
+    forget_bytes(s);
+}
+
+static void begin(struct shots *s, const struct raft_snapshot *about, bool is_own)
+{
+    assert(s->stage == SHOTS_IDLE);
+    s->about = *about;
+    s->is_own = is_own;
+    s->is_whole = false;
+    s->bytes.from = s->bytes.to = 0;
+    s->stage = SHOTS_SAVING;
+    for (uint32_t i = 0; i < s->count; i++) {
+        s->receivers[i].sent = s->receivers[i].taken = 0;
+    }
+}
+
+void shots_begin(struct shots *s, const struct raft_snapshot *about)
+{
+    begin(s, about, true);
+    objects_save_begin(s->objects);
+}
+
+static void on_prepared(void *context, int error)
+{
+    struct shots *s = context;
+    s->has_failed |= error != 0;
+    s->stage = SHOTS_PREPARED;
+}
+
+// Passes the complete snapshot data to the store.
+static void prepare(struct shots *s)
+{
+    s->is_whole = true;
+    if (s->store == NULL) {
+        s->stage = SHOTS_PREPARED;
+        return;
+    }
+    s->stage = SHOTS_PREPARING;
+    store_prepare(s->store, buffer_front(&s->bytes), buffer_len(&s->bytes), on_prepared, s);
+}
+
+static void save_slice(struct shots *s)
+{
+    for (size_t left = SLICE_BYTES; left > 0;) {
+        uint8_t *to = buffer_extend(&s->bytes, PART_BYTES);
+        if (to == NULL) {
+            objects_save_give_up(s->objects);
+            end(s);
+            return;
+        }
+        size_t len = objects_save_next(s->objects, to, PART_BYTES);
+        s->bytes.to -= PART_BYTES - len;
+        if (len < PART_BYTES) {
+            prepare(s);
+            return;
+        }
+        left -= len < left ? len : left;
+    }
+}
+
+void shots_install(struct shots *s, const struct raft_snapshot *about, struct buffer *bytes)
+{
+    begin(s, about, false);
+    if (bytes != NULL) {
+        buffer_free(&s->bytes);
+        s->bytes = *bytes;
+        *bytes = (struct buffer){0};
+        prepare(s);
+        return;
+    }
+    objects_save_begin(s->objects);
+    while (s->stage == SHOTS_SAVING) {
+        save_slice(s);
+    }
+}
+
+bool shots_blocks(const struct shots *s)
+{
+    return !s->is_own && (s->stage == SHOTS_SAVING || s->stage == SHOTS_PREPARING);
+}
+
+void shots_store(struct shots *s)
+{
+    s->stage = SHOTS_STORING;
+}
+
+void shots_stored(struct shots *s)
+{
+    end(s);
+}
+
+// --- Sending a snapshot --------------------------------------------------------------------------
+
+void shots_outdate(struct shots *s)
+{
+    s->is_whole = s->is_whole && s->stage != SHOTS_IDLE;
+}
+
+void shots_offer(struct shots *s, uint64_t id)
+{
+    for (uint32_t i = 0; i < s->count; i++) {
+        if (s->receivers[i].id == id) {
+            return;
+        }
+    }
+    if (s->count < RAFT_MEMBERS_MAX) {
+        s->receivers[s->count++] = (struct shots_receiver){.id = id};
+    }
+}
+
+bool shots_are_wanted(const struct shots *s)
+{
+    return s->count > 0 && !s->is_whole && s->stage == SHOTS_IDLE;
+}
+
+static void forget(struct shots *s, uint32_t place)
+{
+    s->receivers[place] = s->receivers[--s->count];
+    forget_bytes(s);
+}
+
+bool shots_lost(struct shots *s, uint64_t id)
+{
+    for (uint32_t i = 0; i < s->count; i++) {
+        if (s->receivers[i].id == id) {
+            forget(s, i);
+            return true;
+        }
+    }
+    return false;
+}
+
+bool shots_taken(struct shots *s, uint64_t id, const uint8_t *body, size_t len)
+{
+    for (uint32_t i = 0; i < s->count && len == 8; i++) {
+        struct shots_receiver *to = &s->receivers[i];
+        if (to->id == id && number_get(body, 8) <= to->sent) {
+            to->taken = number_get(body, 8);
+            if (s->is_whole && to->taken == buffer_len(&s->bytes)) {
+                forget(s, i);
+                return true;
+            }
+        }
+    }
+    return false;
+}
+
+// Writes the metadata at the start of the first chunk.
+static size_t write_about(const struct shots *s, uint64_t to, uint8_t *head)
+{
+    const uint64_t numbers[] = {s->term, s->about.index, s->about.term, s->id, to};
+    for (int i = 0; i < 5; i++) {
+        number_put(head + 8 * i, numbers[i], 8);
+    }
+    size_t len = letter_write_members(&s->about.members, head + ABOUT_BYTES);
+    number_put(head + 40, len, 2);
+    return ABOUT_BYTES + len;
+}
+
+static bool send_part(struct shots *s, struct shots_receiver *to)
+{
+    uint8_t head[PART_HEAD_BYTES + ABOUT_BYTES + 9 * RAFT_MEMBERS_MAX];
+    size_t total = buffer_len(&s->bytes), head_len = PART_HEAD_BYTES;
+    size_t len = total - to->sent < PART_BYTES ? (size_t)(total - to->sent) : PART_BYTES;
+    number_put(head, to->sent, 8);
+    number_put(head + 8, total, 8);
+    if (to->sent == 0) {
+        head_len += write_about(s, to->id, head + PART_HEAD_BYTES);
+    }
+    uv_buf_t parts[] = {
+        uv_buf_init((char *)head, (unsigned)head_len),
+        uv_buf_init((char *)s->bytes.bytes + s->bytes.from + to->sent, (unsigned)len)};
+    if (!wire_send(s->wire, to->id, FRAME_PART, parts, 2)) {
+        return false;
+    }
+    to->sent += len;
+    return true;
+}
+
+static void send_to(struct shots *s, struct shots_receiver *to)
+{
+    while (to->sent < buffer_len(&s->bytes) && to->sent - to->taken < WINDOW_BYTES) {
+        if (!send_part(s, to)) {
+            return;
+        }
+    }
+}
+
+bool shots_run(struct shots *s)
+{
+    if (s->stage == SHOTS_SAVING) {
+        save_slice(s);
+    }
+    for (uint32_t i = 0; s->is_whole && i < s->count; i++) {
+        send_to(s, &s->receivers[i]);
+    }
+    return s->stage == SHOTS_SAVING;
+}
+
+// --- Receiving a snapshot ------------------------------------------------------------------------
+
+static size_t read_about(struct shots_arrival *a, const uint8_t *bytes, size_t len)
+{
+    if (len < ABOUT_BYTES || number_get(bytes + 40, 2) > len - ABOUT_BYTES) {
+        return 0;
+    }
+    size_t members = (size_t)number_get(bytes + 40, 2);
+    a->about.index = number_get(bytes + 8, 8);
+    a->about.term = number_get(bytes + 16, 8);
+    a->message = (struct raft_message){.type = RAFT_APPEND,
+                                       .from = number_get(bytes + 24, 8),
+                                       .to = number_get(bytes + 32, 8),
+                                       .term = number_get(bytes, 8),
+                                       .index = a->about.index,
+                                       .index_term = a->about.term};
+    return letter_read_members(&a->about.members, bytes + ABOUT_BYTES, members)
+               ? ABOUT_BYTES + members
+               : 0;
+}
+
+static bool begin_arrival(struct shots *s, uint64_t from, uint64_t total, const uint8_t **body,
+                          size_t *len)
+{
+    struct shots_arrival *a = &s->arrival;
+    size_t head = read_about(a, *body, *len);
+    if (head == 0 || total > s->bytes_max || a->message.from != from) {
+        return false;
+    }
+    *body += head;
+    *len -= head;
+    a->from = from;
+    a->total = total;
+    a->bytes.from = a->bytes.to = 0;
+    return true;
+}
+
+// Acknowledges the bytes received. If the connection loses the acknowledgement, the transfer
+// restarts.
+static void say_taken(const struct shots *s)
+{
+    uint8_t taken[8];
+    number_put(taken, buffer_len(&s->arrival.bytes), sizeof taken);
+    uv_buf_t body = uv_buf_init((char *)taken, sizeof taken);
+    wire_send(s->wire, s->arrival.from, FRAME_PART_TAKEN, &body, 1);
+}
+
+bool shots_part(struct shots *s, uint64_t from, const uint8_t *body, size_t len)
+{
+    struct shots_arrival *a = &s->arrival;
+    uint64_t offset = len >= PART_HEAD_BYTES ? number_get(body, 8) : UINT64_MAX;
+    uint64_t total = len >= PART_HEAD_BYTES ? number_get(body + 8, 8) : 0;
+    if (total == 0) {
+        return false;
+    }
+    body += PART_HEAD_BYTES;
+    len -= PART_HEAD_BYTES;
+    if (offset == 0 && !begin_arrival(s, from, total, &body, &len)) {
+        return false;
+    }
+    if (a->from != from || offset != buffer_len(&a->bytes) || len > a->total - offset) {
+        return true; // a chunk of an abandoned transfer
+    }
+    if (!buffer_add(&a->bytes, body, len)) {
+        return false;
+    }
+    say_taken(s);
+    return true;
+}
+
+bool shots_has_arrived(const struct shots *s)
+{
+    return s->arrival.from != 0 && buffer_len(&s->arrival.bytes) == s->arrival.total;
+}

@@ -1,0 +1,127 @@
+// SPDX-License-Identifier: MIT
+// Copies a database with SQLite's backup API into a temporary file, then renames the file.
+#include "backup.h"
+#include "fault.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <stdbool.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+enum { PAGES = 128, WHY_BYTES = 320 }; // 128 pages are half a MiB
+
+struct copy {
+    sqlite3 *to;
+    sqlite3_backup *backup;
+    char *file;
+    char *unfinished; // the temporary file name
+    char why[WHY_BYTES];
+};
+
+struct copy *copy_new(const char *file)
+{
+    struct copy *copy = calloc(1, sizeof *copy);
+    if (copy == NULL) {
+        return NULL;
+    }
+    copy->file = sqlite3_mprintf("%s%s", file[0] == '/' ? "" : "./", file);
+    copy->unfinished = sqlite3_mprintf("%s.unfinished", copy->file);
+    if (copy->file == NULL || copy->unfinished == NULL) {
+        copy_free(copy);
+        return NULL;
+    }
+    return copy;
+}
+
+static int fail(struct copy *copy, int code)
+{
+    fault_print(copy->to, code, copy->why, sizeof copy->why);
+    return -1;
+}
+
+static int begin(struct copy *copy, sqlite3 *from)
+{
+    if (access(copy->file, F_OK) == 0) {
+        snprintf(copy->why, sizeof copy->why, "there is such a file; allowed: a new name");
+        return -1;
+    }
+    unlink(copy->unfinished);
+    int code =
+        sqlite3_open_v2(copy->unfinished, &copy->to,
+                        SQLITE_OPEN_READWRITE | SQLITE_OPEN_CREATE | SQLITE_OPEN_NOMUTEX, NULL);
+    if (code == SQLITE_OK) { // a temporary file needs no rollback journal
+        code = sqlite3_exec(copy->to, "PRAGMA journal_mode = OFF", NULL, NULL, NULL);
+    }
+    if (code != SQLITE_OK) {
+        return fail(copy, code);
+    }
+    copy->backup = sqlite3_backup_init(copy->to, "main", from, "main");
+    return copy->backup == NULL ? fail(copy, sqlite3_errcode(copy->to)) : 0;
+}
+
+// A rename is durable only after the directory is flushed.
+static bool flush_folder(const struct copy *copy)
+{
+    const char *name = strrchr(copy->file, '/') + 1; // copy_new() ensures a slash
+    char *path = strndup(copy->file, (size_t)(name - copy->file));
+    int fd = path == NULL ? -1 : open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    bool flushed = fd >= 0 && fsync(fd) == 0;
+    if (fd >= 0) {
+        close(fd);
+    }
+    free(path);
+    return flushed;
+}
+
+static int finish(struct copy *copy)
+{
+    int code = sqlite3_backup_finish(copy->backup);
+    copy->backup = NULL;
+    if (code != SQLITE_OK) {
+        return fail(copy, code);
+    }
+    sqlite3_close(copy->to);
+    copy->to = NULL;
+    if (rename(copy->unfinished, copy->file) != 0 || !flush_folder(copy)) {
+        snprintf(copy->why, sizeof copy->why, "it cannot get its name: %s", strerror(errno));
+        return -1;
+    }
+    return 0;
+}
+
+int copy_more(struct copy *copy, sqlite3 *from)
+{
+    if (copy == NULL || (copy->backup == NULL && begin(copy, from) != 0)) {
+        return -1;
+    }
+    int code = sqlite3_backup_step(copy->backup, PAGES);
+    if (code == SQLITE_DONE) {
+        return finish(copy);
+    }
+    return code == SQLITE_OK ? 1 : fail(copy, code);
+}
+
+const char *copy_why(const struct copy *copy)
+{
+    return copy != NULL ? copy->why : "";
+}
+
+void copy_free(struct copy *copy)
+{
+    if (copy == NULL) {
+        return;
+    }
+    if (copy->backup != NULL) {
+        sqlite3_backup_finish(copy->backup);
+    }
+    if (copy->to != NULL) {
+        sqlite3_close(copy->to);
+        unlink(copy->unfinished);
+    }
+    sqlite3_free(copy->file);
+    sqlite3_free(copy->unfinished);
+    free(copy);
+}

@@ -1,0 +1,761 @@
+// SPDX-License-Identifier: MIT
+#include "cluster.h"
+
+#include "cluster_disk.h"
+#include "core/base/name.h"
+#include "sim/world/event_heap.h"
+#include "sim/world/xalloc.h"
+
+#include <assert.h>
+#include <string.h>
+
+// An item in flight: a message to a member, possibly with a snapshot, or the completion of a disk
+// transaction.
+struct parcel {
+    bool is_stored;
+    struct raft_message message;
+    bool has_snapshot;
+    struct kept_snapshot snapshot;
+    uint32_t count;
+    struct kept_entry entries[];
+};
+
+// A pending call or read.
+struct asked {
+    uint64_t number, at; // `at`: log index of a call, or ticket of a read
+    bool is_read;
+};
+
+struct held { // a message delayed until transaction `after` is durable
+    struct parcel *parcel;
+    uint64_t after;
+};
+
+struct member {
+    struct raft *raft; // NULL while down
+    void *memory, *heads, *bytes;
+    uint32_t life;
+    bool is_frozen, was_up;
+    uint64_t id, led_term;
+    int64_t offset_ns; // clock reading at true time 0
+    double rate;
+    struct span flush;
+    double patience; // see cluster_patience()
+
+    struct disk disk;
+    bool is_writing;
+    struct write write;
+    bool has_snapshot, is_own; // snapshot for the next transaction
+    struct kept_snapshot snapshot;
+    uint64_t stored_seq;
+
+    uint64_t applied, state;
+    uint64_t ticket;
+    struct asked *asked;
+    size_t asked_count, asked_room;
+    struct held *held;
+    size_t held_count, held_room;
+    struct parcel **inbox; // items that arrived while frozen
+    size_t inbox_count, inbox_room;
+    int64_t armed_ns;
+};
+
+struct cluster {
+    struct cluster_config config;
+    happening_fn *tell;
+    void *context;
+    struct chance chance;
+    int64_t now_ns;
+    struct queue queue;
+    struct member members[CLUSTER_NODES_MAX];
+    bool cut[CLUSTER_NODES_MAX][CLUSTER_NODES_MAX];
+    int64_t delay_ns[CLUSTER_NODES_MAX][CLUSTER_NODES_MAX];
+    int64_t last_ns[CLUSTER_NODES_MAX]
+                   [CLUSTER_NODES_MAX]; // arrival time of each link's newest message
+    struct raft_effects effects;
+    uint32_t drawing; // the node that draw() serves
+};
+
+static void tell(struct cluster *c, struct happening what)
+{
+    c->tell(c->context, c, &what);
+}
+
+// --- Clocks --------------------------------------------------------------------------------------
+
+static int64_t local_ns(const struct cluster *c, const struct member *m)
+{
+    return m->offset_ns + (int64_t)((double)c->now_ns * m->rate);
+}
+
+// Converts local to true time, rounding up so that the member's clock has reached `at_ns`.
+static int64_t true_ns(const struct member *m, int64_t at_ns)
+{
+    return at_ns == RAFT_NEVER ? RAFT_NEVER
+                               : (int64_t)((double)(at_ns - m->offset_ns) / m->rate) + 2;
+}
+
+static int64_t drawn(struct cluster *c, struct span span)
+{
+    return chance_between(&c->chance, span.min_ns, span.max_ns);
+}
+
+static uint32_t draw(void *context)
+{
+    struct cluster *c = context;
+    double patience = c->members[c->drawing].patience;
+    return patience < 0 ? (uint32_t)chance_bits(&c->chance) : (uint32_t)(patience * 4294967295.0);
+}
+
+static void arm(struct cluster *c, uint32_t node)
+{
+    struct member *m = &c->members[node];
+    int64_t at_ns = m->raft != NULL ? true_ns(m, raft_deadline_ns(m->raft)) : RAFT_NEVER;
+    at_ns = at_ns > c->now_ns ? at_ns : c->now_ns;
+    if (at_ns < m->armed_ns) {
+        m->armed_ns = at_ns;
+        queue_put(&c->queue, (struct entry){.at_ns = at_ns, .node = node, .life = m->life});
+    }
+}
+
+// --- Links ---------------------------------------------------------------------------------------
+
+static void post(struct cluster *c, struct parcel *parcel)
+{
+    uint32_t from = (uint32_t)parcel->message.from - 1, to = (uint32_t)parcel->message.to - 1;
+    int64_t at_ns = c->now_ns + drawn(c, c->config.latency) + c->delay_ns[from][to];
+    if (c->cut[from][to] || chance_of(&c->chance, c->config.loss)) {
+        release(parcel);
+        return;
+    }
+    if (!c->config.shuffled && at_ns < c->last_ns[from][to]) {
+        at_ns = c->last_ns[from][to];
+    }
+    c->last_ns[from][to] = at_ns;
+    struct entry entry = {
+        .at_ns = at_ns, .packet = parcel, .node = to, .life = c->members[to].life};
+    queue_put(&c->queue, entry);
+}
+
+static struct parcel *copy_of(const struct parcel *parcel)
+{
+    size_t bytes = sizeof *parcel + parcel->count * sizeof parcel->entries[0];
+    struct parcel *copy = make(1, bytes);
+    memcpy(copy, parcel, bytes);
+    return copy;
+}
+
+static void leave(struct cluster *c, uint32_t node, struct parcel *parcel)
+{
+    tell(c, (struct happening){HAPPENS_SEND, .node = node, .message = &parcel->message});
+    if (chance_of(&c->chance, c->config.twice)) {
+        post(c, copy_of(parcel));
+    }
+    post(c, parcel);
+}
+
+static void send(struct cluster *c, uint32_t node, const struct raft_effect *effect)
+{
+    struct member *m = &c->members[node];
+    const struct raft_message *message = &effect->send.message;
+    struct parcel *parcel = make(1, sizeof *parcel + message->count * sizeof parcel->entries[0]);
+    parcel->message = *message;
+    parcel->count = message->count;
+    for (uint32_t i = 0; i < message->count; i++) {
+        struct raft_entry entry = raft_entry(m->raft, message->index + 1 + i);
+        parcel->entries[i] = keep_entry(&entry);
+    }
+    if (effect->send.after <= m->stored_seq && m->held_count == 0) {
+        leave(c, node, parcel);
+        return;
+    }
+    if (m->held_count == m->held_room) {
+        m->held_room = m->held_room * 2 + 8;
+        m->held = grow(m->held, m->held_room, sizeof *m->held);
+    }
+    m->held[m->held_count++] = (struct held){parcel, effect->send.after};
+}
+
+static void release_held(struct cluster *c, uint32_t node)
+{
+    struct member *m = &c->members[node];
+    size_t gone = 0;
+    while (gone < m->held_count && m->held[gone].after <= m->stored_seq) {
+        leave(c, node, m->held[gone++].parcel);
+    }
+    m->held_count -= gone;
+    if (gone > 0 && m->held_count > 0) {
+        memmove(m->held, m->held + gone, m->held_count * sizeof *m->held);
+    }
+}
+
+// Sends the snapshot that is on the member's disk.
+static void send_snapshot(struct cluster *c, uint32_t node, uint64_t to)
+{
+    struct member *m = &c->members[node];
+    struct parcel *parcel = make(1, sizeof *parcel);
+    parcel->has_snapshot = true;
+    parcel->snapshot = m->disk.snapshot;
+    parcel->message = (struct raft_message){.type = RAFT_APPEND,
+                                            .from = m->id,
+                                            .to = to,
+                                            .term = raft_term(m->raft),
+                                            .index = parcel->snapshot.about.index,
+                                            .index_term = parcel->snapshot.about.term};
+    leave(c, node, parcel);
+}
+
+// --- The application -----------------------------------------------------------------------------
+
+uint64_t cluster_mix(uint64_t state, const struct raft_entry *entry)
+{
+    uint64_t hash = hash_mix(state ^ hash_mix(entry->term * 4 + (uint64_t)entry->kind));
+    for (uint32_t i = 0; i < entry->len; i++) {
+        hash = hash * 31 + entry->data[i];
+    }
+    return hash_mix(hash);
+}
+
+static uint64_t call_of(const struct raft_entry *entry)
+{
+    uint64_t call = 0;
+    if (entry->kind == RAFT_COMMAND && entry->len == sizeof call) {
+        memcpy(&call, entry->data, sizeof call);
+    }
+    return call;
+}
+
+static void add_asked(struct member *m, struct asked asked)
+{
+    if (m->asked_count == m->asked_room) {
+        m->asked_room = m->asked_room * 2 + 16;
+        m->asked = grow(m->asked, m->asked_room, sizeof *m->asked);
+    }
+    m->asked[m->asked_count++] = asked;
+}
+
+// Completes the calls whose entry was applied, and drops calls whose entry was overwritten.
+static void answer_calls(struct cluster *c, uint32_t node, uint64_t index,
+                         const struct raft_entry *entry)
+{
+    struct member *m = &c->members[node];
+    size_t kept = 0;
+    for (size_t i = 0; i < m->asked_count; i++) {
+        struct asked asked = m->asked[i];
+        if (asked.is_read || asked.at != index) {
+            m->asked[kept++] = asked;
+        } else if (call_of(entry) == asked.number) {
+            tell(c, (struct happening){HAPPENS_DONE, .node = node, .number = asked.number,
+                                       .index = index});
+        }
+    }
+    m->asked_count = kept;
+}
+
+static void apply(struct cluster *c, uint32_t node)
+{
+    struct member *m = &c->members[node];
+    while (m->applied < raft_committed(m->raft)) {
+        struct raft_entry entry = raft_entry(m->raft, m->applied + 1);
+        m->applied++;
+        m->state = cluster_mix(m->state, &entry);
+        tell(c, (struct happening){HAPPENS_APPLY, .node = node, .number = m->applied,
+                                   .entry = &entry});
+        answer_calls(c, node, m->applied, &entry);
+    }
+}
+
+// Completes the reads up to `ticket`. Ticket 0 drops all pending reads.
+static void answer_reads(struct cluster *c, uint32_t node, uint64_t ticket)
+{
+    struct member *m = &c->members[node];
+    size_t kept = 0;
+    for (size_t i = 0; i < m->asked_count; i++) {
+        struct asked asked = m->asked[i];
+        if (!asked.is_read || (ticket != 0 && asked.at > ticket)) {
+            m->asked[kept++] = asked;
+        } else if (ticket != 0) {
+            tell(c, (struct happening){HAPPENS_SEEN, .node = node, .number = asked.number,
+                                       .index = m->applied});
+        }
+    }
+    m->asked_count = kept;
+}
+
+static void install(struct cluster *c, uint32_t node, const struct kept_snapshot *snapshot)
+{
+    struct member *m = &c->members[node];
+    m->applied = snapshot->about.index;
+    m->state = snapshot->state;
+    m->has_snapshot = true;
+    m->is_own = false;
+    m->snapshot = *snapshot;
+    tell(c, (struct happening){HAPPENS_INSTALL, .node = node, .number = m->applied});
+}
+
+void cluster_compact(struct cluster *c, uint32_t node)
+{
+    struct member *m = &c->members[node];
+    if (m->raft != NULL && !m->is_frozen && m->applied >= raft_first(m->raft) && !m->has_snapshot) {
+        raft_describe(m->raft, m->applied, &m->snapshot.about);
+        m->snapshot.state = m->state;
+        m->has_snapshot = m->is_own = true;
+    }
+}
+
+// --- A member's steps ----------------------------------------------------------------------------
+
+static void step(struct cluster *c, uint32_t node, struct raft_input input,
+                 const struct kept_snapshot *snapshot);
+
+static void write_end_of(struct cluster *c, uint32_t node)
+{
+    struct member *m = &c->members[node];
+    struct write *write = &m->write;
+    m->is_writing = false;
+    write_end(write, &m->disk);
+    m->stored_seq = write->save.seq;
+    step(c, node, (struct raft_input){.type = RAFT_IN_STORED, .save = write->save}, NULL);
+    release_held(c, node);
+    if (write->has_snapshot && write->is_own) {
+        uint64_t index = write->snapshot.about.index;
+        step(c, node, (struct raft_input){.type = RAFT_IN_COMPACT, .index = index}, NULL);
+    }
+}
+
+static void write_begin_of(struct cluster *c, uint32_t node)
+{
+    struct member *m = &c->members[node];
+    struct raft_save save;
+    if (m->is_writing || (!raft_unsaved(m->raft, &save) && !m->has_snapshot)) {
+        return;
+    }
+    write_begin(&m->write, m->raft, &save);
+    m->write.has_snapshot = m->has_snapshot;
+    m->write.is_own = m->is_own;
+    m->write.snapshot = m->snapshot;
+    m->has_snapshot = false;
+    m->is_writing = true;
+    struct parcel *parcel = make(1, sizeof *parcel);
+    parcel->is_stored = true;
+    int64_t at_ns = c->now_ns + drawn(c, m->flush);
+    struct entry entry = {.at_ns = at_ns, .packet = parcel, .node = node, .life = m->life};
+    queue_put(&c->queue, entry);
+}
+
+static void carry_out(struct cluster *c, uint32_t node, const struct kept_snapshot *snapshot)
+{
+    const struct raft_effects *fx = &c->effects;
+    for (uint32_t i = 0; i < fx->count; i++) {
+        if (fx->items[i].type == RAFT_INSTALL) {
+            assert(snapshot != NULL); // the snapshot is this step's input
+            install(c, node, snapshot);
+        }
+    }
+    apply(c, node);
+    for (uint32_t i = 0; i < fx->count; i++) {
+        const struct raft_effect *effect = &fx->items[i];
+        if (effect->type == RAFT_SEND) {
+            send(c, node, effect);
+        } else if (effect->type == RAFT_OFFER) {
+            send_snapshot(c, node, effect->id);
+        } else if (effect->type == RAFT_READY) {
+            answer_reads(c, node, effect->ticket);
+        } else if (effect->type == RAFT_UNREADY) {
+            answer_reads(c, node, 0);
+        } else {
+            tell(c, (struct happening){HAPPENS_EFFECT, .node = node, .effect = effect});
+        }
+    }
+}
+
+// A snapshot counts as sent as soon as it is offered. The next probe shows whether it arrived.
+static void end_offers(struct cluster *c, uint32_t node, const uint64_t *offered, uint32_t count)
+{
+    for (uint32_t i = 0; i < count; i++) {
+        step(c, node, (struct raft_input){.type = RAFT_IN_SENT, .id = offered[i]}, NULL);
+    }
+}
+
+static void step(struct cluster *c, uint32_t node, struct raft_input input,
+                 const struct kept_snapshot *snapshot)
+{
+    struct member *m = &c->members[node];
+    uint64_t offered[CLUSTER_NODES_MAX];
+    uint32_t offers = 0;
+    input.now_ns = local_ns(c, m);
+    c->drawing = node;
+    raft_step(m->raft, &input, &c->effects);
+    if (raft_leads(m->raft) && m->led_term != raft_term(m->raft)) {
+        m->led_term = raft_term(m->raft);
+        tell(c, (struct happening){HAPPENS_ELECTED, .node = node, .number = m->led_term});
+    }
+    tell(c, (struct happening){HAPPENS_STEP, .node = node});
+    for (uint32_t i = 0; i < c->effects.count; i++) {
+        if (c->effects.items[i].type == RAFT_OFFER) {
+            offered[offers++] = c->effects.items[i].id;
+        }
+    }
+    carry_out(c, node, snapshot);
+    end_offers(c, node, offered, offers);
+}
+
+// Runs due timers, starts any disk write, and arms the next timer.
+static void settle(struct cluster *c, uint32_t node)
+{
+    struct member *m = &c->members[node];
+    for (int i = 0; m->raft != NULL && raft_deadline_ns(m->raft) <= local_ns(c, m); i++) {
+        assert(i < 1000); // guards against a timer livelock
+        step(c, node, (struct raft_input){.type = RAFT_IN_TIMER}, NULL);
+    }
+    if (c->config.compact > 0 && !m->is_writing &&
+        m->applied - raft_first(m->raft) + 1 >= c->config.compact) {
+        cluster_compact(c, node);
+    }
+    write_begin_of(c, node);
+    arm(c, node);
+}
+
+static void receive(struct cluster *c, uint32_t node, struct parcel *parcel)
+{
+    if (parcel->is_stored) {
+        write_end_of(c, node);
+        return;
+    }
+    struct raft_entry entries[256];
+    struct raft_input input = {.type = RAFT_IN_MESSAGE, .message = &parcel->message};
+    assert(parcel->count <= 256);
+    for (uint32_t i = 0; i < parcel->count; i++) {
+        entries[i] = entry_of(&parcel->entries[i]);
+    }
+    parcel->message.entries = entries;
+    if (parcel->has_snapshot) {
+        input.type = RAFT_IN_SNAPSHOT;
+        input.snapshot = &parcel->snapshot.about;
+    }
+    step(c, node, input, &parcel->snapshot);
+}
+
+static void arrive(struct cluster *c, uint32_t node, struct parcel *parcel)
+{
+    struct member *m = &c->members[node];
+    if (m->is_frozen) {
+        if (m->inbox_count == m->inbox_room) {
+            m->inbox_room = m->inbox_room * 2 + 16;
+            m->inbox = grow(m->inbox, m->inbox_room, sizeof(struct parcel *));
+        }
+        m->inbox[m->inbox_count++] = parcel;
+        return;
+    }
+    receive(c, node, parcel);
+    release(parcel);
+    settle(c, node);
+}
+
+static void happen(struct cluster *c, const struct entry *entry)
+{
+    struct member *m = &c->members[entry->node];
+    struct parcel *parcel = entry->packet;
+    if (m->raft == NULL || m->life != entry->life) {
+        release(parcel);
+    } else if (parcel != NULL) {
+        arrive(c, entry->node, parcel);
+    } else if (entry->at_ns == m->armed_ns) {
+        m->armed_ns = RAFT_NEVER;
+        if (!m->is_frozen) {
+            settle(c, entry->node);
+        }
+    }
+}
+
+void cluster_run(struct cluster *c, int64_t until_ns)
+{
+    while (c->queue.count > 0 && c->queue.entries[0].at_ns <= until_ns) {
+        struct entry entry = queue_take(&c->queue);
+        c->now_ns = entry.at_ns;
+        happen(c, &entry);
+    }
+    c->now_ns = until_ns > c->now_ns ? until_ns : c->now_ns;
+}
+
+// --- Actions -------------------------------------------------------------------------------------
+
+void cluster_start(struct cluster *c, uint32_t node)
+{
+    struct member *m = &c->members[node];
+    assert(m->raft == NULL);
+    struct raft_config config = {.id = m->id,
+                                 .election_ns = c->config.election_ns,
+                                 .heads = m->heads,
+                                 .heads_max = c->config.heads,
+                                 .bytes = m->bytes,
+                                 .bytes_max = c->config.bytes,
+                                 .append_max = c->config.append,
+                                 .draw = draw,
+                                 .draw_context = c};
+    struct raft_saved saved = {.term = m->disk.term,
+                               .vote = m->disk.vote,
+                               .snapshot = m->disk.snapshot.about,
+                               .is_new = !m->was_up && m->disk.snapshot.about.index > 0};
+    c->drawing = node;
+    m->raft = raft_init(m->memory, &config, &saved, local_ns(c, m));
+    for (size_t i = 0; i < m->disk.log.count; i++) {
+        struct raft_entry entry = entry_of(&m->disk.log.items[i]);
+        bool restored = raft_restore(m->raft, &entry);
+        assert(restored);
+        (void)restored;
+    }
+    m->was_up = true;
+    m->applied = m->disk.snapshot.about.index;
+    m->state = m->disk.snapshot.state;
+    m->led_term = m->stored_seq = m->ticket = 0;
+    m->armed_ns = RAFT_NEVER;
+    tell(c, (struct happening){HAPPENS_START, .node = node});
+    settle(c, node);
+}
+
+static void empty(struct member *m)
+{
+    for (size_t i = 0; i < m->held_count; i++) {
+        release(m->held[i].parcel);
+    }
+    for (size_t i = 0; i < m->inbox_count; i++) {
+        release(m->inbox[i]);
+    }
+    m->held_count = m->inbox_count = m->asked_count = 0;
+    m->has_snapshot = m->is_writing = m->is_frozen = false;
+}
+
+void cluster_stop(struct cluster *c, uint32_t node)
+{
+    step(c, node, (struct raft_input){.type = RAFT_IN_STOP}, NULL);
+}
+
+void cluster_kill(struct cluster *c, uint32_t node)
+{
+    struct member *m = &c->members[node];
+    if (m->is_writing && chance_of(&c->chance, c->config.flushed)) {
+        write_end(&m->write, &m->disk);
+    }
+    empty(m);
+    m->raft = NULL;
+    m->life++;
+    tell(c, (struct happening){HAPPENS_END, .node = node});
+}
+
+void cluster_freeze(struct cluster *c, uint32_t node)
+{
+    c->members[node].is_frozen = true;
+}
+
+// Delivers the queued input before any timer fires.
+void cluster_thaw(struct cluster *c, uint32_t node)
+{
+    struct member *m = &c->members[node];
+    size_t count = m->inbox_count;
+    struct parcel **inbox = m->inbox;
+    m->is_frozen = false;
+    m->inbox = NULL;
+    m->inbox_count = m->inbox_room = 0;
+    for (size_t i = 0; i < count; i++) {
+        receive(c, node, inbox[i]);
+        release(inbox[i]);
+    }
+    release(inbox);
+    m->armed_ns = RAFT_NEVER;
+    settle(c, node);
+}
+
+void cluster_cut(struct cluster *c, uint32_t from, uint32_t to, bool cut)
+{
+    c->cut[from][to] = cut;
+}
+
+void cluster_delay(struct cluster *c, uint32_t from, uint32_t to, int64_t delay_ns)
+{
+    c->delay_ns[from][to] = delay_ns;
+}
+
+void cluster_flush(struct cluster *c, uint32_t node, struct span flush)
+{
+    c->members[node].flush = flush;
+}
+
+void cluster_patience(struct cluster *c, uint32_t node, double share)
+{
+    c->members[node].patience = share;
+}
+
+static bool is_able(const struct member *m)
+{
+    return m->raft != NULL && !m->is_frozen;
+}
+
+enum raft_refusal cluster_call(struct cluster *c, uint32_t node, uint64_t call)
+{
+    struct member *m = &c->members[node];
+    if (!is_able(m)) {
+        return RAFT_NOT_LEADER;
+    }
+    struct raft_input input = {.type = RAFT_IN_CALL,
+                               .entry = {.len = sizeof call, .data = (const uint8_t *)&call}};
+    tell(c, (struct happening){HAPPENS_CALL, .node = node, .number = call});
+    step(c, node, input, NULL);
+    enum raft_refusal refusal = c->effects.refusal;
+    if (refusal == RAFT_TAKEN) {
+        add_asked(m, (struct asked){.number = call, .at = c->effects.index});
+    }
+    settle(c, node);
+    return refusal;
+}
+
+void cluster_read(struct cluster *c, uint32_t node, uint64_t read)
+{
+    struct member *m = &c->members[node];
+    if (is_able(m)) {
+        tell(c, (struct happening){HAPPENS_READ, .node = node, .number = read});
+        add_asked(m, (struct asked){.number = read, .at = ++m->ticket, .is_read = true});
+        step(c, node, (struct raft_input){.type = RAFT_IN_READ, .ticket = m->ticket}, NULL);
+        settle(c, node);
+    }
+}
+
+static enum raft_refusal ask(struct cluster *c, uint32_t node, struct raft_input input)
+{
+    if (!is_able(&c->members[node])) {
+        return RAFT_NOT_LEADER;
+    }
+    step(c, node, input, NULL);
+    enum raft_refusal refusal = c->effects.refusal;
+    settle(c, node);
+    return refusal;
+}
+
+enum raft_refusal cluster_change(struct cluster *c, uint32_t node, uint64_t id, enum raft_role role)
+{
+    return ask(c, node, (struct raft_input){.type = RAFT_IN_CHANGE, .change = {id, role}});
+}
+
+enum raft_refusal cluster_transfer(struct cluster *c, uint32_t node, uint64_t to)
+{
+    return ask(c, node, (struct raft_input){.type = RAFT_IN_TRANSFER, .id = to});
+}
+
+void cluster_hint_gone(struct cluster *c, uint32_t node, uint64_t id)
+{
+    ask(c, node, (struct raft_input){.type = RAFT_IN_GONE, .id = id});
+}
+
+// --- Queries -------------------------------------------------------------------------------------
+
+int64_t cluster_now_ns(const struct cluster *c)
+{
+    return c->now_ns;
+}
+
+uint32_t cluster_size(const struct cluster *c)
+{
+    return c->config.nodes;
+}
+
+const struct raft *cluster_raft(const struct cluster *c, uint32_t node)
+{
+    return c->members[node].raft;
+}
+
+bool cluster_is_frozen(const struct cluster *c, uint32_t node)
+{
+    return c->members[node].is_frozen;
+}
+
+bool cluster_is_cut(const struct cluster *c, uint32_t from, uint32_t to)
+{
+    return c->cut[from][to];
+}
+
+int64_t cluster_true_ns(const struct cluster *c, uint32_t node, int64_t at_ns)
+{
+    return true_ns(&c->members[node], at_ns);
+}
+
+uint64_t cluster_state(const struct cluster *c, uint32_t node)
+{
+    return c->members[node].state;
+}
+
+uint64_t cluster_applied(const struct cluster *c, uint32_t node)
+{
+    return c->members[node].applied;
+}
+
+int cluster_leader(const struct cluster *c)
+{
+    int leader = -1;
+    uint64_t term = 0;
+    for (uint32_t i = 0; i < c->config.nodes; i++) {
+        const struct raft *raft = c->members[i].raft;
+        if (raft != NULL && raft_leads(raft) && raft_term(raft) > term) {
+            leader = (int)i;
+            term = raft_term(raft);
+        }
+    }
+    return leader;
+}
+
+// --- Lifecycle -----------------------------------------------------------------------------------
+
+static void found(const struct cluster_config *config, struct disk *disk)
+{
+    struct raft_snapshot *first = &disk->snapshot.about;
+    disk->term = first->index = first->term = 1;
+    for (uint32_t i = 0; i < config->founders; i++) {
+        first->members.list[first->members.count++] = (struct raft_member){i + 1, true};
+    }
+}
+
+struct cluster *cluster_new(const struct cluster_config *config, happening_fn *tell_fn,
+                            void *context)
+{
+    struct cluster *c = make(1, sizeof *c);
+    assert(config->nodes > 0 && config->nodes <= CLUSTER_NODES_MAX);
+    c->config = *config;
+    c->tell = tell_fn;
+    c->context = context;
+    c->chance.state = config->seed;
+    for (uint32_t i = 0; i < config->nodes; i++) {
+        struct member *m = &c->members[i];
+        m->id = i + 1;
+        m->memory = make(1, raft_bytes());
+        m->heads = make(config->heads, raft_head_bytes());
+        m->bytes = make(config->bytes, 1);
+        m->offset_ns = chance_between(&c->chance, 1000000000, 1000000000000);
+        m->rate = 1 + config->skew * ((double)chance_between(&c->chance, -1000, 1000) / 1000);
+        m->flush = config->flush;
+        m->patience = -1;
+        if (i < config->founders) {
+            found(config, &m->disk);
+        }
+    }
+    return c;
+}
+
+void cluster_free(struct cluster *c)
+{
+    while (c->queue.count > 0) {
+        release(queue_take(&c->queue).packet);
+    }
+    queue_free(&c->queue);
+    for (uint32_t i = 0; i < c->config.nodes; i++) {
+        struct member *m = &c->members[i];
+        empty(m);
+        kept_free(&m->disk.log);
+        kept_free(&m->write.log);
+        release(m->memory);
+        release(m->heads);
+        release(m->bytes);
+        release(m->asked);
+        release(m->held);
+        release(m->inbox);
+    }
+    release(c);
+}

@@ -1,0 +1,78 @@
+// SPDX-License-Identifier: MIT
+#include "cluster_disk.h"
+
+#include "sim/world/xalloc.h"
+
+#include <assert.h>
+#include <string.h>
+
+struct kept_entry keep_entry(const struct raft_entry *entry)
+{
+    struct kept_entry kept = {.term = entry->term, .kind = entry->kind, .len = entry->len};
+    assert(entry->len <= KEPT_BYTES);
+    if (entry->len > 0) {
+        memcpy(kept.data, entry->data, entry->len);
+    }
+    return kept;
+}
+
+struct raft_entry entry_of(const struct kept_entry *kept)
+{
+    return (struct raft_entry){
+        .term = kept->term, .kind = kept->kind, .len = kept->len, .data = kept->data};
+}
+
+void kept_add(struct kept_entries *entries, const struct kept_entry *entry)
+{
+    if (entries->count == entries->room) {
+        entries->room = entries->room * 2 + 16;
+        entries->items = grow(entries->items, entries->room, sizeof *entry);
+    }
+    entries->items[entries->count++] = *entry;
+}
+
+void kept_free(struct kept_entries *entries)
+{
+    release(entries->items);
+    *entries = (struct kept_entries){0};
+}
+
+void write_begin(struct write *write, const struct raft *raft, const struct raft_save *save)
+{
+    write->save = *save;
+    write->term = raft_term(raft);
+    write->vote = raft_vote(raft);
+    write->log.count = 0;
+    for (uint64_t i = save->from; i <= save->last; i++) {
+        struct raft_entry entry = raft_entry(raft, i);
+        struct kept_entry kept = keep_entry(&entry);
+        kept_add(&write->log, &kept);
+    }
+}
+
+static void take_snapshot(struct disk *disk, const struct kept_snapshot *snapshot)
+{
+    uint64_t gone = snapshot->about.index - disk->snapshot.about.index;
+    size_t left = gone < disk->log.count ? disk->log.count - (size_t)gone : 0;
+    if (left > 0) {
+        memmove(disk->log.items, disk->log.items + gone, left * sizeof *disk->log.items);
+    }
+    disk->log.count = left;
+    disk->snapshot = *snapshot;
+}
+
+void write_end(const struct write *write, struct disk *disk)
+{
+    disk->term = write->term;
+    disk->vote = write->vote;
+    if (write->has_snapshot && write->snapshot.about.index > disk->snapshot.about.index) {
+        take_snapshot(disk, &write->snapshot);
+    }
+    uint64_t first = disk->snapshot.about.index + 1;
+    uint64_t from = write->save.from > first ? write->save.from : first;
+    assert(from - first <= disk->log.count); // no gap
+    disk->log.count = (size_t)(from - first);
+    for (uint64_t i = from; i <= write->save.last; i++) {
+        kept_add(&disk->log, &write->log.items[i - write->save.from]);
+    }
+}

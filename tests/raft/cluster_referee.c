@@ -1,0 +1,271 @@
+// SPDX-License-Identifier: MIT
+#include "cluster_referee.h"
+
+#include "core/base/name.h"
+#include "sim/world/xalloc.h"
+
+#include <stdio.h>
+#include <string.h>
+
+// A growable array whose unset elements read as 0.
+struct list {
+    uint64_t *items;
+    size_t room;
+};
+
+// The hash of a log prefix, keyed by the index and term of its last entry.
+struct prefix {
+    uint64_t index, term, state;
+};
+
+enum { PREFIXES = 1 << 14 };
+
+struct cluster_referee {
+    bool is_broken;
+    enum ruling ruling;
+    int64_t at_ns;
+    char why[160];
+
+    struct list leaders;                  // by term
+    struct list votes[CLUSTER_NODES_MAX]; // by term
+    struct list states, committed_terms;  // by index: state hash and term when first applied
+    struct list terms;                    // by index: the entry's term
+    struct list floors;                   // by operation: highest completed index at its start
+    uint64_t last, floor;
+    int64_t until_ns[CLUSTER_NODES_MAX]; // end of each node's tag, in true time
+    struct prefix prefixes[PREFIXES];
+};
+
+static uint64_t get(const struct list *list, uint64_t i)
+{
+    return i < list->room ? list->items[i] : 0;
+}
+
+static void set(struct list *list, uint64_t i, uint64_t value)
+{
+    if (i >= list->room) {
+        size_t room = (size_t)i * 2 + 64;
+        list->items = grow(list->items, room, sizeof *list->items);
+        memset(list->items + list->room, 0, (room - list->room) * sizeof *list->items);
+        list->room = room;
+    }
+    list->items[i] = value;
+}
+
+struct cluster_referee *cluster_referee_new(void)
+{
+    return make(1, sizeof(struct cluster_referee));
+}
+
+void cluster_referee_free(struct cluster_referee *r)
+{
+    for (int i = 0; i < CLUSTER_NODES_MAX; i++) {
+        release(r->votes[i].items);
+    }
+    release(r->leaders.items);
+    release(r->states.items);
+    release(r->committed_terms.items);
+    release(r->terms.items);
+    release(r->floors.items);
+    release(r);
+}
+
+void cluster_referee_rule(struct cluster_referee *r, const struct cluster *c, enum ruling ruling,
+                          const char *why)
+{
+    if (!r->is_broken) {
+        r->is_broken = true;
+        r->ruling = ruling;
+        r->at_ns = cluster_now_ns(c);
+        snprintf(r->why, sizeof r->why, "%s", why);
+    }
+}
+
+static void rule(struct cluster_referee *r, const struct cluster *c, enum ruling ruling,
+                 const struct happening *what, const char *text)
+{
+    char why[160];
+    snprintf(why, sizeof why, "node %u: %s", what->node + 1, text);
+    cluster_referee_rule(r, c, ruling, why);
+}
+
+// --- Elections -----------------------------------------------------------------------------------
+
+// RA2: compares each prefix of the new leader's log with the logs of earlier leaders.
+static void check_prefixes(struct cluster_referee *r, const struct cluster *c,
+                           const struct happening *what)
+{
+    const struct raft *raft = cluster_raft(c, what->node);
+    uint64_t state = get(&r->states, raft_first(raft) - 1);
+    for (uint64_t i = raft_first(raft); i <= raft_last(raft); i++) {
+        struct raft_entry entry = raft_entry(raft, i);
+        state = cluster_mix(state, &entry);
+        uint64_t slot = hash_mix(i * 1000003 + entry.term) % PREFIXES;
+        struct prefix *prefix = &r->prefixes[slot];
+        if (prefix->index == i && prefix->term == entry.term && prefix->state != state) {
+            rule(r, c, RA2, what, "its log differs before an entry that another has too");
+        }
+        *prefix = (struct prefix){i, entry.term, state};
+    }
+}
+
+static void check_leader(struct cluster_referee *r, const struct cluster *c,
+                         const struct happening *what)
+{
+    const struct raft *raft = cluster_raft(c, what->node);
+    uint64_t term = what->number;
+    if (get(&r->leaders, term) != 0) {
+        rule(r, c, RA1, what, "leads in a term in which another was elected");
+    }
+    set(&r->leaders, term, what->node + 1);
+    for (uint64_t i = raft_first(raft); i <= r->last; i++) {
+        bool has = i <= raft_last(raft) && raft_entry(raft, i).term == get(&r->terms, i);
+        if (get(&r->committed_terms, i) < term && !has) {
+            rule(r, c, RA3, what, "leads, and lacks an entry that was committed before");
+        }
+    }
+    check_prefixes(r, c, what);
+}
+
+// RA5: a vote counts when it is sent. A candidate's own vote counts with its vote requests.
+static void check_vote(struct cluster_referee *r, const struct cluster *c,
+                       const struct happening *what)
+{
+    const struct raft_message *m = what->message;
+    bool is_own = m->type == RAFT_ASK_VOTE;
+    if (m->pre || !(is_own || (m->type == RAFT_VOTE && m->ok))) {
+        return;
+    }
+    uint64_t candidate = is_own ? m->from : m->to;
+    uint64_t before = get(&r->votes[what->node], m->term);
+    if (before != 0 && before != candidate) {
+        rule(r, c, RA5, what, "votes twice in a term");
+    }
+    set(&r->votes[what->node], m->term, candidate);
+}
+
+// --- Applied entries -----------------------------------------------------------------------------
+
+static void check_applied(struct cluster_referee *r, const struct cluster *c,
+                          const struct happening *what)
+{
+    uint64_t index = what->number, state = cluster_state(c, what->node);
+    if (index > r->last) {
+        r->last = index;
+        set(&r->states, index, state);
+        if (what->entry != NULL) {
+            set(&r->terms, index, what->entry->term);
+        }
+        set(&r->committed_terms, index, raft_term(cluster_raft(c, what->node)));
+    } else if (get(&r->states, index) != state) {
+        rule(r, c, RA4, what, "has applied something else than others");
+    }
+}
+
+// --- Client operations ---------------------------------------------------------------------------
+
+// RA7: a tagged member may serve reads locally, so it must know every completed operation.
+static void check_tagged(struct cluster_referee *r, const struct cluster *c,
+                         const struct happening *what)
+{
+    for (uint32_t i = 0; i < cluster_size(c); i++) {
+        const struct raft *raft = cluster_raft(c, i);
+        int64_t until_ns = raft != NULL ? raft_tagged_until_ns(raft) : 0;
+        if (until_ns != 0 && !cluster_is_frozen(c, i) && raft_committed(raft) < r->floor &&
+            cluster_true_ns(c, i, until_ns) > cluster_now_ns(c)) {
+            rule(r, c, RA7, what, "was answered, and a leader does not know of it");
+        }
+    }
+}
+
+static void check_answer(struct cluster_referee *r, const struct cluster *c,
+                         const struct happening *what)
+{
+    uint64_t floor = get(&r->floors, what->number);
+    bool is_read = what->type == HAPPENS_SEEN;
+    if (is_read ? what->index < floor : what->index <= floor) {
+        rule(r, c, RA7, what,
+             is_read ? "a read does not see what was answered before"
+                     : "a call comes before one that was answered when it was made");
+    }
+    if (what->index > r->floor) {
+        r->floor = what->index;
+        check_tagged(r, c, what);
+    }
+}
+
+static void check_tag(struct cluster_referee *r, const struct cluster *c,
+                      const struct happening *what)
+{
+    for (uint32_t i = 0; i < cluster_size(c); i++) {
+        if (i != what->node && r->until_ns[i] > cluster_now_ns(c)) {
+            rule(r, c, RA8, what, "is tagged while another is");
+        }
+    }
+    r->until_ns[what->node] = cluster_true_ns(c, what->node, what->effect->until_ns);
+    check_tagged(r, c, what);
+}
+
+static void check_effect(struct cluster_referee *r, const struct cluster *c,
+                         const struct happening *what)
+{
+    if (what->effect->type == RAFT_TAG || what->effect->type == RAFT_RENEW) {
+        check_tag(r, c, what);
+    } else if (what->effect->type == RAFT_UNTAG) {
+        r->until_ns[what->node] = 0;
+    } else if (what->effect->type == RAFT_PARADOX) {
+        rule(r, c, RA0, what, what->effect->text);
+    }
+}
+
+void cluster_referee_watch(struct cluster_referee *r, const struct cluster *c,
+                           const struct happening *what)
+{
+    switch (what->type) {
+    case HAPPENS_START:
+    case HAPPENS_END:
+    case HAPPENS_STEP:
+        return;
+    case HAPPENS_SEND:
+        check_vote(r, c, what);
+        return;
+    case HAPPENS_ELECTED:
+        check_leader(r, c, what);
+        return;
+    case HAPPENS_EFFECT:
+        check_effect(r, c, what);
+        return;
+    case HAPPENS_APPLY:
+    case HAPPENS_INSTALL:
+        check_applied(r, c, what);
+        return;
+    case HAPPENS_CALL:
+    case HAPPENS_READ:
+        set(&r->floors, what->number, r->floor);
+        return;
+    case HAPPENS_DONE:
+    case HAPPENS_SEEN:
+        check_answer(r, c, what);
+        return;
+    }
+}
+
+const char *cluster_referee_verdict(const struct cluster_referee *r, enum ruling *ruling,
+                                    int64_t *at_ns)
+{
+    if (!r->is_broken) {
+        return NULL;
+    }
+    *ruling = r->ruling;
+    *at_ns = r->at_ns;
+    return r->why;
+}
+
+const char *ruling_name(enum ruling ruling)
+{
+    static const char *const names[RULINGS] = {
+        [RA0] = "RA0", [RA1] = "RA1", [RA2] = "RA2", [RA3] = "RA3",   [RA4] = "RA4",
+        [RA5] = "RA5", [RA7] = "RA7", [RA8] = "RA8", [RA12] = "RA12",
+    };
+    return names[ruling];
+}

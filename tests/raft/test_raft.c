@@ -1,0 +1,373 @@
+// SPDX-License-Identifier: MIT
+// The pieces of src/raft: the log in its ring, lists of members, and one member that anybody may
+// write to. Whole groups are in cluster_swarm.c and schedules.
+#include <check.h>
+
+#include "raft/raft.h"
+#include "raft/raft_log.h"
+#include "raft/voters.h"
+#include "sim/world/prng.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+enum { HEADS = 64, BYTES = 1024 };
+
+static uint32_t draw(void *context)
+{
+    return (uint32_t)chance_bits(context);
+}
+
+// --- The log -------------------------------------------------------------------------------------
+
+struct copy {
+    uint64_t term;
+    uint32_t len;
+    uint8_t first;
+};
+
+static bool is_kept(const struct entries *log, const struct copy *copies)
+{
+    bool is_same = true;
+    for (uint64_t i = log->base + 1; i <= log->last; i++) {
+        struct raft_entry entry = entries_get(log, i);
+        is_same = is_same && entry.term == copies[i].term && entry.len == copies[i].len;
+        for (uint32_t j = 0; j < entry.len; j++) {
+            is_same = is_same && entry.data[j] == (uint8_t)(copies[i].first + j);
+        }
+    }
+    return is_same;
+}
+
+START_TEST(log_keeps_its_entries)
+{
+    static struct copy copies[20001];
+    static uint8_t bytes[BYTES];
+    void *heads = calloc(HEADS, raft_head_bytes());
+    struct chance chance = {7};
+    struct entries log;
+    entries_init(&log, &(struct raft_config){
+                           .heads = heads, .heads_max = HEADS, .bytes = bytes, .bytes_max = BYTES});
+    uint32_t refused = 0;
+    while (log.last < 20000) {
+        uint8_t data[200];
+        struct copy copy = {log.last / 50 + 1, (uint32_t)chance_below(&chance, 200),
+                            (uint8_t)chance_bits(&chance)};
+        for (uint32_t j = 0; j < copy.len; j++) {
+            data[j] = (uint8_t)(copy.first + j);
+        }
+        if (entries_has_room(&log, copy.len, false)) {
+            entries_append(&log, &(struct raft_entry){copy.term, RAFT_COMMAND, copy.len, data});
+            copies[log.last] = copy;
+        } else {
+            refused++;
+            entries_drop(&log, log.base + 1 + chance_below(&chance, log.last - log.base));
+        }
+        if (chance_below(&chance, 20) == 0) {
+            entries_cut(&log, log.base + chance_below(&chance, log.last - log.base + 1));
+        }
+        ck_assert(is_kept(&log, copies));
+    }
+    ck_assert_uint_gt(refused, 100);
+    free(heads);
+}
+END_TEST
+
+START_TEST(log_keeps_room_for_its_leader)
+{
+    uint8_t bytes[BYTES], data[1] = {0};
+    void *heads = calloc(HEADS, raft_head_bytes());
+    struct entries log;
+    entries_init(&log, &(struct raft_config){
+                           .heads = heads, .heads_max = HEADS, .bytes = bytes, .bytes_max = BYTES});
+    while (entries_has_room(&log, 1, true)) {
+        entries_append(&log, &(struct raft_entry){1, RAFT_COMMAND, 1, data});
+    }
+    ck_assert_uint_eq(log.last, HEADS - HEADS / 8);
+    ck_assert(entries_has_room(&log, 1, false));
+    free(heads);
+}
+END_TEST
+
+// --- Members -------------------------------------------------------------------------------------
+
+START_TEST(majority_agrees_on_what_most_have)
+{
+    ck_assert_uint_eq(voters_agree((uint64_t[]){5}, 1), 5);
+    ck_assert_uint_eq(voters_agree((uint64_t[]){5, 9}, 2), 5);
+    ck_assert_uint_eq(voters_agree((uint64_t[]){1, 9, 5}, 3), 5);
+    ck_assert_uint_eq(voters_agree((uint64_t[]){1, 9, 5, 7}, 4), 5);
+    ck_assert_uint_eq(voters_agree((uint64_t[]){1, 9, 5, 7, 3}, 5), 5);
+}
+END_TEST
+
+START_TEST(members_are_read_as_written)
+{
+    struct raft_members members = {3, {{1, true}, {RAFT_NUMBER_MAX, false}, {77, true}}}, again;
+    uint8_t bytes[VOTERS_BYTES_MAX];
+    uint32_t len = voters_write(&members, bytes);
+    ck_assert(voters_read(&again, bytes, len));
+    ck_assert_uint_eq(again.count, 3);
+    ck_assert(voters_has(&again, 1) && voters_has(&again, 77) &&
+              !voters_has(&again, RAFT_NUMBER_MAX));
+    ck_assert(!voters_read(&again, bytes, len - 1));
+    ck_assert(!voters_read(&again, bytes, 0));
+    ck_assert(!voters_read(&again, bytes + 9, 9)); // nobody votes
+    bytes[8] = 2;
+    ck_assert(!voters_read(&again, bytes, len));
+    memcpy(bytes, bytes + 18, 9); // one stands there twice
+    ck_assert(!voters_read(&again, bytes, len));
+}
+END_TEST
+
+START_TEST(members_change_one_at_a_time)
+{
+    struct raft_members members = {1, {{1, true}}};
+    ck_assert_int_eq(voters_change(&members, 1, RAFT_NO_MEMBER), RAFT_LAST_VOTER);
+    ck_assert_int_eq(voters_change(&members, 1, RAFT_OBSERVER), RAFT_LAST_VOTER);
+    ck_assert_int_eq(voters_change(&members, 1, RAFT_VOTER), RAFT_NO_CHANGE);
+    ck_assert_int_eq(voters_change(&members, 2, RAFT_NO_MEMBER), RAFT_NO_CHANGE);
+    for (uint64_t id = 2; id <= RAFT_VOTERS_MAX; id++) {
+        ck_assert_int_eq(voters_change(&members, id, RAFT_VOTER), RAFT_TAKEN);
+    }
+    ck_assert_int_eq(voters_change(&members, 100, RAFT_VOTER), RAFT_TOO_MANY);
+    for (uint64_t id = 100; members.count < RAFT_MEMBERS_MAX; id++) {
+        ck_assert_int_eq(voters_change(&members, id, RAFT_OBSERVER), RAFT_TAKEN);
+    }
+    ck_assert_int_eq(voters_change(&members, 99, RAFT_OBSERVER), RAFT_TOO_MANY);
+    ck_assert_int_eq(voters_change(&members, 3, RAFT_NO_MEMBER), RAFT_TAKEN);
+    ck_assert_uint_eq(voters_count(&members), RAFT_VOTERS_MAX - 1);
+}
+END_TEST
+
+// --- A member alone ------------------------------------------------------------------------------
+
+struct alone {
+    void *memory, *heads;
+    uint8_t bytes[BYTES];
+    struct chance chance;
+    struct raft *raft;
+    struct raft_effects fx;
+};
+
+static void begin(struct alone *a, uint32_t members)
+{
+    struct raft_saved saved = {.term = 1, .snapshot = {.index = 1, .term = 1}, .is_new = true};
+    for (uint32_t i = 0; i < members; i++) {
+        saved.snapshot.members.list[saved.snapshot.members.count++] =
+            (struct raft_member){i + 1, true};
+    }
+    struct raft_config config = {.id = 1,
+                                 .election_ns = 1000,
+                                 .heads = a->heads,
+                                 .heads_max = HEADS,
+                                 .bytes = a->bytes,
+                                 .bytes_max = BYTES,
+                                 .append_max = BYTES,
+                                 .draw = draw,
+                                 .draw_context = &a->chance};
+    a->raft = raft_init(a->memory, &config, &saved, 0);
+}
+
+static void setup(struct alone *a)
+{
+    a->memory = malloc(raft_bytes());
+    a->heads = calloc(HEADS, raft_head_bytes());
+    a->chance.state = 3;
+}
+
+static void teardown(struct alone *a)
+{
+    free(a->memory);
+    free(a->heads);
+}
+
+static bool has_effect(const struct alone *a, enum raft_effect_type type)
+{
+    for (uint32_t i = 0; i < a->fx.count; i++) {
+        if (a->fx.items[i].type == type) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static void step(struct alone *a, struct raft_input input)
+{
+    raft_step(a->raft, &input, &a->fx);
+}
+
+// All that is to be stored is, at once.
+static void store(struct alone *a, int64_t now_ns)
+{
+    struct raft_save save;
+    while (raft_unsaved(a->raft, &save)) {
+        step(a, (struct raft_input){.type = RAFT_IN_STORED, .now_ns = now_ns, .save = save});
+    }
+}
+
+START_TEST(lone_voter_leads_once_its_vote_is_durable)
+{
+    static struct alone a;
+    setup(&a);
+    begin(&a, 1);
+    int64_t now_ns = 1000 / 8;
+    ck_assert_int_le(raft_deadline_ns(a.raft), now_ns);
+    step(&a, (struct raft_input){.now_ns = now_ns});
+    ck_assert(!raft_leads(a.raft));
+    store(&a, now_ns);
+    ck_assert(raft_leads(a.raft) && raft_committed(a.raft) == 2); // its first entry is durable too
+    ck_assert_int_eq(raft_tagged_until_ns(a.raft), 0);
+    step(&a, (struct raft_input){.now_ns = now_ns});
+    ck_assert(has_effect(&a, RAFT_TAG));
+    ck_assert_int_eq(raft_tagged_until_ns(a.raft), now_ns + 900);
+    teardown(&a);
+}
+END_TEST
+
+// --- A leader of three ---------------------------------------------------------------------------
+
+// Makes a step, stores, and lets what is due leave. Keeps what each other member was sent last.
+static void go(struct alone *a, struct raft_message *last, struct raft_input input)
+{
+    for (bool is_due = true; is_due; is_due = raft_deadline_ns(a->raft) <= input.now_ns) {
+        step(a, input);
+        for (uint32_t i = 0; i < a->fx.count; i++) {
+            if (a->fx.items[i].type == RAFT_SEND) {
+                last[a->fx.items[i].send.message.to] = a->fx.items[i].send.message;
+            }
+        }
+        store(a, input.now_ns);
+        input = (struct raft_input){.now_ns = input.now_ns};
+    }
+}
+
+// Says yes to all that it was asked, and that it has stored all.
+static void agree(struct alone *a, struct raft_message *last, uint64_t id, int64_t now_ns)
+{
+    const struct raft_message *m = &last[id];
+    struct raft_message yes = {.type = m->type == RAFT_ASK_VOTE ? RAFT_VOTE : RAFT_ANSWER,
+                               .from = id,
+                               .to = 1,
+                               .term = m->term - m->pre, // it has begun none yet
+                               .pre = m->pre,
+                               .ok = true,
+                               .round_ns = m->round_ns,
+                               .index = raft_last(a->raft)};
+    go(a, last, (struct raft_input){.type = RAFT_IN_MESSAGE, .now_ns = now_ns, .message = &yes});
+}
+
+// Else its own calls would be answered with the next beat.
+START_TEST(whoever_stores_last_hears_at_once_what_is_committed)
+{
+    static struct alone a;
+    struct raft_message last[4] = {0};
+    struct raft_entry entry = {.kind = RAFT_COMMAND, .len = 1, .data = (const uint8_t *)"x"};
+    int64_t now_ns = 0;
+    setup(&a);
+    begin(&a, 3);
+    now_ns = raft_deadline_ns(a.raft);
+    go(&a, last, (struct raft_input){.now_ns = now_ns});
+    agree(&a, last, 2, now_ns); // that it may stand
+    agree(&a, last, 2, now_ns); // that it leads
+    ck_assert(raft_leads(a.raft));
+    agree(&a, last, 2, now_ns);
+    agree(&a, last, 3, now_ns);
+    go(&a, last, (struct raft_input){.type = RAFT_IN_CALL, .now_ns = now_ns, .entry = entry});
+    agree(&a, last, 3, now_ns);
+    ck_assert_uint_eq(raft_committed(a.raft), raft_last(a.raft));
+    ck_assert_uint_lt(last[2].commit, raft_last(a.raft));
+    agree(&a, last, 2, now_ns);
+    ck_assert_uint_eq(last[2].commit, raft_last(a.raft));
+    teardown(&a);
+}
+END_TEST
+
+// --- A stranger ----------------------------------------------------------------------------------
+
+// Fields that are near what could be true do most.
+static struct raft_message draw_message(struct chance *chance, const struct raft *raft,
+                                        struct raft_entry *entries, uint8_t *data)
+{
+    uint64_t term = raft_term(raft), last = raft_last(raft);
+    struct raft_message m = {
+        .type = (enum raft_message_type)chance_below(chance, RAFT_MESSAGE_TYPES),
+        .from = chance_below(chance, 5),
+        .to = 1,
+        .term = term + chance_below(chance, 4) - (chance_below(chance, 9) == 0),
+        .index = chance_below(chance, last + 3),
+        .index_term = chance_below(chance, term + 2),
+        .index_hint = chance_below(chance, last + 3),
+        .commit = chance_below(chance, last + 3),
+        .round_ns = (int64_t)chance_below(chance, 3000),
+        .ok = chance_below(chance, 2) == 0,
+        .pre = chance_below(chance, 3) == 0,
+        .by_transfer = chance_below(chance, 9) == 0,
+        .count = (uint32_t)chance_below(chance, 4),
+        .entries = entries};
+    for (uint32_t i = 0; i < m.count; i++) {
+        entries[i] = (struct raft_entry){.term = chance_below(chance, term + 3),
+                                         .kind = (enum raft_kind)chance_below(chance, 3),
+                                         .len = (uint32_t)chance_below(chance, 40),
+                                         .data = data};
+    }
+    return m;
+}
+
+START_TEST(nothing_that_is_heard_ends_a_member)
+{
+    static struct alone a;
+    struct raft_entry entries[4];
+    uint8_t data[40];
+    uint32_t leads = 0, paradoxes = 0;
+    setup(&a);
+    begin(&a, 3);
+    int64_t now_ns = 0;
+    for (int i = 0; i < 100000; i++) {
+        now_ns++;
+        for (size_t j = 0; j < sizeof data; j++) {
+            data[j] = (uint8_t)(j % 9 == 7 ? 1 + chance_below(&a.chance, 4) : j % 9 == 8);
+        }
+        struct raft_message m = draw_message(&a.chance, a.raft, entries, data);
+        step(&a, (struct raft_input){.type = RAFT_IN_MESSAGE, .now_ns = now_ns, .message = &m});
+        if (has_effect(&a, RAFT_PARADOX)) { // so it ends itself
+            paradoxes++;
+            now_ns = 0;
+            begin(&a, 3);
+            continue;
+        }
+        store(&a, now_ns);
+        step(&a, (struct raft_input){.now_ns = now_ns});
+        leads += raft_leads(a.raft);
+    }
+    ck_assert(leads > 0 && paradoxes > 0);
+    teardown(&a);
+}
+END_TEST
+
+static void add_case(Suite *suite, const char *name, const TTest *test)
+{
+    TCase *one = tcase_create(name);
+    tcase_add_test(one, test);
+    suite_add_tcase(suite, one);
+}
+
+int main(void)
+{
+    Suite *suite = suite_create("raft");
+    add_case(suite, "log_keeps_its_entries", log_keeps_its_entries);
+    add_case(suite, "log_keeps_room_for_its_leader", log_keeps_room_for_its_leader);
+    add_case(suite, "majority_agrees_on_what_most_have", majority_agrees_on_what_most_have);
+    add_case(suite, "members_are_read_as_written", members_are_read_as_written);
+    add_case(suite, "members_change_one_at_a_time", members_change_one_at_a_time);
+    add_case(suite, "lone_voter_leads_once_its_vote_is_durable",
+             lone_voter_leads_once_its_vote_is_durable);
+    add_case(suite, "whoever_stores_last_hears_at_once_what_is_committed",
+             whoever_stores_last_hears_at_once_what_is_committed);
+    add_case(suite, "nothing_that_is_heard_ends_a_member", nothing_that_is_heard_ends_a_member);
+    SRunner *runner = srunner_create(suite);
+    srunner_run_all(runner, CK_ENV);
+    int failed = srunner_ntests_failed(runner);
+    srunner_free(runner);
+    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
+}

@@ -1,0 +1,420 @@
+// SPDX-License-Identifier: MIT
+// The calls and locks of one node, which leads a strict group of its own: real objects, and a
+// member that does what the test says.
+#include <check.h>
+
+#include "strict/client/locks.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#define NS_PER_S INT64_C(1000000000)
+
+enum { PROPOSED_MAX = OBJECTS_CALLS_MAX, WAITERS = 5 };
+
+// --- The member ----------------------------------------------------------------------------------
+
+static struct {
+    struct objects *objects;
+    uint64_t index;
+    int64_t now_ns;
+    struct {
+        uint8_t bytes[200];
+        size_t len;
+    } proposed[PROPOSED_MAX];
+    int count;
+    uint64_t ticket; // of the last sign of life
+} member;
+static struct caller caller;
+static struct locks locks;
+// What on_lock() was told last. Both outlive a test, since tear_down() ends the locks that are
+// held.
+static struct said {
+    int64_t until_ns;
+    int count;
+} said, second;
+
+int64_t member_now_ns(void)
+{
+    return member.now_ns;
+}
+
+enum raft_refusal member_propose(struct member *m, const uint8_t *command, size_t len,
+                                 uint64_t *index)
+{
+    (void)m;
+    ck_assert(member.count < PROPOSED_MAX && len <= sizeof member.proposed->bytes);
+    memcpy(member.proposed[member.count].bytes, command, len);
+    member.proposed[member.count].len = len;
+    *index = member.index + (uint64_t)++member.count;
+    return RAFT_TAKEN;
+}
+
+struct objects *member_objects(struct member *m)
+{
+    (void)m;
+    return member.objects;
+}
+
+uint64_t member_applied(const struct member *m)
+{
+    (void)m;
+    return member.index;
+}
+
+const struct raft *member_raft(const struct member *m)
+{
+    (void)m;
+    return NULL;
+}
+
+struct wire *member_wire(struct member *m)
+{
+    (void)m;
+    return NULL;
+}
+
+void member_wake(struct member *m, int64_t at_ns)
+{
+    (void)m;
+    (void)at_ns;
+}
+
+bool raft_leads(const struct raft *raft)
+{
+    (void)raft;
+    return true;
+}
+
+uint64_t raft_leader(const struct raft *raft)
+{
+    (void)raft;
+    return 1;
+}
+
+bool wire_is_up(const struct wire *wire, uint64_t id)
+{
+    (void)wire;
+    (void)id;
+    return false;
+}
+
+bool wire_send(struct wire *wire, uint64_t to, uint8_t type, const uv_buf_t *parts, size_t count)
+{
+    (void)wire;
+    (void)to;
+    (void)type;
+    (void)parts;
+    (void)count;
+    return false;
+}
+
+bool asks_send(struct asks *asks, const struct question *question)
+{
+    (void)asks;
+    ck_assert_int_eq(question->ask, ASK_SIGN);
+    member.ticket = question->ticket;
+    return true;
+}
+
+static void *resize(void *context, void *old, size_t len)
+{
+    (void)context;
+    if (len == 0) {
+        free(old);
+        return NULL;
+    }
+    return realloc(old, len);
+}
+
+static void on_answer(void *context, const struct objects_answer *answer)
+{
+    (void)context;
+    caller_take_answer(&caller, answer);
+}
+
+// Rounds, and entries that are applied, until there are no more.
+static void run(void)
+{
+    for (int rounds = 0; rounds < 3 || member.count > 0; rounds++) {
+        int count = member.count;
+        member.count = 0;
+        for (int i = 0; i < count; i++) {
+            objects_apply(member.objects, ++member.index, member.proposed[i].bytes,
+                          member.proposed[i].len);
+        }
+        caller_round(&caller, member.now_ns);
+    }
+}
+
+static void set_up(void)
+{
+    const struct objects_config config = {
+        .bytes_max = 1 << 24, .resize = resize, .on_answer = on_answer};
+    memset(&member, 0, sizeof member);
+    said = second = (struct said){0};
+    member.objects = objects_new(&config);
+    member.now_ns = 1000 * NS_PER_S;
+    caller_init(&caller, NULL, "a", NS_PER_S);
+    locks_init(&locks, NULL, NULL, &caller);
+}
+
+static void tear_down(void)
+{
+    locks_free(&locks);
+    caller_close(&caller);
+    objects_free(member.objects);
+}
+
+// --- Calls --------------------------------------------------------------------------------------
+
+static void count_done(void *context, const struct caller_answer *answer)
+{
+    *(int *)context += answer->result == OBJECTS_DONE;
+}
+
+static void call(const char *operation, const void *arguments, size_t len, int *done)
+{
+    ck_assert(caller_call(&caller, &(struct caller_call){.object = "queue/a",
+                                                         .operation = operation,
+                                                         .arguments = arguments,
+                                                         .len = len,
+                                                         .on_answer = count_done,
+                                                         .context = done}));
+}
+
+// Several waits end at once, again and again. All members keep each answer until it is confirmed,
+// and there are so many places for them.
+START_TEST(answers_that_come_together_are_confirmed)
+{
+    static const uint8_t wait[] = {0x81, 0xa1, 0x64, 'w', 'a', 'i', 't', 0xf5};
+    static const uint8_t values[] = {0x80 + WAITERS, 1, 2, 3, 4, 5};
+    for (int turn = 0; turn < OBJECTS_WAITING_MAX; turn++) {
+        int taken = 0, put = 0;
+        for (int i = 0; i < WAITERS; i++) {
+            call("take", wait, sizeof wait, &taken);
+        }
+        run();
+        ck_assert_int_eq(taken, 0);
+        call("put", values, sizeof values, &put);
+        run();
+        ck_assert_int_eq(put, 1);
+        ck_assert_msg(taken == WAITERS, "turn %d: %d of %d", turn, taken, WAITERS);
+    }
+}
+END_TEST
+
+// As many calls are under way as answers are kept: none of them is sent twice for want of room.
+START_TEST(so_many_calls_are_under_way)
+{
+    static const uint8_t value[] = {0x81, 1};
+    int done = 0;
+    for (int turn = 1; turn <= 3; turn++) {
+        for (int i = 0; i < OBJECTS_CALLS_MAX; i++) {
+            call("put", value, sizeof value, &done);
+        }
+        uint64_t before = member.index;
+        run();
+        ck_assert_int_eq(done, turn * OBJECTS_CALLS_MAX);
+        ck_assert_uint_le(member.index - before, OBJECTS_CALLS_MAX + 1); // and the session
+    }
+}
+END_TEST
+
+// A caller has given up before the leader has its call, which then stands in line. What comes is
+// not for it.
+START_TEST(nobody_stands_in_line_who_has_given_up)
+{
+    static const uint8_t wait[] = {0x81, 0xa1, 0x64, 'w', 'a', 'i', 't', 0xf5}, value[] = {0x81, 1};
+    int taken = 0, put = 0, last = 0;
+    call("put", value, sizeof value, &put);
+    call("take", NULL, 0, &taken);
+    run();
+    ck_assert_int_eq(taken, 1);
+    ck_assert(caller_call(&caller, &(struct caller_call){.object = "queue/a",
+                                                         .operation = "take",
+                                                         .arguments = wait,
+                                                         .len = sizeof wait,
+                                                         .timeout_ns = NS_PER_S,
+                                                         .on_answer = count_done,
+                                                         .context = &taken}));
+    caller_round(&caller, member.now_ns);
+    member.now_ns += 2 * NS_PER_S;
+    caller_round(&caller, member.now_ns);
+    run();
+    call("put", value, sizeof value, &put);
+    call("take", NULL, 0, &last);
+    run();
+    ck_assert_int_eq(put, 2);
+    ck_assert_int_eq(taken, 1);
+    ck_assert_int_eq(last, 1);
+}
+END_TEST
+
+// --- Locks --------------------------------------------------------------------------------------
+
+static void on_lock(void *context, const char *name, int64_t until_ns, uint64_t token,
+                    const char *reason)
+{
+    struct said *last = context;
+    ck_assert_str_eq(name, "x");
+    ck_assert((until_ns == 0) == (reason != NULL) && token != 0);
+    last->until_ns = until_ns;
+    last->count++;
+}
+
+static void confirm_sign(void)
+{
+    locks_reply(&locks, &(struct reply){ASK_SIGN, member.ticket, RAFT_TAKEN, 0});
+}
+
+static int held(void)
+{
+    const uint8_t *value;
+    size_t len;
+    return objects_peek(member.objects, "lock/x", "held", NULL, 0, &value, &len);
+}
+
+// The leader confirms a sign that was sent before the lock came: that holds it, from when it was
+// sent.
+START_TEST(a_lock_comes_while_a_sign_is_under_way)
+{
+    ck_assert(locks_take(&locks, "x", 10 * NS_PER_S, false, on_lock, &said));
+    run();
+    ck_assert_int_eq(said.count, 0);
+    locks_round(&locks, member.now_ns);
+    member.now_ns += NS_PER_S / 10;
+    confirm_sign();
+    ck_assert_int_eq(said.count, 1);
+    ck_assert_int_eq(said.until_ns, 1009 * NS_PER_S);
+
+    ck_assert(locks_release(&locks, "x"));
+    run();
+    member.now_ns += NS_PER_S * 5;
+    locks_round(&locks, member.now_ns); // sends a sign
+    ck_assert(locks_take(&locks, "x", 10 * NS_PER_S, false, on_lock, &second));
+    run();
+    confirm_sign();
+    ck_assert_int_eq(second.count, 1);
+    ck_assert_int_eq(second.until_ns, member.now_ns + 9 * NS_PER_S);
+}
+END_TEST
+
+// Nobody has confirmed a sign for too long. The cluster may not know that the lock is lost: a new
+// leader has begun all leases anew, and later signs would hold it for ever.
+START_TEST(a_lock_that_is_lost_is_given_up)
+{
+    ck_assert(locks_take(&locks, "x", 10 * NS_PER_S, false, on_lock, &said));
+    run();
+    locks_round(&locks, member.now_ns);
+    confirm_sign();
+    ck_assert_int_eq(held(), OBJECTS_DONE);
+    member.now_ns += 9 * NS_PER_S;
+    locks_round(&locks, member.now_ns);
+    ck_assert(said.count == 2 && said.until_ns == 0);
+    run();
+    ck_assert_int_eq(held(), OBJECTS_NONE);
+}
+END_TEST
+
+// This node was cut off when it got the lock, and its lease has ended since. Its session lives, and
+// the leader, which knows more than this member does, confirms that.
+START_TEST(a_lock_that_came_too_late_is_lost)
+{
+    uint8_t command[OBJECTS_COMMAND_MAX];
+    ck_assert(locks_take(&locks, "x", 10 * NS_PER_S, false, on_lock, &said));
+    run();
+    locks_round(&locks, member.now_ns);
+    locks_reply(&locks, &(struct reply){ASK_SIGN, member.ticket, RAFT_TAKEN, member.index + 1});
+    ck_assert_int_eq(said.count, 0);
+
+    objects_lead(member.objects, 1, member.now_ns);
+    member.now_ns += 10 * NS_PER_S;
+    size_t len = objects_expire(member.objects, member.now_ns, command, sizeof command);
+    ck_assert(len > 0);
+    objects_apply(member.objects, ++member.index, command, len);
+    ck_assert_int_eq(held(), OBJECTS_NONE);
+    locks_round(&locks, member.now_ns);
+    ck_assert(said.count == 1 && said.until_ns == 0);
+}
+END_TEST
+
+// What others hear of a lock: "new", "renewed", ..., in their order.
+struct news {
+    char text[80];
+    bool gives_up;
+};
+
+static void on_news(void *context, const char *name, int64_t until_ns, uint64_t token,
+                    const char *reason)
+{
+    struct news *news = context;
+    size_t used = strlen(news->text);
+    ck_assert(strcmp(name, "x") == 0 && token != 0);
+    snprintf(news->text + used, sizeof news->text - used, "%s%s ", until_ns != 0 ? "+" : "-",
+             reason);
+    if (news->gives_up && until_ns != 0) {
+        locks_release(&locks, "x");
+    }
+}
+
+static void hold(struct said *said)
+{
+    ck_assert(locks_take(&locks, "x", 10 * NS_PER_S, false, on_lock, said));
+    run();
+    locks_round(&locks, member.now_ns);
+    confirm_sign();
+}
+
+START_TEST(what_is_held_is_told_from_its_begin_to_its_end)
+{
+    struct news news = {0};
+    locks_tell(&locks, on_news, &news);
+    hold(&said);
+    member.now_ns += NS_PER_S;
+    locks_round(&locks, member.now_ns);
+    confirm_sign();
+    locks_release(&locks, "x");
+    ck_assert_str_eq(news.text, "+new +renewed -released ");
+    hold(&said);
+    member.now_ns += 9 * NS_PER_S;
+    locks_round(&locks, member.now_ns);
+    ck_assert_str_eq(news.text, "+new +renewed -released +new -lease ");
+    run();
+    hold(&said);
+    locks_free(&locks);
+    ck_assert_str_eq(news.text, "+new +renewed -released +new -lease +new -stop ");
+}
+END_TEST
+
+START_TEST(whoever_hears_of_a_lock_may_give_it_up)
+{
+    struct news news = {.gives_up = true};
+    locks_tell(&locks, on_news, &news);
+    hold(&said);
+    ck_assert_str_eq(news.text, "+new -released ");
+    ck_assert_int_eq(said.count, 0);
+}
+END_TEST
+
+int main(void)
+{
+    Suite *suite = suite_create("caller");
+    TCase *tcase = tcase_create("caller");
+    tcase_add_checked_fixture(tcase, set_up, tear_down);
+    tcase_add_test(tcase, answers_that_come_together_are_confirmed);
+    tcase_add_test(tcase, so_many_calls_are_under_way);
+    tcase_add_test(tcase, nobody_stands_in_line_who_has_given_up);
+    tcase_add_test(tcase, a_lock_comes_while_a_sign_is_under_way);
+    tcase_add_test(tcase, a_lock_that_is_lost_is_given_up);
+    tcase_add_test(tcase, a_lock_that_came_too_late_is_lost);
+    tcase_add_test(tcase, what_is_held_is_told_from_its_begin_to_its_end);
+    tcase_add_test(tcase, whoever_hears_of_a_lock_may_give_it_up);
+    suite_add_tcase(suite, tcase);
+    SRunner *runner = srunner_create(suite);
+    srunner_run_all(runner, CK_NORMAL);
+    int failed = srunner_ntests_failed(runner);
+    srunner_free(runner);
+    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
+}

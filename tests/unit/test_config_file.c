@@ -1,0 +1,274 @@
+// SPDX-License-Identifier: MIT
+// The file of settings: what is taken, and what is said about each thing that is wrong in it.
+#include <check.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "daemon/config/config_file.h"
+
+static struct settings settings;
+static struct faults faults;
+
+static void set_up(void)
+{
+    settings = (struct settings){.link = actor_link_config_new(),
+                                 .givens = calloc(1, sizeof *settings.givens)};
+    unsetenv("ACTORD_TEST_UNSET");
+    setenv("ACTORD_TEST_SET", "7", 1);
+}
+
+static void tear_down(void)
+{
+    settings_free(&settings);
+    faults_clear(&faults);
+}
+
+static void read_text(const char *text)
+{
+    file_read_text(settings.givens, "x.conf", text, &faults);
+    givens_apply(settings.givens, &settings, &faults);
+}
+
+static int64_t cycle_ms_of(int group)
+{
+    struct actor_times times;
+    actor_config_times(settings.groups[group].config, &times);
+    return times.cycle_ns / 1000000;
+}
+
+START_TEST(a_section_is_a_group_and_beats_what_stands_outside)
+{
+    read_text("node = gw-03\n"
+              "cycle = 7\n"
+              "group backup { cycle = 5 }\n"
+              "group \"other one\" { }\n");
+    ck_assert_msg(faults.count == 0, "%s", faults.lines[0]);
+    ck_assert_int_eq(settings.group_count, 2);
+    ck_assert_str_eq(settings.groups[0].name, "backup");
+    ck_assert_str_eq(settings.groups[1].name, "other one");
+    ck_assert_int_eq(cycle_ms_of(0), 5000);
+    ck_assert_int_eq(cycle_ms_of(1), 7000);
+}
+END_TEST
+
+START_TEST(lists_have_each_element_once)
+{
+    static const char *const places[] = {"/a", "/b", "/c", "/d"};
+    read_text("listen = { /a, /b }\n"
+              "listen = /c\n"
+              "listen += { /d }\n");
+    ck_assert_msg(faults.count == 0, "%s", faults.lines[0]);
+    ck_assert_int_eq(settings.listen_count, 4);
+    for (int i = 0; i < 4; i++) {
+        ck_assert_str_eq(settings.listen[i], places[i]);
+    }
+}
+END_TEST
+
+static const char *const good[] = {
+    "",
+    "# nothing { but a comment\n",
+    "// {\n/* { \n */\n",
+    "cycle = 5 # seconds\n",
+    "cycle = \"5\"\ngap = '1'\n",
+    "cycle = ${ACTORD_TEST_SET}\n",
+    "cycle = ${ACTORD_TEST_UNSET:-5}\n",
+    "client-id = '${ACTORD_TEST_UNSET}'\n",
+    "prefix = \"a{b\"\n",
+    "group g { value = \"[1, 2]\" }\n",
+    "group g { locked = true never = false }\n",
+#ifdef HAVE_MQTT
+    "transport = mqtt://broker.example:1883\n",
+#endif
+    "tag = { \"site=north\", \"rack=3\" }\n",
+};
+
+START_TEST(what_is_allowed_is_taken)
+{
+    read_text(good[_i]);
+    ck_assert_msg(faults.count == 0, "%s: %s", good[_i], faults.lines[0]);
+}
+END_TEST
+
+static const struct {
+    const char *text, *why;
+} bad[] = {
+    {"cycle = 5 moons\n", "x.conf:1: unexpected text after the value of cycle; put a value"},
+    {"# a\n// b\n/* c\n*/ gap = 1 # d\ncycle = ten\n", "x.conf:5: cycle ten: must be"},
+    {"# a\r\n\r\ncycle = ten\r\n", "x.conf:3: cycle ten: must be"},
+    {"group g {\n check {\n  fall = 0\n  exec = x\n }\n}\n", "x.conf:3: check: fall must be 1 to"},
+    {"node =\ncycle = 5\n", "x.conf:1: node: the value is missing"},
+    {"node =\ncycle=5\n", "x.conf:1: node: the value is missing"},
+    {"node =\n\ngroup g { }\n", "x.conf:1: node: the value is missing"},
+    {"include(a, b c)\n", "x.conf:1: must be include("},
+    {"include(a, \"\\9\")\n", "x.conf:1: invalid escape"},
+    {"node=a;cycle=5\n", "x.conf:1: node: the value is missing, or needs quotes"},
+    {"gap = 1\n/* cycle = 5\n", "x.conf:2: this comment is not closed"},
+    {"gap = 1,5\n", "x.conf:1: unexpected , after the value of gap"},
+    {"cycle = 1m30\n", "x.conf:1: cycle 1m30: must be a number of seconds"},
+    {"strict = false\n", "x.conf:1: strict false: must be the path of a file"},
+    {"strict = Yes\n", "x.conf:1: strict Yes: must be the path of a file"},
+    {"peers = none\n", "x.conf:1: peers none: must be the path of a file"},
+    {"group \xe2\x80\x9cg\xe2\x80\x9d { }\n", "x.conf:1: typographic quotes"},
+    {"on { event = tag exec = \"/bin/echo hello\" }\n", "x.conf:1: on: exec names no program"},
+    {"on { event = tag\nevent = untag exec = x }\n", "x.conf:2: event is set twice"},
+    {"check { exec = x interval = 50ms }\n", "x.conf:1: check: interval must be 0.1 to 86400"},
+    {"ca = x\n", "x.conf:1: ca belongs in a section tls"},
+    {"uuid = ${ACTORD_TEST_UNSET:=x}\n", "x.conf:1: the environment has no ACTORD_TEST_UNSET"},
+    {"\n\ncycle = ten\n", "x.conf:3: cycle ten: must be a number of seconds"},
+    {"cycle = -1\n", "x.conf:1: cycle -1: cycle must be 0.1 to 86400 s"},
+    {"cycle = \"\"\n", "x.conf:1: cycle : must be a number of seconds"},
+    {"cycle =\n", "x.conf:1: cycle: the value is missing"},
+    {"cycle 5\n", "x.conf:1: missing equal sign after option 'cycle'"},
+    {"cycle = { 5 }\n", "x.conf:1: unexpected token '{'"},
+    {"cycel = 5\n", "x.conf:1: there is no setting cycel; is cycle meant?"},
+    {"cyc = 5\n", "x.conf:1: there is no setting cyc; is cycle meant?"},
+    {"colour = red\n", "x.conf:1: no such option 'colour'"},
+    {"name = a\n", "x.conf:1: there is no setting name; is node meant?"},
+    {"help = true\n", "x.conf:1: no such option 'help'"},
+    {"config = /x\n", "x.conf:1: no such option 'config'"},
+    {"cycle = 5\ncycle = 6\n", "x.conf:2: cycle is set twice: there is x.conf:1: cycle"},
+    {"gap = 1\ngap = 2\n", "x.conf:2: gap is set twice: there is x.conf:1: gap"},
+    {"group g {\n gap = 1\n gap = 1\n}\n", "x.conf:3: gap is set twice: there is x.conf:2: gap"},
+    {"group g {\n}\ngroup g {\n}\n", "x.conf:3: found duplicate title 'g'"},
+    {"group g {\ncycle = 5\n", "x.conf:1: this { is not closed: a } is missing"},
+    {"group g {\n}\n}\n", "x.conf:3: unexpected closing brace"},
+    {"group {\n}\n", "x.conf:1: missing title for section 'group'"},
+    {"group a/b { }\n", "group: a/b: a group's name must be 1 to 64 bytes"},
+    {"group g { node = x }\n", "x.conf:1: "},
+    {"group g { listen = x }\n", "x.conf:1: "},
+    {"cycle = ${ACTORD_TEST_UNSET}\n", "x.conf:1: the environment has no ACTORD_TEST_UNSET"},
+    {"prefix = \"a${ACTORD_TEST_UNSET}\"\n", "x.conf:1: the environment has no ACTORD_TEST_UNSET"},
+    {"prefix = \"a\n", "x.conf:1: this quote is not closed"},
+    {"node = \"a/b\"\n", "x.conf:1: node a/b: a node's name must be 1 to 64 bytes"},
+    {"prefix = /a\n", "x.conf:1: prefix /a: a prefix must be 1 to 128 bytes"},
+    {"transport = smtp://host\n",
+     "x.conf:1: transport: URL smtp: this build has no such transport"},
+    {"transport = mqtt://me:secret@\n", "x.conf:1: transport: URL mqtt: the host is missing"},
+    {"gap = 0\n", "x.conf:1: gap 0: gap must be 0.01 to 3600 s"},
+    {"gap = 1e400\n", "x.conf:1: gap 1e400: must be a number of seconds"},
+    {"nodes = 0\n", "x.conf:1: nodes 0: nodes must be -1 (all), or 1 to 64"},
+    {"nodes = 2.5\n", "x.conf:1: nodes 2.5: must be a whole number"},
+    {"splits = 65\n", "x.conf:1: splits 65: splits must be 1 to 64"},
+    {"hosts = 0\n", "x.conf:1: hosts 0: n_hosts must be 1 to 1000000"},
+    {"locked = maybe\n", "x.conf:1: locked: must be true or false"},
+    {"locked = 2\n", "x.conf:1: locked: must be true or false"},
+    {"settle = 0\n", "x.conf:1: settle 0: settle must be above 0"},
+    {"drain = -1\n", "x.conf:1: drain -1: drain must be 0 to 86400 s"},
+    {"prefer = 101\n", "x.conf:1: prefer 101: prefer must be 0 to 100"},
+    {"away = 604801\n", "x.conf:1: away 604801: must be 0 to 604800 s"},
+    {"value = \"{}\"\n", "x.conf:1: value {}: "},
+    {"value = nonsense\n", "x.conf:1: value nonsense: "},
+    {"keepalive = 0.5\n", "x.conf:1: keepalive 0.5: keepalive must be 1 to 3600 s"},
+    {"takeover = never\n", "x.conf:1: takeover never: must be at-once, after-lease or slot"},
+    {"topics = some\n", "x.conf:1: topics some: must be all, group or none"},
+    {"log = loud\n", "x.conf:1: log loud: must be error, warning, notice, info or debug"},
+    {"tag = site\n", "x.conf:1: tag site: must be KEY=TEXT"},
+    {"tag = { site\n", "x.conf:"},
+    {"tag = { \"=x\" }\n", "x.conf:1: tag =x: a tag's key must be 1 to 64 bytes"},
+    {"bloc-timeout = 0\n", "x.conf:1: bloc-timeout 0: must be 1 to 3600 s"},
+    {"client-id = \"\"\n", "x.conf:1: client-id : a client identifier must be 1 to 120 bytes"},
+    {"listen = {a,b,c,d,e,f,g,h,i}\n", "x.conf:1: listen i: at most 8 places are allowed"},
+    {"include(\n", "x.conf:"},
+    {"= 5\n", "x.conf:1: "},
+    {"cycle == 5\n", "x.conf:1: "},
+    {"group g { group h { } }\n", "x.conf:1: no such option 'group'"},
+    {"cycle = 5, 6\n", "x.conf:1: "},
+    {"\xff = 5\n", "x.conf:1: no such option"},
+    {"on { event = tag exec = { \"a\", \"\xff\" } }\n", "x.conf:1: on: exec must be UTF-8"},
+    {"check { exec = a interval = 1e300 }\n", "x.conf:1: check"},
+    {"node = \"\xff\"\n", "x.conf:1: node \\xff: a node's name must be 1 to 64 bytes"},
+};
+
+START_TEST(what_is_wrong_is_said_with_its_line)
+{
+    bool is_said = false;
+    read_text(bad[_i].text);
+    for (int i = 0; i < faults.count; i++) {
+        is_said |= strncmp(faults.lines[i], bad[_i].why, strlen(bad[_i].why)) == 0;
+        ck_assert_ptr_null(strstr(faults.lines[i], "secret"));
+    }
+    ck_assert_msg(is_said, "%s: %s", bad[_i].text, faults.count > 0 ? faults.lines[0] : "no fault");
+}
+END_TEST
+
+START_TEST(all_bad_values_are_said_at_once)
+{
+    read_text("cycle = ten\ngap = x\ngroup a { nodes = 0 }\ngroup b { nodes = 0 }\n");
+    ck_assert_int_eq(faults.count, 4);
+}
+END_TEST
+
+// Each file means what its plain form means.
+static const struct {
+    const char *typed, *plain;
+} spellings[] = {
+    {"\xef\xbb\xbfnode = a\r\ngap = 1\r\n", "node = a gap = 1"},
+    {"# comment\rnode = a\r", "node = a"},
+    {"node\xc2\xa0=\xc2\xa0\x61\xc2\xa0", "node = a"},
+    {"Node = A Client_ID = B", "node = A client-id = B"},
+    {"GROUP Web { Cycle = 5 }", "group Web { cycle = 5 }"},
+    {"node = a; uuid = \"b\";\n;gap = 1\n", "node = a uuid = b"},
+    {"//gap = 1\ncycle /* a */ = # b\n 5 // c", "cycle = 5"},
+    {"cycle = 1m30s gap = 500 ms lease = 2S forget = 2d",
+     "cycle = 90 gap = 0.5 lease = 2 forget = 172800"},
+    {"lease = Longest listen = NONE log = INFO", "lease = longest listen = none log = info"},
+    {"profile = LAN", "profile = lan"},
+    {"preempt = Yes locked = on raw = 1 never = OFF",
+     "preempt = true locked = true raw = true never = false"},
+    {"transport = LOCAL:/Bus", "transport = local:/Bus"},
+    {"events-to = SSL://Host", "events-to = mqtts://Host"},
+    {"events-to = tcp://u:a+b=@h?x=${ACTORD_TEST_SET}", "events-to = 'mqtt://u:a+b=@h?x=7'"},
+    {"tag = { a=1, # one\n # b=2,\n c=*, // three\n}", "tag = { 'a=1', 'c=*' }"},
+    {"on { event = * exec = { x, --y=1 } }", "on { event = '*' exec = { x, '--y=1' } }"},
+};
+
+START_TEST(usual_spellings_mean_the_plain_form)
+{
+    struct givens *plain = calloc(1, sizeof *plain);
+    file_read_text(plain, "plain.conf", spellings[_i].plain, &faults);
+    read_text(spellings[_i].typed);
+    ck_assert_msg(faults.count == 0, "%s: %s", spellings[_i].typed, faults.lines[0]);
+    ck_assert_int_gt(plain->count, 0);
+    ck_assert_int_eq(settings.givens->count, plain->count);
+    for (int i = 0; i < plain->count; i++) {
+        ck_assert_ptr_eq(settings.givens->all[i].setting, plain->all[i].setting);
+        ck_assert_pstr_eq(settings.givens->all[i].group, plain->all[i].group);
+        ck_assert_str_eq(settings.givens->all[i].text, plain->all[i].text);
+    }
+    givens_free(plain);
+}
+END_TEST
+
+START_TEST(hooks_take_units_and_lists_of_events)
+{
+    read_text("on { event = { Steady, unsteady } exec = x timeout = 1.5m }");
+    ck_assert_msg(faults.count == 0, "%s", faults.lines[0]);
+    const struct hook *hook = &settings.groups[0].hooks[0];
+    ck_assert(hook->events ==
+              (UINT64_C(1) << ACTOR_EVENT_STEADY | UINT64_C(1) << ACTOR_EVENT_UNSTEADY));
+    ck_assert_int_eq(hook->task.timeout_ns, 90000000000);
+}
+END_TEST
+
+int main(void)
+{
+    Suite *suite = suite_create("file");
+    TCase *tests = tcase_create("file");
+    tcase_add_checked_fixture(tests, set_up, tear_down);
+    tcase_add_test(tests, a_section_is_a_group_and_beats_what_stands_outside);
+    tcase_add_test(tests, lists_have_each_element_once);
+    tcase_add_loop_test(tests, what_is_allowed_is_taken, 0, sizeof good / sizeof *good);
+    tcase_add_loop_test(tests, what_is_wrong_is_said_with_its_line, 0, sizeof bad / sizeof *bad);
+    tcase_add_loop_test(tests, usual_spellings_mean_the_plain_form, 0,
+                        sizeof spellings / sizeof *spellings);
+    tcase_add_test(tests, hooks_take_units_and_lists_of_events);
+    tcase_add_test(tests, all_bad_values_are_said_at_once);
+    suite_add_tcase(suite, tests);
+    SRunner *runner = srunner_create(suite);
+    srunner_run_all(runner, CK_NORMAL);
+    int failed = srunner_ntests_failed(runner);
+    srunner_free(runner);
+    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
+}

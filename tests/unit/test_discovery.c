@@ -1,0 +1,128 @@
+// SPDX-License-Identifier: MIT
+// Tests what nodes of a strict group say of themselves: as text and back, what is no hello, and
+// which neighbour is forgotten when there are too many.
+#include "strict/cluster/discovery.h"
+
+#include <check.h>
+#include <inttypes.h>
+#include <stdlib.h>
+#include <string.h>
+
+static const struct hello full = {
+    .id = UINT64_MAX,
+    .cluster = 0xc0ffee,
+    .expect = RAFT_VOTERS_MAX,
+    .version = UINT32_MAX,
+    .may_vote = true,
+    .wants_in = true,
+    .asks = true,
+    .places = {"tcp:192.0.2.1:4711", "tcp:[2001:db8::1]:4711", "unix:/run/actord/strict", "host:1"},
+};
+
+static bool is_same(const struct hello *a, const struct hello *b)
+{
+    return a->id == b->id && a->cluster == b->cluster && a->expect == b->expect &&
+           a->version == b->version && a->may_vote == b->may_vote && a->wants_in == b->wants_in &&
+           a->asks == b->asks && memcmp(a->places, b->places, sizeof a->places) == 0;
+}
+
+START_TEST(a_hello_is_read_as_it_was_written)
+{
+    const struct hello small = {.id = 1};
+    const struct hello *const hellos[] = {&full, &small};
+    for (size_t i = 0; i < 2; i++) {
+        char text[HELLO_MAX];
+        struct hello heard;
+        size_t len = hello_write(hellos[i], text, sizeof text);
+        ck_assert(hello_read(&heard, text, len));
+        ck_assert(is_same(&heard, hellos[i]));
+    }
+}
+END_TEST
+
+// A place that has no room is left out, and never cut short.
+START_TEST(a_text_that_is_full_has_fewer_places)
+{
+    char text[HELLO_MAX];
+    size_t len = hello_write(&full, text, sizeof text);
+    for (size_t size = 80; size < len; size++) {
+        struct hello heard;
+        ck_assert(hello_read(&heard, text, hello_write(&full, text, size)));
+        ck_assert_str_eq(heard.places[PLACES_MAX - 1], "");
+        for (int i = 0; i < PLACES_MAX; i++) {
+            ck_assert(heard.places[i][0] == '\0' || strcmp(heard.places[i], full.places[i]) == 0);
+        }
+    }
+}
+END_TEST
+
+static const char *const no_hellos[] = {
+    "",
+    "strict 1 ",
+    "strict 2 1 0 0 0 -",
+    "strict 1 0 0 0 0 -", // there is no id 0
+    "strict 1 1 0 0 0",
+    "strict 1 1 0 8 0 -", // more than can vote
+    "strict 1 1 0 0 4294967296 -",
+    "strict 1 -1 0 0 0 -",
+    "strict 1  0 0 0 -",
+    "strict 1 0x1 0 0 0 -",
+    "strict 1 1 0 a 0 -",
+};
+
+START_TEST(something_else_is_refused)
+{
+    struct hello hello;
+    ck_assert(!hello_read(&hello, no_hellos[_i], strlen(no_hellos[_i])));
+}
+END_TEST
+
+START_TEST(a_text_that_is_too_long_is_refused)
+{
+    char text[HELLO_MAX + 1];
+    struct hello hello;
+    memset(text, 'v', sizeof text);
+    // NOLINTNEXTLINE(bugprone-not-null-terminated-result): more follows
+    memcpy(text, "strict 1 1 0 0 0 ", 17);
+    ck_assert(hello_read(&hello, text, HELLO_MAX));
+    ck_assert(!hello_read(&hello, text, HELLO_MAX + 1));
+}
+END_TEST
+
+// The one that is connected stays, though it was silent for longest.
+START_TEST(a_full_table_forgets_who_was_silent_for_longest)
+{
+    struct neighbours all = {0};
+    for (uint64_t id = 1; id <= NEIGHBOURS_MAX; id++) {
+        struct hello hello = {.id = id};
+        neighbours_hear(&all, "a", &hello, (int64_t)id)->is_up = id == 1;
+    }
+    struct neighbour *late = neighbours_hear(&all, "b", &full, NEIGHBOURS_MAX + 1);
+    ck_assert_uint_eq(all.count, NEIGHBOURS_MAX);
+    ck_assert_ptr_eq(neighbours_find(&all, full.id), late);
+    ck_assert_ptr_eq(neighbours_named(&all, "b"), late);
+    ck_assert(!late->is_up);
+    ck_assert_ptr_nonnull(neighbours_find(&all, 1));
+    ck_assert_ptr_null(neighbours_find(&all, 2));
+    ck_assert_ptr_nonnull(neighbours_find(&all, 3));
+    neighbours_free(&all);
+}
+END_TEST
+
+int main(void)
+{
+    Suite *suite = suite_create("hello");
+    TCase *tests = tcase_create("hello");
+    tcase_add_test(tests, a_hello_is_read_as_it_was_written);
+    tcase_add_test(tests, a_text_that_is_full_has_fewer_places);
+    tcase_add_loop_test(tests, something_else_is_refused, 0,
+                        sizeof no_hellos / sizeof no_hellos[0]);
+    tcase_add_test(tests, a_text_that_is_too_long_is_refused);
+    tcase_add_test(tests, a_full_table_forgets_who_was_silent_for_longest);
+    suite_add_tcase(suite, tests);
+    SRunner *runner = srunner_create(suite);
+    srunner_run_all(runner, CK_ENV);
+    int failed = srunner_ntests_failed(runner);
+    srunner_free(runner);
+    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
+}

@@ -1,0 +1,358 @@
+// SPDX-License-Identifier: MIT
+// Values from JSON and back, and events as JSON: the keys that programs rely on, in lines that any
+// reader of JSON takes.
+#include <check.h>
+#include <jansson.h>
+#include <locale.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "asyncactor/actor.h"
+#include "core/base/value.h"
+#include "format/decimal.h"
+#include "lib/group/event_json.h"
+#include "wire/codec.h"
+
+// --- Values ------------------------------------------------------------------------------------
+
+#define BYTES(text) text, sizeof(text) - 1
+
+// Values as people write them, as CBOR, and as they are shown.
+static const struct {
+    const char *json, *cbor;
+    size_t len;
+    const char *shown;
+} values[] = {
+    {"null", BYTES("\xf6"), "null"},
+    {"true", BYTES("\xf5"), "true"},
+    {" false ", BYTES("\xf4"), "false"},
+    {"0", BYTES("\x00"), "0"},
+    {"23", BYTES("\x17"), "23"},
+    {"24", BYTES("\x18\x18"), "24"},
+    {"-1", BYTES("\x20"), "-1"},
+    {"9223372036854775807", BYTES("\x1b\x7f\xff\xff\xff\xff\xff\xff\xff"), "9223372036854775807"},
+    {"-9223372036854775808", BYTES("\x3b\x7f\xff\xff\xff\xff\xff\xff\xff"), "-9223372036854775808"},
+    {"1.5", BYTES("\xfb\x3f\xf8\x00\x00\x00\x00\x00\x00"), "1.5"},
+    {"0.1", BYTES("\xfb\x3f\xb9\x99\x99\x99\x99\x99\x9a"), "0.1"},
+    {"1.0", BYTES("\xfb\x3f\xf0\x00\x00\x00\x00\x00\x00"), "1.0"},
+    {"0.30000000000000004", BYTES("\xfb\x3f\xd3\x33\x33\x33\x33\x33\x34"), "0.30000000000000004"},
+    {"\"\"", BYTES("\x60"), "\"\""},
+    {"\"\\u00e4\\u0000b\"",
+     BYTES("\x64\xc3\xa4\x00"
+           "b"),
+     "\"\xc3\xa4\\u0000b\""},
+    {"[]", BYTES("\x80"), "[]"},
+    {"[1, [\"a\", []], null]",
+     BYTES("\x83\x01\x82\x61"
+           "a\x80\xf6"),
+     "[1,[\"a\",[]],null]"},
+    {"[[[[[[[1]]]]]]]", BYTES("\x81\x81\x81\x81\x81\x81\x81\x01"), "[[[[[[[1]]]]]]]"},
+};
+
+START_TEST(a_value_is_written_as_cbor_and_shown_again)
+{
+    uint8_t cbor[VALUE_MAX_BYTES];
+    size_t len = 0;
+    char why[256] = "", shown[256];
+    int error = json_value_to_cbor(values[_i].json, cbor, sizeof cbor, &len, why, sizeof why);
+    ck_assert_msg(error == 0, "%s", why);
+    ck_assert_uint_eq(len, values[_i].len);
+    ck_assert_mem_eq(cbor, values[_i].cbor, len);
+    ck_assert_int_eq(codec_check_value(cbor, len), DROP_NONE);
+    ck_assert_int_eq(json_value_from_cbor(cbor, len, shown, sizeof shown), 0);
+    ck_assert_str_eq(shown, values[_i].shown);
+    ck_assert_int_eq(json_value_from_cbor(cbor, len, shown, strlen(values[_i].shown)), -1);
+}
+END_TEST
+
+// Values that only other kinds of nodes write, and how they are shown.
+static const struct {
+    const char *cbor;
+    size_t len;
+    const char *shown;
+} foreign[] = {
+    {BYTES("\xf9\x3e\x00"), "1.5"},
+    {BYTES("\xfb\xff\xef\xff\xff\xff\xff\xff\xff"), "-1.7976931348623157e308"}, // -DBL_MAX
+    {BYTES("\x1b\xff\xff\xff\xff\xff\xff\xff\xff"), "1.8446744073709552e19"},
+    {BYTES("\x3b\xff\xff\xff\xff\xff\xff\xff\xff"), "-1.8446744073709552e19"},
+    {BYTES("\x43\x00\x0a\xff"), "\"h'000aff'\""},
+    {BYTES("\x82\x40\x40"), "[\"h''\",\"h''\"]"},
+};
+
+START_TEST(a_value_of_another_kind_of_node_is_shown)
+{
+    char shown[256];
+    ck_assert_int_eq(json_value_from_cbor((const uint8_t *)foreign[_i].cbor, foreign[_i].len, shown,
+                                          sizeof shown),
+                     0);
+    ck_assert_str_eq(shown, foreign[_i].shown);
+}
+END_TEST
+
+static const struct {
+    const char *json, *word;
+} refused[] = {
+    {"", "must be JSON"},      {"nul", "must be JSON"},         {"1 2", "must be JSON"},
+    {"1e999", "must be JSON"}, {"\"\xff\"", "must be JSON"},    {"{}", "an array of these"},
+    {"[{}]", "an array of"},   {"[[[[[[[[1]]]]]]]]", "deeper"}, {"18446744073709551616", "JSON"},
+};
+
+START_TEST(what_is_no_value_is_refused_in_words)
+{
+    uint8_t cbor[VALUE_MAX_BYTES];
+    size_t len;
+    char why[256] = "";
+    ck_assert_int_eq(json_value_to_cbor(refused[_i].json, cbor, sizeof cbor, &len, why, sizeof why),
+                     -1);
+    ck_assert_msg(strstr(why, refused[_i].word) != NULL, "%s", why);
+}
+END_TEST
+
+START_TEST(a_value_that_does_not_fit_is_refused)
+{
+    uint8_t cbor[VALUE_MAX_BYTES];
+    size_t len;
+    char why[256], json[300] = "\"", shown[4];
+    memset(json + 1, 'x', VALUE_MAX_BYTES - 2);
+    json[VALUE_MAX_BYTES - 1] = '"';
+    ck_assert_int_eq(json_value_to_cbor(json, cbor, sizeof cbor, &len, why, sizeof why), 0);
+    ck_assert_uint_eq(len, VALUE_MAX_BYTES);
+    ck_assert_int_eq(json_value_from_cbor(cbor, len, shown, sizeof shown), -1);
+    for (size_t room = 0; room < len; room++) {
+        ck_assert_int_eq(json_value_to_cbor(json, cbor, room, &len, why, sizeof why), -1);
+        len = VALUE_MAX_BYTES;
+    }
+    ck_assert_msg(strstr(why, "at most 255 bytes") != NULL, "%s", why);
+}
+END_TEST
+
+// --- Events ------------------------------------------------------------------------------------
+
+static const char *const names[] = {"b", "c\"\\"};
+
+static struct actor_event make_event(enum actor_event_type type)
+{
+    return (struct actor_event){
+        .type = type,
+        .group = "g",
+        .node = "a",
+        .time_ms = 1700000000005,
+        .mono_ns = 12000000034,
+        .slot = 7,
+        .until_ns = 13400000000,
+        .url = "local:",
+        .reason = "why",
+        .by = "b",
+        .leader = "c",
+        .value = "[1]",
+        .ring = {2, names},
+        .remote = {1, names},
+        .full = true,
+        .members = 3,
+        .prio = 1,
+        .version = 2,
+        .cycle_ns = 10000000000,
+        .gap_ns = 333333333,
+        .nodes = 5,
+        .splits = 4,
+        .n_hosts = 10,
+        .member = "d",
+        .here = true,
+        .ip = "10.0.0.1",
+        .uuid = "u",
+        .addresses = "[\"10.0.0.1\"]",
+        .tags = "{\"k\":\"t\"}",
+        .since_ms = 1699999999999,
+    };
+}
+
+#define HEAD(event)                                                  \
+    "{\"event\": \"" event "\", \"group\": \"g\", \"node\": \"a\", " \
+    "\"time\": \"2023-11-14T22:13:20.005Z\", \"mono\": 12.000000034"
+
+static const struct {
+    enum actor_event_type type;
+    const char *json;
+} events[] = {
+    {ACTOR_EVENT_LINK_UP, HEAD("link-up") ", \"url\": \"local:\", \"reason\": \"why\"}"},
+    {ACTOR_EVENT_LINK_DOWN, HEAD("link-down") ", \"url\": \"local:\", \"reason\": \"why\"}"},
+    {ACTOR_EVENT_SETUP, HEAD("setup") ", \"version\": 2, \"cycle\": 10, \"gap\": 0.333333333, "
+                                      "\"nodes\": 5, \"splits\": 4, \"n_hosts\": 10, "
+                                      "\"force_in\": false, \"by\": \"b\"}"},
+    {ACTOR_EVENT_TAG, HEAD("tag") ", \"value\": [1], \"slot\": 7, \"until\": 13.400000000}"},
+    {ACTOR_EVENT_RENEW,
+     HEAD("renew") ", \"slot\": 7, \"until\": 13.400000000, \"reason\": \"why\"}"},
+    {ACTOR_EVENT_UNTAG, HEAD("untag") ", \"slot\": 7, \"reason\": \"why\"}"},
+    {ACTOR_EVENT_DETAG, HEAD("detag") ", \"slot\": 7, \"by\": \"b\"}"},
+    {ACTOR_EVENT_PING, HEAD("ping") ", \"leader\": \"c\", \"value\": [1]}"},
+    {ACTOR_EVENT_SLOT, HEAD("slot") ", \"slot\": 7, \"leader\": \"c\", \"ring\": [\"b\", "
+                                    "\"c\\\"\\\\\"], \"full\": true, \"members\": 3}"},
+    {ACTOR_EVENT_GOOD_NODE, HEAD("good-node") ", \"nodes\": [\"b\", \"c\\\"\\\\\"]}"},
+    {ACTOR_EVENT_RECOVER, HEAD("recover") ", \"prio\": 1, \"replace\": false, \"local\": [\"b\", "
+                                          "\"c\\\"\\\\\"], \"remote\": [\"b\"]}"},
+    {ACTOR_EVENT_NAME_TAKEN, HEAD("name-taken") "}"},
+    {ACTOR_EVENT_PEER,
+     HEAD("peer") ", \"member\": \"d\", \"here\": true, \"ip\": \"10.0.0.1\", \"uuid\": \"u\", "
+                  "\"addresses\": [\"10.0.0.1\"], \"tags\": {\"k\":\"t\"}, "
+                  "\"since\": \"2023-11-14T22:13:19.999Z\"}"},
+    {ACTOR_EVENT_RAW, HEAD("raw") ", \"message\": [1]}"},
+};
+
+START_TEST(an_event_has_its_keys)
+{
+    struct actor_event event = make_event(events[_i].type);
+    char json[ACTOR_EVENT_JSON_MAX];
+    int len = actor_event_json(&event, json, sizeof json);
+    ck_assert_str_eq(json, events[_i].json);
+    ck_assert_int_eq(len, (int)strlen(json));
+    json_t *parsed = json_loads(json, JSON_REJECT_DUPLICATES, NULL);
+    ck_assert_ptr_nonnull(parsed);
+    json_decref(parsed);
+}
+END_TEST
+
+// Events without the parts that may be missing. Their truth values are those that the events above
+// do not have.
+static const struct {
+    struct actor_event event;
+    const char *end;
+} bare[] = {
+    {{.type = ACTOR_EVENT_SLOT},
+     ", \"slot\": 0, \"leader\": null, \"ring\": [], \"full\": false, \"members\": 0}"},
+    {{.type = ACTOR_EVENT_PING}, ", \"leader\": null, \"value\": null}"},
+    {{.type = ACTOR_EVENT_SETTLED, .index = 2, .total = 3, .view = 7},
+     ", \"index\": 2, \"total\": 3, \"view\": 7, \"members\": []}"},
+    {{.type = ACTOR_EVENT_ROSTER, .view = 7, .settled = true},
+     ", \"view\": 7, \"settled\": true, \"members\": []}"},
+    {{.type = ACTOR_EVENT_PEER},
+     ", \"member\": null, \"here\": false, \"ip\": null, \"uuid\": null, \"addresses\": null, "
+     "\"tags\": null, \"since\": \"1970-01-01T00:00:00.000Z\"}"},
+    {{.type = ACTOR_EVENT_RENEW, .slot = 3, .until_ns = 1, .ends_ns = 2, .reason = "until"},
+     ", \"slot\": 3, \"until\": 0.000000001, \"ends\": 0.000000002, \"reason\": \"until\"}"},
+    {{.type = ACTOR_EVENT_SETUP, .force_in = true}, ", \"force_in\": true, \"by\": null}"},
+    {{.type = ACTOR_EVENT_RECOVER, .replace = true},
+     ", \"replace\": true, \"local\": [], \"remote\": []}"},
+    {{.type = ACTOR_EVENT_LOCK, .object = "l", .entry = 7, .until_ns = 1500000000, .reason = "new"},
+     ", \"lock\": \"l\", \"token\": 7, \"until\": 1.500000000, \"reason\": \"new\"}"},
+    {{.type = ACTOR_EVENT_UNLOCK, .object = "l", .entry = 7, .reason = "lease"},
+     ", \"lock\": \"l\", \"token\": 7, \"reason\": \"lease\"}"},
+    {{.type = ACTOR_EVENT_STOPPING, .until_ns = 1500000000, .epoch = 9007199254740991},
+     ", \"until\": 1.500000000, \"epoch\": 9007199254740991}"},
+    {{.type = ACTOR_EVENT_CHANGE, .object = "dict/d", .key = "k", .entry = 9},
+     ", \"object\": \"dict/d\", \"key\": \"k\", \"index\": 9}"},
+};
+
+START_TEST(each_event_has_a_name)
+{
+    for (int type = 0; type <= ACTOR_EVENT_STOPPING; type++) {
+        ck_assert_str_ne(actor_event_name((enum actor_event_type)type), "?");
+    }
+    ck_assert_str_eq(actor_event_name((enum actor_event_type)(ACTOR_EVENT_STOPPING + 1)), "?");
+}
+END_TEST
+
+START_TEST(what_an_event_has_not_is_null)
+{
+    char json[ACTOR_EVENT_JSON_MAX];
+    size_t len = (size_t)actor_event_json(&bare[_i].event, json, sizeof json);
+    ck_assert_uint_gt(len, strlen(bare[_i].end));
+    ck_assert_str_eq(json + len - strlen(bare[_i].end), bare[_i].end);
+}
+END_TEST
+
+// Each character becomes six.
+START_TEST(a_long_reason_is_not_lost)
+{
+    char reason[512] = "", json[ACTOR_EVENT_JSON_MAX];
+    struct actor_event event = make_event(ACTOR_EVENT_LINK_DOWN);
+    memset(reason, '\x01', sizeof reason - 1);
+    event.reason = reason;
+    ck_assert_int_gt(actor_event_json(&event, json, sizeof json), 6 * 511);
+}
+END_TEST
+
+START_TEST(an_event_that_does_not_fit_is_refused)
+{
+    struct actor_event event = make_event(ACTOR_EVENT_RECOVER);
+    char json[ACTOR_EVENT_JSON_MAX];
+    size_t len = (size_t)actor_event_json(&event, json, sizeof json);
+    for (size_t size = 0; size <= len; size++) {
+        ck_assert_int_eq(actor_event_json(&event, json, size), ACTOR_EINVAL);
+    }
+    ck_assert_int_eq(actor_event_json(&event, json, len + 1), (int)len);
+}
+END_TEST
+
+// Two rings as long as a packet, of names that are all escapes.
+START_TEST(the_longest_event_fits)
+{
+    char name[65] = "", json[ACTOR_EVENT_JSON_MAX];
+    const char *ring[62];
+    memset(name, '"', 64);
+    for (int i = 0; i < 62; i++) {
+        ring[i] = name;
+    }
+    struct actor_event event = make_event(ACTOR_EVENT_RECOVER);
+    event.node = event.group = name;
+    event.ring = event.remote = (struct actor_names){62, ring};
+    ck_assert_int_gt(actor_event_json(&event, json, sizeof json), 2 * 62 * 2 * 64);
+}
+END_TEST
+
+#ifdef __GLIBC__ // musl writes a point in every locale
+// As they do in Germany, where "1,5" is a number. The locale is made for the test.
+START_TEST(numbers_have_a_point_in_every_locale)
+{
+    char directory[] = "/tmp/locale-XXXXXX", command[200], json[ACTOR_EVENT_JSON_MAX], text[40];
+    ck_assert_ptr_nonnull(mkdtemp(directory));
+    snprintf(command, sizeof command, "localedef -i de_DE -f UTF-8 %s/de_DE.UTF-8 2>&1", directory);
+    ck_assert_int_eq(system(command), 0); // NOLINT(cert-env33-c): of this test's own words
+    setenv("LOCPATH", directory, 1);
+    ck_assert_ptr_nonnull(setlocale(LC_ALL, "de_DE.UTF-8"));
+    snprintf(text, sizeof text, "%.1f", 1.5);
+    ck_assert_str_eq(text, "1,5");
+    for (size_t i = 0; i < sizeof events / sizeof *events; i++) {
+        struct actor_event event = make_event(events[i].type);
+        ck_assert_int_gt(actor_event_json(&event, json, sizeof json), 0);
+        ck_assert_str_eq(json, events[i].json);
+    }
+    const uint8_t tenth[] = {0xfb, 0x3f, 0xb9, 0x99, 0x99, 0x99, 0x99, 0x99, 0x9a};
+    ck_assert_int_eq(json_value_from_cbor(tenth, sizeof tenth, text, sizeof text), 0);
+    ck_assert_str_eq(text, "0.1");
+    ck_assert_str_eq(decimal_fixed(-1234.56, 1).text, "-1234.6");
+    ck_assert_str_eq(decimal_short(1.5e-7, 3).text, "1.5e-07");
+    ck_assert_str_eq(decimal_short(10, 3).text, "10");
+    snprintf(command, sizeof command, "rm -r %s", directory);
+    ck_assert_int_eq(system(command), 0); // NOLINT(cert-env33-c): of this test's own words
+}
+END_TEST
+#endif
+
+int main(void)
+{
+    Suite *suite = suite_create("json");
+    TCase *tests = tcase_create("json");
+    tcase_set_timeout(tests, 60); // a locale is made
+    tcase_add_loop_test(tests, a_value_is_written_as_cbor_and_shown_again, 0,
+                        sizeof values / sizeof *values);
+    tcase_add_loop_test(tests, a_value_of_another_kind_of_node_is_shown, 0,
+                        sizeof foreign / sizeof *foreign);
+    tcase_add_loop_test(tests, what_is_no_value_is_refused_in_words, 0,
+                        sizeof refused / sizeof *refused);
+    tcase_add_test(tests, a_value_that_does_not_fit_is_refused);
+    tcase_add_loop_test(tests, an_event_has_its_keys, 0, sizeof events / sizeof *events);
+    tcase_add_test(tests, each_event_has_a_name);
+    tcase_add_loop_test(tests, what_an_event_has_not_is_null, 0, sizeof bare / sizeof *bare);
+    tcase_add_test(tests, a_long_reason_is_not_lost);
+    tcase_add_test(tests, an_event_that_does_not_fit_is_refused);
+    tcase_add_test(tests, the_longest_event_fits);
+#ifdef __GLIBC__
+    tcase_add_test(tests, numbers_have_a_point_in_every_locale);
+#endif
+    suite_add_tcase(suite, tests);
+    SRunner *runner = srunner_create(suite);
+    srunner_run_all(runner, CK_NORMAL);
+    int failed = srunner_ntests_failed(runner);
+    srunner_free(runner);
+    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
+}

@@ -1,0 +1,154 @@
+// SPDX-License-Identifier: MIT
+// Events that wait for a program: whole copies, in their order, and of one that does not come in
+// time never a tag without its untag.
+#include "lib/link/event_queue.h"
+
+#include <check.h>
+#include <poll.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+static struct mailbox mailbox;
+
+static void set_up(void)
+{
+    mailbox_open(&mailbox);
+}
+
+static void tear_down(void)
+{
+    mailbox_close(&mailbox);
+}
+
+static void put(const char *group, enum actor_event_type type, int64_t until_ns)
+{
+    const struct actor_event event = {
+        .type = type, .group = group, .node = "a", .until_ns = until_ns};
+    mailbox_put(&mailbox, &event);
+}
+
+static bool is_readable(void)
+{
+    struct pollfd fd = {.fd = mailbox_fd(&mailbox), .events = POLLIN};
+    return poll(&fd, 1, 0) == 1;
+}
+
+START_TEST(an_event_is_kept_whole)
+{
+    char reason[] = "end", first[] = "b", second[] = "a";
+    const char *names[] = {first, second};
+    const struct actor_event event = {
+        .type = ACTOR_EVENT_SETTLED,
+        .group = "g",
+        .reason = reason,
+        .ring = {1, names + 1},
+        .roster = {2, names},
+        .index = 2,
+    };
+    mailbox_put(&mailbox, &event);
+    reason[0] = first[0] = second[0] = 'x';
+    const struct actor_event *kept = mailbox_take(&mailbox);
+    ck_assert_str_eq(kept->group, "g");
+    ck_assert_str_eq(kept->reason, "end");
+    ck_assert_ptr_null(kept->by);
+    ck_assert_uint_eq(kept->roster.count, 2);
+    ck_assert_str_eq(kept->roster.names[0], "b");
+    ck_assert_str_eq(kept->ring.names[0], "a");
+    ck_assert_uint_eq(kept->index, 2);
+    ck_assert_ptr_null(mailbox_take(&mailbox));
+}
+END_TEST
+
+START_TEST(a_descriptor_tells_that_events_wait)
+{
+    ck_assert(!is_readable());
+    put("g", ACTOR_EVENT_PING, 0);
+    put("g", ACTOR_EVENT_PING, 0);
+    ck_assert(is_readable());
+    mailbox_take(&mailbox);
+    ck_assert(is_readable());
+    mailbox_take(&mailbox);
+    ck_assert(!is_readable());
+    mailbox_end(&mailbox);
+    ck_assert(is_readable());
+}
+END_TEST
+
+START_TEST(what_says_nothing_of_roles_goes_first)
+{
+    put("g", ACTOR_EVENT_TAG, 5);
+    for (int i = 0; i < 2 * MAILBOX_MAX; i++) {
+        put("g", ACTOR_EVENT_PING, i);
+    }
+    put("g", ACTOR_EVENT_UNTAG, 0);
+    ck_assert_uint_eq(mailbox.count, MAILBOX_MAX);
+    ck_assert_int_eq(mailbox_take(&mailbox)->type, ACTOR_EVENT_TAG);
+    const struct actor_event *event = mailbox_take(&mailbox);
+    ck_assert_int_eq(event->until_ns, MAILBOX_MAX + 2); // the oldest have gone
+    while (event->type == ACTOR_EVENT_PING) {
+        event = mailbox_take(&mailbox);
+    }
+    ck_assert_int_eq(event->type, ACTOR_EVENT_UNTAG);
+    ck_assert_uint_eq(event->skipped, 1); // before the last one
+}
+END_TEST
+
+// Two groups, of which this node has the turn again and again, and the program sees some of it.
+START_TEST(a_tag_is_never_without_its_untag)
+{
+    static const char *const groups[] = {"g", "h"};
+    int holds[] = {0, 0}, seen = 0, skipped = 0;
+    int64_t until_ns[] = {0, 0};
+    for (int i = 0; i < 20 * MAILBOX_MAX; i++) {
+        enum actor_event_type types[] = {ACTOR_EVENT_TAG, ACTOR_EVENT_RENEW, ACTOR_EVENT_RENEW,
+                                         i % 8 < 4 ? ACTOR_EVENT_UNTAG : ACTOR_EVENT_DETAG};
+        put(groups[i / 4 % 2], types[i % 4], i % 4 < 3 ? i + 1 : 0);
+        ck_assert_uint_le(mailbox.count, MAILBOX_MAX);
+        const struct actor_event *event = i % 7 == 0 ? mailbox_take(&mailbox) : NULL;
+        while (event != NULL) {
+            int g = event->group[0] == 'h';
+            bool ends = event->type == ACTOR_EVENT_UNTAG || event->type == ACTOR_EVENT_DETAG;
+            ck_assert_int_eq(holds[g], event->type != ACTOR_EVENT_TAG);
+            ck_assert(ends || event->until_ns > until_ns[g]);
+            until_ns[g] = ends ? until_ns[g] : event->until_ns;
+            holds[g] = !ends;
+            seen++;
+            skipped += (int)event->skipped;
+            event = i == 20 * MAILBOX_MAX - 1 || seen % 5 != 0 ? mailbox_take(&mailbox) : NULL;
+        }
+    }
+    ck_assert_int_gt(skipped, 0);
+}
+END_TEST
+
+// Each group has at most so much to say that a program has to see.
+START_TEST(many_groups_need_more)
+{
+    char group[16];
+    for (int i = 0; i < 5 * MAILBOX_MAX; i++) {
+        snprintf(group, sizeof group, "%d", i % 700);
+        put(group, i / 700 % 2 == 0 ? ACTOR_EVENT_UNTAG : ACTOR_EVENT_TAG, 1);
+    }
+    ck_assert_uint_le(mailbox.count, 2 * 700);
+    ck_assert_uint_ge(mailbox.count, 700);
+}
+END_TEST
+
+int main(void)
+{
+    Suite *suite = suite_create("mailbox");
+    TCase *tests = tcase_create("mailbox");
+    tcase_add_checked_fixture(tests, set_up, tear_down);
+    tcase_add_test(tests, an_event_is_kept_whole);
+    tcase_add_test(tests, a_descriptor_tells_that_events_wait);
+    tcase_add_test(tests, what_says_nothing_of_roles_goes_first);
+    tcase_add_test(tests, a_tag_is_never_without_its_untag);
+    tcase_add_test(tests, many_groups_need_more);
+    suite_add_tcase(suite, tests);
+    SRunner *runner = srunner_create(suite);
+    srunner_run_all(runner, CK_ENV);
+    int failed = srunner_ntests_failed(runner);
+    srunner_free(runner);
+    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
+}

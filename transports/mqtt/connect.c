@@ -1,0 +1,114 @@
+// SPDX-License-Identifier: MIT
+#include "connect.h"
+
+#include <errno.h>
+#include <netdb.h>
+#include <poll.h>
+#include <stdint.h>
+#include <stdio.h>
+#include <string.h>
+#include <unistd.h>
+
+enum { CONNECT_MS = 1000 };
+
+static void add_family(struct mqtt_addresses *addresses, const struct addrinfo *found, bool ipv4)
+{
+    for (; found != NULL && addresses->count < MQTT_ADDRESSES_MAX; found = found->ai_next) {
+        if ((found->ai_family == AF_INET) == ipv4) {
+            struct mqtt_address *address = &addresses->list[addresses->count++];
+            memcpy(&address->socket, found->ai_addr, found->ai_addrlen);
+            address->len = found->ai_addrlen;
+        }
+    }
+}
+
+bool mqtt_addresses_find(struct mqtt_addresses *addresses, const char *host, int port, char *why,
+                         size_t why_size)
+{
+    const struct addrinfo hints = {.ai_family = AF_UNSPEC, .ai_socktype = SOCK_STREAM};
+    struct addrinfo *found = NULL;
+    char service[8];
+    snprintf(service, sizeof service, "%u", (unsigned)(uint16_t)port);
+    int error = getaddrinfo(host, service, &hints, &found);
+    if (error == EAI_NONAME) {
+        snprintf(why, why_size, "host not found: %s", host);
+    } else if (error != 0) {
+        snprintf(why, why_size, "the name lookup of %s failed: %s", host, gai_strerror(error));
+    }
+    if (error != 0) {
+        return false;
+    }
+    addresses->count = 0;
+    add_family(addresses, found, true);
+    add_family(addresses, found, false);
+    freeaddrinfo(found);
+    return true;
+}
+
+int mqtt_addresses_choose(struct mqtt_addresses *addresses, bool any)
+{
+    int error = 0;
+    size_t count = addresses->count, first = any ? addresses->chosen % count : 0;
+    addresses->chosen = first;
+    if (count == 1 || !any || addresses->works) {
+        return 0; // no probe: Paho's connect reports any failure
+    }
+    for (size_t i = 0; i < count; i++) {
+        size_t next = (first + i) % count;
+        error = mqtt_address_try(&addresses->list[next]);
+        if (error == 0) {
+            addresses->chosen = next;
+            return 0;
+        }
+    }
+    return error;
+}
+
+void mqtt_addresses_note(struct mqtt_addresses *addresses, bool has_answered)
+{
+    addresses->works = has_answered;
+    addresses->chosen += !has_answered;
+}
+
+int mqtt_address_connect(const struct mqtt_address *address)
+{
+    int fd = socket(address->socket.ss_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
+    if (fd < 0) {
+        return -1;
+    }
+    struct pollfd pending = {.fd = fd, .events = POLLOUT};
+    int error = 0;
+    socklen_t size = sizeof error;
+    if (connect(fd, (const struct sockaddr *)&address->socket, address->len) != 0 &&
+        errno != EINPROGRESS) {
+        error = errno;
+    } else if (poll(&pending, 1, CONNECT_MS) == 0) {
+        error = ETIMEDOUT;
+    } else {
+        getsockopt(fd, SOL_SOCKET, SO_ERROR, &error, &size);
+    }
+    if (error != 0) {
+        close(fd);
+        errno = error;
+        return -1;
+    }
+    return fd;
+}
+
+int mqtt_address_try(const struct mqtt_address *address)
+{
+    int fd = mqtt_address_connect(address);
+    if (fd < 0) {
+        return errno;
+    }
+    close(fd);
+    return 0;
+}
+
+void mqtt_address_print(const struct mqtt_address *address, char *text, size_t size)
+{
+    if (getnameinfo((const struct sockaddr *)&address->socket, address->len, text, (socklen_t)size,
+                    NULL, 0, NI_NUMERICHOST) != 0) {
+        snprintf(text, size, "?");
+    }
+}

@@ -1,0 +1,177 @@
+// SPDX-License-Identifier: MIT
+#include "incoming.h"
+#include "asyncactor/actor.h"
+#include "connection.h"
+#include "echo_check.h"
+#include "publish.h"
+#include "words.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+
+// Paho errors are ignored here, because a connection loss event follows them.
+static void on_subscribed(struct actor_transport *transport, const struct mqtt_item *item)
+{
+    struct topic *topic = mqtt_find_topic(transport, item->text);
+    if (topic == NULL || item->code < 0 || transport->state == DEAF) {
+        return;
+    }
+    if (item->code > 0) {
+        char reason[HOST_REASON_MAX];
+        snprintf(reason, sizeof reason, "the broker does not allow subscribing to %s (%s)",
+                 item->text, mqtt_reason_name(item->code));
+        mqtt_connection_go_waiting(transport, RETRY_REFUSED_MS, reason);
+        return;
+    }
+    if (mqtt_presence_is_crowded(transport->presence)) {
+        mqtt_hearing_listen_first(transport, topic);
+    } else {
+        mqtt_hearing_greet(transport, topic);
+    }
+}
+
+static void on_published(struct actor_transport *transport, const struct mqtt_item *item)
+{
+    char reason[HOST_REASON_MAX];
+    if (item->is_qos0) {
+        return; // written to the socket, but not acknowledged
+    }
+    struct topic *topic = mqtt_find_topic(transport, item->text);
+    if (item->code == 0 && topic != NULL) {
+        mqtt_echoes_confirm(&topic->echoes, item->bytes, item->len);
+    } else if (item->code == 0) {
+        mqtt_presence_published(transport->presence, item->text);
+    }
+    if (item->code <= 0 || mqtt_is_proof(item->text)) {
+        return;
+    }
+    size_t bytes = mqtt_frame_bytes(transport, strlen(item->text), item->expiry_s) + item->len;
+    bool is_news = mqtt_offer_learn(&transport->offer, item->code, bytes);
+    snprintf(reason, sizeof reason, "the broker does not allow publishing to %s (%s)", item->text,
+             mqtt_reason_name(item->code));
+    if (topic != NULL) {
+        mqtt_connection_go_waiting(transport, is_news ? RETRY_FIRST_MS : RETRY_REFUSED_MS, reason);
+    } else if (complaint_is_due(&transport->refused)) {
+        host_log(&transport->config, ACTOR_LOG_WARNING, "%s: %" PRIu64 " refused so far", reason,
+                 transport->refused.count);
+    }
+}
+
+// A host callback may leave the group or close the transport.
+static void on_packet(struct actor_transport *transport, struct topic *topic,
+                      const struct mqtt_item *item)
+{
+    int64_t sent_ns = mqtt_echoes_take(&topic->echoes, item->bytes, item->len);
+    if (sent_ns != 0) {
+        mqtt_hearing_take_echo(transport, topic, sent_ns);
+    } else if (transport->state == SUBSCRIBING && mqtt_presence_is_crowded(transport->presence)) {
+        mqtt_connection_set_hears(transport, topic, true);
+        mqtt_connection_go_up_when_heard(transport);
+    } else if (transport->state == UP) {
+        const char *name = item->text + (topic->link.name - topic->text); // outlives a leave()
+        transport->config.host_ops->message(transport->config.host, name, item->bytes, item->len);
+    }
+}
+
+static void on_message(struct actor_transport *transport, const struct mqtt_item *item)
+{
+    if (mqtt_presence_heard(transport->presence, item->text, item->bytes, item->len,
+                            item->retain)) {
+        if (transport->state == SUBSCRIBING) {
+            mqtt_connection_set_state(transport, SUBSCRIBING,
+                                      SUBSCRIBE_MS); // progress: extend timeout
+        } else if (transport->state == UP && mqtt_presence_is_withheld(transport->presence) &&
+                   mqtt_offer_leave5(&transport->offer)) {
+            mqtt_connection_go_waiting(
+                transport, RETRY_FIRST_MS,
+                "the broker passes no presence on by MQTT 5 -> trying MQTT 3.1.1");
+        }
+        return;
+    }
+    struct topic *topic = mqtt_find_topic(transport, item->text);
+    if (topic == NULL) {
+        return; // the group was left meanwhile
+    }
+    if (!item->retain) {
+        on_packet(transport, topic, item);
+    } else if (complaint_is_due(&transport->retained)) {
+        host_log(&transport->config, ACTOR_LOG_WARNING,
+                 "a retained message on %s is no packet of a group -> ignored: %" PRIu64 " so far",
+                 item->text, transport->retained.count);
+    }
+}
+
+// J3: an acknowledgement does not count while the echo of an earlier packet is missing.
+static void on_confirmed(struct actor_transport *transport, int64_t sent_ns)
+{
+    if (transport->state == CLOSING) {
+        return;
+    }
+    if (sent_ns > transport->confirmed_ns) {
+        transport->confirmed_ns = sent_ns;
+        mqtt_presence_proved(transport->presence, sent_ns);
+    }
+    if (sent_ns < mqtt_hearing_missing_ns(transport)) {
+        mqtt_hearing_prove(transport, sent_ns);
+    }
+}
+
+static void on_unsubscribed(struct actor_transport *transport, const struct mqtt_item *item)
+{
+    if (item->code >= 0 && mqtt_is_proof(item->text)) {
+        transport->proof = PROOF_UNSUBSCRIBE;
+    }
+}
+
+// The request has already released its slot in the send window.
+static void on_unanswered(struct actor_transport *transport, const struct mqtt_item *item)
+{
+    if (mqtt_is_proof(item->text)) {
+        mqtt_requests_change_proof(transport);
+    } else if (complaint_is_due(&transport->unanswered)) {
+        host_log(&transport->config, ACTOR_LOG_WARNING,
+                 "the broker has not answered what was asked for %s: %" PRIu64 " so far",
+                 item->text, transport->unanswered.count);
+    }
+}
+
+// A refusal also shows that the broker is responding.
+static bool is_answer(const struct mqtt_item *item)
+{
+    return item->sent_ns != 0 &&
+           (item->code == 0 || (item->code > 0 && item->kind != MQTT_CONNECT));
+}
+
+void mqtt_news_take(struct actor_transport *transport, const struct mqtt_item *item)
+{
+    if (transport->state == CLOSING || item->generation != transport->generation) {
+        return;
+    }
+    switch (item->kind) {
+    case MQTT_CONNECT:
+        (item->code == 0 ? mqtt_connection_accepted : mqtt_connection_failed)(transport, item);
+        break;
+    case MQTT_LOST:
+        mqtt_connection_lost(transport, item);
+        break;
+    case MQTT_SUBSCRIBE:
+        on_subscribed(transport, item);
+        break;
+    case MQTT_PUBLISH:
+        on_published(transport, item);
+        break;
+    case MQTT_MESSAGE:
+        on_message(transport, item);
+        break;
+    case MQTT_UNSUBSCRIBE:
+        on_unsubscribed(transport, item);
+        break;
+    case MQTT_UNANSWERED:
+        on_unanswered(transport, item);
+        break;
+    }
+    if (is_answer(item)) {
+        on_confirmed(transport, item->sent_ns);
+    }
+}

@@ -1,0 +1,754 @@
+// SPDX-License-Identifier: MIT
+// The worker thread and its queues to and from the loop.
+//
+// Three kinds of thread are involved: the loop queues requests, the worker calls Paho, and Paho's
+// threads run the callbacks. `lock` protects the shared queues. No thread holds the lock while
+// calling Paho, because the callbacks take it. A request moves from `requests` to `in_flight` to
+// `news` and returns to the loop with its result, so reporting a result never allocates.
+#include "paho_worker.h"
+#include "paho.h"
+#include "transports/common/clock.h"
+#include "transports/common/thread.h"
+
+#include <errno.h>
+#include <limits.h>
+#include <pthread.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/timerfd.h>
+#include <time.h>
+#include <uv.h>
+
+enum {
+    PUBLISHES_LEAST = 256,           // minimum capacity of the publish queue
+    PUBLISHES_A_TOPIC = 4,           // capacity per topic
+    MESSAGES_MAX = 4096,             // received messages queued for the loop
+    MESSAGE_BYTES_MAX = 4096 * 1024, // total size of those messages
+    WINDOW = 16,          // unacknowledged requests; the broker may allow fewer publishes
+    WINDOW_QOS0 = 128,    // window for QoS 0, which completes once written
+    UNANSWERED_MAX = 256, // timed-out requests after which the connection is closed
+};
+
+// Request timeout. A request that times out releases its slot in the window.
+#define ANSWER_NS (10 * INT64_C(1000000000))
+// Shorter timeout for a request that a later request has overtaken.
+#define PASSED_OVER_NS INT64_C(1000000000)
+// Grace period before the loop is considered hung, in case the whole process was stopped.
+#define MOMENT_NS INT64_C(500000000)
+// Delay for batching events.
+#define GATHER_NS 3000000
+// Paho's sender is woken this long after the last request, and then at doubling intervals while
+// a request is unanswered (see mqtt_paho_wake_sender()).
+#define WAKE_FIRST_NS INT64_C(5000000)
+#define WAKE_LAST_NS INT64_C(500000000)
+// Time limit for withdrawing this node's presence when the loop hangs.
+#define PARTING_NS INT64_C(1000000000)
+
+enum phase {
+    IDLE,
+    CONNECTING,
+    CONNECTED,
+    PARTING, // the loop hangs; withdrawing presence before disconnecting
+    BROKEN
+};
+
+struct mqtt_worker {
+    pthread_t thread;
+    struct mqtt_broker broker;
+    struct mqtt_paho paho; // used by the worker thread
+
+    pthread_mutex_t lock; // protects the remaining fields
+    pthread_cond_t changed;
+    struct uv_async_s *wake;
+    int gather_fd; // timerfd that wakes the loop when batching, or -1
+    enum phase phase;
+    unsigned asked;      // generation of the loop's latest connect request
+    unsigned generation; // generation of the worker's current connection
+    struct mqtt_limits limits;
+    int64_t answered_ns; // send time of the newest answered request
+    int64_t wake_ns;     // CLOCK_MONOTONIC, when the sender is woken next; 0: never
+    int64_t wake_interval_ns;
+    size_t unconfirmed; // requests in in_flight that have not timed out
+    size_t unanswered;  // requests in in_flight that have timed out
+    size_t published;   // QoS 1 publishes in in_flight, including timed-out ones
+    size_t publishes;   // publishes in `requests`
+    size_t publishes_max;
+    size_t messages; // messages in `news`
+    size_t message_bytes;
+    uint64_t overrun;
+    struct mqtt_items requests;
+    struct mqtt_items in_flight;
+    struct mqtt_items news;
+    int64_t news_since_ns;     // CLOCK_MONOTONIC time of the oldest item in `news`, or 0
+    int64_t patience_ns;       // how long the loop may leave `news` uncollected
+    bool is_loop_doubted;      // the worker is waiting out the loop's grace period
+    struct mqtt_item *connect; // the running connect, until its result is posted
+    struct mqtt_item *lost;    // preallocated MQTT_LOST event
+    int64_t end_by_ns;         // shutdown deadline, CLOCK_MONOTONIC; 0 if not requested
+    bool ended;
+    bool abandoned;
+};
+
+// Reads the clock that the condition variable `changed` uses.
+static int64_t monotonic_ns(void)
+{
+    struct timespec now;
+    clock_gettime(CLOCK_MONOTONIC, &now);
+    return now.tv_sec * INT64_C(1000000000) + now.tv_nsec;
+}
+
+// --- Items and queues; the caller holds the lock -------------------------------------------------
+
+// Allocates an item with space for `len` bytes, and copies `bytes` unless it is NULL.
+static struct mqtt_item *item_new(enum mqtt_kind kind, const char *text, const void *bytes,
+                                  size_t len)
+{
+    size_t text_size = strlen(text) + 1;
+    struct mqtt_item *item = calloc(1, sizeof *item + text_size + len);
+    if (item == NULL) {
+        return NULL;
+    }
+    item->kind = kind;
+    item->text = (char *)(item + 1);
+    item->bytes = (unsigned char *)item->text + text_size;
+    item->len = len;
+    memcpy(item->text, text, text_size);
+    if (bytes != NULL) {
+        memcpy(item->bytes, bytes, len);
+    }
+    return item;
+}
+
+static void free_all(struct mqtt_items *items)
+{
+    struct mqtt_item *item;
+    while ((item = TAILQ_FIRST(items)) != NULL) {
+        TAILQ_REMOVE(items, item, entry);
+        free(item);
+    }
+}
+
+static struct mqtt_item *remove_oldest(struct mqtt_items *items, enum mqtt_kind kind)
+{
+    struct mqtt_item *item = TAILQ_FIRST(items);
+    while (item != NULL && item->kind != kind) {
+        item = TAILQ_NEXT(item, entry);
+    }
+    if (item != NULL) {
+        TAILQ_REMOVE(items, item, entry);
+    }
+    return item;
+}
+
+// Returns true if the loop hangs or the whole process was stopped.
+static bool is_loop_late(const struct mqtt_worker *worker)
+{
+    return worker->phase == CONNECTED && worker->news_since_ns != 0 &&
+           monotonic_ns() - worker->news_since_ns > worker->patience_ns;
+}
+
+static void wake_loop(const struct mqtt_worker *worker)
+{
+    const struct itimerspec soon = {.it_value.tv_nsec = GATHER_NS};
+    if (worker->gather_fd < 0 || timerfd_settime(worker->gather_fd, 0, &soon, NULL) != 0) {
+        uv_async_send(worker->wake);
+    }
+}
+
+// Queues an item for the loop. A hung loop is detected here, as items arrive, so no watchdog timer
+// is needed.
+static void post(struct mqtt_worker *worker, struct mqtt_item *item)
+{
+    bool is_first = worker->news_since_ns == 0;
+    TAILQ_INSERT_TAIL(&worker->news, item, entry);
+    if (is_first) {
+        worker->news_since_ns = monotonic_ns();
+    } else if (is_loop_late(worker)) {
+        pthread_cond_signal(&worker->changed);
+    }
+    if (is_first && !worker->abandoned) {
+        wake_loop(worker);
+    }
+}
+
+// If the loop falls behind, drops the oldest messages, but never results or connection events.
+static void make_room(struct mqtt_worker *worker, size_t len)
+{
+    while (worker->messages >= MESSAGES_MAX ||
+           (worker->messages > 0 && worker->message_bytes + len > MESSAGE_BYTES_MAX)) {
+        struct mqtt_item *item = remove_oldest(&worker->news, MQTT_MESSAGE);
+        worker->messages--;
+        worker->message_bytes -= item->len;
+        worker->overrun++;
+        free(item);
+    }
+}
+
+// --- Paho callbacks ----------------------------------------------------------------------------
+// Paho may report the end of a connection several times and through different callbacks. `phase`
+// ensures that only the first report counts.
+
+static void on_connected(void *context, const struct mqtt_limits *limits)
+{
+    struct mqtt_worker *worker = context;
+    pthread_mutex_lock(&worker->lock);
+    if (worker->phase == CONNECTING) {
+        worker->phase = CONNECTED;
+        worker->limits = *limits;
+        worker->connect->limits = *limits;
+        mqtt_paho_limit(&worker->paho, limits);
+        mqtt_paho_print_address(&worker->paho, worker->connect);
+        post(worker, worker->connect);
+        worker->connect = NULL;
+        pthread_cond_signal(&worker->changed);
+    }
+    pthread_mutex_unlock(&worker->lock);
+}
+
+static void on_connect_failed(void *context, int code, bool was_closed)
+{
+    struct mqtt_worker *worker = context;
+    pthread_mutex_lock(&worker->lock);
+    if (worker->phase == CONNECTING) {
+        worker->phase = BROKEN;
+        worker->connect->code = code;
+        worker->connect->unanswered = was_closed;
+        pthread_cond_signal(&worker->changed);
+    }
+    pthread_mutex_unlock(&worker->lock);
+}
+
+static void lose(struct mqtt_worker *worker, int code)
+{
+    worker->phase = BROKEN;
+    worker->lost->code = code;
+    post(worker, worker->lost);
+    worker->lost = NULL;
+}
+
+static void on_lost(void *context, int code)
+{
+    struct mqtt_worker *worker = context;
+    pthread_mutex_lock(&worker->lock);
+    if (worker->phase == CONNECTED) {
+        lose(worker, code);
+        pthread_cond_signal(&worker->changed);
+    }
+    pthread_mutex_unlock(&worker->lock);
+}
+
+static void on_completed(void *context, struct mqtt_item *item, int code)
+{
+    struct mqtt_worker *worker = context;
+    pthread_mutex_lock(&worker->lock);
+    TAILQ_REMOVE(&worker->in_flight, item, entry);
+    *(item->unanswered ? &worker->unanswered : &worker->unconfirmed) -= 1;
+    worker->published -= item->kind == MQTT_PUBLISH && !item->is_qos0;
+    item->code = code;
+    if (item->sent_ns > worker->answered_ns) {
+        worker->answered_ns = item->sent_ns;
+    }
+    post(worker, item);
+    if (worker->end_by_ns != 0 || worker->phase == PARTING || !TAILQ_EMPTY(&worker->requests)) {
+        pthread_cond_signal(&worker->changed); // only if the worker has work to do
+    }
+    pthread_mutex_unlock(&worker->lock);
+}
+
+static void on_arrived(void *context, const char *topic, const void *bytes, size_t len,
+                       bool retained)
+{
+    struct mqtt_worker *worker = context;
+    struct mqtt_item *item =
+        len <= MQTT_MESSAGE_MAX ? item_new(MQTT_MESSAGE, topic, bytes, len) : NULL;
+    pthread_mutex_lock(&worker->lock);
+    if (item == NULL) {
+        worker->overrun++;
+    } else {
+        make_room(worker, len);
+        item->generation = worker->generation;
+        item->retain = retained;
+        worker->messages++;
+        worker->message_bytes += len;
+        post(worker, item);
+    }
+    pthread_mutex_unlock(&worker->lock);
+}
+
+static const struct mqtt_paho_ops paho_ops = {
+    .connected = on_connected,
+    .connect_failed = on_connect_failed,
+    .lost = on_lost,
+    .completed = on_completed,
+    .arrived = on_arrived,
+};
+
+// --- The worker thread; holds the lock except while calling Paho ---------------------------------
+
+static void give_up(struct mqtt_worker *worker, struct mqtt_item *item)
+{
+    struct mqtt_item *news = item_new(MQTT_UNANSWERED, item->text, NULL, 0);
+    item->unanswered = true;
+    worker->unconfirmed--;
+    worker->unanswered++;
+    if (news != NULL) {
+        news->generation = worker->generation;
+        post(worker, news);
+    }
+}
+
+static bool is_overdue(const struct mqtt_worker *worker, const struct mqtt_item *item)
+{
+    int64_t waits_ns = clock_now_ns() - item->sent_ns;
+    return waits_ns > (item->sent_ns < worker->answered_ns ? PASSED_OVER_NS : ANSWER_NS);
+}
+
+// Some brokers never answer certain requests, so overdue requests release their window slots.
+static void give_up_old(struct mqtt_worker *worker)
+{
+    struct mqtt_item *item = TAILQ_FIRST(&worker->in_flight);
+    for (; item != NULL; item = TAILQ_NEXT(item, entry)) {
+        if (item->sent_ns != 0 && !item->unanswered && is_overdue(worker, item)) {
+            give_up(worker, item);
+        }
+    }
+}
+
+// Returns whether the connection can take another request now. The broker's Receive Maximum is
+// enforced here, because Paho stalls for up to a second when it reaches that limit. A connection
+// with too many unanswered requests cannot recover and is closed.
+static bool has_room(struct mqtt_worker *worker, const struct mqtt_item *next)
+{
+    give_up_old(worker);
+    bool is_full = worker->published >= (size_t)worker->limits.receive_max;
+    if (worker->unanswered >= UNANSWERED_MAX || (is_full && worker->unconfirmed == 0)) {
+        lose(worker, MQTT_SILENT);
+    }
+    return worker->phase == CONNECTED &&
+           worker->unconfirmed < (next->is_qos0 ? WINDOW_QOS0 : WINDOW) && !is_full;
+}
+
+// Returns the next request that can be sent, or NULL. Requests for a closed connection precede the
+// next connect request in the queue and are discarded here, so stale packets are never sent.
+static struct mqtt_item *next_request(struct mqtt_worker *worker)
+{
+    struct mqtt_item *item;
+    while ((item = TAILQ_FIRST(&worker->requests)) != NULL) {
+        bool connected = worker->phase == CONNECTED;
+        if (connected && !has_room(worker, item)) {
+            return NULL;
+        }
+        TAILQ_REMOVE(&worker->requests, item, entry);
+        worker->publishes -= item->kind == MQTT_PUBLISH;
+        if (connected || item->kind == MQTT_CONNECT) {
+            return item;
+        }
+        free(item);
+    }
+    return NULL;
+}
+
+static bool is_ending(struct mqtt_worker *worker)
+{
+    pthread_mutex_lock(&worker->lock);
+    bool ending = worker->end_by_ns != 0;
+    pthread_mutex_unlock(&worker->lock);
+    return ending;
+}
+
+static void run_connect(struct mqtt_worker *worker, struct mqtt_item *item)
+{
+    worker->phase = CONNECTING;
+    worker->generation = item->generation;
+    worker->connect = item;
+    pthread_mutex_unlock(&worker->lock);
+    bool resolved = mqtt_paho_resolve(&worker->paho, item);
+    if (!is_ending(worker) && !(resolved && mqtt_paho_open(&worker->paho, item))) {
+        on_connect_failed(worker, -1, false);
+    }
+    pthread_mutex_lock(&worker->lock);
+}
+
+static void run(struct mqtt_worker *worker, struct mqtt_item *item)
+{
+    TAILQ_INSERT_TAIL(&worker->in_flight, item, entry);
+    worker->unconfirmed++;
+    worker->published += item->kind == MQTT_PUBLISH && !item->is_qos0;
+    pthread_mutex_unlock(&worker->lock);
+    mqtt_paho_submit(&worker->paho, item);
+    pthread_mutex_lock(&worker->lock);
+    worker->wake_interval_ns = WAKE_FIRST_NS;
+    worker->wake_ns = monotonic_ns() + WAKE_FIRST_NS;
+}
+
+static bool may_sender_sleep(const struct mqtt_worker *worker)
+{
+    return worker->phase == CONNECTED && worker->unconfirmed > 0 && worker->wake_ns != 0;
+}
+
+static void wake_sender(struct mqtt_worker *worker)
+{
+    worker->wake_interval_ns *= 2;
+    worker->wake_ns =
+        worker->wake_interval_ns < WAKE_LAST_NS ? monotonic_ns() + worker->wake_interval_ns : 0;
+    pthread_mutex_unlock(&worker->lock);
+    mqtt_paho_wake_sender();
+    pthread_mutex_lock(&worker->lock);
+}
+
+// Destroys the failed handle, because reconnecting on the same handle would take an extra second.
+static void clean_up(struct mqtt_worker *worker)
+{
+    struct mqtt_item *failed = worker->connect;
+    pthread_mutex_unlock(&worker->lock);
+    mqtt_paho_close(&worker->paho);
+    if (failed != NULL && !is_ending(worker)) {
+        mqtt_paho_explain(&worker->paho, failed);
+    }
+    pthread_mutex_lock(&worker->lock);
+    free_all(&worker->in_flight);
+    worker->unconfirmed = worker->unanswered = worker->published = 0;
+    worker->phase = IDLE;
+    worker->connect = NULL;
+    if (failed != NULL) {
+        post(worker, failed);
+    }
+}
+
+static bool is_over(const struct mqtt_worker *worker)
+{
+    bool busy =
+        worker->phase == CONNECTED && (worker->unconfirmed > 0 || !TAILQ_EMPTY(&worker->requests));
+    return worker->end_by_ns != 0 && !(busy && monotonic_ns() < worker->end_by_ns);
+}
+
+static void wait_until(struct mqtt_worker *worker, int64_t monotonic_ns)
+{
+    const struct timespec until = {.tv_sec = (time_t)(monotonic_ns / 1000000000),
+                                   .tv_nsec = (long)(monotonic_ns % 1000000000)};
+    pthread_cond_timedwait(&worker->changed, &worker->lock, &until);
+}
+
+static void wait_for_change(struct mqtt_worker *worker)
+{
+    if (may_sender_sleep(worker) &&
+        (worker->end_by_ns == 0 || worker->wake_ns < worker->end_by_ns)) {
+        wait_until(worker, worker->wake_ns);
+    } else if (worker->end_by_ns != 0) {
+        wait_until(worker, worker->end_by_ns);
+    } else if (!TAILQ_EMPTY(&worker->requests)) { // the window is full: poll for timeouts
+        wait_until(worker, monotonic_ns() + PASSED_OVER_NS);
+    } else {
+        pthread_cond_wait(&worker->changed, &worker->lock);
+    }
+}
+
+// Waits out the grace period. Returns true if the loop has resumed or shutdown was requested.
+static bool comes_after_all(struct mqtt_worker *worker)
+{
+    int64_t until_ns = monotonic_ns() + MOMENT_NS;
+    worker->is_loop_doubted = true;
+    while (is_loop_late(worker) && worker->end_by_ns == 0 && monotonic_ns() < until_ns) {
+        wait_until(worker, until_ns);
+    }
+    worker->is_loop_doubted = false;
+    return !is_loop_late(worker) || worker->end_by_ns != 0;
+}
+
+// Disconnects because the application hangs; Paho would otherwise keep the connection alive
+// forever. A clean disconnect discards the will, so the presence is cleared explicitly first.
+static void part(struct mqtt_worker *worker)
+{
+    int64_t until_ns = monotonic_ns() + PARTING_NS;
+    struct mqtt_item *item = item_new(MQTT_PUBLISH, worker->broker.will, NULL, 0);
+    worker->phase = PARTING;
+    if (item != NULL) {
+        item->generation = worker->generation;
+        item->retain = worker->limits.retains;
+        run(worker, item);
+    }
+    while (worker->unconfirmed > 0 && worker->end_by_ns == 0 && monotonic_ns() < until_ns) {
+        wait_until(worker, until_ns);
+    }
+    lose(worker, MQTT_NOT_READ);
+}
+
+static void free_secret(char *secret)
+{
+    if (secret != NULL) {
+        explicit_bzero(secret, strlen(secret));
+    }
+    free(secret);
+}
+
+static void dispose(struct mqtt_worker *worker)
+{
+    free_all(&worker->requests);
+    free_all(&worker->in_flight);
+    free_all(&worker->news);
+    free(worker->connect);
+    free(worker->lost);
+    pthread_cond_destroy(&worker->changed);
+    pthread_mutex_destroy(&worker->lock);
+    free((char *)worker->broker.host);
+    free((char *)worker->broker.path);
+    free((char *)worker->broker.alpn);
+    free((char *)worker->broker.client_id);
+    free((char *)worker->broker.user);
+    free_secret((char *)worker->broker.password);
+    free((char *)worker->broker.password_file);
+    free((char *)worker->broker.ca_file);
+    free((char *)worker->broker.cert_file);
+    free((char *)worker->broker.key_file);
+    free((char *)worker->broker.will);
+    free(worker);
+}
+
+static void *work(void *context)
+{
+    struct mqtt_worker *worker = context;
+    pthread_mutex_lock(&worker->lock);
+    while (!is_over(worker)) {
+        struct mqtt_item *item;
+        if (worker->phase == BROKEN) {
+            clean_up(worker);
+        } else if (is_loop_late(worker) && !comes_after_all(worker)) {
+            part(worker);
+        } else if ((item = next_request(worker)) != NULL) {
+            (item->kind == MQTT_CONNECT ? run_connect : run)(worker, item);
+        } else if (may_sender_sleep(worker) && monotonic_ns() >= worker->wake_ns) {
+            wake_sender(worker);
+        } else if (worker->phase != BROKEN) {
+            wait_for_change(worker);
+        }
+    }
+    pthread_mutex_unlock(&worker->lock);
+    mqtt_paho_close(&worker->paho);
+    pthread_mutex_lock(&worker->lock);
+    worker->ended = true;
+    bool abandoned = worker->abandoned;
+    if (!abandoned) {
+        uv_async_send(worker->wake);
+    }
+    pthread_mutex_unlock(&worker->lock);
+    if (abandoned) {
+        dispose(worker);
+    }
+    return NULL;
+}
+
+// --- Calls from the loop thread ------------------------------------------------------------------
+
+static bool copy_string(const char **copy, const char *text)
+{
+    *copy = text != NULL ? strdup(text) : NULL;
+    return text == NULL || *copy != NULL;
+}
+
+static bool copy_broker(struct mqtt_broker *copy, const struct mqtt_broker *broker)
+{
+    copy->port = broker->port;
+    copy->tls = broker->tls;
+    return copy_string(&copy->host, broker->host) && copy_string(&copy->path, broker->path) &&
+           copy_string(&copy->alpn, broker->alpn) &&
+           copy_string(&copy->client_id, broker->client_id) &&
+           copy_string(&copy->user, broker->user) &&
+           copy_string(&copy->password, broker->password) &&
+           copy_string(&copy->password_file, broker->password_file) &&
+           copy_string(&copy->ca_file, broker->ca_file) &&
+           copy_string(&copy->cert_file, broker->cert_file) &&
+           copy_string(&copy->key_file, broker->key_file) && copy_string(&copy->will, broker->will);
+}
+
+static bool start_thread(struct mqtt_worker *worker)
+{
+    bool started = thread_start(&worker->thread, work, worker);
+    if (started) {
+        pthread_setname_np(worker->thread, "actor-mqtt");
+    }
+    return started;
+}
+
+static void init_lock(struct mqtt_worker *worker)
+{
+    pthread_condattr_t monotonic;
+    pthread_mutex_init(&worker->lock, NULL);
+    pthread_condattr_init(&monotonic);
+    pthread_condattr_setclock(&monotonic, CLOCK_MONOTONIC);
+    pthread_cond_init(&worker->changed, &monotonic);
+    pthread_condattr_destroy(&monotonic);
+}
+
+struct mqtt_worker *mqtt_worker_start(const struct mqtt_broker *broker, struct uv_async_s *wake)
+{
+    struct mqtt_worker *worker = calloc(1, sizeof *worker);
+    if (worker == NULL) {
+        return NULL;
+    }
+    init_lock(worker);
+    TAILQ_INIT(&worker->requests);
+    TAILQ_INIT(&worker->in_flight);
+    TAILQ_INIT(&worker->news);
+    worker->wake = wake;
+    worker->gather_fd = -1;
+    worker->publishes_max = PUBLISHES_LEAST;
+    worker->paho.ops = &paho_ops;
+    worker->paho.context = worker;
+    worker->paho.broker = &worker->broker;
+    if (!copy_broker(&worker->broker, broker) || !start_thread(worker)) {
+        dispose(worker);
+        return NULL;
+    }
+    return worker;
+}
+
+static void ask(struct mqtt_worker *worker, struct mqtt_item *item)
+{
+    item->generation = worker->asked;
+    TAILQ_INSERT_TAIL(&worker->requests, item, entry);
+    worker->publishes += item->kind == MQTT_PUBLISH;
+}
+
+unsigned mqtt_worker_connect(struct mqtt_worker *worker, const struct mqtt_terms *terms)
+{
+    // The payload space follows `text` and serves as the buffer for the result text.
+    struct mqtt_item *item = item_new(MQTT_CONNECT, "", NULL, MQTT_REASON_MAX);
+    struct mqtt_item *lost = item_new(MQTT_LOST, "", NULL, 0);
+    if (item == NULL || lost == NULL) {
+        free(item);
+        free(lost);
+        return 0;
+    }
+    item->terms = *terms;
+    pthread_mutex_lock(&worker->lock);
+    worker->patience_ns = terms->keepalive_s * INT64_C(1000000000);
+    worker->asked = worker->asked == UINT_MAX ? 1 : worker->asked + 1;
+    unsigned generation = lost->generation = worker->asked;
+    free(worker->lost);
+    worker->lost = lost;
+    ask(worker, item);
+    pthread_mutex_unlock(&worker->lock);
+    return generation;
+}
+
+void mqtt_worker_hang_up(struct mqtt_worker *worker)
+{
+    pthread_mutex_lock(&worker->lock);
+    if (worker->phase == CONNECTED) {
+        worker->phase = BROKEN;
+        pthread_cond_signal(&worker->changed);
+    }
+    pthread_mutex_unlock(&worker->lock);
+}
+
+static int ask_about(struct mqtt_worker *worker, enum mqtt_kind kind, const char *filter,
+                     bool no_local)
+{
+    struct mqtt_item *item = item_new(kind, filter, NULL, 0);
+    if (item == NULL) {
+        return -ENOMEM;
+    }
+    item->no_local = no_local;
+    pthread_mutex_lock(&worker->lock);
+    ask(worker, item);
+    pthread_mutex_unlock(&worker->lock);
+    return 0;
+}
+
+int mqtt_worker_subscribe(struct mqtt_worker *worker, const char *filter, bool no_local)
+{
+    return ask_about(worker, MQTT_SUBSCRIBE, filter, no_local);
+}
+
+int mqtt_worker_unsubscribe(struct mqtt_worker *worker, const char *filter)
+{
+    return ask_about(worker, MQTT_UNSUBSCRIBE, filter, false);
+}
+
+void mqtt_worker_expect(struct mqtt_worker *worker, unsigned topics)
+{
+    size_t most = (size_t)topics * PUBLISHES_A_TOPIC;
+    pthread_mutex_lock(&worker->lock);
+    worker->publishes_max = most > PUBLISHES_LEAST ? most : PUBLISHES_LEAST;
+    pthread_mutex_unlock(&worker->lock);
+}
+
+int mqtt_worker_publish(struct mqtt_worker *worker, const char *topic, const void *bytes,
+                        size_t len, struct mqtt_manner manner)
+{
+    struct mqtt_item *dropped = NULL;
+    struct mqtt_item *item = item_new(MQTT_PUBLISH, topic, bytes, len);
+    if (item == NULL) {
+        return -ENOMEM;
+    }
+    item->retain = manner.retain;
+    item->expiry_s = manner.expiry_s;
+    item->is_qos0 = manner.is_qos0;
+    pthread_mutex_lock(&worker->lock);
+    if (worker->publishes >= worker->publishes_max) {
+        dropped = remove_oldest(&worker->requests, MQTT_PUBLISH);
+        worker->publishes--;
+    }
+    ask(worker, item);
+    pthread_mutex_unlock(&worker->lock);
+    free(dropped);
+    return dropped != NULL;
+}
+
+void mqtt_worker_gather(struct mqtt_worker *worker, int timer_fd)
+{
+    pthread_mutex_lock(&worker->lock);
+    worker->gather_fd = timer_fd;
+    pthread_mutex_unlock(&worker->lock);
+}
+
+void mqtt_worker_go(struct mqtt_worker *worker)
+{
+    pthread_mutex_lock(&worker->lock);
+    bool asked = !TAILQ_EMPTY(&worker->requests);
+    pthread_mutex_unlock(&worker->lock);
+    if (asked) {
+        pthread_cond_signal(&worker->changed); // after unlocking, so the worker need not block
+    }
+}
+
+bool mqtt_worker_take(struct mqtt_worker *worker, struct mqtt_items *items, uint64_t *overrun)
+{
+    pthread_mutex_lock(&worker->lock);
+    TAILQ_CONCAT(items, &worker->news, entry);
+    worker->messages = 0;
+    worker->message_bytes = 0;
+    *overrun = worker->overrun;
+    worker->overrun = 0;
+    worker->news_since_ns = 0;
+    if (worker->is_loop_doubted) {
+        pthread_cond_signal(&worker->changed);
+    }
+    bool alive = !worker->ended;
+    pthread_mutex_unlock(&worker->lock);
+    return alive;
+}
+
+void mqtt_worker_end(struct mqtt_worker *worker, int64_t patience_ns)
+{
+    pthread_mutex_lock(&worker->lock);
+    worker->end_by_ns = monotonic_ns() + patience_ns;
+    pthread_cond_signal(&worker->changed);
+    pthread_mutex_unlock(&worker->lock);
+}
+
+void mqtt_worker_free(struct mqtt_worker *worker)
+{
+    pthread_mutex_lock(&worker->lock);
+    bool ended = worker->ended;
+    if (!ended) {
+        worker->abandoned = true;
+        pthread_detach(worker->thread);
+    }
+    pthread_mutex_unlock(&worker->lock);
+    if (ended) {
+        pthread_join(worker->thread, NULL);
+        dispose(worker);
+    }
+}

@@ -1,0 +1,114 @@
+// SPDX-License-Identifier: MIT
+#include "publish.h"
+#include "asyncactor/actor.h"
+#include "transports/common/clock.h"
+
+#include <errno.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+
+enum {
+    TOPICS_MANY = 200, // 100 groups, with two topics each
+    TOPIC_MAX = 512,
+};
+
+// Appended to the prefix. No node has this name, and no other client subscribes to the topic.
+#define PROOF_TOPIC "/@/@/prove"
+
+static void on_requests(uv_idle_t *idle);
+
+void mqtt_requests_flush_soon(struct actor_transport *transport)
+{
+    uv_idle_start(&transport->requests, on_requests);
+}
+
+size_t mqtt_frame_bytes(const struct actor_transport *transport, size_t topic_len,
+                        unsigned expiry_s)
+{
+    size_t properties = transport->offer.terms.version == MQTT_5 ? 1 + (expiry_s > 0 ? 5 : 0) : 0;
+    return 5 + 2 + topic_len + 2 + properties;
+}
+
+bool mqtt_requests_fits(struct actor_transport *transport, const char *topic, size_t len,
+                        unsigned expiry_s)
+{
+    size_t bytes = mqtt_frame_bytes(transport, strlen(topic), expiry_s) + len;
+    bool is_small = bytes <= transport->limits.packet_max;
+    if (!is_small && complaint_is_due(&transport->too_large)) {
+        host_log(&transport->config, ACTOR_LOG_WARNING,
+                 "a packet of %zu bytes to %s is too large for the broker, which takes %zu -> not "
+                 "sent: %" PRIu64 " so far",
+                 bytes, topic, transport->limits.packet_max, transport->too_large.count);
+    }
+    return is_small;
+}
+
+int mqtt_requests_publish(struct actor_transport *transport, const char *topic, const void *bytes,
+                          size_t len, struct mqtt_manner manner)
+{
+    if (!mqtt_requests_fits(transport, topic, len, manner.expiry_s)) {
+        return -EMSGSIZE;
+    }
+    mqtt_requests_flush_soon(transport);
+    manner.retain &= transport->limits.retains;
+    return mqtt_worker_publish(transport->worker, topic, bytes, len, manner);
+}
+
+bool mqtt_has_many_groups(const struct actor_transport *transport)
+{
+    return transport->topics.count >= TOPICS_MANY;
+}
+
+void mqtt_requests_prove(struct actor_transport *transport, enum proof proof)
+{
+    char topic[TOPIC_MAX];
+    snprintf(topic, sizeof topic, "%s" PROOF_TOPIC, transport->config.prefix);
+    switch (proof) {
+    case PROOF_UNSUBSCRIBE: // a no-op without a subscription
+        mqtt_worker_unsubscribe(transport->worker, topic);
+        break;
+    case PROOF_PUBLISH:
+        if (transport->limits.qos > 0) {
+            mqtt_worker_publish(transport->worker, topic, "", 0, (struct mqtt_manner){0});
+            break;
+        } // QoS 0 is not acknowledged, so subscribe instead
+        // fall through
+    case PROOF_SUBSCRIBE:
+    case PROOFS:
+        mqtt_worker_subscribe(transport->worker, topic, true);
+        break;
+    }
+    mqtt_requests_flush_soon(transport);
+}
+
+void mqtt_requests_change_proof(struct actor_transport *transport)
+{
+    transport->proof = (transport->proof + 1) % PROOFS;
+}
+
+static void ask_for_wanted_proof(struct actor_transport *transport)
+{
+    if (transport->confirmed_ns < transport->proof_ns) {
+        mqtt_requests_change_proof(transport);
+    }
+    transport->proof_ns = clock_now_ns();
+    mqtt_requests_prove(transport, transport->proof);
+}
+
+static void on_requests(uv_idle_t *idle)
+{
+    struct actor_transport *transport = idle->data;
+    if (transport->wants_proof && transport->state == UP) {
+        ask_for_wanted_proof(transport);
+    }
+    transport->wants_proof = false;
+    uv_idle_stop(idle);
+    mqtt_worker_go(transport->worker);
+}
+
+bool mqtt_is_proof(const char *topic)
+{
+    size_t len = strlen(topic), end = strlen(PROOF_TOPIC);
+    return len >= end && strcmp(topic + len - end, PROOF_TOPIC) == 0;
+}
