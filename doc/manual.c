@@ -21,11 +21,12 @@ static void print_text(const char *text)
     }
 }
 
-static void print_setting(const struct setting *setting)
+static void print_setting(const struct option_def *setting)
 {
-    struct setting_sentence sentence = setting_sentence(setting);
-    if (setting->standard != NULL) { // it stands at the end, in brackets
-        sentence.text[strlen(sentence.text) - strlen(setting->standard) - strlen(" ()")] = '\0';
+    struct option_help sentence = option_help(setting);
+    if (setting->default_value != NULL) { // it stands at the end, in brackets
+        sentence.text[strlen(sentence.text) - strlen(setting->default_value) - strlen(" ()")] =
+            '\0';
     }
     printf(".TP\n.B ");
     if (setting->letter != '\0') {
@@ -38,9 +39,9 @@ static void print_setting(const struct setting *setting)
     sentence.text[0] = (char)toupper((unsigned char)sentence.text[0]);
     print_text(sentence.text);
     printf(".\n");
-    if (setting->standard != NULL) {
+    if (setting->default_value != NULL) {
         printf("Default: ");
-        print_text(setting->standard);
+        print_text(setting->default_value);
         printf(".\n");
     }
 }
@@ -52,11 +53,11 @@ static bool print_list(const char *name)
     if (!is_group && !is_tls && strcmp(name, "agent") != 0) {
         return false;
     }
-    for (int i = 0; i < settings_count; i++) {
-        const struct setting *setting = &settings_table[i];
-        const char *key = setting_key(setting);
+    for (int i = 0; i < options_count; i++) {
+        const struct option_def *setting = &options_table[i];
+        const char *key = option_key(setting);
         if (key != NULL && is_tls == (setting->within != NULL) &&
-            (is_tls || is_group == setting->of_group)) {
+            (is_tls || is_group == setting->is_per_group)) {
             printf("%s", count++ > 0 ? ",\n" : "");
             print_text(key);
         }
@@ -76,18 +77,18 @@ int main(void)
             fputs(line, stdout);
             continue;
         }
-        const struct setting *setting = setting_named(name);
+        const struct option_def *setting = option_by_name(name);
         if (setting != NULL && !has_list) {
             print_setting(setting);
-            is_told[setting - settings_table] = true;
+            is_told[setting - options_table] = true;
         } else if (!print_list(name)) {
             fprintf(stderr, "manual: there is no setting %s\n", name);
             return EXIT_FAILURE;
         }
     }
-    for (int i = 0; i < settings_count && !has_list; i++) {
+    for (int i = 0; i < options_count && !has_list; i++) {
         if (!is_told[i]) {
-            fprintf(stderr, "manual: nothing is said of %s\n", settings_table[i].name);
+            fprintf(stderr, "manual: nothing is said of %s\n", options_table[i].name);
             return EXIT_FAILURE;
         }
     }

@@ -17,7 +17,7 @@
 
 #include <string.h>
 
-void turn_init(struct engine *e)
+void beacon_recv_init(struct engine *e)
 {
     e->turn.head.heard_ns = LONG_AGO_NS;
     e->turn.stands_ns = NEVER;
@@ -32,14 +32,14 @@ static uint32_t ring_size(const struct engine *e)
 
 // Adds the history's names to the node table before the history becomes a ring. Adding a name may
 // evict another name of the history and reuse its id, so all names are then looked up again.
-static void intern_history(struct engine *e, struct heard *h)
+static void intern_history(struct engine *e, struct received_turn *h)
 {
     bool has_new = ring_find(&h->history, NODE_UNKNOWN) >= 0;
     for (uint32_t i = 0; i < h->history.count; i++) {
         if (has_new) {
-            h->history.ids[i] = known_intern(e, h->m->history.names[i]);
+            h->history.ids[i] = node_cache_intern(e, h->m->history.names[i]);
         } else {
-            known_see(e, h->history.ids[i]);
+            node_cache_touch(e, h->history.ids[i]);
         }
     }
     h->sender = h->history.ids[0];
@@ -49,16 +49,16 @@ static void intern_history(struct engine *e, struct heard *h)
 static void move_to_front(struct engine *e, node_id id)
 {
     e->turn.before = e->turn.ring;
-    line_keep_entry(e);
-    line_note_entry(e, id, ring_find(&e->turn.ring, id) >= 0);
-    ring_turn(&e->turn.ring, id, ring_size(e));
+    order_save_entry(e);
+    order_note_entry(e, id, ring_find(&e->turn.ring, id) >= 0);
+    ring_move_to_front(&e->turn.ring, id, ring_size(e));
 }
 
 // F2: undoes the head's turn, which has lost a collision.
 static void take_back_turn(struct engine *e)
 {
     e->turn.ring = e->turn.before;
-    line_take_back_entry(e);
+    order_restore_entry(e);
 }
 
 // Without `is_new`, the new head replaces the loser of a collision in the current slot.
@@ -66,16 +66,16 @@ static void start_turn(struct engine *e, bool is_new, struct effects *fx)
 {
     e->turn.head.follower = NODE_ABSENT;
     if (is_new) {
-        node_id silent = line_count_silence(e);
+        node_id silent = order_count_miss(e);
         if (silent != NODE_ABSENT) {
-            presence_silent(e, silent, fx);
+            failure_detector_silent(e, silent, fx);
         }
         e->turn.slot++;
     }
     e->turn.head.heard_ns = e->now_ns;
-    line_begin_turn(e);
+    order_begin_turn(e);
     handover_new_turn(e);
-    answer_drop(e);
+    history_cancel(e);
     index_turn_begins(e, fx);
 }
 
@@ -86,19 +86,19 @@ static void hear_head(struct engine *e, const struct message *m)
     head->lone = m->history.count == 1;
     head->in_time = head->by_beacon && e->now_ns >= e->wake.woke_until_ns;
     head->again = false;
-    head->contents = contents_of(m);
+    head->contents = message_content_hash(m);
     store_value(&head->value, m->value);
     e->turn.stands_ns = e->now_ns + e->params.gap_ns;
 }
 
 // Adopts the history as the ring, padded with nodes from the previous ring.
-static void take_history(struct engine *e, const struct heard *h)
+static void take_history(struct engine *e, const struct received_turn *h)
 {
     struct ring rest = e->turn.ring;
     e->turn.ring = h->history;
     ring_truncate(&e->turn.ring, ring_size(e));
     ring_fill(&e->turn.ring, &rest, ring_size(e));
-    line_assume_entry(e, h->sender);
+    order_assume_entry(e, h->sender);
     e->turn.before.count = e->turn.ring.count - 1;
     memcpy(e->turn.before.ids, e->turn.ring.ids + 1,
            e->turn.before.count * sizeof *e->turn.before.ids);
@@ -107,7 +107,8 @@ static void take_history(struct engine *e, const struct heard *h)
 // F3: the message's history overrides local knowledge. If the history contains the local head, the
 // newer entries are replayed as turns, oldest first. A history of only the sender counts as one
 // turn.
-static void follow_history(struct engine *e, struct heard *h, bool is_new, struct effects *fx)
+static void follow_history(struct engine *e, struct received_turn *h, bool is_new,
+                           struct effects *fx)
 {
     int depth = ring_find(&h->history, ring_at(&e->turn.ring, 0));
     intern_history(e, h);
@@ -115,7 +116,7 @@ static void follow_history(struct engine *e, struct heard *h, bool is_new, struc
         take_history(e, h);
     } else {
         if (depth > 1) {
-            line_missed_turns(e);
+            order_missed_turns(e);
         }
         for (uint32_t i = depth > 1 ? (uint32_t)depth : 1; i-- > 0;) {
             move_to_front(e, h->history.ids[i]);
@@ -126,7 +127,7 @@ static void follow_history(struct engine *e, struct heard *h, bool is_new, struc
 }
 
 // Replaces the ring with the sender's, discarding the local ring.
-static void take_ring(struct engine *e, struct heard *h, struct effects *fx)
+static void take_ring(struct engine *e, struct received_turn *h, struct effects *fx)
 {
     intern_history(e, h);
     e->turn.ring.count = 0;
@@ -137,7 +138,8 @@ static void take_ring(struct engine *e, struct heard *h, struct effects *fx)
 
 // F6: records the data for judging the sender's next beacon. A duplicate within a gap changes
 // nothing.
-static void note_beacon(struct engine *e, const struct heard *h, const struct verdict *verdict)
+static void note_beacon(struct engine *e, const struct received_turn *h,
+                        const struct conflict_result *verdict)
 {
     struct node *node = nodes_get(&e->nodes, h->sender);
     if (e->now_ns - node->spoke_ns >= e->params.gap_ns) {
@@ -147,21 +149,21 @@ static void note_beacon(struct engine *e, const struct heard *h, const struct ve
     }
 }
 
-void turn_take_ring(struct engine *e, const struct message *m, struct effects *fx)
+void beacon_recv_adopt_ring(struct engine *e, const struct message *m, struct effects *fx)
 {
-    struct heard h;
-    read_history(e, m, &h);
+    struct received_turn h;
+    conflict_read_history(e, m, &h);
     if (!h.by_beacon) {
-        line_self_came(e, e->turn.slot + 1); // no node can expect this one yet in mid-turn
+        order_self_joined(e, e->turn.slot + 1); // no node can expect this one yet in mid-turn
     }
     take_ring(e, &h, fx);
     if (h.by_beacon) {
-        note_beacon(e, &h, &(struct verdict){0});
+        note_beacon(e, &h, &(struct conflict_result){0});
     }
-    wait_heard(e, &h);
+    holdoff_note_beacon(e, &h);
 }
 
-void turn_own(struct engine *e, struct effects *fx)
+void beacon_recv_begin_own_turn(struct engine *e, struct effects *fx)
 {
     bool again = head_is_me(e);
     move_to_front(e, SELF);
@@ -172,7 +174,7 @@ void turn_own(struct engine *e, struct effects *fx)
     start_turn(e, true, fx);
 }
 
-void turn_own_sent(struct engine *e)
+void beacon_recv_own_beacon_sent(struct engine *e)
 {
     e->turn.head.lone = e->own.last.lone;
 }
@@ -180,18 +182,14 @@ void turn_own_sent(struct engine *e)
 // --- Applying a verdict --------------------------------------------------------------------------
 
 static const enum note notes[] = {
-    [FINDING_COPY] = NOTE_COPY,
-    [FINDING_AGAIN] = NOTE_AGAIN,
-    [FINDING_NEXT] = NOTE_NEXT,
-    [FINDING_MET] = NOTE_MET,
-    [FINDING_CROSSED_WON] = NOTE_CROSSED_WON,
-    [FINDING_CROSSED_LOST] = NOTE_CROSSED_LOST,
-    [FINDING_NO_VALUE] = NOTE_NO_VALUE,
-    [FINDING_DEAF] = NOTE_STILL_DEAF,
-    [FINDING_HIST_TAKEN] = NOTE_OBEY,
+    [CONFLICT_DUPLICATE] = NOTE_DUPLICATE,         [CONFLICT_REPEAT_TURN] = NOTE_REPEAT_TURN,
+    [CONFLICT_NEXT_TURN] = NOTE_NEXT_TURN,         [CONFLICT_MERGE] = NOTE_MERGE,
+    [CONFLICT_COLLISION_WON] = NOTE_COLLISION_WON, [CONFLICT_COLLISION_LOST] = NOTE_COLLISION_LOST,
+    [CONFLICT_NO_VALUE] = NOTE_NO_VALUE,           [CONFLICT_SEND_ONLY] = NOTE_STILL_SEND_ONLY,
+    [CONFLICT_HIST_ADOPTED] = NOTE_HIST_ADOPTED,
 };
 
-static void take_copy(struct engine *e, const struct heard *h, struct effects *fx)
+static void take_copy(struct engine *e, const struct received_turn *h, struct effects *fx)
 {
     bool is_first = !e->turn.head.by_beacon; // a hist overtook the beacon
     e->turn.head.heard_ns = e->now_ns;
@@ -200,11 +198,11 @@ static void take_copy(struct engine *e, const struct heard *h, struct effects *f
         index_turn_begins(e, fx);
     }
     e->turn.head.in_time = e->now_ns >= e->wake.woke_until_ns;
-    e->turn.head.contents = contents_of(h->m);
+    e->turn.head.contents = message_content_hash(h->m);
 }
 
 // F4: the head takes another turn. The rest of its history is already known here.
-static void go_on(struct engine *e, const struct heard *h, struct effects *fx)
+static void go_on(struct engine *e, const struct received_turn *h, struct effects *fx)
 {
     move_to_front(e, h->sender);
     hear_head(e, h->m);
@@ -215,7 +213,7 @@ static void go_on(struct engine *e, const struct heard *h, struct effects *fx)
 // F6: a send-only head counts as gone.
 static void find_deaf(struct engine *e, node_id id, struct effects *fx)
 {
-    presence_deaf(e, id, fx);
+    failure_detector_send_only(e, id, fx);
     if (ring_at(&e->turn.ring, 0) == id) {
         handover_start(e, true);
     }
@@ -226,132 +224,133 @@ static void find_hearing(struct engine *e, node_id id, struct effects *fx)
     struct node *node = nodes_get(&e->nodes, id);
     if (node->deaf_ns != 0) {
         node->deaf_ns = 0;
-        presence_hears(e, id, fx);
+        failure_detector_receives_again(e, id, fx);
     }
 }
 
 // Y1: ends this node's tag or turn as the verdict requires.
-static void give_way(struct engine *e, const struct heard *h, const struct verdict *verdict,
-                     struct effects *fx)
+static void give_way(struct engine *e, const struct received_turn *h,
+                     const struct conflict_result *verdict, struct effects *fx)
 {
-    bool is_beaten = verdict->is_island || verdict->finding == FINDING_CROSSED_LOST ||
-                     verdict->finding == FINDING_HIST_TAKEN;
+    bool is_beaten = verdict->is_merge || verdict->finding == CONFLICT_COLLISION_LOST ||
+                     verdict->finding == CONFLICT_HIST_ADOPTED;
     if (verdict->ends_tag) {
-        hold_end_tag(e, UNTAG_HANDOVER, fx);
+        turn_lease_end_tag(e, UNTAG_HANDOVER, fx);
     }
     if (!verdict->yields) {
         return;
     }
     if (is_beaten) {
-        hold_lose(e, h->m->history.names[0], fx);
+        turn_lease_lose(e, h->m->history.names[0], fx);
     } else {
-        hold_give_up(e, UNTAG_HANDOVER, fx);
+        turn_lease_give_up(e, UNTAG_HANDOVER, fx);
     }
 }
 
 // F3: a partition has healed. Both sides may report the event. The side whose head was replaced
 // sends its old ring to the other side.
-static void report_meeting(struct engine *e, const struct heard *h, const struct ring *mine,
+static void report_meeting(struct engine *e, const struct received_turn *h, const struct ring *mine,
                            const struct stored_value *value, struct effects *fx)
 {
     bool is_replaced = e->turn.ring.ids[0] != mine->ids[0];
     if (!is_ready(e) || ring_find(mine, SELF) < 0) {
         return;
     }
-    if (report_recover(e, h->m, mine, is_replaced, fx)) {
-        say_who_again(e);
+    if (turn_events_recover(e, h->m, mine, is_replaced, fx)) {
+        vers_introduce_again(e);
     }
     if (is_replaced && h->by_beacon) {
-        answer_islands(e, mine, value);
+        history_schedule_after_merge(e, mine, value);
     }
 }
 
-static void change_head(struct engine *e, struct heard *h, const struct verdict *verdict,
-                        struct effects *fx)
+static void change_head(struct engine *e, struct received_turn *h,
+                        const struct conflict_result *verdict, struct effects *fx)
 {
     switch (verdict->finding) {
-    case FINDING_COPY:
+    case CONFLICT_DUPLICATE:
         take_copy(e, h, fx);
         break;
-    case FINDING_AGAIN:
+    case CONFLICT_REPEAT_TURN:
         if (verdict->is_before_time) {
-            say_who_to_lone_head(e);
+            vers_introduce_to_lone_head(e);
         }
         go_on(e, h, fx);
         break;
-    case FINDING_NEXT:
-    case FINDING_MET:
+    case CONFLICT_NEXT_TURN:
+    case CONFLICT_MERGE:
         follow_history(e, h, true, fx);
         break;
-    case FINDING_CROSSED_WON:
+    case CONFLICT_COLLISION_WON:
         if (head_is_me(e) && e->self.enabled) {
-            answer_at_once(e, fx);
+            history_send_now(e, fx);
         }
         break;
-    case FINDING_CROSSED_LOST:
+    case CONFLICT_COLLISION_LOST:
         take_back_turn(e);
         follow_history(e, h, false, fx);
         break;
-    case FINDING_DEAF:
+    case CONFLICT_SEND_ONLY:
         nodes_get(&e->nodes, h->sender)->deaf_ns = e->now_ns;
-        if (verdict->becomes_deaf) {
+        if (verdict->becomes_send_only) {
             find_deaf(e, h->sender, fx);
         }
         break;
-    case FINDING_NO_VALUE:
-    case FINDING_HIST:
+    case CONFLICT_NO_VALUE:
+    case CONFLICT_HIST:
         break;
-    case FINDING_HIST_TAKEN:
-        presence_defended(e, h->sender, fx);
+    case CONFLICT_HIST_ADOPTED:
+        failure_detector_refuted(e, h->sender, fx);
         take_ring(e, h, fx);
         break;
     }
 }
 
-static void carry_out(struct engine *e, struct heard *h, const struct verdict *verdict,
-                      struct effects *fx)
+static void carry_out(struct engine *e, struct received_turn *h,
+                      const struct conflict_result *verdict, struct effects *fx)
 {
     struct ring mine = e->turn.ring;
     struct stored_value value;
     store_value(&value, head_value(e));
-    if (verdict->finding != FINDING_HIST) {
-        bool is_willing = verdict->is_willing && verdict->finding != FINDING_CROSSED_WON;
-        enum note note = verdict->becomes_deaf ? NOTE_DEAF
-                         : is_willing          ? NOTE_WILLING
-                                               : notes[verdict->finding];
+    if (verdict->finding != CONFLICT_HIST) {
+        bool is_on_schedule = verdict->is_on_schedule && verdict->finding != CONFLICT_COLLISION_WON;
+        enum note note = verdict->becomes_send_only ? NOTE_SEND_ONLY
+                         : is_on_schedule           ? NOTE_ON_SCHEDULE
+                                                    : notes[verdict->finding];
         emit_note(fx, note, h->m->history.names[0]);
     }
     give_way(e, h, verdict, fx);
     change_head(e, h, verdict, fx);
-    if (verdict->is_island) {
+    if (verdict->is_merge) {
         report_meeting(e, h, &mine, &value, fx);
     }
 }
 
-void turn_heard(struct engine *e, const struct message *m, struct effects *fx)
+void beacon_recv_handle(struct engine *e, const struct message *m, struct effects *fx)
 {
-    struct heard h;
-    read_history(e, m, &h);
-    struct verdict verdict = h.by_beacon ? judge_beacon(e, &h) : judge_hist(e, &h);
+    struct received_turn h;
+    conflict_read_history(e, m, &h);
+    struct conflict_result verdict =
+        h.by_beacon ? conflict_classify_beacon(e, &h) : conflict_classify_hist(e, &h);
     if (!h.by_beacon) {
-        answer_heard(e, m);
+        history_received(e, m);
     }
     if (h.by_beacon) {
         note_beacon(e, &h, &verdict);
     }
     carry_out(e, &h, &verdict, fx);
-    if (verdict.finding == FINDING_DEAF) {
+    if (verdict.finding == CONFLICT_SEND_ONLY) {
         return;
     }
     if (h.by_beacon) {
         find_hearing(e, h.sender, fx);
     }
-    wait_heard(e, &h);
+    holdoff_note_beacon(e, &h);
 }
 
 // --- Other inputs --------------------------------------------------------------------------------
 
-void turn_begins_anew(struct engine *e, node_id id, struct effects *fx)
+void beacon_recv_note_init(struct engine *e, node_id id, struct effects *fx)
 {
     find_hearing(e, id, fx);
     nodes_get(&e->nodes, id)->came_ns = e->now_ns;
@@ -360,14 +359,14 @@ void turn_begins_anew(struct engine *e, node_id id, struct effects *fx)
 
 // A send-only node that has stopped taking turns cannot show by a beacon that it receives again. It
 // cannot become a second leader either, so its state is cleared.
-void turn_word_heard(struct engine *e, node_id id, struct effects *fx)
+void beacon_recv_note_vers(struct engine *e, node_id id, struct effects *fx)
 {
     if (e->now_ns - nodes_get(&e->nodes, id)->deaf_ns > cycle_max_ns(e)) {
         find_hearing(e, id, fx);
     }
 }
 
-void turn_followed(struct engine *e, const struct message *m)
+void beacon_recv_note_follower(struct engine *e, const struct message *m)
 {
     if (!name_is_none(m->follows) &&
         nodes_find(&e->nodes, m->follows) == ring_at(&e->turn.ring, 0)) {
@@ -375,27 +374,27 @@ void turn_followed(struct engine *e, const struct message *m)
     }
 }
 
-void turn_came(struct engine *e)
+void beacon_recv_reset(struct engine *e)
 {
     e->turn.ring.count = e->turn.before.count = 0;
     e->turn.stands_ns = NEVER;
 }
 
-void turn_fit_ring(struct engine *e)
+void beacon_recv_truncate_ring(struct engine *e)
 {
     ring_truncate(&e->turn.ring, ring_size(e));
     ring_truncate(&e->turn.before, ring_size(e));
 }
 
-void turn_drop_timer(struct engine *e)
+void beacon_recv_cancel_timer(struct engine *e)
 {
     e->turn.stands_ns = NEVER;
 }
 
-void turn_stands(struct engine *e, struct effects *fx)
+void beacon_recv_pending_due(struct engine *e, struct effects *fx)
 {
     if (e->now_ns >= e->turn.stands_ns) {
         e->turn.stands_ns = NEVER;
-        report_turn_of_other(e, fx);
+        turn_events_other_leader(e, fx);
     }
 }

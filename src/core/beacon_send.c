@@ -18,18 +18,18 @@
 // one to its ring (F3).
 enum { BEACON_NAMES_MIN = 4 };
 
-void speak_init(struct engine *e)
+void beacon_send_init(struct engine *e)
 {
     e->own.due_ns = NEVER;
     e->own.last.at_ns = e->own.previous.at_ns = LONG_AGO_NS;
 }
 
-void speak_not(struct engine *e)
+void beacon_send_cancel(struct engine *e)
 {
     e->own.due_ns = NEVER;
 }
 
-void speak_plan(struct engine *e)
+void beacon_send_schedule(struct engine *e)
 {
     if (e->join.phase != PHASE_RUNNING || !e->self.enabled ||
         (!is_ready(e) && lease_hides_unready(e))) {
@@ -38,10 +38,10 @@ void speak_plan(struct engine *e)
     }
     uint64_t spread = hash_mix(nodes_get(&e->nodes, SELF)->hash ^ e->turn.slot);
     int64_t due_ns =
-        e->turn.ring.count == 0 ? e->now_ns : e->turn.head.heard_ns + line_delay_ns(e, spread);
+        e->turn.ring.count == 0 ? e->now_ns : e->turn.head.heard_ns + order_delay_ns(e, spread);
     due_ns = earlier(due_ns, handover_due_ns(e, spread));
     due_ns = later(due_ns, e->own.last.at_ns + e->params.gap_ns); // W1
-    due_ns = later(due_ns, wait_end_ns(e));                       // W1
+    due_ns = later(due_ns, holdoff_end_ns(e));                    // W1
     if (is_ready(e)) {
         due_ns = later(due_ns, e->say.last_end_ns + e->params.gap_ns); // W1
     }
@@ -60,7 +60,7 @@ static bool leads_alone(const struct engine *e)
     for (node_id id = e->nodes.newest; id != NODE_ABSENT; id = nodes_get(&e->nodes, id)->older) {
         const struct node *node = nodes_get(&e->nodes, id);
         bool counts =
-            id != SELF && !is_out_of_turns(node) && (!node->ours || node->ready != READY_NO);
+            id != SELF && !is_out_of_rotation(node) && (!node->ours || node->ready != READY_NO);
         // The list is not strictly sorted by time: old nodes that cannot be evicted are requeued
         // (H4).
         if (counts && node->seen_ns > since_ns) {
@@ -76,8 +76,8 @@ static void send_beacon(struct engine *e, struct effects *fx)
         e->params.splits > BEACON_NAMES_MIN ? (uint32_t)e->params.splits : BEACON_NAMES_MIN;
     struct message *m = emit_send(e, fx, MESSAGE_PING);
     m->value = stored_value(&e->self.value);
-    send_ring(e, m, &e->turn.ring, limit);
-    e->own.contents = contents_of(m);
+    fill_beacon_history(e, m, &e->turn.ring, limit);
+    e->own.contents = message_content_hash(m);
     e->own.previous = e->own.last;
     e->own.last.at_ns = e->now_ns;
     e->own.last.lone = m->history.count == 1;
@@ -96,22 +96,22 @@ static bool is_before_time(const struct engine *e)
 
 static void take_turn(struct engine *e, struct effects *fx)
 {
-    setup_spoke(e);
+    params_sync_beacon_sent(e);
     if (is_before_time(e)) {
-        say_follows(e, fx);
+        vers_send_follows(e, fx);
     } else if (e->say.introduce) {
-        say_vers(e, fx); // first, so that receivers know the beacon's sender
+        vers_send(e, fx); // first, so that receivers know the beacon's sender
     }
     bool may_inherit = handover_may_inherit(e), is_heir = e->handover.heir == SELF;
-    turn_own(e, fx);
+    beacon_recv_begin_own_turn(e, fx);
     send_beacon(e, fx);
-    turn_own_sent(e);
-    join_spoke(e);
-    hold_pend(e, may_inherit);
+    beacon_recv_own_beacon_sent(e);
+    join_beacon_sent(e);
+    turn_lease_start_pending(e, may_inherit);
     if (is_heir) {
-        hold_become_heir(e);
+        turn_lease_become_successor(e);
     }
-    roster_spoke(e, fx);
+    roster_beacon_sent(e, fx);
 }
 
 // Whether an effect of this step borrows the head's value, which a new turn would overwrite.
@@ -128,11 +128,11 @@ static bool is_quoted(const struct engine *e, const struct effects *fx)
     return false;
 }
 
-void speak_due(struct engine *e, struct effects *fx)
+void beacon_send_due(struct engine *e, struct effects *fx)
 {
     // If the head's value is borrowed, the beacon goes out in an immediate next step.
     if (e->now_ns >= e->own.due_ns && !is_quoted(e, fx)) {
         take_turn(e, fx);
-        speak_plan(e);
+        beacon_send_schedule(e);
     }
 }

@@ -1,19 +1,19 @@
 // SPDX-License-Identifier: MIT
 // Schedules and sends this node's beacons (D1, D2, W1, H2).
-#ifndef CORE_SPEAK_H
-#define CORE_SPEAK_H
+#ifndef CORE_BEACON_SEND_H
+#define CORE_BEACON_SEND_H
 
 #include "core/base/engine_state.h"
 
-void speak_init(struct engine *e);
+void beacon_send_init(struct engine *e);
 
 // Recomputes the time of the next beacon; called in every step.
-void speak_plan(struct engine *e);
+void beacon_send_schedule(struct engine *e);
 
 // Sends the beacon if it is due.
-void speak_due(struct engine *e, struct effects *fx);
+void beacon_send_due(struct engine *e, struct effects *fx);
 
-// Cancels the beacon until the next speak_plan().
-void speak_not(struct engine *e);
+// Cancels the beacon until the next beacon_send_schedule().
+void beacon_send_cancel(struct engine *e);
 
 #endif

@@ -140,7 +140,7 @@ static const struct member of_engine[] = {
     FLAG(line.expects_surely),
     TIME(line.expected_by_ns),
     FLAG(line.lot_lost),
-    NUMBER(hold.state, HOLD_RENEWING),
+    NUMBER(hold.state, TURN_LEASE_RENEWING),
     NUMBER(hold.tag_slot, 0),
     DUE(hold.tag_end_ns),
     DUE(hold.pending_end_ns),
@@ -268,7 +268,7 @@ static const struct member of_engine[] = {
 #define PAST(path) ONE(struct node, path, FORM_SIGNED, 0, INT64_MIN)
 #define FLAG(path) ONE(struct node, path, FORM_FLAG, 1, 0)
 
-// Omits the fields that nodes_put_back() recomputes.
+// Omits the fields that nodes_restore() recomputes.
 static const struct member of_node[] = {
     TIME(seen_ns),
     NUMBER(ready, READY_NO),
@@ -324,7 +324,7 @@ static uint64_t hash_names(uint64_t hash, const struct member *members, size_t c
     return hash;
 }
 
-uint64_t image_form(void)
+uint64_t checkpoint_format_hash(void)
 {
     return hash_names(hash_names(0, of_engine, OF_ENGINE), of_node, OF_NODE);
 }
@@ -531,7 +531,7 @@ static void take_node(struct in *in, struct nodes *nodes)
     struct name name = {NULL, len <= NAME_MAX_BYTES ? (size_t)len : 0};
     name.text = take_text(in, name.len);
     if (in->is_bad || !name_is_valid(name) || id >= nodes->used ||
-        !nodes_put_back(nodes, (node_id)id, name)) {
+        !nodes_restore(nodes, (node_id)id, name)) {
         in->is_bad = true;
         return;
     }
@@ -551,7 +551,7 @@ static void take_nodes(struct in *in, struct nodes *nodes, void *memory)
     for (uint64_t i = 0; i < count && !in->is_bad; i++) {
         take_node(in, nodes);
     }
-    nodes_free_others(nodes);
+    nodes_rebuild_free_list(nodes);
     in->is_bad |= nodes->free == SELF || nodes->used == SELF;
 }
 
@@ -568,7 +568,7 @@ static void put_places(struct out *out, const struct engine *e)
 
 static void take_places(struct in *in, struct engine *e)
 {
-    in->is_bad |= e->places.count * sizeof(node_id) > places_bytes(e->nodes.room);
+    in->is_bad |= e->places.count * sizeof(node_id) > ranks_bytes(e->nodes.room);
     for (uint32_t i = 0; i < e->places.count && !in->is_bad; i++) {
         in->is_bad |= !take_one(in, (char *)&e->places.ids[i], &of_place, e->nodes.used);
     }
@@ -576,7 +576,7 @@ static void take_places(struct in *in, struct engine *e)
 
 // --- Whole checkpoint ----------------------------------------------------------------------------
 
-size_t image_write(const struct engine *e, uint8_t *bytes, size_t size)
+size_t checkpoint_write(const struct engine *e, uint8_t *bytes, size_t size)
 {
     struct out out = {.at = bytes, .end = bytes + size};
     put_nodes(&out, &e->nodes);
@@ -603,8 +603,8 @@ static bool places_agree(const struct engine *e)
     return placed == 0;
 }
 
-struct engine *image_read(void *memory, const uint8_t *bytes, size_t len,
-                          uint32_t (*draw)(void *context), void *draw_context)
+struct engine *checkpoint_read(void *memory, const uint8_t *bytes, size_t len,
+                               uint32_t (*draw)(void *context), void *draw_context)
 {
     struct engine *e = memory;
     struct in in = {.at = bytes, .end = bytes + len};
@@ -613,7 +613,7 @@ struct engine *image_read(void *memory, const uint8_t *bytes, size_t len,
     e->places.ids = (node_id *)(tables + nodes_bytes(e->nodes.room));
     take_members(&in, e, of_engine, OF_ENGINE, e->nodes.used);
     take_places(&in, e);
-    if (in.is_bad || in.at != in.end || params_fault(&e->params) != NULL || !places_agree(e)) {
+    if (in.is_bad || in.at != in.end || params_validate(&e->params) != NULL || !places_agree(e)) {
         return NULL;
     }
     e->config.name = nodes_name(&e->nodes, SELF);
@@ -623,7 +623,7 @@ struct engine *image_read(void *memory, const uint8_t *bytes, size_t len,
     return e;
 }
 
-int64_t image_time_ns(const struct engine *e)
+int64_t checkpoint_time_ns(const struct engine *e)
 {
     return e->now_ns;
 }

@@ -17,52 +17,52 @@
 static void hear_turn(struct engine *e, const struct message *m, struct effects *fx)
 {
     bool joins = e->join.phase == PHASE_LISTENING || e->turn.ring.count == 0;
-    setup_turn_heard(e, m);
+    params_sync_turn_received(e, m);
     if (joins) {
         emit_note(fx, NOTE_JOIN_RING, m->history.names[0]);
-        join_took_ring(e);
-        turn_take_ring(e, m, fx);
-        setup_joined(e);
+        join_ring_adopted(e);
+        beacon_recv_adopt_ring(e, m, fx);
+        params_sync_joined(e);
     } else {
-        turn_heard(e, m, fx);
+        beacon_recv_handle(e, m, fx);
     }
 }
 
-void hear_new_params(struct engine *e, struct effects *fx)
+void dispatch_new_params(struct engine *e, struct effects *fx)
 {
-    turn_fit_ring(e);
-    hold_shorten(e);
-    steady_fit(e);
-    index_doubt(e, fx); // other nodes may still use the old parameters
+    beacon_recv_truncate_ring(e);
+    turn_lease_shorten(e);
+    steady_params_changed(e);
+    index_invalidate(e, fx); // other nodes may still use the old parameters
 }
 
 // H2: a notification that the sender is gone may have arrived first, in which case this node has
 // already started the next turn.
 static void hear_heir(struct engine *e, const struct message *m)
 {
-    if (handover_heard(e, m) && nodes_find(&e->nodes, m->node) == ring_at(&e->turn.ring, 1)) {
-        hold_become_heir(e);
+    if (handover_received(e, m) && nodes_find(&e->nodes, m->node) == ring_at(&e->turn.ring, 1)) {
+        turn_lease_become_successor(e);
     }
 }
 
 static void hear_vers(struct engine *e, const struct message *m, struct effects *fx)
 {
     if (m->asks) {
-        join_asked(e);
+        join_cancel_probe(e);
     }
-    if (setup_heard(e, m, fx)) {
-        hear_new_params(e, fx);
+    if (params_sync_received(e, m, fx)) {
+        dispatch_new_params(e, fx);
     }
-    if (is_python_set(m)) {
-        join_python_heard(e); // uses the cycle just adopted
+    if (is_python_params(m)) {
+        join_python_received(e); // uses the cycle just adopted
         return;
     }
-    roster_word_heard(e, m);
-    turn_followed(e, m);
+    roster_init_or_vers_received(e, m);
+    beacon_recv_note_follower(e, m);
     if (name_equal(m->follows, e->config.name)) {
-        hold_followed(e, fx);
+        turn_lease_superseded(e, fx);
     }
-    turn_word_heard(e, nodes_find(&e->nodes, m->node), fx);
+    beacon_recv_note_vers(e, nodes_find(&e->nodes, m->node), fx);
     if (!name_is_none(m->heir)) {
         hear_heir(e, m);
     }
@@ -73,7 +73,7 @@ static void hear_good_bye(struct engine *e, const struct message *m, struct effe
     if (!name_is_none(m->heir)) {
         hear_heir(e, m);
     }
-    if (presence_left(e, m, fx)) {
+    if (failure_detector_left(e, m, fx)) {
         roster_drained(e);
     }
 }
@@ -81,19 +81,19 @@ static void hear_good_bye(struct engine *e, const struct message *m, struct effe
 // Handles a message from the group's main channel.
 static void hear_on_channel(struct engine *e, const struct message *m, struct effects *fx)
 {
-    bool is_set = is_python_set(m);
+    bool is_set = is_python_params(m);
     if (m->type == MESSAGE_VERS && m->left && !is_set) {
         hear_good_bye(e, m, fx);
         return;
     }
     if (!is_set) {
-        presence_note_sender(e, m, fx);
+        failure_detector_note_sender(e, m, fx);
     }
     switch (m->type) {
     case MESSAGE_INIT:
-        turn_begins_anew(e, nodes_find(&e->nodes, m->node), fx);
-        join_init_heard(e);
-        roster_word_heard(e, m);
+        beacon_recv_note_init(e, nodes_find(&e->nodes, m->node), fx);
+        join_init_received(e);
+        roster_init_or_vers_received(e, m);
         break;
     case MESSAGE_VERS:
         hear_vers(e, m, fx);
@@ -113,17 +113,17 @@ static void hear_on_channel(struct engine *e, const struct message *m, struct ef
     }
 }
 
-void hear_message(struct engine *e, const struct message *m, struct effects *fx)
+void dispatch_message(struct engine *e, const struct message *m, struct effects *fx)
 {
-    index_hears(e);
+    index_note_traffic(e);
     if (m->type == MESSAGE_VIEW) {
-        roster_heard(e, m, fx);
+        roster_view_received(e, m, fx);
     } else if (m->type == MESSAGE_DRAINED) {
-        if (drain_heard(e, m)) {
+        if (drain_received(e, m)) {
             roster_drained(e);
         }
-    } else if (!message_is_of_lease(m->type)) {
+    } else if (!message_is_lease_type(m->type)) {
         hear_on_channel(e, m, fx);
     }
-    steady_heard(e, m, fx);
+    steady_received(e, m, fx);
 }

@@ -1,15 +1,15 @@
 // SPDX-License-Identifier: MIT
 // Dispatches a received message to the rules that it concerns, and passes their results on to
 // higher layers.
-#ifndef CORE_HEAR_H
-#define CORE_HEAR_H
+#ifndef CORE_DISPATCH_H
+#define CORE_DISPATCH_H
 
 #include "core/base/engine_state.h"
 
 // Handles a message from another node. The link must be up.
-void hear_message(struct engine *e, const struct message *m, struct effects *fx);
+void dispatch_message(struct engine *e, const struct message *m, struct effects *fx);
 
 // V1: adapts ring, tag, steady role and index to changed parameters.
-void hear_new_params(struct engine *e, struct effects *fx);
+void dispatch_new_params(struct engine *e, struct effects *fx);
 
 #endif

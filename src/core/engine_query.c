@@ -16,7 +16,7 @@ int64_t engine_deadline_ns(const struct engine *e)
 
 int64_t engine_tagged_until_ns(const struct engine *e)
 {
-    return holds_tag(e) ? earlier(e->hold.tag_end_ns, hold_lease_end_ns(e)) : 0;
+    return holds_tag(e) ? earlier(e->hold.tag_end_ns, turn_lease_keepalive_end_ns(e)) : 0;
 }
 
 int64_t engine_steady_until_ns(const struct engine *e)
@@ -29,14 +29,14 @@ int64_t engine_settled_until_ns(const struct engine *e)
     return e->index.end_ns != NEVER ? e->index.end_ns : 0;
 }
 
-bool engine_may_give(const struct engine *e, struct name heir)
+bool engine_may_hand_over_turn(const struct engine *e, struct name heir)
 {
     return handover_may_go_to(e, heir);
 }
 
-bool engine_may_move(const struct engine *e, struct name successor)
+bool engine_may_hand_over_steady(const struct engine *e, struct name successor)
 {
-    return steady_may_move(e, successor);
+    return steady_may_hand_over(e, successor);
 }
 
 int64_t engine_epoch(const struct engine *e)
@@ -49,17 +49,17 @@ const struct params *engine_params(const struct engine *e)
     return &e->params;
 }
 
-bool engine_next_other(const struct engine *e, uint32_t *at, struct other *other)
+bool engine_next_member(const struct engine *e, uint32_t *at, struct member_status *other)
 {
     while (*at < e->nodes.count) {
         node_id id = e->nodes.order[(*at)++];
         const struct node *node = nodes_get(&e->nodes, id);
         if (id != SELF && (node->member || node->is_away)) {
-            *other = (struct other){.name = nodes_name(&e->nodes, id),
-                                    .place = node->place,
-                                    .heard_ns = node->word_ns,
-                                    .back_by_ns = node->is_away ? node->back_by_ns : 0,
-                                    .is_unready = node->ready == READY_NO};
+            *other = (struct member_status){.name = nodes_name(&e->nodes, id),
+                                            .place = node->place,
+                                            .heard_ns = node->word_ns,
+                                            .back_by_ns = node->is_away ? node->back_by_ns : 0,
+                                            .is_unready = node->ready == READY_NO};
             return true;
         }
     }
@@ -78,7 +78,7 @@ bool engine_is_enabled(const struct engine *e)
 
 // --- Node table capacity -------------------------------------------------------------------------
 
-uint32_t engine_room(const struct engine *e)
+uint32_t engine_entries_allocated(const struct engine *e)
 {
     return e->nodes.room;
 }
@@ -105,12 +105,12 @@ static size_t count_new(const struct engine *e, const struct message *m)
     return count + is_new(e, m->node) + is_new(e, m->heir) + is_new(e, m->follows);
 }
 
-uint32_t engine_room_for(const struct engine *e, const struct input *input)
+uint32_t engine_entries_needed(const struct engine *e, const struct input *input)
 {
     size_t count = e->nodes.count;
     if (input->type == INPUT_MESSAGE) {
         count += count_new(e, input->message);
-    } else if (input->type == INPUT_HERE) {
+    } else if (input->type == INPUT_PEER_PRESENT) {
         count += is_new(e, input->peer.name);
     }
     return count < e->nodes.capacity ? (uint32_t)count : e->nodes.capacity;
@@ -121,14 +121,14 @@ uint32_t engine_room_for(const struct engine *e, const struct input *input)
 static int room_taken_by(const struct engine *e, struct name name)
 {
     node_id id = name_is_none(name) ? SELF : nodes_find(&e->nodes, name);
-    return id == NODE_UNKNOWN || !known_is_needed(e, id);
+    return id == NODE_UNKNOWN || !node_cache_is_referenced(e, id);
 }
 
-bool engine_has_room(const struct engine *e, const struct message *m)
+bool engine_can_hold_names(const struct engine *e, const struct message *m)
 {
     uint32_t needed = 0;
     for (uint32_t rank = 0; rank < e->nodes.count; rank++) {
-        needed += known_is_needed(e, e->nodes.order[rank]);
+        needed += node_cache_is_referenced(e, e->nodes.order[rank]);
     }
     int taken =
         room_taken_by(e, m->node) + room_taken_by(e, m->heir) + room_taken_by(e, m->follows);

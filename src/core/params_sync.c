@@ -5,13 +5,13 @@
 #include "core/base/predicates.h"
 #include "core/base/vers.h"
 
-void setup_init(struct engine *e)
+void params_sync_init(struct engine *e)
 {
     e->params = e->config.params;
     e->in_use.number = 1;
 }
 
-void setup_report(struct engine *e, struct name by, struct effects *fx)
+void params_sync_report(struct engine *e, struct name by, struct effects *fx)
 {
     struct event *event = emit_event(fx, EVENT_SETUP);
     event->params = &e->params;
@@ -23,32 +23,32 @@ static void take_over(struct engine *e, const struct params *params, struct name
 {
     e->params = *params;
     e->in_use.number++;
-    say_vers_not(e);
-    setup_report(e, by, fx);
+    vers_cancel_params(e);
+    params_sync_report(e, by, fx);
 }
 
 // Parameters set by an application count as a group's at once. Of two sets given at the same time,
 // the greater then wins everywhere.
-void setup_set(struct engine *e, const struct params *params, struct effects *fx)
+void params_sync_set(struct engine *e, const struct params *params, struct effects *fx)
 {
     e->in_use.is_running = e->in_use.is_shared = true;
     take_over(e, params, e->config.name, fx);
 }
 
-void setup_joined(struct engine *e)
+void params_sync_joined(struct engine *e)
 {
     bool is_known = e->in_use.is_running || e->in_use.is_shared;
     if (!is_known && e->self.enabled && e->now_ns - e->say.last_vers_ns >= e->params.gap_ns) {
-        say_vers_at(e, e->now_ns);
+        vers_schedule_params(e, e->now_ns);
     }
 }
 
-void setup_spoke(struct engine *e)
+void params_sync_beacon_sent(struct engine *e)
 {
     e->in_use.is_running = true;
 }
 
-void setup_turn_heard(struct engine *e, const struct message *m)
+void params_sync_turn_received(struct engine *e, const struct message *m)
 {
     node_id id = nodes_find(&e->nodes, m->history.names[0]);
     if (id != NODE_UNKNOWN && nodes_get(&e->nodes, id)->shares_set == e->in_use.number) {
@@ -57,16 +57,16 @@ void setup_turn_heard(struct engine *e, const struct message *m)
 }
 
 // A Python node does not report whether it has just joined.
-static enum use use_heard(const struct message *m)
+static enum params_usage use_heard(const struct message *m)
 {
-    return is_python_set(m) ? USE_LONE : m->use;
+    return is_python_params(m) ? USE_LONE : m->use;
 }
 
 // V1: returns <0 if the received parameters win, >0 if the local ones win, and 0 if they are equal.
 static int compare_with(const struct engine *e, const struct message *m)
 {
     int order = params_compare(&e->params, &m->params);
-    enum use mine = use_of_params(e), theirs = use_heard(m);
+    enum params_usage mine = current_params_usage(e), theirs = use_heard(m);
     bool same_version = e->params.version == m->params.version;
     if (order == 0 || !same_version || mine == theirs) {
         return order;
@@ -93,16 +93,16 @@ static void arm_answer(struct engine *e)
     if (place < 0) {
         place = (int)e->turn.ring.count;
     }
-    int64_t at_ns = e->now_ns + (e->hold.state != HOLD_NONE ? 0 : stagger_ns(e, place));
+    int64_t at_ns = e->now_ns + (e->hold.state != TURN_LEASE_NONE ? 0 : stagger_ns(e, place));
     int64_t again_ns = e->say.last_vers_ns + 2 * e->params.gap_ns;
-    say_vers_at(e, later(at_ns, again_ns));
+    vers_schedule_params(e, later(at_ns, again_ns));
 }
 
 static void hear_same(struct engine *e, const struct message *m)
 {
     note_shared(e, m, true);
-    if (use_heard(m) <= use_of_params(e)) {
-        say_vers_not(e); // the sender's `vers` carries at least the same weight
+    if (use_heard(m) <= current_params_usage(e)) {
+        vers_cancel_params(e); // the sender's `vers` carries at least the same weight
     }
 }
 
@@ -133,11 +133,11 @@ static void hear_newer(struct engine *e, const struct message *m, struct effects
     take_over(e, &m->params, m->node, fx);
     note_shared(e, m, true);
     if (same_version && e->self.enabled) {
-        say_vers_at(e, e->now_ns + by_chance_ns(e));
+        vers_schedule_params(e, e->now_ns + random_delay_ns(e));
     }
 }
 
-bool setup_heard(struct engine *e, const struct message *m, struct effects *fx)
+bool params_sync_received(struct engine *e, const struct message *m, struct effects *fx)
 {
     int order = compare_with(e, m);
     if (m->asks) {

@@ -9,23 +9,23 @@
 #include "core/election/turn_lease.h"
 #include "join.h"
 
-void wake_init(struct engine *e)
+void suspend_init(struct engine *e)
 {
     e->wake.armed_ns = NEVER;
     e->wake.quiet_until_ns = e->wake.woke_until_ns = LONG_AGO_NS;
 }
 
-void wake_arm(struct engine *e, int64_t at_ns)
+void suspend_arm(struct engine *e, int64_t at_ns)
 {
     e->wake.armed_ns = at_ns;
 }
 
-void wake_quiet(struct engine *e, int64_t until_ns)
+void suspend_defer_sends(struct engine *e, int64_t until_ns)
 {
     e->wake.quiet_until_ns = until_ns;
 }
 
-bool wake_may_send(const struct engine *e)
+bool suspend_may_send(const struct engine *e)
 {
     return e->now_ns >= e->wake.quiet_until_ns;
 }
@@ -35,20 +35,20 @@ bool wake_may_send(const struct engine *e)
 static void wake_late(struct engine *e, struct effects *fx)
 {
     emit_note(fx, NOTE_SUSPENDED, NAME_NONE);
-    hold_forget_pending(e, fx);
-    answer_drop(e);
-    say_vers_not(e);
-    turn_drop_timer(e);
+    turn_lease_forget_pending(e, fx);
+    history_cancel(e);
+    vers_cancel_params(e);
+    beacon_recv_cancel_timer(e);
     e->wake.quiet_until_ns = e->wake.woke_until_ns = e->now_ns + e->params.gap_ns;
     if (e->now_ns - e->wake.armed_ns > 2 * cycle_max_ns(e)) {
-        say_who_again(e);
+        vers_introduce_again(e);
     }
-    join_woke(e);
+    join_after_suspend(e);
 }
 
 // J4: even a slightly late timer may have overtaken queued messages. This node then allows a tenth
 // of a gap for reading them before it sends or leads.
-void wake_notice(struct engine *e, struct effects *fx)
+void suspend_detect(struct engine *e, struct effects *fx)
 {
     int64_t late_ns = e->wake.armed_ns != NEVER ? e->now_ns - e->wake.armed_ns : 0;
     if (late_ns > e->params.gap_ns / 2) {

@@ -1,21 +1,21 @@
 // SPDX-License-Identifier: MIT
 // Detects late timers (J4), which show that the process or its host was suspended.
-#ifndef CORE_WAKE_H
-#define CORE_WAKE_H
+#ifndef CORE_SUSPEND_H
+#define CORE_SUSPEND_H
 
 #include "core/base/engine_state.h"
 
-void wake_init(struct engine *e);
+void suspend_init(struct engine *e);
 
 // Records the deadline that this step has set.
-void wake_arm(struct engine *e, int64_t at_ns);
+void suspend_arm(struct engine *e, int64_t at_ns);
 
 // Checks whether the deadline was missed. Call first in every step.
-void wake_notice(struct engine *e, struct effects *fx);
+void suspend_detect(struct engine *e, struct effects *fx);
 
 // Holds back scheduled messages until `until_ns` (J5, J6).
-void wake_quiet(struct engine *e, int64_t until_ns);
+void suspend_defer_sends(struct engine *e, int64_t until_ns);
 
-bool wake_may_send(const struct engine *e);
+bool suspend_may_send(const struct engine *e);
 
 #endif

@@ -55,18 +55,18 @@ static const struct command commands[COMMANDS] = {
 // as true if the option takes no argument.
 struct option_row {
     const char *name, *argument, *help;
-    size_t place; // offset in struct wishes
-    bool (*set)(struct wishes *wishes, const char *text);
+    size_t endpoint; // offset in struct args
+    bool (*set)(struct args *args, const char *text);
     int command; // the command that takes the option, or ALL
     char letter; // 0: no short form
 };
 
-static bool set_grace(struct wishes *wishes, const char *text)
+static bool set_grace(struct args *args, const char *text)
 {
     char *end;
     double seconds = strtod(text, &end);
     bool is_right = end != text && *end == '\0' && seconds >= 0 && seconds <= 86400;
-    wishes->grace_ns = is_right ? (int64_t)llround(seconds * 1e9) : -1;
+    args->grace_ns = is_right ? (int64_t)llround(seconds * 1e9) : -1;
     return is_right;
 }
 
@@ -77,17 +77,17 @@ static bool set_seconds(double *to, const char *text, double least, double most)
     return end != text && *end == '\0' && *to >= least && *to <= most;
 }
 
-static bool set_timeout(struct wishes *wishes, const char *text)
+static bool set_timeout(struct args *args, const char *text)
 {
-    return set_seconds(&wishes->timeout_s, text, 0.001, 86400);
+    return set_seconds(&args->timeout_s, text, 0.001, 86400);
 }
 
-static bool set_ttl(struct wishes *wishes, const char *text)
+static bool set_ttl(struct args *args, const char *text)
 {
-    return set_seconds(&wishes->ttl_s, text, 1, 3600);
+    return set_seconds(&args->ttl_s, text, 1, 3600);
 }
 
-#define PLACE(member) offsetof(struct wishes, member)
+#define PLACE(member) offsetof(struct args, member)
 
 static const struct option_row options[] = {
     {"socket", "SOCKET", "the agent: the path of its socket, or HOST:PORT", PLACE(socket), NULL,
@@ -111,7 +111,7 @@ static const struct option_row options[] = {
     {"ttl", "S", "how long the others wait for a sign of life, 1 to 3600; default: 10", 0, set_ttl,
      COMMAND_LOCK, 0},
     {"wait", NULL, "stand in line for it", PLACE(waits), NULL, COMMAND_LOCK, 0},
-    {"lose-quorum", NULL, "solo: what only the others have is lost", PLACE(gives_up_others), NULL,
+    {"lose-quorum", NULL, "solo: what only the others have is lost", PLACE(abandons_others), NULL,
      COMMAND_STRICT, 0},
     {"delete", NULL, "reset: all that this member has is lost", PLACE(deletes), NULL,
      COMMAND_STRICT, 0},
@@ -152,17 +152,17 @@ static const struct option_row *find_option(int found)
     return NULL;
 }
 
-static bool set_option(const struct option_row *option, struct wishes *wishes, const char *text)
+static bool set_option(const struct option_row *option, struct args *args, const char *text)
 {
-    void *place = (char *)wishes + option->place;
+    void *endpoint = (char *)args + option->endpoint;
     if (option->set != NULL) {
-        return option->set(wishes, text);
+        return option->set(args, text);
     }
     if (option->argument == NULL) {
-        *(bool *)place = true;
+        *(bool *)endpoint = true;
         return true;
     }
-    *(const char **)place = text;
+    *(const char **)endpoint = text;
     return *text != '\0';
 }
 
@@ -189,7 +189,7 @@ static int second_command(const struct option_row *option)
     if (option->set == set_grace) {
         return COMMAND_LOCK;
     }
-    return option->place == PLACE(is_turn) ? COMMAND_IS_LEADER : ALL;
+    return option->endpoint == PLACE(is_turn) ? COMMAND_IS_LEADER : ALL;
 }
 
 static bool belongs_to(const struct option_row *option, int command)
@@ -201,7 +201,7 @@ static bool belongs_to(const struct option_row *option, int command)
 
 // Parses options, and leaves the arguments from `optind` on. `command` is ALL for the options
 // before the command.
-static bool read_options(struct wishes *wishes, int argc, char **argv, int command, char *why,
+static bool read_options(struct args *args, int argc, char **argv, int command, char *why,
                          size_t why_size)
 {
     struct option described[OPTIONS + 1];
@@ -226,7 +226,7 @@ static bool read_options(struct wishes *wishes, int argc, char **argv, int comma
                      other != ALL ? commands[other].name : "");
             return false;
         }
-        if (!set_option(option, wishes, optarg)) {
+        if (!set_option(option, args, optarg)) {
             snprintf(why, why_size, "--%s %s: %s", option->name, optarg, option->help);
             return false;
         }
@@ -247,10 +247,10 @@ static bool find_command(const char *name, enum command_id *command)
     return false;
 }
 
-static bool read_command(struct wishes *wishes, int argc, char **argv, char *why, size_t why_size)
+static bool read_command(struct args *args, int argc, char **argv, char *why, size_t why_size)
 {
     const char *name = optind < argc ? argv[optind] : NULL;
-    if (name == NULL || !find_command(name, &wishes->command)) {
+    if (name == NULL || !find_command(name, &args->command)) {
         size_t used = (size_t)snprintf(
             why, why_size,
             "%s%s (allowed:", name != NULL ? "there is no command " : "a command is missing",
@@ -265,44 +265,44 @@ static bool read_command(struct wishes *wishes, int argc, char **argv, char *why
 }
 
 // Options may also follow the lock's name, which serves as argv[0] for getopt_long().
-static bool read_lock(struct wishes *wishes, char *why, size_t why_size)
+static bool read_lock(struct args *args, char *why, size_t why_size)
 {
-    wishes->lock = wishes->arguments[0];
-    if (!read_options(wishes, wishes->count, wishes->arguments, COMMAND_LOCK, why, why_size)) {
+    args->lock = args->arguments[0];
+    if (!read_options(args, args->count, args->arguments, COMMAND_LOCK, why, why_size)) {
         return false;
     }
-    wishes->arguments += optind;
-    wishes->count -= optind;
-    if (wishes->count == 0) {
-        snprintf(why, why_size, "write: actorctl lock %s -- COMMAND...", wishes->lock);
+    args->arguments += optind;
+    args->count -= optind;
+    if (args->count == 0) {
+        snprintf(why, why_size, "write: actorctl lock %s -- COMMAND...", args->lock);
     }
-    return wishes->count > 0;
+    return args->count > 0;
 }
 
-bool commands_read(struct wishes *wishes, int argc, char **argv, char *why, size_t why_size)
+bool commands_parse(struct args *args, int argc, char **argv, char *why, size_t why_size)
 {
-    *wishes = (struct wishes){.grace_ns = -1};
-    if (!read_options(wishes, argc, argv, ALL, why, why_size)) {
+    *args = (struct args){.grace_ns = -1};
+    if (!read_options(args, argc, argv, ALL, why, why_size)) {
         return false;
     }
-    if (wishes->wants_help || wishes->wants_version) {
+    if (args->wants_help || args->wants_version) {
         return true;
     }
-    if (!read_command(wishes, argc, argv, why, why_size)) {
+    if (!read_command(args, argc, argv, why, why_size)) {
         return false;
     }
-    const struct command *command = &commands[wishes->command];
+    const struct command *command = &commands[args->command];
     argc -= optind;
     argv += optind; // the command's name serves as argv[0]
-    if (!read_options(wishes, argc, argv, (int)wishes->command, why, why_size)) {
+    if (!read_options(args, argc, argv, (int)args->command, why, why_size)) {
         return false;
     }
-    wishes->arguments = argv + optind;
-    wishes->count = argc - optind;
-    if (wishes->command == COMMAND_LOCK && wishes->count > 0) {
-        return read_lock(wishes, why, why_size);
+    args->arguments = argv + optind;
+    args->count = argc - optind;
+    if (args->command == COMMAND_LOCK && args->count > 0) {
+        return read_lock(args, why, why_size);
     }
-    if (!wishes->wants_help && (wishes->count < command->least || wishes->count > command->most)) {
+    if (!args->wants_help && (args->count < command->least || args->count > command->most)) {
         snprintf(why, why_size, "write: actorctl [OPTION]... %s %s", command->name,
                  command->arguments);
         return false;

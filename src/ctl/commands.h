@@ -38,10 +38,10 @@ enum command_id {
 };
 
 // A parsed command line.
-struct wishes {
+struct args {
     const char *socket, *group, *token_file; // NULL: not given
     bool is_json, is_turn, is_steady, never_waits, drains, wants_help, wants_version;
-    bool waits, gives_up_others, deletes; // strict groups
+    bool waits, abandons_others, deletes; // strict groups
     const char *level;                    // read consistency; NULL: not given
     const char *lock;                     // the lock's name
     double timeout_s, ttl_s;              // 0: not given
@@ -52,7 +52,7 @@ struct wishes {
 };
 
 // Parses a command line. Returns false with an error message in `why`.
-bool commands_read(struct wishes *wishes, int argc, char **argv, char *why, size_t why_size);
+bool commands_parse(struct args *args, int argc, char **argv, char *why, size_t why_size);
 
 void commands_print_help(FILE *out);
 

@@ -14,15 +14,15 @@
 
 #include <string.h>
 
-static int carry_out(const struct agent *agent, const struct wishes *wishes)
+static int carry_out(const struct agent *agent, const struct args *args)
 {
-    switch (wishes->command) {
+    switch (args->command) {
     case COMMAND_STATUS:
-        return (int)show_status(agent, wishes);
+        return (int)cmd_status(agent, args);
     case COMMAND_MEMBERS:
-        return (int)show_members(agent, wishes);
+        return (int)cmd_members(agent, args);
     case COMMAND_WATCH:
-        return (int)show_events(agent, wishes);
+        return (int)cmd_watch(agent, args);
     case COMMAND_VALUE:
     case COMMAND_ENABLE:
     case COMMAND_DISABLE:
@@ -31,36 +31,36 @@ static int carry_out(const struct agent *agent, const struct wishes *wishes)
     case COMMAND_AWAY:
     case COMMAND_SET:
     case COMMAND_TELL:
-        return (int)tell_agent(agent, wishes);
+        return (int)cmd_control(agent, args);
     case COMMAND_HANDOVER:
-        return (int)(wishes->is_steady ? steady_handover : tell_agent)(agent, wishes);
+        return (int)(args->is_steady ? cmd_handover_steady : cmd_control)(agent, args);
     case COMMAND_WHY:
-        return (int)inspect_why(agent, wishes);
+        return (int)cmd_why(agent, args);
     case COMMAND_RECORD:
-        return (int)inspect_record(agent, wishes);
+        return (int)cmd_record(agent, args);
     case COMMAND_DECODE:
-        return (int)inspect_packet(agent, wishes);
+        return (int)cmd_decode(agent, args);
     case COMMAND_RUN:
-        return cmd_run(agent, wishes);
+        return cmd_run(agent, args);
     case COMMAND_IS_LEADER:
-        return cmd_is_leader(agent, wishes);
+        return cmd_is_leader(agent, args);
     case COMMAND_VIP:
 #ifdef HAVE_MNL
-        return cmd_vip(agent, wishes);
+        return cmd_vip(agent, args);
 #else
         return (int)fail(STATUS_USAGE, "this build has no vip command: build it with libmnl");
 #endif
     case COMMAND_UNIT:
-        return cmd_unit(agent, wishes);
+        return cmd_unit(agent, args);
     case COMMAND_CALL:
     case COMMAND_READ:
-        return (int)share_call(agent, wishes);
+        return (int)cmd_call(agent, args);
     case COMMAND_LOCK:
-        return cmd_lock(agent, wishes);
+        return cmd_lock(agent, args);
     case COMMAND_STRICT:
-        return (int)share_strict(agent, wishes);
+        return (int)cmd_strict(agent, args);
     case COMMAND_RELOAD:
-        return (int)cmd_reload(agent, wishes);
+        return (int)cmd_reload(agent, args);
     case COMMAND_KEYGEN: // needs no agent
     case COMMANDS:
         break;
@@ -69,40 +69,40 @@ static int carry_out(const struct agent *agent, const struct wishes *wishes)
 }
 
 // A runner may start before its agent has made a socket.
-static bool waits_for_agent(const struct wishes *wishes)
+static bool waits_for_agent(const struct args *args)
 {
-    return (wishes->command == COMMAND_RUN && !wishes->never_waits) ||
-           wishes->command == COMMAND_VIP || wishes->command == COMMAND_UNIT;
+    return (args->command == COMMAND_RUN && !args->never_waits) || args->command == COMMAND_VIP ||
+           args->command == COMMAND_UNIT;
 }
 
 int main(int argc, char **argv)
 {
-    struct wishes wishes;
+    struct args args;
     struct agent agent = {0};
-    char why[WHY_MAX_BYTES];
+    char why[ERROR_MAX_BYTES];
     if (argc > 1 && strcmp(argv[1], "--complete") == 0) {
         commands_complete(stdout, argc - 2, argv + 2);
         return STATUS_OK;
     }
-    if (!commands_read(&wishes, argc, argv, why, sizeof why)) {
+    if (!commands_parse(&args, argc, argv, why, sizeof why)) {
         return (int)fail(STATUS_USAGE, why);
     }
-    if (wishes.wants_help) {
+    if (args.wants_help) {
         commands_print_help(stdout);
         return STATUS_OK;
     }
-    if (wishes.wants_version) {
+    if (args.wants_version) {
         puts("actorctl " PACKAGE_VERSION);
         return STATUS_OK;
     }
-    if (wishes.command == COMMAND_KEYGEN) {
-        return (int)keygen(wishes.count > 0 ? wishes.arguments[0] : NULL);
+    if (args.command == COMMAND_KEYGEN) {
+        return (int)cmd_keygen(args.count > 0 ? args.arguments[0] : NULL);
     }
-    agent.group = wishes.group;
-    agent.token_file = wishes.token_file;
-    if (!place_find(&agent, wishes.socket, why) &&
-        (agent.place[0] != '\0' || !waits_for_agent(&wishes))) {
-        return (int)fail(STATUS_NOBODY, why);
+    agent.group = args.group;
+    agent.token_file = args.token_file;
+    if (!find_socket(&agent, args.socket, why) &&
+        (agent.endpoint[0] != '\0' || !waits_for_agent(&args))) {
+        return (int)fail(STATUS_NO_AGENT, why);
     }
-    return carry_out(&agent, &wishes);
+    return carry_out(&agent, &args);
 }

@@ -57,7 +57,7 @@ static void print_turns(const struct actor_times *times, bool is_prompt)
 static void print_group(const struct settings *settings, const struct group_settings *group)
 {
     const struct actor_config *config = group->config;
-    bool is_prompt = !settings->misses_deaths && !settings->is_sealed &&
+    bool is_prompt = !settings->lacks_crash_detection && !settings->is_encrypted &&
                      group->takeover == ACTOR_TAKEOVER_AT_ONCE;
     int64_t prompt_ns = actor_config_steady_time(config, ACTOR_TIME_FAILOVER_PROMPT);
     int64_t silent_ns = actor_config_steady_time(config, ACTOR_TIME_FAILOVER_SILENT);
@@ -72,7 +72,7 @@ static void print_group(const struct settings *settings, const struct group_sett
     printf("  the failover bounds hold while messages take less than a quarter gap (%g s)\n",
            seconds(times.gap_ns / 4));
     print_turns(&times, is_prompt);
-    if (settings->is_sealed) {
+    if (settings->is_encrypted) {
         printf("  all packets are sealed: Python nodes cannot take part, and a killed process is "
                "treated like a silent host\n");
     }
@@ -85,52 +85,53 @@ static void print_url(const char *url)
 {
     const char *slashes = strstr(url, "://");
     if (slashes == NULL || strncmp(url, "local:", 6) == 0) {
-        fputs(shown_word(url).text, stdout);
+        fputs(printable_text(url).text, stdout);
         return;
     }
     const char *host = slashes + 3, *at = strrchr(host, '@');
     const char *colon = at != NULL ? memchr(host, ':', (size_t)(at - host)) : NULL;
-    char text[SHOWN_MAX_BYTES];
+    char text[PRINTABLE_MAX_BYTES];
     const char *rest = colon != NULL ? at : host;
     size_t len = strncmp(url, "http", 4) == 0 ? strcspn(rest, "/?") : strlen(rest);
     snprintf(text, sizeof text, "%.*s%s%.*s%s", (int)((colon != NULL ? colon : host) - url), url,
              colon != NULL ? ":***" : "", (int)len, rest, rest[len] != '\0' ? "/***" : "");
-    fputs(shown_word(text).text, stdout);
+    fputs(printable_text(text).text, stdout);
 }
 
-static void print_values(const struct givens *givens, const char *group)
+static void print_values(const struct raw_values *raw_values, const char *group)
 {
-    for (int i = 0; i < settings_count; i++) {
-        const struct setting *setting = &settings_table[i];
-        for (int j = 0; j < givens->count && !setting->not_in_files && setting->section == NULL;
+    for (int i = 0; i < options_count; i++) {
+        const struct option_def *setting = &options_table[i];
+        for (int j = 0;
+             j < raw_values->count && !setting->is_command_line_only && setting->section == NULL;
              j++) {
-            const struct given *given = &givens->all[j];
-            if (given->setting != setting || !givens_is_effective(givens, given, group)) {
+            const struct raw_value *raw = &raw_values->all[j];
+            if (raw->setting != setting || !raw_values_is_effective(raw_values, raw, group)) {
                 continue;
             }
-            printf("  %s = ", setting_key(setting));
+            printf("  %s = ", option_key(setting));
             if (setting->is_secret) {
-                print_url(given->text);
+                print_url(raw->text);
             } else {
-                fputs(shown_word(given->text).text, stdout);
+                fputs(printable_text(raw->text).text, stdout);
             }
-            puts(given->rank == BY_PROFILE ? " (from the profile)" : "");
+            puts(raw->rank == FROM_PROFILE ? " (from the profile)" : "");
         }
     }
 }
 
 // Arguments may be secret, so they are only counted.
-static void print_task(const struct task *task)
+static void print_task(const struct hook_action *task)
 {
     int count = 0;
     while (task->words != NULL && task->words[count] != NULL) {
         count++;
     }
     if (task->words != NULL) {
-        printf(": %s with %d argument%s", shown_word(task->words[0]).text, count - 1,
+        printf(": %s with %d argument%s", printable_text(task->words[0]).text, count - 1,
                count == 2 ? "" : "s");
     } else {
-        printf(": %s", task_shown(task).text);
+        printf(": %s", hook_action_name(task).text);
     }
     printf(", timeout %g s\n", seconds(task->timeout_ns));
 }
@@ -148,7 +149,7 @@ static void print_tasks(const struct group_settings *group)
         print_task(&group->hooks[i].task);
     }
     for (int i = 0; i < group->check_count; i++) {
-        const struct check *check = &group->checks[i];
+        const struct health_check *check = &group->checks[i];
         printf("  check every %g s, rise %d, fall %d", seconds(check->interval_ns), check->rise,
                check->fall);
         print_task(&check->task);
@@ -158,22 +159,22 @@ static void print_tasks(const struct group_settings *group)
 static void print_settings(const struct settings *settings)
 {
     printf("settings of the agent (others have their defaults):\n");
-    print_values(settings->givens, NULL);
+    print_values(settings->raw_values, NULL);
     for (int i = 0; i < settings->group_count; i++) {
         printf("settings of group %s:\n", settings->groups[i].name);
-        print_values(settings->givens, settings->groups[i].name);
+        print_values(settings->raw_values, settings->groups[i].name);
         print_tasks(&settings->groups[i]);
     }
 }
 
 // --- Entry points --------------------------------------------------------------------------------
 
-static void log_and_clear(struct faults *faults, enum actor_log_level level)
+static void log_and_clear(struct diagnostics *diagnostics, enum actor_log_level level)
 {
-    for (int i = 0; i < faults->count && i < FAULTS_MAX; i++) {
-        log_line(NULL, level, faults->lines[i]);
+    for (int i = 0; i < diagnostics->count && i < DIAGNOSTICS_MAX; i++) {
+        log_line(NULL, level, diagnostics->lines[i]);
     }
-    faults_clear(faults);
+    diagnostics_clear(diagnostics);
 }
 
 void check_warn_if_unconfigured(const struct settings *settings)
@@ -188,7 +189,7 @@ void check_warn_if_unconfigured(const struct settings *settings)
 
 bool check_run(const struct settings *settings)
 {
-    struct faults errors = {0}, warnings = {0};
+    struct diagnostics errors = {0}, warnings = {0};
     preflight(settings, &errors, &warnings);
     bool is_valid = errors.count == 0;
     log_and_clear(&errors, ACTOR_LOG_ERROR);

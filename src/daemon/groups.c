@@ -11,57 +11,59 @@
 #include <stdlib.h>
 #include <string.h>
 
-static void tell_sinks(struct seat *seat, const struct actor_event *event)
+static void dispatch_event(struct agent_group *agent_group, const struct actor_event *event)
 {
     char json[ACTOR_EVENT_JSON_MAX];
     if (actor_event_json(event, json, sizeof json) < 0) {
-        log_say(ACTOR_LOG_ERROR, "%s: an event is too long: %s", event->group,
-                actor_event_name(event->type));
+        log_printf(ACTOR_LOG_ERROR, "%s: an event is too long: %s", event->group,
+                   actor_event_name(event->type));
         return;
     }
-    sinks_event(seat, event, json);
+    modules_event(agent_group, event, json);
     if (event->type == ACTOR_EVENT_NAME_TAKEN) {
-        log_say(ACTOR_LOG_ERROR,
-                "group %s: another process is node %s already -> this one ends (allowed: one "
-                "process for each name; see --name)",
-                event->group, event->node);
-        seat->agent->end(seat->agent, STATUS_TROUBLE);
+        log_printf(ACTOR_LOG_ERROR,
+                   "group %s: another process is node %s already -> this one ends (allowed: one "
+                   "process for each name; see --name)",
+                   event->group, event->node);
+        agent_group->agent->end(agent_group->agent, STATUS_ERROR);
     } else if (event->type == ACTOR_EVENT_STRICT_FAILED) {
-        seat->agent->end(seat->agent, STATUS_TROUBLE); // the library has logged the cause
+        agent_group->agent->end(agent_group->agent,
+                                STATUS_ERROR); // the library has logged the cause
     }
 }
 
 // A departing node is disabled until its work has stopped. The event reports the real reason,
 // "stop".
-static void tell_role_end(struct seat *seat, const struct actor_event *event)
+static void tell_role_end(struct agent_group *agent_group, const struct actor_event *event)
 {
     struct actor_event told = *event;
-    const char *reason_of_disabling = seat->settings->is_strict ? "handover" : "disabled";
-    if ((seat->held_back & HELD_BY_DEPARTURE) != 0 &&
+    const char *reason_of_disabling = agent_group->settings->is_strict ? "handover" : "disabled";
+    if ((agent_group->disable_reasons & DISABLED_BY_DEPARTURE) != 0 &&
         strcmp(event->reason, reason_of_disabling) == 0) {
         told.reason = "stop";
     }
-    tell_sinks(seat, &told);
+    dispatch_event(agent_group, &told);
 }
 
 static void on_event(void *context, struct actor *actor, const struct actor_event *event)
 {
-    struct seat *seat = context;
+    struct agent_group *agent_group = context;
     bool is_unsteady = event->type == ACTOR_EVENT_UNSTEADY;
-    seat->actor = actor;
-    seat->is_steady = event->type == ACTOR_EVENT_STEADY || (seat->is_steady && !is_unsteady);
+    agent_group->actor = actor;
+    agent_group->is_steady =
+        event->type == ACTOR_EVENT_STEADY || (agent_group->is_steady && !is_unsteady);
     if (event->type == ACTOR_EVENT_STOPPING) {
-        seat->is_stopping = event->until_ns != 0;
-        if (seat->is_stopping) {
-            sinks_retained(seat, event->until_ns);
+        agent_group->is_stopping = event->until_ns != 0;
+        if (agent_group->is_stopping) {
+            modules_retained(agent_group, event->until_ns);
         }
     } else if (is_unsteady || event->type == ACTOR_EVENT_UNTAG) {
-        tell_role_end(seat, event);
+        tell_role_end(agent_group, event);
     } else {
-        tell_sinks(seat, event);
+        dispatch_event(agent_group, event);
     }
-    if (seat->retains_lease && (is_unsteady || event->type == ACTOR_EVENT_STOPPING)) {
-        seat->agent->await_stop(seat->agent);
+    if (agent_group->retains_lease && (is_unsteady || event->type == ACTOR_EVENT_STOPPING)) {
+        agent_group->agent->await_stop(agent_group->agent);
     }
 }
 
@@ -69,35 +71,36 @@ static void on_told(void *context, struct actor *actor, const char *who, const v
                     size_t len)
 {
     (void)actor;
-    sinks_told(context, who, payload, len);
+    modules_message(context, who, payload, len);
 }
 
-static struct seat *find_free(struct agent *agent)
+static struct agent_group *find_free(struct agent *agent)
 {
     int i = 0;
-    while (agent->seats[i].actor != NULL || agent->seats[i].rests) {
+    while (agent->groups[i].actor != NULL || agent->groups[i].drained) {
         i++;
     }
-    agent->seats[i] = (struct seat){.agent = agent, .number = i};
-    return &agent->seats[i];
+    agent->groups[i] = (struct agent_group){.agent = agent, .number = i};
+    return &agent->groups[i];
 }
 
 // A new strict member is enabled by default.
-static int open_strict(struct seat *seat)
+static int open_strict(struct agent_group *agent_group)
 {
-    int error = actor_strict_new(&seat->strict, seat->actor, seat->settings->strict);
-    if (error == ACTOR_OK && !seat_is_enabled(seat)) {
-        actor_disable(seat->actor);
+    int error =
+        actor_strict_new(&agent_group->strict, agent_group->actor, agent_group->settings->strict);
+    if (error == ACTOR_OK && !agent_group_is_enabled(agent_group)) {
+        actor_disable(agent_group->actor);
     }
     return error;
 }
 
-static int join_strict(struct seat *seat)
+static int join_strict(struct agent_group *agent_group)
 {
-    int error = open_strict(seat);
+    int error = open_strict(agent_group);
     if (error != ACTOR_OK) {
-        actor_free(seat->actor);
-        seat->actor = NULL;
+        actor_free(agent_group->actor);
+        agent_group->actor = NULL;
         return ACTOR_EIO;
     }
     return ACTOR_OK;
@@ -105,23 +108,25 @@ static int join_strict(struct seat *seat)
 
 // A module may disable the node from the start. If the library refuses the join, the modules
 // release their state for the group.
-static int join_group(struct seat *seat)
+static int join_group(struct agent_group *agent_group)
 {
-    struct actor_config *config = seat->settings->config;
-    if (!sinks_join(seat)) {
+    struct actor_config *config = agent_group->settings->config;
+    if (!modules_join(agent_group)) {
         return ACTOR_ENOMEM;
     }
-    actor_config_set_told(config, on_told, seat);
+    actor_config_set_told(config, on_told, agent_group);
     actor_config_set_recorded(config, true);
-    actor_config_set_enabled(config, seat_is_enabled(seat) && !seat->settings->is_strict);
-    int error = actor_new(&seat->actor, seat->agent->link, config, on_event, seat);
-    if (error == ACTOR_OK && seat->settings->is_strict) {
-        error = join_strict(seat);
+    actor_config_set_enabled(config, agent_group_is_enabled(agent_group) &&
+                                         !agent_group->settings->is_strict);
+    int error =
+        actor_new(&agent_group->actor, agent_group->agent->link, config, on_event, agent_group);
+    if (error == ACTOR_OK && agent_group->settings->is_strict) {
+        error = join_strict(agent_group);
     }
     if (error != ACTOR_OK) {
-        sinks_part(seat);
-    } else if (seat->retains_lease) {
-        actor_retain_lease(seat->actor, true);
+        modules_left(agent_group);
+    } else if (agent_group->retains_lease) {
+        actor_retain_lease(agent_group->actor, true);
     }
     return error;
 }
@@ -135,42 +140,42 @@ static const char *join_error_text(const struct group_settings *settings, int er
 }
 
 // The group of bloc is never drained, because the bloc clients need the group.
-static void restore_participation(struct seat *seat)
+static void restore_participation(struct agent_group *agent_group)
 {
-    const struct settings *all = seat->agent->settings;
-    const struct group_settings *group = seat->settings;
+    const struct settings *all = agent_group->agent->settings;
+    const struct group_settings *group = agent_group->settings;
     enum participation stored = group->participation == PARTICIPATION_UNSET
-                                    ? maintenance_load(seat->agent, group->name)
+                                    ? maintenance_load(agent_group->agent, group->name)
                                     : PARTICIPATION_UNSET;
     bool is_drained =
         stored == PARTICIPATION_DRAINED || group->participation == PARTICIPATION_DRAINED;
-    seat->held_back =
-        stored != PARTICIPATION_UNSET || settings_is_disabled(group) ? HELD_BY_PROGRAM : 0;
-    seat->rests = is_drained && (all->bloc.place == NULL || group != &all->groups[0]);
+    agent_group->disable_reasons =
+        stored != PARTICIPATION_UNSET || settings_is_disabled(group) ? DISABLED_BY_OPERATOR : 0;
+    agent_group->drained = is_drained && (all->bloc.place == NULL || group != &all->groups[0]);
 }
 
-enum status seats_take(struct agent *agent, const struct group_settings *settings,
-                       struct faults *errors)
+enum status groups_join(struct agent *agent, const struct group_settings *settings,
+                        struct diagnostics *errors)
 {
-    struct seat *seat = find_free(agent);
-    seat->settings = settings;
-    restore_participation(seat);
-    int error = seat->rests ? ACTOR_OK : join_group(seat);
+    struct agent_group *agent_group = find_free(agent);
+    agent_group->settings = settings;
+    restore_participation(agent_group);
+    int error = agent_group->drained ? ACTOR_OK : join_group(agent_group);
     if (error != ACTOR_OK) {
         char where[80];
         snprintf(where, sizeof where, "group %s", settings->name);
-        faults_add(errors, where, "%s", join_error_text(settings, error));
-        return error == ACTOR_EINVAL ? STATUS_USAGE : STATUS_TROUBLE;
+        diagnostics_add(errors, where, "%s", join_error_text(settings, error));
+        return error == ACTOR_EINVAL ? STATUS_USAGE : STATUS_ERROR;
     }
     return STATUS_OK;
 }
 
-void seats_say_leaving(struct seat *seat)
+void groups_announce_leave(struct agent_group *agent_group)
 {
-    if (seat->settings->away_ns > 0) {
-        actor_away(seat->actor, seat->settings->away_ns);
+    if (agent_group->settings->away_ns > 0) {
+        actor_away(agent_group->actor, agent_group->settings->away_ns);
     }
-    sinks_leave(seat);
+    modules_leave(agent_group);
 }
 
 static void on_member_closed(void *context)
@@ -182,52 +187,53 @@ static void on_member_closed(void *context)
     }
 }
 
-void seats_leave(struct seat *seat)
+void groups_leave(struct agent_group *agent_group)
 {
-    struct actor_strict *strict = seat->strict;
-    seat->strict = NULL;
+    struct actor_strict *strict = agent_group->strict;
+    agent_group->strict = NULL;
     if (strict != NULL) {
-        seat->agent->closing_members++;
-        actor_strict_on_closed(strict, on_member_closed, seat->agent);
+        agent_group->agent->closing_members++;
+        actor_strict_on_closed(strict, on_member_closed, agent_group->agent);
     }
     actor_strict_free(strict);
-    actor_free(seat->actor);
-    sinks_part(seat);
-    seat->actor = NULL;
+    actor_free(agent_group->actor);
+    modules_left(agent_group);
+    agent_group->actor = NULL;
 }
 
-bool seats_rest(struct seat *seat, bool rests)
+bool groups_set_drained(struct agent_group *agent_group, bool drained)
 {
-    seat->wants_rest = rests && seat_must_stop_first(seat);
-    if (rests == seat->rests || seat->wants_rest) {
+    agent_group->wants_drain = drained && agent_group_must_stop_first(agent_group);
+    if (drained == agent_group->drained || agent_group->wants_drain) {
         return true;
     }
-    if (rests) {
-        actor_away(seat->actor, 0); // otherwise the group would reserve this node's index
-        sinks_leave(seat);
-        seats_leave(seat);
+    if (drained) {
+        actor_away(agent_group->actor, 0); // otherwise the group would reserve this node's index
+        modules_leave(agent_group);
+        groups_leave(agent_group);
     } else {
-        int error = join_group(seat);
+        int error = join_group(agent_group);
         if (error != ACTOR_OK) {
-            log_say(ACTOR_LOG_ERROR, "group %s: %s", seat->settings->name,
-                    join_error_text(seat->settings, error));
+            log_printf(ACTOR_LOG_ERROR, "group %s: %s", agent_group->settings->name,
+                       join_error_text(agent_group->settings, error));
             return false;
         }
     }
-    seat->rests = rests;
+    agent_group->drained = drained;
     return true;
 }
 
-bool seats_release_stopped(struct agent *agent)
+bool groups_release_stopped(struct agent *agent)
 {
     bool is_waiting = false;
-    for (struct seat *seat = seat_next(agent, NULL); seat != NULL; seat = seat_next(agent, seat)) {
-        if (seat->is_stopping && !sinks_are_stopping(seat)) {
-            actor_release_lease(seat->actor);
+    for (struct agent_group *agent_group = agent_next_group(agent, NULL); agent_group != NULL;
+         agent_group = agent_next_group(agent, agent_group)) {
+        if (agent_group->is_stopping && !modules_are_stopping(agent_group)) {
+            actor_release_lease(agent_group->actor);
         }
-        is_waiting |= seat->is_stopping;
-        if (seat->wants_rest) {
-            seats_rest(seat, true);
+        is_waiting |= agent_group->is_stopping;
+        if (agent_group->wants_drain) {
+            groups_set_drained(agent_group, true);
         }
     }
     return is_waiting;
@@ -237,7 +243,7 @@ bool seats_release_stopped(struct agent *agent)
 
 // A strict member that is closing and will be reopened.
 struct anew {
-    struct seat *seat;
+    struct agent_group *agent_group;
     struct actor *actor; // the group's actor at the time of the request
     char *backup;        // NULL: none
     actor_answer_fn *on_over;
@@ -247,16 +253,16 @@ struct anew {
 // After an unusable backup the node starts as a new, empty member.
 static int open_anew(const struct anew *anew)
 {
-    struct actor_strict_config *config = anew->seat->settings->strict;
+    struct actor_strict_config *config = anew->agent_group->settings->strict;
     int error = actor_strict_config_reset(config, anew->backup);
     if (error == ACTOR_OK) {
-        error = open_strict(anew->seat);
+        error = open_strict(anew->agent_group);
     }
     if (error != ACTOR_OK && anew->backup != NULL) {
-        log_say(ACTOR_LOG_ERROR, "group %s: %s", anew->seat->settings->name,
-                actor_strict_config_why(config));
+        log_printf(ACTOR_LOG_ERROR, "group %s: %s", anew->agent_group->settings->name,
+                   actor_strict_config_why(config));
         actor_strict_config_reset(config, NULL);
-        open_strict(anew->seat);
+        open_strict(anew->agent_group);
     }
     return error;
 }
@@ -264,32 +270,32 @@ static int open_anew(const struct anew *anew)
 static void on_closed(void *context)
 {
     struct anew *anew = context;
-    const struct seat *seat = anew->seat;
-    bool is_there = seat->actor == anew->actor && seat->strict == NULL;
+    const struct agent_group *agent_group = anew->agent_group;
+    bool is_there = agent_group->actor == anew->actor && agent_group->strict == NULL;
     int error = is_there ? open_anew(anew) : ACTOR_ESTATE;
     anew->on_over(anew->context, error == ACTOR_OK ? ACTOR_DONE : ACTOR_BAD, NULL, 0, 0);
-    if (is_there && seat->strict == NULL) {
-        log_say(ACTOR_LOG_ERROR, "group %s: %s", seat->settings->name,
-                actor_strict_config_why(seat->settings->strict));
-        seat->agent->end(seat->agent, STATUS_TROUBLE);
+    if (is_there && agent_group->strict == NULL) {
+        log_printf(ACTOR_LOG_ERROR, "group %s: %s", agent_group->settings->name,
+                   actor_strict_config_why(agent_group->settings->strict));
+        agent_group->agent->end(agent_group->agent, STATUS_ERROR);
     }
     free(anew->backup);
     free(anew);
 }
 
-bool seats_begin_anew(struct seat *seat, const char *backup, actor_answer_fn *on_over,
-                      void *context)
+bool groups_reset_member(struct agent_group *agent_group, const char *backup,
+                         actor_answer_fn *on_over, void *context)
 {
     struct anew *anew = calloc(1, sizeof *anew);
     char *copy = backup != NULL ? strdup(backup) : NULL;
-    struct actor_strict *strict = seat->strict;
+    struct actor_strict *strict = agent_group->strict;
     if (anew == NULL || (backup != NULL && copy == NULL)) {
         free(copy);
         free(anew);
         return false;
     }
-    *anew = (struct anew){seat, seat->actor, copy, on_over, context};
-    seat->strict = NULL;
+    *anew = (struct anew){agent_group, agent_group->actor, copy, on_over, context};
+    agent_group->strict = NULL;
     actor_strict_on_closed(strict, on_closed, anew);
     actor_strict_free(strict);
     return true;

@@ -2,121 +2,124 @@
 // The table of modules, in the order in which they are called.
 #include "modules.h"
 
-static const struct sink *const sinks[] = {
-    &keeper_sink,     &scribe_sink,     &redis_sink,   &notifier_sink,      &sync_sink,
-    &sync_port_sink,  &print_sink,      &topics_sink,  &homeassistant_sink, &service_sink,
-    &hooks_sink,      &health_sink,     &runners_sink, &api_sink,           &bloc_sink,
-    &epoch_file_sink, &change_log_sink, &reaper_sink,
+static const struct module *const modules[] = {
+    &tracker_module,     &export_files_module, &export_redis_module,
+    &export_http_module, &legacy_sync_module,  &legacy_listener_module,
+    &stdout_module,      &topics_module,       &homeassistant_module,
+    &systemd_module,     &hooks_module,        &health_module,
+    &runners_module,     &api_module,          &bloc_module,
+    &epoch_file_module,  &change_log_module,   &reaper_module,
 };
 
-enum { SINKS = sizeof sinks / sizeof *sinks };
-_Static_assert((int)SINKS <= (int)SINKS_MAX, "an agent has room for them");
+enum { MODULE_COUNT = sizeof modules / sizeof *modules };
+_Static_assert((int)MODULE_COUNT <= (int)MODULES_MAX, "an agent has room for them");
 
 // Calls `function` of each open module that defines it. `self` is the module's state.
-#define TELL(agent, function, arguments)                  \
-    for (int i = 0; i < SINKS; i++) {                     \
-        void *self = (agent)->sinks[i];                   \
-        if (self != NULL && sinks[i]->function != NULL) { \
-            sinks[i]->function arguments;                 \
-        }                                                 \
+#define TELL(agent, function, arguments)                    \
+    for (int i = 0; i < MODULE_COUNT; i++) {                \
+        void *self = (agent)->modules[i];                   \
+        if (self != NULL && modules[i]->function != NULL) { \
+            modules[i]->function arguments;                 \
+        }                                                   \
     }
 
-enum status sinks_open(struct agent *agent)
+enum status modules_open(struct agent *agent)
 {
     enum status status = STATUS_OK;
-    for (int i = 0; i < SINKS && status == STATUS_OK; i++) {
-        status = sinks[i]->open(agent, &agent->sinks[i]);
+    for (int i = 0; i < MODULE_COUNT && status == STATUS_OK; i++) {
+        status = modules[i]->open(agent, &agent->modules[i]);
     }
     return status;
 }
 
-bool sinks_join(struct seat *seat)
+bool modules_join(struct agent_group *group)
 {
     bool has_memory = true;
-    TELL(seat->agent, join, (self, seat, &has_memory))
+    TELL(group->agent, join, (self, group, &has_memory))
     return has_memory;
 }
 
-void sinks_event(struct seat *seat, const struct actor_event *event, const char *json)
+void modules_event(struct agent_group *group, const struct actor_event *event, const char *json)
 {
-    TELL(seat->agent, event, (self, seat, event, json))
+    TELL(group->agent, event, (self, group, event, json))
 }
 
-void sinks_retained(struct seat *seat, int64_t until_ns)
+void modules_retained(struct agent_group *group, int64_t until_ns)
 {
-    TELL(seat->agent, retained, (self, seat, until_ns))
+    TELL(group->agent, retained, (self, group, until_ns))
 }
 
-bool sinks_are_stopping(const struct seat *seat)
+bool modules_are_stopping(const struct agent_group *group)
 {
-    for (int i = 0; i < SINKS; i++) {
-        const void *self = seat->agent->sinks[i];
-        if (self != NULL && sinks[i]->is_stopping != NULL && sinks[i]->is_stopping(self, seat)) {
+    for (int i = 0; i < MODULE_COUNT; i++) {
+        const void *self = group->agent->modules[i];
+        if (self != NULL && modules[i]->is_stopping != NULL &&
+            modules[i]->is_stopping(self, group)) {
             return true;
         }
     }
     return false;
 }
 
-void sinks_told(struct seat *seat, const char *who, const void *payload, size_t len)
+void modules_message(struct agent_group *group, const char *who, const void *payload, size_t len)
 {
-    TELL(seat->agent, told, (self, seat, who, payload, len))
+    TELL(group->agent, message, (self, group, who, payload, len))
 }
 
-void sinks_announced(struct agent *agent, const char *about)
+void modules_announced(struct agent *agent, const char *about)
 {
     TELL(agent, announced, (self, about))
 }
 
-void sinks_listed(struct seat *seat)
+void modules_directory_changed(struct agent_group *group)
 {
-    TELL(seat->agent, listed, (self, seat))
+    TELL(group->agent, directory_changed, (self, group))
 }
 
-void sinks_prepare(struct agent *agent, const struct settings *next, struct faults *errors)
+void modules_prepare(struct agent *agent, const struct settings *next, struct diagnostics *errors)
 {
     TELL(agent, prepare, (self, next, errors))
 }
 
-bool sinks_reload(struct seat *seat, const struct group_settings *old)
+bool modules_reload(struct agent_group *group, const struct group_settings *old)
 {
     bool has_memory = true;
-    TELL(seat->agent, reload, (self, seat, old, &has_memory))
+    TELL(group->agent, reload, (self, group, old, &has_memory))
     return has_memory;
 }
 
-void sinks_reloaded(struct agent *agent, const struct reload_report *report)
+void modules_reloaded(struct agent *agent, const struct reload_report *report)
 {
     TELL(agent, reloaded, (self, report))
 }
 
-void sinks_leave(struct seat *seat)
+void modules_leave(struct agent_group *group)
 {
-    TELL(seat->agent, leave, (self, seat))
+    TELL(group->agent, leave, (self, group))
 }
 
-bool sinks_are_busy(const struct agent *agent)
+bool modules_are_busy(const struct agent *agent)
 {
-    for (int i = 0; i < SINKS; i++) {
-        const void *self = agent->sinks[i];
-        if (self != NULL && sinks[i]->is_busy != NULL && sinks[i]->is_busy(self)) {
+    for (int i = 0; i < MODULE_COUNT; i++) {
+        const void *self = agent->modules[i];
+        if (self != NULL && modules[i]->is_busy != NULL && modules[i]->is_busy(self)) {
             return true;
         }
     }
     return false;
 }
 
-void sinks_part(struct seat *seat)
+void modules_left(struct agent_group *group)
 {
-    TELL(seat->agent, part, (self, seat))
+    TELL(group->agent, part, (self, group))
 }
 
-void sinks_stop(struct agent *agent)
+void modules_stop(struct agent *agent)
 {
     TELL(agent, stop, (self))
 }
 
-void sinks_free(struct agent *agent)
+void modules_free(struct agent *agent)
 {
     TELL(agent, free, (self))
 }

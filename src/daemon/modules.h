@@ -1,25 +1,25 @@
 // SPDX-License-Identifier: MIT
 // Each function calls the corresponding callback of all modules; agent/module.h has the contracts.
-#ifndef DAEMON_SINKS_H
-#define DAEMON_SINKS_H
+#ifndef DAEMON_MODULES_H
+#define DAEMON_MODULES_H
 
 #include "daemon/agent/module.h"
 
-enum status sinks_open(struct agent *agent);
-bool sinks_join(struct seat *seat);
-void sinks_event(struct seat *seat, const struct actor_event *event, const char *json);
-void sinks_retained(struct seat *seat, int64_t until_ns);
-bool sinks_are_stopping(const struct seat *seat);
-void sinks_told(struct seat *seat, const char *who, const void *payload, size_t len);
-void sinks_announced(struct agent *agent, const char *about);
-void sinks_listed(struct seat *seat);
-void sinks_prepare(struct agent *agent, const struct settings *next, struct faults *errors);
-bool sinks_reload(struct seat *seat, const struct group_settings *old);
-void sinks_reloaded(struct agent *agent, const struct reload_report *report);
-void sinks_leave(struct seat *seat);
-bool sinks_are_busy(const struct agent *agent);
-void sinks_part(struct seat *seat);
-void sinks_stop(struct agent *agent);
-void sinks_free(struct agent *agent);
+enum status modules_open(struct agent *agent);
+bool modules_join(struct agent_group *group);
+void modules_event(struct agent_group *group, const struct actor_event *event, const char *json);
+void modules_retained(struct agent_group *group, int64_t until_ns);
+bool modules_are_stopping(const struct agent_group *group);
+void modules_message(struct agent_group *group, const char *who, const void *payload, size_t len);
+void modules_announced(struct agent *agent, const char *about);
+void modules_directory_changed(struct agent_group *group);
+void modules_prepare(struct agent *agent, const struct settings *next, struct diagnostics *errors);
+bool modules_reload(struct agent_group *group, const struct group_settings *old);
+void modules_reloaded(struct agent *agent, const struct reload_report *report);
+void modules_leave(struct agent_group *group);
+bool modules_are_busy(const struct agent *agent);
+void modules_left(struct agent_group *group);
+void modules_stop(struct agent *agent);
+void modules_free(struct agent *agent);
 
 #endif

@@ -26,30 +26,30 @@
 static int open_nothing(struct actor_transport **transport,
                         const struct actor_transport_config *config, char *why, size_t why_size)
 {
-    const char *scheme = config->scheme, *fault = NOT_OPENED;
+    const char *scheme = config->scheme, *error = NOT_OPENED;
     bool has_tls = strcmp(scheme, "mqtts") == 0 || strcmp(scheme, "wss") == 0;
     (void)transport;
     if (strcmp(scheme, "serf") == 0 && config->user != NULL) {
-        fault = "a Serf agent has a key, and no users: serf://:KEY@HOST";
+        error = "a Serf agent has a key, and no users: serf://:KEY@HOST";
     }
     for (const struct actor_transport_option *option = config->options; option->key != NULL;
          option++) {
         const char *value = option->value;
         if (strcmp(option->key, "alpn") == 0 && (!has_tls || value[0] == '\0')) {
-            fault = "alpn is the name of a protocol, and goes with mqtts and wss";
+            error = "alpn is the name of a protocol, and goes with mqtts and wss";
         } else if (strcmp(option->key, "path") == 0 &&
                    (scheme[0] != 'w' || value[0] != '/' || strpbrk(value, " \r\n") != NULL)) {
-            fault = "a path begins with a slash, has no spaces, and goes with ws and wss";
+            error = "a path begins with a slash, has no spaces, and goes with ws and wss";
         }
     }
-    snprintf(why, why_size, "%s", fault);
+    snprintf(why, why_size, "%s", error);
     return -EINVAL;
 }
 
 // udp and the local bus send nothing until a group is joined, so these transports are really
 // opened.
 static void check_link(struct actor_link_config *config, const char *url, const char *where,
-                       struct faults *errors)
+                       struct diagnostics *errors)
 {
     static struct actor_transport_ops stand_in;
     struct actor_link *link;
@@ -64,13 +64,13 @@ static void check_link(struct actor_link_config *config, const char *url, const 
     if (actor_link_new(&link, config) == ACTOR_OK) {
         actor_link_free(link);
     } else if (strcmp(actor_link_config_why(config), NOT_OPENED) != 0) {
-        faults_add(errors, where, "%s", actor_link_config_why(config));
+        diagnostics_add(errors, where, "%s", actor_link_config_why(config));
     }
 }
 
-void preflight_links(const struct settings *settings, struct faults *errors)
+void preflight_links(const struct settings *settings, struct diagnostics *errors)
 {
-    const char *url = givens_text(settings->givens, "transport");
+    const char *url = raw_values_text(settings->raw_values, "transport");
     check_link(settings->link, url != NULL ? url : "local:", "transport", errors);
     if (settings->events_to != NULL) {
         struct actor_link_config *config = actor_link_config_new();
@@ -82,14 +82,15 @@ void preflight_links(const struct settings *settings, struct faults *errors)
 
 // --- Listeners -----------------------------------------------------------------------------------
 
-void preflight_duplicate_listeners(const struct settings *settings, struct faults *errors)
+void preflight_duplicate_listeners(const struct settings *settings, struct diagnostics *errors)
 {
     const char *places[LISTEN_MAX + 2] = {settings->bloc.place, settings->sync_listen};
     memcpy(places + 2, settings->listen, (size_t)settings->listen_count * sizeof *places);
     for (int i = 0; i < settings->listen_count + 2; i++) {
         for (int j = 0; j < i && places[i] != NULL && strcmp(places[i], "none") != 0; j++) {
             if (places[j] != NULL && strcmp(places[i], places[j]) == 0) {
-                faults_add(errors, shown_word(places[i]).text, "two listeners have this address");
+                diagnostics_add(errors, printable_text(places[i]).text,
+                                "two listeners have this address");
             }
         }
     }
@@ -98,40 +99,43 @@ void preflight_duplicate_listeners(const struct settings *settings, struct fault
 // --- Files that are used later -------------------------------------------------------------------
 
 static void check_readable(const struct settings *settings, const char *name, bool is_secret,
-                           struct faults *warnings)
+                           struct diagnostics *warnings)
 {
     char secret[4096];
-    const char *path = givens_text(settings->givens, name);
+    const char *path = raw_values_text(settings->raw_values, name);
     if (path == NULL || path[0] == '\0') {
         return;
     }
-    const char *fault = is_secret                 ? secret_file_read(path, secret, sizeof secret)
+    const char *error = is_secret                 ? secret_file_read(path, secret, sizeof secret)
                         : access(path, R_OK) != 0 ? strerror(errno)
                                                   : NULL;
     explicit_bzero(secret, sizeof secret);
-    if (fault != NULL) {
-        faults_add(warnings, name, "cannot read %s: %s", shown_word(path).text, fault);
+    if (error != NULL) {
+        diagnostics_add(warnings, name, "cannot read %s: %s", printable_text(path).text, error);
     }
 }
 
-static void check_writable(const char *name, const char *path, struct faults *warnings)
+static void check_writable(const char *name, const char *path, struct diagnostics *warnings)
 {
     char copy[PATH_MAX];
     snprintf(copy, sizeof copy, "%s", path != NULL ? path : "");
     if (path != NULL && access(path, W_OK) != 0 && access(dirname(copy), W_OK) != 0) {
-        faults_add(warnings, name, "cannot write %s: %s", shown_word(path).text, strerror(errno));
+        diagnostics_add(warnings, name, "cannot write %s: %s", printable_text(path).text,
+                        strerror(errno));
     }
 }
 
-static void check_program(const char *name, const struct task *task, struct faults *warnings)
+static void check_program(const char *name, const struct hook_action *task,
+                          struct diagnostics *warnings)
 {
     const char *program = task->words != NULL ? task->words[0] : "";
     if (strchr(program, '/') != NULL && access(program, X_OK) != 0) {
-        faults_add(warnings, name, "cannot run %s: %s", shown_word(program).text, strerror(errno));
+        diagnostics_add(warnings, name, "cannot run %s: %s", printable_text(program).text,
+                        strerror(errno));
     }
 }
 
-static void check_group_files(const struct group_settings *group, struct faults *warnings)
+static void check_group_files(const struct group_settings *group, struct diagnostics *warnings)
 {
     char where[80];
     snprintf(where, sizeof where, "group %s", group->name);
@@ -145,7 +149,7 @@ static void check_group_files(const struct group_settings *group, struct faults 
     }
 }
 
-void preflight_files(const struct settings *settings, struct faults *warnings)
+void preflight_files(const struct settings *settings, struct diagnostics *warnings)
 {
     for (int i = 0; i < settings->group_count; i++) {
         check_group_files(&settings->groups[i], warnings);
@@ -174,7 +178,7 @@ static bool has_store(const struct settings *settings, const char *path)
 
 // Closing any descriptor of a store would release the POSIX locks that SQLite holds on it.
 void preflight_group(const struct group_settings *group, const struct settings *running,
-                     struct faults *errors)
+                     struct diagnostics *errors)
 {
     char where[80];
     bool is_open = has_store(running, group->store);
@@ -183,14 +187,15 @@ void preflight_group(const struct group_settings *group, const struct settings *
         actor_strict_config_set_store(group->strict, NULL);
     }
     if (group->is_strict && actor_strict_config_check(group->strict) != ACTOR_OK) {
-        faults_add(errors, where, "%s", actor_strict_config_why(group->strict));
+        diagnostics_add(errors, where, "%s", actor_strict_config_why(group->strict));
     }
     if (is_open) {
         actor_strict_config_set_store(group->strict, group->store);
     }
 }
 
-void preflight(const struct settings *settings, struct faults *errors, struct faults *warnings)
+void preflight(const struct settings *settings, struct diagnostics *errors,
+               struct diagnostics *warnings)
 {
     preflight_links(settings, errors);
     listener_check(settings, errors);

@@ -8,14 +8,15 @@
 
 // Adds the problems that prevent a start to `errors`, and those that cause a later failure to
 // `warnings`. The link configuration of `settings` cannot open a link afterwards.
-void preflight(const struct settings *settings, struct faults *errors, struct faults *warnings);
+void preflight(const struct settings *settings, struct diagnostics *errors,
+               struct diagnostics *warnings);
 
 // The parts of preflight(), for a reload.
-void preflight_links(const struct settings *settings, struct faults *errors);
-void preflight_duplicate_listeners(const struct settings *settings, struct faults *errors);
-void preflight_files(const struct settings *settings, struct faults *warnings);
+void preflight_links(const struct settings *settings, struct diagnostics *errors);
+void preflight_duplicate_listeners(const struct settings *settings, struct diagnostics *errors);
+void preflight_files(const struct settings *settings, struct diagnostics *warnings);
 // `running` are the settings of this process, whose stores are not touched; NULL: none.
 void preflight_group(const struct group_settings *group, const struct settings *running,
-                     struct faults *errors);
+                     struct diagnostics *errors);
 
 #endif

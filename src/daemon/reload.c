@@ -26,15 +26,17 @@ static void discard(struct settings **settings)
 }
 
 // Whether a group of `next` is new, or has changed in a way that needs a rejoin.
-static bool must_join(const struct settings *old, const struct settings *next, const char *group)
+static bool must_join(const struct settings *old, const struct settings *next,
+                      const char *group_settings)
 {
-    return settings_group(old, group) == NULL ||
-           givens_differ(old->givens, next->givens, group) != NULL;
+    return settings_group(old, group_settings) == NULL ||
+           raw_values_first_difference(old->raw_values, next->raw_values, group_settings) != NULL;
 }
 
-static bool must_leave(const struct settings *old, const struct settings *next, const char *group)
+static bool must_leave(const struct settings *old, const struct settings *next,
+                       const char *group_settings)
 {
-    return settings_group(next, group) == NULL || must_join(old, next, group);
+    return settings_group(next, group_settings) == NULL || must_join(old, next, group_settings);
 }
 
 // --- Validation ----------------------------------------------------------------------------------
@@ -42,7 +44,8 @@ static bool must_leave(const struct settings *old, const struct settings *next, 
 // Returns the name of a setting that needs a restart, or NULL.
 static const char *find_restart_cause(const struct settings *old, const struct settings *next)
 {
-    const struct setting *changed = givens_differ(old->givens, next->givens, NULL);
+    const struct option_def *changed =
+        raw_values_first_difference(old->raw_values, next->raw_values, NULL);
     if (changed != NULL) {
         return changed->name;
     }
@@ -52,11 +55,11 @@ static const char *find_restart_cause(const struct settings *old, const struct s
     return listener_is_any_moved(old, next) ? "the use of a port" : NULL;
 }
 
-static bool has_line(const struct faults *faults, const char *line)
+static bool has_line(const struct diagnostics *diagnostics, const char *line)
 {
     bool has = false;
-    for (int i = 0; i < faults->count && i < FAULTS_MAX; i++) {
-        has |= faults->lines[i] != NULL && strcmp(faults->lines[i], line) == 0;
+    for (int i = 0; i < diagnostics->count && i < DIAGNOSTICS_MAX; i++) {
+        has |= diagnostics->lines[i] != NULL && strcmp(diagnostics->lines[i], line) == 0;
     }
     return has;
 }
@@ -64,22 +67,22 @@ static bool has_line(const struct faults *faults, const char *line)
 // At startup an unusable file is only a warning. A reload refuses a newly named unusable file,
 // because a typing error would break the link or the health checks of a working agent.
 static void check_new_files(const struct settings *old, const struct settings *next,
-                            struct faults *errors)
+                            struct diagnostics *errors)
 {
-    struct faults before = {0}, after = {0};
+    struct diagnostics before = {0}, after = {0};
     preflight_files(old, &before);
     preflight_files(next, &after);
-    for (int i = 0; i < after.count && i < FAULTS_MAX; i++) {
+    for (int i = 0; i < after.count && i < DIAGNOSTICS_MAX; i++) {
         if (after.lines[i] != NULL && !has_line(&before, after.lines[i])) {
-            faults_add_line(errors, after.lines[i]);
+            diagnostics_add_line(errors, after.lines[i]);
         }
     }
-    faults_clear(&before);
-    faults_clear(&after);
+    diagnostics_clear(&before);
+    diagnostics_clear(&after);
 }
 
 static void check_joins(const struct settings *old, struct settings *next, bool restarts,
-                        struct faults *errors)
+                        struct diagnostics *errors)
 {
     for (int i = 0; i < next->group_count; i++) {
         if (restarts || must_join(old, next, next->groups[i].name)) {
@@ -97,20 +100,20 @@ static void check_joins(const struct settings *old, struct settings *next, bool 
 // The keys take effect as soon as they are read, so this step is the last that may fail.
 static void read_keys(struct reload *reload)
 {
-    struct faults *errors = &reload->report.errors;
+    struct diagnostics *errors = &reload->report.errors;
     if (actor_link_read_keys(reload->agent->link) == ACTOR_OK) {
         return;
     }
     preflight_links(reload->next, errors); // finds the cause
     if (errors->count == 0) {
-        faults_add(errors, "key-file", "cannot read the keys; the log has the cause");
+        diagnostics_add(errors, "key-file", "cannot read the keys; the log has the cause");
     }
 }
 
 static void validate(struct reload *reload)
 {
     struct reload_report *report = &reload->report;
-    struct faults *errors = &report->errors;
+    struct diagnostics *errors = &report->errors;
     report->restart_cause = find_restart_cause(reload->current, reload->next);
     check_new_files(reload->current, reload->next, errors);
     check_joins(reload->current, reload->next, report->restart_cause != NULL, errors);
@@ -119,7 +122,7 @@ static void validate(struct reload *reload)
         listener_check_free(reload->current, reload->next, errors);
     }
     if (errors->count == 0) {
-        sinks_prepare(reload->agent, reload->next, errors);
+        modules_prepare(reload->agent, reload->next, errors);
     }
     if (errors->count == 0 && report->restart_cause == NULL) {
         read_keys(reload);
@@ -134,10 +137,11 @@ static bool stop_services(const struct reload *reload)
 {
     struct agent *agent = reload->agent;
     bool must_wait = false;
-    for (struct seat *seat = seat_next(agent, NULL); seat != NULL; seat = seat_next(agent, seat)) {
-        if (must_leave(reload->current, reload->next, seat->settings->name) &&
-            seat_must_stop_first(seat)) {
-            seat_hold_back(seat, HELD_BY_DEPARTURE, true);
+    for (struct agent_group *group = agent_next_group(agent, NULL); group != NULL;
+         group = agent_next_group(agent, group)) {
+        if (must_leave(reload->current, reload->next, group->settings->name) &&
+            agent_group_must_stop_first(group)) {
+            agent_group_set_disabled(group, DISABLED_BY_DEPARTURE, true);
             must_wait = true;
         }
     }
@@ -150,65 +154,70 @@ void reload_carry_over(struct reload *reload)
     for (int i = 0; i < reload->current->group_count; i++) {
         struct group_settings *old = &reload->current->groups[i];
         const struct group_settings *found = settings_group(reload->next, old->name);
-        const struct seat *seat = seat_of(reload->agent, old->name);
-        if (seat != NULL) {
-            old->participation = seat_participation(seat);
+        const struct agent_group *group = agent_find_group(reload->agent, old->name);
+        if (group != NULL) {
+            old->participation = agent_group_participation(group);
         }
         if (found == NULL) {
             continue;
         }
-        struct group_settings *group = &reload->next->groups[found - reload->next->groups];
-        if (group->is_disabled == old->is_disabled || old->participation == PARTICIPATION_DRAINED) {
-            group->participation = old->participation;
+        struct group_settings *group_settings = &reload->next->groups[found - reload->next->groups];
+        if (group_settings->is_disabled == old->is_disabled ||
+            old->participation == PARTICIPATION_DRAINED) {
+            group_settings->participation = old->participation;
         } else {
-            maintenance_store(reload->agent, group->name, group->participation);
+            maintenance_store(reload->agent, group_settings->name, group_settings->participation);
         }
     }
 }
 
-static void leave_group(struct reload *reload, struct seat *seat)
+static void leave_group(struct reload *reload, struct agent_group *group)
 {
-    const char *name = seat->settings->name;
+    const char *name = group->settings->name;
     struct reload_report *report = &reload->report;
-    seat->rejoins = settings_group(reload->next, name) != NULL;
-    if (seat->rejoins) {
-        log_say(ACTOR_LOG_NOTICE, "group %s: %s changed -> left and joined again", name,
-                givens_differ(reload->current->givens, reload->next->givens, name)->name);
+    group->rejoins = settings_group(reload->next, name) != NULL;
+    if (group->rejoins) {
+        log_printf(
+            ACTOR_LOG_NOTICE, "group %s: %s changed -> left and joined again", name,
+            raw_values_first_difference(reload->current->raw_values, reload->next->raw_values, name)
+                ->name);
     } else {
-        log_say(ACTOR_LOG_NOTICE, "group %s: no longer there -> left", name);
+        log_printf(ACTOR_LOG_NOTICE, "group %s: no longer there -> left", name);
     }
     if (!reload->is_rollback) {
         snprintf(report->left[report->left_count++], sizeof *report->left, "%s", name);
     }
-    seats_say_leaving(seat);
-    seats_leave(seat);
+    groups_announce_leave(group);
+    groups_leave(group);
 }
 
 static void leave_changed(struct reload *reload)
 {
-    for (struct seat *seat = seat_next(reload->agent, NULL); seat != NULL;
-         seat = seat_next(reload->agent, seat)) {
-        if (must_leave(reload->current, reload->next, seat->settings->name)) {
-            leave_group(reload, seat);
+    for (struct agent_group *group = agent_next_group(reload->agent, NULL); group != NULL;
+         group = agent_next_group(reload->agent, group)) {
+        if (must_leave(reload->current, reload->next, group->settings->name)) {
+            leave_group(reload, group);
         }
     }
 }
 
 // A value from actorctl stays unless the setting itself has changed.
-static void update_group(struct seat *seat, const struct group_settings *old, struct faults *errors)
+static void update_group(struct agent_group *group, const struct group_settings *old,
+                         struct diagnostics *errors)
 {
-    const struct group_settings *group = seat->settings;
+    const struct group_settings *group_settings = group->settings;
     char where[80];
-    snprintf(where, sizeof where, "group %s", group->name);
-    if (strcmp(group->value, old->value) != 0 &&
-        actor_set_value(seat->actor, group->value) != ACTOR_OK) {
-        faults_add(errors, where, "the transport cannot carry the value; the log has the cause");
+    snprintf(where, sizeof where, "group %s", group_settings->name);
+    if (strcmp(group_settings->value, old->value) != 0 &&
+        actor_set_value(group->actor, group_settings->value) != ACTOR_OK) {
+        diagnostics_add(errors, where,
+                        "the transport cannot carry the value; the log has the cause");
         return;
     }
-    if (!sinks_reload(seat, old)) {
-        faults_add(errors, where, "out of memory");
+    if (!modules_reload(group, old)) {
+        diagnostics_add(errors, where, "out of memory");
     }
-    seat_hold_back(seat, HELD_BY_PROGRAM, settings_is_disabled(group));
+    agent_group_set_disabled(group, DISABLED_BY_OPERATOR, settings_is_disabled(group_settings));
 }
 
 static void switch_settings(struct reload *reload)
@@ -222,15 +231,15 @@ static void switch_settings(struct reload *reload)
     actor_link_set_tags(agent->link, agent->settings->link);
     actor_link_set_log_level(agent->link, agent->settings->log_level);
     actor_link_set_log_level(events_link_of(agent->events_link, agent), agent->settings->log_level);
-    for (struct seat *seat = seat_next_of_all(agent, NULL); seat != NULL;
-         seat = seat_next_of_all(agent, seat)) {
-        const struct group_settings *old = seat->settings;
-        seat->settings = settings_group(agent->settings, old->name);
-        if (seat->rests) {
-            seat->rests = seat->settings != NULL;
-            seat_hold_back(seat, HELD_BY_DEPARTURE, false);
+    for (struct agent_group *group = agent_next_group_or_drained(agent, NULL); group != NULL;
+         group = agent_next_group_or_drained(agent, group)) {
+        const struct group_settings *old = group->settings;
+        group->settings = settings_group(agent->settings, old->name);
+        if (group->drained) {
+            group->drained = group->settings != NULL;
+            agent_group_set_disabled(group, DISABLED_BY_DEPARTURE, false);
         } else {
-            update_group(seat, old, &reload->report.errors);
+            update_group(group, old, &reload->report.errors);
         }
     }
 }
@@ -239,8 +248,8 @@ static void join_missing(struct reload *reload)
 {
     const struct settings *settings = reload->current;
     for (int i = 0; i < settings->group_count; i++) {
-        if (seat_of(reload->agent, settings->groups[i].name) == NULL) {
-            seats_take(reload->agent, &settings->groups[i], &reload->report.errors);
+        if (agent_find_group(reload->agent, settings->groups[i].name) == NULL) {
+            groups_join(reload->agent, &settings->groups[i], &reload->report.errors);
         }
     }
 }
@@ -299,5 +308,5 @@ void reload_free(struct reload *reload)
     discard(&reload->current);
     discard(&reload->next);
     discard(&reload->previous);
-    faults_clear(&reload->report.errors);
+    diagnostics_clear(&reload->report.errors);
 }

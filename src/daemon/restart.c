@@ -29,7 +29,7 @@ static FILE *save(const struct settings *settings)
         fputc('0' + (int)settings->groups[i].participation, file);
     }
     fputc('\n', file);
-    givens_save(settings->givens, file);
+    raw_values_save(settings->raw_values, file);
     if (fflush(file) != 0 || ferror(file) || lseek(fd, 0, SEEK_SET) != 0) {
         fclose(file);
         return NULL;
@@ -39,7 +39,7 @@ static FILE *save(const struct settings *settings)
 
 void restart_exec(const struct settings *settings, char **argv)
 {
-    log_finish();
+    log_flush();
     proxy_variables_restore();
     FILE *file = save(settings);
     if (file != NULL) {
@@ -49,7 +49,7 @@ void restart_exec(const struct settings *settings, char **argv)
             execv("/proc/self/exe", argv);
         }
     }
-    log_say(ACTOR_LOG_ERROR, "cannot restart: %s", strerror(errno));
+    log_printf(ACTOR_LOG_ERROR, "cannot restart: %s", strerror(errno));
     if (file != NULL) {
         fclose(file);
     }
@@ -60,25 +60,25 @@ bool restart_is_resuming(void)
     return getenv(VARIABLE) != NULL;
 }
 
-bool restart_read_settings(struct settings *settings, struct faults *faults)
+bool restart_read_settings(struct settings *settings, struct diagnostics *diagnostics)
 {
     char states[GROUPS_MAX + 2] = "";
     const char *number = getenv(VARIABLE);
     FILE *file = number != NULL ? fdopen((int)strtol(number, NULL, 10), "r") : NULL;
     unsetenv(VARIABLE);
-    bool is_read = settings_init(settings, faults) && file != NULL &&
+    bool is_read = settings_init(settings, diagnostics) && file != NULL &&
                    fgets(states, sizeof states, file) != NULL &&
-                   givens_load(settings->givens, file);
+                   raw_values_load(settings->raw_values, file);
     if (file != NULL) {
         fclose(file);
     }
     if (!is_read) {
-        faults_add(faults, VARIABLE, "cannot read the settings of the restart");
+        diagnostics_add(diagnostics, VARIABLE, "cannot read the settings of the restart");
         return false;
     }
-    givens_apply(settings->givens, settings, faults);
+    raw_values_apply(settings->raw_values, settings, diagnostics);
     for (int i = 0; i < settings->group_count && states[i] >= '0'; i++) {
         settings->groups[i].participation = (enum participation)(states[i] - '0');
     }
-    return faults->count == 0;
+    return diagnostics->count == 0;
 }

@@ -14,6 +14,6 @@ bool restart_is_resuming(void);
 
 // Reads the settings of restart_exec(), once, at the start. Returns as
 // settings_read().
-bool restart_read_settings(struct settings *settings, struct faults *faults);
+bool restart_read_settings(struct settings *settings, struct diagnostics *diagnostics);
 
 #endif

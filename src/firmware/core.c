@@ -83,7 +83,7 @@ static void tell_event(const struct actor_core *core, const struct event *event)
     case EVENT_SLOT:
     case EVENT_GOOD_NODE:
     case EVENT_RECOVER:
-    case EVENT_DEAF:
+    case EVENT_SEND_ONLY:
     case EVENT_SETTLING:
     case EVENT_SETTLED:
     case EVENT_ROSTER:
@@ -136,7 +136,7 @@ struct actor_core *actor_core_init(void *memory, const struct actor_core_config 
     struct params params = params_of(config);
     uint8_t value[5];
     if (memory == NULL || config->name == NULL || !name_is_valid(name_of(config->name)) ||
-        config->number == 0 || config->number > NONCE_MAX || params_fault(&params) != NULL ||
+        config->number == 0 || config->number > NONCE_MAX || params_validate(&params) != NULL ||
         config->draw == NULL || config->send == NULL || config->lease_ns < 0) {
         return NULL;
     }
@@ -172,7 +172,7 @@ void actor_core_hear(struct actor_core *core, int64_t now_ns, const void *packet
 {
     struct message message;
     if (codec_decode(packet, len, &message) == DROP_NONE &&
-        engine_has_room(core->engine, &message)) {
+        engine_can_hold_names(core->engine, &message)) {
         const struct input input = {.type = INPUT_MESSAGE, .now_ns = now_ns, .message = &message};
         step(core, &input);
     }
@@ -185,7 +185,7 @@ void actor_core_timer(struct actor_core *core, int64_t now_ns)
 
 void actor_core_proven(struct actor_core *core, int64_t now_ns, int64_t sent_ns)
 {
-    step(core, &(struct input){.type = INPUT_PROOF, .now_ns = now_ns, .sent_ns = sent_ns});
+    step(core, &(struct input){.type = INPUT_ACK, .now_ns = now_ns, .sent_ns = sent_ns});
 }
 
 void actor_core_leave(struct actor_core *core, int64_t now_ns)

@@ -12,50 +12,50 @@
 #include "core/membership/roster.h"
 #include "core/membership/view_timer.h"
 
-void away_init(struct engine *e)
+void absence_init(struct engine *e)
 {
     (void)e;
 }
 
-void away_announce(struct engine *e, int64_t span_ns)
+void absence_announce(struct engine *e, int64_t span_ns)
 {
     (void)e;
     (void)span_ns;
 }
 
-uint32_t away_announced_s(const struct engine *e)
+uint32_t absence_announced_s(const struct engine *e)
 {
     (void)e;
     return 0;
 }
 
-void away_heard(struct engine *e, node_id id, uint32_t away_s)
+void absence_received(struct engine *e, node_id id, uint32_t away_s)
 {
     (void)e;
     (void)id;
     (void)away_s;
 }
 
-bool away_begins(struct engine *e, node_id id)
+bool absence_begins(struct engine *e, node_id id)
 {
     (void)e;
     (void)id;
     return false;
 }
 
-void away_ends(struct engine *e, node_id id)
+void absence_ends(struct engine *e, node_id id)
 {
     (void)e;
     (void)id;
 }
 
-int64_t away_due_ns(const struct engine *e)
+int64_t absence_due_ns(const struct engine *e)
 {
     (void)e;
     return NEVER;
 }
 
-node_id away_due(struct engine *e)
+node_id absence_next_expired(struct engine *e)
 {
     (void)e;
     return NODE_ABSENT;
@@ -66,12 +66,12 @@ void drain_init(struct engine *e)
     e->drain.due_ns = NEVER;
 }
 
-void drain_drop(struct engine *e)
+void drain_cancel(struct engine *e)
 {
     (void)e;
 }
 
-bool drain_heard(struct engine *e, const struct message *m)
+bool drain_received(struct engine *e, const struct message *m)
 {
     (void)e;
     (void)m;
@@ -97,7 +97,7 @@ bool drain_done(struct engine *e)
     return false;
 }
 
-void drain_due(struct engine *e, struct effects *fx)
+void drain_send_due(struct engine *e, struct effects *fx)
 {
     (void)e;
     (void)fx;
@@ -114,7 +114,7 @@ void index_link_up(struct engine *e, struct effects *fx)
     (void)fx;
 }
 
-void index_doubt(struct engine *e, struct effects *fx)
+void index_invalidate(struct engine *e, struct effects *fx)
 {
     (void)e;
     (void)fx;
@@ -126,7 +126,7 @@ void index_expire(struct engine *e, struct effects *fx)
     (void)fx;
 }
 
-void index_drop_view(struct engine *e)
+void index_cancel_view_wait(struct engine *e)
 {
     (void)e;
 }
@@ -143,69 +143,69 @@ void index_view_due(struct engine *e, struct effects *fx)
     (void)fx;
 }
 
-void index_hears(struct engine *e)
+void index_note_traffic(struct engine *e)
 {
     (void)e;
 }
 
-size_t places_bytes(uint32_t room)
+size_t ranks_bytes(uint32_t room)
 {
     (void)room;
     return 0;
 }
 
-void places_init(struct engine *e, void *memory)
+void ranks_init(struct engine *e, void *memory)
 {
     (void)e;
     (void)memory;
 }
 
-void places_move(struct engine *e, void *memory)
+void ranks_relocate(struct engine *e, void *memory)
 {
     (void)e;
     (void)memory;
 }
 
-void places_watch(struct engine *e, node_id id, struct effects *fx)
+void ranks_update_and_invalidate(struct engine *e, node_id id, struct effects *fx)
 {
     (void)e;
     (void)id;
     (void)fx;
 }
 
-void places_heard(struct engine *e, node_id id)
+void ranks_readmit(struct engine *e, node_id id)
 {
     (void)e;
     (void)id;
 }
 
-void places_forget(struct engine *e, node_id id)
+void ranks_forget(struct engine *e, node_id id)
 {
     (void)e;
     (void)id;
 }
 
-void publish_init(struct engine *e)
+void view_timer_init(struct engine *e)
 {
     e->publish.due_ns = e->publish.answer_ns = NEVER;
 }
 
-void publish_tagged(struct engine *e)
+void view_timer_tagged(struct engine *e)
 {
     (void)e;
 }
 
-void publish_untagged(struct engine *e)
+void view_timer_untagged(struct engine *e)
 {
     (void)e;
 }
 
-void publish_drop_answer(struct engine *e)
+void view_timer_cancel_response(struct engine *e)
 {
     (void)e;
 }
 
-void roster_heard(struct engine *e, const struct message *m, struct effects *fx)
+void roster_view_received(struct engine *e, const struct message *m, struct effects *fx)
 {
     (void)e;
     (void)m;
@@ -223,19 +223,19 @@ void roster_due(struct engine *e, struct effects *fx)
     (void)fx;
 }
 
-void roster_word_heard(struct engine *e, const struct message *m)
+void roster_init_or_vers_received(struct engine *e, const struct message *m)
 {
     (void)e;
     (void)m;
 }
 
-void roster_spoke(struct engine *e, struct effects *fx)
+void roster_beacon_sent(struct engine *e, struct effects *fx)
 {
     (void)e;
     (void)fx;
 }
 
-void roster_answer_due(struct engine *e, struct effects *fx)
+void roster_response_due(struct engine *e, struct effects *fx)
 {
     (void)e;
     (void)fx;
@@ -265,7 +265,7 @@ void steady_step_down(struct engine *e, enum untag_reason reason, struct effects
     (void)fx;
 }
 
-void steady_heard(struct engine *e, const struct message *m, struct effects *fx)
+void steady_received(struct engine *e, const struct message *m, struct effects *fx)
 {
     (void)e;
     (void)m;
@@ -279,7 +279,7 @@ void steady_input(struct engine *e, const struct input *input, struct effects *f
     (void)fx;
 }
 
-void steady_fit(struct engine *e)
+void steady_params_changed(struct engine *e)
 {
     (void)e;
 }
@@ -303,7 +303,7 @@ int64_t steady_due_ns(const struct engine *e)
     return NEVER;
 }
 
-bool steady_may_move(const struct engine *e, struct name successor)
+bool steady_may_hand_over(const struct engine *e, struct name successor)
 {
     (void)e;
     (void)successor;
@@ -341,12 +341,12 @@ bool lease_refers_to(const struct engine *e, node_id id)
     return false;
 }
 
-struct wish wish_normal(struct wish wish)
+struct preference preference_normalize(struct preference wish)
 {
     return wish;
 }
 
-void wishes_heard(struct engine *e, node_id id, struct wish wish)
+void preference_received(struct engine *e, node_id id, struct preference wish)
 {
     (void)e;
     (void)id;

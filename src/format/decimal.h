@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Formats numbers with a decimal point regardless of the locale.
-#ifndef RECORD_DECIMAL_H
-#define RECORD_DECIMAL_H
+#ifndef FORMAT_DECIMAL_H
+#define FORMAT_DECIMAL_H
 
 struct decimal {
     char text[64];

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: MIT
 // JSON text in which every double reads back exactly and has no needless digits. Jansson uses one
 // precision for a whole document: 15 digits lose bits, and 17 print 0.1 as 0.10000000000000001.
-#ifndef JSON_EXACT_JSON_H
-#define JSON_EXACT_JSON_H
+#ifndef FORMAT_EXACT_JSON_H
+#define FORMAT_EXACT_JSON_H
 
 #include <jansson.h>
 #include <stddef.h>

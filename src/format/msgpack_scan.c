@@ -61,13 +61,14 @@ static struct head read_head(const uint8_t *bytes, size_t len)
     return read_form(bytes, len);
 }
 
-static enum msgpack_found is_part(uint64_t needed, size_t *size)
+static enum msgpack_scan_result is_part(uint64_t needed, size_t *size)
 {
     *size = needed < SIZE_MAX ? (size_t)needed : SIZE_MAX;
-    return MSGPACK_PART;
+    return MSGPACK_INCOMPLETE;
 }
 
-enum msgpack_found msgpack_scan(const uint8_t *bytes, size_t len, unsigned depth_max, size_t *size)
+enum msgpack_scan_result msgpack_scan(const uint8_t *bytes, size_t len, unsigned depth_max,
+                                      size_t *size)
 {
     uint64_t missing[MSGPACK_DEPTH_MAX + 1] = {1}; // items still expected at each nesting level
     uint64_t missing_sum = 1;                      // their total; each item needs at least a byte
@@ -83,7 +84,7 @@ enum msgpack_found msgpack_scan(const uint8_t *bytes, size_t len, unsigned depth
         }
         struct head head = read_head(bytes + at, len - (size_t)at);
         if (bytes[at] == 0xc1 || (head.items > 0 && depth == depth_max)) {
-            return MSGPACK_BAD;
+            return MSGPACK_INVALID;
         }
         missing[depth]--;
         missing_sum--;
@@ -100,5 +101,5 @@ enum msgpack_found msgpack_scan(const uint8_t *bytes, size_t len, unsigned depth
         return is_part(at, size);
     }
     *size = (size_t)at;
-    return MSGPACK_WHOLE;
+    return MSGPACK_COMPLETE;
 }

@@ -9,12 +9,12 @@
 
 static void hold(struct actor_link *link)
 {
-    entry_in(&link->entry);
+    link_lock_acquire(&link->lock);
 }
 
 static void let_go(struct actor_link *link)
 {
-    entry_out(&link->entry);
+    link_lock_release(&link->lock);
 }
 
 // Whether the caller is inside a callback or the running loop, which must not be re-entered.
@@ -67,19 +67,19 @@ int actor_link_run(struct actor_link *link)
 void actor_link_stop(struct actor_link *link)
 {
     if (link != NULL) {
-        LINK_HELD(link);
+        LINK_LOCK_SCOPE(link);
         link->stops = true; // ends the link's thread
         uv_stop(&link->loop);
-        link_nudge(link);
+        link_wake(link);
     }
 }
 
 void actor_link_shutdown(struct actor_link *link)
 {
     if (link != NULL) {
-        LINK_HELD(link);
+        LINK_LOCK_SCOPE(link);
         link->shutdown = true;
-        link_settle(link);
+        link_run_deferred(link);
     }
 }
 
@@ -144,7 +144,7 @@ static void run_alone(void *context)
         }
     }
     link->is_over = true;
-    mailbox_end(&link->mailbox);
+    event_queue_end(&link->event_queue);
     let_go(link);
 }
 
@@ -166,10 +166,10 @@ int actor_link_start(struct actor_link *link)
         return ACTOR_EINVAL;
     }
     if (is_called(link) || link->has_thread || link->state == LINK_CLOSED ||
-        mailbox_fd(&link->mailbox) < 0) {
+        event_queue_fd(&link->event_queue) < 0) {
         return ACTOR_ESTATE;
     }
-    entry_share(&link->entry);
+    link_lock_enable(&link->lock);
     link->stops = link->is_over = false;
     link->has_thread = true;
     int error = start_thread(link);
@@ -186,7 +186,7 @@ void actor_link_free(struct actor_link *link)
     }
     hold(link);
     if (is_called(link)) {
-        link_misused(
+        link_abort_misuse(
             "actor_link_free() was called by a callback of that link, which needs it still; "
             "call actor_link_stop() there, and free the link after its loop has ended");
     }
@@ -195,9 +195,9 @@ void actor_link_free(struct actor_link *link)
         actor_link_stop(link);
         join_thread(link);
     }
-    if (link->seats.count > 0) {
-        link_misused("actor_link_free() was called for a link that has groups still; call "
-                     "actor_free() for each of them before");
+    if (link->group_table.count > 0) {
+        link_abort_misuse("actor_link_free() was called for a link that has groups still; call "
+                          "actor_free() for each of them before");
     }
     link_close(link);
 }
@@ -209,8 +209,8 @@ void actor_keep_event(void *context, struct actor *actor, const struct actor_eve
     (void)context;
     struct actor_link *link = actor_get_link(actor);
     if (link != NULL && event != NULL) {
-        LINK_HELD(link);
-        mailbox_put(&link->mailbox, event);
+        LINK_LOCK_SCOPE(link);
+        event_queue_push(&link->event_queue, event);
     }
 }
 
@@ -219,19 +219,19 @@ int actor_link_events_fd(struct actor_link *link)
     if (link == NULL) {
         return ACTOR_EINVAL;
     }
-    LINK_HELD(link);
-    int fd = mailbox_fd(&link->mailbox);
+    LINK_LOCK_SCOPE(link);
+    int fd = event_queue_fd(&link->event_queue);
     return fd >= 0 ? fd : ACTOR_ESTATE;
 }
 
 // Returns 1 for an event, 0 if the queue is empty, or an error.
 static int take_event(struct actor_link *link, const struct actor_event **event)
 {
-    LINK_HELD(link);
+    LINK_LOCK_SCOPE(link);
     if (is_called(link)) {
         return ACTOR_ESTATE;
     }
-    *event = mailbox_take(&link->mailbox);
+    *event = event_queue_pop(&link->event_queue);
     bool is_over = link->has_thread ? link->is_over : link->state == LINK_CLOSED;
     return *event != NULL ? 1 : !is_over ? 0 : link->error != ACTOR_OK ? link->error : ACTOR_ESTATE;
 }
@@ -244,7 +244,7 @@ static void wait_until(struct actor_link *link, int64_t until_ns)
     int timeout_ms = left_ms > INT32_MAX ? INT32_MAX : (int)left_ms;
     struct pollfd all = {.events = POLLIN};
     if (link->has_thread) {
-        all.fd = link->mailbox.fd;
+        all.fd = link->event_queue.fd;
         poll(&all, 1, timeout_ms);
         return;
     }

@@ -22,10 +22,10 @@ static uint32_t milliseconds(double seconds)
     return (uint32_t)((fraction * 1000 + (UINT64_C(1) << (shift - 1))) >> shift);
 }
 
-static bool read_ttl(const struct item *item, double longest, struct options *options)
+static bool read_ttl(const struct item *item, double longest, struct call_options *options)
 {
-    double seconds = item->kind == ITEM_FLOAT ? item->real : (double)item->number;
-    if ((item->kind != ITEM_FLOAT && item->kind != ITEM_NUMBER) || item->is_negative ||
+    double seconds = item->type == ITEM_FLOAT ? item->real : (double)item->number;
+    if ((item->type != ITEM_FLOAT && item->type != ITEM_NUMBER) || item->is_negative ||
         !(seconds >= TTL_MIN_S && seconds <= longest)) {
         return false;
     }
@@ -34,9 +34,9 @@ static bool read_ttl(const struct item *item, double longest, struct options *op
 }
 
 static bool read_option(enum objects_argument type, struct span name, const struct item *item,
-                        struct options *options)
+                        struct call_options *options)
 {
-    bool is_true = item->kind == ITEM_TRUTH && item->number == 1;
+    bool is_true = item->type == ITEM_TRUTH && item->number == 1;
     if (type != OBJECTS_TAKE_WAIT && span_is(name, "ttl")) {
         return read_ttl(item, type == OBJECTS_TAKE_LOCK ? LOCK_TTL_MAX_S : ENTRY_TTL_MAX_S,
                         options);
@@ -48,16 +48,16 @@ static bool read_option(enum objects_argument type, struct span name, const stru
     } else {
         return false;
     }
-    return item->kind == ITEM_TRUTH;
+    return item->type == ITEM_TRUTH;
 }
 
 static bool read_options(enum objects_argument type, struct span pairs, uint64_t count,
-                         struct options *options)
+                         struct call_options *options)
 {
     struct item name, item;
-    *options = (struct options){0};
+    *options = (struct call_options){0};
     for (; count > 0; count--) {
-        if (!item_read(&pairs, &name) || name.kind != ITEM_TEXT || !item_read(&pairs, &item) ||
+        if (!item_read(&pairs, &name) || name.type != ITEM_TEXT || !item_read(&pairs, &item) ||
             !read_option(type, name.content, &item, options)) {
             return false;
         }
@@ -69,7 +69,7 @@ static bool read_options(enum objects_argument type, struct span pairs, uint64_t
 
 static bool is_key(const struct item *item)
 {
-    return item->kind == ITEM_TEXT && text_is_name(item->content);
+    return item->type == ITEM_TEXT && text_is_name(item->content);
 }
 
 static bool has_keys(struct span pairs, uint64_t count)
@@ -79,7 +79,7 @@ static bool has_keys(struct span pairs, uint64_t count)
         if (!item_read(&pairs, &key) || !is_key(&key)) {
             return false;
         }
-        value_next(&pairs);
+        canonical_next(&pairs);
     }
     return true;
 }
@@ -87,7 +87,7 @@ static bool has_keys(struct span pairs, uint64_t count)
 // Accepts only integers that fit in int64_t.
 static bool read_number(const struct item *item, struct argument *argument)
 {
-    if (item->kind != ITEM_NUMBER || item->number > INT64_MAX) {
+    if (item->type != ITEM_NUMBER || item->number > INT64_MAX) {
         return false;
     }
     argument->number = item->is_negative ? -1 - (int64_t)item->number : (int64_t)item->number;
@@ -113,21 +113,21 @@ static bool read_type(enum objects_argument type, const struct item *item, struc
     case OBJECTS_KEY:
         argument->content = item->content;
         return is_key(item);
-    case OBJECTS_TRUTH:
+    case OBJECTS_BOOL:
         argument->number = (int64_t)item->number;
-        return item->kind == ITEM_TRUTH;
+        return item->type == ITEM_TRUTH;
     case OBJECTS_LIST:
         argument->number = (int64_t)item->number;
         argument->content = inside;
-        return item->kind == ITEM_ARRAY;
+        return item->type == ITEM_ARRAY;
     case OBJECTS_MAP:
         argument->number = (int64_t)item->number;
         argument->content = inside;
-        return item->kind == ITEM_MAP && has_keys(inside, item->number);
+        return item->type == ITEM_MAP && has_keys(inside, item->number);
     case OBJECTS_ENTRY:
     case OBJECTS_TAKE_WAIT:
     case OBJECTS_TAKE_LOCK:
-        return item->kind == ITEM_MAP &&
+        return item->type == ITEM_MAP &&
                read_options(type, inside, item->number, &argument->options);
     }
     return false;
@@ -136,29 +136,29 @@ static bool read_type(enum objects_argument type, const struct item *item, struc
 static bool read_argument(enum objects_argument type, struct span *items, struct argument *argument)
 {
     struct item item;
-    if (!value_take(items, &argument->item)) {
+    if (!canonical_take(items, &argument->item)) {
         return false;
     }
     struct span inside = argument->item;
     return item_read(&inside, &item) && read_type(type, &item, inside, argument);
 }
 
-bool arguments_read(const struct objects_operation *operation, struct span items, uint64_t given,
-                    struct call *call)
+bool arguments_parse(const struct objects_operation *operation, struct span items, uint64_t given,
+                     struct call *call)
 {
-    if (given < operation->least || (given > operation->count && !operation->is_many) ||
+    if (given < operation->least || (given > operation->count && !operation->is_variadic) ||
         given > UINT32_MAX) {
         return false;
     }
     call->count = (uint32_t)given;
     call->rest_count = 0;
     for (uint32_t i = 0; i < call->count; i++) {
-        uint32_t last = operation->count - 1U, place = i < last ? i : last;
+        uint32_t last = operation->count - 1U, position = i < last ? i : last;
         if (i == last) {
             call->rest = items;
             call->rest_count = call->count - last;
         }
-        if (!read_argument(operation->arguments[place], &items, &call->arguments[place])) {
+        if (!read_argument(operation->arguments[position], &items, &call->arguments[position])) {
             return false;
         }
     }

@@ -6,7 +6,7 @@
 #include "objects/base/type.h"
 
 // `items` holds `given` consecutive CBOR items. Returns false if they do not suit the operation.
-bool arguments_read(const struct objects_operation *operation, struct span items, uint64_t given,
-                    struct call *call);
+bool arguments_parse(const struct objects_operation *operation, struct span items, uint64_t given,
+                     struct call *call);
 
 #endif

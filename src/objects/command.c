@@ -38,8 +38,8 @@ static void add(struct writer *writer, struct span bytes)
 
 static void add_number(struct writer *writer, uint64_t number)
 {
-    uint8_t bytes[NUMBER_BYTES_MAX];
-    add(writer, (struct span){bytes, number_write(bytes, number)});
+    uint8_t bytes[VARINT_BYTES_MAX];
+    add(writer, (struct span){bytes, varint_write(bytes, number)});
 }
 
 static void add_span(struct writer *writer, struct span bytes)
@@ -62,7 +62,7 @@ size_t objects_command_call(uint8_t *buffer, size_t size, const struct objects_c
     add_number(&writer, call->session);
     add_number(&writer, call->number);
     add_number(&writer, call->number - call->confirmed);
-    add_number(&writer, call->heard);
+    add_number(&writer, call->late_ack);
     if (writer.at != NULL) {
         writer.at = request_write(writer.at, writer.end, call->object, call->operation,
                                   (struct span){call->arguments, call->arguments ? call->len : 0});
@@ -70,13 +70,13 @@ size_t objects_command_call(uint8_t *buffer, size_t size, const struct objects_c
     return length_of(&writer, buffer);
 }
 
-size_t objects_command_open(uint8_t *buffer, size_t size, const char *node, uint64_t mark)
+size_t objects_command_open(uint8_t *buffer, size_t size, const char *node, uint64_t nonce)
 {
     struct writer writer = begin(buffer, size, COMMAND_OPEN);
-    if (!text_is_name(span_of(node)) || mark == 0) {
+    if (!text_is_name(span_of(node)) || nonce == 0) {
         return 0;
     }
-    add_number(&writer, mark);
+    add_number(&writer, nonce);
     add(&writer, span_of(node));
     return length_of(&writer, buffer);
 }
@@ -99,10 +99,10 @@ size_t objects_command_version(uint8_t *buffer, size_t size, uint32_t version)
     return write_number_alone(buffer, size, COMMAND_VERSION, version);
 }
 
-size_t command_write_lease_over(uint8_t *buffer, size_t size, uint64_t session, uint64_t token,
-                                struct span object, struct span key)
+size_t command_write_ttl_expired(uint8_t *buffer, size_t size, uint64_t session, uint64_t token,
+                                 struct span object, struct span key)
 {
-    struct writer writer = begin(buffer, size, COMMAND_LEASE_OVER);
+    struct writer writer = begin(buffer, size, COMMAND_TTL_EXPIRED);
     add_number(&writer, session);
     add_number(&writer, token);
     add_span(&writer, object);
@@ -115,9 +115,9 @@ size_t command_write_lease_over(uint8_t *buffer, size_t size, uint64_t session, 
 static bool read_call(struct span bytes, struct command *command)
 {
     uint64_t open;
-    if (!span_take_number(&bytes, &command->session) ||
-        !span_take_number(&bytes, &command->number) || !span_take_number(&bytes, &open) ||
-        !span_take_number(&bytes, &command->heard) || open == 0 || open > command->number) {
+    if (!span_take_varint(&bytes, &command->session) ||
+        !span_take_varint(&bytes, &command->number) || !span_take_varint(&bytes, &open) ||
+        !span_take_varint(&bytes, &command->late_ack) || open == 0 || open > command->number) {
         return false;
     }
     command->confirmed = command->number - open;
@@ -127,7 +127,7 @@ static bool read_call(struct span bytes, struct command *command)
 
 static bool read_open(struct span bytes, struct command *command)
 {
-    if (!span_take_number(&bytes, &command->mark) || command->mark == 0) {
+    if (!span_take_varint(&bytes, &command->nonce) || command->nonce == 0) {
         return false;
     }
     command->node = bytes;
@@ -136,14 +136,14 @@ static bool read_open(struct span bytes, struct command *command)
 
 static bool read_lease_over(struct span bytes, struct command *command)
 {
-    return span_take_number(&bytes, &command->session) &&
-           span_take_number(&bytes, &command->token) && span_take_span(&bytes, &command->object) &&
+    return span_take_varint(&bytes, &command->session) &&
+           span_take_varint(&bytes, &command->token) && span_take_span(&bytes, &command->object) &&
            span_take_span(&bytes, &command->key) && bytes.len == 0;
 }
 
-size_t command_write_lines_over(uint8_t *buffer, size_t size, uint64_t session, uint64_t number)
+size_t command_write_waits_expired(uint8_t *buffer, size_t size, uint64_t session, uint64_t number)
 {
-    struct writer writer = begin(buffer, size, COMMAND_LINES_OVER);
+    struct writer writer = begin(buffer, size, COMMAND_WAITS_EXPIRED);
     add_number(&writer, session);
     add_number(&writer, number);
     return length_of(&writer, buffer);
@@ -157,14 +157,14 @@ static bool read_type(enum command_type type, struct span rest, struct command *
     case COMMAND_OPEN:
         return read_open(rest, command);
     case COMMAND_END:
-        return span_take_number(&rest, &command->session) && rest.len == 0;
-    case COMMAND_LEASE_OVER:
+        return span_take_varint(&rest, &command->session) && rest.len == 0;
+    case COMMAND_TTL_EXPIRED:
         return read_lease_over(rest, command);
-    case COMMAND_LINES_OVER:
-        return span_take_number(&rest, &command->session) &&
-               span_take_number(&rest, &command->number) && rest.len == 0;
+    case COMMAND_WAITS_EXPIRED:
+        return span_take_varint(&rest, &command->session) &&
+               span_take_varint(&rest, &command->number) && rest.len == 0;
     case COMMAND_VERSION:
-        return span_take_number(&rest, &command->version) && rest.len == 0;
+        return span_take_varint(&rest, &command->version) && rest.len == 0;
     case COMMAND_NONE:
         break;
     }

@@ -10,19 +10,19 @@ enum command_type {
     COMMAND_CALL = 'c',
     COMMAND_OPEN = 'o',
     COMMAND_END = 'e',
-    COMMAND_LEASE_OVER = 'l',
-    COMMAND_LINES_OVER = 'w',
+    COMMAND_TTL_EXPIRED = 'l',
+    COMMAND_WAITS_EXPIRED = 'w',
     COMMAND_VERSION = 'v',
 };
 
 struct command {
     enum command_type type;
-    uint64_t session;                  // CALL, END, LINES_OVER, LEASE_OVER
-    uint64_t number, confirmed, heard; // CALL; LINES_OVER: `number` is the last call to cancel
-    struct span request;               // CALL: input for request_read()
-    uint64_t mark;                     // OPEN
-    struct span node;                  // OPEN
-    uint64_t token;                    // LEASE_OVER: identifies the lease if `object` is not empty
+    uint64_t session;                     // CALL, END, LINES_OVER, LEASE_OVER
+    uint64_t number, confirmed, late_ack; // CALL; LINES_OVER: `number` is the last call to cancel
+    struct span request;                  // CALL: input for request_read()
+    uint64_t nonce;                       // OPEN
+    struct span node;                     // OPEN
+    uint64_t token; // LEASE_OVER: identifies the lease if `object` is not empty
     struct span object, key;
     uint64_t version; // VERSION
 };
@@ -31,9 +31,9 @@ struct command {
 void command_read(struct span bytes, struct command *command);
 
 // Encodes the expiry of a lease: of a session if `object` is empty, otherwise of an object or key.
-size_t command_write_lease_over(uint8_t *buffer, size_t size, uint64_t session, uint64_t token,
-                                struct span object, struct span key);
+size_t command_write_ttl_expired(uint8_t *buffer, size_t size, uint64_t session, uint64_t token,
+                                 struct span object, struct span key);
 // Encodes the cancellation of a silent session's blocked calls, up to call `number`.
-size_t command_write_lines_over(uint8_t *buffer, size_t size, uint64_t session, uint64_t number);
+size_t command_write_waits_expired(uint8_t *buffer, size_t size, uint64_t session, uint64_t number);
 
 #endif

@@ -17,21 +17,21 @@
 
 struct objects *objects_new(const struct objects_config *config)
 {
-    const struct memory memory = {config->resize, config->context};
-    struct objects *objects = memory_new(&memory, sizeof *objects);
+    const struct allocator allocator = {config->resize, config->context};
+    struct objects *objects = allocator_new(&allocator, sizeof *objects);
     objects->config = *config;
-    objects->memory = memory;
-    objects->leases.memory = &objects->memory;
-    objects->reply.memory = &objects->memory;
-    objects->request.memory = &objects->memory;
-    objects->snapshot.memory = &objects->memory;
+    objects->allocator = allocator;
+    objects->ttls.allocator = &objects->allocator;
+    objects->reply.allocator = &objects->allocator;
+    objects->request.allocator = &objects->allocator;
+    objects->snapshot.allocator = &objects->allocator;
     snapshot_end(&objects->snapshot);
     return objects;
 }
 
 void objects_free(struct objects *objects)
 {
-    const struct memory memory = objects->memory;
+    const struct allocator allocator = objects->allocator;
     objects_load_begin(objects);
     objects_load_end(objects);
     while (objects->registry.oldest != NULL) {
@@ -39,10 +39,10 @@ void objects_free(struct objects *objects)
     }
     bytes_free(&objects->reply);
     bytes_free(&objects->request);
-    memory_free(&memory, objects->registry.buckets);
-    memory_free(&memory, objects->sessions.list);
-    memory_free(&memory, objects->leases.heap);
-    memory_free(&memory, objects);
+    allocator_free(&allocator, objects->registry.buckets);
+    allocator_free(&allocator, objects->sessions.list);
+    allocator_free(&allocator, objects->ttls.heap);
+    allocator_free(&allocator, objects);
 }
 
 size_t objects_bytes(const struct objects *objects)
@@ -66,7 +66,7 @@ int objects_peek(struct objects *objects, const char *object, const char *operat
     struct request request;
     bool reads;
     objects->request.len = 0;
-    uint8_t *bytes = bytes_more(&objects->request, OBJECTS_COMMAND_MAX);
+    uint8_t *bytes = bytes_extend(&objects->request, OBJECTS_COMMAND_MAX);
     const uint8_t *end = request_write(bytes, bytes + OBJECTS_COMMAND_MAX, object, operation,
                                        (struct span){arguments, arguments != NULL ? len : 0});
     *value = NULL;
@@ -83,7 +83,7 @@ int objects_peek(struct objects *objects, const char *object, const char *operat
 uint64_t objects_token(const struct objects *objects, const char *lock)
 {
     const struct object *object = registry_find(objects, span_of(lock));
-    return object != NULL && object->kind == &kind_lock ? object->lease.token : 0;
+    return object != NULL && object->type == &type_lock ? object->ttl.token : 0;
 }
 
 // --- Calls -------------------------------------------------------------------------------------
@@ -91,14 +91,14 @@ uint64_t objects_token(const struct objects *objects, const char *lock)
 static void tell_result(const struct objects *objects, const struct command *command, int result,
                         struct span value, uint64_t index)
 {
-    tell_answer(objects, &(struct objects_answer){
-                             .session = command->session,
-                             .number = command->number,
-                             .result = result,
-                             .value = value.at,
-                             .len = value.len,
-                             .index = index,
-                         });
+    reply_emit_response(objects, &(struct objects_response){
+                                     .session = command->session,
+                                     .number = command->number,
+                                     .result = result,
+                                     .value = value.at,
+                                     .len = value.len,
+                                     .index = index,
+                                 });
 }
 
 static struct span reply_of(const struct objects *objects)
@@ -109,14 +109,14 @@ static struct span reply_of(const struct objects *objects)
 static void answer_again(struct objects *objects, const struct session *session,
                          const struct command *command)
 {
-    const struct kept *kept = session_kept(session, command->number);
+    const struct cached_response *cached = session_cached_response(session, command->number);
     struct request request;
     bool reads;
-    if (kept == NULL) {
+    if (cached == NULL) {
         return;
     }
-    if (kept->result != KEPT_READ) {
-        tell_result(objects, command, kept->result, cell_value(&kept->value), kept->index);
+    if (cached->result != CACHED_READ) {
+        tell_result(objects, command, cached->result, cell_value(&cached->value), cached->index);
     } else if (request_read(command->request, &request)) {
         int result = request_run(objects, NULL, 0, &request, &reads);
         tell_result(objects, command, result, reply_of(objects), objects->index);
@@ -139,9 +139,10 @@ static void carry_out(struct objects *objects, struct session *session,
         objects->reply.len = 0;
         result = OBJECTS_FULL;
     }
-    const struct kept kept = {.index = objects->index, .result = reads ? KEPT_READ : result};
+    const struct cached_response cached = {.index = objects->index,
+                                           .result = reads ? CACHED_READ : result};
     const struct span nothing = {0}, reply = reply_of(objects);
-    session_keep(objects, session, &kept, reads ? nothing : reply);
+    session_cache_response(objects, session, &cached, reads ? nothing : reply);
     tell_result(objects, command, result, reply, objects->index);
 }
 
@@ -154,7 +155,7 @@ static void apply_call(struct objects *objects, const struct command *command)
         return;
     }
     snapshot_touch(&objects->snapshot, &session->part);
-    session_confirm(objects, session, command->confirmed, command->heard);
+    session_acknowledge(objects, session, command->confirmed, command->late_ack);
     if (command->number <= session->last) {
         answer_again(objects, session, command);
     } else if (session_is_full(session)) {
@@ -166,14 +167,14 @@ static void apply_call(struct objects *objects, const struct command *command)
 
 // --- Sessions ----------------------------------------------------------------------------------
 
-static void tell_session(const struct objects *objects, uint64_t id, uint64_t mark, int result)
+static void tell_session(const struct objects *objects, uint64_t id, uint64_t nonce, int result)
 {
-    tell_answer(objects, &(struct objects_answer){
-                             .session = id,
-                             .result = result,
-                             .index = objects->index,
-                             .mark = mark,
-                         });
+    reply_emit_response(objects, &(struct objects_response){
+                                     .session = id,
+                                     .result = result,
+                                     .index = objects->index,
+                                     .nonce = nonce,
+                                 });
 }
 
 static void open_session(struct objects *objects, const struct command *command)
@@ -181,25 +182,25 @@ static void open_session(struct objects *objects, const struct command *command)
     const struct sessions *sessions = &objects->sessions;
     for (uint32_t i = 0; i < sessions->count; i++) {
         const struct session *session = sessions->list[i];
-        if (session->mark == command->mark && span_is(command->node, session->node)) {
-            tell_session(objects, session->id, session->mark, OBJECTS_DONE);
+        if (session->nonce == command->nonce && span_is(command->node, session->node)) {
+            tell_session(objects, session->id, session->nonce, OBJECTS_DONE);
             return;
         }
     }
     if (sessions->count == OBJECTS_SESSIONS_MAX) {
-        tell_session(objects, 0, command->mark, OBJECTS_FULL);
+        tell_session(objects, 0, command->nonce, OBJECTS_FULL);
         return;
     }
-    session_open(objects, objects->index, command->mark, command->node);
-    tell_session(objects, objects->index, command->mark, OBJECTS_DONE);
+    session_open(objects, objects->index, command->nonce, command->node);
+    tell_session(objects, objects->index, command->nonce, OBJECTS_DONE);
 }
 
-static void end_lease(struct objects *objects, struct lease *lease)
+static void end_lease(struct objects *objects, struct ttl *ttl)
 {
-    struct object *object = lease->object;
+    struct object *object = ttl->object;
     snapshot_touch(&objects->snapshot, &object->part);
-    object->kind->on_lease_over(objects, lease);
-    if (registry_is_needless(object)) {
+    object->type->on_ttl_expired(objects, ttl);
+    if (registry_is_unused(object)) {
         registry_remove(objects, object);
     }
 }
@@ -214,7 +215,7 @@ static void leave_lines(struct objects *objects, const struct session *session)
         if (object->waiting > 0) {
             snapshot_touch(&objects->snapshot, &object->part);
             waiters_forget(object, session->id);
-            if (registry_is_needless(object)) {
+            if (registry_is_unused(object)) {
                 registry_remove(objects, object);
             }
         }
@@ -234,13 +235,13 @@ static void end_lines(struct objects *objects, uint64_t id, uint64_t last)
         next = object->newer;
         if (object->waiting > 0) {
             snapshot_touch(&objects->snapshot, &object->part);
-            waiters_end(objects, object, id, last);
-            if (registry_is_needless(object)) {
+            waiters_cancel_session(objects, object, id, last);
+            if (registry_is_unused(object)) {
                 registry_remove(objects, object);
             }
         }
     }
-    session_wait_anew(objects, session);
+    session_restart_wait_ttl(objects, session);
 }
 
 static void end_session(struct objects *objects, uint64_t id)
@@ -253,8 +254,8 @@ static void end_session(struct objects *objects, uint64_t id)
     if (session->waiting > 0) {
         leave_lines(objects, session);
     }
-    while (session->signs.first != NULL) {
-        end_lease(objects, session->signs.first);
+    while (session->keepalive.first != NULL) {
+        end_lease(objects, session->keepalive.first);
     }
     session_close(objects, session);
     tell_session(objects, id, 0, OBJECTS_ENDED);
@@ -271,69 +272,68 @@ static void apply_lease_over(struct objects *objects, const struct command *comm
         return;
     }
     struct object *object = registry_find(objects, command->object);
-    struct lease *lease = object != NULL && object->kind->find_lease != NULL
-                              ? object->kind->find_lease(object, command->key)
-                              : NULL;
-    if (lease != NULL && lease->token == command->token && command->token != 0) {
-        end_lease(objects, lease);
+    struct ttl *ttl = object != NULL && object->type->find_ttl != NULL
+                          ? object->type->find_ttl(object, command->key)
+                          : NULL;
+    if (ttl != NULL && ttl->token == command->token && command->token != 0) {
+        end_lease(objects, ttl);
     }
 }
 
-void objects_lead(struct objects *objects, uint64_t term, int64_t now_ns)
+void objects_become_leader(struct objects *objects, uint64_t term, int64_t now_ns)
 {
-    objects->leases.leads = true;
-    lease_set_time(&objects->leases, now_ns);
-    lease_begin_all(&objects->leases, term);
+    objects->ttls.is_leader = true;
+    ttl_set_time(&objects->ttls, now_ns);
+    ttl_restart_all(&objects->ttls, term);
 }
 
-void objects_follow(struct objects *objects)
+void objects_become_follower(struct objects *objects)
 {
-    objects->leases.leads = false;
+    objects->ttls.is_leader = false;
 }
 
 void objects_set_time(struct objects *objects, int64_t now_ns)
 {
-    lease_set_time(&objects->leases, now_ns);
+    ttl_set_time(&objects->ttls, now_ns);
 }
 
-bool objects_sign(struct objects *objects, uint64_t id, int64_t now_ns)
+bool objects_keepalive(struct objects *objects, uint64_t id, int64_t now_ns)
 {
     struct session *session = session_find(objects, id);
-    lease_set_time(&objects->leases, now_ns);
-    if (!objects->leases.leads || session == NULL || session->signs.ending > 0) {
+    ttl_set_time(&objects->ttls, now_ns);
+    if (!objects->ttls.is_leader || session == NULL || session->keepalive.expiring_count > 0) {
         return false;
     }
-    session->signs.at_ns = objects->leases.now_ns;
+    session->keepalive.at_ns = objects->ttls.now_ns;
     return true;
 }
 
 int64_t objects_due_ns(struct objects *objects)
 {
-    const struct lease *first = objects->leases.leads ? lease_first(&objects->leases) : NULL;
+    const struct ttl *first = objects->ttls.is_leader ? ttl_first(&objects->ttls) : NULL;
     return first != NULL ? first->due_ns : INT64_MAX;
 }
 
 size_t objects_expire(struct objects *objects, int64_t now_ns, uint8_t *buffer, size_t size)
 {
-    lease_set_time(&objects->leases, now_ns);
+    ttl_set_time(&objects->ttls, now_ns);
     if (objects_due_ns(objects) > now_ns) {
         return 0;
     }
-    struct lease *lease = lease_first(&objects->leases);
-    const struct session *session = session_find(objects, lease->session);
-    const struct object *object = lease->object;
+    struct ttl *ttl = ttl_first(&objects->ttls);
+    const struct session *session = session_find(objects, ttl->session);
+    const struct object *object = ttl->object;
     struct span name = {0}, key = {0};
     if (object != NULL) {
         name = span_of(object->name);
-        key = object->kind == &kind_dict ? cell_value(&object->catalog.entries[lease->place].key)
-                                         : key;
+        key =
+            object->type == &type_dict ? cell_value(&object->map.entries[ttl->position].key) : key;
     }
-    size_t len =
-        session != NULL && lease == &session->lines
-            ? command_write_lines_over(buffer, size, session->id, session->last)
-            : command_write_lease_over(buffer, size, lease->session, lease->token, name, key);
+    size_t len = session != NULL && ttl == &session->wait_ttl
+                     ? command_write_waits_expired(buffer, size, session->id, session->last)
+                     : command_write_ttl_expired(buffer, size, ttl->session, ttl->token, name, key);
     if (len > 0) {
-        lease_propose_end(&objects->leases, lease, now_ns + NS_PER_S);
+        ttl_mark_expiring(&objects->ttls, ttl, now_ns + NS_PER_S);
     }
     return len;
 }
@@ -358,10 +358,10 @@ void objects_apply(struct objects *objects, uint64_t index, const uint8_t *bytes
     case COMMAND_END:
         end_session(objects, command.session);
         break;
-    case COMMAND_LEASE_OVER:
+    case COMMAND_TTL_EXPIRED:
         apply_lease_over(objects, &command);
         break;
-    case COMMAND_LINES_OVER:
+    case COMMAND_WAITS_EXPIRED:
         end_lines(objects, command.session, command.number);
         break;
     case COMMAND_VERSION:
@@ -378,10 +378,10 @@ void objects_apply(struct objects *objects, uint64_t index, const uint8_t *bytes
 
 void objects_save_begin(struct objects *objects)
 {
-    struct buffer head = {.memory = &objects->memory};
-    bytes_add(&head, span_of(RECORD_HEAD));
-    bytes_add_number(&head, objects->index);
-    bytes_add_number(&head, objects->version);
+    struct buffer head = {.allocator = &objects->allocator};
+    bytes_add(&head, span_of(RECORD_HEADER));
+    bytes_add_varint(&head, objects->index);
+    bytes_add_varint(&head, objects->version);
     snapshot_begin(&objects->snapshot, (struct span){head.bytes, head.len});
     bytes_free(&head);
     for (uint32_t i = 0; i < objects->sessions.count; i++) {
@@ -397,7 +397,7 @@ size_t objects_save_next(struct objects *objects, uint8_t *buffer, size_t size)
     return snapshot_next(&objects->snapshot, buffer, size);
 }
 
-void objects_save_give_up(struct objects *objects)
+void objects_save_abort(struct objects *objects)
 {
     snapshot_end(&objects->snapshot);
 }

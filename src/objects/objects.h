@@ -43,26 +43,26 @@ enum objects_result {
     // The remaining codes are handled by the calling node and never reach users.
     OBJECTS_WAITING = 6, // the call is blocked; a later entry produces the final response
     // The call was not executed because an earlier call is missing, or OBJECTS_CALLS_MAX or
-    // OBJECTS_KEPT_MAX is reached. The node must resend from the lowest unanswered number.
+    // OBJECTS_CACHED_BYTES_MAX is reached. The node must resend from the lowest unanswered number.
     OBJECTS_ORDER = 7,
     // The session is unknown or has ended. Unanswered calls may or may not have been executed.
     OBJECTS_ENDED = 8,
 };
 
 enum {
-    OBJECTS_COMMAND_MAX = 64 * 1024, // bytes in a command
-    OBJECTS_ANSWER_MAX = 64 * 1024,  // bytes in a response
-    OBJECTS_KEY_MAX = 256,           // bytes in a dict key or an object name
+    OBJECTS_COMMAND_MAX = 64 * 1024,  // bytes in a command
+    OBJECTS_RESPONSE_MAX = 64 * 1024, // bytes in a response
+    OBJECTS_KEY_MAX = 256,            // bytes in a dict key or an object name
     OBJECTS_MAX = 10000,
     OBJECTS_SESSIONS_MAX = 1024,
-    OBJECTS_SILENCE_S = 600, // a session expires after this long without a keepalive
+    OBJECTS_SESSION_TTL_S = 600, // a session expires after this long without a keepalive
     // After this long without a keepalive, a session's blocked calls are cancelled, so that locks
     // and queue values go to other waiters.
-    OBJECTS_LINE_S = 10,
+    OBJECTS_WAIT_TTL_S = 10,
     // Limits per session: cached responses (all calls after `confirmed`), the total bytes of those
     // responses, and blocked calls.
     OBJECTS_CALLS_MAX = 16384,
-    OBJECTS_KEPT_MAX = 4 * 1024 * 1024,
+    OBJECTS_CACHED_BYTES_MAX = 4 * 1024 * 1024,
     OBJECTS_WAITING_MAX = 1024,
 };
 
@@ -70,13 +70,13 @@ enum {
 // If `number` is 0, the response concerns the session itself. OBJECTS_DONE: the session requested
 // with `mark` is open. OBJECTS_FULL: there are too many sessions (`session` is 0). OBJECTS_ENDED:
 // the session was closed or has expired.
-struct objects_answer {
+struct objects_response {
     uint64_t session, number; // identify the call
     int result;
     const uint8_t *value;
     size_t len;
     uint64_t index; // the log entry that produced the response; for a lock, the fencing token
-    uint64_t mark;  // echoed from objects_command_open()
+    uint64_t nonce; // echoed from objects_command_open()
 };
 
 struct objects_config {
@@ -84,7 +84,7 @@ struct objects_config {
     // Behaves like realloc(); len 0 frees. Must not fail: terminate the process if memory runs out.
     void *(*resize)(void *context, void *old, size_t len);
     // Called on every member for the responses of all sessions. May be NULL.
-    void (*on_answer)(void *context, const struct objects_answer *answer);
+    void (*on_answer)(void *context, const struct objects_response *answer);
     // Called when an object or a lock has changed. Both strings are NUL-terminated; `key` may be
     // empty. The callback may be NULL.
     void (*on_change)(void *context, const char *object, const char *key, uint64_t index);
@@ -126,7 +126,7 @@ struct objects_call {
     uint64_t confirmed;
     // Acknowledges the final response of one blocked call that completed after `confirmed` had
     // passed its number; 0: none. Each such call must be acknowledged once, in any later call.
-    uint64_t heard;
+    uint64_t late_ack;
     const char *object, *operation; // `object` is "KIND/NAME" or the name of a custom object
     // A CBOR array, or NULL for no arguments. Any items that item_read() accepts are allowed. They
     // are re-encoded deterministically (RFC 8949, 4.2.1), so that values can be compared bytewise.
@@ -137,7 +137,7 @@ size_t objects_command_call(uint8_t *buffer, size_t size, const struct objects_c
 
 // Opens a session for the named node; the session id is the entry's log index. `mark` is a non-zero
 // nonce chosen by the caller: a resent command is answered again and opens no second session.
-size_t objects_command_open(uint8_t *buffer, size_t size, const char *node, uint64_t mark);
+size_t objects_command_open(uint8_t *buffer, size_t size, const char *node, uint64_t nonce);
 // Closes a session. Its locks pass to the next waiters immediately.
 size_t objects_command_end(uint8_t *buffer, size_t size, uint64_t session);
 // Raises the code version. A lower version is ignored.
@@ -153,10 +153,10 @@ size_t objects_command_version(uint8_t *buffer, size_t size, uint32_t version);
 // entry of its `term` (at least 1), so that every proposal of an earlier leader is either applied
 // or lost for good. If the member already led in this term, leases whose expiry was proposed then
 // are not restarted, because those proposals may still commit.
-void objects_lead(struct objects *objects, uint64_t term, int64_t now_ns);
+void objects_become_leader(struct objects *objects, uint64_t term, int64_t now_ns);
 // Declares that this member is not, or not certainly, the leader. Keepalives are then refused and
 // no lease expires.
-void objects_follow(struct objects *objects);
+void objects_become_follower(struct objects *objects);
 // The leader must call this before applying entries, so that new leases start at `now_ns`.
 void objects_set_time(struct objects *objects, int64_t now_ns);
 
@@ -165,7 +165,7 @@ void objects_set_time(struct objects *objects, int64_t now_ns);
 // longer, only if the function returns true. Returns false if the session is unknown, one of its
 // leases is expiring, or this member is not the leader. Acknowledging during an expiry would let
 // the node keep using a lock that is passing to the next holder.
-bool objects_sign(struct objects *objects, uint64_t session, int64_t now_ns);
+bool objects_keepalive(struct objects *objects, uint64_t session, int64_t now_ns);
 int64_t objects_due_ns(struct objects *objects); // next lease expiry; INT64_MAX: none
 // Writes the command that ends one expired lease and returns its length. Call repeatedly until the
 // result is 0. A command that has not been applied after one second is produced again.
@@ -181,7 +181,7 @@ void objects_save_begin(struct objects *objects);
 // Writes the next `size` bytes of the snapshot, or fewer at the end. Returns the byte count, or 0
 // if the snapshot is complete or was aborted.
 size_t objects_save_next(struct objects *objects, uint8_t *buffer, size_t size);
-void objects_save_give_up(struct objects *objects);
+void objects_save_abort(struct objects *objects);
 
 // Replaces the state with a snapshot, given in chunks of any size; arbitrary bytes are safe. The
 // state is incomplete until objects_load_end() returns true. False means an invalid snapshot: all
@@ -196,7 +196,7 @@ bool objects_load_end(struct objects *objects);
 // The same callbacks as in asyncactor/strict.h. `apply` must be deterministic: no clock, no
 // randomness and no local failures. An impossible operation returns a result code (OBJECTS_DONE to
 // OBJECTS_BAD).
-struct objects_own_ops {
+struct objects_custom_ops {
     int version; // version of the object's commands, from 0; never decreases
     // `command` is a CBOR array of the operation name and its arguments. `answer` must be one CBOR
     // item or empty. *answer_len is the capacity on entry and the length on return.
@@ -213,8 +213,8 @@ struct objects_own_ops {
 // Registers a custom object. Must be called before any entry is applied or snapshot loaded, with
 // the same objects in the same order on all members. `ops` and `object` must outlive `objects`.
 // Returns false if the name is in use, too long or contains a slash.
-bool objects_add_kind(struct objects *objects, const char *name, const struct objects_own_ops *ops,
-                      void *object);
+bool objects_add_custom(struct objects *objects, const char *name,
+                        const struct objects_custom_ops *ops, void *object);
 
 // --- The operation table, used by help, documentation and tests --------------------------------
 
@@ -227,7 +227,7 @@ enum objects_argument {
     OBJECTS_VALUE,     // any value
     OBJECTS_OLD,       // the expected current value, for compare-and-set
     OBJECTS_KEY,       // a string of at most OBJECTS_KEY_MAX bytes
-    OBJECTS_TRUTH,     // a boolean
+    OBJECTS_BOOL,      // a boolean
     OBJECTS_LIST,      // an array
     OBJECTS_MAP,       // a map from keys to values
     OBJECTS_ENTRY,     // options: "ttl": seconds, "session": true
@@ -238,16 +238,16 @@ enum objects_argument {
 enum { OBJECTS_ARGUMENTS_MAX = 4 };
 
 struct objects_operation {
-    const char *kind, *name;
+    const char *type, *name;
     bool reads;           // the operation is read-only
-    bool is_many;         // the last argument may be repeated
+    bool is_variadic;     // the last argument may be repeated
     uint8_t least, count; // minimum and maximum number of arguments
     enum objects_argument arguments[OBJECTS_ARGUMENTS_MAX];
     const char *what; // a one-sentence description
 };
 
 // Returns the operation at index `place`, or NULL past the end. Operations are sorted by type.
-const struct objects_operation *objects_operation_at(size_t place);
+const struct objects_operation *objects_operation_at(size_t position);
 // Writes a synopsis such as "KEY VALUE [OPTIONS]". Returns the length as snprintf() does.
 size_t objects_usage(const struct objects_operation *operation, char *text, size_t size);
 

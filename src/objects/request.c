@@ -26,15 +26,15 @@ static uint8_t *write_text(uint8_t *to, const uint8_t *end, struct span text)
 static uint8_t *write_command(uint8_t *to, const uint8_t *end, struct span operation,
                               struct span arguments)
 {
-    struct item array = {.kind = ITEM_ARRAY};
-    if (arguments.len > 0 && (!item_read(&arguments, &array) || array.kind != ITEM_ARRAY ||
+    struct item array = {.type = ITEM_ARRAY};
+    if (arguments.len > 0 && (!item_read(&arguments, &array) || array.type != ITEM_ARRAY ||
                               array.number > arguments.len)) {
         return NULL;
     }
     size_t len = cbor_encode_array_start((size_t)array.number + 1, to, (size_t)(end - to));
     to = len > 0 ? write_text(to + len, end, operation) : NULL;
     for (; array.number > 0 && to != NULL; array.number--) {
-        to = value_write(&arguments, to, end);
+        to = canonical_write(&arguments, to, end);
     }
     return arguments.len == 0 ? to : NULL;
 }
@@ -44,10 +44,10 @@ uint8_t *request_write(uint8_t *to, const uint8_t *end, const char *object, cons
 {
     struct span name = span_of(object), verb = span_of(operation);
     if (!text_is_name(name) || !text_is_name(verb) ||
-        (size_t)(end - to) < NUMBER_BYTES_MAX + name.len) {
+        (size_t)(end - to) < VARINT_BYTES_MAX + name.len) {
         return NULL;
     }
-    to += number_write(to, name.len);
+    to += varint_write(to, name.len);
     memcpy(to, name.at, name.len);
     return write_command(to + name.len, end, verb, arguments);
 }
@@ -63,49 +63,49 @@ bool request_read(struct span bytes, struct request *request)
 
 // Looks up a command's operation and decodes the arguments into `call`. Returns NULL if the
 // operation is unknown or the arguments are invalid.
-static const struct operation *read_operation(const struct kind *kind, struct span command,
+static const struct operation *read_operation(const struct object_type *type, struct span command,
                                               struct call *call)
 {
     struct item array, name;
-    if (!item_read(&command, &array) || array.kind != ITEM_ARRAY || array.number == 0 ||
-        !item_read(&command, &name) || name.kind != ITEM_TEXT) {
+    if (!item_read(&command, &array) || array.type != ITEM_ARRAY || array.number == 0 ||
+        !item_read(&command, &name) || name.type != ITEM_TEXT) {
         return NULL;
     }
-    const struct operation *operation = kinds_operation(kind, name.content);
-    return operation != NULL && arguments_read(&operation->row, command, array.number - 1, call)
+    const struct operation *operation = types_find_operation(type, name.content);
+    return operation != NULL && arguments_parse(&operation->spec, command, array.number - 1, call)
                ? operation
                : NULL;
 }
 
-static int read_object(struct call *call, const struct kind *kind,
+static int read_object(struct call *call, const struct object_type *type,
                        const struct operation *operation)
 {
-    struct object nothing = {.kind = kind};
+    struct object nothing = {.type = type};
     call->object = call->object != NULL ? call->object : &nothing;
     return operation->run(call);
 }
 
-static struct span changed_key(const struct objects_operation *row, const struct call *call)
+static struct span changed_key(const struct objects_operation *spec, const struct call *call)
 {
-    bool has_key = row->count > 0 && row->arguments[0] == OBJECTS_KEY;
+    bool has_key = spec->count > 0 && spec->arguments[0] == OBJECTS_KEY;
     return has_key ? call->arguments[0].content : (struct span){0};
 }
 
-static int change_object(struct call *call, const struct kind *kind, struct span name,
+static int change_object(struct call *call, const struct object_type *type, struct span name,
                          const struct operation *operation)
 {
     struct objects *objects = call->objects;
     if (call->object == NULL) {
-        call->is_too_many =
+        call->is_over_limit =
             objects->registry.count >= OBJECTS_MAX || !has_memory(objects, registry_cost(name));
-        call->object = registry_add(objects, kind, name);
+        call->object = registry_add(objects, type, name);
     }
     snapshot_touch(&objects->snapshot, &call->object->part);
     int result = operation->run(call);
     if (result == OBJECTS_DONE) {
-        tell_change(objects, call->object, changed_key(&operation->row, call));
+        reply_emit_change(objects, call->object, changed_key(&operation->spec, call));
     }
-    if (registry_is_needless(call->object)) {
+    if (registry_is_unused(call->object)) {
         registry_remove(objects, call->object);
     }
     return result;
@@ -114,9 +114,9 @@ static int change_object(struct call *call, const struct kind *kind, struct span
 static int change_own(struct objects *objects, struct object *object, struct span command)
 {
     snapshot_touch(&objects->snapshot, &object->part);
-    int result = own_apply(objects, object, command);
+    int result = custom_apply(objects, object, command);
     if (result == OBJECTS_DONE) {
-        tell_change(objects, object, (struct span){0});
+        reply_emit_change(objects, object, (struct span){0});
     }
     return result;
 }
@@ -132,17 +132,18 @@ int request_run(struct objects *objects, struct session *session, uint64_t numbe
                         .arguments = arguments};
     objects->reply.len = 0;
     *reads = session == NULL;
-    if (call.object != NULL && call.object->kind == &kind_own) {
-        return session == NULL ? own_peek(objects, call.object, request->command)
+    if (call.object != NULL && call.object->type == &type_custom) {
+        return session == NULL ? custom_peek(objects, call.object, request->command)
                                : change_own(objects, call.object, request->command);
     }
-    const struct kind *kind = call.object != NULL ? call.object->kind : kinds_find(request->object);
+    const struct object_type *type =
+        call.object != NULL ? call.object->type : types_find(request->object);
     const struct operation *operation =
-        kind != NULL ? read_operation(kind, request->command, &call) : NULL;
-    if (operation == NULL || (session == NULL && !operation->row.reads)) {
+        type != NULL ? read_operation(type, request->command, &call) : NULL;
+    if (operation == NULL || (session == NULL && !operation->spec.reads)) {
         return OBJECTS_BAD;
     }
-    *reads = operation->row.reads;
-    return *reads ? read_object(&call, kind, operation)
-                  : change_object(&call, kind, request->object, operation);
+    *reads = operation->spec.reads;
+    return *reads ? read_object(&call, type, operation)
+                  : change_object(&call, type, request->object, operation);
 }

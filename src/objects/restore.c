@@ -10,7 +10,7 @@
 
 struct loading {
     struct buffer bytes; // received bytes that do not form a complete record yet
-    uint64_t sum;
+    uint64_t checksum;
     uint64_t answers;      // response records still expected for the current session
     struct object *object; // the object being loaded
     uint32_t elements;     // elements loaded into `object` so far
@@ -23,8 +23,8 @@ static bool load_head(struct objects *objects, struct span record)
 {
     struct span name;
     uint64_t version;
-    if (!span_take(&record, strlen(RECORD_HEAD), &name) || !span_is(name, RECORD_HEAD) ||
-        !span_take_number(&record, &objects->index) || !span_take_number(&record, &version) ||
+    if (!span_take(&record, strlen(RECORD_HEADER), &name) || !span_is(name, RECORD_HEADER) ||
+        !span_take_varint(&record, &objects->index) || !span_take_varint(&record, &version) ||
         version > UINT32_MAX || record.len > 0) {
         return false;
     }
@@ -33,61 +33,62 @@ static bool load_head(struct objects *objects, struct span record)
     return true;
 }
 
-static bool load_session(struct objects *objects, uint8_t type, struct span record)
+static bool load_session(struct objects *objects, uint8_t record_type, struct span record)
 {
     struct loading *loading = objects->loading;
-    if (type == RECORD_SESSION) {
+    if (record_type == RECORD_SESSION) {
         return loading->answers == 0 && session_load(objects, record, &loading->answers);
     }
     if (objects->sessions.count == 0) {
         return false;
     }
-    if (type == RECORD_ANSWER) {
-        return loading->answers-- > 0 && session_load_answer(objects, record);
+    if (record_type == RECORD_RESPONSE) {
+        return loading->answers-- > 0 && session_load_response(objects, record);
     }
-    return type == RECORD_LATE && loading->answers == 0 && session_load_late(objects, record);
+    return record_type == RECORD_LATE && loading->answers == 0 &&
+           session_load_late(objects, record);
 }
 
 // A valid snapshot never contains an object that is empty and has no waiters.
 static bool is_object_whole(const struct loading *loading)
 {
     const struct object *object = loading->object;
-    return object == NULL || !registry_is_needless(object);
+    return object == NULL || !registry_is_unused(object);
 }
 
 static bool load_name(struct objects *objects, struct span name)
 {
     struct loading *loading = objects->loading;
     struct object *object = registry_find(objects, name);
-    const struct kind *kind = kinds_find(name);
+    const struct object_type *type = types_find(name);
     if (!is_object_whole(loading) || loading->answers > 0 ||
-        (object == NULL ? kind == NULL || objects->registry.count >= OBJECTS_MAX
-                        : object->kind != &kind_own)) {
+        (object == NULL ? type == NULL || objects->registry.count >= OBJECTS_MAX
+                        : object->type != &type_custom)) {
         return false;
     }
-    loading->object = object != NULL ? object : registry_add(objects, kind, name);
+    loading->object = object != NULL ? object : registry_add(objects, type, name);
     loading->elements = 0;
     loading->step = LOAD_OBJECTS;
     return true;
 }
 
-static bool load_object(struct objects *objects, uint8_t type, struct span record)
+static bool load_object(struct objects *objects, uint8_t record_type, struct span record)
 {
     struct loading *loading = objects->loading;
     struct object *object = loading->object;
-    if (type == RECORD_ELEMENT) {
+    if (record_type == RECORD_ELEMENT) {
         return object->waiting == 0 &&
-               object->kind->load(objects, object, loading->elements++, record);
+               object->type->load(objects, object, loading->elements++, record);
     }
-    return type == RECORD_WAITER && object->kind->may_be_waited_for != NULL &&
-           object->kind->may_be_waited_for(object) && waiters_load(objects, object, record);
+    return record_type == RECORD_WAITER && object->type->can_block != NULL &&
+           object->type->can_block(object) && waiters_load(objects, object, record);
 }
 
 static bool load_end(struct loading *loading, struct span record)
 {
-    uint64_t sum;
-    if (!is_object_whole(loading) || loading->answers > 0 || !span_take_number(&record, &sum) ||
-        record.len > 0 || sum != loading->sum) {
+    uint64_t checksum;
+    if (!is_object_whole(loading) || loading->answers > 0 ||
+        !span_take_varint(&record, &checksum) || record.len > 0 || checksum != loading->checksum) {
         return false;
     }
     loading->step = LOAD_WHOLE;
@@ -97,23 +98,23 @@ static bool load_end(struct loading *loading, struct span record)
 static bool load_record(struct objects *objects, struct span record)
 {
     struct loading *loading = objects->loading;
-    struct span type, whole = record;
-    bool is_good = span_take(&record, 1, &type);
+    struct span record_type, whole = record;
+    bool is_good = span_take(&record, 1, &record_type);
     if (!is_good || loading->step == LOAD_WHOLE) {
         return false;
     }
     if (loading->step == LOAD_NOTHING) {
         is_good = load_head(objects, whole);
-    } else if (type.at[0] == SNAPSHOT_END) {
+    } else if (record_type.at[0] == SNAPSHOT_END) {
         is_good = load_end(loading, record);
-    } else if (type.at[0] == RECORD_OBJECT) {
+    } else if (record_type.at[0] == RECORD_OBJECT) {
         is_good = load_name(objects, record);
     } else if (loading->step == LOAD_SESSIONS) {
-        is_good = load_session(objects, type.at[0], record);
+        is_good = load_session(objects, record_type.at[0], record);
     } else {
-        is_good = load_object(objects, type.at[0], record);
+        is_good = load_object(objects, record_type.at[0], record);
     }
-    loading->sum += span_hash(whole);
+    loading->checksum += span_hash(whole);
     return is_good;
 }
 
@@ -128,8 +129,8 @@ static bool take_record(const struct objects *objects, struct span *bytes, struc
     uint64_t len;
     // No valid record exceeds the memory limit plus an allowance for metadata.
     const uint64_t longest = objects->config.bytes_max + 2 * (uint64_t)OBJECTS_COMMAND_MAX;
-    if (!span_take_number(&rest, &len)) {
-        *is_good = bytes->len < NUMBER_BYTES_MAX;
+    if (!span_take_varint(&rest, &len)) {
+        *is_good = bytes->len < VARINT_BYTES_MAX;
         return false;
     }
     *is_good = len <= longest;
@@ -141,12 +142,12 @@ static bool take_record(const struct objects *objects, struct span *bytes, struc
     return true;
 }
 
-void load_clear(struct objects *objects)
+void restore_clear(struct objects *objects)
 {
     struct object *next;
     for (struct object *object = objects->registry.oldest; object != NULL; object = next) {
         next = object->newer;
-        if (object->kind != &kind_own) {
+        if (object->type != &type_custom) {
             registry_remove(objects, object);
         }
     }
@@ -161,7 +162,7 @@ static void free_loading(struct objects *objects)
 {
     if (objects->loading != NULL) {
         bytes_free(&objects->loading->bytes);
-        memory_free(&objects->memory, objects->loading);
+        allocator_free(&objects->allocator, objects->loading);
         objects->loading = NULL;
     }
 }
@@ -170,9 +171,9 @@ void objects_load_begin(struct objects *objects)
 {
     free_loading(objects);
     snapshot_end(&objects->snapshot);
-    load_clear(objects);
-    objects->loading = memory_new(&objects->memory, sizeof *objects->loading);
-    objects->loading->bytes.memory = &objects->memory;
+    restore_clear(objects);
+    objects->loading = allocator_new(&objects->allocator, sizeof *objects->loading);
+    objects->loading->bytes.allocator = &objects->allocator;
 }
 
 bool objects_load_next(struct objects *objects, const uint8_t *bytes, size_t len)
@@ -188,7 +189,7 @@ bool objects_load_next(struct objects *objects, const uint8_t *bytes, size_t len
         is_good = load_record(objects, record);
     }
     if (!is_good) {
-        load_clear(objects);
+        restore_clear(objects);
         loading->step = LOAD_FAILED;
         return false;
     }
@@ -204,7 +205,7 @@ bool objects_load_end(struct objects *objects)
     const struct loading *loading = objects->loading;
     bool is_whole = loading != NULL && loading->step == LOAD_WHOLE && loading->bytes.len == 0;
     if (!is_whole) {
-        load_clear(objects);
+        restore_clear(objects);
     }
     free_loading(objects);
     return is_whole;

@@ -6,7 +6,7 @@
 #include <string.h>
 
 enum {
-    ROOM_LEAST = 4096, // the minimum capacity, which buffer_settle() never frees
+    ROOM_LEAST = 4096, // the minimum capacity, which buffer_trim() never frees
     CALM_MAX = 32,     // light uses, such as heartbeats, before memory is freed
 };
 
@@ -15,7 +15,7 @@ enum {
 static bool has_room_moved(struct buffer *buffer, size_t len)
 {
     size_t there = buffer_len(buffer);
-    if (there + len > buffer->room || (there > 0 && buffer->from < buffer->room / 4)) {
+    if (there + len > buffer->capacity || (there > 0 && buffer->from < buffer->capacity / 4)) {
         return false;
     }
     if (there > 0) {
@@ -28,22 +28,22 @@ static bool has_room_moved(struct buffer *buffer, size_t len)
 
 static bool grow(struct buffer *buffer, size_t needed)
 {
-    size_t room = buffer->room < ROOM_LEAST ? ROOM_LEAST : buffer->room;
-    while (room < needed) {
-        room *= 2;
+    size_t capacity = buffer->capacity < ROOM_LEAST ? ROOM_LEAST : buffer->capacity;
+    while (capacity < needed) {
+        capacity *= 2;
     }
-    uint8_t *bytes = realloc(buffer->bytes, room);
+    uint8_t *bytes = realloc(buffer->bytes, capacity);
     if (bytes == NULL) {
         return false;
     }
     buffer->bytes = bytes;
-    buffer->room = room;
+    buffer->capacity = capacity;
     return true;
 }
 
 uint8_t *buffer_extend(struct buffer *buffer, size_t len)
 {
-    if (buffer->to + len > buffer->room && !has_room_moved(buffer, len) &&
+    if (buffer->to + len > buffer->capacity && !has_room_moved(buffer, len) &&
         !grow(buffer, buffer->to + len)) {
         return NULL;
     }
@@ -67,7 +67,7 @@ bool buffer_add(struct buffer *buffer, const void *bytes, size_t len)
     return end != NULL;
 }
 
-void buffer_take(struct buffer *buffer, size_t len)
+void buffer_consume(struct buffer *buffer, size_t len)
 {
     buffer->from += len;
     if (buffer->from == buffer->to) {
@@ -75,11 +75,11 @@ void buffer_take(struct buffer *buffer, size_t len)
     }
 }
 
-void buffer_settle(struct buffer *buffer)
+void buffer_trim(struct buffer *buffer)
 {
-    buffer->calm = buffer->peak < buffer->room / 4 ? buffer->calm + 1 : 0;
+    buffer->underused_count = buffer->peak < buffer->capacity / 4 ? buffer->underused_count + 1 : 0;
     buffer->peak = buffer_len(buffer);
-    if (buffer->calm >= CALM_MAX && buffer->peak == 0 && buffer->room > ROOM_LEAST) {
+    if (buffer->underused_count >= CALM_MAX && buffer->peak == 0 && buffer->capacity > ROOM_LEAST) {
         buffer_free(buffer);
     }
 }

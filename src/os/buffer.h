@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 // A growable FIFO byte buffer. A zero-initialized struct is an empty buffer.
-#ifndef STRICT_BUFFER_H
-#define STRICT_BUFFER_H
+#ifndef OS_BUFFER_H
+#define OS_BUFFER_H
 
 #include <stdbool.h>
 #include <stddef.h>
@@ -9,9 +9,9 @@
 
 struct buffer {
     uint8_t *bytes;
-    size_t from, to, room;
-    size_t peak; // the largest length since the last buffer_settle()
-    int calm;    // consecutive uses that needed less than a quarter of the capacity
+    size_t from, to, capacity;
+    size_t peak;         // the largest length since the last buffer_trim()
+    int underused_count; // consecutive uses that needed less than a quarter of the capacity
 };
 
 static inline size_t buffer_len(const struct buffer *buffer)
@@ -28,10 +28,10 @@ static inline const uint8_t *buffer_front(const struct buffer *buffer)
 // Appends `len` uninitialized bytes and returns their address, or NULL if memory runs out.
 uint8_t *buffer_extend(struct buffer *buffer, size_t len);
 bool buffer_add(struct buffer *buffer, const void *bytes, size_t len); // false: out of memory
-void buffer_take(struct buffer *buffer, size_t len);
+void buffer_consume(struct buffer *buffer, size_t len);
 
 // Call after each use. Frees an empty buffer whose capacity has long been mostly unused.
-void buffer_settle(struct buffer *buffer);
+void buffer_trim(struct buffer *buffer);
 void buffer_free(struct buffer *buffer);
 
 #endif

@@ -3,7 +3,7 @@
 
 #include <assert.h>
 
-void commit_to(struct raft *r, uint64_t index)
+void raft_log_commit(struct raft *r, uint64_t index)
 {
     assert(index <= r->keep.log.last);
     if (index > r->committed) {

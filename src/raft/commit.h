@@ -5,6 +5,6 @@
 
 #include "raft_state.h"
 
-void commit_to(struct raft *r, uint64_t index); // never lowers the commit index
+void raft_log_commit(struct raft *r, uint64_t index); // never lowers the commit index
 
 #endif

@@ -3,10 +3,10 @@
 
 #include "voters.h"
 
-void roll_reset(struct raft *r, const struct raft_snapshot *snapshot)
+void configuration_reset(struct raft *r, const struct raft_snapshot *snapshot)
 {
-    r->roll.index = snapshot->index;
-    r->roll.members = r->roll.before = snapshot->members;
+    r->configuration.index = snapshot->index;
+    r->configuration.members = r->configuration.before = snapshot->members;
 }
 
 // Finds the latest configuration at or before `index`, falling back to the snapshot's. Returns the
@@ -14,52 +14,54 @@ void roll_reset(struct raft *r, const struct raft_snapshot *snapshot)
 static uint64_t find(const struct raft *r, uint64_t index, struct raft_members *members)
 {
     for (; index > r->keep.log.base; index--) {
-        struct raft_entry entry = entries_get(&r->keep.log, index);
-        if (entry.kind == RAFT_MEMBERS && voters_read(members, entry.data, entry.len)) {
+        struct raft_entry entry = raft_log_get(&r->keep.log, index);
+        if (entry.type == RAFT_MEMBERS && configuration_decode(members, entry.data, entry.len)) {
             return index;
         }
     }
-    *members = r->roll.before;
+    *members = r->configuration.before;
     return r->keep.log.base;
 }
 
 static void note_vote(struct raft *r)
 {
     struct raft_members before;
-    uint64_t index = r->roll.index > r->keep.log.base ? r->roll.index - 1 : r->keep.log.base;
+    uint64_t index =
+        r->configuration.index > r->keep.log.base ? r->configuration.index - 1 : r->keep.log.base;
     find(r, index, &before);
-    r->roll.had_vote = voters_has(&before, r->config.id);
+    r->configuration.was_voter = configuration_has_voter(&before, r->config.id);
 }
 
-void roll_appended(struct raft *r)
+void configuration_on_append(struct raft *r)
 {
-    struct raft_entry entry = entries_get(&r->keep.log, r->keep.log.last);
-    if (entry.kind == RAFT_MEMBERS && voters_read(&r->roll.members, entry.data, entry.len)) {
-        r->roll.index = r->keep.log.last;
+    struct raft_entry entry = raft_log_get(&r->keep.log, r->keep.log.last);
+    if (entry.type == RAFT_MEMBERS &&
+        configuration_decode(&r->configuration.members, entry.data, entry.len)) {
+        r->configuration.index = r->keep.log.last;
         note_vote(r);
     }
 }
 
-void roll_cut(struct raft *r)
+void configuration_on_truncate(struct raft *r)
 {
-    if (r->roll.index > r->keep.log.last) {
-        r->roll.index = find(r, r->keep.log.last, &r->roll.members);
+    if (r->configuration.index > r->keep.log.last) {
+        r->configuration.index = find(r, r->keep.log.last, &r->configuration.members);
         note_vote(r);
     }
 }
 
-void roll_at(const struct raft *r, uint64_t index, struct raft_members *members)
+void configuration_at(const struct raft *r, uint64_t index, struct raft_members *members)
 {
-    if (index >= r->roll.index) {
-        *members = r->roll.members;
+    if (index >= r->configuration.index) {
+        *members = r->configuration.members;
     } else {
         find(r, index, members);
     }
 }
 
-void roll_drop(struct raft *r, uint64_t index)
+void configuration_on_compact(struct raft *r, uint64_t index)
 {
     struct raft_members before;
-    roll_at(r, index, &before);
-    r->roll.before = before;
+    configuration_at(r, index, &before);
+    r->configuration.before = before;
 }

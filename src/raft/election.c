@@ -10,91 +10,94 @@
 
 static uint64_t last_term(const struct raft *r)
 {
-    return entries_term(&r->keep.log, r->keep.log.last);
+    return raft_log_term(&r->keep.log, r->keep.log.last);
 }
 
 static void ask_all(struct raft *r, struct raft_effects *fx)
 {
-    for (uint32_t i = 0; i < r->roll.members.count; i++) {
-        const struct raft_member *member = &r->roll.members.list[i];
+    for (uint32_t i = 0; i < r->configuration.members.count; i++) {
+        const struct raft_member *member = &r->configuration.members.list[i];
         if (member->votes && member->id != r->config.id) {
-            struct raft_message *m = emit_message(r, fx, RAFT_ASK_VOTE, member->id);
-            m->pre = r->term.office == ASKS;
-            m->term += m->pre;
-            m->by_transfer = r->poll.by_transfer;
+            struct raft_message *m = output_message(r, fx, RAFT_REQUEST_VOTE, member->id);
+            m->is_pre_vote = r->term.state == STATE_PRE_CANDIDATE;
+            m->term += m->is_pre_vote;
+            m->by_transfer = r->election.by_transfer;
             m->index = r->keep.log.last;
             m->index_term = last_term(r);
-            m->round_ns = r->poll.round_ns;
+            m->round_ns = r->election.round_ns;
         }
     }
 }
 
 static void stand(struct raft *r, bool by_transfer, struct raft_effects *fx)
 {
-    term_stand(r);
-    r->poll = (struct poll){
-        .round_ns = r->now_ns, .by_transfer = by_transfer, .own_seq = r->keep.promise_seq};
+    term_become_candidate(r);
+    r->election = (struct election){
+        .round_ns = r->now_ns, .by_transfer = by_transfer, .self_vote_seq = r->keep.term_vote_seq};
     ask_all(r, fx);
 }
 
 // On reaching a majority, a pre-candidate becomes a candidate and a candidate becomes the leader.
 static void count(struct raft *r, struct raft_effects *fx)
 {
-    bool is_voter = voters_has(&r->roll.members, r->config.id);
-    uint32_t votes = r->poll.count + (is_voter && r->poll.own_seq == 0);
-    if (votes <= voters_count(&r->roll.members) / 2) {
+    bool is_voter = configuration_has_voter(&r->configuration.members, r->config.id);
+    uint32_t votes = r->election.count + (is_voter && r->election.self_vote_seq == 0);
+    if (votes <= configuration_voter_count(&r->configuration.members) / 2) {
         return;
     }
-    if (r->term.office == ASKS) {
+    if (r->term.state == STATE_PRE_CANDIDATE) {
         stand(r, false, fx);
-    } else if (r->term.office == STANDS) {
-        lead_begin(r);
+    } else if (r->term.state == STATE_CANDIDATE) {
+        leader_begin(r);
     }
 }
 
 // Q2: starts a pre-vote. A new leader must append an entry, so a member with a full log does not
 // campaign.
-void vote_due(struct raft *r, struct raft_effects *fx)
+void election_poll(struct raft *r, struct raft_effects *fx)
 {
-    if (r->now_ns < r->term.stand_ns) {
+    if (r->now_ns < r->term.election_deadline_ns) {
         return;
     }
-    if (!entries_has_room(&r->keep.log, 0, false)) {
-        term_wait(r);
+    if (!raft_log_has_capacity(&r->keep.log, 0, false)) {
+        term_reset_election_timer(r);
         return;
     }
-    term_ask(r);
-    r->poll = (struct poll){.round_ns = r->now_ns};
+    term_become_pre_candidate(r);
+    r->election = (struct election){.round_ns = r->now_ns};
     ask_all(r, fx);
     count(r, fx);
 }
 
-void vote_now(struct raft *r, struct raft_effects *fx)
+void election_campaign_now(struct raft *r, struct raft_effects *fx)
 {
-    if (r->term.office == FOLLOWS && voters_has(&r->roll.members, r->config.id) &&
-        entries_has_room(&r->keep.log, 0, false)) {
+    if (r->term.state == STATE_FOLLOWER &&
+        configuration_has_voter(&r->configuration.members, r->config.id) &&
+        raft_log_has_capacity(&r->keep.log, 0, false)) {
         stand(r, true, fx);
     }
 }
 
-void vote_stored(struct raft *r)
+void election_on_stored(struct raft *r)
 {
-    if (r->term.office == STANDS && r->keep.stored_seq >= r->poll.own_seq) {
-        r->poll.own_seq = 0;
+    if (r->term.state == STATE_CANDIDATE && r->keep.stored_seq >= r->election.self_vote_seq) {
+        r->election.self_vote_seq = 0;
         count(r, NULL); // a candidate emits no effects here
     }
 }
 
-void vote_heard(struct raft *r, const struct raft_message *m, struct raft_effects *fx)
+void election_receive_response(struct raft *r, const struct raft_message *m,
+                               struct raft_effects *fx)
 {
-    bool fits =
-        m->ok && m->round_ns == r->poll.round_ns && voters_has(&r->roll.members, m->from) &&
-        (m->pre ? r->term.office == ASKS : r->term.office == STANDS && m->term == r->term.number);
-    for (uint32_t i = 0; i < r->poll.count; i++) {
-        fits = fits && r->poll.from[i] != m->from;
+    bool fits = m->ok && m->round_ns == r->election.round_ns &&
+                configuration_has_voter(&r->configuration.members, m->from) &&
+                (m->is_pre_vote ? r->term.state == STATE_PRE_CANDIDATE
+                                : r->term.state == STATE_CANDIDATE && m->term == r->term.number);
+    for (uint32_t i = 0; i < r->election.count; i++) {
+        fits = fits && r->election.from[i] != m->from;
     }
     if (fits) {
-        r->poll.from[r->poll.count++] = m->from;
+        r->election.from[r->election.count++] = m->from;
         count(r, fx);
     }
 }
@@ -113,21 +116,21 @@ static bool is_up_to_date(const struct raft *r, const struct raft_message *m)
 static void answer_stranger(const struct raft *r, const struct raft_message *m,
                             struct raft_effects *fx)
 {
-    if (r->committed >= r->roll.index && r->roll.members.count > 0 &&
-        voters_find(&r->roll.members, m->from) == NULL) {
-        emit_message(r, fx, RAFT_FAREWELL, m->from)->index = r->roll.index;
+    if (r->committed >= r->configuration.index && r->configuration.members.count > 0 &&
+        configuration_find(&r->configuration.members, m->from) == NULL) {
+        output_message(r, fx, RAFT_REMOVAL_NOTICE, m->from)->index = r->configuration.index;
     }
 }
 
 static bool gives(struct raft *r, const struct raft_message *m)
 {
-    if (m->pre) {
+    if (m->is_pre_vote) {
         return m->term > r->term.number && is_up_to_date(r, m);
     }
     if (m->term > r->term.number) {
         term_begin(r, m->term);
     }
-    bool may_vote = m->term == r->term.number && r->term.office != LEADS &&
+    bool may_vote = m->term == r->term.number && r->term.state != STATE_LEADER &&
                     (r->term.vote == 0 || r->term.vote == m->from);
     if (!may_vote || !is_up_to_date(r, m)) {
         return false;
@@ -138,15 +141,15 @@ static bool gives(struct raft *r, const struct raft_message *m)
     return true;
 }
 
-void vote_asked(struct raft *r, const struct raft_message *m, struct raft_effects *fx)
+void election_receive_request(struct raft *r, const struct raft_message *m, struct raft_effects *fx)
 {
-    if (!m->by_transfer && term_is_loyal(r)) { // Q3: leader stickiness
+    if (!m->by_transfer && term_is_sticky(r)) { // Q3: leader stickiness
         answer_stranger(r, m, fx);
         return;
     }
     bool ok = gives(r, m);
-    struct raft_message *answer = emit_message(r, fx, RAFT_VOTE, m->from);
+    struct raft_message *answer = output_message(r, fx, RAFT_VOTE_RESPONSE, m->from);
     answer->ok = ok;
-    answer->pre = m->pre;
+    answer->is_pre_vote = m->is_pre_vote;
     answer->round_ns = m->round_ns;
 }

@@ -7,28 +7,28 @@
 #include "output.h"
 #include "term.h"
 
-void follow_init(struct raft *r)
+void follower_init(struct raft *r)
 {
     r->matched = r->committed;
 }
 
 static void report_paradox(struct raft_effects *fx, const char *text)
 {
-    emit(fx, RAFT_PARADOX)->text = text;
+    output_effect(fx, RAFT_SAFETY_VIOLATION)->text = text;
 }
 
 // Accepts the sender as leader. Under a new leader, only committed entries are known to match.
 static bool hear_leader(struct raft *r, const struct raft_message *m, struct raft_effects *fx)
 {
-    if (r->term.office == LEADS) {
+    if (r->term.state == STATE_LEADER) {
         report_paradox(fx, "another member leads in the term that this one leads in");
         return false;
     }
     if (r->term.leader != m->from) {
         r->matched = r->committed;
-        r->owed_ns = 0;
+        r->pending_round_ns = 0;
     }
-    term_heard(r, m->from);
+    term_on_leader_contact(r, m->from);
     return true;
 }
 
@@ -36,26 +36,26 @@ static bool hear_leader(struct raft *r, const struct raft_message *m, struct raf
 
 static void refuse(const struct raft *r, const struct raft_message *m, struct raft_effects *fx)
 {
-    struct raft_message *answer = emit_message(r, fx, RAFT_ANSWER, m->from);
+    struct raft_message *answer = output_message(r, fx, RAFT_APPEND_RESPONSE, m->from);
     uint64_t before = m->index > 0 ? m->index - 1 : 0;
     answer->index = m->index;
-    answer->index_hint = entries_before_term(&r->keep.log, before, m->index_term);
-    answer->index_term = entries_term(&r->keep.log, answer->index_hint);
+    answer->index_hint = raft_log_before_term(&r->keep.log, before, m->index_term);
+    answer->index_term = raft_log_term(&r->keep.log, answer->index_hint);
     answer->round_ns = m->round_ns;
 }
 
 static void accept(struct raft *r, uint64_t to, int64_t round_ns, struct raft_effects *fx)
 {
-    struct raft_message *answer = emit_message(r, fx, RAFT_ANSWER, to);
+    struct raft_message *answer = output_message(r, fx, RAFT_APPEND_RESPONSE, to);
     answer->ok = true;
     answer->index = r->matched < r->keep.stored ? r->matched : r->keep.stored;
     answer->round_ns = round_ns;
-    r->owed_ns = 0;
+    r->pending_round_ns = 0;
 }
 
 static bool is_same_before(const struct raft *r, const struct raft_message *m)
 {
-    return m->index <= r->committed || entries_term(&r->keep.log, m->index) == m->index_term;
+    return m->index <= r->committed || raft_log_term(&r->keep.log, m->index) == m->index_term;
 }
 
 // Stores one entry at `index`, truncating a conflicting suffix. Returns whether the log now has the
@@ -63,8 +63,8 @@ static bool is_same_before(const struct raft *r, const struct raft_message *m)
 static bool take_entry(struct raft *r, uint64_t index, const struct raft_entry *entry,
                        struct raft_effects *fx)
 {
-    const struct entries *log = &r->keep.log;
-    if (index <= log->base || entries_term(log, index) == entry->term) {
+    const struct raft_log *log = &r->keep.log;
+    if (index <= log->base || raft_log_term(log, index) == entry->term) {
         return true;
     }
     if (index <= r->committed) {
@@ -72,18 +72,18 @@ static bool take_entry(struct raft *r, uint64_t index, const struct raft_entry *
         return false;
     }
     if (index <= log->last) {
-        keep_cut(r, index - 1);
-        roll_cut(r);
+        raft_log_record_truncate(r, index - 1);
+        configuration_on_truncate(r);
     }
-    if (!entries_has_room(log, entry->len, false)) {
+    if (!raft_log_has_capacity(log, entry->len, false)) {
         return false; // full until the next snapshot; the leader will resend the entry
     }
-    keep_append(r, entry);
-    roll_appended(r);
+    raft_log_record_append(r, entry);
+    configuration_on_append(r);
     return true;
 }
 
-void follow_append(struct raft *r, const struct raft_message *m, struct raft_effects *fx)
+void follower_receive_append(struct raft *r, const struct raft_message *m, struct raft_effects *fx)
 {
     if (!hear_leader(r, m, fx)) {
         return;
@@ -98,40 +98,41 @@ void follow_append(struct raft *r, const struct raft_message *m, struct raft_eff
     }
     r->matched = same > r->matched ? same : r->matched;
     // Q8: entries beyond the range just compared may differ from the leader's.
-    commit_to(r, m->commit < same ? m->commit : same);
-    term_fit_roll(r);
+    raft_log_commit(r, m->commit < same ? m->commit : same);
+    term_on_configuration(r);
     if (m->round_ns != 0 && (m->count == 0 || r->keep.stored >= r->matched)) {
         accept(r, m->from, m->round_ns, fx);
     } else if (m->round_ns != 0) {
-        r->owed_ns = m->round_ns;
+        r->pending_round_ns = m->round_ns;
     }
 }
 
-void follow_stored(struct raft *r, struct raft_effects *fx)
+void follower_on_stored(struct raft *r, struct raft_effects *fx)
 {
-    if (r->owed_ns != 0 && r->term.leader != 0 && r->keep.stored >= r->matched) {
-        accept(r, r->term.leader, r->owed_ns, fx);
+    if (r->pending_round_ns != 0 && r->term.leader != 0 && r->keep.stored >= r->matched) {
+        accept(r, r->term.leader, r->pending_round_ns, fx);
     }
 }
 
 // --- Snapshots (Q8) ------------------------------------------------------------------------------
 
-void follow_snapshot(struct raft *r, const struct raft_message *m,
-                     const struct raft_snapshot *snapshot, struct raft_effects *fx)
+void follower_receive_snapshot(struct raft *r, const struct raft_message *m,
+                               const struct raft_snapshot *snapshot, struct raft_effects *fx)
 {
     if (!hear_leader(r, m, fx)) {
         return;
     }
-    const struct entries *log = &r->keep.log;
+    const struct raft_log *log = &r->keep.log;
     if (snapshot->index > r->committed && snapshot->index <= log->last &&
-        entries_term(log, snapshot->index) == snapshot->term) {
-        commit_to(r, snapshot->index); // the log already has every entry that the snapshot covers
+        raft_log_term(log, snapshot->index) == snapshot->term) {
+        raft_log_commit(
+            r, snapshot->index); // the log already has every entry that the snapshot covers
     } else if (snapshot->index > r->committed) {
-        keep_reset(r, snapshot->index, snapshot->term);
-        roll_reset(r, snapshot);
-        commit_to(r, snapshot->index);
-        term_fit_roll(r);
-        emit(fx, RAFT_INSTALL);
+        raft_log_record_reset(r, snapshot->index, snapshot->term);
+        configuration_reset(r, snapshot);
+        raft_log_commit(r, snapshot->index);
+        term_on_configuration(r);
+        output_effect(fx, RAFT_INSTALL_SNAPSHOT);
     }
     r->matched = r->matched > r->committed ? r->matched : r->committed;
     accept(r, m->from, m->round_ns, fx);

@@ -3,57 +3,57 @@
 
 #include <assert.h>
 
-void keep_init(struct raft *r, const struct raft_saved *saved)
+void raft_log_durable_init(struct raft *r, const struct raft_saved *saved)
 {
-    entries_init(&r->keep.log, &r->config);
-    entries_reset(&r->keep.log, saved->snapshot.index, saved->snapshot.term);
+    raft_log_init(&r->keep.log, &r->config);
+    raft_log_reset(&r->keep.log, saved->snapshot.index, saved->snapshot.term);
     r->keep.stored = saved->snapshot.index;
 }
 
-void keep_restore(struct raft *r, const struct raft_entry *entry)
+void raft_log_restore(struct raft *r, const struct raft_entry *entry)
 {
-    entries_append(&r->keep.log, entry);
+    raft_log_append(&r->keep.log, entry);
     r->keep.stored = r->keep.log.last;
 }
 
-void keep_promise(struct raft *r)
+void raft_log_record_term_vote(struct raft *r)
 {
-    r->keep.promise_seq = ++r->keep.seq;
+    r->keep.term_vote_seq = ++r->keep.seq;
 }
 
-void keep_append(struct raft *r, const struct raft_entry *entry)
+void raft_log_record_append(struct raft *r, const struct raft_entry *entry)
 {
-    entries_append(&r->keep.log, entry);
+    raft_log_append(&r->keep.log, entry);
     r->keep.seq++;
 }
 
-void keep_cut(struct raft *r, uint64_t last)
+void raft_log_record_truncate(struct raft *r, uint64_t last)
 {
-    entries_cut(&r->keep.log, last);
-    r->keep.cut_seq = ++r->keep.seq;
+    raft_log_truncate(&r->keep.log, last);
+    r->keep.truncate_seq = ++r->keep.seq;
     r->keep.stored = r->keep.stored < last ? r->keep.stored : last;
 }
 
-void keep_reset(struct raft *r, uint64_t index, uint64_t term)
+void raft_log_record_reset(struct raft *r, uint64_t index, uint64_t term)
 {
-    entries_reset(&r->keep.log, index, term);
-    r->keep.cut_seq = ++r->keep.seq;
+    raft_log_reset(&r->keep.log, index, term);
+    r->keep.truncate_seq = ++r->keep.seq;
     r->keep.stored = 0;
 }
 
-void keep_drop(struct raft *r, uint64_t index)
+void raft_log_record_compact(struct raft *r, uint64_t index)
 {
-    entries_drop(&r->keep.log, index);
+    raft_log_compact(&r->keep.log, index);
     r->keep.stored = r->keep.stored > index ? r->keep.stored : index;
 }
 
 // A transaction that started before a truncation wrote entries that may have been replaced, so its
 // `last` is ignored.
-void keep_stored(struct raft *r, const struct raft_save *save)
+void raft_log_on_stored(struct raft *r, const struct raft_save *save)
 {
     assert(save->seq <= r->keep.seq);
     r->keep.stored_seq = save->seq;
-    if (save->seq >= r->keep.cut_seq && save->last > r->keep.stored) {
+    if (save->seq >= r->keep.truncate_seq && save->last > r->keep.stored) {
         assert(save->last <= r->keep.log.last);
         r->keep.stored = save->last;
     }

@@ -23,7 +23,7 @@ static int64_t beat_ns(const struct raft *r)
 
 // --- Peers ---------------------------------------------------------------------------------------
 
-static struct peer *find(struct raft *r, uint64_t id)
+static struct progress *find(struct raft *r, uint64_t id)
 {
     for (uint32_t i = 0; i < r->lead.count; i++) {
         if (r->lead.peers[i].id == id) {
@@ -33,7 +33,7 @@ static struct peer *find(struct raft *r, uint64_t id)
     return NULL;
 }
 
-const struct peer *lead_peer(const struct raft *r, uint64_t id)
+const struct progress *leader_progress(const struct raft *r, uint64_t id)
 {
     for (uint32_t i = 0; i < r->lead.count; i++) {
         if (r->lead.peers[i].id == id) {
@@ -44,19 +44,19 @@ const struct peer *lead_peer(const struct raft *r, uint64_t id)
 }
 
 // Starts searching for the peer's match index with an append that begins at `next`.
-static void probe(struct peer *peer, uint64_t next)
+static void probe(struct progress *peer, uint64_t next)
 {
-    peer->mode = MODE_PROBE;
+    peer->mode = PROGRESS_PROBE;
     peer->next = next;
-    peer->moved_ns = LONG_AGO_NS;
+    peer->progress_ns = LONG_AGO_NS;
 }
 
-void lead_fit_roll(struct raft *r)
+void leader_on_configuration(struct raft *r)
 {
-    struct lead *lead = &r->lead;
-    const struct raft_members *members = &r->roll.members;
+    struct leader_state *lead = &r->lead;
+    const struct raft_members *members = &r->configuration.members;
     for (uint32_t i = lead->count; i-- > 0;) {
-        if (voters_find(members, lead->peers[i].id) == NULL) {
+        if (configuration_find(members, lead->peers[i].id) == NULL) {
             lead->leaving = lead->peers[i].id;
             lead->peers[i] = lead->peers[--lead->count];
         }
@@ -64,66 +64,68 @@ void lead_fit_roll(struct raft *r)
     for (uint32_t i = 0; i < members->count; i++) {
         uint64_t id = members->list[i].id;
         if (id != r->config.id && find(r, id) == NULL) {
-            struct peer *peer = &lead->peers[lead->count++];
-            *peer = (struct peer){.id = id, .heard_ns = LONG_AGO_NS};
+            struct progress *peer = &lead->peers[lead->count++];
+            *peer = (struct progress){.id = id, .heard_ns = LONG_AGO_NS};
             probe(peer, r->keep.log.last + 1);
         }
     }
 }
 
-void lead_append(struct raft *r, const struct raft_entry *entry)
+void leader_append(struct raft *r, const struct raft_entry *entry)
 {
     struct raft_entry mine = *entry;
     mine.term = r->term.number;
-    keep_append(r, &mine);
-    roll_appended(r);
-    r->lead.has_news = true;
+    raft_log_record_append(r, &mine);
+    configuration_on_append(r);
+    r->lead.has_unsent = true;
 }
 
-void lead_begin(struct raft *r)
+void leader_begin(struct raft *r)
 {
     int64_t round_ns = r->lead.round_ns; // round times must never decrease, even across terms
-    term_lead(r);
-    r->lead = (struct lead){.began_ns = r->now_ns, .round_ns = round_ns, .due_ns = r->now_ns};
-    lead_fit_roll(r);
-    lead_append(r, &(struct raft_entry){.kind = RAFT_NOOP});
+    term_become_leader(r);
+    r->lead =
+        (struct leader_state){.elected_ns = r->now_ns, .round_ns = round_ns, .due_ns = r->now_ns};
+    leader_on_configuration(r);
+    leader_append(r, &(struct raft_entry){.type = RAFT_NOOP});
     r->lead.first = r->keep.log.last;
 }
 
 // --- Append responses ----------------------------------------------------------------------------
 
-static void refused(struct raft *r, struct peer *peer, const struct raft_message *m)
+static void refused(struct raft *r, struct progress *peer, const struct raft_message *m)
 {
-    bool is_old = peer->mode == MODE_SNAPSHOT || m->index <= peer->match || m->index >= peer->next;
+    bool is_old =
+        peer->mode == PROGRESS_SNAPSHOT || m->index <= peer->match || m->index >= peer->next;
     if (is_old) {
         return;
     }
     uint64_t same = m->index_hint < m->index ? m->index_hint : m->index - 1;
-    same = same < r->keep.log.base ? same : entries_before_term(&r->keep.log, same, m->index_term);
+    same = same < r->keep.log.base ? same : raft_log_before_term(&r->keep.log, same, m->index_term);
     probe(peer, (same > peer->match ? same : peer->match) + 1);
-    r->lead.has_news = true;
+    r->lead.has_unsent = true;
 }
 
 // Returns whether the peer has entries that were committed since its last commit index update,
 // which happens when faster peers formed the majority.
-static bool is_behind(const struct raft *r, const struct peer *peer)
+static bool is_behind(const struct raft *r, const struct progress *peer)
 {
-    return peer->told < r->committed && peer->told < peer->match;
+    return peer->reported < r->committed && peer->reported < peer->match;
 }
 
-static void accepted(struct raft *r, struct peer *peer, uint64_t index)
+static void accepted(struct raft *r, struct progress *peer, uint64_t index)
 {
     if (index > peer->match) {
         peer->match = index;
-        peer->moved_ns = r->now_ns;
+        peer->progress_ns = r->now_ns;
     }
-    if (peer->mode == MODE_PROBE && index + 1 >= peer->next) {
-        peer->mode = MODE_STREAM;
+    if (peer->mode == PROGRESS_PROBE && index + 1 >= peer->next) {
+        peer->mode = PROGRESS_PIPELINE;
     }
     if (peer->next <= peer->match) {
         peer->next = peer->match + 1;
     }
-    r->lead.has_news |= peer->next <= r->keep.log.last || is_behind(r, peer);
+    r->lead.has_unsent |= peer->next <= r->keep.log.last || is_behind(r, peer);
 }
 
 // Q5: finds the latest heartbeat round that a majority has acknowledged. The round stays valid
@@ -132,22 +134,22 @@ static void agree_on_round(struct raft *r)
 {
     uint64_t rounds[RAFT_VOTERS_MAX];
     uint32_t count = 0;
-    for (uint32_t i = 0; i < r->roll.members.count; i++) {
-        const struct raft_member *member = &r->roll.members.list[i];
+    for (uint32_t i = 0; i < r->configuration.members.count; i++) {
+        const struct raft_member *member = &r->configuration.members.list[i];
         if (member->votes) {
-            const struct peer *peer = lead_peer(r, member->id);
+            const struct progress *peer = leader_progress(r, member->id);
             rounds[count++] = (uint64_t)(peer != NULL ? peer->round_ns : r->lead.round_ns);
         }
     }
-    int64_t agreed_ns = (int64_t)voters_agree(rounds, count);
-    if (agreed_ns > r->lead.agreed_ns) {
-        r->lead.agreed_ns = agreed_ns;
+    int64_t quorum_round_ns = (int64_t)configuration_quorum_value(rounds, count);
+    if (quorum_round_ns > r->lead.quorum_round_ns) {
+        r->lead.quorum_round_ns = quorum_round_ns;
     }
 }
 
-void lead_answered(struct raft *r, const struct raft_message *m)
+void leader_receive_append_response(struct raft *r, const struct raft_message *m)
 {
-    struct peer *peer = find(r, m->from);
+    struct progress *peer = find(r, m->from);
     if (peer == NULL || m->round_ns > r->lead.round_ns || m->index > r->keep.log.last) {
         return;
     }
@@ -163,19 +165,19 @@ void lead_answered(struct raft *r, const struct raft_message *m)
     }
 }
 
-void lead_snapshot_sent(struct raft *r, uint64_t id)
+void leader_on_snapshot_sent(struct raft *r, uint64_t id)
 {
-    struct peer *peer = find(r, id);
-    if (peer != NULL && peer->mode == MODE_SNAPSHOT) {
+    struct progress *peer = find(r, id);
+    if (peer != NULL && peer->mode == PROGRESS_SNAPSHOT) {
         probe(peer, r->keep.log.last + 1);
-        r->lead.has_news = true;
+        r->lead.has_unsent = true;
     }
 }
 
-void lead_lost(struct raft *r, uint64_t id)
+void leader_on_connection_lost(struct raft *r, uint64_t id)
 {
-    struct peer *peer = find(r, id);
-    if (peer != NULL && peer->mode != MODE_SNAPSHOT) {
+    struct progress *peer = find(r, id);
+    if (peer != NULL && peer->mode != PROGRESS_SNAPSHOT) {
         probe(peer, peer->match + 1);
     }
 }
@@ -184,59 +186,59 @@ void lead_lost(struct raft *r, uint64_t id)
 
 static void say_farewell(struct raft *r, struct raft_effects *fx)
 {
-    if (r->lead.leaving != 0 && r->committed >= r->roll.index) {
-        emit_message(r, fx, RAFT_FAREWELL, r->lead.leaving)->index = r->roll.index;
+    if (r->lead.leaving != 0 && r->committed >= r->configuration.index) {
+        output_message(r, fx, RAFT_REMOVAL_NOTICE, r->lead.leaving)->index = r->configuration.index;
         r->lead.leaving = 0;
     }
 }
 
 // Q8: entries of earlier terms are never committed by counting replicas. They commit together with
 // the first entry of this term.
-void lead_count(struct raft *r, struct raft_effects *fx)
+void leader_advance_commit(struct raft *r, struct raft_effects *fx)
 {
     uint64_t stored[RAFT_VOTERS_MAX];
     uint32_t count = 0;
-    for (uint32_t i = 0; i < r->roll.members.count; i++) {
-        const struct raft_member *member = &r->roll.members.list[i];
+    for (uint32_t i = 0; i < r->configuration.members.count; i++) {
+        const struct raft_member *member = &r->configuration.members.list[i];
         if (member->votes) {
-            const struct peer *peer = lead_peer(r, member->id);
+            const struct progress *peer = leader_progress(r, member->id);
             stored[count++] = peer != NULL ? peer->match : r->keep.stored;
         }
     }
-    uint64_t index = voters_agree(stored, count);
-    if (index > r->committed && entries_term(&r->keep.log, index) == r->term.number) {
-        commit_to(r, index);
-        r->lead.has_news = true;
+    uint64_t index = configuration_quorum_value(stored, count);
+    if (index > r->committed && raft_log_term(&r->keep.log, index) == r->term.number) {
+        raft_log_commit(r, index);
+        r->lead.has_unsent = true;
         say_farewell(r, fx);
     }
 }
 
 // --- Sending -------------------------------------------------------------------------------------
 
-void lead_want_round(struct raft *r)
+void leader_request_round(struct raft *r)
 {
     r->lead.due_ns = r->now_ns;
 }
 
 // A round is identified by its start time, so round times must strictly increase.
-bool lead_start_round(struct raft *r)
+bool leader_start_round(struct raft *r)
 {
     if (r->now_ns < r->lead.due_ns) {
         return false;
     }
     r->lead.round_ns = r->now_ns > r->lead.round_ns ? r->now_ns : r->lead.round_ns + 1;
     r->lead.due_ns = r->now_ns + beat_ns(r);
-    r->lead.has_news = true;
+    r->lead.has_unsent = true;
     agree_on_round(r); // a sole voter is its own majority
     return true;
 }
 
 static struct raft_message *emit_append(const struct raft *r, struct raft_effects *fx,
-                                        const struct peer *peer, uint64_t index)
+                                        const struct progress *peer, uint64_t index)
 {
-    struct raft_message *m = emit_message(r, fx, RAFT_APPEND, peer->id);
+    struct raft_message *m = output_message(r, fx, RAFT_APPEND, peer->id);
     m->index = index;
-    m->index_term = entries_term(&r->keep.log, index);
+    m->index_term = raft_log_term(&r->keep.log, index);
     m->commit = r->committed;
     m->round_ns = r->lead.round_ns;
     return m;
@@ -244,13 +246,13 @@ static struct raft_message *emit_append(const struct raft *r, struct raft_effect
 
 // A heartbeat refers to an entry that the peer is known to have, so the peer never rejects the
 // heartbeat and can respond at once.
-static void send_beat(const struct raft *r, struct peer *peer, bool wants_answer,
+static void send_beat(const struct raft *r, struct progress *peer, bool wants_answer,
                       struct raft_effects *fx)
 {
     uint64_t index = peer->match >= r->keep.log.base ? peer->match : 0;
     struct raft_message *m = emit_append(r, fx, peer, index);
     m->round_ns = wants_answer ? m->round_ns : 0;
-    peer->told = r->committed < index ? r->committed : index;
+    peer->reported = r->committed < index ? r->committed : index;
 }
 
 // Returns how many entries from `next` fit in one message; at least 1 unless there are none.
@@ -258,7 +260,7 @@ static uint32_t fitting(const struct raft *r, uint64_t next)
 {
     uint32_t count = 0, bytes = 0;
     for (uint64_t i = next; i <= r->keep.log.last; i++) {
-        bytes += entries_get(&r->keep.log, i).len + ENTRY_HEAD_BYTES;
+        bytes += raft_log_get(&r->keep.log, i).len + ENTRY_HEAD_BYTES;
         if (count > 0 && bytes > r->config.append_max) {
             break;
         }
@@ -267,52 +269,53 @@ static uint32_t fitting(const struct raft *r, uint64_t next)
     return count;
 }
 
-static void send_entries(const struct raft *r, struct peer *peer, struct raft_effects *fx)
+static void send_entries(const struct raft *r, struct progress *peer, struct raft_effects *fx)
 {
     struct raft_message *m = emit_append(r, fx, peer, peer->next - 1);
     m->count = fitting(r, peer->next);
-    if (peer->mode == MODE_STREAM && peer->next == peer->match + 1) {
+    if (peer->mode == PROGRESS_PIPELINE && peer->next == peer->match + 1) {
         // Nothing was in flight, so the retransmission timeout starts now.
-        peer->moved_ns = r->now_ns;
-    } else if (peer->mode == MODE_PROBE) {
-        peer->moved_ns = r->now_ns;
+        peer->progress_ns = r->now_ns;
+    } else if (peer->mode == PROGRESS_PROBE) {
+        peer->progress_ns = r->now_ns;
         return; // `next` advances only with the response
     }
     peer->next += m->count;
-    peer->told = r->committed < peer->next ? r->committed : peer->next - 1;
+    peer->reported = r->committed < peer->next ? r->committed : peer->next - 1;
 }
 
 // Returns whether entries may be sent to the peer now. After T/2 without progress, the peer returns
 // to probing and the unacknowledged entries are resent.
-static bool is_open(const struct raft *r, struct peer *peer)
+static bool is_open(const struct raft *r, struct progress *peer)
 {
-    const struct entries *log = &r->keep.log;
+    const struct raft_log *log = &r->keep.log;
     bool is_stuck =
-        peer->next > peer->match + 1 && r->now_ns - peer->moved_ns > r->config.election_ns / 2;
+        peer->next > peer->match + 1 && r->now_ns - peer->progress_ns > r->config.election_ns / 2;
     switch (peer->mode) {
-    case MODE_PROBE:
-        return r->now_ns - peer->moved_ns >= beat_ns(r);
-    case MODE_STREAM:
+    case PROGRESS_PROBE:
+        return r->now_ns - peer->progress_ns >= beat_ns(r);
+    case PROGRESS_PIPELINE:
         if (is_stuck) {
             probe(peer, peer->match + 1);
             return true;
         }
         return peer->next <= log->last &&
                (peer->match < log->base || peer->next == peer->match + 1 ||
-                entries_span(log, peer->match + 1, peer->next - 1) <
+                raft_log_span(log, peer->match + 1, peer->next - 1) <
                     WINDOW_MESSAGES * r->config.append_max);
-    case MODE_SNAPSHOT:
+    case PROGRESS_SNAPSHOT:
         return false;
     }
     return false;
 }
 
-static void send_to(const struct raft *r, struct peer *peer, bool round, struct raft_effects *fx)
+static void send_to(const struct raft *r, struct progress *peer, bool round,
+                    struct raft_effects *fx)
 {
     bool opens = is_open(r, peer);
     if (opens && peer->next <= r->keep.log.base) {
-        peer->mode = MODE_SNAPSHOT;
-        emit(fx, RAFT_OFFER)->id = peer->id;
+        peer->mode = PROGRESS_SNAPSHOT;
+        output_effect(fx, RAFT_SEND_SNAPSHOT)->id = peer->id;
         opens = false;
     }
     if (opens) {
@@ -325,53 +328,55 @@ static void send_to(const struct raft *r, struct peer *peer, bool round, struct 
 
 // Sends each peer at most one append with entries, plus a heartbeat if a round is starting.
 // Remaining entries make the next timer due immediately.
-void lead_send(struct raft *r, bool round, struct raft_effects *fx)
+void leader_send(struct raft *r, bool round, struct raft_effects *fx)
 {
-    if (!r->lead.has_news) {
+    if (!r->lead.has_unsent) {
         return;
     }
-    r->lead.has_news = false;
+    r->lead.has_unsent = false;
     for (uint32_t i = 0; i < r->lead.count; i++) {
-        struct peer *peer = &r->lead.peers[i];
+        struct progress *peer = &r->lead.peers[i];
         send_to(r, peer, round, fx);
-        r->lead.has_news |= peer->mode == MODE_STREAM && is_open(r, peer);
+        r->lead.has_unsent |= peer->mode == PROGRESS_PIPELINE && is_open(r, peer);
     }
 }
 
 // --- Lease and quorum check ----------------------------------------------------------------------
 
-bool lead_is_sure(const struct raft *r)
+bool leader_has_committed_in_term(const struct raft *r)
 {
-    return r->term.office == LEADS && r->committed >= r->lead.first;
+    return r->term.state == STATE_LEADER && r->committed >= r->lead.first;
 }
 
 // Q5: the lease lasts 0.9 T, which tolerates a clock rate error of 5 %: 0.9 / 0.95 < 1 / 1.05.
-int64_t lead_lease_ns(const struct raft *r)
+int64_t leader_lease_ns(const struct raft *r)
 {
-    bool has_agreed = r->lead.agreed_ns > 0;
-    return has_agreed ? r->lead.agreed_ns + r->config.election_ns * 9 / 10 : LONG_AGO_NS;
+    bool has_agreed = r->lead.quorum_round_ns > 0;
+    return has_agreed ? r->lead.quorum_round_ns + r->config.election_ns * 9 / 10 : LONG_AGO_NS;
 }
 
-bool lead_is_out(const struct raft *r)
+bool leader_is_removed(const struct raft *r)
 {
-    return r->committed >= r->roll.index && !voters_has(&r->roll.members, r->config.id);
+    return r->committed >= r->configuration.index &&
+           !configuration_has_voter(&r->configuration.members, r->config.id);
 }
 
 static int64_t patience_ns(const struct raft *r)
 {
-    int64_t from_ns = r->lead.agreed_ns > r->lead.began_ns ? r->lead.agreed_ns : r->lead.began_ns;
+    int64_t from_ns =
+        r->lead.quorum_round_ns > r->lead.elected_ns ? r->lead.quorum_round_ns : r->lead.elected_ns;
     return from_ns + r->config.election_ns;
 }
 
-void lead_check(struct raft *r)
+void leader_check_quorum(struct raft *r)
 {
     if (r->now_ns >= patience_ns(r)) {
         term_step_down(r, RAFT_END_LEASE);
     }
 }
 
-int64_t lead_due_ns(const struct raft *r)
+int64_t leader_due_ns(const struct raft *r)
 {
     int64_t due_ns = r->lead.due_ns < patience_ns(r) ? r->lead.due_ns : patience_ns(r);
-    return r->lead.has_news ? r->now_ns : due_ns;
+    return r->lead.has_unsent ? r->now_ns : due_ns;
 }

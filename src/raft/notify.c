@@ -7,55 +7,57 @@
 
 static void untag(struct raft *r, enum raft_lease_end why, struct raft_effects *fx)
 {
-    r->told.until_ns = 0;
-    emit(fx, RAFT_UNTAG)->why = why;
+    r->reported.until_ns = 0;
+    output_effect(fx, RAFT_LEASE_ENDED)->why = why;
 }
 
-void outcome_expire(struct raft *r, struct raft_effects *fx)
+void notify_lease_expiry(struct raft *r, struct raft_effects *fx)
 {
-    if (r->told.until_ns != 0 && r->now_ns >= r->told.until_ns) {
+    if (r->reported.until_ns != 0 && r->now_ns >= r->reported.until_ns) {
         untag(r, RAFT_END_LEASE, fx);
     }
 }
 
 static void tag(struct raft *r, enum raft_effect_type type, struct raft_effects *fx)
 {
-    r->told.until_ns = lead_lease_ns(r);
-    emit(fx, type)->until_ns = r->told.until_ns;
+    r->reported.until_ns = leader_lease_ns(r);
+    output_effect(fx, type)->until_ns = r->reported.until_ns;
 }
 
 // A renewal is reported only when the lease has grown by 0.3 T, so about three times per T.
 static void tell_tag(struct raft *r, struct raft_effects *fx)
 {
-    bool may_act = lead_is_sure(r) && !r->transfer.is_asked && lead_lease_ns(r) > r->now_ns;
-    if (!may_act && r->told.until_ns != 0) {
-        untag(r, r->term.office != LEADS ? r->term.why : RAFT_END_TRANSFER, fx);
-    } else if (may_act && r->told.until_ns == 0) {
-        tag(r, RAFT_TAG, fx);
-    } else if (may_act && lead_lease_ns(r) - r->told.until_ns >= r->config.election_ns * 3 / 10) {
-        tag(r, RAFT_RENEW, fx);
+    bool may_act = leader_has_committed_in_term(r) && !r->transfer.is_timeout_now_sent &&
+                   leader_lease_ns(r) > r->now_ns;
+    if (!may_act && r->reported.until_ns != 0) {
+        untag(r, r->term.state != STATE_LEADER ? r->term.why : RAFT_END_TRANSFER, fx);
+    } else if (may_act && r->reported.until_ns == 0) {
+        tag(r, RAFT_LEASE_ACQUIRED, fx);
+    } else if (may_act &&
+               leader_lease_ns(r) - r->reported.until_ns >= r->config.election_ns * 3 / 10) {
+        tag(r, RAFT_LEASE_RENEWED, fx);
     }
 }
 
 static void tell_members(struct raft *r, struct raft_effects *fx)
 {
-    if (r->committed >= r->roll.index && r->told.members != r->roll.index) {
-        r->told.members = r->roll.index;
-        emit(fx, RAFT_CHANGED);
+    if (r->committed >= r->configuration.index && r->reported.members != r->configuration.index) {
+        r->reported.members = r->configuration.index;
+        output_effect(fx, RAFT_MEMBERS_CHANGED);
     }
     bool is_removed = r->term.is_removed;
-    if (is_removed && !r->told.is_removed) {
-        emit(fx, RAFT_REMOVED);
+    if (is_removed && !r->reported.is_removed) {
+        output_effect(fx, RAFT_REMOVED);
     }
-    r->told.is_removed = is_removed;
+    r->reported.is_removed = is_removed;
 }
 
-void outcome_tell(struct raft *r, struct raft_effects *fx)
+void notify_changes(struct raft *r, struct raft_effects *fx)
 {
     tell_tag(r, fx);
-    if (r->told.leader != r->term.leader) {
-        r->told.leader = r->term.leader;
-        emit(fx, RAFT_LEADER)->id = r->term.leader;
+    if (r->reported.leader != r->term.leader) {
+        r->reported.leader = r->term.leader;
+        output_effect(fx, RAFT_LEADER)->id = r->term.leader;
     }
     tell_members(r, fx);
 }

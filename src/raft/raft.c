@@ -31,7 +31,8 @@ static bool has_sane_append(const struct raft_message *m)
     for (uint32_t i = 0; i < m->count; i++) {
         const struct raft_entry *entry = &m->entries[i];
         if (entry->term < term || entry->term > m->term || entry->len > RAFT_ENTRY_MAX ||
-            (entry->kind == RAFT_MEMBERS && !voters_read(&members, entry->data, entry->len))) {
+            (entry->type == RAFT_MEMBERS &&
+             !configuration_decode(&members, entry->data, entry->len))) {
             return false;
         }
         term = entry->term;
@@ -43,7 +44,7 @@ static bool has_sane_append(const struct raft_message *m)
 static bool is_sane(const struct raft *r, const struct raft_message *m)
 {
     return m->from != 0 && m->from != r->config.id && m->to == r->config.id &&
-           (m->term > 0 || m->type == RAFT_VOTE) && m->term < RAFT_NUMBER_MAX &&
+           (m->term > 0 || m->type == RAFT_VOTE_RESPONSE) && m->term < RAFT_NUMBER_MAX &&
            m->index < RAFT_NUMBER_MAX && m->index_term <= m->term &&
            m->index_hint < RAFT_NUMBER_MAX && m->commit < RAFT_NUMBER_MAX && m->round_ns >= 0 &&
            (m->type != RAFT_APPEND || has_sane_append(m));
@@ -53,15 +54,16 @@ static bool is_sane(const struct raft *r, const struct raft_message *m)
 static void answer_old(const struct raft *r, const struct raft_message *m, struct raft_effects *fx)
 {
     if (m->type == RAFT_APPEND) {
-        emit_message(r, fx, RAFT_ANSWER, m->from)->index = m->index;
+        output_message(r, fx, RAFT_APPEND_RESPONSE, m->from)->index = m->index;
     }
 }
 
 // Q10. A later append from a leader that still lists this member reverses the removal.
 static void hear_farewell(struct raft *r, const struct raft_message *m)
 {
-    if (m->index > r->roll.index || voters_find(&r->roll.members, r->config.id) == NULL) {
-        term_removed(r);
+    if (m->index > r->configuration.index ||
+        configuration_find(&r->configuration.members, r->config.id) == NULL) {
+        term_on_removed(r);
     }
 }
 
@@ -69,24 +71,24 @@ static void hear(struct raft *r, const struct raft_message *m, struct raft_effec
 {
     switch (m->type) {
     case RAFT_APPEND:
-        follow_append(r, m, fx);
+        follower_receive_append(r, m, fx);
         return;
-    case RAFT_ANSWER:
-        if (r->term.office == LEADS) {
-            lead_answered(r, m);
-            lead_count(r, fx);
+    case RAFT_APPEND_RESPONSE:
+        if (r->term.state == STATE_LEADER) {
+            leader_receive_append_response(r, m);
+            leader_advance_commit(r, fx);
         }
         return;
-    case RAFT_VOTE:
-        vote_heard(r, m, fx);
+    case RAFT_VOTE_RESPONSE:
+        election_receive_response(r, m, fx);
         return;
     case RAFT_TIMEOUT_NOW:
-        vote_now(r, fx);
+        election_campaign_now(r, fx);
         return;
-    case RAFT_FAREWELL:
+    case RAFT_REMOVAL_NOTICE:
         hear_farewell(r, m);
         return;
-    case RAFT_ASK_VOTE:
+    case RAFT_REQUEST_VOTE:
     case RAFT_MESSAGE_TYPES:
         return;
     }
@@ -98,7 +100,7 @@ static bool enter_term(struct raft *r, const struct raft_message *m, struct raft
 {
     if (m->term < r->term.number) {
         answer_old(r, m, fx);
-        return m->type == RAFT_VOTE && m->pre;
+        return m->type == RAFT_VOTE_RESPONSE && m->is_pre_vote;
     }
     if (m->term > r->term.number) {
         term_begin(r, m->term);
@@ -111,8 +113,8 @@ static void on_message(struct raft *r, const struct raft_message *m, struct raft
     if (!is_sane(r, m)) {
         return;
     }
-    if (m->type == RAFT_ASK_VOTE) {
-        vote_asked(r, m, fx);
+    if (m->type == RAFT_REQUEST_VOTE) {
+        election_receive_request(r, m, fx);
     } else if (enter_term(r, m, fx)) {
         hear(r, m, fx);
     }
@@ -121,35 +123,35 @@ static void on_message(struct raft *r, const struct raft_message *m, struct raft
 static void on_snapshot(struct raft *r, const struct raft_input *input, struct raft_effects *fx)
 {
     if (is_sane(r, input->message) && enter_term(r, input->message, fx)) {
-        follow_snapshot(r, input->message, input->snapshot, fx);
+        follower_receive_snapshot(r, input->message, input->snapshot, fx);
     }
 }
 
 // --- Proposals -----------------------------------------------------------------------------------
 
-static enum raft_refusal take_call(struct raft *r, const struct raft_entry *entry)
+static enum raft_result take_call(struct raft *r, const struct raft_entry *entry)
 {
-    if (r->term.office != LEADS) {
+    if (r->term.state != STATE_LEADER) {
         return RAFT_NOT_LEADER;
     }
     if (entry->len > RAFT_ENTRY_MAX) {
         return RAFT_TOO_LONG;
     }
-    if (r->transfer.to != 0 || !entries_has_room(&r->keep.log, entry->len, true)) {
+    if (r->transfer.to != 0 || !raft_log_has_capacity(&r->keep.log, entry->len, true)) {
         return RAFT_BUSY;
     }
-    lead_append(r,
-                &(struct raft_entry){.kind = RAFT_COMMAND, .len = entry->len, .data = entry->data});
-    return RAFT_TAKEN;
+    leader_append(
+        r, &(struct raft_entry){.type = RAFT_COMMAND, .len = entry->len, .data = entry->data});
+    return RAFT_ACCEPTED;
 }
 
 static void on_stored(struct raft *r, const struct raft_save *save, struct raft_effects *fx)
 {
-    keep_stored(r, save);
-    vote_stored(r);
-    follow_stored(r, fx);
-    if (r->term.office == LEADS) {
-        lead_count(r, fx);
+    raft_log_on_stored(r, save);
+    election_on_stored(r);
+    follower_on_stored(r, fx);
+    if (r->term.state == STATE_LEADER) {
+        leader_advance_commit(r, fx);
     }
 }
 
@@ -158,8 +160,8 @@ static void on_compact(struct raft *r, uint64_t index)
 {
     assert(index <= r->committed);
     if (index > r->keep.log.base) {
-        roll_drop(r, index);
-        keep_drop(r, index);
+        configuration_on_compact(r, index);
+        raft_log_record_compact(r, index);
     }
 }
 
@@ -174,39 +176,39 @@ static void handle(struct raft *r, const struct raft_input *input, struct raft_e
     case RAFT_IN_STORED:
         on_stored(r, &input->save, fx);
         return;
-    case RAFT_IN_CALL:
-        fx->refusal = take_call(r, &input->entry);
+    case RAFT_IN_PROPOSE:
+        fx->result = take_call(r, &input->entry);
         return;
     case RAFT_IN_READ:
-        reads_ask(r, input->ticket, fx);
+        read_index_request(r, input->ticket, fx);
         return;
     case RAFT_IN_CHANGE:
-        fx->refusal = change_members(r, input->change.id, input->change.role);
+        fx->result = reconfigure_propose(r, input->change.id, input->change.role);
         return;
     case RAFT_IN_TRANSFER:
-        fx->refusal = transfer_begin(r, input->id);
+        fx->result = transfer_begin(r, input->id);
         return;
     case RAFT_IN_SNAPSHOT:
         on_snapshot(r, input, fx);
         return;
-    case RAFT_IN_SENT:
-        lead_snapshot_sent(r, input->id);
+    case RAFT_IN_SNAPSHOT_SENT:
+        leader_on_snapshot_sent(r, input->id);
         return;
     case RAFT_IN_COMPACT:
         on_compact(r, input->index);
         return;
-    case RAFT_IN_LOST:
-        lead_lost(r, input->id);
+    case RAFT_IN_CONNECTION_LOST:
+        leader_on_connection_lost(r, input->id);
         return;
-    case RAFT_IN_GONE:
-        if (r->term.office == FOLLOWS && r->term.leader == input->id) {
-            term_leader_gone(r);
+    case RAFT_IN_PEER_DOWN:
+        if (r->term.state == STATE_FOLLOWER && r->term.leader == input->id) {
+            term_on_leader_down(r);
         }
         return;
     case RAFT_IN_STOP:
-        if (r->term.office == LEADS) { // pending entries must arrive before RAFT_TIMEOUT_NOW
-            lead_send(r, false, fx);
-            transfer_leave(r, RAFT_END_TRANSFER, fx);
+        if (r->term.state == STATE_LEADER) { // pending entries must arrive before RAFT_TIMEOUT_NOW
+            leader_send(r, false, fx);
+            transfer_and_step_down(r, RAFT_END_TRANSFER, fx);
         }
         return;
     }
@@ -216,19 +218,19 @@ static void handle(struct raft *r, const struct raft_input *input, struct raft_e
 
 static void run_timers(struct raft *r, struct raft_effects *fx)
 {
-    vote_due(r, fx);
-    if (r->term.office == LEADS) {
-        lead_check(r);
+    election_poll(r, fx);
+    if (r->term.state == STATE_LEADER) {
+        leader_check_quorum(r);
     }
-    if (r->term.office == LEADS && lead_is_out(r)) {
-        transfer_leave(r, RAFT_END_REMOVED, fx);
+    if (r->term.state == STATE_LEADER && leader_is_removed(r)) {
+        transfer_and_step_down(r, RAFT_END_REMOVED, fx);
     }
-    if (r->term.office == LEADS) {
-        bool round = lead_start_round(r);
+    if (r->term.state == STATE_LEADER) {
+        bool round = leader_start_round(r);
         if (round) {
-            reads_round(r);
+            read_index_on_round(r);
         }
-        lead_send(r, round, fx);
+        leader_send(r, round, fx);
     }
 }
 
@@ -237,16 +239,16 @@ void raft_step(struct raft *r, const struct raft_input *input, struct raft_effec
     assert(input->now_ns >= r->now_ns);
     r->now_ns = input->now_ns;
     fx->count = 0;
-    fx->refusal = RAFT_TAKEN;
-    outcome_expire(r, fx);
+    fx->result = RAFT_ACCEPTED;
+    notify_lease_expiry(r, fx);
     handle(r, input, fx);
     fx->index = r->keep.log.last;
     if (input->type == RAFT_IN_TIMER) {
         run_timers(r, fx);
     }
-    transfer_due(r, fx);
-    reads_check(r, fx);
-    outcome_tell(r, fx);
+    transfer_poll(r, fx);
+    read_index_check(r, fx);
+    notify_changes(r, fx);
 }
 
 size_t raft_bytes(void)
@@ -254,43 +256,46 @@ size_t raft_bytes(void)
     return sizeof(struct raft);
 }
 
-size_t raft_head_bytes(void)
+size_t raft_header_bytes(void)
 {
-    return sizeof(struct head);
+    return sizeof(struct entry_header);
 }
 
 struct raft *raft_init(void *memory, const struct raft_config *config,
                        const struct raft_saved *saved, int64_t now_ns)
 {
     struct raft *r = memory;
-    assert(config->id != 0 && config->election_ns > 0 && now_ns >= 0 && config->draw != NULL);
+    assert(config->id != 0 && config->election_ns > 0 && now_ns >= 0 && config->random_u32 != NULL);
     *r = (struct raft){.config = *config, .now_ns = now_ns};
-    keep_init(r, saved);
-    roll_reset(r, &saved->snapshot);
-    commit_to(r, saved->snapshot.index);
+    raft_log_durable_init(r, saved);
+    configuration_reset(r, &saved->snapshot);
+    raft_log_commit(r, saved->snapshot.index);
     term_init(r, saved);
-    follow_init(r);
+    follower_init(r);
     return r;
 }
 
 bool raft_restore(struct raft *r, const struct raft_entry *entry)
 {
-    if (entry->term > r->term.number || !entries_has_room(&r->keep.log, entry->len, false)) {
+    if (entry->term > r->term.number || !raft_log_has_capacity(&r->keep.log, entry->len, false)) {
         return false;
     }
-    keep_restore(r, entry);
-    roll_appended(r);
-    term_fit_roll(r);
+    raft_log_restore(r, entry);
+    configuration_on_append(r);
+    term_on_configuration(r);
     return true;
 }
 
 int64_t raft_deadline_ns(const struct raft *r)
 {
-    int64_t due_ns = r->term.stand_ns < transfer_due_ns(r) ? r->term.stand_ns : transfer_due_ns(r);
-    if (r->term.office == LEADS && lead_due_ns(r) < due_ns) {
-        due_ns = lead_due_ns(r);
+    int64_t due_ns = r->term.election_deadline_ns < transfer_due_ns(r)
+                         ? r->term.election_deadline_ns
+                         : transfer_due_ns(r);
+    if (r->term.state == STATE_LEADER && leader_due_ns(r) < due_ns) {
+        due_ns = leader_due_ns(r);
     }
-    return r->told.until_ns != 0 && r->told.until_ns < due_ns ? r->told.until_ns : due_ns;
+    return r->reported.until_ns != 0 && r->reported.until_ns < due_ns ? r->reported.until_ns
+                                                                      : due_ns;
 }
 
 bool raft_unsaved(const struct raft *r, struct raft_save *save)
@@ -315,9 +320,9 @@ uint64_t raft_leader(const struct raft *r)
     return r->term.leader;
 }
 
-bool raft_leads(const struct raft *r)
+bool raft_is_leader(const struct raft *r)
 {
-    return r->term.office == LEADS;
+    return r->term.state == STATE_LEADER;
 }
 
 uint64_t raft_committed(const struct raft *r)
@@ -337,36 +342,36 @@ uint64_t raft_last(const struct raft *r)
 
 uint64_t raft_bytes_used(const struct raft *r)
 {
-    return entries_span(&r->keep.log, r->keep.log.base + 1, r->keep.log.last);
+    return raft_log_span(&r->keep.log, r->keep.log.base + 1, r->keep.log.last);
 }
 
 struct raft_entry raft_entry(const struct raft *r, uint64_t index)
 {
-    return entries_get(&r->keep.log, index);
+    return raft_log_get(&r->keep.log, index);
 }
 
-int64_t raft_tagged_until_ns(const struct raft *r)
+int64_t raft_lease_until_ns(const struct raft *r)
 {
-    return r->told.until_ns;
+    return r->reported.until_ns;
 }
 
-void raft_describe(const struct raft *r, uint64_t index, struct raft_snapshot *snapshot)
+void raft_describe_snapshot(const struct raft *r, uint64_t index, struct raft_snapshot *snapshot)
 {
     assert(index >= r->keep.log.base && index <= r->committed);
     snapshot->index = index;
-    snapshot->term = entries_term(&r->keep.log, index);
-    roll_at(r, index, &snapshot->members);
+    snapshot->term = raft_log_term(&r->keep.log, index);
+    configuration_at(r, index, &snapshot->members);
 }
 
 const struct raft_members *raft_members(const struct raft *r, bool *committed)
 {
-    *committed = r->committed >= r->roll.index;
-    return &r->roll.members;
+    *committed = r->committed >= r->configuration.index;
+    return &r->configuration.members;
 }
 
 bool raft_progress(const struct raft *r, uint64_t id, uint64_t *match, int64_t *heard_ns)
 {
-    const struct peer *peer = r->term.office == LEADS ? lead_peer(r, id) : NULL;
+    const struct progress *peer = r->term.state == STATE_LEADER ? leader_progress(r, id) : NULL;
     if (peer != NULL) {
         *match = peer->match;
         *heard_ns = peer->heard_ns;
@@ -374,10 +379,10 @@ bool raft_progress(const struct raft *r, uint64_t id, uint64_t *match, int64_t *
     return peer != NULL;
 }
 
-const char *raft_refusal_text(enum raft_refusal refusal)
+const char *raft_refusal_text(enum raft_result result)
 {
     static const char *const texts[] = {
-        [RAFT_TAKEN] = "taken",
+        [RAFT_ACCEPTED] = "taken",
         [RAFT_NOT_LEADER] = "this member does not lead",
         [RAFT_BUSY] = "the log is full for now, or another member is to lead",
         [RAFT_TOO_LONG] = "the entry is longer than 128 KiB",
@@ -386,5 +391,5 @@ const char *raft_refusal_text(enum raft_refusal refusal)
         [RAFT_TOO_MANY] = "there are 7 voters, or 71 members",
         [RAFT_LAST_VOTER] = "it is the last voter",
     };
-    return texts[refusal];
+    return texts[result];
 }

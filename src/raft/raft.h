@@ -33,7 +33,7 @@ struct raft_members {
     struct raft_member list[RAFT_MEMBERS_MAX];
 };
 
-enum raft_kind {
+enum raft_entry_type {
     RAFT_COMMAND, // an application command
     RAFT_NOOP,    // the first entry of a leader's term
     RAFT_MEMBERS, // a new configuration (member list)
@@ -41,7 +41,7 @@ enum raft_kind {
 
 struct raft_entry {
     uint64_t term;
-    enum raft_kind kind;
+    enum raft_entry_type type;
     uint32_t len;
     const uint8_t *data;
 };
@@ -56,17 +56,17 @@ struct raft_config {
     uint64_t id;
     // Election timeout T: a member grants no vote for this long after hearing from a leader (Q3).
     int64_t election_ns;
-    // Caller-owned memory for the log: `heads_max` entry headers of raft_head_bytes() each, and a
-    // payload buffer of `bytes_max` bytes.
-    void *heads;
-    uint32_t heads_max;
+    // Caller-owned memory for the log: `headers_max` entry headers of raft_header_bytes() each, and
+    // a payload buffer of `bytes_max` bytes.
+    void *headers;
+    uint32_t headers_max;
     uint8_t *bytes;
     uint32_t bytes_max;
     // Size limit of a batch of entries in one append, counting 16 bytes of overhead per entry. A
     // single entry may exceed the limit.
     uint32_t append_max;
-    uint32_t (*draw)(void *context); // returns a uniform random number in [0, 2^32 - 1]
-    void *draw_context;
+    uint32_t (*random_u32)(void *context); // returns a uniform random number in [0, 2^32 - 1]
+    void *random_context;
 };
 
 // The persistent state loaded from the store. Term, vote and snapshot are zero for a new member.
@@ -80,16 +80,16 @@ struct raft_saved {
 // --- Messages ------------------------------------------------------------------------------------
 
 enum raft_message_type {
-    RAFT_ASK_VOTE, // RequestVote. index, index_term: the sender's last entry; round_ns
-    RAFT_VOTE,     // RequestVote response. ok; round_ns is copied from the request
+    RAFT_REQUEST_VOTE,  // RequestVote. index, index_term: the sender's last entry; round_ns
+    RAFT_VOTE_RESPONSE, // RequestVote response. ok; round_ns is copied from the request
     // AppendEntries. index, index_term: the preceding entry; commit, round_ns, count, entries.
     RAFT_APPEND,
     // AppendEntries response. If ok, the log is stored up to `index`. Otherwise the append at
     // `index` was rejected, and index_hint and index_term name the last entry at which the logs may
     // match.
-    RAFT_ANSWER,
-    RAFT_TIMEOUT_NOW, // leadership transfer: the receiver must start an election at once
-    RAFT_FAREWELL,    // the receiver is not a member of the configuration at entry `index`
+    RAFT_APPEND_RESPONSE,
+    RAFT_TIMEOUT_NOW,    // leadership transfer: the receiver must start an election at once
+    RAFT_REMOVAL_NOTICE, // the receiver is not a member of the configuration at entry `index`
     RAFT_MESSAGE_TYPES,
 };
 
@@ -103,7 +103,7 @@ struct raft_message {
     // the value. An append with 0 requests no response.
     int64_t round_ns;
     bool ok;
-    bool pre;         // Q2: a pre-vote, which does not change the receiver's state
+    bool is_pre_vote; // Q2: a pre-vote, which does not change the receiver's state
     bool by_transfer; // Q9: the election is part of a leadership transfer
     uint32_t count;   // number of entries from index + 1; the sender gets them from raft_entry()
     const struct raft_entry *entries; // set only in received messages
@@ -115,17 +115,18 @@ enum raft_input_type {
     RAFT_IN_TIMER,    // the deadline has passed; an early timer is harmless
     RAFT_IN_MESSAGE,  // message: received from another member
     RAFT_IN_STORED,   // save: the changes reported by raft_unsaved() are durable
-    RAFT_IN_CALL,     // entry: propose a command
+    RAFT_IN_PROPOSE,  // entry: propose a command
     RAFT_IN_READ,     // ticket: confirm leadership for a read; tickets increase by one
     RAFT_IN_CHANGE,   // change: propose a membership change
     RAFT_IN_TRANSFER, // id: transfer leadership to this voter; 0: to the most up-to-date voter
     // The leader's `snapshot` has arrived; `message` is an append without entries.
     RAFT_IN_SNAPSHOT,
-    RAFT_IN_SENT,    // id: sending the snapshot to this member has finished or failed
-    RAFT_IN_COMPACT, // index: a snapshot that covers the log up to this index is durable
-    RAFT_IN_LOST,    // id: the connection to this member broke; messages in flight may be lost
-    RAFT_IN_GONE,    // id: a presence notification reports that this member has terminated
-    RAFT_IN_STOP,    // this member is shutting down; a leader transfers leadership at once
+    RAFT_IN_SNAPSHOT_SENT,   // id: sending the snapshot to this member has finished or failed
+    RAFT_IN_COMPACT,         // index: a snapshot that covers the log up to this index is durable
+    RAFT_IN_CONNECTION_LOST, // id: the connection to this member broke; messages in flight may be
+                             // lost
+    RAFT_IN_PEER_DOWN,       // id: a presence notification reports that this member has terminated
+    RAFT_IN_STOP,            // this member is shutting down; a leader transfers leadership at once
 };
 
 // Changes that the caller must persist in one transaction: the current term and vote, and the
@@ -157,8 +158,8 @@ struct raft_input {
 // --- Effects -------------------------------------------------------------------------------------
 
 // Result of proposing a command, a membership change or a leadership transfer.
-enum raft_refusal {
-    RAFT_TAKEN,      // accepted; raft_effects.index is the index of a new entry
+enum raft_result {
+    RAFT_ACCEPTED,   // accepted; raft_effects.index is the index of a new entry
     RAFT_NOT_LEADER, // raft_leader() may know the leader
     RAFT_BUSY,       // the log is full until the next snapshot, or a transfer is in progress
     RAFT_TOO_LONG,   // the entry exceeds RAFT_ENTRY_MAX
@@ -181,17 +182,17 @@ enum raft_lease_end {
 enum raft_effect_type {
     // Transmit `send.message` once a save with a `seq` of at least `send.after` is durable.
     RAFT_SEND,
-    RAFT_OFFER,   // id: send this member a snapshot, then report RAFT_IN_SENT
-    RAFT_INSTALL, // replace the application state with the snapshot of this input
-    RAFT_TAG,     // Q5: lease acquired; this member is the only leader until `until_ns`
-    RAFT_RENEW,   // the lease is extended to `until_ns`
-    RAFT_UNTAG,   // why: the lease has ended
-    RAFT_LEADER,  // id: the known leader has changed; 0: none
-    RAFT_READY,   // Q6: reads up to `ticket` may be served at the current commit index
-    RAFT_UNREADY, // all pending reads fail because this member is not the leader
-    RAFT_CHANGED, // a new configuration is committed; see raft_members()
-    RAFT_REMOVED, // this member was removed from the cluster
-    RAFT_PARADOX, // text: a safety invariant is violated; this member must stop
+    RAFT_SEND_SNAPSHOT,    // id: send this member a snapshot, then report RAFT_IN_SNAPSHOT_SENT
+    RAFT_INSTALL_SNAPSHOT, // replace the application state with the snapshot of this input
+    RAFT_LEASE_ACQUIRED,   // Q5: lease acquired; this member is the only leader until `until_ns`
+    RAFT_LEASE_RENEWED,    // the lease is extended to `until_ns`
+    RAFT_LEASE_ENDED,      // why: the lease has ended
+    RAFT_LEADER,           // id: the known leader has changed; 0: none
+    RAFT_READS_READY,      // Q6: reads up to `ticket` may be served at the current commit index
+    RAFT_READS_FAILED,     // all pending reads fail because this member is not the leader
+    RAFT_MEMBERS_CHANGED,  // a new configuration is committed; see raft_members()
+    RAFT_REMOVED,          // this member was removed from the cluster
+    RAFT_SAFETY_VIOLATION, // text: a safety invariant is violated; this member must stop
 };
 
 struct raft_effect {
@@ -213,15 +214,15 @@ enum { RAFT_EFFECTS_MAX = 2 * RAFT_MEMBERS_MAX + 16 };
 
 struct raft_effects {
     uint32_t count;
-    enum raft_refusal refusal; // result of a proposal
-    uint64_t index;            // log index of an accepted entry, which may still be overwritten
+    enum raft_result result; // result of a proposal
+    uint64_t index;          // log index of an accepted entry, which may still be overwritten
     struct raft_effect items[RAFT_EFFECTS_MAX];
 };
 
 // --- Interface -----------------------------------------------------------------------------------
 
-size_t raft_bytes(void);      // size of struct raft
-size_t raft_head_bytes(void); // size of one entry header
+size_t raft_bytes(void);        // size of struct raft
+size_t raft_header_bytes(void); // size of one entry header
 
 // Initializes a member in `memory`, which must have raft_bytes() bytes and maximum alignment.
 // Before the first step, pass the stored entries that follow the snapshot to raft_restore(), in
@@ -245,7 +246,8 @@ bool raft_unsaved(const struct raft *raft, struct raft_save *save);
 uint64_t raft_term(const struct raft *raft);
 uint64_t raft_vote(const struct raft *raft);
 uint64_t raft_leader(const struct raft *raft); // 0: unknown
-bool raft_leads(const struct raft *raft);      // elected; acting as leader also requires RAFT_TAG
+bool raft_is_leader(
+    const struct raft *raft); // elected; acting as leader also requires RAFT_LEASE_ACQUIRED
 uint64_t raft_committed(const struct raft *raft);  // the commit index
 uint64_t raft_first(const struct raft *raft);      // index of the first entry in the log
 uint64_t raft_last(const struct raft *raft);       // below raft_first() if the log is empty
@@ -255,10 +257,11 @@ struct raft_entry raft_entry(const struct raft *raft, uint64_t index);
 
 // Returns the expiry of this member's leader lease as of the last step (Q5), or 0 without a lease.
 // The caller must compare the result with the clock before acting as leader.
-int64_t raft_tagged_until_ns(const struct raft *raft);
+int64_t raft_lease_until_ns(const struct raft *raft);
 
 // Fills in the metadata for a snapshot taken after applying all entries up to `index`.
-void raft_describe(const struct raft *raft, uint64_t index, struct raft_snapshot *snapshot);
+void raft_describe_snapshot(const struct raft *raft, uint64_t index,
+                            struct raft_snapshot *snapshot);
 
 // Returns the latest configuration in the log and reports whether that configuration is committed.
 const struct raft_members *raft_members(const struct raft *raft, bool *committed);
@@ -267,6 +270,6 @@ const struct raft_members *raft_members(const struct raft *raft, bool *committed
 // not the leader or the peer is unknown.
 bool raft_progress(const struct raft *raft, uint64_t id, uint64_t *match, int64_t *heard_ns);
 
-const char *raft_refusal_text(enum raft_refusal refusal);
+const char *raft_refusal_text(enum raft_result result);
 
 #endif

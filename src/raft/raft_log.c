@@ -10,29 +10,29 @@ static uint32_t size_of(uint32_t len)
     return len > 0 ? len : 1;
 }
 
-static struct head *head_of(const struct entries *log, uint64_t index)
+static struct entry_header *head_of(const struct raft_log *log, uint64_t index)
 {
     assert(index > log->base && index <= log->last);
-    return &log->heads[index % log->heads_max];
+    return &log->headers[index % log->headers_max];
 }
 
-void entries_init(struct entries *log, const struct raft_config *config)
+void raft_log_init(struct raft_log *log, const struct raft_config *config)
 {
-    assert(config->heads_max > 1 && config->bytes_max >= 2 * RAFT_VOTERS_MAX);
-    *log = (struct entries){.heads = config->heads,
-                            .heads_max = config->heads_max,
-                            .bytes = config->bytes,
-                            .bytes_max = config->bytes_max};
+    assert(config->headers_max > 1 && config->bytes_max >= 2 * RAFT_VOTERS_MAX);
+    *log = (struct raft_log){.headers = config->headers,
+                             .headers_max = config->headers_max,
+                             .bytes = config->bytes,
+                             .bytes_max = config->bytes_max};
 }
 
-void entries_reset(struct entries *log, uint64_t base, uint64_t base_term)
+void raft_log_reset(struct raft_log *log, uint64_t base, uint64_t base_term)
 {
     log->base = log->last = base;
     log->base_term = base_term;
     log->end = 0;
 }
 
-uint64_t entries_term(const struct entries *log, uint64_t index)
+uint64_t raft_log_term(const struct raft_log *log, uint64_t index)
 {
     if (index == log->base) {
         return log->base_term;
@@ -40,17 +40,17 @@ uint64_t entries_term(const struct entries *log, uint64_t index)
     return index > log->base && index <= log->last ? head_of(log, index)->term : 0;
 }
 
-struct raft_entry entries_get(const struct entries *log, uint64_t index)
+struct raft_entry raft_log_get(const struct raft_log *log, uint64_t index)
 {
-    const struct head *head = head_of(log, index);
+    const struct entry_header *head = head_of(log, index);
     return (struct raft_entry){.term = head->term,
-                               .kind = (enum raft_kind)head->kind,
+                               .type = (enum raft_entry_type)head->type,
                                .len = head->len,
                                .data = log->bytes + head->at};
 }
 
 // Returns the offset of `size` contiguous free bytes, or `bytes_max` if there is no such space.
-static uint32_t place_for(const struct entries *log, uint32_t size)
+static uint32_t place_for(const struct raft_log *log, uint32_t size)
 {
     if (log->last == log->base) {
         return size <= log->bytes_max ? 0 : log->bytes_max;
@@ -63,61 +63,61 @@ static uint32_t place_for(const struct entries *log, uint32_t size)
     return size < begin - free_from ? free_from : log->bytes_max;
 }
 
-static uint32_t used(const struct entries *log)
+static uint32_t used(const struct raft_log *log)
 {
-    return log->last == log->base ? 0 : entries_span(log, log->base + 1, log->last);
+    return log->last == log->base ? 0 : raft_log_span(log, log->base + 1, log->last);
 }
 
-bool entries_has_room(const struct entries *log, uint32_t len, bool reserve)
+bool raft_log_has_capacity(const struct raft_log *log, uint32_t len, bool reserve)
 {
-    uint64_t heads = log->last - log->base + (reserve ? log->heads_max / 8 : 0);
+    uint64_t headers = log->last - log->base + (reserve ? log->headers_max / 8 : 0);
     uint32_t kept = reserve ? log->bytes_max / 8 : 0;
-    return heads < log->heads_max && used(log) + size_of(len) + kept <= log->bytes_max &&
+    return headers < log->headers_max && used(log) + size_of(len) + kept <= log->bytes_max &&
            place_for(log, size_of(len)) < log->bytes_max;
 }
 
-void entries_append(struct entries *log, const struct raft_entry *entry)
+void raft_log_append(struct raft_log *log, const struct raft_entry *entry)
 {
     uint32_t at = place_for(log, size_of(entry->len));
-    assert(at < log->bytes_max && log->last - log->base < log->heads_max);
+    assert(at < log->bytes_max && log->last - log->base < log->headers_max);
     log->last++;
-    *head_of(log, log->last) = (struct head){.term = entry->term,
-                                             .at = at,
-                                             .len = entry->len & ((1U << 30) - 1),
-                                             .kind = (unsigned)entry->kind & 3U};
+    *head_of(log, log->last) = (struct entry_header){.term = entry->term,
+                                                     .at = at,
+                                                     .len = entry->len & ((1U << 30) - 1),
+                                                     .type = (unsigned)entry->type & 3U};
     if (entry->len > 0) {
         memcpy(log->bytes + at, entry->data, entry->len);
     }
     log->end = at + size_of(entry->len);
 }
 
-void entries_cut(struct entries *log, uint64_t last)
+void raft_log_truncate(struct raft_log *log, uint64_t last)
 {
     assert(last >= log->base && last <= log->last);
     log->last = last;
     log->end = last == log->base ? 0 : head_of(log, last)->at + size_of(head_of(log, last)->len);
 }
 
-void entries_drop(struct entries *log, uint64_t index)
+void raft_log_compact(struct raft_log *log, uint64_t index)
 {
     assert(index >= log->base && index <= log->last);
-    log->base_term = entries_term(log, index);
+    log->base_term = raft_log_term(log, index);
     log->base = index;
     log->end = log->last == log->base ? 0 : log->end;
 }
 
-uint32_t entries_span(const struct entries *log, uint64_t from, uint64_t to)
+uint32_t raft_log_span(const struct raft_log *log, uint64_t from, uint64_t to)
 {
     if (from > to) {
         return 0;
     }
-    const struct head *last = head_of(log, to);
+    const struct entry_header *last = head_of(log, to);
     uint32_t begin = head_of(log, from)->at;
     uint32_t end = last->at + size_of(last->len);
     return end > begin ? end - begin : end + log->bytes_max - begin;
 }
 
-uint64_t entries_before_term(const struct entries *log, uint64_t index, uint64_t term)
+uint64_t raft_log_before_term(const struct raft_log *log, uint64_t index, uint64_t term)
 {
     uint64_t i = index < log->last ? index : log->last;
     while (i > log->base && head_of(log, i)->term > term) {

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: MIT
 // The internal state of a member. Each part is written only by the file named in its PART(); other
 // files only read the part. tests/parts enforces this.
-#ifndef RAFT_STATE_H
-#define RAFT_STATE_H
+#ifndef RAFT_RAFT_STATE_H
+#define RAFT_RAFT_STATE_H
 
 #include "raft.h"
 #include "raft_log.h"
@@ -15,91 +15,92 @@
 #define LONG_AGO_NS (INT64_MIN / 4)
 
 // The Raft role: follower, pre-candidate (Q2), candidate or leader.
-enum office { FOLLOWS, ASKS, STANDS, LEADS };
+enum raft_state { STATE_FOLLOWER, STATE_PRE_CANDIDATE, STATE_CANDIDATE, STATE_LEADER };
 
 // Q1: the log and its persistence state. Every change to persistent state gets a sequence number.
-struct keep {
-    struct entries log;
-    uint64_t seq;         // latest change
-    uint64_t promise_seq; // latest change of the term or vote
-    uint64_t cut_seq;     // latest log truncation
-    uint64_t stored_seq;  // changes up to this number are durable
-    uint64_t stored;      // log entries up to this index are durable
+struct durable_log {
+    struct raft_log log;
+    uint64_t seq;           // latest change
+    uint64_t term_vote_seq; // latest change of the term or vote
+    uint64_t truncate_seq;  // latest log truncation
+    uint64_t stored_seq;    // changes up to this number are durable
+    uint64_t stored;        // log entries up to this index are durable
 };
 
 // The latest configuration (member list) in the log, committed or not (Q7).
-struct roll {
+struct configuration {
     uint64_t index; // index of the entry or snapshot that holds `members`
     struct raft_members members;
-    bool had_vote;              // this member was a voter in the previous configuration
+    bool was_voter;             // this member was a voter in the previous configuration
     struct raft_members before; // the configuration of the snapshot
 };
 
 struct term {
     uint64_t number, vote;
     uint64_t leader; // 0: unknown
-    enum office office;
-    enum raft_lease_end why; // why this member last lost leadership
-    int64_t loyal_until_ns;  // end of leader stickiness (Q3, Q4)
-    int64_t stand_ns;        // election deadline; RAFT_NEVER for a non-voter or the leader
-    bool is_removed;         // Q10: this member was notified of its removal
+    enum raft_state state;
+    enum raft_lease_end why;      // why this member last lost leadership
+    int64_t sticky_until_ns;      // end of leader stickiness (Q3, Q4)
+    int64_t election_deadline_ns; // election deadline; RAFT_NEVER for a non-voter or the leader
+    bool is_removed;              // Q10: this member was notified of its removal
 };
 
 // The votes collected in this member's current election or pre-vote.
-struct poll {
+struct election {
     int64_t round_ns; // when the votes were requested
     bool by_transfer;
-    uint64_t own_seq; // the self-vote counts once this change is durable; 0: counts already
+    uint64_t self_vote_seq; // the self-vote counts once this change is durable; 0: counts already
     uint32_t count;
     uint64_t from[RAFT_VOTERS_MAX];
 };
 
-enum mode {
-    MODE_PROBE,    // one append at a time, until the match index is found
-    MODE_STREAM,   // appends are pipelined
-    MODE_SNAPSHOT, // the peer needs a snapshot
+enum progress_mode {
+    PROGRESS_PROBE,    // one append at a time, until the match index is found
+    PROGRESS_PIPELINE, // appends are pipelined
+    PROGRESS_SNAPSHOT, // the peer needs a snapshot
 };
 
 // The leader's replication state for another member.
-struct peer {
+struct progress {
     uint64_t id;
-    enum mode mode;
-    uint64_t next;  // index of the next entry to send
-    uint64_t match; // the peer has stored the leader's log up to this index
-    uint64_t told;  // the commit index last sent to the peer
+    enum progress_mode mode;
+    uint64_t next;     // index of the next entry to send
+    uint64_t match;    // the peer has stored the leader's log up to this index
+    uint64_t reported; // the commit index last sent to the peer
     int64_t round_ns, heard_ns;
-    int64_t moved_ns; // when `match` last advanced, or entries were sent with none in flight
+    int64_t progress_ns; // when `match` last advanced, or entries were sent with none in flight
 };
 
-struct lead {
-    uint64_t first;    // index of this term's first entry
-    int64_t began_ns;  // when this member was elected
-    int64_t agreed_ns; // latest heartbeat round acknowledged by a majority
-    int64_t round_ns;  // latest heartbeat round started
-    int64_t due_ns;    // when the next round is due
-    bool has_news;     // the next timer has messages to send
+struct leader_state {
+    uint64_t first;          // index of this term's first entry
+    int64_t elected_ns;      // when this member was elected
+    int64_t quorum_round_ns; // latest heartbeat round acknowledged by a majority
+    int64_t round_ns;        // latest heartbeat round started
+    int64_t due_ns;          // when the next round is due
+    bool has_unsent;         // the next timer has messages to send
     uint32_t count;
-    struct peer peers[RAFT_MEMBERS_MAX];
+    struct progress peers[RAFT_MEMBERS_MAX];
     uint64_t leaving; // Q10: id of a removed member that has not been notified yet
 };
 
 // Q6: a read waits for a heartbeat round that starts after the request. Reads are batched by round.
 // `ticket` is the last read waiting for round `round_ns`, and `next_ticket` the last read waiting
 // for the following round.
-struct reads {
+struct read_index {
     uint64_t ticket, next_ticket;
     int64_t round_ns;
 };
 
 // Q9: a leadership transfer in progress.
 struct transfer {
-    uint64_t to;    // the target; 0: no transfer
-    bool is_asked;  // RAFT_TIMEOUT_NOW was sent, which ends the lease for the rest of the term
-    int64_t end_ns; // when the transfer times out
+    uint64_t to;              // the target; 0: no transfer
+    bool is_timeout_now_sent; // RAFT_TIMEOUT_NOW was sent, which ends the lease for the rest of the
+                              // term
+    int64_t end_ns;           // when the transfer times out
 };
 
 // The state last reported to the application.
-struct told {
+struct reported {
     int64_t until_ns; // lease expiry; 0: no lease
     uint64_t leader, members;
     bool is_removed;
@@ -108,17 +109,17 @@ struct told {
 struct raft {
     PART(raft) struct raft_config config;
     PART(raft) int64_t now_ns;
-    PART(keep) struct keep keep;
-    PART(configuration) struct roll roll;
+    PART(keep) struct durable_log keep;
+    PART(configuration) struct configuration configuration;
     PART(term) struct term term;
     PART(commit) uint64_t committed;
-    PART(election) struct poll poll;
-    PART(leader) struct lead lead;
+    PART(election) struct election election;
+    PART(leader) struct leader_state lead;
     PART(transfer) struct transfer transfer;
-    PART(read_index) struct reads reads;
-    PART(follower) uint64_t matched; // the log matches the leader's up to this index
-    PART(follower) int64_t owed_ns;  // round whose response awaits a disk write; 0: none
-    PART(notify) struct told told;
+    PART(read_index) struct read_index reads;
+    PART(follower) uint64_t matched;         // the log matches the leader's up to this index
+    PART(follower) int64_t pending_round_ns; // round whose response awaits a disk write; 0: none
+    PART(notify) struct reported reported;
 };
 
 #endif

@@ -4,17 +4,17 @@
 #include "leader.h"
 #include "output.h"
 
-void reads_ask(struct raft *r, uint64_t ticket, struct raft_effects *fx)
+void read_index_request(struct raft *r, uint64_t ticket, struct raft_effects *fx)
 {
     r->reads.next_ticket = ticket;
-    if (r->term.office != LEADS) {
-        reads_check(r, fx);
+    if (r->term.state != STATE_LEADER) {
+        read_index_check(r, fx);
     } else if (r->reads.ticket == 0) {
-        lead_want_round(r);
+        leader_request_round(r);
     }
 }
 
-void reads_round(struct raft *r)
+void read_index_on_round(struct raft *r)
 {
     if (r->reads.ticket == 0) {
         r->reads.ticket = r->reads.next_ticket;
@@ -26,20 +26,21 @@ void reads_round(struct raft *r)
 static void refuse(struct raft *r, struct raft_effects *fx)
 {
     if (r->reads.ticket != 0 || r->reads.next_ticket != 0) {
-        emit(fx, RAFT_UNREADY);
+        output_effect(fx, RAFT_READS_FAILED);
     }
-    r->reads = (struct reads){0};
+    r->reads = (struct read_index){0};
 }
 
-void reads_check(struct raft *r, struct raft_effects *fx)
+void read_index_check(struct raft *r, struct raft_effects *fx)
 {
-    if (r->term.office != LEADS) {
+    if (r->term.state != STATE_LEADER) {
         refuse(r, fx);
-    } else if (r->reads.ticket != 0 && r->lead.agreed_ns >= r->reads.round_ns && lead_is_sure(r)) {
-        emit(fx, RAFT_READY)->ticket = r->reads.ticket;
+    } else if (r->reads.ticket != 0 && r->lead.quorum_round_ns >= r->reads.round_ns &&
+               leader_has_committed_in_term(r)) {
+        output_effect(fx, RAFT_READS_READY)->ticket = r->reads.ticket;
         r->reads.ticket = 0;
         if (r->reads.next_ticket != 0) {
-            lead_want_round(r);
+            leader_request_round(r);
         }
     }
 }

@@ -9,28 +9,29 @@
 // member's log may hold a competing uncommitted change from an earlier leader.
 static bool may_change(const struct raft *r)
 {
-    return lead_is_sure(r) && r->committed >= r->roll.index && r->transfer.to == 0;
+    return leader_has_committed_in_term(r) && r->committed >= r->configuration.index &&
+           r->transfer.to == 0;
 }
 
-enum raft_refusal change_members(struct raft *r, uint64_t id, enum raft_role role)
+enum raft_result reconfigure_propose(struct raft *r, uint64_t id, enum raft_role role)
 {
-    uint8_t bytes[VOTERS_BYTES_MAX];
-    struct raft_members members = r->roll.members;
-    if (r->term.office != LEADS) {
+    uint8_t bytes[CONFIGURATION_BYTES_MAX];
+    struct raft_members members = r->configuration.members;
+    if (r->term.state != STATE_LEADER) {
         return RAFT_NOT_LEADER;
     }
     if (!may_change(r)) {
         return RAFT_CHANGING;
     }
-    enum raft_refusal refusal = voters_change(&members, id, role);
-    if (refusal != RAFT_TAKEN) {
-        return refusal;
+    enum raft_result result = configuration_change(&members, id, role);
+    if (result != RAFT_ACCEPTED) {
+        return result;
     }
-    uint32_t len = voters_write(&members, bytes);
-    if (!entries_has_room(&r->keep.log, len, false)) {
+    uint32_t len = configuration_encode(&members, bytes);
+    if (!raft_log_has_capacity(&r->keep.log, len, false)) {
         return RAFT_BUSY;
     }
-    lead_append(r, &(struct raft_entry){.kind = RAFT_MEMBERS, .len = len, .data = bytes});
-    lead_fit_roll(r);
-    return RAFT_TAKEN;
+    leader_append(r, &(struct raft_entry){.type = RAFT_MEMBERS, .len = len, .data = bytes});
+    leader_on_configuration(r);
+    return RAFT_ACCEPTED;
 }

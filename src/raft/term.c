@@ -11,21 +11,22 @@
 // members may lack entries that only this member has.
 static bool has_vote(const struct raft *r)
 {
-    bool may_lose_it = r->roll.index > r->committed && r->roll.had_vote;
-    return (voters_has(&r->roll.members, r->config.id) || may_lose_it) && !r->term.is_removed;
+    bool may_lose_it = r->configuration.index > r->committed && r->configuration.was_voter;
+    return (configuration_has_voter(&r->configuration.members, r->config.id) || may_lose_it) &&
+           !r->term.is_removed;
 }
 
 static void stand_at(struct raft *r, int64_t at_ns)
 {
-    r->term.stand_ns = has_vote(r) ? at_ns : RAFT_NEVER;
+    r->term.election_deadline_ns = has_vote(r) ? at_ns : RAFT_NEVER;
 }
 
 // Sets the election deadline to a random time within `span_ns` after `from_ns`. Q3: a member never
 // campaigns during leader stickiness, even after learning of a higher term.
 static void stand_after(struct raft *r, int64_t from_ns, int64_t span_ns)
 {
-    int64_t free_ns = r->term.loyal_until_ns;
-    stand_at(r, (from_ns > free_ns ? from_ns : free_ns) + drawn_ns(r, span_ns));
+    int64_t free_ns = r->term.sticky_until_ns;
+    stand_at(r, (from_ns > free_ns ? from_ns : free_ns) + random_duration_ns(r, span_ns));
 }
 
 // Q4: a restart counts as contact with a leader, since the previous process may have just had such
@@ -33,17 +34,17 @@ static void stand_after(struct raft *r, int64_t from_ns, int64_t span_ns)
 void term_init(struct raft *r, const struct raft_saved *saved)
 {
     int64_t election_ns = r->config.election_ns;
-    r->term = (struct term){.number = saved->term, .vote = saved->vote, .office = FOLLOWS};
-    r->term.loyal_until_ns = saved->is_new ? r->now_ns : r->now_ns + election_ns;
+    r->term = (struct term){.number = saved->term, .vote = saved->vote, .state = STATE_FOLLOWER};
+    r->term.sticky_until_ns = saved->is_new ? r->now_ns : r->now_ns + election_ns;
     stand_after(r, r->now_ns, saved->is_new ? election_ns / 8 : election_ns);
 }
 
 static void follow(struct raft *r, enum raft_lease_end why)
 {
-    if (r->term.office == LEADS) {
+    if (r->term.state == STATE_LEADER) {
         r->term.why = why;
     }
-    r->term.office = FOLLOWS;
+    r->term.state = STATE_FOLLOWER;
     r->term.leader = 0;
     stand_after(r, r->now_ns + r->config.election_ns / 2, r->config.election_ns);
 }
@@ -53,7 +54,7 @@ void term_begin(struct raft *r, uint64_t number)
     assert(number > r->term.number);
     r->term.number = number;
     r->term.vote = 0;
-    keep_promise(r);
+    raft_log_record_term_vote(r);
     follow(r, RAFT_END_TERM);
 }
 
@@ -64,67 +65,68 @@ void term_step_down(struct raft *r, enum raft_lease_end why)
 
 void term_vote(struct raft *r, uint64_t id)
 {
-    assert(r->term.vote == 0 && r->term.office != LEADS);
+    assert(r->term.vote == 0 && r->term.state != STATE_LEADER);
     r->term.vote = id;
-    keep_promise(r);
+    raft_log_record_term_vote(r);
     stand_after(r, r->now_ns + r->config.election_ns / 2, r->config.election_ns);
 }
 
-void term_heard(struct raft *r, uint64_t leader)
+void term_on_leader_contact(struct raft *r, uint64_t leader)
 {
-    assert(r->term.office != LEADS);
-    r->term.office = FOLLOWS;
+    assert(r->term.state != STATE_LEADER);
+    r->term.state = STATE_FOLLOWER;
     r->term.leader = leader;
     r->term.is_removed = false;
-    r->term.loyal_until_ns = r->now_ns + r->config.election_ns;
+    r->term.sticky_until_ns = r->now_ns + r->config.election_ns;
     stand_after(r, r->now_ns, r->config.election_ns);
 }
 
 // Sets the timeout of a pre-vote or an election. The timeout is much longer than a round trip, and
 // is randomized so that a split vote does not repeat.
-void term_wait(struct raft *r)
+void term_reset_election_timer(struct raft *r)
 {
     stand_after(r, r->now_ns + r->config.election_ns / 4, r->config.election_ns / 2);
 }
 
-void term_ask(struct raft *r)
+void term_become_pre_candidate(struct raft *r)
 {
-    r->term.office = ASKS;
+    r->term.state = STATE_PRE_CANDIDATE;
     r->term.leader = 0;
-    term_wait(r);
+    term_reset_election_timer(r);
 }
 
-void term_stand(struct raft *r)
+void term_become_candidate(struct raft *r)
 {
-    r->term.office = STANDS;
+    r->term.state = STATE_CANDIDATE;
     r->term.leader = 0;
     r->term.number++;
     r->term.vote = r->config.id;
-    keep_promise(r);
-    term_wait(r);
+    raft_log_record_term_vote(r);
+    term_reset_election_timer(r);
 }
 
-void term_lead(struct raft *r)
+void term_become_leader(struct raft *r)
 {
-    assert(r->term.office == STANDS);
-    r->term.office = LEADS;
+    assert(r->term.state == STATE_CANDIDATE);
+    r->term.state = STATE_LEADER;
     r->term.leader = r->config.id;
-    r->term.stand_ns = RAFT_NEVER;
+    r->term.election_deadline_ns = RAFT_NEVER;
 }
 
-void term_fit_roll(struct raft *r)
+void term_on_configuration(struct raft *r)
 {
-    if (r->term.office != LEADS && has_vote(r) != (r->term.stand_ns != RAFT_NEVER)) {
+    if (r->term.state != STATE_LEADER &&
+        has_vote(r) != (r->term.election_deadline_ns != RAFT_NEVER)) {
         stand_after(r, r->now_ns + r->config.election_ns, r->config.election_ns);
     }
 }
 
-void term_removed(struct raft *r)
+void term_on_removed(struct raft *r)
 {
     r->term.is_removed = true;
-    r->term.office = FOLLOWS;
+    r->term.state = STATE_FOLLOWER;
     r->term.leader = 0;
-    r->term.stand_ns = RAFT_NEVER;
+    r->term.election_deadline_ns = RAFT_NEVER;
 }
 
 // Orders the voters differently in each term, so that an unsuitable candidate is not always first.
@@ -135,21 +137,21 @@ static uint64_t rank_key(const struct raft *r, uint64_t id)
     return key ^ key >> 31;
 }
 
-void term_leader_gone(struct raft *r)
+void term_on_leader_down(struct raft *r)
 {
     uint64_t mine = rank_key(r, r->config.id);
     int before = 0;
-    for (uint32_t i = 0; i < r->roll.members.count; i++) {
-        const struct raft_member *m = &r->roll.members.list[i];
+    for (uint32_t i = 0; i < r->configuration.members.count; i++) {
+        const struct raft_member *m = &r->configuration.members.list[i];
         before += m->votes && m->id != r->term.leader && rank_key(r, m->id) < mine;
     }
-    int64_t at_ns = r->term.loyal_until_ns + r->config.election_ns * (1 + 3 * before) / 20;
-    if (at_ns < r->term.stand_ns) {
+    int64_t at_ns = r->term.sticky_until_ns + r->config.election_ns * (1 + 3 * before) / 20;
+    if (at_ns < r->term.election_deadline_ns) {
         stand_at(r, at_ns);
     }
 }
 
-bool term_is_loyal(const struct raft *r)
+bool term_is_sticky(const struct raft *r)
 {
-    return r->term.office == LEADS || r->now_ns < r->term.loyal_until_ns;
+    return r->term.state == STATE_LEADER || r->now_ns < r->term.sticky_until_ns;
 }

@@ -13,27 +13,27 @@ void term_begin(struct raft *r, uint64_t number);
 // Votes for another member. No vote may have been cast in this term.
 void term_vote(struct raft *r, uint64_t id);
 // Q3: records contact with the leader, which renews leader stickiness.
-void term_heard(struct raft *r, uint64_t leader);
+void term_on_leader_contact(struct raft *r, uint64_t leader);
 // Q2: becomes a pre-candidate.
-void term_ask(struct raft *r);
+void term_become_pre_candidate(struct raft *r);
 // Becomes a candidate in the next term.
-void term_stand(struct raft *r);
+void term_become_candidate(struct raft *r);
 // Becomes the leader.
-void term_lead(struct raft *r);
+void term_become_leader(struct raft *r);
 // Becomes a follower in the same term; the vote is retained.
 void term_step_down(struct raft *r, enum raft_lease_end why);
 
 // Schedules the next election attempt.
-void term_wait(struct raft *r);
+void term_reset_election_timer(struct raft *r);
 // Sets or clears the election deadline if this member has become or ceased to be a voter.
-void term_fit_roll(struct raft *r);
+void term_on_configuration(struct raft *r);
 // Q10: this member was removed and stops campaigning.
-void term_removed(struct raft *r);
+void term_on_removed(struct raft *r);
 // The leader is reported down: its followers campaign at staggered times once its lease has
 // expired.
-void term_leader_gone(struct raft *r);
+void term_on_leader_down(struct raft *r);
 
 // Q3: returns whether leader stickiness forbids granting a vote now.
-bool term_is_loyal(const struct raft *r);
+bool term_is_sticky(const struct raft *r);
 
 #endif

@@ -9,65 +9,65 @@
 // Returns the other voter with the highest match index, or 0. The most recent response breaks ties.
 static uint64_t best(const struct raft *r)
 {
-    const struct peer *found = NULL;
+    const struct progress *found = NULL;
     for (uint32_t i = 0; i < r->lead.count; i++) {
-        const struct peer *peer = &r->lead.peers[i];
+        const struct progress *peer = &r->lead.peers[i];
         bool is_better = found == NULL || peer->match > found->match ||
                          (peer->match == found->match && peer->heard_ns > found->heard_ns);
-        if (voters_has(&r->roll.members, peer->id) && is_better) {
+        if (configuration_has_voter(&r->configuration.members, peer->id) && is_better) {
             found = peer;
         }
     }
     return found != NULL ? found->id : 0;
 }
 
-enum raft_refusal transfer_begin(struct raft *r, uint64_t to)
+enum raft_result transfer_begin(struct raft *r, uint64_t to)
 {
-    if (r->term.office != LEADS) {
+    if (r->term.state != STATE_LEADER) {
         return RAFT_NOT_LEADER;
     }
     if (r->transfer.to != 0) {
         return RAFT_CHANGING;
     }
     to = to != 0 ? to : best(r);
-    if (to == r->config.id || !voters_has(&r->roll.members, to)) {
+    if (to == r->config.id || !configuration_has_voter(&r->configuration.members, to)) {
         return RAFT_NO_CHANGE;
     }
     r->transfer = (struct transfer){.to = to, .end_ns = r->now_ns + r->config.election_ns};
-    return RAFT_TAKEN;
+    return RAFT_ACCEPTED;
 }
 
 // Sends RAFT_TIMEOUT_NOW once the target has the whole log. The log does not grow during a
 // transfer.
 static void ask(struct raft *r, struct raft_effects *fx)
 {
-    const struct peer *peer = lead_peer(r, r->transfer.to);
-    if (peer != NULL && peer->match == r->keep.log.last && lead_is_sure(r)) {
-        emit_message(r, fx, RAFT_TIMEOUT_NOW, peer->id);
-        r->transfer.is_asked = true;
+    const struct progress *peer = leader_progress(r, r->transfer.to);
+    if (peer != NULL && peer->match == r->keep.log.last && leader_has_committed_in_term(r)) {
+        output_message(r, fx, RAFT_TIMEOUT_NOW, peer->id);
+        r->transfer.is_timeout_now_sent = true;
         r->transfer.end_ns = r->now_ns + r->config.election_ns;
     }
 }
 
-void transfer_due(struct raft *r, struct raft_effects *fx)
+void transfer_poll(struct raft *r, struct raft_effects *fx)
 {
-    if (r->term.office != LEADS) {
+    if (r->term.state != STATE_LEADER) {
         r->transfer = (struct transfer){0};
     } else if (r->transfer.to != 0 && r->now_ns >= r->transfer.end_ns) {
-        if (r->transfer.is_asked) {
+        if (r->transfer.is_timeout_now_sent) {
             term_step_down(r, RAFT_END_TRANSFER);
         }
         r->transfer = (struct transfer){0};
-    } else if (r->transfer.to != 0 && !r->transfer.is_asked) {
+    } else if (r->transfer.to != 0 && !r->transfer.is_timeout_now_sent) {
         ask(r, fx);
     }
 }
 
-void transfer_leave(struct raft *r, enum raft_lease_end why, struct raft_effects *fx)
+void transfer_and_step_down(struct raft *r, enum raft_lease_end why, struct raft_effects *fx)
 {
     uint64_t to = best(r);
     if (to != 0) {
-        emit_message(r, fx, RAFT_TIMEOUT_NOW, to);
+        output_message(r, fx, RAFT_TIMEOUT_NOW, to);
     }
     r->transfer = (struct transfer){0};
     term_step_down(r, why);

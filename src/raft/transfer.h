@@ -7,10 +7,10 @@
 #include "raft_state.h"
 
 // Starts a transfer to the voter `to`, or to the most up-to-date voter if `to` is 0.
-enum raft_refusal transfer_begin(struct raft *r, uint64_t to);
-void transfer_due(struct raft *r, struct raft_effects *fx);
+enum raft_result transfer_begin(struct raft *r, uint64_t to);
+void transfer_poll(struct raft *r, struct raft_effects *fx);
 // Steps down immediately and asks the most up-to-date voter to campaign.
-void transfer_leave(struct raft *r, enum raft_lease_end why, struct raft_effects *fx);
+void transfer_and_step_down(struct raft *r, enum raft_lease_end why, struct raft_effects *fx);
 int64_t transfer_due_ns(const struct raft *r);
 
 #endif

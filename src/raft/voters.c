@@ -3,7 +3,7 @@
 
 #include <assert.h>
 
-const struct raft_member *voters_find(const struct raft_members *members, uint64_t id)
+const struct raft_member *configuration_find(const struct raft_members *members, uint64_t id)
 {
     for (uint32_t i = 0; i < members->count; i++) {
         if (members->list[i].id == id) {
@@ -13,13 +13,13 @@ const struct raft_member *voters_find(const struct raft_members *members, uint64
     return NULL;
 }
 
-bool voters_has(const struct raft_members *members, uint64_t id)
+bool configuration_has_voter(const struct raft_members *members, uint64_t id)
 {
-    const struct raft_member *member = voters_find(members, id);
+    const struct raft_member *member = configuration_find(members, id);
     return member != NULL && member->votes;
 }
 
-uint32_t voters_count(const struct raft_members *members)
+uint32_t configuration_voter_count(const struct raft_members *members)
 {
     uint32_t count = 0;
     for (uint32_t i = 0; i < members->count; i++) {
@@ -28,7 +28,7 @@ uint32_t voters_count(const struct raft_members *members)
     return count;
 }
 
-uint64_t voters_agree(uint64_t *reached, uint32_t count)
+uint64_t configuration_quorum_value(uint64_t *reached, uint32_t count)
 {
     assert(count > 0);
     for (uint32_t i = 1; i < count; i++) { // insertion sort, descending
@@ -50,18 +50,19 @@ static void take_out(struct raft_members *members, uint32_t at)
     }
 }
 
-enum raft_refusal voters_change(struct raft_members *members, uint64_t id, enum raft_role role)
+enum raft_result configuration_change(struct raft_members *members, uint64_t id,
+                                      enum raft_role role)
 {
-    const struct raft_member *member = voters_find(members, id);
+    const struct raft_member *member = configuration_find(members, id);
     bool was_voter = member != NULL && member->votes;
     if (member == NULL ? role == RAFT_NO_MEMBER
                        : role != RAFT_NO_MEMBER && member->votes == (role == RAFT_VOTER)) {
         return RAFT_NO_CHANGE;
     }
-    if (was_voter && voters_count(members) == 1) {
+    if (was_voter && configuration_voter_count(members) == 1) {
         return RAFT_LAST_VOTER;
     }
-    bool one_more = role == RAFT_VOTER && voters_count(members) == RAFT_VOTERS_MAX;
+    bool one_more = role == RAFT_VOTER && configuration_voter_count(members) == RAFT_VOTERS_MAX;
     if (one_more || (member == NULL && members->count == RAFT_MEMBERS_MAX)) {
         return RAFT_TOO_MANY;
     }
@@ -71,10 +72,10 @@ enum raft_refusal voters_change(struct raft_members *members, uint64_t id, enum 
     if (role != RAFT_NO_MEMBER) {
         members->list[members->count++] = (struct raft_member){id, role == RAFT_VOTER};
     }
-    return RAFT_TAKEN;
+    return RAFT_ACCEPTED;
 }
 
-uint32_t voters_write(const struct raft_members *members, uint8_t *bytes)
+uint32_t configuration_encode(const struct raft_members *members, uint8_t *bytes)
 {
     uint32_t len = 0;
     for (uint32_t i = 0; i < members->count; i++) {
@@ -86,10 +87,10 @@ uint32_t voters_write(const struct raft_members *members, uint8_t *bytes)
     return len;
 }
 
-bool voters_read(struct raft_members *members, const uint8_t *bytes, uint32_t len)
+bool configuration_decode(struct raft_members *members, const uint8_t *bytes, uint32_t len)
 {
     members->count = 0;
-    if (len == 0 || len % 9 != 0 || len > VOTERS_BYTES_MAX) {
+    if (len == 0 || len % 9 != 0 || len > CONFIGURATION_BYTES_MAX) {
         return false;
     }
     for (; len > 0; len -= 9, bytes += 9) {
@@ -97,10 +98,11 @@ bool voters_read(struct raft_members *members, const uint8_t *bytes, uint32_t le
         for (int i = 0; i < 8; i++) {
             id = id << 8 | bytes[i];
         }
-        if (id == 0 || bytes[8] > 1 || voters_find(members, id) != NULL) {
+        if (id == 0 || bytes[8] > 1 || configuration_find(members, id) != NULL) {
             return false;
         }
         members->list[members->count++] = (struct raft_member){id, bytes[8] == 1};
     }
-    return voters_count(members) > 0 && voters_count(members) <= RAFT_VOTERS_MAX;
+    return configuration_voter_count(members) > 0 &&
+           configuration_voter_count(members) <= RAFT_VOTERS_MAX;
 }

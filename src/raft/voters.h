@@ -5,23 +5,24 @@
 
 #include "raft.h"
 
-enum { VOTERS_BYTES_MAX = 9 * RAFT_MEMBERS_MAX };
+enum { CONFIGURATION_BYTES_MAX = 9 * RAFT_MEMBERS_MAX };
 
 // Returns NULL if `id` is not a member.
-const struct raft_member *voters_find(const struct raft_members *members, uint64_t id);
+const struct raft_member *configuration_find(const struct raft_members *members, uint64_t id);
 // Returns whether `id` is a voting member.
-bool voters_has(const struct raft_members *members, uint64_t id);
-uint32_t voters_count(const struct raft_members *members);
+bool configuration_has_voter(const struct raft_members *members, uint64_t id);
+uint32_t configuration_voter_count(const struct raft_members *members);
 
 // Given one value per voter, returns the highest value that a majority has reached. Sorts
 // `reached`.
-uint64_t voters_agree(uint64_t *reached, uint32_t count);
+uint64_t configuration_quorum_value(uint64_t *reached, uint32_t count);
 
 // Q7: adds or removes one member, or changes its role. At most one vote changes.
-enum raft_refusal voters_change(struct raft_members *members, uint64_t id, enum raft_role role);
+enum raft_result configuration_change(struct raft_members *members, uint64_t id,
+                                      enum raft_role role);
 
-// Encodes the list into at most VOTERS_BYTES_MAX bytes and returns the length.
-uint32_t voters_write(const struct raft_members *members, uint8_t *bytes);
-bool voters_read(struct raft_members *members, const uint8_t *bytes, uint32_t len);
+// Encodes the list into at most CONFIGURATION_BYTES_MAX bytes and returns the length.
+uint32_t configuration_encode(const struct raft_members *members, uint8_t *bytes);
+bool configuration_decode(struct raft_members *members, const uint8_t *bytes, uint32_t len);
 
 #endif

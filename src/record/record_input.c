@@ -5,56 +5,63 @@
 
 #include <string.h>
 
-static const struct taken_words words[TAKEN_TYPES] = {
+static const struct record_input_keys words[RECORD_INPUT_TYPES] = {
     [INPUT_TIMER] = {.input = "timer"},
     [INPUT_MESSAGE] = {.input = "message", .numbers = {"is_view"}, .bytes = "packet"},
     [INPUT_LINK_UP] = {.input = "link-up",
                        .numbers = {"lease_ns", "packet_max", "view_max", "crowd"}},
     [INPUT_LINK_DOWN] = {.input = "link-down"},
-    [INPUT_PROOF] = {.input = "proof", .numbers = {"sent_ns"}},
+    [INPUT_ACK] = {.input = "proof", .numbers = {"sent_ns"}},
     [INPUT_VALUE] = {.input = "value", .bytes = "value"},
     [INPUT_ENABLE] = {.input = "enable"},
     [INPUT_DISABLE] = {.input = "disable"},
     [INPUT_PARAMS] = {.input = "parameters",
                       .numbers = {"version", "cycle_ns", "gap_ns", "nodes", "splits", "n_hosts",
                                   "force_in"}},
-    [INPUT_GONE] = {.input = "gone", .numbers = {"incarnation"}, .bytes = "node", .is_name = true},
-    [INPUT_HERE] = {.input = "here", .numbers = {"incarnation"}, .bytes = "node", .is_name = true},
-    [INPUT_GIVE] = {.input = "give", .bytes = "node", .is_name = true},
+    [INPUT_PEER_GONE] = {.input = "gone",
+                         .numbers = {"incarnation"},
+                         .bytes = "node",
+                         .is_name = true},
+    [INPUT_PEER_PRESENT] = {.input = "here",
+                            .numbers = {"incarnation"},
+                            .bytes = "node",
+                            .is_name = true},
+    [INPUT_HAND_OVER_TURN] = {.input = "give", .bytes = "node", .is_name = true},
     [INPUT_AWAY] = {.input = "away", .numbers = {"span_ns"}},
     [INPUT_DRAINED] = {.input = "drained"},
     [INPUT_OVERRUN] = {.input = "overrun"},
     [INPUT_CLOCK] = {.input = "clock", .numbers = {"offset_us"}},
     [INPUT_EPOCH] = {.input = "epoch", .numbers = {"epoch"}},
-    [INPUT_MOVE] = {.input = "move", .bytes = "node", .is_name = true},
+    [INPUT_HAND_OVER_STEADY] = {.input = "move", .bytes = "node", .is_name = true},
     [INPUT_RETAIN] = {.input = "retain", .numbers = {"retains"}},
     [INPUT_STOP] = {.input = "stop"},
 };
 
-const struct taken_words *taken_words(enum input_type type)
+const struct record_input_keys *record_input_keys(enum input_type type)
 {
     return &words[type];
 }
 
 // --- Engine input to recorded input --------------------------------------------------------------
 
-static void keep_params(struct taken *taken, const struct params *params)
+static void keep_params(struct record_input *taken, const struct params *params)
 {
-    const int64_t numbers[TAKEN_NUMBERS] = {params->version, params->cycle_ns, params->gap_ns,
-                                            params->nodes,   params->splits,   params->n_hosts,
-                                            params->force_in};
+    const int64_t numbers[RECORD_INPUT_NUMBERS] = {
+        params->version, params->cycle_ns, params->gap_ns,  params->nodes,
+        params->splits,  params->n_hosts,  params->force_in};
     memcpy(taken->numbers, numbers, sizeof numbers);
 }
 
-static void keep_name(struct taken *taken, struct name name)
+static void keep_name(struct record_input *taken, struct name name)
 {
     taken->bytes = (const uint8_t *)name.text;
     taken->len = name.len;
 }
 
-struct taken taken_from(const struct input *input, const struct heard *heard)
+struct record_input record_input_from(const struct input *input,
+                                      const struct received_packet *heard)
 {
-    struct taken taken = {.type = input->type, .now_ns = input->now_ns};
+    struct record_input taken = {.type = input->type, .now_ns = input->now_ns};
     switch (input->type) {
     case INPUT_MESSAGE:
         taken.numbers[0] = heard->is_view;
@@ -67,7 +74,7 @@ struct taken taken_from(const struct input *input, const struct heard *heard)
         taken.numbers[2] = (int64_t)input->limits.view_max;
         taken.numbers[3] = input->limits.crowd;
         break;
-    case INPUT_PROOF:
+    case INPUT_ACK:
         taken.numbers[0] = input->sent_ns;
         break;
     case INPUT_VALUE:
@@ -77,13 +84,13 @@ struct taken taken_from(const struct input *input, const struct heard *heard)
     case INPUT_PARAMS:
         keep_params(&taken, input->params);
         break;
-    case INPUT_GONE:
-    case INPUT_HERE:
+    case INPUT_PEER_GONE:
+    case INPUT_PEER_PRESENT:
         taken.numbers[0] = (int64_t)input->peer.incarnation;
         keep_name(&taken, input->peer.name);
         break;
-    case INPUT_GIVE:
-    case INPUT_MOVE:
+    case INPUT_HAND_OVER_TURN:
+    case INPUT_HAND_OVER_STEADY:
         keep_name(&taken, input->name);
         break;
     case INPUT_AWAY:
@@ -108,7 +115,7 @@ struct taken taken_from(const struct input *input, const struct heard *heard)
 
 // --- Recorded input to engine input --------------------------------------------------------------
 
-static const char *read_message(const struct taken *taken, struct taken_room *room,
+static const char *read_message(const struct record_input *taken, struct record_input_buffer *room,
                                 struct input *input)
 {
     struct message *message = &room->message;
@@ -121,7 +128,7 @@ static const char *read_message(const struct taken *taken, struct taken_room *ro
                                            : NULL;
 }
 
-static const char *read_params(const struct taken *taken, struct taken_room *room,
+static const char *read_params(const struct record_input *taken, struct record_input_buffer *room,
                                struct input *input)
 {
     const int64_t *numbers = taken->numbers;
@@ -135,10 +142,10 @@ static const char *read_params(const struct taken *taken, struct taken_room *roo
         .force_in = numbers[6] != 0,
     };
     input->params = &room->params;
-    return params_fault(&room->params);
+    return params_validate(&room->params);
 }
 
-static const char *read_limits(const struct taken *taken, struct input *input)
+static const char *read_limits(const struct record_input *taken, struct input *input)
 {
     const int64_t *numbers = taken->numbers;
     if (numbers[3] < 0 || numbers[3] > ENGINE_NODES_MAX) {
@@ -151,7 +158,7 @@ static const char *read_limits(const struct taken *taken, struct input *input)
     return is_allowed ? NULL : "a packet has at most 4096 bytes";
 }
 
-static const char *read_value(const struct taken *taken, struct input *input)
+static const char *read_value(const struct record_input *taken, struct input *input)
 {
     input->value = (struct value){taken->bytes, taken->len};
     bool is_allowed =
@@ -159,20 +166,21 @@ static const char *read_value(const struct taken *taken, struct input *input)
     return is_allowed ? NULL : "not a value";
 }
 
-static const char *read_name(const struct taken *taken, struct name *name)
+static const char *read_name(const struct record_input *taken, struct name *name)
 {
     *name = (struct name){(const char *)taken->bytes, taken->len};
     return name_is_valid(*name) ? NULL : "not a node's name";
 }
 
-static const char *read_number(const struct taken *taken, int64_t least, int64_t most,
+static const char *read_number(const struct record_input *taken, int64_t least, int64_t most,
                                struct input *input)
 {
     input->number = taken->numbers[0];
     return input->number >= least && input->number <= most ? NULL : "a number is out of range";
 }
 
-const char *taken_to_input(const struct taken *taken, struct taken_room *room, struct input *input)
+const char *record_input_restore(const struct record_input *taken, struct record_input_buffer *room,
+                                 struct input *input)
 {
     *input = (struct input){.type = taken->type, .now_ns = taken->now_ns};
     switch (taken->type) {
@@ -180,25 +188,25 @@ const char *taken_to_input(const struct taken *taken, struct taken_room *room, s
         return read_message(taken, room, input);
     case INPUT_LINK_UP:
         return read_limits(taken, input);
-    case INPUT_PROOF:
+    case INPUT_ACK:
         input->sent_ns = taken->numbers[0];
         break;
     case INPUT_VALUE:
         return read_value(taken, input);
     case INPUT_PARAMS:
         return read_params(taken, room, input);
-    case INPUT_GONE:
-    case INPUT_HERE:
+    case INPUT_PEER_GONE:
+    case INPUT_PEER_PRESENT:
         input->peer.incarnation = (uint64_t)taken->numbers[0];
         return read_name(taken, &input->peer.name);
-    case INPUT_GIVE:
+    case INPUT_HAND_OVER_TURN:
         return read_name(taken, &input->name);
     case INPUT_AWAY:
         input->span_ns = taken->numbers[0];
         return input->span_ns >= 0 && input->span_ns <= AWAY_MAX_S * NS_PER_S
                    ? NULL
                    : "a node may be away for 0 to 604800 s";
-    case INPUT_MOVE:
+    case INPUT_HAND_OVER_STEADY:
         return taken->len > 0 ? read_name(taken, &input->name) : NULL;
     case INPUT_CLOCK:
         return read_number(taken, -EPOCH_MAX, EPOCH_MAX, input);

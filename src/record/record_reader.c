@@ -12,14 +12,14 @@
 // The latest timestamp accepted, about a century: the range that the engine's arithmetic supports.
 #define TIME_MAX_NS (INT64_C(3200000000) * NS_PER_S)
 
-static int refuse(struct reader *reader, const char *fault)
+static int refuse(struct record_reader *reader, const char *fault)
 {
     snprintf(reader->why, sizeof reader->why, "line %d: %s", reader->number, fault);
     return -1;
 }
 
 // Returns false at the end of the file.
-static bool next_line(struct reader *reader)
+static bool next_line(struct record_reader *reader)
 {
     reader->number++;
     return getline(&reader->line, &reader->line_size, reader->file) > 0;
@@ -27,23 +27,24 @@ static bool next_line(struct reader *reader)
 
 // --- Header line ---------------------------------------------------------------------------------
 
-static int take_image(struct reader *reader, const char *hex, uint32_t (*draw)(void *context),
-                      void *draw_context)
+static int take_image(struct record_reader *reader, const char *hex,
+                      uint32_t (*draw)(void *context), void *draw_context)
 {
     size_t size = strlen(hex) / 2 + 1;
     uint8_t *image = malloc(size);
     reader->memory = calloc(1, engine_bytes(ENGINE_NODES_MAX));
     if (image != NULL && reader->memory != NULL) {
         size_t len = hex_to_bytes(hex, image, size);
-        reader->engine =
-            len != SIZE_MAX ? image_read(reader->memory, image, len, draw, draw_context) : NULL;
+        reader->engine = len != SIZE_MAX
+                             ? checkpoint_read(reader->memory, image, len, draw, draw_context)
+                             : NULL;
     }
     free(image);
     return reader->engine != NULL ? 0 : refuse(reader, "image is not the state of a node");
 }
 
-static int read_head(struct reader *reader, const json_t *head, uint32_t (*draw)(void *context),
-                     void *draw_context)
+static int read_head(struct record_reader *reader, const json_t *head,
+                     uint32_t (*draw)(void *context), void *draw_context)
 {
     const char *version = json_string_value(json_object_get(head, "record"));
     const char *node = json_string_value(json_object_get(head, "node"));
@@ -54,7 +55,7 @@ static int read_head(struct reader *reader, const json_t *head, uint32_t (*draw)
     if (version == NULL || node == NULL || group == NULL || form == NULL || image == NULL) {
         return refuse(reader, "not the beginning of a record, as `actorctl record` writes it");
     }
-    snprintf(present, sizeof present, "%016" PRIx64, image_form());
+    snprintf(present, sizeof present, "%016" PRIx64, checkpoint_format_hash());
     snprintf(reader->version, sizeof reader->version, "%s", version);
     snprintf(reader->node, sizeof reader->node, "%s", node);
     snprintf(reader->group, sizeof reader->group, "%s", group);
@@ -65,18 +66,18 @@ static int read_head(struct reader *reader, const json_t *head, uint32_t (*draw)
     return reader->is_foreign ? 0 : status;
 }
 
-int reader_open(struct reader *reader, FILE *file, uint32_t (*draw)(void *context),
-                void *draw_context)
+int record_reader_open(struct record_reader *reader, FILE *file, uint32_t (*draw)(void *context),
+                       void *draw_context)
 {
-    *reader = (struct reader){.file = file};
+    *reader = (struct record_reader){.file = file};
     json_t *head = next_line(reader) ? json_loads(reader->line, 0, NULL) : NULL;
     int status = read_head(reader, head, draw, draw_context);
     json_decref(head);
-    reader->now_ns = reader->engine != NULL ? image_time_ns(reader->engine) : 0;
+    reader->now_ns = reader->engine != NULL ? checkpoint_time_ns(reader->engine) : 0;
     return status;
 }
 
-void reader_close(struct reader *reader)
+void record_reader_close(struct record_reader *reader)
 {
     free(reader->line);
     free(reader->memory);
@@ -84,7 +85,7 @@ void reader_close(struct reader *reader)
 
 // --- Steps ---------------------------------------------------------------------------------------
 
-static int check_end(struct reader *reader)
+static int check_end(struct record_reader *reader)
 {
     return reader->steps_read == reader->steps
                ? 0
@@ -92,9 +93,9 @@ static int check_end(struct reader *reader)
                         "the record ends here, and has not as many steps as its first line says");
 }
 
-int reader_next(struct reader *reader, struct step *step, struct input *input)
+int record_reader_next(struct record_reader *reader, struct step *step, struct input *input)
 {
-    char why[STEP_WHY_MAX];
+    char why[STEP_ERROR_MAX];
     if (!next_line(reader)) {
         return check_end(reader);
     }
@@ -161,7 +162,7 @@ static bool print_step(json_t *line, FILE *out)
     return true;
 }
 
-int reader_print_rest(struct reader *reader, FILE *out)
+int record_reader_print_rest(struct record_reader *reader, FILE *out)
 {
     while (reader->has_refused_line || next_line(reader)) {
         json_t *line = json_loads(reader->line, 0, NULL);

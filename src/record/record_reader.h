@@ -1,14 +1,14 @@
 // SPDX-License-Identifier: MIT
 // Reads a flight recorder file: first the engine's initial state, then the input and effects of
 // each step.
-#ifndef RECORD_READER_H
-#define RECORD_READER_H
+#ifndef RECORD_RECORD_READER_H
+#define RECORD_RECORD_READER_H
 
 #include "step.h"
 
 #include <stdio.h>
 
-struct reader {
+struct record_reader {
     FILE *file; // owned by the caller
     char *line; // the current line
     size_t line_size;
@@ -19,24 +19,25 @@ struct reader {
     struct engine *engine; // owned by the reader; NULL if this build cannot load the recorded state
     char version[41];      // of the actord that wrote the record
     bool is_foreign;       // that version, or the layout of its state, differs from this build's
-    bool has_refused_line; // reader_next() has refused `line`
+    bool has_refused_line; // record_reader_next() has refused `line`
     char node[NAME_MAX_BYTES + 1], group[NAME_MAX_BYTES + 1];
-    struct step_room room;
-    char why[STEP_WHY_MAX + 128];
+    struct step_buffer room;
+    char why[STEP_ERROR_MAX + 128];
 };
 
-// Reads the header line. Returns 0, or -1 with a message in `why`; call reader_close() in both
-// cases. A record of another version opens even if its state cannot be loaded.
-int reader_open(struct reader *reader, FILE *file, uint32_t (*draw)(void *context),
-                void *draw_context);
-void reader_close(struct reader *reader);
+// Reads the header line. Returns 0, or -1 with a message in `why`; call record_reader_close() in
+// both cases. A record of another version opens even if its state cannot be loaded.
+int record_reader_open(struct record_reader *reader, FILE *file, uint32_t (*draw)(void *context),
+                       void *draw_context);
+void record_reader_close(struct record_reader *reader);
 
 // Reads the next step; `step` and `input` are valid until the next call. Returns 1, 0 at the end of
 // the record, or -1 with a message in `why`.
-int reader_next(struct reader *reader, struct step *step, struct input *input);
+int record_reader_next(struct record_reader *reader, struct step *step, struct input *input);
 
-// Prints the inputs and decisions of all steps that reader_next() has not returned, from the text
-// of the file alone. Works for a record of any version. Returns 0, or -1 with a message in `why`.
-int reader_print_rest(struct reader *reader, FILE *out);
+// Prints the inputs and decisions of all steps that record_reader_next() has not returned, from the
+// text of the file alone. Works for a record of any version. Returns 0, or -1 with a message in
+// `why`.
+int record_reader_print_rest(struct record_reader *reader, FILE *out);
 
 #endif

@@ -14,35 +14,37 @@ struct chapter {
     size_t image_len; // 0: the checkpoint did not fit
     uint32_t steps;
     size_t used;
-    uint8_t bytes[CHAPTER_BYTES];
-    uint8_t image[CHAPTER_IMAGE_BYTES];
+    uint8_t bytes[RECORDER_SEGMENT_BYTES];
+    uint8_t image[RECORDER_CHECKPOINT_BYTES];
 };
 
 struct recorder {
     struct chapter chapters[2];
     int present;      // index of the chapter being written
     struct step step; // the step in progress
-    char did[TEXT_EFFECTS_MAX];
+    char did[TRACE_TEXT_EFFECTS_MAX];
 };
 
 // Header of a step in a chapter. The input's numbers, the random numbers, the input's bytes and the
 // effects text follow in that order.
 struct head {
     int64_t now_ns, next_ns;
-    uint16_t len, did_len;
-    uint8_t type, draw_count;
+    uint16_t len, effects_len;
+    uint8_t type, random_count;
 };
 
 enum {
-    STEP_MAX_BYTES = sizeof(struct head) + TAKEN_NUMBERS * sizeof(int64_t) +
-                     STEP_DRAWS * sizeof(uint32_t) + MESSAGE_MAX_BYTES + TEXT_EFFECTS_MAX
+    STEP_MAX_BYTES = sizeof(struct head) + RECORD_INPUT_NUMBERS * sizeof(int64_t) +
+                     STEP_RANDOMS_MAX * sizeof(uint32_t) + MESSAGE_MAX_BYTES +
+                     TRACE_TEXT_EFFECTS_MAX
 };
 
 struct recorder *recorder_new(void)
 {
     struct recorder *recorder = calloc(1, sizeof *recorder);
     if (recorder != NULL) {
-        recorder->chapters[0].steps = CHAPTER_STEPS; // makes the first step start a new chapter
+        recorder->chapters[0].steps =
+            RECORDER_SEGMENT_STEPS; // makes the first step start a new chapter
     }
     return recorder;
 }
@@ -55,7 +57,7 @@ void recorder_free(struct recorder *recorder)
 static size_t count_numbers(enum input_type type)
 {
     size_t count = 0;
-    while (count < TAKEN_NUMBERS && taken_words(type)->numbers[count] != NULL) {
+    while (count < RECORD_INPUT_NUMBERS && record_input_keys(type)->numbers[count] != NULL) {
         count++;
     }
     return count;
@@ -69,25 +71,26 @@ static void begin_chapter(struct recorder *recorder, const struct engine *engine
     struct chapter *chapter = &recorder->chapters[recorder->present];
     chapter->steps = 0;
     chapter->used = 0;
-    chapter->image_len = image_write(engine, chapter->image, sizeof chapter->image);
+    chapter->image_len = checkpoint_write(engine, chapter->image, sizeof chapter->image);
 }
 
 void recorder_begin(struct recorder *recorder, const struct engine *engine,
-                    const struct input *input, const struct heard *heard)
+                    const struct input *input, const struct received_packet *heard)
 {
     const struct chapter *chapter = &recorder->chapters[recorder->present];
-    if (chapter->steps >= CHAPTER_STEPS || sizeof chapter->bytes - chapter->used < STEP_MAX_BYTES) {
+    if (chapter->steps >= RECORDER_SEGMENT_STEPS ||
+        sizeof chapter->bytes - chapter->used < STEP_MAX_BYTES) {
         begin_chapter(recorder, engine);
     }
-    recorder->step.taken = taken_from(input, heard);
-    recorder->step.draw_count = 0;
+    recorder->step.taken = record_input_from(input, heard);
+    recorder->step.random_count = 0;
 }
 
-void recorder_draw(struct recorder *recorder, uint32_t number)
+void recorder_add_random(struct recorder *recorder, uint32_t number)
 {
     struct step *step = &recorder->step;
-    if (step->draw_count < STEP_DRAWS) {
-        step->draws[step->draw_count++] = number;
+    if (step->random_count < STEP_RANDOMS_MAX) {
+        step->draws[step->random_count++] = number;
     }
 }
 
@@ -104,20 +107,20 @@ void recorder_end(struct recorder *recorder, const struct engine *engine,
 {
     struct chapter *chapter = &recorder->chapters[recorder->present];
     const struct step *step = &recorder->step;
-    const struct taken *taken = &step->taken;
+    const struct record_input *taken = &step->taken;
     const struct head head = {
         .now_ns = taken->now_ns,
         .next_ns = engine_deadline_ns(engine),
         .len = (uint16_t)taken->len,
-        .did_len = (uint16_t)text_effects(recorder->did, effects),
+        .effects_len = (uint16_t)trace_text_effects(recorder->did, effects),
         .type = (uint8_t)taken->type,
-        .draw_count = (uint8_t)step->draw_count,
+        .random_count = (uint8_t)step->random_count,
     };
     append(chapter, &head, sizeof head);
     append(chapter, taken->numbers, count_numbers(taken->type) * sizeof *taken->numbers);
-    append(chapter, step->draws, step->draw_count * sizeof *step->draws);
+    append(chapter, step->draws, step->random_count * sizeof *step->draws);
     append(chapter, taken->bytes, taken->len);
-    append(chapter, recorder->did, head.did_len);
+    append(chapter, recorder->did, head.effects_len);
     chapter->steps++;
 }
 
@@ -133,15 +136,15 @@ static const uint8_t *take_step(const uint8_t *at, struct step *step)
 {
     struct head head;
     at = take(at, &head, sizeof head);
-    *step = (struct step){.draw_count = head.draw_count, .next_ns = head.next_ns};
-    step->taken = (struct taken){.type = (enum input_type)head.type, .now_ns = head.now_ns};
+    *step = (struct step){.random_count = head.random_count, .next_ns = head.next_ns};
+    step->taken = (struct record_input){.type = (enum input_type)head.type, .now_ns = head.now_ns};
     at = take(at, step->taken.numbers, count_numbers(step->taken.type) * sizeof(int64_t));
-    at = take(at, step->draws, head.draw_count * sizeof *step->draws);
+    at = take(at, step->draws, head.random_count * sizeof *step->draws);
     step->taken.bytes = at;
     step->taken.len = head.len;
     step->did = (const char *)at + head.len;
-    step->did_len = head.did_len;
-    return at + head.len + head.did_len;
+    step->effects_len = head.effects_len;
+    return at + head.len + head.effects_len;
 }
 
 static bool write_line(char *line, recorder_write_fn *write, void *context)
@@ -173,7 +176,7 @@ static char *head_line(const struct chapter *first, uint32_t steps, const char *
 {
     char form[17];
     char *image = hex_from_bytes(first->image, first->image_len);
-    snprintf(form, sizeof form, "%016" PRIx64, image_form());
+    snprintf(form, sizeof form, "%016" PRIx64, checkpoint_format_hash());
     json_t *head =
         json_pack("{s:s, s:s, s:s, s:i, s:s, s:s}", "record", PACKAGE_VERSION, "group", group,
                   "node", node, "steps", (int)steps, "form", form, "image", image);
@@ -183,7 +186,7 @@ static char *head_line(const struct chapter *first, uint32_t steps, const char *
     return line;
 }
 
-bool recorder_tell(const struct recorder *recorder, const char *group, const char *node,
+bool recorder_dump(const struct recorder *recorder, const char *group, const char *node,
                    recorder_write_fn *write, void *context)
 {
     const struct chapter *last = &recorder->chapters[recorder->present];

@@ -9,9 +9,9 @@
 #include "step.h"
 
 enum {
-    CHAPTER_STEPS = 1000,
-    CHAPTER_BYTES = 256 * 1024,       // step data; large packets end a chapter early
-    CHAPTER_IMAGE_BYTES = 192 * 1024, // a checkpoint of about 2,000 nodes
+    RECORDER_SEGMENT_STEPS = 1000,
+    RECORDER_SEGMENT_BYTES = 256 * 1024,    // step data; large packets end a chapter early
+    RECORDER_CHECKPOINT_BYTES = 192 * 1024, // a checkpoint of about 2,000 nodes
 };
 
 struct recorder;
@@ -22,9 +22,9 @@ void recorder_free(struct recorder *recorder);
 // Call before a step. The data that the input points to must stay valid until recorder_end().
 // `heard` is used only for INPUT_MESSAGE.
 void recorder_begin(struct recorder *recorder, const struct engine *engine,
-                    const struct input *input, const struct heard *heard);
+                    const struct input *input, const struct received_packet *heard);
 // Call during a step, for each random number that the engine consumes.
-void recorder_draw(struct recorder *recorder, uint32_t number);
+void recorder_add_random(struct recorder *recorder, uint32_t number);
 // Call after the step.
 void recorder_end(struct recorder *recorder, const struct engine *engine,
                   const struct effects *effects);
@@ -34,7 +34,7 @@ typedef void recorder_write_fn(void *context, const char *line, size_t len);
 
 // Dumps the record: a header line with the checkpoint, group and node, then one line per step.
 // Returns false if the checkpoint was too large to store or memory ran out.
-bool recorder_tell(const struct recorder *recorder, const char *group, const char *node,
+bool recorder_dump(const struct recorder *recorder, const char *group, const char *node,
                    recorder_write_fn *write, void *context);
 
 #endif

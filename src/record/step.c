@@ -11,7 +11,8 @@
 
 // --- Writing -------------------------------------------------------------------------------------
 
-static void write_bytes(json_t *line, const struct taken *taken, const struct taken_words *words)
+static void write_bytes(json_t *line, const struct record_input *taken,
+                        const struct record_input_keys *words)
 {
     if (words->is_name) {
         json_object_set_new(line, words->bytes,
@@ -24,13 +25,13 @@ static void write_bytes(json_t *line, const struct taken *taken, const struct ta
 }
 
 // Adds the decoded packet under the key "hears", for human readers.
-static void write_heard(json_t *line, const struct taken *taken)
+static void write_heard(json_t *line, const struct record_input *taken)
 {
-    struct taken_room *room = malloc(sizeof *room);
+    struct record_input_buffer *room = malloc(sizeof *room);
     struct input input;
-    if (room != NULL && taken_to_input(taken, room, &input) == NULL) {
-        char text[TEXT_MAX];
-        text_heard(text, input.message);
+    if (room != NULL && record_input_restore(taken, room, &input) == NULL) {
+        char text[TRACE_TEXT_MAX];
+        trace_text_received(text, input.message);
         json_object_set_new(line, "hears", json_string(text));
     }
     free(room);
@@ -39,7 +40,7 @@ static void write_heard(json_t *line, const struct taken *taken)
 static json_t *list_draws(const struct step *step)
 {
     json_t *draws = json_array();
-    for (size_t i = 0; i < step->draw_count; i++) {
+    for (size_t i = 0; i < step->random_count; i++) {
         json_array_append_new(draws, json_integer(step->draws[i]));
     }
     return draws;
@@ -48,7 +49,7 @@ static json_t *list_draws(const struct step *step)
 static json_t *list_did(const struct step *step)
 {
     json_t *did = json_array();
-    const char *at = step->did, *end = at + step->did_len, *stop;
+    const char *at = step->did, *end = at + step->effects_len, *stop;
     for (; at < end && (stop = memchr(at, '\n', (size_t)(end - at))) != NULL; at = stop + 1) {
         json_array_append_new(did, json_stringn(at, (size_t)(stop - at)));
     }
@@ -57,10 +58,10 @@ static json_t *list_did(const struct step *step)
 
 char *step_to_line(const struct step *step)
 {
-    const struct taken_words *words = taken_words(step->taken.type);
+    const struct record_input_keys *words = record_input_keys(step->taken.type);
     json_t *line =
         json_pack("{s:I, s:s}", "at_ns", (json_int_t)step->taken.now_ns, "input", words->input);
-    for (int i = 0; i < TAKEN_NUMBERS && words->numbers[i] != NULL; i++) {
+    for (int i = 0; i < RECORD_INPUT_NUMBERS && words->numbers[i] != NULL; i++) {
         json_object_set_new(line, words->numbers[i], json_integer(step->taken.numbers[i]));
     }
     if (step->taken.type == INPUT_MESSAGE) {
@@ -69,7 +70,7 @@ char *step_to_line(const struct step *step)
     if (words->bytes != NULL) {
         write_bytes(line, &step->taken, words);
     }
-    if (step->draw_count > 0) {
+    if (step->random_count > 0) {
         json_object_set_new(line, "draws", list_draws(step));
     }
     json_object_set_new(line, "did", list_did(step));
@@ -81,12 +82,12 @@ char *step_to_line(const struct step *step)
 
 // --- Reading -------------------------------------------------------------------------------------
 
-__attribute__((format(printf, 2, 3))) static int refuse(char why[STEP_WHY_MAX], const char *format,
-                                                        ...)
+__attribute__((format(printf, 2, 3))) static int refuse(char why[STEP_ERROR_MAX],
+                                                        const char *format, ...)
 {
     va_list args;
     va_start(args, format);
-    vsnprintf(why, STEP_WHY_MAX, format, args);
+    vsnprintf(why, STEP_ERROR_MAX, format, args);
     va_end(args);
     return -1;
 }
@@ -101,8 +102,8 @@ static int read_number(const json_t *line, const char *key, int64_t *number, cha
 static int read_type(const json_t *line, enum input_type *type, char *why)
 {
     const char *word = json_string_value(json_object_get(line, "input"));
-    for (int i = 0; i < TAKEN_TYPES && word != NULL; i++) {
-        if (strcmp(taken_words((enum input_type)i)->input, word) == 0) {
+    for (int i = 0; i < RECORD_INPUT_TYPES && word != NULL; i++) {
+        if (strcmp(record_input_keys((enum input_type)i)->input, word) == 0) {
             *type = (enum input_type)i;
             return 0;
         }
@@ -110,8 +111,8 @@ static int read_type(const json_t *line, enum input_type *type, char *why)
     return refuse(why, "input must be timer, message, or another word of a record");
 }
 
-static int read_bytes(const json_t *line, const struct taken_words *words, struct step_room *room,
-                      struct taken *taken, char *why)
+static int read_bytes(const json_t *line, const struct record_input_keys *words,
+                      struct step_buffer *room, struct record_input *taken, char *why)
 {
     const char *text = json_string_value(json_object_get(line, words->bytes));
     taken->bytes = room->bytes;
@@ -124,15 +125,16 @@ static int read_bytes(const json_t *line, const struct taken_words *words, struc
     return taken->len <= sizeof room->bytes ? 0 : refuse(why, "%s cannot be read", words->bytes);
 }
 
-static int read_taken(const json_t *line, struct step_room *room, struct taken *taken, char *why)
+static int read_taken(const json_t *line, struct step_buffer *room, struct record_input *taken,
+                      char *why)
 {
-    *taken = (struct taken){0};
+    *taken = (struct record_input){0};
     if (read_number(line, "at_ns", &taken->now_ns, why) != 0 ||
         read_type(line, &taken->type, why) != 0) {
         return -1;
     }
-    const struct taken_words *words = taken_words(taken->type);
-    for (int i = 0; i < TAKEN_NUMBERS && words->numbers[i] != NULL; i++) {
+    const struct record_input_keys *words = record_input_keys(taken->type);
+    for (int i = 0; i < RECORD_INPUT_NUMBERS && words->numbers[i] != NULL; i++) {
         if (read_number(line, words->numbers[i], &taken->numbers[i], why) != 0) {
             return -1;
         }
@@ -144,9 +146,9 @@ static int read_taken(const json_t *line, struct step_room *room, struct taken *
 // in which the two disagree.
 static int check_heard(const json_t *line, const struct message *message, char *why)
 {
-    char text[TEXT_MAX];
+    char text[TRACE_TEXT_MAX];
     const char *hears = json_string_value(json_object_get(line, "hears"));
-    text_heard(text, message);
+    trace_text_received(text, message);
     return hears == NULL || strcmp(hears, text) == 0
                ? 0
                : refuse(why, "hears is not what the packet says, which is what counts: %.150s",
@@ -156,35 +158,35 @@ static int check_heard(const json_t *line, const struct message *message, char *
 static int read_draws(const json_t *line, struct step *step, char *why)
 {
     const json_t *draws = json_object_get(line, "draws");
-    step->draw_count = json_array_size(draws);
-    if (step->draw_count > STEP_DRAWS) {
-        return refuse(why, "draws must be at most %d numbers", STEP_DRAWS);
+    step->random_count = json_array_size(draws);
+    if (step->random_count > STEP_RANDOMS_MAX) {
+        return refuse(why, "draws must be at most %d numbers", STEP_RANDOMS_MAX);
     }
-    for (size_t i = 0; i < step->draw_count; i++) {
+    for (size_t i = 0; i < step->random_count; i++) {
         step->draws[i] = (uint32_t)json_integer_value(json_array_get(draws, i));
     }
     return 0;
 }
 
-static int read_did(const json_t *line, struct step_room *room, struct step *step, char *why)
+static int read_did(const json_t *line, struct step_buffer *room, struct step *step, char *why)
 {
     const json_t *did = json_object_get(line, "did");
     step->did = room->did;
-    step->did_len = 0;
+    step->effects_len = 0;
     for (size_t i = 0; i < json_array_size(did); i++) {
         const json_t *item = json_array_get(did, i);
         size_t len = json_string_length(item);
-        if (len + 1 > sizeof room->did - step->did_len || !json_is_string(item)) {
+        if (len + 1 > sizeof room->did - step->effects_len || !json_is_string(item)) {
             return refuse(why, "did must be the lines of one step");
         }
-        memcpy(room->did + step->did_len, json_string_value(item), len);
-        step->did_len += len;
-        room->did[step->did_len++] = '\n';
+        memcpy(room->did + step->effects_len, json_string_value(item), len);
+        step->effects_len += len;
+        room->did[step->effects_len++] = '\n';
     }
     return json_is_array(did) ? 0 : refuse(why, "did must be a list");
 }
 
-static int read_step(const json_t *line, struct step_room *room, struct step *step,
+static int read_step(const json_t *line, struct step_buffer *room, struct step *step,
                      struct input *input, char *why)
 {
     if (read_taken(line, room, &step->taken, why) != 0 || read_draws(line, step, why) != 0 ||
@@ -192,16 +194,16 @@ static int read_step(const json_t *line, struct step_room *room, struct step *st
         read_number(line, "next_ns", &step->next_ns, why) != 0) {
         return -1;
     }
-    const char *fault = taken_to_input(&step->taken, &room->taken, input);
+    const char *fault = record_input_restore(&step->taken, &room->taken, input);
     if (fault != NULL) {
-        return refuse(why, "no node takes this %s: %s", taken_words(step->taken.type)->input,
+        return refuse(why, "no node takes this %s: %s", record_input_keys(step->taken.type)->input,
                       fault);
     }
     return input->type == INPUT_MESSAGE ? check_heard(line, input->message, why) : 0;
 }
 
-int step_from_line(const char *line, struct step_room *room, struct step *step, struct input *input,
-                   char why[STEP_WHY_MAX])
+int step_from_line(const char *line, struct step_buffer *room, struct step *step,
+                   struct input *input, char why[STEP_ERROR_MAX])
 {
     json_error_t error;
     json_t *object = json_loads(line, JSON_REJECT_DUPLICATES, &error);

@@ -6,16 +6,16 @@
 #include "record_input.h"
 #include "trace_text.h"
 
-// STEP_DRAWS exceeds the count of random numbers that any step consumes.
-enum { STEP_DRAWS = 16, STEP_WHY_MAX = 256 };
+// STEP_RANDOMS_MAX exceeds the count of random numbers that any step consumes.
+enum { STEP_RANDOMS_MAX = 16, STEP_ERROR_MAX = 256 };
 
 struct step {
-    struct taken taken;
-    size_t draw_count;
-    uint32_t draws[STEP_DRAWS];
+    struct record_input taken;
+    size_t random_count;
+    uint32_t draws[STEP_RANDOMS_MAX];
     int64_t next_ns; // the engine's next deadline
-    const char *did; // output of text_effects(); not necessarily NUL-terminated
-    size_t did_len;
+    const char *did; // output of trace_text_effects(); not necessarily NUL-terminated
+    size_t effects_len;
 };
 
 // Returns the line without a newline; the caller must free() the string. Returns NULL if memory ran
@@ -23,15 +23,15 @@ struct step {
 char *step_to_line(const struct step *step);
 
 // Backing storage for the pointers in a parsed step.
-struct step_room {
-    struct taken_room taken;
+struct step_buffer {
+    struct record_input_buffer taken;
     uint8_t bytes[MESSAGE_MAX_BYTES];
-    char did[TEXT_EFFECTS_MAX];
+    char did[TRACE_TEXT_EFFECTS_MAX];
 };
 
 // Parses a line into `step` and the corresponding engine `input`. Returns 0, or -1 with a message
 // in `why`.
-int step_from_line(const char *line, struct step_room *room, struct step *step, struct input *input,
-                   char why[STEP_WHY_MAX]);
+int step_from_line(const char *line, struct step_buffer *room, struct step *step,
+                   struct input *input, char why[STEP_ERROR_MAX]);
 
 #endif

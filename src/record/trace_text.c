@@ -15,7 +15,7 @@ struct out {
 
 static void put_bytes(struct out *out, const char *bytes, size_t len)
 {
-    if (len > 0 && len < TEXT_MAX - out->used) {
+    if (len > 0 && len < TRACE_TEXT_MAX - out->used) {
         memcpy(out->text + out->used, bytes, len);
         out->used += len;
     }
@@ -78,7 +78,7 @@ static void put_number(struct out *out, const char *what, uint32_t number)
     }
 }
 
-static void put_wish(struct out *out, const struct wish *wish)
+static void put_wish(struct out *out, const struct preference *wish)
 {
     put_number(out, " prefer", wish->prefer);
     put(out, wish->never ? " never" : "");
@@ -109,7 +109,7 @@ static void put_message(struct out *out, const struct message *m)
         put_numbers(out, " waits", m->members.waits, m->members.count + 1);
         put_numbers(out, " away", m->members.away_s, m->members.count);
         put(out, m->shared ? " shared" : "");
-    } else if (message_is_of_lease(m->type)) {
+    } else if (message_is_lease_type(m->type)) {
         put_lease(out, m);
     } else if (m->type == MESSAGE_DRAINED) {
         put_format(out, " %" PRId64, m->view);
@@ -200,7 +200,7 @@ static void put_event(struct out *out, const struct event *event)
     case EVENT_LEAVE:
         put_member(out, "leave ", event);
         break;
-    case EVENT_DEAF:
+    case EVENT_SEND_ONLY:
         put_name(out, "deaf ", event->who);
         break;
     case EVENT_SETTLING:
@@ -233,7 +233,7 @@ static void put_event(struct out *out, const struct event *event)
     }
 }
 
-size_t text_effect(char text[TEXT_MAX], const struct effect *effect)
+size_t trace_text_effect(char text[TRACE_TEXT_MAX], const struct effect *effect)
 {
     struct out out = {text, 0};
     switch (effect->type) {
@@ -255,7 +255,7 @@ size_t text_effect(char text[TEXT_MAX], const struct effect *effect)
         put(&out, "! ");
         put(&out, drop_text(effect->drop));
         break;
-    case EFFECT_PROVE:
+    case EFFECT_REQUEST_ACK:
         put(&out, "prove");
         break;
     }
@@ -263,17 +263,18 @@ size_t text_effect(char text[TEXT_MAX], const struct effect *effect)
     return out.used;
 }
 
-// Truncates a line longer than TEXT_KEPT and appends a hash of the whole line.
-static size_t shorten(char text[TEXT_MAX], size_t len)
+// Truncates a line longer than TRACE_TEXT_STORED and appends a hash of the whole line.
+static size_t shorten(char text[TRACE_TEXT_MAX], size_t len)
 {
-    if (len > TEXT_KEPT) {
+    if (len > TRACE_TEXT_STORED) {
         uint64_t hash = name_hash((struct name){text, len});
-        len = TEXT_KEPT + (size_t)sprintf(text + TEXT_KEPT, "... %016" PRIx64, hash);
+        len =
+            TRACE_TEXT_STORED + (size_t)sprintf(text + TRACE_TEXT_STORED, "... %016" PRIx64, hash);
     }
     return len;
 }
 
-size_t text_heard(char text[TEXT_MAX], const struct message *message)
+size_t trace_text_received(char text[TRACE_TEXT_MAX], const struct message *message)
 {
     struct out out = {text, 0};
     put_name(&out, "", message->node);
@@ -283,12 +284,12 @@ size_t text_heard(char text[TEXT_MAX], const struct message *message)
     return shorten(text, out.used);
 }
 
-size_t text_effects(char text[TEXT_EFFECTS_MAX], const struct effects *effects)
+size_t trace_text_effects(char text[TRACE_TEXT_EFFECTS_MAX], const struct effects *effects)
 {
-    char line[TEXT_MAX];
+    char line[TRACE_TEXT_MAX];
     size_t used = 0;
     for (uint32_t i = 0; i < effects->count; i++) {
-        size_t len = shorten(line, text_effect(line, &effects->items[i]));
+        size_t len = shorten(line, trace_text_effect(line, &effects->items[i]));
         memcpy(text + used, line, len);
         used += len;
         text[used++] = '\n';

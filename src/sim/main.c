@@ -19,7 +19,7 @@
 enum { STATUS_OK = 0, STATUS_BROKEN = 1, STATUS_USAGE = 2, PROGRESS_AFTER_S = 2 };
 
 // Shows a progress line, updated once a second, if stderr is a terminal.
-static void show_progress(const struct options *options, uint64_t done)
+static void show_progress(const struct sim_options *options, uint64_t done)
 {
     static time_t started, shown;
     time_t now = time(NULL);
@@ -40,7 +40,7 @@ static void end_progress(void)
 }
 
 // Writes the run as an HTML page. On failure, prints an error and returns false.
-static bool write_html(const struct options *options, const struct html *html,
+static bool write_html(const struct sim_options *options, const struct html *html,
                        const struct html_head *head)
 {
     FILE *file = fopen(options->html, "w");
@@ -58,15 +58,15 @@ static bool write_html(const struct options *options, const struct html *html,
     return is_written;
 }
 
-static void run_all(const struct options *options, const struct onlookers *onlookers,
-                    struct result *result)
+static void run_all(const struct sim_options *options, const struct observers *observers,
+                    struct summary *result)
 {
     crypto_hash_sha256_state hashes;
     struct outcome outcome = {0};
     crypto_hash_sha256_init(&hashes);
     for (uint64_t i = 0; i < options->runs; i++) {
         show_progress(options, i);
-        run(&options->plan, options->seed + i, onlookers, &outcome);
+        run(&options->plan, options->seed + i, observers, &outcome);
         result->violations += outcome.violations;
         crypto_hash_sha256_update(&hashes, (const unsigned char *)outcome.hash,
                                   strlen(outcome.hash));
@@ -80,34 +80,34 @@ static void run_all(const struct options *options, const struct onlookers *onloo
     }
 }
 
-static int simulate(const struct options *options)
+static int simulate(const struct sim_options *options)
 {
-    struct result result = {.plan = &options->plan, .seed = options->seed, .runs = options->runs};
-    const struct onlookers onlookers = {
+    struct summary result = {.plan = &options->plan, .seed = options->seed, .runs = options->runs};
+    const struct observers observers = {
         .measure = measure_new(),
         .plot = options->plot ? plot_new(&options->plan.params) : NULL,
         .html = options->html != NULL ? html_new() : NULL,
         .trace = options->trace ? stdout : NULL,
     };
-    run_all(options, &onlookers, &result);
-    measure_figures(onlookers.measure, &result.figures);
-    if (onlookers.plot != NULL) {
-        plot_print(onlookers.plot, stdout);
+    run_all(options, &observers, &result);
+    measure_stats(observers.measure, &result.figures);
+    if (observers.plot != NULL) {
+        plot_print(observers.plot, stdout);
     }
-    (options->json ? report_json : report_table)(&result, stdout);
+    (options->json ? summary_print_json : summary_print_table)(&result, stdout);
     const struct html_head head = {"A run of actor-sim", options->seed + options->runs - 1,
                                    options->plan.nodes, options->plan.params};
-    bool is_written = onlookers.html == NULL || write_html(options, onlookers.html, &head);
-    measure_free(onlookers.measure);
-    plot_free(onlookers.plot);
-    html_free(onlookers.html);
+    bool is_written = observers.html == NULL || write_html(options, observers.html, &head);
+    measure_free(observers.measure);
+    plot_free(observers.plot);
+    html_free(observers.html);
     return !is_written ? STATUS_USAGE : result.violations == 0 ? STATUS_OK : STATUS_BROKEN;
 }
 
 // --- Scenarios -----------------------------------------------------------------------------------
 
-static void report_play(const struct options *options, const struct scenario *scenario,
-                        const struct onlookers *onlookers, const struct outcome *outcome)
+static void report_play(const struct sim_options *options, const struct scenario *scenario,
+                        const struct observers *observers, const struct outcome *outcome)
 {
     const struct plan plan = {
         .nodes = scenario->node_count,
@@ -115,24 +115,24 @@ static void report_play(const struct options *options, const struct scenario *sc
         .params = scenario->params,
         .latency = scenario->latency,
     };
-    struct result result = {.plan = &plan, .seed = scenario->seed, .runs = 1};
+    struct summary result = {.plan = &plan, .seed = scenario->seed, .runs = 1};
     result.violations = outcome->violations;
     memcpy(result.hash, outcome->hash, sizeof result.hash);
-    measure_figures(onlookers->measure, &result.figures);
-    if (onlookers->plot != NULL) {
-        plot_print(onlookers->plot, stdout);
+    measure_stats(observers->measure, &result.figures);
+    if (observers->plot != NULL) {
+        plot_print(observers->plot, stdout);
     }
     if (options->json) {
-        report_json(&result, stdout);
+        summary_print_json(&result, stdout);
     } else if (!options->trace && !options->plot) {
-        report_table(&result, stdout);
+        summary_print_table(&result, stdout);
     }
 }
 
-static int play_scenario(const struct options *options)
+static int play_scenario(const struct sim_options *options)
 {
     struct scenario scenario;
-    if (scenario_read_file(&scenario, options->scenario) != 0) {
+    if (scenario_parse_file(&scenario, options->scenario) != 0) {
         fprintf(stderr, "actor-sim: %s: %s\n", options->scenario, scenario.why);
         scenario_free(&scenario);
         return STATUS_USAGE;
@@ -140,22 +140,22 @@ static int play_scenario(const struct options *options)
     if (options->seeded) {
         scenario.seed = options->seed;
     }
-    const struct onlookers onlookers = {
+    const struct observers observers = {
         .measure = measure_new(),
         .plot = options->plot ? plot_new(&scenario.params) : NULL,
         .html = options->html != NULL ? html_new() : NULL,
         .trace = options->trace ? stdout : NULL,
     };
     struct outcome outcome;
-    bool kept = play(&scenario, options->scenario, &onlookers, stderr, &outcome);
-    report_play(options, &scenario, &onlookers, &outcome);
+    bool kept = play(&scenario, options->scenario, &observers, stderr, &outcome);
+    report_play(options, &scenario, &observers, &outcome);
     const char *slash = strrchr(options->scenario, '/');
     const struct html_head head = {slash != NULL ? slash + 1 : options->scenario, scenario.seed,
                                    scenario.node_count, scenario.params};
-    bool is_written = onlookers.html == NULL || write_html(options, onlookers.html, &head);
-    measure_free(onlookers.measure);
-    plot_free(onlookers.plot);
-    html_free(onlookers.html);
+    bool is_written = observers.html == NULL || write_html(options, observers.html, &head);
+    measure_free(observers.measure);
+    plot_free(observers.plot);
+    html_free(observers.html);
     scenario_free(&scenario);
     return !is_written ? STATUS_USAGE : kept ? STATUS_OK : STATUS_BROKEN;
 }
@@ -187,13 +187,13 @@ static int replay_record(const char *path)
 
 int main(int argc, char **argv)
 {
-    struct options options;
-    if (options_read(&options, argc, argv) != 0) {
+    struct sim_options options;
+    if (sim_options_parse(&options, argc, argv) != 0) {
         fprintf(stderr, "actor-sim: %s\n", options.why);
         return STATUS_USAGE;
     }
     if (options.help) {
-        options_print_help();
+        sim_options_print_help();
         return STATUS_OK;
     }
     if (options.version) {

@@ -8,36 +8,36 @@
 #include <string.h>
 
 struct player {
-    struct reader reader;
+    struct record_reader reader;
     struct step step;
     struct input input;
     size_t drawn; // random numbers requested in this step, including any beyond those recorded
     struct effects effects;
-    char did[TEXT_EFFECTS_MAX];
+    char did[TRACE_TEXT_EFFECTS_MAX];
 };
 
 static uint32_t draw(void *context)
 {
     struct player *player = context;
     size_t number = player->drawn++;
-    return number < player->step.draw_count ? player->step.draws[number] : 0;
+    return number < player->step.random_count ? player->step.draws[number] : 0;
 }
 
 // --- Output --------------------------------------------------------------------------------------
 
 static void print_input(const struct player *player, FILE *out)
 {
-    const struct taken *taken = &player->step.taken;
-    const struct taken_words *words = taken_words(taken->type);
+    const struct record_input *taken = &player->step.taken;
+    const struct record_input_keys *words = record_input_keys(taken->type);
     fprintf(out, "%.6f < ", (double)taken->now_ns / 1e9);
     if (taken->type == INPUT_MESSAGE) {
-        char text[TEXT_MAX];
-        text_heard(text, player->input.message);
+        char text[TRACE_TEXT_MAX];
+        trace_text_received(text, player->input.message);
         fprintf(out, "%s\n", text);
         return;
     }
     fputs(words->input, out);
-    for (int i = 0; i < TAKEN_NUMBERS && words->numbers[i] != NULL; i++) {
+    for (int i = 0; i < RECORD_INPUT_NUMBERS && words->numbers[i] != NULL; i++) {
         fprintf(out, " %s=%" PRId64, words->numbers[i], taken->numbers[i]);
     }
     fprintf(out, "%s%.*s\n", words->is_name ? " " : "", words->is_name ? (int)taken->len : 0,
@@ -57,9 +57,9 @@ static void print_difference(const struct player *player, size_t len, FILE *out)
 {
     const struct step *step = &player->step;
     fprintf(out, "DIFFERENCE at line %d. Recorded:\n", player->reader.number);
-    print_did("  -", step->did, step->did_len, out);
+    print_did("  -", step->did, step->effects_len, out);
     fprintf(out, "  - %zu numbers drawn, the next timer at %" PRId64 " ns\nPlayed again:\n",
-            step->draw_count, step->next_ns);
+            step->random_count, step->next_ns);
     print_did("  +", player->did, len, out);
     fprintf(out, "  + %zu numbers drawn, the next timer at %" PRId64 " ns\n", player->drawn,
             engine_deadline_ns(player->reader.engine));
@@ -73,12 +73,12 @@ static bool play_step(struct player *player, FILE *out)
     char time[32];
     player->drawn = 0;
     engine_step(player->reader.engine, &player->input, &player->effects);
-    size_t len = text_effects(player->did, &player->effects);
+    size_t len = trace_text_effects(player->did, &player->effects);
     snprintf(time, sizeof time, "%.6f", (double)player->input.now_ns / 1e9);
     print_input(player, out);
-    print_did(time, step->did, step->did_len, out);
-    if (len != step->did_len || memcmp(player->did, step->did, len) != 0 ||
-        player->drawn != step->draw_count ||
+    print_did(time, step->did, step->effects_len, out);
+    if (len != step->effects_len || memcmp(player->did, step->did, len) != 0 ||
+        player->drawn != step->random_count ||
         engine_deadline_ns(player->reader.engine) != step->next_ns) {
         print_difference(player, len, out);
         return false;
@@ -87,10 +87,10 @@ static bool play_step(struct player *player, FILE *out)
 }
 
 // Prints the steps that cannot be re-executed, and the reason.
-static enum replay print_rest(struct reader *reader, FILE *out)
+static enum replay print_rest(struct record_reader *reader, FILE *out)
 {
     int line = reader->number;
-    if (reader_print_rest(reader, out) != 0) {
+    if (record_reader_print_rest(reader, out) != 0) {
         return REPLAY_UNREADABLE;
     }
     fprintf(out, "%s in group %s: %" PRId64 " inputs, printed as recorded. ", reader->node,
@@ -108,12 +108,12 @@ static enum replay print_rest(struct reader *reader, FILE *out)
 
 static enum replay play_all(struct player *player, FILE *out)
 {
-    struct reader *reader = &player->reader;
+    struct record_reader *reader = &player->reader;
     int more;
     if (reader->engine == NULL) {
         return print_rest(reader, out);
     }
-    while ((more = reader_next(reader, &player->step, &player->input)) > 0) {
+    while ((more = record_reader_next(reader, &player->step, &player->input)) > 0) {
         if (!play_step(player, out)) {
             return print_rest(reader, out);
         }
@@ -128,7 +128,7 @@ enum replay replay(FILE *file, const char *path, FILE *out, FILE *complaints)
 {
     static struct player player;
     player = (struct player){0};
-    enum replay result = reader_open(&player.reader, file, draw, &player) == 0
+    enum replay result = record_reader_open(&player.reader, file, draw, &player) == 0
                              ? play_all(&player, out)
                              : REPLAY_UNREADABLE;
     if (result == REPLAY_SAME) {
@@ -137,6 +137,6 @@ enum replay replay(FILE *file, const char *path, FILE *out, FILE *complaints)
     } else if (result == REPLAY_UNREADABLE) {
         fprintf(complaints, "actor-sim: %s: %s\n", path, player.reader.why);
     }
-    reader_close(&player.reader);
+    record_reader_close(&player.reader);
     return result;
 }

@@ -16,7 +16,7 @@ enum { SPLIT_MAX = 9999999 }; // cycles
 enum { SETTLE_MAX_S = 604800, DRAIN_MAX_S = 86400 }; // as for actord
 
 // Sets an option from its argument. Returns an error message, or NULL.
-typedef const char *set_fn(struct options *options, const char *text);
+typedef const char *set_fn(struct sim_options *options, const char *text);
 
 // --- Parsing values ------------------------------------------------------------------------------
 
@@ -58,7 +58,7 @@ static const char *read_share(const char *text, double *share)
 
 // --- One setter for each option ----------------------------------------------------------------
 
-static const char *set_nodes(struct options *options, const char *text)
+static const char *set_nodes(struct sim_options *options, const char *text)
 {
     uint64_t count = 0;
     const char *fault = read_count(text, 10000, &count);
@@ -66,23 +66,23 @@ static const char *set_nodes(struct options *options, const char *text)
     return fault != NULL || count == 0 ? "must be 1 to 10000" : NULL;
 }
 
-static const char *set_cycles(struct options *options, const char *text)
+static const char *set_cycles(struct sim_options *options, const char *text)
 {
     const char *fault = read_count(text, 10000000, &options->plan.cycles);
     return fault != NULL || options->plan.cycles == 0 ? "must be 1 to 10000000" : NULL;
 }
 
-static const char *set_cycle(struct options *options, const char *text)
+static const char *set_cycle(struct sim_options *options, const char *text)
 {
     return read_seconds(&text, '\0', &options->plan.params.cycle_ns);
 }
 
-static const char *set_gap(struct options *options, const char *text)
+static const char *set_gap(struct sim_options *options, const char *text)
 {
     return read_seconds(&text, '\0', &options->plan.params.gap_ns);
 }
 
-static const char *set_ring(struct options *options, const char *text)
+static const char *set_ring(struct sim_options *options, const char *text)
 {
     uint64_t size = 0;
     const char *fault = read_count(text, RING_MAX, &size);
@@ -104,22 +104,22 @@ static const char *read_latency(const char *text, struct latency *latency)
     return fault;
 }
 
-static const char *set_latency(struct options *options, const char *text)
+static const char *set_latency(struct sim_options *options, const char *text)
 {
     return read_latency(text, &options->plan.latency);
 }
 
-static const char *set_loss(struct options *options, const char *text)
+static const char *set_loss(struct sim_options *options, const char *text)
 {
     return read_share(text, &options->plan.loss);
 }
 
-static const char *set_duplicates(struct options *options, const char *text)
+static const char *set_duplicates(struct sim_options *options, const char *text)
 {
     return read_share(text, &options->plan.duplicates);
 }
 
-static const char *set_broker(struct options *options, const char *text)
+static const char *set_broker(struct sim_options *options, const char *text)
 {
     uint64_t rate = 0;
     const char *fault = read_count(text, 1000000, &rate);
@@ -127,24 +127,24 @@ static const char *set_broker(struct options *options, const char *text)
     return fault != NULL || rate == 0 ? "must be 1 to 1000000 messages a second" : NULL;
 }
 
-static const char *set_hints(struct options *options, const char *text)
+static const char *set_hints(struct sim_options *options, const char *text)
 {
     options->plan.hints.given = true;
     return read_latency(text, &options->plan.hints.latency);
 }
 
-static const char *set_hint_loss(struct options *options, const char *text)
+static const char *set_hint_loss(struct sim_options *options, const char *text)
 {
     return read_share(text, &options->plan.hints.loss);
 }
 
-static const char *set_takeover(struct options *options, const char *text)
+static const char *set_takeover(struct sim_options *options, const char *text)
 {
-    return takeover_of(text, &options->plan.takeover) ? NULL
-                                                      : "must be at-once, after-lease or slot";
+    return takeover_parse(text, &options->plan.takeover) ? NULL
+                                                         : "must be at-once, after-lease or slot";
 }
 
-static const char *set_settle(struct options *options, const char *text)
+static const char *set_settle(struct sim_options *options, const char *text)
 {
     int64_t *settle_ns = &options->plan.settle_ns;
     const char *fault = read_seconds(&text, '\0', settle_ns);
@@ -152,26 +152,26 @@ static const char *set_settle(struct options *options, const char *text)
     return fault != NULL || *settle_ns > SETTLE_MAX_S * NS_PER_S ? "must be 0 to 604800 s" : NULL;
 }
 
-static const char *set_drain(struct options *options, const char *text)
+static const char *set_drain(struct sim_options *options, const char *text)
 {
     int64_t *drain_ns = &options->plan.drain_ns;
     const char *fault = read_seconds(&text, '\0', drain_ns);
     return fault != NULL || *drain_ns > DRAIN_MAX_S * NS_PER_S ? "must be 0 to 86400 s" : NULL;
 }
 
-static const char *set_kill(struct options *options, const char *text)
+static const char *set_kill(struct sim_options *options, const char *text)
 {
     const char *fault = read_count(text, 1000000, &options->plan.kill_every);
     return fault != NULL || options->plan.kill_every == 0 ? "must be 1 to 1000000 cycles" : NULL;
 }
 
-static const char *set_kill_steady(struct options *options, const char *text)
+static const char *set_kill_steady(struct sim_options *options, const char *text)
 {
     options->plan.kill_steady = true;
     return set_kill(options, text);
 }
 
-static const char *set_split(struct options *options, const char *text)
+static const char *set_split(struct sim_options *options, const char *text)
 {
     struct plan *plan = &options->plan;
     char at[8] = ""; // up to SPLIT_MAX
@@ -186,65 +186,65 @@ static const char *set_split(struct options *options, const char *text)
     return NULL;
 }
 
-static const char *set_seed(struct options *options, const char *text)
+static const char *set_seed(struct sim_options *options, const char *text)
 {
     options->seeded = true;
     return read_count(text, SEED_MAX, &options->seed) != NULL ? "must be 0 to 2^53" : NULL;
 }
 
-static const char *set_runs(struct options *options, const char *text)
+static const char *set_runs(struct sim_options *options, const char *text)
 {
     const char *fault = read_count(text, 1000000000, &options->runs);
     return fault != NULL || options->runs == 0 ? "must be 1 to 1000000000" : NULL;
 }
 
-static const char *set_scenario(struct options *options, const char *text)
+static const char *set_scenario(struct sim_options *options, const char *text)
 {
     options->scenario = text;
     return NULL;
 }
 
-static const char *set_replay(struct options *options, const char *text)
+static const char *set_replay(struct sim_options *options, const char *text)
 {
     options->replay = text;
     return NULL;
 }
 
-static const char *set_json(struct options *options, const char *text)
+static const char *set_json(struct sim_options *options, const char *text)
 {
     (void)text;
     options->json = true;
     return NULL;
 }
 
-static const char *set_trace(struct options *options, const char *text)
+static const char *set_trace(struct sim_options *options, const char *text)
 {
     (void)text;
     options->trace = true;
     return NULL;
 }
 
-static const char *set_plot(struct options *options, const char *text)
+static const char *set_plot(struct sim_options *options, const char *text)
 {
     (void)text;
     options->plot = true;
     return NULL;
 }
 
-static const char *set_html(struct options *options, const char *text)
+static const char *set_html(struct sim_options *options, const char *text)
 {
     options->html = text;
     return NULL;
 }
 
-static const char *set_version(struct options *options, const char *text)
+static const char *set_version(struct sim_options *options, const char *text)
 {
     (void)text;
     options->version = true;
     return NULL;
 }
 
-static const char *set_help(struct options *options, const char *text)
+static const char *set_help(struct sim_options *options, const char *text)
 {
     (void)text;
     options->help = true;
@@ -302,13 +302,13 @@ static const struct spec specs[] = {
 
 enum { SPECS = sizeof specs / sizeof *specs, FIRST_LONG = 256 };
 
-static int fail(struct options *options, const char *word, const char *fault)
+static int fail(struct sim_options *options, const char *word, const char *fault)
 {
     snprintf(options->why, sizeof options->why, "%s: %s", word, fault);
     return -1;
 }
 
-static int set_option(struct options *options, int option, const char *word)
+static int set_option(struct sim_options *options, int option, const char *word)
 {
     if (option == ':') {
         return fail(options, word, "an argument is missing (see --help)");
@@ -327,7 +327,7 @@ static int set_option(struct options *options, int option, const char *word)
     return fail(options, name, fault);
 }
 
-static int read_all(struct options *options, int argc, char **argv)
+static int read_all(struct sim_options *options, int argc, char **argv)
 {
     struct option longs[SPECS + 1] = {0};
     for (int i = 0; i < SPECS; i++) {
@@ -345,9 +345,9 @@ static int read_all(struct options *options, int argc, char **argv)
     return optind < argc ? fail(options, argv[optind], "only options are allowed (see --help)") : 0;
 }
 
-int options_read(struct options *options, int argc, char **argv)
+int sim_options_parse(struct sim_options *options, int argc, char **argv)
 {
-    *options = (struct options){
+    *options = (struct sim_options){
         .plan = {.nodes = 5, .cycles = 500, .params = params_default, .latency.max_ns = -1},
         .runs = 1,
     };
@@ -373,11 +373,11 @@ int options_read(struct options *options, int argc, char **argv)
     if (plan->nodes > MEMBERS_MAX && plan->has_roster) {
         return fail(options, "--settle", "is for at most 512 nodes");
     }
-    const char *fault = params_fault(&plan->params);
+    const char *fault = params_validate(&plan->params);
     return fault == NULL ? 0 : fail(options, "the parameters", fault);
 }
 
-void options_print_help(void)
+void sim_options_print_help(void)
 {
     printf("Usage: actor-sim [OPTION]...\n"
            "Runs a group in virtual time, watches what PROTOCOL.md promises, and says what it was\n"

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: MIT
 // The command line of actor-sim. One table drives both parsing and the help text.
-#ifndef SIM_OPTIONS_H
-#define SIM_OPTIONS_H
+#ifndef SIM_SIM_OPTIONS_H
+#define SIM_SIM_OPTIONS_H
 
 #include "sim/script/run.h"
 
-struct options {
+struct sim_options {
     struct plan plan;
     uint64_t seed; // of the first run
     uint64_t runs;
@@ -19,7 +19,7 @@ struct options {
 };
 
 // Returns 0, or -1 with an error message in `why`.
-int options_read(struct options *options, int argc, char **argv);
-void options_print_help(void);
+int sim_options_parse(struct sim_options *options, int argc, char **argv);
+void sim_options_print_help(void);
 
 #endif

@@ -5,19 +5,19 @@
 #include <jansson.h>
 #include <stdlib.h>
 
-static double per_slot(const struct figures *f)
+static double per_slot(const struct run_stats *f)
 {
     return f->slots > 0 ? (double)f->beacons / (double)f->slots : 0;
 }
 
-static double collision_share(const struct figures *f)
+static double collision_share(const struct run_stats *f)
 {
     return f->slots > 0 ? (double)f->collided / (double)f->slots : 0;
 }
 
 // --- Table ---------------------------------------------------------------------------------------
 
-static void print_spread(FILE *out, const char *label, const struct spread *spread,
+static void print_spread(FILE *out, const char *label, const struct distribution *spread,
                          const char *unit)
 {
     if (spread->count > 0) {
@@ -26,10 +26,10 @@ static void print_spread(FILE *out, const char *label, const struct spread *spre
     }
 }
 
-void report_table(const struct result *result, FILE *out)
+void summary_print_table(const struct summary *result, FILE *out)
 {
     const struct plan *plan = result->plan;
-    const struct figures *f = &result->figures;
+    const struct run_stats *f = &result->figures;
     fprintf(out, "%d nodes, %" PRIu64 " cycles of %g s, gap %g s, latency %g to %g s", plan->nodes,
             plan->cycles, (double)plan->params.cycle_ns / 1e9, (double)plan->params.gap_ns / 1e9,
             (double)plan->latency.min_ns / 1e9, (double)plan->latency.max_ns / 1e9);
@@ -56,7 +56,7 @@ void report_table(const struct result *result, FILE *out)
 
 // --- JSON ----------------------------------------------------------------------------------------
 
-static json_t *spread_json(const struct spread *spread)
+static json_t *spread_json(const struct distribution *spread)
 {
     if (spread->count == 0) {
         return json_null();
@@ -70,9 +70,9 @@ static json_t *count_or_null(uint64_t count)
     return count > 0 ? json_integer((json_int_t)count) : json_null();
 }
 
-void report_json(const struct result *result, FILE *out)
+void summary_print_json(const struct summary *result, FILE *out)
 {
-    const struct figures *f = &result->figures;
+    const struct run_stats *f = &result->figures;
     json_t *object =
         json_pack("{s:i, s:I, s:I, s:I, s:I}", "nodes", result->plan->nodes, "cycles",
                   (json_int_t)result->plan->cycles, "seed", (json_int_t)result->seed, "runs",

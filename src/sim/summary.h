@@ -1,20 +1,20 @@
 // SPDX-License-Identifier: MIT
 // Prints the statistics of all runs as a table or as one JSON object.
-#ifndef SIM_REPORT_H
-#define SIM_REPORT_H
+#ifndef SIM_SUMMARY_H
+#define SIM_SUMMARY_H
 
 #include "sim/observe/measure.h"
 #include "sim/script/run.h"
 
-struct result {
+struct summary {
     const struct plan *plan;
     uint64_t seed, runs;
     uint64_t violations;
-    struct figures figures;
+    struct run_stats figures;
     char hash[TRACE_HASH_HEX]; // hash of the trace; with several runs, hash of their hashes
 };
 
-void report_table(const struct result *result, FILE *out);
-void report_json(const struct result *result, FILE *out);
+void summary_print_table(const struct summary *result, FILE *out);
+void summary_print_json(const struct summary *result, FILE *out);
 
 #endif

@@ -42,7 +42,7 @@ static bool copy_file(const char *from, const char *to)
 }
 
 // SQLite's -wal and -shm files must be deleted together with the store.
-bool anew_prepare(const struct actor_strict_config *config, char *why, size_t why_size)
+bool admin_prepare_store(const struct actor_strict_config *config, char *why, size_t why_size)
 {
     const char *store = config->store, *backup = config->backup;
     bool is_good = true;

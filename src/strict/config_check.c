@@ -18,7 +18,7 @@ int actor_strict_config_check(struct actor_strict_config *config)
     if (config->listen[0] == '\0') {
         return ACTOR_OK;
     }
-    if (!wire_read_place(&place, config->listen, config->has_key, why, sizeof config->why)) {
+    if (!mesh_parse_endpoint(&place, config->listen, config->has_key, why, sizeof config->why)) {
         return ACTOR_EINVAL;
     }
     int error = place_probe(&place);

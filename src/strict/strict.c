@@ -19,7 +19,7 @@
 static struct raft_members members_of(const struct actor_strict *s)
 {
     bool is_committed;
-    return *raft_members(member_raft(s->member), &is_committed);
+    return *raft_members(replica_raft(s->member), &is_committed);
 }
 
 static void log_line(void *context, int level, const char *text)
@@ -32,9 +32,9 @@ static void log_line(void *context, int level, const char *text)
 
 static void tell(struct actor_strict *s, struct actor_event event)
 {
-    event.term = raft_term(member_raft(s->member));
+    event.term = raft_term(replica_raft(s->member));
     event.slot = event.term;
-    seat_tell(s->actor, &event);
+    group_emit(s->actor, &event);
 }
 
 // The Raft leader holds both the turn and the steady role.
@@ -83,7 +83,7 @@ static void extend_role(struct actor_strict *s, int64_t until_ns)
     bool is_new = !s->is_tagged;
     if (s->is_stopping) {
         tell_stopping(s, until_ns);
-    } else if (!s->is_held && raft_tagged_until_ns(member_raft(s->member)) != 0) {
+    } else if (!s->is_disabled && raft_lease_until_ns(replica_raft(s->member)) != 0) {
         s->is_tagged = true;
         tell_tag(s, is_new, until_ns);
     }
@@ -106,7 +106,7 @@ struct name_text {
 static struct name_text name_of_member(const struct actor_strict *s, uint64_t id)
 {
     struct name_text name;
-    const char *known = company_name(&s->company, id);
+    const char *known = membership_name(&s->membership, id);
     if (known != NULL) {
         snprintf(name.text, sizeof name.text, "%s", known);
     } else {
@@ -129,7 +129,7 @@ static void tell_members(struct actor_strict *s)
     struct name_text names[RAFT_MEMBERS_MAX];
     const char *voters[RAFT_MEMBERS_MAX], *observers[RAFT_MEMBERS_MAX];
     struct actor_event event = {.type = ACTOR_EVENT_STRICT_MEMBERS};
-    company_members_changed(&s->company, &members);
+    membership_on_configuration(&s->membership, &members);
     for (uint32_t i = 0; i < members.count; i++) {
         names[i] = name_of_member(s, members.list[i].id);
         if (members.list[i].votes) {
@@ -145,10 +145,10 @@ static void tell_members(struct actor_strict *s)
 
 static void follow_leader(struct actor_strict *s, uint64_t id)
 {
-    s->leader = id == member_id(s->member) ? 0 : id;
-    caller_again(&s->caller);
+    s->leader = id == replica_id(s->member) ? 0 : id;
+    calls_resend_all(&s->calls);
     if (s->leader != 0) {
-        s->heard_ns = member_now_ns();
+        s->heard_ns = replica_now_ns();
         tell_leader(s, s->heard_ns);
     }
 }
@@ -157,33 +157,33 @@ static void on_told(void *context, const struct raft_effect *effect)
 {
     struct actor_strict *s = context;
     switch (effect->type) {
-    case RAFT_TAG:
-    case RAFT_RENEW:
+    case RAFT_LEASE_ACQUIRED:
+    case RAFT_LEASE_RENEWED:
         extend_role(s, effect->until_ns);
         return;
-    case RAFT_UNTAG:
+    case RAFT_LEASE_ENDED:
         end_role(s, reason_of(effect->why));
         return;
     case RAFT_LEADER:
         follow_leader(s, effect->id);
         return;
-    case RAFT_READY:
-    case RAFT_UNREADY:
-        asks_told(&s->asks, effect);
+    case RAFT_READS_READY:
+    case RAFT_READS_FAILED:
+        leader_rpc_on_effect(&s->rpc, effect);
         return;
-    case RAFT_CHANGED:
+    case RAFT_MEMBERS_CHANGED:
         tell_members(s);
         return;
     case RAFT_REMOVED:
-        s->company.is_removed = true;
-        company_changed(&s->company);
+        s->membership.is_removed = true;
+        membership_schedule_hello(&s->membership);
         return;
-    case RAFT_INSTALL:
-        caller_again(&s->caller); // the snapshot may have skipped responses
+    case RAFT_INSTALL_SNAPSHOT:
+        calls_resend_all(&s->calls); // the snapshot may have skipped responses
         return;
     case RAFT_SEND:
-    case RAFT_OFFER:
-    case RAFT_PARADOX:
+    case RAFT_SEND_SNAPSHOT:
+    case RAFT_SAFETY_VIOLATION:
         return;
     }
 }
@@ -225,7 +225,7 @@ static void on_change(void *context, const char *object, const char *key, uint64
 // Emits `strict-ready`, `strict-lost` and the periodic `ping`.
 static void look_at_leader(struct actor_strict *s, int64_t now_ns)
 {
-    const struct raft *raft = member_raft(s->member);
+    const struct raft *raft = replica_raft(s->member);
     bool has_leader = raft_leader(raft) != 0;
     if (has_leader) {
         s->heard_ns = now_ns;
@@ -242,15 +242,15 @@ static void look_at_leader(struct actor_strict *s, int64_t now_ns)
         tell_leader(s, now_ns);
     }
     if (s->leader != 0 || !has_leader) {
-        member_wake(s->member, has_leader ? s->ping_ns : now_ns + s->config.election_ns);
+        replica_schedule_poll(s->member, has_leader ? s->ping_ns : now_ns + s->config.election_ns);
     }
 }
 
 // Ends the role gracefully. While the lease is retained (L7), this member remains the Raft leader.
 static void step_down(struct actor_strict *s)
 {
-    int64_t end_ns = raft_tagged_until_ns(member_raft(s->member));
-    if ((!s->is_held && !s->is_handing_over && !s->is_stopping) || end_ns == 0) {
+    int64_t end_ns = raft_lease_until_ns(replica_raft(s->member));
+    if ((!s->is_disabled && !s->is_handing_over && !s->is_stopping) || end_ns == 0) {
         return;
     }
     if (s->is_tagged) {
@@ -265,15 +265,15 @@ static void step_down(struct actor_strict *s)
     }
     uint64_t successor = s->is_handing_over ? s->successor : 0;
     s->is_handing_over = false;
-    member_input(s->member, (struct raft_input){.type = RAFT_IN_TRANSFER, .id = successor});
+    replica_input(s->member, (struct raft_input){.type = RAFT_IN_TRANSFER, .id = successor});
     if (s->is_stopping) {
         tell_stopping(s, 0);
     }
 }
 
-static void answer_admin(struct admin *admin, int result)
+static void answer_admin(struct admin_request *admin, int result)
 {
-    struct admin last = *admin;
+    struct admin_request last = *admin;
     admin->ticket = 0;
     if (last.on_answer != NULL) {
         last.on_answer(last.context, result, NULL, 0, 0);
@@ -286,7 +286,7 @@ static void look_at_admin(struct actor_strict *s, int64_t now_ns)
         if (s->admin[i].ticket != 0 && now_ns >= s->admin[i].until_ns) {
             answer_admin(&s->admin[i], ACTOR_UNKNOWN);
         } else if (s->admin[i].ticket != 0) {
-            member_wake(s->member, s->admin[i].until_ns);
+            replica_schedule_poll(s->member, s->admin[i].until_ns);
         }
     }
 }
@@ -294,22 +294,22 @@ static void look_at_admin(struct actor_strict *s, int64_t now_ns)
 static void look_at_creation(struct actor_strict *s, int64_t now_ns)
 {
     actor_answer_fn *on_created = s->on_created;
-    if (on_created != NULL && !company_create(&s->company, now_ns)) {
+    if (on_created != NULL && !membership_bootstrap_alone(&s->membership, now_ns)) {
         s->on_created = NULL;
         on_created(s->created_context, s->has_created ? ACTOR_DONE : ACTOR_EXISTS, NULL, 0, 0);
     }
-    s->has_created |= s->on_created != NULL && member_cluster(s->member) != 0;
+    s->has_created |= s->on_created != NULL && replica_cluster(s->member) != 0;
 }
 
 static void on_round(void *context, int64_t now_ns)
 {
     struct actor_strict *s = context;
     s->is_in_callback = true;
-    locks_round(&s->locks, now_ns);
-    asks_round(&s->asks);
-    company_round(&s->company, now_ns);
-    queries_round(&s->queries, now_ns);
-    caller_round(&s->caller, now_ns);
+    locks_poll(&s->locks, now_ns);
+    leader_rpc_poll(&s->rpc);
+    membership_poll(&s->membership, now_ns);
+    reads_poll(&s->reads, now_ns);
+    calls_poll(&s->calls, now_ns);
     look_at_leader(s, now_ns);
     step_down(s);
     look_at_admin(s, now_ns);
@@ -324,15 +324,15 @@ static bool on_frame(void *context, uint64_t from, uint8_t type, const uint8_t *
     struct actor_strict *s = context;
     switch (type) {
     case FRAME_CALLS:
-        return caller_serve(s->member, from, body, len);
-    case FRAME_CALLS_AGAIN:
-        return caller_refused(&s->caller, body, len);
-    case FRAME_ASK:
-        return asks_hear_question(&s->asks, from, body, len);
-    case FRAME_TOLD:
-        return asks_hear_reply(&s->asks, body, len);
-    case FRAME_PROMISE:
-        return company_hear_promise(&s->company, from, body, len);
+        return calls_serve(s->member, from, body, len);
+    case FRAME_CALLS_REJECTED:
+        return calls_receive_rejection(&s->calls, body, len);
+    case FRAME_RPC_REQUEST:
+        return leader_rpc_receive_request(&s->rpc, from, body, len);
+    case FRAME_RPC_RESPONSE:
+        return leader_rpc_receive_response(&s->rpc, body, len);
+    case FRAME_BOOTSTRAP_VOTE:
+        return membership_receive_bootstrap_vote(&s->membership, from, body, len);
     default:
         return false;
     }
@@ -343,11 +343,11 @@ static bool on_frame(void *context, uint64_t from, uint8_t type, const uint8_t *
 static void on_connected(void *context, uint64_t id, uint64_t cluster, bool is_up)
 {
     struct actor_strict *s = context;
-    company_connected(&s->company, id, cluster, is_up);
+    membership_on_connection(&s->membership, id, cluster, is_up);
     if (!is_up) {
-        member_input(s->member, (struct raft_input){.type = RAFT_IN_GONE, .id = id});
-    } else if (id == raft_leader(member_raft(s->member))) {
-        caller_again(&s->caller);
+        replica_input(s->member, (struct raft_input){.type = RAFT_IN_PEER_DOWN, .id = id});
+    } else if (id == raft_leader(replica_raft(s->member))) {
+        calls_resend_all(&s->calls);
     }
 }
 
@@ -361,13 +361,13 @@ static void on_foreign(void *context, uint64_t id, uint64_t cluster)
     tell(s, (struct actor_event){.type = ACTOR_EVENT_STRICT_FOREIGN, .member = name.text});
 }
 
-static void on_answer(void *context, const struct objects_answer *answer)
+static void on_answer(void *context, const struct objects_response *answer)
 {
     struct actor_strict *s = context;
-    caller_take_answer(&s->caller, answer);
+    calls_on_response(&s->calls, answer);
 }
 
-static const struct member_face face = {
+static const struct replica_callbacks callbacks = {
     .answer = on_answer,
     .change = on_change,
     .told = on_told,
@@ -385,24 +385,24 @@ static bool tell_group(void *context, const char *text, size_t len)
     return actor_tell(s->actor, text, len) == ACTOR_OK;
 }
 
-static void on_reply(void *context, const struct reply *reply)
+static void on_reply(void *context, const struct rpc_response *reply)
 {
     struct actor_strict *s = context;
-    if (reply->ask == ASK_READ || reply->ask == ASK_LEASE) {
-        queries_reply(&s->queries, reply);
-    } else if (reply->ask == ASK_SIGN) {
-        locks_reply(&s->locks, reply);
+    if (reply->rpc_type == RPC_READ_INDEX || reply->rpc_type == RPC_LEASE_READ) {
+        reads_on_response(&s->reads, reply);
+    } else if (reply->rpc_type == RPC_KEEPALIVE) {
+        locks_on_response(&s->locks, reply);
     }
     for (int i = 0; i < ADMIN_MAX; i++) {
-        bool is_it = reply->ask >= ASK_CHANGE && s->admin[i].ticket == reply->ticket;
+        bool is_it = reply->rpc_type >= RPC_RECONFIGURE && s->admin[i].ticket == reply->ticket;
         if (is_it && reply->ticket != 0) {
-            answer_admin(&s->admin[i], reply->refusal == RAFT_TAKEN        ? ACTOR_DONE
-                                       : reply->refusal == RAFT_NO_CHANGE  ? ACTOR_EXISTS
-                                       : reply->refusal == RAFT_NOT_LEADER ? ACTOR_NO_LEADER
-                                       : reply->refusal == RAFT_CHANGING   ? ACTOR_BUSY
-                                       : reply->refusal == RAFT_BUSY       ? ACTOR_BUSY
-                                       : reply->refusal == RAFT_LAST_VOTER ? ACTOR_BAD
-                                                                           : ACTOR_FULL);
+            answer_admin(&s->admin[i], reply->result == RAFT_ACCEPTED     ? ACTOR_DONE
+                                       : reply->result == RAFT_NO_CHANGE  ? ACTOR_EXISTS
+                                       : reply->result == RAFT_NOT_LEADER ? ACTOR_NO_LEADER
+                                       : reply->result == RAFT_CHANGING   ? ACTOR_BUSY
+                                       : reply->result == RAFT_BUSY       ? ACTOR_BUSY
+                                       : reply->result == RAFT_LAST_VOTER ? ACTOR_BAD
+                                                                          : ACTOR_FULL);
         }
     }
 }
@@ -412,35 +412,35 @@ static void on_reply(void *context, const struct reply *reply)
 static bool hear_told(void *context, const char *who, const void *bytes, size_t len)
 {
     struct actor_strict *s = context;
-    return company_hear(&s->company, who, bytes, len);
+    return membership_receive_hello(&s->membership, who, bytes, len);
 }
 
 static void hear_link(void *context, bool up)
 {
     struct actor_strict *s = context;
     if (up) {
-        company_link_up(&s->company);
+        membership_on_link_up(&s->membership);
     }
 }
 
 static int64_t until_ns(const void *context)
 {
     const struct actor_strict *s = context;
-    return !s->is_tagged || s->is_held ? 0 : raft_tagged_until_ns(member_raft(s->member));
+    return !s->is_tagged || s->is_disabled ? 0 : raft_lease_until_ns(replica_raft(s->member));
 }
 
-static bool ask(struct actor_strict *s, struct question question, int64_t timeout_ns,
-                actor_answer_fn *on_done, void *context)
+static bool rpc_type(struct actor_strict *s, struct rpc_request request, int64_t timeout_ns,
+                     actor_answer_fn *on_done, void *context)
 {
     for (int i = 0; i < ADMIN_MAX; i++) {
         if (s->admin[i].ticket == 0) {
-            question.ticket = ++s->ticket;
-            s->admin[i] =
-                (struct admin){question.ticket, member_now_ns() + timeout_ns, on_done, context};
-            if (!asks_send(&s->asks, &question)) {
+            request.ticket = ++s->ticket;
+            s->admin[i] = (struct admin_request){request.ticket, replica_now_ns() + timeout_ns,
+                                                 on_done, context};
+            if (!leader_rpc_send(&s->rpc, &request)) {
                 answer_admin(&s->admin[i], ACTOR_NO_LEADER);
             }
-            member_wake(s->member, member_now_ns());
+            replica_schedule_poll(s->member, replica_now_ns());
             return true;
         }
     }
@@ -453,7 +453,7 @@ static bool is_other_voter(const struct actor_strict *s, uint64_t id)
     struct raft_members members = members_of(s);
     bool is_found = false;
     for (uint32_t i = 0; i < members.count; i++) {
-        is_found |= members.list[i].votes && members.list[i].id != member_id(s->member) &&
+        is_found |= members.list[i].votes && members.list[i].id != replica_id(s->member) &&
                     (id == 0 || members.list[i].id == id);
     }
     return is_found;
@@ -462,7 +462,7 @@ static bool is_other_voter(const struct actor_strict *s, uint64_t id)
 static int hand_over(void *context, const char *node)
 {
     struct actor_strict *s = context;
-    uint64_t id = node[0] != '\0' ? company_id(&s->company, node) : 0;
+    uint64_t id = node[0] != '\0' ? membership_id(&s->membership, node) : 0;
     if (until_ns(s) == 0) {
         return ACTOR_ESTATE;
     }
@@ -472,33 +472,33 @@ static int hand_over(void *context, const char *node)
     if (s->actor->retains_lease && is_other_voter(s, id)) {
         s->is_handing_over = true;
         s->successor = id;
-        member_wake(s->member, member_now_ns());
+        replica_schedule_poll(s->member, replica_now_ns());
         return ACTOR_OK;
     }
     struct raft_input input = {.type = RAFT_IN_TRANSFER, .id = id};
-    return member_input(s->member, input) == RAFT_TAKEN ? ACTOR_OK : ACTOR_EINVAL;
+    return replica_input(s->member, input) == RAFT_ACCEPTED ? ACTOR_OK : ACTOR_EINVAL;
 }
 
 static void enable(void *context, bool enabled)
 {
     struct actor_strict *s = context;
-    s->is_held = !enabled;
-    member_wake(s->member, member_now_ns());
+    s->is_disabled = !enabled;
+    replica_schedule_poll(s->member, replica_now_ns());
 }
 
 static void release(void *context)
 {
     struct actor_strict *s = context;
     s->is_released = s->is_stopping;
-    member_wake(s->member, member_now_ns());
+    replica_schedule_poll(s->member, replica_now_ns());
 }
 
-static const struct seat_rule rule = {.told = hear_told,
-                                      .link_changed = hear_link,
-                                      .until_ns = until_ns,
-                                      .hand_over = hand_over,
-                                      .enable = enable,
-                                      .release = release};
+static const struct election_ops election_ops = {.told = hear_told,
+                                                 .link_changed = hear_link,
+                                                 .until_ns = until_ns,
+                                                 .hand_over = hand_over,
+                                                 .enable = enable,
+                                                 .release = release};
 
 // --- Joining and leaving -------------------------------------------------------------------------
 
@@ -506,15 +506,15 @@ static struct objects *make_objects(void *context, const struct objects_config *
 {
     struct actor_strict *s = context;
     struct objects *objects = objects_new(config);
-    for (int i = 0; i < s->config.own_count; i++) {
-        const struct own_object *own = &s->config.own[i];
-        s->own_ops[i] = (struct objects_own_ops){.version = own->ops->version,
-                                                 .apply = own->ops->apply,
-                                                 .bytes = own->ops->bytes,
-                                                 .save = own->ops->save,
-                                                 .load = own->ops->load,
-                                                 .peek = own->ops->peek};
-        objects_add_kind(objects, own->name, &s->own_ops[i], own->object);
+    for (int i = 0; i < s->config.custom_count; i++) {
+        const struct custom_object *custom = &s->config.custom[i];
+        s->custom_ops[i] = (struct objects_custom_ops){.version = custom->ops->version,
+                                                       .apply = custom->ops->apply,
+                                                       .bytes = custom->ops->bytes,
+                                                       .save = custom->ops->save,
+                                                       .load = custom->ops->load,
+                                                       .peek = custom->ops->peek};
+        objects_add_custom(objects, custom->name, &s->custom_ops[i], custom->object);
     }
     return objects;
 }
@@ -523,38 +523,39 @@ static struct objects *make_objects(void *context, const struct objects_config *
 static uint32_t own_version(const struct actor_strict_config *config)
 {
     int version = 0;
-    for (int i = 0; i < config->own_count; i++) {
-        version = config->own[i].ops->version > version ? config->own[i].ops->version : version;
+    for (int i = 0; i < config->custom_count; i++) {
+        version =
+            config->custom[i].ops->version > version ? config->custom[i].ops->version : version;
     }
     return (uint32_t)version;
 }
 
 // Chooses the endpoints to advertise: the configured endpoint, or for a wildcard listener the
 // host's IPv4 addresses with the bound port.
-static void choose_places(struct actor_strict *s, struct company_config *to)
+static void choose_places(struct actor_strict *s, struct membership_config *to)
 {
-    const char *place = wire_place(member_wire(s->member)), *port = strrchr(place, ':');
+    const char *place = mesh_endpoint(replica_mesh(s->member)), *port = strrchr(place, ':');
     uv_interface_address_t *list;
     int count, used = 0;
     if (s->config.address[0] != '\0' || strncmp(place, "unix:", 5) == 0 ||
         (strncmp(place, "0.0.0.0:", 8) != 0 && strncmp(place, "[::]:", 5) != 0)) {
-        snprintf(to->places[0], PLACE_TEXT_MAX, "%s",
+        snprintf(to->endpoints[0], HELLO_ENDPOINT_TEXT_MAX, "%s",
                  s->config.address[0] != '\0' ? s->config.address : place);
         return;
     }
     if (uv_interface_addresses(&list, &count) != 0) {
         return;
     }
-    for (int i = 0; i < count && used < PLACES_MAX; i++) {
+    for (int i = 0; i < count && used < HELLO_ENDPOINTS_MAX; i++) {
         if (!list[i].is_internal && list[i].address.address4.sin_family == AF_INET) {
             char address[INET6_ADDRSTRLEN];
             uv_ip4_name(&list[i].address.address4, address, sizeof address);
-            snprintf(to->places[used++], PLACE_TEXT_MAX, "%s%s", address, port);
+            snprintf(to->endpoints[used++], HELLO_ENDPOINT_TEXT_MAX, "%s%s", address, port);
         }
     }
     // Loopback serves peers on this host. On other hosts the dial fails or finds the wrong member.
-    if (used < PLACES_MAX) {
-        snprintf(to->places[used], PLACE_TEXT_MAX, "127.0.0.1%s", port);
+    if (used < HELLO_ENDPOINTS_MAX) {
+        snprintf(to->endpoints[used], HELLO_ENDPOINT_TEXT_MAX, "127.0.0.1%s", port);
     }
     uv_free_interface_addresses(list, count);
 }
@@ -564,79 +565,79 @@ static int open_member(struct actor_strict *s, char *why, size_t why_size)
     const char *listen = s->config.listen[0] != '\0' ? s->config.listen
                          : s->config.has_key         ? "0.0.0.0:0"
                                                      : "127.0.0.1:0";
-    struct member_config to = {.loop = &s->actor->link->loop,
-                               .file = s->config.store[0] != '\0' ? s->config.store : NULL,
-                               .is_copy = s->config.backup[0] != '\0',
-                               .listen = listen,
-                               .key = s->config.has_key ? s->config.key : NULL,
-                               .election_ns = s->config.election_ns,
-                               .memory = s->config.memory,
-                               .make_objects = make_objects,
-                               .face = &face,
-                               .context = s};
-    return member_open(&s->member, &to, why, why_size);
+    struct replica_config to = {.loop = &s->actor->link->loop,
+                                .file = s->config.store[0] != '\0' ? s->config.store : NULL,
+                                .is_backup = s->config.backup[0] != '\0',
+                                .listen = listen,
+                                .key = s->config.has_key ? s->config.key : NULL,
+                                .election_ns = s->config.election_ns,
+                                .memory = s->config.memory,
+                                .make_objects = make_objects,
+                                .callbacks = &callbacks,
+                                .context = s};
+    return replica_open(&s->member, &to, why, why_size);
 }
 
 static void open_company(struct actor_strict *s)
 {
-    struct company_config config = {.member = s->member,
-                                    .name = actor_link_name(s->actor->link),
-                                    .election_ns = s->config.election_ns,
-                                    .replace_ns = s->config.replace_ns,
-                                    .voters = (uint32_t)s->config.voters,
-                                    .expect = (uint32_t)s->config.expect,
-                                    .votes = s->config.votes,
-                                    .version = own_version(&s->config),
-                                    .tell = tell_group,
-                                    .log = log_line,
-                                    .context = s};
+    struct membership_config config = {.member = s->member,
+                                       .name = actor_link_name(s->actor->link),
+                                       .election_ns = s->config.election_ns,
+                                       .replace_ns = s->config.replace_ns,
+                                       .voters = (uint32_t)s->config.voters,
+                                       .expect = (uint32_t)s->config.expect,
+                                       .votes = s->config.votes,
+                                       .version = own_version(&s->config),
+                                       .tell = tell_group,
+                                       .log = log_line,
+                                       .context = s};
     choose_places(s, &config);
-    company_init(&s->company, &config);
+    membership_init(&s->membership, &config);
 }
 
 // Takes the link's lock, because any thread may call after actor_link_start(), and wakes the loop
 // so that it sees the changes.
-#define STRICT_HELD(s)           \
-    LINK_HELD((s)->actor->link); \
-    link_nudge(held)
+#define STRICT_HELD(s)                 \
+    LINK_LOCK_SCOPE((s)->actor->link); \
+    link_wake(held)
 
 // Initializes the modules that depend on the member.
 static void stand_on_member(struct actor_strict *s)
 {
-    int64_t patience_ns = 2 * s->config.election_ns;
+    int64_t response_timeout_ns = 2 * s->config.election_ns;
     open_company(s);
-    caller_init(&s->caller, s->member, actor_link_name(s->actor->link), patience_ns);
-    asks_init(&s->asks, s->member, on_reply, s);
-    queries_init(&s->queries, s->member, &s->asks, patience_ns);
-    locks_init(&s->locks, s->member, &s->asks, &s->caller);
-    locks_tell(&s->locks, on_lock_news, s);
+    calls_init(&s->calls, s->member, actor_link_name(s->actor->link), response_timeout_ns);
+    leader_rpc_init(&s->rpc, s->member, on_reply, s);
+    reads_init(&s->reads, s->member, &s->rpc, response_timeout_ns);
+    locks_init(&s->locks, s->member, &s->rpc, &s->calls);
+    locks_set_observer(&s->locks, on_lock_news, s);
 }
 
 int actor_strict_new(struct actor_strict **result, struct actor *actor,
                      struct actor_strict_config *config)
 {
-    LINK_HELD(actor->link);
+    LINK_LOCK_SCOPE(actor->link);
     struct actor_strict *s = calloc(1, sizeof *s);
-    if (s == NULL || actor->rule != NULL) {
+    if (s == NULL || actor->election_ops != NULL) {
         free(s);
-        return actor->rule != NULL ? ACTOR_ESTATE : ACTOR_ENOMEM;
+        return actor->election_ops != NULL ? ACTOR_ESTATE : ACTOR_ENOMEM;
     }
     s->actor = actor;
     s->config = *config;
     config->is_reset = false;
     config->backup[0] = '\0';
-    if (!anew_prepare(&s->config, config->why, sizeof config->why) ||
+    if (!admin_prepare_store(&s->config, config->why, sizeof config->why) ||
         open_member(s, config->why, sizeof config->why) != 0) {
         free(s);
         return ACTOR_EIO;
     }
     stand_on_member(s);
     if (s->config.backup[0] != '\0') {
-        member_go_solo(s->member);
+        replica_force_new_cluster(s->member);
     }
     actor_disable(actor); // the beacon engine only listens from now on
-    actor->rule = &rule;
-    actor->rule_context = s;
+    actor->election_ops = &election_ops;
+    actor->election_context = s;
     *result = s;
     return ACTOR_OK;
 }
@@ -663,7 +664,7 @@ static void answer_all(struct actor_strict *s)
 {
     actor_answer_fn *on_created = s->on_created;
     s->on_created = NULL;
-    caller_give_up(&s->caller);
+    calls_abort_all(&s->calls);
     for (int i = 0; i < ADMIN_MAX; i++) {
         if (s->admin[i].ticket != 0) {
             answer_admin(&s->admin[i], ACTOR_UNKNOWN);
@@ -683,13 +684,13 @@ static void leave(struct actor_strict *s)
     bool holds_locks = s->locks.count > 0;
     locks_free(&s->locks);
     if (!holds_locks) {
-        caller_leave(&s->caller);
+        calls_end_session(&s->calls);
     }
     end_role(s, "stop"); // before a successor can lead
-    member_leave(s->member);
-    queries_free(&s->queries);
-    caller_close(&s->caller);
-    company_free(&s->company);
+    replica_leave(s->member);
+    reads_free(&s->reads);
+    calls_close(&s->calls);
+    membership_free(&s->membership);
 }
 
 void actor_strict_free(struct actor_strict *s)
@@ -699,10 +700,10 @@ void actor_strict_free(struct actor_strict *s)
     }
     STRICT_HELD(s);
     leave(s);
-    s->actor->rule = NULL;
+    s->actor->election_ops = NULL;
     s->closing_on = s->actor->link;
     s->closing_on->closing_members++;
-    member_close(s->member, on_closed, s);
+    replica_close(s->member, on_closed, s);
 }
 
 // --- Calls ---------------------------------------------------------------------------------------
@@ -713,28 +714,28 @@ struct answering {
     void *context;
 };
 
-static void pass_on(void *context, const struct caller_answer *answer)
+static void pass_on(void *context, const struct calls_response *answer)
 {
     struct answering last = *(struct answering *)context;
     free(context);
     last.on_answer(last.context, answer->result, answer->value, answer->len, answer->index);
 }
 
-static struct caller_call prepare(const char *object, const char *operation, const void *arguments,
-                                  size_t len, int64_t timeout_ns, actor_answer_fn *on_done,
-                                  void *context)
+static struct calls_request prepare(const char *object, const char *operation,
+                                    const void *arguments, size_t len, int64_t timeout_ns,
+                                    actor_answer_fn *on_done, void *context)
 {
     struct answering *answering = malloc(sizeof *answering);
     if (answering != NULL) {
         *answering = (struct answering){on_done, context};
     }
-    return (struct caller_call){.object = object,
-                                .operation = operation,
-                                .arguments = arguments,
-                                .len = arguments != NULL ? len : 0,
-                                .timeout_ns = timeout_ns,
-                                .on_answer = pass_on,
-                                .context = answering};
+    return (struct calls_request){.object = object,
+                                  .operation = operation,
+                                  .arguments = arguments,
+                                  .len = arguments != NULL ? len : 0,
+                                  .timeout_ns = timeout_ns,
+                                  .on_answer = pass_on,
+                                  .context = answering};
 }
 
 int actor_call(struct actor_strict *s, const char *object, const char *operation,
@@ -742,12 +743,12 @@ int actor_call(struct actor_strict *s, const char *object, const char *operation
                void *context)
 {
     STRICT_HELD(s);
-    struct caller_call call =
+    struct calls_request call =
         prepare(object, operation, arguments, len, timeout_ns, on_done, context);
     if (call.context == NULL) {
         return ACTOR_ENOMEM;
     }
-    if (!caller_call(&s->caller, &call)) {
+    if (!calls_submit(&s->calls, &call)) {
         free(call.context);
         return ACTOR_EINVAL;
     }
@@ -762,7 +763,7 @@ static bool is_of(const void *answering, const void *context)
 void actor_call_cancel(struct actor_strict *s, const void *context)
 {
     STRICT_HELD(s);
-    caller_hurry(&s->caller, pass_on, is_of, context);
+    calls_expire_matching(&s->calls, pass_on, is_of, context);
 }
 
 int actor_read(struct actor_strict *s, enum actor_read level, const char *object,
@@ -770,9 +771,9 @@ int actor_read(struct actor_strict *s, enum actor_read level, const char *object
                actor_answer_fn *on_done, void *context)
 {
     STRICT_HELD(s);
-    struct caller_call call =
+    struct calls_request call =
         prepare(object, operation, arguments, len, timeout_ns, on_done, context);
-    if (call.context == NULL || !queries_add(&s->queries, (enum query_level)level, &call)) {
+    if (call.context == NULL || !reads_submit(&s->reads, (enum read_consistency)level, &call)) {
         free(call.context);
         return ACTOR_ENOMEM;
     }
@@ -782,8 +783,8 @@ int actor_read(struct actor_strict *s, enum actor_read level, const char *object
 int64_t actor_strict_age(const struct actor_strict *s)
 {
     STRICT_HELD(s);
-    const struct raft *raft = member_raft(s->member);
-    return raft_leads(raft) ? 0 : s->heard_ns != 0 ? member_now_ns() - s->heard_ns : -1;
+    const struct raft *raft = replica_raft(s->member);
+    return raft_is_leader(raft) ? 0 : s->heard_ns != 0 ? replica_now_ns() - s->heard_ns : -1;
 }
 
 struct waiting {
@@ -876,7 +877,7 @@ int actor_lock(struct actor_strict *s, const char *lock, int64_t ttl_ns, bool wa
     if (ttl_ns < NS_PER_S || ttl_ns > 3600 * NS_PER_S) {
         return ACTOR_EINVAL;
     }
-    return locks_take(&s->locks, lock, ttl_ns, wait, on_lock, context) ? ACTOR_OK : ACTOR_ESTATE;
+    return locks_acquire(&s->locks, lock, ttl_ns, wait, on_lock, context) ? ACTOR_OK : ACTOR_ESTATE;
 }
 
 int actor_unlock(struct actor_strict *s, const char *lock)
@@ -909,7 +910,7 @@ int actor_strict_create(struct actor_strict *s, actor_answer_fn *on_done, void *
     s->on_created = on_done;
     s->created_context = context;
     s->has_created = false;
-    member_wake(s->member, member_now_ns());
+    replica_schedule_poll(s->member, replica_now_ns());
     return ACTOR_OK;
 }
 
@@ -917,12 +918,13 @@ int actor_strict_change(struct actor_strict *s, const char *node, enum actor_rol
                         int64_t timeout_ns, actor_answer_fn *on_done, void *context)
 {
     STRICT_HELD(s);
-    uint64_t id = company_id(&s->company, node);
+    uint64_t id = membership_id(&s->membership, node);
     if (id == 0) {
         return ACTOR_EINVAL;
     }
-    struct question question = {.ask = ASK_CHANGE, .id = id, .role = (enum raft_role)role};
-    return ask(s, question, timeout_ns, on_done, context) ? ACTOR_OK : ACTOR_ESTATE;
+    struct rpc_request request = {
+        .rpc_type = RPC_RECONFIGURE, .id = id, .role = (enum raft_role)role};
+    return rpc_type(s, request, timeout_ns, on_done, context) ? ACTOR_OK : ACTOR_ESTATE;
 }
 
 int actor_strict_set_version(struct actor_strict *s, unsigned version, int64_t timeout_ns,
@@ -931,18 +933,18 @@ int actor_strict_set_version(struct actor_strict *s, unsigned version, int64_t t
     STRICT_HELD(s);
     struct raft_members members = members_of(s);
     for (uint32_t i = 0; i < members.count; i++) {
-        if (company_version(&s->company, members.list[i].id) < version) {
+        if (membership_version(&s->membership, members.list[i].id) < version) {
             return ACTOR_EINVAL;
         }
     }
-    struct question question = {.ask = ASK_VERSION, .id = version};
-    return ask(s, question, timeout_ns, on_done, context) ? ACTOR_OK : ACTOR_ESTATE;
+    struct rpc_request request = {.rpc_type = RPC_VERSION, .id = version};
+    return rpc_type(s, request, timeout_ns, on_done, context) ? ACTOR_OK : ACTOR_ESTATE;
 }
 
 int actor_strict_solo(struct actor_strict *s)
 {
     STRICT_HELD(s);
-    if (!member_go_solo(s->member)) {
+    if (!replica_force_new_cluster(s->member)) {
         return ACTOR_ESTATE;
     }
     end_role(s, "lease"); // the role belonged to the old cluster
@@ -952,7 +954,7 @@ int actor_strict_solo(struct actor_strict *s)
 void actor_strict_snapshot(struct actor_strict *s)
 {
     STRICT_HELD(s);
-    member_compact(s->member);
+    replica_compact(s->member);
 }
 
 static void on_copied(void *context, int error)
@@ -964,9 +966,9 @@ static void on_copied(void *context, int error)
         on_backup(s->backup_context, ACTOR_DONE, NULL, 0, 0);
         return;
     }
-    uint8_t text[STRICT_WHY_MAX + 9];
-    char why[STRICT_WHY_MAX];
-    snprintf(why, sizeof why, "cannot write the backup: %s", member_backup_why(s->member));
+    uint8_t text[STRICT_ERROR_MAX + 9];
+    char why[STRICT_ERROR_MAX];
+    snprintf(why, sizeof why, "cannot write the backup: %s", replica_backup_error(s->member));
     size_t len = strlen(why);
     size_t head = cbor_encode_string_start(len, text, sizeof text);
     memcpy(text + head, why, len + 1);
@@ -982,6 +984,6 @@ int actor_strict_backup(struct actor_strict *s, const char *file, actor_answer_f
     }
     s->on_backup = on_over;
     s->backup_context = context;
-    member_backup(s->member, file, on_copied, s);
+    replica_backup(s->member, file, on_copied, s);
     return ACTOR_OK;
 }

@@ -195,15 +195,15 @@ int actor_strict_config_set_changes(struct actor_strict_config *config, bool cha
 int actor_strict_config_add_object(struct actor_strict_config *config, const char *name,
                                    const struct actor_object_ops *ops, void *object)
 {
-    if (config->own_count == OWN_OBJECTS_MAX) {
-        return refuse(config, "there can be %d objects of a program's own", OWN_OBJECTS_MAX);
+    if (config->custom_count == CUSTOM_OBJECTS_MAX) {
+        return refuse(config, "there can be %d objects of a program's own", CUSTOM_OBJECTS_MAX);
     }
     if (strlen(name) == 0 || strlen(name) > 64 || strchr(name, '/') != NULL) {
         return refuse(config, "the name of an object has 1 to 64 bytes, and no slash");
     }
-    struct own_object *own = &config->own[config->own_count++];
-    memcpy(own->name, name, strlen(name) + 1);
-    own->ops = ops;
-    own->object = object;
+    struct custom_object *custom = &config->custom[config->custom_count++];
+    memcpy(custom->name, name, strlen(name) + 1);
+    custom->ops = ops;
+    custom->object = object;
     return ACTOR_OK;
 }

@@ -5,9 +5,9 @@
 
 #include "asyncactor/strict.h"
 
-enum { OWN_OBJECTS_MAX = 16, STRICT_WHY_MAX = 512, STRICT_PATH_MAX = 512 };
+enum { CUSTOM_OBJECTS_MAX = 16, STRICT_ERROR_MAX = 512, STRICT_PATH_MAX = 512 };
 
-struct own_object {
+struct custom_object {
     char name[65];
     const struct actor_object_ops *ops;
     void *object;
@@ -24,9 +24,9 @@ struct actor_strict_config {
     int64_t election_ns, replace_ns;
     int voters, expect;
     size_t memory;
-    struct own_object own[OWN_OBJECTS_MAX];
-    int own_count;
-    char why[STRICT_WHY_MAX];
+    struct custom_object custom[CUSTOM_OBJECTS_MAX];
+    int custom_count;
+    char why[STRICT_ERROR_MAX];
 };
 
 #endif

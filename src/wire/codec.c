@@ -237,7 +237,7 @@ static enum drop read_name(struct reader *r, struct name *name)
         return drop;
     }
     if (r->item.kind != KIND_TEXT) {
-        return DROP_KIND;
+        return DROP_VALUE_TYPE;
     }
     *name = item_text(&r->item);
     return name_is_valid(*name) ? DROP_NONE : DROP_NAME;
@@ -256,7 +256,7 @@ static enum drop read_number(struct reader *r, double *number)
     } else if (r->item.kind == KIND_FLOAT) {
         *number = r->item.real;
     } else {
-        return DROP_KIND;
+        return DROP_VALUE_TYPE;
     }
     return isfinite(*number) ? DROP_NONE : DROP_BOUNDS;
 }
@@ -303,7 +303,7 @@ static enum drop read_bool(struct reader *r, bool *truth)
 {
     enum drop drop = read_item(r);
     if (drop == DROP_NONE && r->item.kind != KIND_BOOL) {
-        return DROP_KIND;
+        return DROP_VALUE_TYPE;
     }
     *truth = r->item.truth;
     return drop;
@@ -316,7 +316,7 @@ static enum drop read_history(struct reader *r, struct history *history)
         return drop;
     }
     if (r->item.kind != KIND_ARRAY) {
-        return DROP_KIND;
+        return DROP_VALUE_TYPE;
     }
     if (r->item.number == 0 || r->item.number > HISTORY_MAX) {
         return DROP_HISTORY;
@@ -416,7 +416,7 @@ static enum drop read_count_of(struct reader *r, size_t most, size_t *count)
         return drop;
     }
     if (r->item.kind != KIND_ARRAY) {
-        return DROP_KIND;
+        return DROP_VALUE_TYPE;
     }
     *count = (size_t)r->item.number;
     return r->item.number <= most ? DROP_NONE : DROP_MEMBERS;
@@ -458,7 +458,7 @@ static enum drop read_numbers(struct reader *r, uint32_t most, size_t most_count
     return drop;
 }
 
-static enum drop read_numbers_of_view(struct reader *r, enum key key, struct members_room *room,
+static enum drop read_numbers_of_view(struct reader *r, enum key key, struct members_buffer *room,
                                       struct members *members)
 {
     if (key == KEY_WISHES) {
@@ -473,7 +473,7 @@ static enum drop read_data(struct reader *r, struct message *m)
 {
     enum drop drop = read_item(r);
     if (drop == DROP_NONE && r->item.kind != KIND_BYTES) {
-        return DROP_KIND;
+        return DROP_VALUE_TYPE;
     }
     m->data = r->item.bytes;
     m->data_len = r->item.len;
@@ -490,7 +490,7 @@ static enum drop read_place(struct reader *r, uint32_t *place)
 
 // Reads a key of the view channel. In the main channel (`room` is NULL) these keys are skipped as
 // unknown, except `steady`.
-static enum drop read_beside(struct reader *r, enum key key, struct members_room *room,
+static enum drop read_beside(struct reader *r, enum key key, struct members_buffer *room,
                              struct message *m)
 {
     if (room == NULL) {
@@ -537,7 +537,7 @@ static enum drop read_rules(struct reader *r, uint32_t *rules)
 }
 
 // V1: the number of nodes that use the parameters; 2 means two or more.
-static enum drop read_used(struct reader *r, enum use *use)
+static enum drop read_used(struct reader *r, enum params_usage *use)
 {
     int64_t whole = 0;
     enum drop drop = read_whole(r, 0, 2, &whole);
@@ -574,7 +574,7 @@ static enum drop read_of_lease(struct reader *r, enum key key, bool is_beside, s
 #define read_of_lease(r, key, is_beside, m) skip_item(r, 1)
 #endif
 
-static enum drop read_member(struct reader *r, enum key key, struct members_room *room,
+static enum drop read_member(struct reader *r, enum key key, struct members_buffer *room,
                              struct message *m)
 {
     switch ((int)key) {
@@ -653,7 +653,7 @@ static bool stood_before(const uint8_t *map, const uint8_t *key_at, struct name 
     return false;
 }
 
-static enum drop read_map(struct reader *r, struct members_room *room, struct message *m,
+static enum drop read_map(struct reader *r, struct members_buffer *room, struct message *m,
                           key_set *seen)
 {
     enum drop drop = read_item(r);
@@ -723,14 +723,14 @@ static enum drop check_message(const struct message *m, key_set seen)
             return DROP_MISSING;
         }
     }
-    if (m->type == MESSAGE_VERS && params_fault(&m->params) != NULL) {
+    if (m->type == MESSAGE_VERS && params_validate(&m->params) != NULL) {
         return DROP_BOUNDS;
     }
     if (m->type >= MESSAGE_TELL && m->nonce == 0) {
         return DROP_BOUNDS;
     }
 #if CORE_HAS_LEASE
-    if (message_is_of_lease(m->type) && !name_is_none(m->heir) && m->lease.for_ms == 0) {
+    if (message_is_lease_type(m->type) && !name_is_none(m->heir) && m->lease.for_ms == 0) {
         return DROP_MISSING;
     }
 #endif
@@ -742,7 +742,7 @@ static enum drop check_message(const struct message *m, key_set seen)
 
 // With `room`, accepts only messages of the view channel; with NULL, only those of the main
 // channel.
-static enum drop decode(const uint8_t *bytes, size_t len, struct members_room *room,
+static enum drop decode(const uint8_t *bytes, size_t len, struct members_buffer *room,
                         struct message *message)
 {
     struct reader r = {.at = bytes, .end = bytes + len};
@@ -754,7 +754,7 @@ static enum drop decode(const uint8_t *bytes, size_t len, struct members_room *r
     message->nonce = 0;
     message->unready = message->asks = message->left = message->resigns = false;
     message->heir = message->follows = NAME_NONE;
-    message->wish = (struct wish){0};
+    message->wish = (struct preference){0};
     message->away_s = message->rules = 0;
     message->use = USE_GROUP;
     message->shared = false;
@@ -775,8 +775,9 @@ static enum drop decode(const uint8_t *bytes, size_t len, struct members_room *r
         return DROP_TRAILING;
     }
     drop = check_message(message, seen);
-    return drop == DROP_NONE && message_is_beside(message->type) != (room != NULL) ? DROP_TYPE
-                                                                                   : drop;
+    return drop == DROP_NONE && message_uses_view_channel(message->type) != (room != NULL)
+               ? DROP_TYPE
+               : drop;
 }
 
 enum drop codec_decode(const uint8_t *bytes, size_t len, struct message *message)
@@ -784,7 +785,7 @@ enum drop codec_decode(const uint8_t *bytes, size_t len, struct message *message
     return decode(bytes, len, NULL, message);
 }
 
-enum drop codec_decode_view(const uint8_t *bytes, size_t len, struct members_room *room,
+enum drop codec_decode_view(const uint8_t *bytes, size_t len, struct members_buffer *room,
                             struct message *message)
 {
     return decode(bytes, len, room, message);
@@ -1040,7 +1041,7 @@ enum { MORE_KEYS_MAX = CORE_HAS_LEASE ? 24 : 17 };
 static void find_more_keys(const struct message *m, enum key more[MORE_KEYS_MAX + 1])
 {
     bool is_vers = m->type == MESSAGE_VERS, is_view = m->type == MESSAGE_VIEW;
-    bool of_lease = message_is_of_lease(m->type);
+    bool of_lease = message_is_lease_type(m->type);
     const struct {
         enum key key;
         bool is_there;
@@ -1101,7 +1102,7 @@ size_t codec_encode(const struct message *m, uint8_t *buffer, size_t size)
     struct writer w = {buffer, buffer + size, false};
     const enum key *keys = keys_of[m->type];
     enum key more[MORE_KEYS_MAX + 1] = {KEY_COUNT};
-    if (m->type == MESSAGE_VERS || m->type == MESSAGE_VIEW || message_is_of_lease(m->type)) {
+    if (m->type == MESSAGE_VERS || m->type == MESSAGE_VIEW || message_is_lease_type(m->type)) {
         find_more_keys(m, more);
     }
     size_t count = count_keys(keys) + count_keys(more) + 1;

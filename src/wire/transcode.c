@@ -15,7 +15,7 @@ struct writer {
     size_t room;
 };
 
-// libcbor's encoders return 0 if the buffer is full, which TRANSLATE_CBOR_MAX rules out.
+// libcbor's encoders return 0 if the buffer is full, which TRANSCODE_CBOR_MAX rules out.
 static void advance(struct writer *w, size_t written)
 {
     w->at += written;
@@ -92,13 +92,13 @@ static bool write_object(struct writer *w, const msgpack_object *object)
     return false;
 }
 
-enum drop translate_to_cbor(const uint8_t *bytes, size_t len, uint8_t *cbor, size_t *cbor_len)
+enum drop transcode_to_cbor(const uint8_t *bytes, size_t len, uint8_t *cbor, size_t *cbor_len)
 {
     if (len > MESSAGE_MAX_BYTES) {
         return DROP_TOO_LONG;
     }
     size_t size = 0;
-    if (msgpack_scan(bytes, len, MSGPACK_DEPTH_MAX, &size) != MSGPACK_WHOLE) {
+    if (msgpack_scan(bytes, len, MSGPACK_DEPTH_MAX, &size) != MSGPACK_COMPLETE) {
         return DROP_MALFORMED;
     }
     if (size != len) {
@@ -110,7 +110,7 @@ enum drop translate_to_cbor(const uint8_t *bytes, size_t len, uint8_t *cbor, siz
     enum drop drop = DROP_MALFORMED;
     if (msgpack_unpack_next(&unpacked, (const char *)bytes, len, &offset) ==
         MSGPACK_UNPACK_SUCCESS) {
-        struct writer w = {cbor, TRANSLATE_CBOR_MAX};
+        struct writer w = {cbor, TRANSCODE_CBOR_MAX};
         drop = write_object(&w, &unpacked.data) ? DROP_NONE : DROP_ENCODING;
         *cbor_len = (size_t)(w.at - cbor);
     }
@@ -164,7 +164,7 @@ static int pack_item(msgpack_packer *packer, const struct item *item)
     return msgpack_pack_nil(packer);
 }
 
-size_t translate_from_cbor(const uint8_t *cbor, size_t len, uint8_t *bytes, size_t size)
+size_t transcode_from_cbor(const uint8_t *cbor, size_t len, uint8_t *bytes, size_t size)
 {
     struct reader r = {.at = cbor, .end = cbor + len};
     struct packet packet = {bytes, 0, size};
@@ -178,7 +178,7 @@ size_t translate_from_cbor(const uint8_t *cbor, size_t len, uint8_t *bytes, size
     return packet.len;
 }
 
-bool translate_is_there(void)
+bool transcode_is_available(void)
 {
     return true;
 }

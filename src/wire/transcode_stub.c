@@ -2,12 +2,12 @@
 // Replaces transcode.c in a build without MessagePack: opening a link that needs MessagePack fails.
 #include "transcode.h"
 
-bool translate_is_there(void)
+bool transcode_is_available(void)
 {
     return false;
 }
 
-enum drop translate_to_cbor(const uint8_t *bytes, size_t len, uint8_t *cbor, size_t *cbor_len)
+enum drop transcode_to_cbor(const uint8_t *bytes, size_t len, uint8_t *cbor, size_t *cbor_len)
 {
     (void)bytes;
     (void)len;
@@ -16,7 +16,7 @@ enum drop translate_to_cbor(const uint8_t *bytes, size_t len, uint8_t *cbor, siz
     return DROP_MALFORMED;
 }
 
-size_t translate_from_cbor(const uint8_t *cbor, size_t len, uint8_t *bytes, size_t size)
+size_t transcode_from_cbor(const uint8_t *cbor, size_t len, uint8_t *bytes, size_t size)
 {
     (void)cbor;
     (void)len;

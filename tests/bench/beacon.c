@@ -83,7 +83,7 @@ __attribute__((noinline)) bool handle_beacon(struct group *group)
         return false;
     }
     const struct input input = {.type = INPUT_MESSAGE, .now_ns = group->now_ns, .message = &m};
-    const struct heard heard = {.packet = group->packets[turn], .len = group->lens[turn]};
+    const struct received_packet heard = {.packet = group->packets[turn], .len = group->lens[turn]};
     if (group->recorder != NULL) {
         recorder_begin(group->recorder, group->engine, &input, &heard);
     }
@@ -137,7 +137,7 @@ static struct seal *new_seal(void)
         fprintf(keys, "%064x\n", 5);
         fflush(keys);
         snprintf(path, sizeof path, "/proc/self/fd/%d", fileno(keys));
-        seal_read(&seal, path, why, sizeof why);
+        seal_load_keys(&seal, path, why, sizeof why);
         fclose(keys);
     }
     return seal;
@@ -146,21 +146,21 @@ static struct seal *new_seal(void)
 static bool measure_seal(const struct group *group)
 {
     struct seal *seal = new_seal(), *other = new_seal();
-    const struct seal_mark mine = {.incarnation = 1, .prefix = "actor", .channel = "default"};
-    const struct seal_mark theirs = {.incarnation = 2, .prefix = "actor", .channel = "default"};
+    const struct seal_context mine = {.incarnation = 1, .prefix = "actor", .channel = "default"};
+    const struct seal_context theirs = {.incarnation = 2, .prefix = "actor", .channel = "default"};
     uint8_t packet[MESSAGE_MAX_BYTES], opened[MESSAGE_MAX_BYTES];
     int64_t start_ns = now_ns();
     bool done = true;
     for (int i = 0; i < BLOCKS && seal != NULL && other != NULL && done; i++) {
         size_t len = group->lens[0], opened_len = 0;
         memcpy(packet, group->packets[0], len);
-        size_t sealed_len = seal_packet(seal, &mine, packet, len);
-        done = seal_open(other, &theirs, packet, sealed_len, opened, &opened_len) == DROP_NONE &&
+        size_t sealed_len = seal_encrypt(seal, &mine, packet, len);
+        done = seal_decrypt(other, &theirs, packet, sealed_len, opened, &opened_len) == DROP_NONE &&
                opened_len == len;
     }
     if (seal != NULL && done) {
         printf("seal + open: %.0f ns, and %d bytes more\n", (double)(now_ns() - start_ns) / BLOCKS,
-               SEAL_BYTES);
+               SEAL_OVERHEAD_BYTES);
     }
     seal_free(seal);
     seal_free(other);

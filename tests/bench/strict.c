@@ -102,10 +102,10 @@ static void ignore(void *context)
     (void)context;
 }
 
-static struct wire *new_wire(uint64_t id)
+static struct mesh *new_wire(uint64_t id)
 {
-    static const uint8_t key[WIRE_KEY_BYTES] = "a key";
-    const struct wire_config config = {.loop = &loop,
+    static const uint8_t key[MESH_KEY_BYTES] = "a key";
+    const struct mesh_config config = {.loop = &loop,
                                        .id = id,
                                        .key = key,
                                        .listen = "127.0.0.1:0",
@@ -114,24 +114,24 @@ static struct wire *new_wire(uint64_t id)
                                        .on_frame = on_frame,
                                        .on_foreign = on_up,
                                        .log = on_log};
-    struct wire *wire;
+    struct mesh *mesh;
     char why[400];
-    if (wire_new(&wire, &config, why, sizeof why) != 0) {
+    if (mesh_new(&mesh, &config, why, sizeof why) != 0) {
         fprintf(stderr, "%s\n", why);
         exit(EXIT_FAILURE);
     }
-    return wire;
+    return mesh;
 }
 
 // Sends `batch` frames in each round of the loop, which both ends share.
-static void measure_frames(struct wire *from, size_t len, int batch)
+static void measure_frames(struct mesh *from, size_t len, int batch)
 {
     static char body[ENTRY_MAX];
     const uv_buf_t part = {.base = body, .len = len};
     frames = allocations = copied = sends = sent = 0;
     double begin = seconds(CLOCK_MONOTONIC), cpu = seconds(CLOCK_PROCESS_CPUTIME_ID);
     while (seconds(CLOCK_MONOTONIC) - begin < RUN_MS / 1000.0) {
-        for (int i = 0; i < batch && wire_send(from, 2, 1, &part, 1); i++) {
+        for (int i = 0; i < batch && mesh_send(from, 2, 1, &part, 1); i++) {
         }
         uv_run(&loop, UV_RUN_NOWAIT);
     }
@@ -145,18 +145,18 @@ static void measure_frames(struct wire *from, size_t len, int batch)
 
 static void measure_wire(void)
 {
-    struct wire *a = new_wire(1), *b = new_wire(2);
-    const char *place = wire_place(b);
-    wire_know(a, 2, &place, 1);
-    while (!wire_is_up(a, 2) || !wire_is_up(b, 1)) {
+    struct mesh *a = new_wire(1), *b = new_wire(2);
+    const char *place = mesh_endpoint(b);
+    mesh_set_endpoints(a, 2, &place, 1);
+    while (!mesh_is_up(a, 2) || !mesh_is_up(b, 1)) {
         uv_run(&loop, UV_RUN_ONCE);
     }
     measure_frames(a, 10, 1);
     measure_frames(a, 10, 32);
     measure_frames(a, 10, 1000);
     measure_frames(a, 1024, 100);
-    wire_free(a, ignore);
-    wire_free(b, ignore);
+    mesh_free(a, ignore);
+    mesh_free(b, ignore);
     uv_run(&loop, UV_RUN_DEFAULT);
 }
 
@@ -175,7 +175,7 @@ static bool write_batch(struct store *store, const struct store_batch *batch)
         uv_run(&loop, UV_RUN_ONCE);
     }
     if (over != 0) {
-        fprintf(stderr, "%s\n", store_why(store));
+        fprintf(stderr, "%s\n", store_error(store));
     }
     return over == 0;
 }
@@ -228,7 +228,7 @@ static void measure_store(const char *file)
         size_t len, count;
     } batches[] = {{10, 1}, {10, 32}, {10, 256}, {1024, 1}, {1024, 32}, {1024, 256}};
     struct store *store;
-    struct store_me me;
+    struct store_metadata me;
     struct store_snapshot snapshot;
     char why[400];
     measure_flush(file);

@@ -8,25 +8,25 @@
 
 static void print_file(const char *path)
 {
-    struct faults faults = {0};
-    struct givens *givens = calloc(1, sizeof *givens);
-    if (givens == NULL) {
+    struct diagnostics diagnostics = {0};
+    struct raw_values *raw_values = calloc(1, sizeof *raw_values);
+    if (raw_values == NULL) {
         abort();
     }
-    file_read(givens, path, &faults);
-    for (int i = 0; i < givens->groups; i++) {
-        printf("%s: group [%s]\n", path, shown_word(givens->group[i]).text);
+    config_file_read(raw_values, path, &diagnostics);
+    for (int i = 0; i < raw_values->groups; i++) {
+        printf("%s: group [%s]\n", path, printable_text(raw_values->group[i]).text);
     }
-    for (int i = 0; i < givens->count; i++) {
-        const struct given *given = &givens->all[i];
-        printf("%s: [%s] %s [%s]\n", path, given->group != NULL ? given->group : "",
-               given->setting->name, shown_word(given->text).text);
+    for (int i = 0; i < raw_values->count; i++) {
+        const struct raw_value *raw = &raw_values->all[i];
+        printf("%s: [%s] %s [%s]\n", path, raw->group != NULL ? raw->group : "", raw->setting->name,
+               printable_text(raw->text).text);
     }
-    for (int i = 0; i < faults.count && i < FAULTS_MAX; i++) {
-        printf("%s: refused: %s\n", path, faults.lines[i]);
+    for (int i = 0; i < diagnostics.count && i < DIAGNOSTICS_MAX; i++) {
+        printf("%s: refused: %s\n", path, diagnostics.lines[i]);
     }
-    faults_clear(&faults);
-    givens_free(givens);
+    diagnostics_clear(&diagnostics);
+    raw_values_free(raw_values);
 }
 
 int main(int argc, char **argv)

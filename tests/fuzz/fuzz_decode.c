@@ -17,8 +17,8 @@ enum { JSON_MAX = 4096 }; // what the library gives a value's text
 // when the junk of one alone is 0: each has a room of its own.
 static enum drop decode_over(int junk, const uint8_t *bytes, size_t len, struct message *message)
 {
-    static struct members_room rooms[2];
-    struct members_room *room = &rooms[junk == 0];
+    static struct members_buffer rooms[2];
+    struct members_buffer *room = &rooms[junk == 0];
     memset(message, junk, sizeof *message);
     memset(room, junk, sizeof *room);
     return decode_any(bytes, len, room, message);
@@ -45,7 +45,7 @@ static void check_short_buffers(const struct message *message, size_t needed)
 static void check_whole(const uint8_t *bytes, size_t len)
 {
     struct message message;
-    static struct members_room room;
+    static struct members_buffer room;
     uint8_t longer[MESSAGE_MAX_BYTES + 1];
     memcpy(longer, bytes, len);
     longer[len] = 0xf6;

@@ -15,7 +15,7 @@ enum { TEXTS = 4 };
 
 static void check(const struct directory *directory)
 {
-    char *text = sheet_of_peers(directory, "g", 7), *hosts = sheet_of_hosts(directory);
+    char *text = render_peers(directory, "g", 7), *hosts = render_hosts(directory);
     json_t *sheet = json_loads(text, JSON_REJECT_DUPLICATES, NULL);
     assert(json_array_size(json_object_get(sheet, "peers")) == directory->count + 1);
     for (size_t i = 1; i < directory->count; i++) {
@@ -40,22 +40,22 @@ static void tell(struct directory *directory, char *const *texts, bool here, int
                                      .addresses = texts[2],
                                      .tags = texts[3],
                                      .since_ms = now_ms};
-    directory_take_peer(directory, &peer);
+    directory_update_peer(directory, &peer);
 }
 
 static void speak(struct directory *directory, char *const *texts, int64_t now_ms)
 {
     const char *uuid = texts[0][0] != '\0' ? texts[0] : "a";
-    const struct node *node = directory_find(directory, uuid);
-    bool is_member = node != NULL && node->is_member && !node->is_doubted;
-    directory_hear_stranger(directory, uuid, "6.6.6.6", now_ms, now_ms);
+    const struct directory_node *node = directory_find(directory, uuid);
+    bool is_member = node != NULL && node->is_member && !node->is_unconfirmed;
+    directory_touch_legacy(directory, uuid, "6.6.6.6", now_ms, now_ms);
     assert(!is_member || strcmp(directory_find(directory, uuid)->ip, "6.6.6.6") != 0);
 }
 
 static void take_over(struct directory *directory, const char *text)
 {
     json_t *node = json_loads(text, 0, NULL);
-    directory_take_over(directory, node);
+    directory_restore(directory, node);
     json_decref(node);
 }
 
@@ -98,7 +98,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
             free(texts[i]);
         }
     }
-    directory_end_doubt(directory, now_ms);
+    directory_expire_unconfirmed(directory, now_ms);
     check(directory);
     directory_free(directory);
     return 0;

@@ -17,51 +17,51 @@ const struct actor_transport_ops *actor_transport_find(const char *scheme)
     return strcmp(scheme, "mqtt") == 0 ? &ops : NULL;
 }
 
-static void read_it(struct settings *settings, const char *text, struct faults *faults)
+static void read_it(struct settings *settings, const char *text, struct diagnostics *diagnostics)
 {
     *settings = (struct settings){.link = actor_link_config_new(),
-                                  .givens = calloc(1, sizeof *settings->givens)};
-    assert(settings->link != NULL && settings->givens != NULL);
-    file_read_text(settings->givens, "x", text, faults);
-    givens_apply(settings->givens, settings, faults);
+                                  .raw_values = calloc(1, sizeof *settings->raw_values)};
+    assert(settings->link != NULL && settings->raw_values != NULL);
+    config_file_parse(settings->raw_values, "x", text, diagnostics);
+    raw_values_apply(settings->raw_values, settings, diagnostics);
 }
 
 static void check_taken(const struct settings *settings, const char *text)
 {
     struct settings again;
-    struct faults faults = {0};
-    read_it(&again, text, &faults);
-    assert(faults.count == 0 && again.group_count == settings->group_count);
-    assert(givens_differ(settings->givens, again.givens, NULL) == NULL);
+    struct diagnostics diagnostics = {0};
+    read_it(&again, text, &diagnostics);
+    assert(diagnostics.count == 0 && again.group_count == settings->group_count);
+    assert(raw_values_first_difference(settings->raw_values, again.raw_values, NULL) == NULL);
     for (int i = 0; i < again.group_count; i++) {
         assert(strcmp(settings->groups[i].name, again.groups[i].name) == 0);
     }
     settings_free(&again);
 }
 
-static void check_refused(const struct faults *faults)
+static void check_refused(const struct diagnostics *diagnostics)
 {
-    for (int i = 0; i < faults->count && i < FAULTS_MAX; i++) {
-        assert(faults->lines[i] != NULL && strstr(faults->lines[i], ": ") != NULL);
+    for (int i = 0; i < diagnostics->count && i < DIAGNOSTICS_MAX; i++) {
+        assert(diagnostics->lines[i] != NULL && strstr(diagnostics->lines[i], ": ") != NULL);
     }
 }
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     struct settings settings;
-    struct faults faults = {0};
+    struct diagnostics diagnostics = {0};
     char *text = malloc(size + 1);
     assert(text != NULL);
     memcpy(text, data, size);
     text[size] = '\0';
-    read_it(&settings, text, &faults);
-    if (faults.count == 0) {
+    read_it(&settings, text, &diagnostics);
+    if (diagnostics.count == 0) {
         check_taken(&settings, text);
     } else {
-        check_refused(&faults);
+        check_refused(&diagnostics);
     }
     settings_free(&settings);
-    faults_clear(&faults);
+    diagnostics_clear(&diagnostics);
     free(text);
     return 0;
 }

@@ -54,7 +54,7 @@ static void step(struct engine *engine, int number, int64_t now_ns)
 
 static void run(struct engine *engine)
 {
-    int64_t now_ns = image_time_ns(engine);
+    int64_t now_ns = checkpoint_time_ns(engine);
     now_ns = now_ns < 0 ? 0 : now_ns;
     for (int i = 0; i < STEPS && now_ns < INT64_MAX / 3; i++) {
         step(engine, i, now_ns);
@@ -81,7 +81,7 @@ static size_t make_image(uint8_t image[IMAGE_MAX])
     };
     struct engine *engine = engine_init(memory, &config);
     run(engine);
-    size_t len = image_write(engine, image, IMAGE_MAX);
+    size_t len = checkpoint_write(engine, image, IMAGE_MAX);
     free(memory);
     return len;
 }
@@ -105,7 +105,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t len)
     memory = calloc(1, engine_bytes(ENGINE_NODES_MIN));
     chance = 0;
     if (setjmp(refused) == 0) {
-        struct engine *engine = image_read(memory, image, image_len, draw, &chance);
+        struct engine *engine = checkpoint_read(memory, image, image_len, draw, &chance);
         if (engine != NULL) {
             run(engine);
         }

@@ -15,8 +15,8 @@ static void check_entries(const struct raft_message *m, const uint8_t *bytes, si
     const uint8_t *end = bytes + len;
     for (uint32_t i = m->count; i-- > 0;) {
         const struct raft_entry *entry = &m->entries[i];
-        assert(entry->data + entry->len == end && entry->kind <= RAFT_MEMBERS);
-        end = entry->data - LETTER_ENTRY_BYTES;
+        assert(entry->data + entry->len == end && entry->type <= RAFT_MEMBERS);
+        end = entry->data - RAFT_CODEC_ENTRY_BYTES;
     }
     assert(end > bytes);
 }
@@ -25,21 +25,21 @@ static void check_message(const uint8_t *bytes, size_t len)
 {
     struct raft_message m, again;
     struct raft_entry *entries = NULL;
-    uint32_t room = 0;
-    bool is_read = letter_read(&m, &entries, &room, bytes, len);
-    assert(room <= len / LETTER_ENTRY_BYTES);
+    uint32_t capacity = 0;
+    bool is_read = raft_codec_decode(&m, &entries, &capacity, bytes, len);
+    assert(capacity <= len / RAFT_CODEC_ENTRY_BYTES);
     if (is_read) {
         check_entries(&m, bytes, len);
     }
     if (is_read && m.count == 0) {
         struct buffer written = {0};
-        assert(letter_write(&written, NULL, &m) && buffer_len(&written) == len);
-        assert(letter_read(&again, &entries, &room, buffer_front(&written), len));
+        assert(raft_codec_encode(&written, NULL, &m) && buffer_len(&written) == len);
+        assert(raft_codec_decode(&again, &entries, &capacity, buffer_front(&written), len));
         assert(m.type == again.type && m.from == again.from && m.term == again.term &&
                m.index == again.index && m.index_term == again.index_term &&
                m.index_hint == again.index_hint && m.commit == again.commit &&
                m.round_ns == again.round_ns && m.round_ns >= 0 && m.ok == again.ok &&
-               m.pre == again.pre && m.by_transfer == again.by_transfer);
+               m.is_pre_vote == again.is_pre_vote && m.by_transfer == again.by_transfer);
         buffer_free(&written);
     }
     free(entries);
@@ -49,9 +49,9 @@ static void check_members(const uint8_t *bytes, size_t len)
 {
     struct raft_members members;
     uint8_t written[9 * RAFT_MEMBERS_MAX];
-    if (letter_read_members(&members, bytes, len)) {
+    if (raft_codec_decode_members(&members, bytes, len)) {
         assert(members.count <= RAFT_MEMBERS_MAX);
-        assert(letter_write_members(&members, written) == len);
+        assert(raft_codec_encode_members(&members, written) == len);
         for (size_t i = 0; i < len; i++) {
             assert(written[i] == bytes[i] || (i % 9 == 8 && written[i] == 0));
         }
@@ -62,16 +62,17 @@ static void check_hello(const char *text, size_t len)
 {
     struct hello hello, again;
     char written[HELLO_MAX];
-    if (!hello_read(&hello, text, len)) {
+    if (!discovery_parse_hello(&hello, text, len)) {
         return;
     }
     assert(hello.id != 0 && hello.expect <= RAFT_VOTERS_MAX);
-    assert(hello_read(&again, written, hello_write(&hello, written, sizeof written)));
+    assert(discovery_parse_hello(&again, written,
+                                 discovery_write_hello(&hello, written, sizeof written)));
     assert(hello.id == again.id && hello.cluster == again.cluster && hello.expect == again.expect &&
            hello.version == again.version && hello.may_vote == again.may_vote &&
-           hello.wants_in == again.wants_in && hello.asks == again.asks);
-    for (int i = 0; i < PLACES_MAX && hello.places[i][0] != '\0'; i++) {
-        assert(strcmp(hello.places[i], again.places[i]) == 0);
+           hello.wants_to_join == again.wants_to_join && hello.wants_reply == again.wants_reply);
+    for (int i = 0; i < HELLO_ENDPOINTS_MAX && hello.endpoints[i][0] != '\0'; i++) {
+        assert(strcmp(hello.endpoints[i], again.endpoints[i]) == 0);
     }
 }
 

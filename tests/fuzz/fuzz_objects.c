@@ -64,7 +64,7 @@ struct session {
 static struct session sessions[SESSIONS];
 
 // A call was carried out: the next one may follow.
-static void count_call(const struct objects_answer *answer)
+static void count_call(const struct objects_response *answer)
 {
     for (int i = 0; i < SESSIONS; i++) {
         struct session *session = &sessions[i];
@@ -88,11 +88,11 @@ static void *resize(void *context, void *old, size_t len)
 }
 
 // In what order those are told whom one entry has answered is no part of the state.
-static void on_answer(void *context, const struct objects_answer *answer)
+static void on_answer(void *context, const struct objects_response *answer)
 {
     struct member *member = context;
     const uint64_t numbers[] = {answer->session, answer->number, (uint64_t)answer->result,
-                                answer->index, answer->mark};
+                                answer->index, answer->nonce};
     uint64_t told = span_hash((struct span){answer->value, answer->len});
     for (size_t i = 0; i < COUNT(numbers); i++) {
         told = (told ^ numbers[i]) * 1000003;
@@ -101,7 +101,7 @@ static void on_answer(void *context, const struct objects_answer *answer)
     if (member == &members[0]) {
         count_call(answer);
     }
-    assert(answer->len <= OBJECTS_ANSWER_MAX);
+    assert(answer->len <= OBJECTS_RESPONSE_MAX);
 }
 
 static void on_change(void *context, const char *object, const char *key, uint64_t index)
@@ -366,7 +366,7 @@ static void add_argument(enum objects_argument type)
     case OBJECTS_KEY:
         ADD_ONE(keys);
         break;
-    case OBJECTS_TRUTH:
+    case OBJECTS_BOOL:
         add(draw(2) == 0 ? "\xf4" : "\xf5", 1);
         break;
     case OBJECTS_LIST:
@@ -385,9 +385,10 @@ static void add_argument(enum objects_argument type)
 
 static void write_arguments(const struct objects_operation *row)
 {
-    unsigned count = row->least + draw(row->count + 2U - row->least) + (row->is_many ? draw(4) : 0);
+    unsigned count =
+        row->least + draw(row->count + 2U - row->least) + (row->is_variadic ? draw(4) : 0);
     arguments_len = 0;
-    count -= count > row->count && !row->is_many && draw(8) != 7;
+    count -= count > row->count && !row->is_variadic && draw(8) != 7;
     add((char[]){(char)(0x80 + (char)count)}, 1);
     for (unsigned i = 0; i < count; i++) {
         add_argument(row->count > 0 ? row->arguments[i < row->count ? i : row->count - 1U]
@@ -404,9 +405,9 @@ static const struct objects_operation *draw_operation(char object[40])
         count++;
     }
     const struct objects_operation *row = objects_operation_at(draw((unsigned)count));
-    const char *kind =
-        draw(64) == 63 ? objects_operation_at(draw((unsigned)count))->kind : row->kind;
-    snprintf(object, 40, "%s/%s", kind,
+    const char *type =
+        draw(64) == 63 ? objects_operation_at(draw((unsigned)count))->type : row->type;
+    snprintf(object, 40, "%s/%s", type,
              (const char *[]){"a", "b", "a name that is quite long"}[draw(3)]);
     return row;
 }
@@ -449,7 +450,7 @@ static void call(void)
     struct objects_call call = {
         .session = session->id,
         .number = draw_number(session),
-        .heard = draw(8) == 7 ? draw(64) : 0,
+        .late_ack = draw(8) == 7 ? draw(64) : 0,
         .object = object,
         .operation = row->name,
         .arguments = arguments,
@@ -491,7 +492,7 @@ static void let_time_pass(void)
     unsigned seconds = draw(256);
     now_ns += (int64_t)(seconds < 250 ? seconds % 8 : 300) * NS_PER_S;
     objects_set_time(members[0].objects, now_ns);
-    objects_sign(members[0].objects, sessions[draw(SESSIONS)].id, now_ns);
+    objects_keepalive(members[0].objects, sessions[draw(SESSIONS)].id, now_ns);
     for (size_t len; (len = objects_expire(members[0].objects, now_ns, bytes, sizeof bytes)) > 0;) {
         apply(bytes, len);
     }
@@ -533,9 +534,9 @@ static void step(void)
     static void (*const others[])(void) = {
         open_session,        end_session,       let_time_pass,   let_time_pass,  load_second,
         begin_slow_snapshot, end_slow_snapshot, apply_any_bytes, switch_version, compare_states};
-    unsigned kind = draw(128);
-    if (kind < COUNT(others) && (begun.bytes == NULL || others[kind] != compare_states)) {
-        others[kind]();
+    unsigned type = draw(128);
+    if (type < COUNT(others) && (begun.bytes == NULL || others[type] != compare_states)) {
+        others[type]();
     } else {
         call();
     }
@@ -549,7 +550,7 @@ static void run_program(void)
     memset(sessions, 0, sizeof sessions);
     begin_member(&members[0]);
     begin_member(&members[1]);
-    objects_lead(members[0].objects, 1, now_ns);
+    objects_become_leader(members[0].objects, 1, now_ns);
     for (int i = 0; i < SESSIONS; i++) {
         open_session();
         sessions[i] = (struct session){.id = entries};
@@ -575,14 +576,14 @@ static struct saved frame_records(void)
     while (input.len > 0) {
         unsigned len = draw(256);
         span_take(&input, len < input.len ? len : input.len, &record);
-        saved.len += number_write(bytes + saved.len, record.len);
+        saved.len += varint_write(bytes + saved.len, record.len);
         memcpy(bytes + saved.len, record.at, record.len);
         saved.len += record.len;
         sum += span_hash(record);
     }
-    uint8_t end[1 + NUMBER_BYTES_MAX] = {SNAPSHOT_END};
-    size_t len = 1 + number_write(end + 1, sum);
-    saved.len += number_write(bytes + saved.len, len);
+    uint8_t end[1 + VARINT_BYTES_MAX] = {SNAPSHOT_END};
+    size_t len = 1 + varint_write(end + 1, sum);
+    saved.len += varint_write(bytes + saved.len, len);
     memcpy(bytes + saved.len, end, len);
     saved.len += len;
     return saved;
@@ -596,7 +597,7 @@ static void use_loaded(void)
     if (entries > UINT64_MAX / 2) {
         return;
     }
-    objects_lead(members[0].objects, 1, 0);
+    objects_become_leader(members[0].objects, 1, 0);
     for (size_t len;
          (len = objects_expire(members[0].objects, INT64_MAX / 2, bytes, sizeof bytes)) > 0;) {
         objects_apply(members[0].objects, ++entries, bytes, len);

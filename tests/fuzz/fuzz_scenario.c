@@ -18,9 +18,9 @@ static bool is_quick(const struct params *params, int64_t until_ns)
 static bool is_short(const struct scenario *s)
 {
     bool quick = s->node_count <= NODES_MAX && is_quick(&s->params, s->until_ns);
-    for (int i = 0; i < s->deed_count; i++) {
-        const struct deed *deed = &s->deeds[i];
-        quick &= deed->type != DEED_PARAM || is_quick(&deed->params, s->until_ns);
+    for (int i = 0; i < s->action_count; i++) {
+        const struct action *action = &s->actions[i];
+        quick &= action->type != ACTION_PARAM || is_quick(&action->params, s->until_ns);
     }
     return quick;
 }
@@ -29,21 +29,21 @@ static bool is_short(const struct scenario *s)
 static void check_deeds(const struct scenario *s)
 {
     int64_t last_ns = NS_PER_S;
-    for (int i = 0; i < s->deed_count; i++) {
-        const struct deed *deed = &s->deeds[i];
-        assert(deed->at_ns >= last_ns);
-        assert(deed->count <= s->node_count);
-        for (int k = 0; k < deed->count; k++) {
-            assert(deed->nodes[k] < s->node_count);
+    for (int i = 0; i < s->action_count; i++) {
+        const struct action *action = &s->actions[i];
+        assert(action->at_ns >= last_ns);
+        assert(action->count <= s->node_count);
+        for (int k = 0; k < action->count; k++) {
+            assert(action->nodes[k] < s->node_count);
         }
-        last_ns = deed->at_ns;
+        last_ns = action->at_ns;
     }
     assert(s->until_ns >= last_ns && s->node_count > 0);
 }
 
 static void play_twice(const struct scenario *s)
 {
-    const struct onlookers nobody = {.measure = NULL};
+    const struct observers nobody = {.measure = NULL};
     struct outcome first, again;
     bool kept = play(s, "", &nobody, NULL, &first);
     assert(play(s, "", &nobody, NULL, &again) == kept);
@@ -57,7 +57,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t len);
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t len)
 {
     struct scenario scenario;
-    if (scenario_read(&scenario, (const char *)bytes, len) != 0) {
+    if (scenario_parse(&scenario, (const char *)bytes, len) != 0) {
         assert(strncmp(scenario.why, "line ", 5) == 0 || len > SCENARIO_BYTES);
     } else {
         check_deeds(&scenario);

@@ -6,7 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-enum drop decode_any(const uint8_t *bytes, size_t len, struct members_room *room,
+enum drop decode_any(const uint8_t *bytes, size_t len, struct members_buffer *room,
                      struct message *message)
 {
     enum drop drop = codec_decode(bytes, len, message);
@@ -44,7 +44,7 @@ static bool same_numbers(const uint32_t *a, const uint32_t *b, size_t count)
     return a == NULL || b == NULL ? a == b : memcmp(a, b, count * sizeof *a) == 0;
 }
 
-static bool same_wish(struct wish a, struct wish b)
+static bool same_wish(struct preference a, struct preference b)
 {
     return a.prefer == b.prefer && a.never == b.never && a.preempt == b.preempt;
 }
@@ -155,7 +155,7 @@ bool legal_message(const struct message *m)
                (name_is_none(m->heir) || name_is_valid(m->heir)) &&
                (name_is_none(m->follows) || name_is_valid(m->follows)) &&
                m->wish.prefer <= PREFER_MAX && m->away_s <= AWAY_MAX_S &&
-               params_fault(&m->params) == NULL;
+               params_validate(&m->params) == NULL;
     case MESSAGE_PING:
         return name_equal(m->node, m->history.names[0]) && legal_turn(m);
     case MESSAGE_HIST:

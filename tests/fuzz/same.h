@@ -6,7 +6,7 @@
 #include "core/base/message.h"
 
 // Reads a packet of whichever channel: what the group's own refuses may be for what goes beside it.
-enum drop decode_any(const uint8_t *bytes, size_t len, struct members_room *room,
+enum drop decode_any(const uint8_t *bytes, size_t len, struct members_buffer *room,
                      struct message *message);
 
 // Whether two messages say the same: what their type does not carry is not looked at.

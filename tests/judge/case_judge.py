@@ -122,14 +122,14 @@ def find_planted(world: World, expected: str, file: str, right: str, wrong: str)
 @case(seconds=30)
 def judge_finds_stale_reads(world: World) -> None:
     """Any member answers reads, and asks nobody."""
-    find_planted(world, "is not linearizable", "src/strict/client/reads.c", "if (level == QUERY_HERE) {", "if (true) {")
+    find_planted(world, "is not linearizable", "src/strict/client/reads.c", "if (level == READ_LOCAL) {", "if (true) {")
 
 
 @case(seconds=30)
 def judge_finds_two_holders(world: World) -> None:
     """A lock is given to the next while its holder still counts on it."""
-    find_planted(world, "has two holders", "src/objects/base/ttl.c", "return since_ns + lease->ttl_ms * NS_PER_MS;",
-                 "return since_ns + lease->ttl_ms * NS_PER_MS / 4;")
+    find_planted(world, "has two holders", "src/objects/base/ttl.c", "return since_ns + ttl->ttl_ms * NS_PER_MS;",
+                 "return since_ns + ttl->ttl_ms * NS_PER_MS / 4;")
 
 
 @case(seconds=30)

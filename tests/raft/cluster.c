@@ -15,9 +15,9 @@ struct parcel {
     bool is_stored;
     struct raft_message message;
     bool has_snapshot;
-    struct kept_snapshot snapshot;
+    struct disk_snapshot snapshot;
     uint32_t count;
-    struct kept_entry entries[];
+    struct disk_entry entries[];
 };
 
 // A pending call or read.
@@ -33,20 +33,20 @@ struct held { // a message delayed until transaction `after` is durable
 
 struct member {
     struct raft *raft; // NULL while down
-    void *memory, *heads, *bytes;
+    void *memory, *headers, *bytes;
     uint32_t life;
     bool is_frozen, was_up;
     uint64_t id, led_term;
     int64_t offset_ns; // clock reading at true time 0
     double rate;
     struct span flush;
-    double patience; // see cluster_patience()
+    double patience; // see cluster_set_election_timeout()
 
     struct disk disk;
     bool is_writing;
-    struct write write;
+    struct disk_write write;
     bool has_snapshot, is_own; // snapshot for the next transaction
-    struct kept_snapshot snapshot;
+    struct disk_snapshot snapshot;
     uint64_t stored_seq;
 
     uint64_t applied, state;
@@ -62,11 +62,11 @@ struct member {
 
 struct cluster {
     struct cluster_config config;
-    happening_fn *tell;
+    cluster_event_fn *tell;
     void *context;
-    struct chance chance;
+    struct prng chance;
     int64_t now_ns;
-    struct queue queue;
+    struct event_heap queue;
     struct member members[CLUSTER_NODES_MAX];
     bool cut[CLUSTER_NODES_MAX][CLUSTER_NODES_MAX];
     int64_t delay_ns[CLUSTER_NODES_MAX][CLUSTER_NODES_MAX];
@@ -76,7 +76,7 @@ struct cluster {
     uint32_t drawing; // the node that draw() serves
 };
 
-static void tell(struct cluster *c, struct happening what)
+static void tell(struct cluster *c, struct cluster_event what)
 {
     c->tell(c->context, c, &what);
 }
@@ -97,14 +97,14 @@ static int64_t true_ns(const struct member *m, int64_t at_ns)
 
 static int64_t drawn(struct cluster *c, struct span span)
 {
-    return chance_between(&c->chance, span.min_ns, span.max_ns);
+    return prng_between(&c->chance, span.min_ns, span.max_ns);
 }
 
-static uint32_t draw(void *context)
+static uint32_t random_u32(void *context)
 {
     struct cluster *c = context;
     double patience = c->members[c->drawing].patience;
-    return patience < 0 ? (uint32_t)chance_bits(&c->chance) : (uint32_t)(patience * 4294967295.0);
+    return patience < 0 ? (uint32_t)prng_bits(&c->chance) : (uint32_t)(patience * 4294967295.0);
 }
 
 static void arm(struct cluster *c, uint32_t node)
@@ -114,7 +114,8 @@ static void arm(struct cluster *c, uint32_t node)
     at_ns = at_ns > c->now_ns ? at_ns : c->now_ns;
     if (at_ns < m->armed_ns) {
         m->armed_ns = at_ns;
-        queue_put(&c->queue, (struct entry){.at_ns = at_ns, .node = node, .life = m->life});
+        event_heap_push(&c->queue,
+                        (struct heap_entry){.at_ns = at_ns, .node = node, .life = m->life});
     }
 }
 
@@ -124,31 +125,31 @@ static void post(struct cluster *c, struct parcel *parcel)
 {
     uint32_t from = (uint32_t)parcel->message.from - 1, to = (uint32_t)parcel->message.to - 1;
     int64_t at_ns = c->now_ns + drawn(c, c->config.latency) + c->delay_ns[from][to];
-    if (c->cut[from][to] || chance_of(&c->chance, c->config.loss)) {
-        release(parcel);
+    if (c->cut[from][to] || prng_bernoulli(&c->chance, c->config.loss)) {
+        xfree(parcel);
         return;
     }
     if (!c->config.shuffled && at_ns < c->last_ns[from][to]) {
         at_ns = c->last_ns[from][to];
     }
     c->last_ns[from][to] = at_ns;
-    struct entry entry = {
+    struct heap_entry entry = {
         .at_ns = at_ns, .packet = parcel, .node = to, .life = c->members[to].life};
-    queue_put(&c->queue, entry);
+    event_heap_push(&c->queue, entry);
 }
 
 static struct parcel *copy_of(const struct parcel *parcel)
 {
     size_t bytes = sizeof *parcel + parcel->count * sizeof parcel->entries[0];
-    struct parcel *copy = make(1, bytes);
+    struct parcel *copy = xcalloc(1, bytes);
     memcpy(copy, parcel, bytes);
     return copy;
 }
 
 static void leave(struct cluster *c, uint32_t node, struct parcel *parcel)
 {
-    tell(c, (struct happening){HAPPENS_SEND, .node = node, .message = &parcel->message});
-    if (chance_of(&c->chance, c->config.twice)) {
+    tell(c, (struct cluster_event){CLUSTER_EVENT_SEND, .node = node, .message = &parcel->message});
+    if (prng_bernoulli(&c->chance, c->config.twice)) {
         post(c, copy_of(parcel));
     }
     post(c, parcel);
@@ -158,12 +159,12 @@ static void send(struct cluster *c, uint32_t node, const struct raft_effect *eff
 {
     struct member *m = &c->members[node];
     const struct raft_message *message = &effect->send.message;
-    struct parcel *parcel = make(1, sizeof *parcel + message->count * sizeof parcel->entries[0]);
+    struct parcel *parcel = xcalloc(1, sizeof *parcel + message->count * sizeof parcel->entries[0]);
     parcel->message = *message;
     parcel->count = message->count;
     for (uint32_t i = 0; i < message->count; i++) {
         struct raft_entry entry = raft_entry(m->raft, message->index + 1 + i);
-        parcel->entries[i] = keep_entry(&entry);
+        parcel->entries[i] = disk_entry_copy(&entry);
     }
     if (effect->send.after <= m->stored_seq && m->held_count == 0) {
         leave(c, node, parcel);
@@ -171,7 +172,7 @@ static void send(struct cluster *c, uint32_t node, const struct raft_effect *eff
     }
     if (m->held_count == m->held_room) {
         m->held_room = m->held_room * 2 + 8;
-        m->held = grow(m->held, m->held_room, sizeof *m->held);
+        m->held = xreallocarray(m->held, m->held_room, sizeof *m->held);
     }
     m->held[m->held_count++] = (struct held){parcel, effect->send.after};
 }
@@ -193,7 +194,7 @@ static void release_held(struct cluster *c, uint32_t node)
 static void send_snapshot(struct cluster *c, uint32_t node, uint64_t to)
 {
     struct member *m = &c->members[node];
-    struct parcel *parcel = make(1, sizeof *parcel);
+    struct parcel *parcel = xcalloc(1, sizeof *parcel);
     parcel->has_snapshot = true;
     parcel->snapshot = m->disk.snapshot;
     parcel->message = (struct raft_message){.type = RAFT_APPEND,
@@ -207,9 +208,9 @@ static void send_snapshot(struct cluster *c, uint32_t node, uint64_t to)
 
 // --- The application -----------------------------------------------------------------------------
 
-uint64_t cluster_mix(uint64_t state, const struct raft_entry *entry)
+uint64_t cluster_hash_entry(uint64_t state, const struct raft_entry *entry)
 {
-    uint64_t hash = hash_mix(state ^ hash_mix(entry->term * 4 + (uint64_t)entry->kind));
+    uint64_t hash = hash_mix(state ^ hash_mix(entry->term * 4 + (uint64_t)entry->type));
     for (uint32_t i = 0; i < entry->len; i++) {
         hash = hash * 31 + entry->data[i];
     }
@@ -219,7 +220,7 @@ uint64_t cluster_mix(uint64_t state, const struct raft_entry *entry)
 static uint64_t call_of(const struct raft_entry *entry)
 {
     uint64_t call = 0;
-    if (entry->kind == RAFT_COMMAND && entry->len == sizeof call) {
+    if (entry->type == RAFT_COMMAND && entry->len == sizeof call) {
         memcpy(&call, entry->data, sizeof call);
     }
     return call;
@@ -229,7 +230,7 @@ static void add_asked(struct member *m, struct asked asked)
 {
     if (m->asked_count == m->asked_room) {
         m->asked_room = m->asked_room * 2 + 16;
-        m->asked = grow(m->asked, m->asked_room, sizeof *m->asked);
+        m->asked = xreallocarray(m->asked, m->asked_room, sizeof *m->asked);
     }
     m->asked[m->asked_count++] = asked;
 }
@@ -245,8 +246,8 @@ static void answer_calls(struct cluster *c, uint32_t node, uint64_t index,
         if (asked.is_read || asked.at != index) {
             m->asked[kept++] = asked;
         } else if (call_of(entry) == asked.number) {
-            tell(c, (struct happening){HAPPENS_DONE, .node = node, .number = asked.number,
-                                       .index = index});
+            tell(c, (struct cluster_event){CLUSTER_EVENT_CALL_DONE, .node = node,
+                                           .number = asked.number, .index = index});
         }
     }
     m->asked_count = kept;
@@ -258,9 +259,9 @@ static void apply(struct cluster *c, uint32_t node)
     while (m->applied < raft_committed(m->raft)) {
         struct raft_entry entry = raft_entry(m->raft, m->applied + 1);
         m->applied++;
-        m->state = cluster_mix(m->state, &entry);
-        tell(c, (struct happening){HAPPENS_APPLY, .node = node, .number = m->applied,
-                                   .entry = &entry});
+        m->state = cluster_hash_entry(m->state, &entry);
+        tell(c, (struct cluster_event){CLUSTER_EVENT_APPLY, .node = node, .number = m->applied,
+                                       .entry = &entry});
         answer_calls(c, node, m->applied, &entry);
     }
 }
@@ -275,14 +276,14 @@ static void answer_reads(struct cluster *c, uint32_t node, uint64_t ticket)
         if (!asked.is_read || (ticket != 0 && asked.at > ticket)) {
             m->asked[kept++] = asked;
         } else if (ticket != 0) {
-            tell(c, (struct happening){HAPPENS_SEEN, .node = node, .number = asked.number,
-                                       .index = m->applied});
+            tell(c, (struct cluster_event){CLUSTER_EVENT_READ_DONE, .node = node,
+                                           .number = asked.number, .index = m->applied});
         }
     }
     m->asked_count = kept;
 }
 
-static void install(struct cluster *c, uint32_t node, const struct kept_snapshot *snapshot)
+static void install(struct cluster *c, uint32_t node, const struct disk_snapshot *snapshot)
 {
     struct member *m = &c->members[node];
     m->applied = snapshot->about.index;
@@ -290,14 +291,14 @@ static void install(struct cluster *c, uint32_t node, const struct kept_snapshot
     m->has_snapshot = true;
     m->is_own = false;
     m->snapshot = *snapshot;
-    tell(c, (struct happening){HAPPENS_INSTALL, .node = node, .number = m->applied});
+    tell(c, (struct cluster_event){CLUSTER_EVENT_INSTALL, .node = node, .number = m->applied});
 }
 
 void cluster_compact(struct cluster *c, uint32_t node)
 {
     struct member *m = &c->members[node];
     if (m->raft != NULL && !m->is_frozen && m->applied >= raft_first(m->raft) && !m->has_snapshot) {
-        raft_describe(m->raft, m->applied, &m->snapshot.about);
+        raft_describe_snapshot(m->raft, m->applied, &m->snapshot.about);
         m->snapshot.state = m->state;
         m->has_snapshot = m->is_own = true;
     }
@@ -306,14 +307,14 @@ void cluster_compact(struct cluster *c, uint32_t node)
 // --- A member's steps ----------------------------------------------------------------------------
 
 static void step(struct cluster *c, uint32_t node, struct raft_input input,
-                 const struct kept_snapshot *snapshot);
+                 const struct disk_snapshot *snapshot);
 
 static void write_end_of(struct cluster *c, uint32_t node)
 {
     struct member *m = &c->members[node];
-    struct write *write = &m->write;
+    struct disk_write *write = &m->write;
     m->is_writing = false;
-    write_end(write, &m->disk);
+    disk_write_end(write, &m->disk);
     m->stored_seq = write->save.seq;
     step(c, node, (struct raft_input){.type = RAFT_IN_STORED, .save = write->save}, NULL);
     release_held(c, node);
@@ -330,24 +331,24 @@ static void write_begin_of(struct cluster *c, uint32_t node)
     if (m->is_writing || (!raft_unsaved(m->raft, &save) && !m->has_snapshot)) {
         return;
     }
-    write_begin(&m->write, m->raft, &save);
+    disk_write_begin(&m->write, m->raft, &save);
     m->write.has_snapshot = m->has_snapshot;
     m->write.is_own = m->is_own;
     m->write.snapshot = m->snapshot;
     m->has_snapshot = false;
     m->is_writing = true;
-    struct parcel *parcel = make(1, sizeof *parcel);
+    struct parcel *parcel = xcalloc(1, sizeof *parcel);
     parcel->is_stored = true;
     int64_t at_ns = c->now_ns + drawn(c, m->flush);
-    struct entry entry = {.at_ns = at_ns, .packet = parcel, .node = node, .life = m->life};
-    queue_put(&c->queue, entry);
+    struct heap_entry entry = {.at_ns = at_ns, .packet = parcel, .node = node, .life = m->life};
+    event_heap_push(&c->queue, entry);
 }
 
-static void carry_out(struct cluster *c, uint32_t node, const struct kept_snapshot *snapshot)
+static void carry_out(struct cluster *c, uint32_t node, const struct disk_snapshot *snapshot)
 {
     const struct raft_effects *fx = &c->effects;
     for (uint32_t i = 0; i < fx->count; i++) {
-        if (fx->items[i].type == RAFT_INSTALL) {
+        if (fx->items[i].type == RAFT_INSTALL_SNAPSHOT) {
             assert(snapshot != NULL); // the snapshot is this step's input
             install(c, node, snapshot);
         }
@@ -357,14 +358,14 @@ static void carry_out(struct cluster *c, uint32_t node, const struct kept_snapsh
         const struct raft_effect *effect = &fx->items[i];
         if (effect->type == RAFT_SEND) {
             send(c, node, effect);
-        } else if (effect->type == RAFT_OFFER) {
+        } else if (effect->type == RAFT_SEND_SNAPSHOT) {
             send_snapshot(c, node, effect->id);
-        } else if (effect->type == RAFT_READY) {
+        } else if (effect->type == RAFT_READS_READY) {
             answer_reads(c, node, effect->ticket);
-        } else if (effect->type == RAFT_UNREADY) {
+        } else if (effect->type == RAFT_READS_FAILED) {
             answer_reads(c, node, 0);
         } else {
-            tell(c, (struct happening){HAPPENS_EFFECT, .node = node, .effect = effect});
+            tell(c, (struct cluster_event){CLUSTER_EVENT_EFFECT, .node = node, .effect = effect});
         }
     }
 }
@@ -373,12 +374,12 @@ static void carry_out(struct cluster *c, uint32_t node, const struct kept_snapsh
 static void end_offers(struct cluster *c, uint32_t node, const uint64_t *offered, uint32_t count)
 {
     for (uint32_t i = 0; i < count; i++) {
-        step(c, node, (struct raft_input){.type = RAFT_IN_SENT, .id = offered[i]}, NULL);
+        step(c, node, (struct raft_input){.type = RAFT_IN_SNAPSHOT_SENT, .id = offered[i]}, NULL);
     }
 }
 
 static void step(struct cluster *c, uint32_t node, struct raft_input input,
-                 const struct kept_snapshot *snapshot)
+                 const struct disk_snapshot *snapshot)
 {
     struct member *m = &c->members[node];
     uint64_t offered[CLUSTER_NODES_MAX];
@@ -386,13 +387,13 @@ static void step(struct cluster *c, uint32_t node, struct raft_input input,
     input.now_ns = local_ns(c, m);
     c->drawing = node;
     raft_step(m->raft, &input, &c->effects);
-    if (raft_leads(m->raft) && m->led_term != raft_term(m->raft)) {
+    if (raft_is_leader(m->raft) && m->led_term != raft_term(m->raft)) {
         m->led_term = raft_term(m->raft);
-        tell(c, (struct happening){HAPPENS_ELECTED, .node = node, .number = m->led_term});
+        tell(c, (struct cluster_event){CLUSTER_EVENT_ELECTED, .node = node, .number = m->led_term});
     }
-    tell(c, (struct happening){HAPPENS_STEP, .node = node});
+    tell(c, (struct cluster_event){CLUSTER_EVENT_STEP, .node = node});
     for (uint32_t i = 0; i < c->effects.count; i++) {
-        if (c->effects.items[i].type == RAFT_OFFER) {
+        if (c->effects.items[i].type == RAFT_SEND_SNAPSHOT) {
             offered[offers++] = c->effects.items[i].id;
         }
     }
@@ -426,7 +427,7 @@ static void receive(struct cluster *c, uint32_t node, struct parcel *parcel)
     struct raft_input input = {.type = RAFT_IN_MESSAGE, .message = &parcel->message};
     assert(parcel->count <= 256);
     for (uint32_t i = 0; i < parcel->count; i++) {
-        entries[i] = entry_of(&parcel->entries[i]);
+        entries[i] = disk_entry_borrow(&parcel->entries[i]);
     }
     parcel->message.entries = entries;
     if (parcel->has_snapshot) {
@@ -442,22 +443,22 @@ static void arrive(struct cluster *c, uint32_t node, struct parcel *parcel)
     if (m->is_frozen) {
         if (m->inbox_count == m->inbox_room) {
             m->inbox_room = m->inbox_room * 2 + 16;
-            m->inbox = grow(m->inbox, m->inbox_room, sizeof(struct parcel *));
+            m->inbox = xreallocarray(m->inbox, m->inbox_room, sizeof(struct parcel *));
         }
         m->inbox[m->inbox_count++] = parcel;
         return;
     }
     receive(c, node, parcel);
-    release(parcel);
+    xfree(parcel);
     settle(c, node);
 }
 
-static void happen(struct cluster *c, const struct entry *entry)
+static void happen(struct cluster *c, const struct heap_entry *entry)
 {
     struct member *m = &c->members[entry->node];
     struct parcel *parcel = entry->packet;
     if (m->raft == NULL || m->life != entry->life) {
-        release(parcel);
+        xfree(parcel);
     } else if (parcel != NULL) {
         arrive(c, entry->node, parcel);
     } else if (entry->at_ns == m->armed_ns) {
@@ -471,7 +472,7 @@ static void happen(struct cluster *c, const struct entry *entry)
 void cluster_run(struct cluster *c, int64_t until_ns)
 {
     while (c->queue.count > 0 && c->queue.entries[0].at_ns <= until_ns) {
-        struct entry entry = queue_take(&c->queue);
+        struct heap_entry entry = event_heap_pop(&c->queue);
         c->now_ns = entry.at_ns;
         happen(c, &entry);
     }
@@ -486,13 +487,13 @@ void cluster_start(struct cluster *c, uint32_t node)
     assert(m->raft == NULL);
     struct raft_config config = {.id = m->id,
                                  .election_ns = c->config.election_ns,
-                                 .heads = m->heads,
-                                 .heads_max = c->config.heads,
+                                 .headers = m->headers,
+                                 .headers_max = c->config.headers,
                                  .bytes = m->bytes,
                                  .bytes_max = c->config.bytes,
                                  .append_max = c->config.append,
-                                 .draw = draw,
-                                 .draw_context = c};
+                                 .random_u32 = random_u32,
+                                 .random_context = c};
     struct raft_saved saved = {.term = m->disk.term,
                                .vote = m->disk.vote,
                                .snapshot = m->disk.snapshot.about,
@@ -500,7 +501,7 @@ void cluster_start(struct cluster *c, uint32_t node)
     c->drawing = node;
     m->raft = raft_init(m->memory, &config, &saved, local_ns(c, m));
     for (size_t i = 0; i < m->disk.log.count; i++) {
-        struct raft_entry entry = entry_of(&m->disk.log.items[i]);
+        struct raft_entry entry = disk_entry_borrow(&m->disk.log.items[i]);
         bool restored = raft_restore(m->raft, &entry);
         assert(restored);
         (void)restored;
@@ -510,17 +511,17 @@ void cluster_start(struct cluster *c, uint32_t node)
     m->state = m->disk.snapshot.state;
     m->led_term = m->stored_seq = m->ticket = 0;
     m->armed_ns = RAFT_NEVER;
-    tell(c, (struct happening){HAPPENS_START, .node = node});
+    tell(c, (struct cluster_event){CLUSTER_EVENT_START, .node = node});
     settle(c, node);
 }
 
 static void empty(struct member *m)
 {
     for (size_t i = 0; i < m->held_count; i++) {
-        release(m->held[i].parcel);
+        xfree(m->held[i].parcel);
     }
     for (size_t i = 0; i < m->inbox_count; i++) {
-        release(m->inbox[i]);
+        xfree(m->inbox[i]);
     }
     m->held_count = m->inbox_count = m->asked_count = 0;
     m->has_snapshot = m->is_writing = m->is_frozen = false;
@@ -534,13 +535,13 @@ void cluster_stop(struct cluster *c, uint32_t node)
 void cluster_kill(struct cluster *c, uint32_t node)
 {
     struct member *m = &c->members[node];
-    if (m->is_writing && chance_of(&c->chance, c->config.flushed)) {
-        write_end(&m->write, &m->disk);
+    if (m->is_writing && prng_bernoulli(&c->chance, c->config.flushed)) {
+        disk_write_end(&m->write, &m->disk);
     }
     empty(m);
     m->raft = NULL;
     m->life++;
-    tell(c, (struct happening){HAPPENS_END, .node = node});
+    tell(c, (struct cluster_event){CLUSTER_EVENT_KILLED, .node = node});
 }
 
 void cluster_freeze(struct cluster *c, uint32_t node)
@@ -559,9 +560,9 @@ void cluster_thaw(struct cluster *c, uint32_t node)
     m->inbox_count = m->inbox_room = 0;
     for (size_t i = 0; i < count; i++) {
         receive(c, node, inbox[i]);
-        release(inbox[i]);
+        xfree(inbox[i]);
     }
-    release(inbox);
+    xfree(inbox);
     m->armed_ns = RAFT_NEVER;
     settle(c, node);
 }
@@ -576,12 +577,12 @@ void cluster_delay(struct cluster *c, uint32_t from, uint32_t to, int64_t delay_
     c->delay_ns[from][to] = delay_ns;
 }
 
-void cluster_flush(struct cluster *c, uint32_t node, struct span flush)
+void cluster_set_disk_latency(struct cluster *c, uint32_t node, struct span flush)
 {
     c->members[node].flush = flush;
 }
 
-void cluster_patience(struct cluster *c, uint32_t node, double share)
+void cluster_set_election_timeout(struct cluster *c, uint32_t node, double share)
 {
     c->members[node].patience = share;
 }
@@ -591,59 +592,59 @@ static bool is_able(const struct member *m)
     return m->raft != NULL && !m->is_frozen;
 }
 
-enum raft_refusal cluster_call(struct cluster *c, uint32_t node, uint64_t call)
+enum raft_result cluster_call(struct cluster *c, uint32_t node, uint64_t call)
 {
     struct member *m = &c->members[node];
     if (!is_able(m)) {
         return RAFT_NOT_LEADER;
     }
-    struct raft_input input = {.type = RAFT_IN_CALL,
+    struct raft_input input = {.type = RAFT_IN_PROPOSE,
                                .entry = {.len = sizeof call, .data = (const uint8_t *)&call}};
-    tell(c, (struct happening){HAPPENS_CALL, .node = node, .number = call});
+    tell(c, (struct cluster_event){CLUSTER_EVENT_CALL, .node = node, .number = call});
     step(c, node, input, NULL);
-    enum raft_refusal refusal = c->effects.refusal;
-    if (refusal == RAFT_TAKEN) {
+    enum raft_result result = c->effects.result;
+    if (result == RAFT_ACCEPTED) {
         add_asked(m, (struct asked){.number = call, .at = c->effects.index});
     }
     settle(c, node);
-    return refusal;
+    return result;
 }
 
 void cluster_read(struct cluster *c, uint32_t node, uint64_t read)
 {
     struct member *m = &c->members[node];
     if (is_able(m)) {
-        tell(c, (struct happening){HAPPENS_READ, .node = node, .number = read});
+        tell(c, (struct cluster_event){CLUSTER_EVENT_READ, .node = node, .number = read});
         add_asked(m, (struct asked){.number = read, .at = ++m->ticket, .is_read = true});
         step(c, node, (struct raft_input){.type = RAFT_IN_READ, .ticket = m->ticket}, NULL);
         settle(c, node);
     }
 }
 
-static enum raft_refusal ask(struct cluster *c, uint32_t node, struct raft_input input)
+static enum raft_result ask(struct cluster *c, uint32_t node, struct raft_input input)
 {
     if (!is_able(&c->members[node])) {
         return RAFT_NOT_LEADER;
     }
     step(c, node, input, NULL);
-    enum raft_refusal refusal = c->effects.refusal;
+    enum raft_result result = c->effects.result;
     settle(c, node);
-    return refusal;
+    return result;
 }
 
-enum raft_refusal cluster_change(struct cluster *c, uint32_t node, uint64_t id, enum raft_role role)
+enum raft_result cluster_change(struct cluster *c, uint32_t node, uint64_t id, enum raft_role role)
 {
     return ask(c, node, (struct raft_input){.type = RAFT_IN_CHANGE, .change = {id, role}});
 }
 
-enum raft_refusal cluster_transfer(struct cluster *c, uint32_t node, uint64_t to)
+enum raft_result cluster_transfer(struct cluster *c, uint32_t node, uint64_t to)
 {
     return ask(c, node, (struct raft_input){.type = RAFT_IN_TRANSFER, .id = to});
 }
 
 void cluster_hint_gone(struct cluster *c, uint32_t node, uint64_t id)
 {
-    ask(c, node, (struct raft_input){.type = RAFT_IN_GONE, .id = id});
+    ask(c, node, (struct raft_input){.type = RAFT_IN_PEER_DOWN, .id = id});
 }
 
 // --- Queries -------------------------------------------------------------------------------------
@@ -678,7 +679,7 @@ int64_t cluster_true_ns(const struct cluster *c, uint32_t node, int64_t at_ns)
     return true_ns(&c->members[node], at_ns);
 }
 
-uint64_t cluster_state(const struct cluster *c, uint32_t node)
+uint64_t cluster_state_hash(const struct cluster *c, uint32_t node)
 {
     return c->members[node].state;
 }
@@ -694,7 +695,7 @@ int cluster_leader(const struct cluster *c)
     uint64_t term = 0;
     for (uint32_t i = 0; i < c->config.nodes; i++) {
         const struct raft *raft = c->members[i].raft;
-        if (raft != NULL && raft_leads(raft) && raft_term(raft) > term) {
+        if (raft != NULL && raft_is_leader(raft) && raft_term(raft) > term) {
             leader = (int)i;
             term = raft_term(raft);
         }
@@ -713,10 +714,10 @@ static void found(const struct cluster_config *config, struct disk *disk)
     }
 }
 
-struct cluster *cluster_new(const struct cluster_config *config, happening_fn *tell_fn,
+struct cluster *cluster_new(const struct cluster_config *config, cluster_event_fn *tell_fn,
                             void *context)
 {
-    struct cluster *c = make(1, sizeof *c);
+    struct cluster *c = xcalloc(1, sizeof *c);
     assert(config->nodes > 0 && config->nodes <= CLUSTER_NODES_MAX);
     c->config = *config;
     c->tell = tell_fn;
@@ -725,11 +726,11 @@ struct cluster *cluster_new(const struct cluster_config *config, happening_fn *t
     for (uint32_t i = 0; i < config->nodes; i++) {
         struct member *m = &c->members[i];
         m->id = i + 1;
-        m->memory = make(1, raft_bytes());
-        m->heads = make(config->heads, raft_head_bytes());
-        m->bytes = make(config->bytes, 1);
-        m->offset_ns = chance_between(&c->chance, 1000000000, 1000000000000);
-        m->rate = 1 + config->skew * ((double)chance_between(&c->chance, -1000, 1000) / 1000);
+        m->memory = xcalloc(1, raft_bytes());
+        m->headers = xcalloc(config->headers, raft_header_bytes());
+        m->bytes = xcalloc(config->bytes, 1);
+        m->offset_ns = prng_between(&c->chance, 1000000000, 1000000000000);
+        m->rate = 1 + config->skew * ((double)prng_between(&c->chance, -1000, 1000) / 1000);
         m->flush = config->flush;
         m->patience = -1;
         if (i < config->founders) {
@@ -742,20 +743,20 @@ struct cluster *cluster_new(const struct cluster_config *config, happening_fn *t
 void cluster_free(struct cluster *c)
 {
     while (c->queue.count > 0) {
-        release(queue_take(&c->queue).packet);
+        xfree(event_heap_pop(&c->queue).packet);
     }
-    queue_free(&c->queue);
+    event_heap_free(&c->queue);
     for (uint32_t i = 0; i < c->config.nodes; i++) {
         struct member *m = &c->members[i];
         empty(m);
-        kept_free(&m->disk.log);
-        kept_free(&m->write.log);
-        release(m->memory);
-        release(m->heads);
-        release(m->bytes);
-        release(m->asked);
-        release(m->held);
-        release(m->inbox);
+        disk_entries_free(&m->disk.log);
+        disk_entries_free(&m->write.log);
+        xfree(m->memory);
+        xfree(m->headers);
+        xfree(m->bytes);
+        xfree(m->asked);
+        xfree(m->held);
+        xfree(m->inbox);
     }
-    release(c);
+    xfree(c);
 }

@@ -2,8 +2,8 @@
 // Simulates a strict (Raft) group in virtual time: members with their own clocks and disks, the
 // links between them, and clients that issue calls and reads. The simulation only reports events;
 // cluster_referee.h checks them.
-#ifndef SIM_CLUSTER_H
-#define SIM_CLUSTER_H
+#ifndef TESTS_RAFT_CLUSTER_H
+#define TESTS_RAFT_CLUSTER_H
 
 #include "raft/raft.h"
 #include "sim/world/prng.h"
@@ -20,35 +20,35 @@ struct cluster_config {
     uint32_t founders; // the first `founders` nodes are the initial voters
     int64_t election_ns;
     struct span latency;
-    double loss, twice;    // probabilities of message loss and duplication
-    bool shuffled;         // messages may be reordered; otherwise each link is FIFO
-    double skew;           // maximum clock rate error, as a fraction
-    struct span flush;     // duration of a disk transaction
-    double flushed;        // probability that a transaction survives a kill during the write
-    uint32_t heads, bytes; // log capacity in entries and in bytes
-    uint32_t append;       // bytes of entries per message; 0 means one entry
-    uint32_t compact;      // log length that triggers a snapshot; 0 means only on request
+    double loss, twice;      // probabilities of message loss and duplication
+    bool shuffled;           // messages may be reordered; otherwise each link is FIFO
+    double skew;             // maximum clock rate error, as a fraction
+    struct span flush;       // duration of a disk transaction
+    double flushed;          // probability that a transaction survives a kill during the write
+    uint32_t headers, bytes; // log capacity in entries and in bytes
+    uint32_t append;         // bytes of entries per message; 0 means one entry
+    uint32_t compact;        // log length that triggers a snapshot; 0 means only on request
 };
 
 // --- Events --------------------------------------------------------------------------------------
 
-enum happening_type {
-    HAPPENS_START,
-    HAPPENS_END,     // killed
-    HAPPENS_SEND,    // `message`, at the time it leaves the node
-    HAPPENS_STEP,    // a Raft step, reported before its effects
-    HAPPENS_ELECTED, // number: the term
-    HAPPENS_EFFECT,  // effect: a notification to the application
-    HAPPENS_APPLY,   // number: the index; entry
-    HAPPENS_INSTALL, // number: the index
-    HAPPENS_CALL,    // number: the call's ID
-    HAPPENS_DONE,    // a call completed; number: its ID; index: its log index
-    HAPPENS_READ,    // number: the read's ID
-    HAPPENS_SEEN,    // a read completed; number: its ID; index: the applied index it saw
+enum cluster_event_type {
+    CLUSTER_EVENT_START,
+    CLUSTER_EVENT_KILLED,    // killed
+    CLUSTER_EVENT_SEND,      // `message`, at the time it leaves the node
+    CLUSTER_EVENT_STEP,      // a Raft step, reported before its effects
+    CLUSTER_EVENT_ELECTED,   // number: the term
+    CLUSTER_EVENT_EFFECT,    // effect: a notification to the application
+    CLUSTER_EVENT_APPLY,     // number: the index; entry
+    CLUSTER_EVENT_INSTALL,   // number: the index
+    CLUSTER_EVENT_CALL,      // number: the call's ID
+    CLUSTER_EVENT_CALL_DONE, // a call completed; number: its ID; index: its log index
+    CLUSTER_EVENT_READ,      // number: the read's ID
+    CLUSTER_EVENT_READ_DONE, // a read completed; number: its ID; index: the applied index it saw
 };
 
-struct happening {
-    enum happening_type type;
+struct cluster_event {
+    enum cluster_event_type type;
     uint32_t node;
     uint64_t number, index;
     const struct raft_message *message;
@@ -57,10 +57,11 @@ struct happening {
 };
 
 struct cluster;
-typedef void happening_fn(void *context, const struct cluster *cluster,
-                          const struct happening *what);
+typedef void cluster_event_fn(void *context, const struct cluster *cluster,
+                              const struct cluster_event *what);
 
-struct cluster *cluster_new(const struct cluster_config *config, happening_fn *tell, void *context);
+struct cluster *cluster_new(const struct cluster_config *config, cluster_event_fn *tell,
+                            void *context);
 void cluster_free(struct cluster *cluster);
 
 // Advances the simulation to `until_ns`. True (simulation) time starts at 0.
@@ -75,16 +76,16 @@ void cluster_freeze(struct cluster *cluster, uint32_t node);
 void cluster_thaw(struct cluster *cluster, uint32_t node);
 void cluster_cut(struct cluster *cluster, uint32_t from, uint32_t to, bool cut); // one way
 void cluster_delay(struct cluster *cluster, uint32_t from, uint32_t to, int64_t delay_ns); // extra
-void cluster_flush(struct cluster *cluster, uint32_t node,
-                   struct span flush); // disk latency
+void cluster_set_disk_latency(struct cluster *cluster, uint32_t node,
+                              struct span flush); // disk latency
 // Fixes the node's election timeout at a fraction of its range. A negative `share` makes it random.
-void cluster_patience(struct cluster *cluster, uint32_t node, double share);
+void cluster_set_election_timeout(struct cluster *cluster, uint32_t node, double share);
 
-enum raft_refusal cluster_call(struct cluster *cluster, uint32_t node, uint64_t call);
+enum raft_result cluster_call(struct cluster *cluster, uint32_t node, uint64_t call);
 void cluster_read(struct cluster *cluster, uint32_t node, uint64_t read);
-enum raft_refusal cluster_change(struct cluster *cluster, uint32_t node, uint64_t id,
-                                 enum raft_role role);
-enum raft_refusal cluster_transfer(struct cluster *cluster, uint32_t node, uint64_t to);
+enum raft_result cluster_change(struct cluster *cluster, uint32_t node, uint64_t id,
+                                enum raft_role role);
+enum raft_result cluster_transfer(struct cluster *cluster, uint32_t node, uint64_t to);
 void cluster_hint_gone(struct cluster *cluster, uint32_t node, uint64_t id);
 void cluster_compact(struct cluster *cluster, uint32_t node);
 
@@ -97,11 +98,11 @@ bool cluster_is_frozen(const struct cluster *cluster, uint32_t node);
 bool cluster_is_cut(const struct cluster *cluster, uint32_t from, uint32_t to);
 // Converts a time on the member's clock to true time.
 int64_t cluster_true_ns(const struct cluster *cluster, uint32_t node, int64_t local_ns);
-uint64_t cluster_state(const struct cluster *cluster,
-                       uint32_t node); // hash of applied entries
+uint64_t cluster_state_hash(const struct cluster *cluster,
+                            uint32_t node); // hash of applied entries
 uint64_t cluster_applied(const struct cluster *cluster, uint32_t node);
 // Extends `state`, the hash of a log prefix, by one entry.
-uint64_t cluster_mix(uint64_t state, const struct raft_entry *entry);
+uint64_t cluster_hash_entry(uint64_t state, const struct raft_entry *entry);
 int cluster_leader(const struct cluster *cluster); // leader of the highest term, or -1
 
 #endif

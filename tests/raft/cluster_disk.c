@@ -6,38 +6,39 @@
 #include <assert.h>
 #include <string.h>
 
-struct kept_entry keep_entry(const struct raft_entry *entry)
+struct disk_entry disk_entry_copy(const struct raft_entry *entry)
 {
-    struct kept_entry kept = {.term = entry->term, .kind = entry->kind, .len = entry->len};
-    assert(entry->len <= KEPT_BYTES);
+    struct disk_entry kept = {.term = entry->term, .type = entry->type, .len = entry->len};
+    assert(entry->len <= DISK_ENTRY_BYTES);
     if (entry->len > 0) {
         memcpy(kept.data, entry->data, entry->len);
     }
     return kept;
 }
 
-struct raft_entry entry_of(const struct kept_entry *kept)
+struct raft_entry disk_entry_borrow(const struct disk_entry *kept)
 {
     return (struct raft_entry){
-        .term = kept->term, .kind = kept->kind, .len = kept->len, .data = kept->data};
+        .term = kept->term, .type = kept->type, .len = kept->len, .data = kept->data};
 }
 
-void kept_add(struct kept_entries *entries, const struct kept_entry *entry)
+void disk_entries_add(struct disk_entries *entries, const struct disk_entry *entry)
 {
     if (entries->count == entries->room) {
         entries->room = entries->room * 2 + 16;
-        entries->items = grow(entries->items, entries->room, sizeof *entry);
+        entries->items = xreallocarray(entries->items, entries->room, sizeof *entry);
     }
     entries->items[entries->count++] = *entry;
 }
 
-void kept_free(struct kept_entries *entries)
+void disk_entries_free(struct disk_entries *entries)
 {
-    release(entries->items);
-    *entries = (struct kept_entries){0};
+    xfree(entries->items);
+    *entries = (struct disk_entries){0};
 }
 
-void write_begin(struct write *write, const struct raft *raft, const struct raft_save *save)
+void disk_write_begin(struct disk_write *write, const struct raft *raft,
+                      const struct raft_save *save)
 {
     write->save = *save;
     write->term = raft_term(raft);
@@ -45,12 +46,12 @@ void write_begin(struct write *write, const struct raft *raft, const struct raft
     write->log.count = 0;
     for (uint64_t i = save->from; i <= save->last; i++) {
         struct raft_entry entry = raft_entry(raft, i);
-        struct kept_entry kept = keep_entry(&entry);
-        kept_add(&write->log, &kept);
+        struct disk_entry kept = disk_entry_copy(&entry);
+        disk_entries_add(&write->log, &kept);
     }
 }
 
-static void take_snapshot(struct disk *disk, const struct kept_snapshot *snapshot)
+static void take_snapshot(struct disk *disk, const struct disk_snapshot *snapshot)
 {
     uint64_t gone = snapshot->about.index - disk->snapshot.about.index;
     size_t left = gone < disk->log.count ? disk->log.count - (size_t)gone : 0;
@@ -61,7 +62,7 @@ static void take_snapshot(struct disk *disk, const struct kept_snapshot *snapsho
     disk->snapshot = *snapshot;
 }
 
-void write_end(const struct write *write, struct disk *disk)
+void disk_write_end(const struct disk_write *write, struct disk *disk)
 {
     disk->term = write->term;
     disk->vote = write->vote;
@@ -73,6 +74,6 @@ void write_end(const struct write *write, struct disk *disk)
     assert(from - first <= disk->log.count); // no gap
     disk->log.count = (size_t)(from - first);
     for (uint64_t i = from; i <= write->save.last; i++) {
-        kept_add(&disk->log, &write->log.items[i - write->save.from]);
+        disk_entries_add(&disk->log, &write->log.items[i - write->save.from]);
     }
 }

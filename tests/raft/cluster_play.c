@@ -31,44 +31,44 @@ struct play {
     struct cluster_config config;
     struct cluster *cluster;
     struct cluster_referee *referee;
-    struct lines lines;
+    struct lexer lines;
     bool is_told;
     uint64_t number, done, seen;
-    enum raft_refusal refusal;
+    enum raft_result result;
     int unmet;
 };
 
 // --- What is told --------------------------------------------------------------------------------
 
-static void tell(const struct play *p, const struct happening *what)
+static void tell(const struct play *p, const struct cluster_event *what)
 {
     static const char *const texts[] = {
-        [HAPPENS_START] = "starts",       [HAPPENS_END] = "ends",
-        [HAPPENS_ELECTED] = "is elected", [HAPPENS_APPLY] = "applies",
-        [HAPPENS_CALL] = "is called",     [HAPPENS_DONE] = "has done",
-        [HAPPENS_INSTALL] = "installs",   [HAPPENS_READ] = "is read",
-        [HAPPENS_SEEN] = "has read",
+        [CLUSTER_EVENT_START] = "starts",       [CLUSTER_EVENT_KILLED] = "ends",
+        [CLUSTER_EVENT_ELECTED] = "is elected", [CLUSTER_EVENT_APPLY] = "applies",
+        [CLUSTER_EVENT_CALL] = "is called",     [CLUSTER_EVENT_CALL_DONE] = "has done",
+        [CLUSTER_EVENT_INSTALL] = "installs",   [CLUSTER_EVENT_READ] = "is read",
+        [CLUSTER_EVENT_READ_DONE] = "has read",
     };
     double at_s = (double)cluster_now_ns(p->cluster) / 1e9;
-    if (what->type == HAPPENS_SEND) {
+    if (what->type == CLUSTER_EVENT_SEND) {
         const struct raft_message *m = what->message;
         printf("%8.4f   %u > %" PRIu64 " type %d%s term %" PRIu64 " entry %" PRIu64 "/%" PRIu64
                " +%u%s\n",
-               at_s, what->node + 1, m->to, (int)m->type, m->pre ? " pre" : "", m->term, m->index,
-               m->index_term, m->count, m->ok ? " ok" : "");
-    } else if (what->type == HAPPENS_EFFECT) {
+               at_s, what->node + 1, m->to, (int)m->type, m->is_pre_vote ? " pre" : "", m->term,
+               m->index, m->index_term, m->count, m->ok ? " ok" : "");
+    } else if (what->type == CLUSTER_EVENT_EFFECT) {
         printf("%8.4f %u effect %d\n", at_s, what->node + 1, (int)what->effect->type);
-    } else if (what->type != HAPPENS_STEP) {
+    } else if (what->type != CLUSTER_EVENT_STEP) {
         printf("%8.4f %u %s %" PRIu64 "\n", at_s, what->node + 1, texts[what->type], what->number);
     }
 }
 
-static void watch(void *context, const struct cluster *cluster, const struct happening *what)
+static void watch(void *context, const struct cluster *cluster, const struct cluster_event *what)
 {
     struct play *p = context;
-    cluster_referee_watch(p->referee, cluster, what);
-    p->done += what->type == HAPPENS_DONE;
-    p->seen += what->type == HAPPENS_SEEN;
+    cluster_referee_observe(p->referee, cluster, what);
+    p->done += what->type == CLUSTER_EVENT_CALL_DONE;
+    p->seen += what->type == CLUSTER_EVENT_READ_DONE;
     if (p->is_told) {
         tell(p, what);
     }
@@ -90,7 +90,7 @@ static const char *word(const struct play *p, int i)
 static uint64_t count_at(const struct play *p, int i)
 {
     uint64_t count;
-    if (!word_is_count(word(p, i), 1000000, &count)) {
+    if (!lexer_parse_count(word(p, i), 1000000, &count)) {
         refuse(p, "a whole number is wanted");
     }
     return count;
@@ -108,7 +108,7 @@ static uint32_t node_at(const struct play *p, int i)
 static int64_t time_at(const struct play *p, int i)
 {
     int64_t ns;
-    if (!word_is_time(word(p, i), &ns)) {
+    if (!lexer_parse_time(word(p, i), &ns)) {
         refuse(p, "seconds are wanted");
     }
     return ns;
@@ -200,9 +200,9 @@ static bool do_to_disks(struct play *p, const char *name, int first)
     int64_t ns = time_at(p, first);
     for (int i = first + 1; i < p->lines.count; i++) {
         if (is_flush) {
-            cluster_flush(p->cluster, node_at(p, i), (struct span){ns, ns});
+            cluster_set_disk_latency(p->cluster, node_at(p, i), (struct span){ns, ns});
         } else {
-            cluster_patience(p->cluster, node_at(p, i), (double)ns / 1e9);
+            cluster_set_election_timeout(p->cluster, node_at(p, i), (double)ns / 1e9);
         }
     }
     return true;
@@ -211,14 +211,14 @@ static bool do_to_disks(struct play *p, const char *name, int first)
 static bool ask(struct play *p, const char *name, int first)
 {
     if (strcmp(name, "call") == 0) {
-        p->refusal = cluster_call(p->cluster, node_at(p, first), ++p->number);
+        p->result = cluster_call(p->cluster, node_at(p, first), ++p->number);
     } else if (strcmp(name, "read") == 0) {
         cluster_read(p->cluster, node_at(p, first), ++p->number);
     } else if (strcmp(name, "change") == 0) {
-        p->refusal = cluster_change(p->cluster, node_at(p, first), count_at(p, first + 1),
-                                    role_at(p, first + 2));
+        p->result = cluster_change(p->cluster, node_at(p, first), count_at(p, first + 1),
+                                   role_at(p, first + 2));
     } else if (strcmp(name, "transfer") == 0) {
-        p->refusal = cluster_transfer(p->cluster, node_at(p, first), count_at(p, first + 1));
+        p->result = cluster_transfer(p->cluster, node_at(p, first), count_at(p, first + 1));
     } else {
         return false;
     }
@@ -231,7 +231,7 @@ static int tagged(const struct play *p)
 {
     for (uint32_t i = 0; i < p->config.nodes; i++) {
         const struct raft *raft = cluster_raft(p->cluster, i);
-        if (raft != NULL && raft_tagged_until_ns(raft) != 0) {
+        if (raft != NULL && raft_lease_until_ns(raft) != 0) {
             return (int)i;
         }
     }
@@ -282,7 +282,7 @@ static bool is_met(const struct play *p, int first)
         return has_voters(p, first + 1);
     }
     if (strcmp(what, "refused") == 0 || strcmp(what, "taken") == 0) {
-        return (p->refusal == RAFT_TAKEN) == (strcmp(what, "taken") == 0);
+        return (p->result == RAFT_ACCEPTED) == (strcmp(what, "taken") == 0);
     }
     refuse(p, "nothing like that can be expected");
 }
@@ -290,7 +290,7 @@ static bool is_met(const struct play *p, int first)
 static void expect(struct play *p, int first)
 {
     if (!is_met(p, first)) {
-        printf("broken: line %d, %s\n", p->lines.number, lines_join(&p->lines, first));
+        printf("broken: line %d, %s\n", p->lines.number, lexer_join(&p->lines, first));
         p->unmet++;
     }
 }
@@ -340,7 +340,7 @@ static void setting(struct play *p)
 
 static void play(struct play *p)
 {
-    while (lines_next(&p->lines)) {
+    while (lexer_next_line(&p->lines)) {
         if (strcmp(word(p, 0), "at") != 0) {
             setting(p);
             continue;
@@ -376,19 +376,19 @@ int main(int argc, char **argv)
                                 .election_ns = 1000000000,
                                 .latency = {1000000, 1000000},
                                 .flush = {1000000, 1000000},
-                                .heads = 128,
+                                .headers = 128,
                                 .bytes = 4096,
                                 .append = 4096},
                      .is_told = argc == 3};
-    enum ruling ruling;
+    enum raft_invariant ruling;
     int64_t at_ns;
     p.lines.at = read_file(argv[argc - 1], text, sizeof text);
     p.lines.end = p.lines.at + strlen(text);
     p.referee = cluster_referee_new();
     play(&p);
-    const char *why = cluster_referee_verdict(p.referee, &ruling, &at_ns);
+    const char *why = cluster_referee_first_violation(p.referee, &ruling, &at_ns);
     if (why != NULL) {
-        printf("broken: %s at %.3f s, %s\n", ruling_name(ruling), (double)at_ns / 1e9, why);
+        printf("broken: %s at %.3f s, %s\n", raft_invariant_name(ruling), (double)at_ns / 1e9, why);
     }
     cluster_free(p.cluster);
     cluster_referee_free(p.referee);

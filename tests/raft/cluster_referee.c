@@ -22,7 +22,7 @@ enum { PREFIXES = 1 << 14 };
 
 struct cluster_referee {
     bool is_broken;
-    enum ruling ruling;
+    enum raft_invariant ruling;
     int64_t at_ns;
     char why[160];
 
@@ -45,7 +45,7 @@ static void set(struct list *list, uint64_t i, uint64_t value)
 {
     if (i >= list->room) {
         size_t room = (size_t)i * 2 + 64;
-        list->items = grow(list->items, room, sizeof *list->items);
+        list->items = xreallocarray(list->items, room, sizeof *list->items);
         memset(list->items + list->room, 0, (room - list->room) * sizeof *list->items);
         list->room = room;
     }
@@ -54,24 +54,24 @@ static void set(struct list *list, uint64_t i, uint64_t value)
 
 struct cluster_referee *cluster_referee_new(void)
 {
-    return make(1, sizeof(struct cluster_referee));
+    return xcalloc(1, sizeof(struct cluster_referee));
 }
 
 void cluster_referee_free(struct cluster_referee *r)
 {
     for (int i = 0; i < CLUSTER_NODES_MAX; i++) {
-        release(r->votes[i].items);
+        xfree(r->votes[i].items);
     }
-    release(r->leaders.items);
-    release(r->states.items);
-    release(r->committed_terms.items);
-    release(r->terms.items);
-    release(r->floors.items);
-    release(r);
+    xfree(r->leaders.items);
+    xfree(r->states.items);
+    xfree(r->committed_terms.items);
+    xfree(r->terms.items);
+    xfree(r->floors.items);
+    xfree(r);
 }
 
-void cluster_referee_rule(struct cluster_referee *r, const struct cluster *c, enum ruling ruling,
-                          const char *why)
+void cluster_referee_add_violation(struct cluster_referee *r, const struct cluster *c,
+                                   enum raft_invariant ruling, const char *why)
 {
     if (!r->is_broken) {
         r->is_broken = true;
@@ -81,25 +81,25 @@ void cluster_referee_rule(struct cluster_referee *r, const struct cluster *c, en
     }
 }
 
-static void rule(struct cluster_referee *r, const struct cluster *c, enum ruling ruling,
-                 const struct happening *what, const char *text)
+static void rule(struct cluster_referee *r, const struct cluster *c, enum raft_invariant ruling,
+                 const struct cluster_event *what, const char *text)
 {
     char why[160];
     snprintf(why, sizeof why, "node %u: %s", what->node + 1, text);
-    cluster_referee_rule(r, c, ruling, why);
+    cluster_referee_add_violation(r, c, ruling, why);
 }
 
 // --- Elections -----------------------------------------------------------------------------------
 
 // RA2: compares each prefix of the new leader's log with the logs of earlier leaders.
 static void check_prefixes(struct cluster_referee *r, const struct cluster *c,
-                           const struct happening *what)
+                           const struct cluster_event *what)
 {
     const struct raft *raft = cluster_raft(c, what->node);
     uint64_t state = get(&r->states, raft_first(raft) - 1);
     for (uint64_t i = raft_first(raft); i <= raft_last(raft); i++) {
         struct raft_entry entry = raft_entry(raft, i);
-        state = cluster_mix(state, &entry);
+        state = cluster_hash_entry(state, &entry);
         uint64_t slot = hash_mix(i * 1000003 + entry.term) % PREFIXES;
         struct prefix *prefix = &r->prefixes[slot];
         if (prefix->index == i && prefix->term == entry.term && prefix->state != state) {
@@ -110,7 +110,7 @@ static void check_prefixes(struct cluster_referee *r, const struct cluster *c,
 }
 
 static void check_leader(struct cluster_referee *r, const struct cluster *c,
-                         const struct happening *what)
+                         const struct cluster_event *what)
 {
     const struct raft *raft = cluster_raft(c, what->node);
     uint64_t term = what->number;
@@ -129,11 +129,11 @@ static void check_leader(struct cluster_referee *r, const struct cluster *c,
 
 // RA5: a vote counts when it is sent. A candidate's own vote counts with its vote requests.
 static void check_vote(struct cluster_referee *r, const struct cluster *c,
-                       const struct happening *what)
+                       const struct cluster_event *what)
 {
     const struct raft_message *m = what->message;
-    bool is_own = m->type == RAFT_ASK_VOTE;
-    if (m->pre || !(is_own || (m->type == RAFT_VOTE && m->ok))) {
+    bool is_own = m->type == RAFT_REQUEST_VOTE;
+    if (m->is_pre_vote || !(is_own || (m->type == RAFT_VOTE_RESPONSE && m->ok))) {
         return;
     }
     uint64_t candidate = is_own ? m->from : m->to;
@@ -147,9 +147,9 @@ static void check_vote(struct cluster_referee *r, const struct cluster *c,
 // --- Applied entries -----------------------------------------------------------------------------
 
 static void check_applied(struct cluster_referee *r, const struct cluster *c,
-                          const struct happening *what)
+                          const struct cluster_event *what)
 {
-    uint64_t index = what->number, state = cluster_state(c, what->node);
+    uint64_t index = what->number, state = cluster_state_hash(c, what->node);
     if (index > r->last) {
         r->last = index;
         set(&r->states, index, state);
@@ -166,11 +166,11 @@ static void check_applied(struct cluster_referee *r, const struct cluster *c,
 
 // RA7: a tagged member may serve reads locally, so it must know every completed operation.
 static void check_tagged(struct cluster_referee *r, const struct cluster *c,
-                         const struct happening *what)
+                         const struct cluster_event *what)
 {
     for (uint32_t i = 0; i < cluster_size(c); i++) {
         const struct raft *raft = cluster_raft(c, i);
-        int64_t until_ns = raft != NULL ? raft_tagged_until_ns(raft) : 0;
+        int64_t until_ns = raft != NULL ? raft_lease_until_ns(raft) : 0;
         if (until_ns != 0 && !cluster_is_frozen(c, i) && raft_committed(raft) < r->floor &&
             cluster_true_ns(c, i, until_ns) > cluster_now_ns(c)) {
             rule(r, c, RA7, what, "was answered, and a leader does not know of it");
@@ -179,10 +179,10 @@ static void check_tagged(struct cluster_referee *r, const struct cluster *c,
 }
 
 static void check_answer(struct cluster_referee *r, const struct cluster *c,
-                         const struct happening *what)
+                         const struct cluster_event *what)
 {
     uint64_t floor = get(&r->floors, what->number);
-    bool is_read = what->type == HAPPENS_SEEN;
+    bool is_read = what->type == CLUSTER_EVENT_READ_DONE;
     if (is_read ? what->index < floor : what->index <= floor) {
         rule(r, c, RA7, what,
              is_read ? "a read does not see what was answered before"
@@ -195,7 +195,7 @@ static void check_answer(struct cluster_referee *r, const struct cluster *c,
 }
 
 static void check_tag(struct cluster_referee *r, const struct cluster *c,
-                      const struct happening *what)
+                      const struct cluster_event *what)
 {
     for (uint32_t i = 0; i < cluster_size(c); i++) {
         if (i != what->node && r->until_ns[i] > cluster_now_ns(c)) {
@@ -207,51 +207,51 @@ static void check_tag(struct cluster_referee *r, const struct cluster *c,
 }
 
 static void check_effect(struct cluster_referee *r, const struct cluster *c,
-                         const struct happening *what)
+                         const struct cluster_event *what)
 {
-    if (what->effect->type == RAFT_TAG || what->effect->type == RAFT_RENEW) {
+    if (what->effect->type == RAFT_LEASE_ACQUIRED || what->effect->type == RAFT_LEASE_RENEWED) {
         check_tag(r, c, what);
-    } else if (what->effect->type == RAFT_UNTAG) {
+    } else if (what->effect->type == RAFT_LEASE_ENDED) {
         r->until_ns[what->node] = 0;
-    } else if (what->effect->type == RAFT_PARADOX) {
+    } else if (what->effect->type == RAFT_SAFETY_VIOLATION) {
         rule(r, c, RA0, what, what->effect->text);
     }
 }
 
-void cluster_referee_watch(struct cluster_referee *r, const struct cluster *c,
-                           const struct happening *what)
+void cluster_referee_observe(struct cluster_referee *r, const struct cluster *c,
+                             const struct cluster_event *what)
 {
     switch (what->type) {
-    case HAPPENS_START:
-    case HAPPENS_END:
-    case HAPPENS_STEP:
+    case CLUSTER_EVENT_START:
+    case CLUSTER_EVENT_KILLED:
+    case CLUSTER_EVENT_STEP:
         return;
-    case HAPPENS_SEND:
+    case CLUSTER_EVENT_SEND:
         check_vote(r, c, what);
         return;
-    case HAPPENS_ELECTED:
+    case CLUSTER_EVENT_ELECTED:
         check_leader(r, c, what);
         return;
-    case HAPPENS_EFFECT:
+    case CLUSTER_EVENT_EFFECT:
         check_effect(r, c, what);
         return;
-    case HAPPENS_APPLY:
-    case HAPPENS_INSTALL:
+    case CLUSTER_EVENT_APPLY:
+    case CLUSTER_EVENT_INSTALL:
         check_applied(r, c, what);
         return;
-    case HAPPENS_CALL:
-    case HAPPENS_READ:
+    case CLUSTER_EVENT_CALL:
+    case CLUSTER_EVENT_READ:
         set(&r->floors, what->number, r->floor);
         return;
-    case HAPPENS_DONE:
-    case HAPPENS_SEEN:
+    case CLUSTER_EVENT_CALL_DONE:
+    case CLUSTER_EVENT_READ_DONE:
         check_answer(r, c, what);
         return;
     }
 }
 
-const char *cluster_referee_verdict(const struct cluster_referee *r, enum ruling *ruling,
-                                    int64_t *at_ns)
+const char *cluster_referee_first_violation(const struct cluster_referee *r,
+                                            enum raft_invariant *ruling, int64_t *at_ns)
 {
     if (!r->is_broken) {
         return NULL;
@@ -261,9 +261,9 @@ const char *cluster_referee_verdict(const struct cluster_referee *r, enum ruling
     return r->why;
 }
 
-const char *ruling_name(enum ruling ruling)
+const char *raft_invariant_name(enum raft_invariant ruling)
 {
-    static const char *const names[RULINGS] = {
+    static const char *const names[RAFT_INVARIANTS] = {
         [RA0] = "RA0", [RA1] = "RA1", [RA2] = "RA2", [RA3] = "RA3",   [RA4] = "RA4",
         [RA5] = "RA5", [RA7] = "RA7", [RA8] = "RA8", [RA12] = "RA12",
     };

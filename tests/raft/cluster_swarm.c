@@ -25,7 +25,7 @@ enum { WORLD_S = 20, QUIET_T = 10 };
 struct storm {
     struct cluster *cluster;
     struct cluster_referee *referee;
-    struct chance chance;
+    struct prng chance;
     bool is_aimed, is_told;
     uint64_t number;    // of calls and reads
     int64_t aim_ns;     // when a fault is to hit
@@ -38,31 +38,34 @@ struct storm {
 static const char *effect_text(enum raft_effect_type type)
 {
     static const char *const texts[] = {
-        [RAFT_TAG] = "tag",         [RAFT_RENEW] = "renew",     [RAFT_UNTAG] = "untag",
-        [RAFT_LEADER] = "leader",   [RAFT_CHANGED] = "members", [RAFT_REMOVED] = "removed",
-        [RAFT_PARADOX] = "paradox",
+        [RAFT_LEASE_ACQUIRED] = "tag",       [RAFT_LEASE_RENEWED] = "renew",
+        [RAFT_LEASE_ENDED] = "untag",        [RAFT_LEADER] = "leader",
+        [RAFT_MEMBERS_CHANGED] = "members",  [RAFT_REMOVED] = "removed",
+        [RAFT_SAFETY_VIOLATION] = "paradox",
     };
     return texts[type] != NULL ? texts[type] : "?";
 }
 
-static void tell(const struct storm *s, const struct happening *what)
+static void tell(const struct storm *s, const struct cluster_event *what)
 {
     static const char *const texts[] = {
-        [HAPPENS_START] = "starts",     [HAPPENS_END] = "ends",   [HAPPENS_ELECTED] = "is elected",
-        [HAPPENS_APPLY] = "applies",    [HAPPENS_CALL] = "call",  [HAPPENS_DONE] = "done",
-        [HAPPENS_INSTALL] = "installs", [HAPPENS_READ] = "reads", [HAPPENS_SEEN] = "has read",
+        [CLUSTER_EVENT_START] = "starts",       [CLUSTER_EVENT_KILLED] = "ends",
+        [CLUSTER_EVENT_ELECTED] = "is elected", [CLUSTER_EVENT_APPLY] = "applies",
+        [CLUSTER_EVENT_CALL] = "call",          [CLUSTER_EVENT_CALL_DONE] = "done",
+        [CLUSTER_EVENT_INSTALL] = "installs",   [CLUSTER_EVENT_READ] = "reads",
+        [CLUSTER_EVENT_READ_DONE] = "has read",
     };
     double at_s = (double)cluster_now_ns(s->cluster) / 1e9;
-    if (what->type == HAPPENS_EFFECT) {
+    if (what->type == CLUSTER_EVENT_EFFECT) {
         printf("%9.4f %u %s %" PRIu64 "\n", at_s, what->node + 1, effect_text(what->effect->type),
                what->effect->type == RAFT_LEADER ? what->effect->id : 0);
-    } else if (what->type == HAPPENS_SEND) {
+    } else if (what->type == CLUSTER_EVENT_SEND) {
         const struct raft_message *m = what->message;
         printf("%9.4f %u -> %" PRIu64 " type %d term %" PRIu64 " at %" PRIu64 "/%" PRIu64
                " +%u %s%s\n",
                at_s, what->node + 1, m->to, (int)m->type, m->term, m->index, m->index_term,
-               m->count, m->ok ? "ok " : "", m->pre ? "pre" : "");
-    } else if (what->type != HAPPENS_STEP) {
+               m->count, m->ok ? "ok " : "", m->is_pre_vote ? "pre" : "");
+    } else if (what->type != CLUSTER_EVENT_STEP) {
         printf("%9.4f %u %s %" PRIu64 " %" PRIu64 "\n", at_s, what->node + 1, texts[what->type],
                what->number, what->index);
     }
@@ -71,23 +74,23 @@ static void tell(const struct storm *s, const struct happening *what)
 // --- Aim -----------------------------------------------------------------------------------------
 
 // What is worth a fault a moment later: an election, a list of members, a snapshot.
-static bool is_notable(const struct happening *what)
+static bool is_notable(const struct cluster_event *what)
 {
-    return what->type == HAPPENS_ELECTED || what->type == HAPPENS_INSTALL ||
-           (what->type == HAPPENS_SEND && what->message->type == RAFT_TIMEOUT_NOW) ||
-           (what->type == HAPPENS_EFFECT && what->effect->type == RAFT_CHANGED);
+    return what->type == CLUSTER_EVENT_ELECTED || what->type == CLUSTER_EVENT_INSTALL ||
+           (what->type == CLUSTER_EVENT_SEND && what->message->type == RAFT_TIMEOUT_NOW) ||
+           (what->type == CLUSTER_EVENT_EFFECT && what->effect->type == RAFT_MEMBERS_CHANGED);
 }
 
-static void watch(void *context, const struct cluster *cluster, const struct happening *what)
+static void watch(void *context, const struct cluster *cluster, const struct cluster_event *what)
 {
     struct storm *s = context;
-    cluster_referee_watch(s->referee, cluster, what);
-    s->elections += what->type == HAPPENS_ELECTED;
+    cluster_referee_observe(s->referee, cluster, what);
+    s->elections += what->type == CLUSTER_EVENT_ELECTED;
     if (s->is_told) {
         tell(s, what);
     }
     if (s->is_aimed && s->aim_ns == INT64_MAX && is_notable(what)) {
-        s->aim_ns = cluster_now_ns(cluster) + chance_between(&s->chance, MS, 40 * MS);
+        s->aim_ns = cluster_now_ns(cluster) + prng_between(&s->chance, MS, 40 * MS);
         s->target = what->node;
     }
 }
@@ -96,14 +99,14 @@ static void watch(void *context, const struct cluster *cluster, const struct hap
 
 static uint32_t any(struct storm *s)
 {
-    return (uint32_t)chance_below(&s->chance, cluster_size(s->cluster));
+    return (uint32_t)prng_below(&s->chance, cluster_size(s->cluster));
 }
 
 // The leader mostly, since most happens there.
 static uint32_t someone(struct storm *s)
 {
     int leader = cluster_leader(s->cluster);
-    return leader >= 0 && chance_of(&s->chance, 0.7) ? (uint32_t)leader : any(s);
+    return leader >= 0 && prng_bernoulli(&s->chance, 0.7) ? (uint32_t)leader : any(s);
 }
 
 static void heal(struct storm *s)
@@ -118,8 +121,8 @@ static void heal(struct storm *s)
 // Some are cut off from the others, in one direction or both.
 static void split(struct storm *s)
 {
-    uint64_t side = chance_bits(&s->chance);
-    bool one_way = chance_of(&s->chance, 0.3);
+    uint64_t side = prng_bits(&s->chance);
+    bool one_way = prng_bernoulli(&s->chance, 0.3);
     for (uint32_t i = 0; i < cluster_size(s->cluster); i++) {
         for (uint32_t j = 0; j < cluster_size(s->cluster); j++) {
             bool differ = (side >> i & 1) != (side >> j & 1);
@@ -130,7 +133,7 @@ static void split(struct storm *s)
 
 static void isolate(struct storm *s, uint32_t node)
 {
-    bool out = chance_of(&s->chance, 0.8), in = !out || chance_of(&s->chance, 0.7);
+    bool out = prng_bernoulli(&s->chance, 0.8), in = !out || prng_bernoulli(&s->chance, 0.7);
     for (uint32_t i = 0; i < cluster_size(s->cluster); i++) {
         cluster_cut(s->cluster, node, i, out && i != node);
         cluster_cut(s->cluster, i, node, in && i != node);
@@ -146,7 +149,7 @@ static void toggle(struct storm *s, uint32_t node, bool freezes)
     } else if (freezes) {
         cluster_freeze(s->cluster, node);
     } else {
-        if (chance_of(&s->chance, 0.3)) {
+        if (prng_bernoulli(&s->chance, 0.3)) {
             cluster_stop(s->cluster, node);
         }
         cluster_kill(s->cluster, node);
@@ -155,7 +158,7 @@ static void toggle(struct storm *s, uint32_t node, bool freezes)
 
 static void change(struct storm *s)
 {
-    uint64_t role = chance_below(&s->chance, 5);
+    uint64_t role = prng_below(&s->chance, 5);
     cluster_change(s->cluster, someone(s), any(s) + 1,
                    role < 3    ? RAFT_VOTER
                    : role == 3 ? RAFT_OBSERVER
@@ -172,7 +175,7 @@ static void hint(struct storm *s)
 
 static void fault(struct storm *s, uint32_t node)
 {
-    switch (chance_below(&s->chance, 8)) {
+    switch (prng_below(&s->chance, 8)) {
     case 0:
     case 1:
         toggle(s, node, false);
@@ -194,7 +197,7 @@ static void fault(struct storm *s, uint32_t node)
 
 static void deed(struct storm *s)
 {
-    uint64_t which = chance_below(&s->chance, 40);
+    uint64_t which = prng_below(&s->chance, 40);
     if (which < 18) {
         cluster_call(s->cluster, someone(s), ++s->number);
     } else if (which < 26) {
@@ -202,7 +205,7 @@ static void deed(struct storm *s)
     } else if (which < 30) {
         change(s);
     } else if (which == 30) {
-        cluster_transfer(s->cluster, someone(s), chance_below(&s->chance, 3) == 0 ? 0 : any(s) + 1);
+        cluster_transfer(s->cluster, someone(s), prng_below(&s->chance, 3) == 0 ? 0 : any(s) + 1);
     } else if (which == 31) {
         cluster_compact(s->cluster, any(s));
     } else if (which == 32) {
@@ -214,34 +217,34 @@ static void deed(struct storm *s)
 
 // --- A world -------------------------------------------------------------------------------------
 
-static struct cluster_config draw_config(struct chance *chance, uint64_t seed)
+static struct cluster_config draw_config(struct prng *chance, uint64_t seed)
 {
-    int64_t slowest = chance_between(chance, MS, 40 * MS);
-    bool is_memory = chance_of(chance, 0.2);
+    int64_t slowest = prng_between(chance, MS, 40 * MS);
+    bool is_memory = prng_bernoulli(chance, 0.2);
     return (struct cluster_config){
         .seed = seed,
         .nodes = 6,
-        .founders = (uint32_t)chance_between(chance, 1, 5),
+        .founders = (uint32_t)prng_between(chance, 1, 5),
         .election_ns = SECOND,
-        .latency = {chance_between(chance, MS / 10, slowest), slowest},
-        .loss = chance_of(chance, 0.5) ? (double)chance_below(chance, 60) / 1000 : 0,
-        .twice = chance_of(chance, 0.3) ? 0.05 : 0,
-        .shuffled = chance_of(chance, 0.3),
-        .skew = (double)chance_below(chance, 49) / 1000,
+        .latency = {prng_between(chance, MS / 10, slowest), slowest},
+        .loss = prng_bernoulli(chance, 0.5) ? (double)prng_below(chance, 60) / 1000 : 0,
+        .twice = prng_bernoulli(chance, 0.3) ? 0.05 : 0,
+        .shuffled = prng_bernoulli(chance, 0.3),
+        .skew = (double)prng_below(chance, 49) / 1000,
         .flush = is_memory ? (struct span){0, 0}
-                           : (struct span){MS / 10, chance_between(chance, MS, 60 * MS)},
+                           : (struct span){MS / 10, prng_between(chance, MS, 60 * MS)},
         .flushed = 0.5,
-        .heads = 128,
+        .headers = 128,
         .bytes = 4096,
-        .append = chance_of(chance, 0.5) ? 0 : 4096,
-        .compact = chance_of(chance, 0.8) ? (uint32_t)chance_between(chance, 5, 60) : 60,
+        .append = prng_bernoulli(chance, 0.5) ? 0 : 4096,
+        .compact = prng_bernoulli(chance, 0.8) ? (uint32_t)prng_between(chance, 5, 60) : 60,
     };
 }
 
 static void weather(struct storm *s)
 {
     while (cluster_now_ns(s->cluster) < WORLD_S * SECOND) {
-        int64_t next_ns = cluster_now_ns(s->cluster) + chance_between(&s->chance, 0, 80 * MS);
+        int64_t next_ns = cluster_now_ns(s->cluster) + prng_between(&s->chance, 0, 80 * MS);
         if (s->aim_ns <= next_ns) {
             cluster_run(s->cluster, s->aim_ns);
             fault(s, s->target);
@@ -266,16 +269,18 @@ static void calm(struct storm *s, int64_t election_ns)
     cluster_run(s->cluster, cluster_now_ns(s->cluster) + QUIET_T * election_ns);
     int leader = cluster_leader(s->cluster);
     uint64_t elections = s->elections;
-    if (leader < 0 || raft_tagged_until_ns(cluster_raft(s->cluster, (uint32_t)leader)) == 0) {
-        cluster_referee_rule(s->referee, s->cluster, RA12, "nobody leads though all is well");
+    if (leader < 0 || raft_lease_until_ns(cluster_raft(s->cluster, (uint32_t)leader)) == 0) {
+        cluster_referee_add_violation(s->referee, s->cluster, RA12,
+                                      "nobody leads though all is well");
         return;
     }
-    if (cluster_call(s->cluster, (uint32_t)leader, ++s->number) != RAFT_TAKEN) {
-        cluster_referee_rule(s->referee, s->cluster, RA12, "the leader takes no call");
+    if (cluster_call(s->cluster, (uint32_t)leader, ++s->number) != RAFT_ACCEPTED) {
+        cluster_referee_add_violation(s->referee, s->cluster, RA12, "the leader takes no call");
     }
     cluster_run(s->cluster, cluster_now_ns(s->cluster) + QUIET_T * election_ns);
     if (s->elections != elections) {
-        cluster_referee_rule(s->referee, s->cluster, RA12, "the leader changes though all is well");
+        cluster_referee_add_violation(s->referee, s->cluster, RA12,
+                                      "the leader changes though all is well");
     }
 }
 
@@ -286,7 +291,7 @@ static bool is_reliable(const struct cluster_config *config)
 }
 
 // Returns whether a promise was broken, which is then told in `why`.
-static bool play(bool is_aimed, uint64_t seed, bool is_told, enum ruling *ruling, char *why,
+static bool play(bool is_aimed, uint64_t seed, bool is_told, enum raft_invariant *ruling, char *why,
                  size_t size)
 {
     struct storm s = {.chance = {seed * 2 + is_aimed}, .is_aimed = is_aimed, .aim_ns = INT64_MAX};
@@ -302,9 +307,10 @@ static bool play(bool is_aimed, uint64_t seed, bool is_told, enum ruling *ruling
     if (is_reliable(&config)) {
         calm(&s, config.election_ns);
     }
-    const char *text = cluster_referee_verdict(s.referee, ruling, &at_ns);
+    const char *text = cluster_referee_first_violation(s.referee, ruling, &at_ns);
     if (text != NULL) {
-        snprintf(why, size, "%s at %.3f s, %s", ruling_name(*ruling), (double)at_ns / 1e9, text);
+        snprintf(why, size, "%s at %.3f s, %s", raft_invariant_name(*ruling), (double)at_ns / 1e9,
+                 text);
     }
     cluster_free(s.cluster);
     cluster_referee_free(s.referee);
@@ -315,30 +321,30 @@ static bool play(bool is_aimed, uint64_t seed, bool is_told, enum ruling *ruling
 
 static const char *const kinds[] = {"random", "aimed"};
 
-static int run_kind(int kind, uint64_t worlds, uint64_t first)
+static int run_kind(int type, uint64_t worlds, uint64_t first)
 {
     uint64_t broken = 0;
     for (uint64_t seed = first; seed < first + worlds; seed++) {
-        enum ruling ruling;
+        enum raft_invariant ruling;
         char why[256];
-        if (play(kind == 1, seed, false, &ruling, why, sizeof why)) {
-            printf("    %s %" PRIu64 ": %s\n", kinds[kind], seed, why);
+        if (play(type == 1, seed, false, &ruling, why, sizeof why)) {
+            printf("    %s %" PRIu64 ": %s\n", kinds[type], seed, why);
             broken++;
         }
     }
     printf("%s %" PRIu64 " %s worlds of a strict group from %" PRIu64 " on: %" PRIu64 " broken\n",
-           broken == 0 ? "ok" : "not ok", worlds, kinds[kind], first, broken);
+           broken == 0 ? "ok" : "not ok", worlds, kinds[type], first, broken);
     return broken == 0 ? 0 : 1;
 }
 
-static int find_ruling(const char *name, int kind, uint64_t worlds, uint64_t first)
+static int find_ruling(const char *name, int type, uint64_t worlds, uint64_t first)
 {
     for (uint64_t seed = first; seed < first + worlds; seed++) {
-        enum ruling ruling;
+        enum raft_invariant ruling;
         char why[256];
-        if (play(kind == 1, seed, false, &ruling, why, sizeof why) &&
-            strcmp(ruling_name(ruling), name) == 0) {
-            printf("%s %" PRIu64 ": %s\n", kinds[kind], seed, why);
+        if (play(type == 1, seed, false, &ruling, why, sizeof why) &&
+            strcmp(raft_invariant_name(ruling), name) == 0) {
+            printf("%s %" PRIu64 ": %s\n", kinds[type], seed, why);
             return 0;
         }
     }
@@ -357,7 +363,7 @@ static uint64_t number_of(char **argv, int argc, int i, uint64_t otherwise)
 
 int main(int argc, char **argv)
 {
-    enum ruling ruling;
+    enum raft_invariant ruling;
     char why[256] = "";
     if (argc == 4 && strcmp(argv[1], "-t") == 0) {
         bool broken = play(kind_of(argv[2]) == 1, number_of(argv, argc, 3, 1), true, &ruling, why,

@@ -13,9 +13,9 @@
 
 enum { HEADS = 64, BYTES = 1024 };
 
-static uint32_t draw(void *context)
+static uint32_t random_u32(void *context)
 {
-    return (uint32_t)chance_bits(context);
+    return (uint32_t)prng_bits(context);
 }
 
 // --- The log -------------------------------------------------------------------------------------
@@ -26,11 +26,11 @@ struct copy {
     uint8_t first;
 };
 
-static bool is_kept(const struct entries *log, const struct copy *copies)
+static bool is_kept(const struct raft_log *log, const struct copy *copies)
 {
     bool is_same = true;
     for (uint64_t i = log->base + 1; i <= log->last; i++) {
-        struct raft_entry entry = entries_get(log, i);
+        struct raft_entry entry = raft_log_get(log, i);
         is_same = is_same && entry.term == copies[i].term && entry.len == copies[i].len;
         for (uint32_t j = 0; j < entry.len; j++) {
             is_same = is_same && entry.data[j] == (uint8_t)(copies[i].first + j);
@@ -43,49 +43,51 @@ START_TEST(log_keeps_its_entries)
 {
     static struct copy copies[20001];
     static uint8_t bytes[BYTES];
-    void *heads = calloc(HEADS, raft_head_bytes());
-    struct chance chance = {7};
-    struct entries log;
-    entries_init(&log, &(struct raft_config){
-                           .heads = heads, .heads_max = HEADS, .bytes = bytes, .bytes_max = BYTES});
+    void *headers = calloc(HEADS, raft_header_bytes());
+    struct prng chance = {7};
+    struct raft_log log;
+    raft_log_init(
+        &log, &(struct raft_config){
+                  .headers = headers, .headers_max = HEADS, .bytes = bytes, .bytes_max = BYTES});
     uint32_t refused = 0;
     while (log.last < 20000) {
         uint8_t data[200];
-        struct copy copy = {log.last / 50 + 1, (uint32_t)chance_below(&chance, 200),
-                            (uint8_t)chance_bits(&chance)};
+        struct copy copy = {log.last / 50 + 1, (uint32_t)prng_below(&chance, 200),
+                            (uint8_t)prng_bits(&chance)};
         for (uint32_t j = 0; j < copy.len; j++) {
             data[j] = (uint8_t)(copy.first + j);
         }
-        if (entries_has_room(&log, copy.len, false)) {
-            entries_append(&log, &(struct raft_entry){copy.term, RAFT_COMMAND, copy.len, data});
+        if (raft_log_has_capacity(&log, copy.len, false)) {
+            raft_log_append(&log, &(struct raft_entry){copy.term, RAFT_COMMAND, copy.len, data});
             copies[log.last] = copy;
         } else {
             refused++;
-            entries_drop(&log, log.base + 1 + chance_below(&chance, log.last - log.base));
+            raft_log_compact(&log, log.base + 1 + prng_below(&chance, log.last - log.base));
         }
-        if (chance_below(&chance, 20) == 0) {
-            entries_cut(&log, log.base + chance_below(&chance, log.last - log.base + 1));
+        if (prng_below(&chance, 20) == 0) {
+            raft_log_truncate(&log, log.base + prng_below(&chance, log.last - log.base + 1));
         }
         ck_assert(is_kept(&log, copies));
     }
     ck_assert_uint_gt(refused, 100);
-    free(heads);
+    free(headers);
 }
 END_TEST
 
 START_TEST(log_keeps_room_for_its_leader)
 {
     uint8_t bytes[BYTES], data[1] = {0};
-    void *heads = calloc(HEADS, raft_head_bytes());
-    struct entries log;
-    entries_init(&log, &(struct raft_config){
-                           .heads = heads, .heads_max = HEADS, .bytes = bytes, .bytes_max = BYTES});
-    while (entries_has_room(&log, 1, true)) {
-        entries_append(&log, &(struct raft_entry){1, RAFT_COMMAND, 1, data});
+    void *headers = calloc(HEADS, raft_header_bytes());
+    struct raft_log log;
+    raft_log_init(
+        &log, &(struct raft_config){
+                  .headers = headers, .headers_max = HEADS, .bytes = bytes, .bytes_max = BYTES});
+    while (raft_log_has_capacity(&log, 1, true)) {
+        raft_log_append(&log, &(struct raft_entry){1, RAFT_COMMAND, 1, data});
     }
     ck_assert_uint_eq(log.last, HEADS - HEADS / 8);
-    ck_assert(entries_has_room(&log, 1, false));
-    free(heads);
+    ck_assert(raft_log_has_capacity(&log, 1, false));
+    free(headers);
 }
 END_TEST
 
@@ -93,59 +95,59 @@ END_TEST
 
 START_TEST(majority_agrees_on_what_most_have)
 {
-    ck_assert_uint_eq(voters_agree((uint64_t[]){5}, 1), 5);
-    ck_assert_uint_eq(voters_agree((uint64_t[]){5, 9}, 2), 5);
-    ck_assert_uint_eq(voters_agree((uint64_t[]){1, 9, 5}, 3), 5);
-    ck_assert_uint_eq(voters_agree((uint64_t[]){1, 9, 5, 7}, 4), 5);
-    ck_assert_uint_eq(voters_agree((uint64_t[]){1, 9, 5, 7, 3}, 5), 5);
+    ck_assert_uint_eq(configuration_quorum_value((uint64_t[]){5}, 1), 5);
+    ck_assert_uint_eq(configuration_quorum_value((uint64_t[]){5, 9}, 2), 5);
+    ck_assert_uint_eq(configuration_quorum_value((uint64_t[]){1, 9, 5}, 3), 5);
+    ck_assert_uint_eq(configuration_quorum_value((uint64_t[]){1, 9, 5, 7}, 4), 5);
+    ck_assert_uint_eq(configuration_quorum_value((uint64_t[]){1, 9, 5, 7, 3}, 5), 5);
 }
 END_TEST
 
 START_TEST(members_are_read_as_written)
 {
     struct raft_members members = {3, {{1, true}, {RAFT_NUMBER_MAX, false}, {77, true}}}, again;
-    uint8_t bytes[VOTERS_BYTES_MAX];
-    uint32_t len = voters_write(&members, bytes);
-    ck_assert(voters_read(&again, bytes, len));
+    uint8_t bytes[CONFIGURATION_BYTES_MAX];
+    uint32_t len = configuration_encode(&members, bytes);
+    ck_assert(configuration_decode(&again, bytes, len));
     ck_assert_uint_eq(again.count, 3);
-    ck_assert(voters_has(&again, 1) && voters_has(&again, 77) &&
-              !voters_has(&again, RAFT_NUMBER_MAX));
-    ck_assert(!voters_read(&again, bytes, len - 1));
-    ck_assert(!voters_read(&again, bytes, 0));
-    ck_assert(!voters_read(&again, bytes + 9, 9)); // nobody votes
+    ck_assert(configuration_has_voter(&again, 1) && configuration_has_voter(&again, 77) &&
+              !configuration_has_voter(&again, RAFT_NUMBER_MAX));
+    ck_assert(!configuration_decode(&again, bytes, len - 1));
+    ck_assert(!configuration_decode(&again, bytes, 0));
+    ck_assert(!configuration_decode(&again, bytes + 9, 9)); // nobody votes
     bytes[8] = 2;
-    ck_assert(!voters_read(&again, bytes, len));
+    ck_assert(!configuration_decode(&again, bytes, len));
     memcpy(bytes, bytes + 18, 9); // one stands there twice
-    ck_assert(!voters_read(&again, bytes, len));
+    ck_assert(!configuration_decode(&again, bytes, len));
 }
 END_TEST
 
 START_TEST(members_change_one_at_a_time)
 {
     struct raft_members members = {1, {{1, true}}};
-    ck_assert_int_eq(voters_change(&members, 1, RAFT_NO_MEMBER), RAFT_LAST_VOTER);
-    ck_assert_int_eq(voters_change(&members, 1, RAFT_OBSERVER), RAFT_LAST_VOTER);
-    ck_assert_int_eq(voters_change(&members, 1, RAFT_VOTER), RAFT_NO_CHANGE);
-    ck_assert_int_eq(voters_change(&members, 2, RAFT_NO_MEMBER), RAFT_NO_CHANGE);
+    ck_assert_int_eq(configuration_change(&members, 1, RAFT_NO_MEMBER), RAFT_LAST_VOTER);
+    ck_assert_int_eq(configuration_change(&members, 1, RAFT_OBSERVER), RAFT_LAST_VOTER);
+    ck_assert_int_eq(configuration_change(&members, 1, RAFT_VOTER), RAFT_NO_CHANGE);
+    ck_assert_int_eq(configuration_change(&members, 2, RAFT_NO_MEMBER), RAFT_NO_CHANGE);
     for (uint64_t id = 2; id <= RAFT_VOTERS_MAX; id++) {
-        ck_assert_int_eq(voters_change(&members, id, RAFT_VOTER), RAFT_TAKEN);
+        ck_assert_int_eq(configuration_change(&members, id, RAFT_VOTER), RAFT_ACCEPTED);
     }
-    ck_assert_int_eq(voters_change(&members, 100, RAFT_VOTER), RAFT_TOO_MANY);
+    ck_assert_int_eq(configuration_change(&members, 100, RAFT_VOTER), RAFT_TOO_MANY);
     for (uint64_t id = 100; members.count < RAFT_MEMBERS_MAX; id++) {
-        ck_assert_int_eq(voters_change(&members, id, RAFT_OBSERVER), RAFT_TAKEN);
+        ck_assert_int_eq(configuration_change(&members, id, RAFT_OBSERVER), RAFT_ACCEPTED);
     }
-    ck_assert_int_eq(voters_change(&members, 99, RAFT_OBSERVER), RAFT_TOO_MANY);
-    ck_assert_int_eq(voters_change(&members, 3, RAFT_NO_MEMBER), RAFT_TAKEN);
-    ck_assert_uint_eq(voters_count(&members), RAFT_VOTERS_MAX - 1);
+    ck_assert_int_eq(configuration_change(&members, 99, RAFT_OBSERVER), RAFT_TOO_MANY);
+    ck_assert_int_eq(configuration_change(&members, 3, RAFT_NO_MEMBER), RAFT_ACCEPTED);
+    ck_assert_uint_eq(configuration_voter_count(&members), RAFT_VOTERS_MAX - 1);
 }
 END_TEST
 
 // --- A member alone ------------------------------------------------------------------------------
 
 struct alone {
-    void *memory, *heads;
+    void *memory, *headers;
     uint8_t bytes[BYTES];
-    struct chance chance;
+    struct prng chance;
     struct raft *raft;
     struct raft_effects fx;
 };
@@ -159,27 +161,27 @@ static void begin(struct alone *a, uint32_t members)
     }
     struct raft_config config = {.id = 1,
                                  .election_ns = 1000,
-                                 .heads = a->heads,
-                                 .heads_max = HEADS,
+                                 .headers = a->headers,
+                                 .headers_max = HEADS,
                                  .bytes = a->bytes,
                                  .bytes_max = BYTES,
                                  .append_max = BYTES,
-                                 .draw = draw,
-                                 .draw_context = &a->chance};
+                                 .random_u32 = random_u32,
+                                 .random_context = &a->chance};
     a->raft = raft_init(a->memory, &config, &saved, 0);
 }
 
 static void setup(struct alone *a)
 {
     a->memory = malloc(raft_bytes());
-    a->heads = calloc(HEADS, raft_head_bytes());
+    a->headers = calloc(HEADS, raft_header_bytes());
     a->chance.state = 3;
 }
 
 static void teardown(struct alone *a)
 {
     free(a->memory);
-    free(a->heads);
+    free(a->headers);
 }
 
 static bool has_effect(const struct alone *a, enum raft_effect_type type)
@@ -214,13 +216,14 @@ START_TEST(lone_voter_leads_once_its_vote_is_durable)
     int64_t now_ns = 1000 / 8;
     ck_assert_int_le(raft_deadline_ns(a.raft), now_ns);
     step(&a, (struct raft_input){.now_ns = now_ns});
-    ck_assert(!raft_leads(a.raft));
+    ck_assert(!raft_is_leader(a.raft));
     store(&a, now_ns);
-    ck_assert(raft_leads(a.raft) && raft_committed(a.raft) == 2); // its first entry is durable too
-    ck_assert_int_eq(raft_tagged_until_ns(a.raft), 0);
+    ck_assert(raft_is_leader(a.raft) &&
+              raft_committed(a.raft) == 2); // its first entry is durable too
+    ck_assert_int_eq(raft_lease_until_ns(a.raft), 0);
     step(&a, (struct raft_input){.now_ns = now_ns});
-    ck_assert(has_effect(&a, RAFT_TAG));
-    ck_assert_int_eq(raft_tagged_until_ns(a.raft), now_ns + 900);
+    ck_assert(has_effect(&a, RAFT_LEASE_ACQUIRED));
+    ck_assert_int_eq(raft_lease_until_ns(a.raft), now_ns + 900);
     teardown(&a);
 }
 END_TEST
@@ -246,11 +249,12 @@ static void go(struct alone *a, struct raft_message *last, struct raft_input inp
 static void agree(struct alone *a, struct raft_message *last, uint64_t id, int64_t now_ns)
 {
     const struct raft_message *m = &last[id];
-    struct raft_message yes = {.type = m->type == RAFT_ASK_VOTE ? RAFT_VOTE : RAFT_ANSWER,
+    struct raft_message yes = {.type = m->type == RAFT_REQUEST_VOTE ? RAFT_VOTE_RESPONSE
+                                                                    : RAFT_APPEND_RESPONSE,
                                .from = id,
                                .to = 1,
-                               .term = m->term - m->pre, // it has begun none yet
-                               .pre = m->pre,
+                               .term = m->term - m->is_pre_vote, // it has begun none yet
+                               .is_pre_vote = m->is_pre_vote,
                                .ok = true,
                                .round_ns = m->round_ns,
                                .index = raft_last(a->raft)};
@@ -262,7 +266,7 @@ START_TEST(whoever_stores_last_hears_at_once_what_is_committed)
 {
     static struct alone a;
     struct raft_message last[4] = {0};
-    struct raft_entry entry = {.kind = RAFT_COMMAND, .len = 1, .data = (const uint8_t *)"x"};
+    struct raft_entry entry = {.type = RAFT_COMMAND, .len = 1, .data = (const uint8_t *)"x"};
     int64_t now_ns = 0;
     setup(&a);
     begin(&a, 3);
@@ -270,10 +274,10 @@ START_TEST(whoever_stores_last_hears_at_once_what_is_committed)
     go(&a, last, (struct raft_input){.now_ns = now_ns});
     agree(&a, last, 2, now_ns); // that it may stand
     agree(&a, last, 2, now_ns); // that it leads
-    ck_assert(raft_leads(a.raft));
+    ck_assert(raft_is_leader(a.raft));
     agree(&a, last, 2, now_ns);
     agree(&a, last, 3, now_ns);
-    go(&a, last, (struct raft_input){.type = RAFT_IN_CALL, .now_ns = now_ns, .entry = entry});
+    go(&a, last, (struct raft_input){.type = RAFT_IN_PROPOSE, .now_ns = now_ns, .entry = entry});
     agree(&a, last, 3, now_ns);
     ck_assert_uint_eq(raft_committed(a.raft), raft_last(a.raft));
     ck_assert_uint_lt(last[2].commit, raft_last(a.raft));
@@ -286,29 +290,28 @@ END_TEST
 // --- A stranger ----------------------------------------------------------------------------------
 
 // Fields that are near what could be true do most.
-static struct raft_message draw_message(struct chance *chance, const struct raft *raft,
+static struct raft_message draw_message(struct prng *chance, const struct raft *raft,
                                         struct raft_entry *entries, uint8_t *data)
 {
     uint64_t term = raft_term(raft), last = raft_last(raft);
-    struct raft_message m = {
-        .type = (enum raft_message_type)chance_below(chance, RAFT_MESSAGE_TYPES),
-        .from = chance_below(chance, 5),
-        .to = 1,
-        .term = term + chance_below(chance, 4) - (chance_below(chance, 9) == 0),
-        .index = chance_below(chance, last + 3),
-        .index_term = chance_below(chance, term + 2),
-        .index_hint = chance_below(chance, last + 3),
-        .commit = chance_below(chance, last + 3),
-        .round_ns = (int64_t)chance_below(chance, 3000),
-        .ok = chance_below(chance, 2) == 0,
-        .pre = chance_below(chance, 3) == 0,
-        .by_transfer = chance_below(chance, 9) == 0,
-        .count = (uint32_t)chance_below(chance, 4),
-        .entries = entries};
+    struct raft_message m = {.type = (enum raft_message_type)prng_below(chance, RAFT_MESSAGE_TYPES),
+                             .from = prng_below(chance, 5),
+                             .to = 1,
+                             .term = term + prng_below(chance, 4) - (prng_below(chance, 9) == 0),
+                             .index = prng_below(chance, last + 3),
+                             .index_term = prng_below(chance, term + 2),
+                             .index_hint = prng_below(chance, last + 3),
+                             .commit = prng_below(chance, last + 3),
+                             .round_ns = (int64_t)prng_below(chance, 3000),
+                             .ok = prng_below(chance, 2) == 0,
+                             .is_pre_vote = prng_below(chance, 3) == 0,
+                             .by_transfer = prng_below(chance, 9) == 0,
+                             .count = (uint32_t)prng_below(chance, 4),
+                             .entries = entries};
     for (uint32_t i = 0; i < m.count; i++) {
-        entries[i] = (struct raft_entry){.term = chance_below(chance, term + 3),
-                                         .kind = (enum raft_kind)chance_below(chance, 3),
-                                         .len = (uint32_t)chance_below(chance, 40),
+        entries[i] = (struct raft_entry){.term = prng_below(chance, term + 3),
+                                         .type = (enum raft_entry_type)prng_below(chance, 3),
+                                         .len = (uint32_t)prng_below(chance, 40),
                                          .data = data};
     }
     return m;
@@ -326,11 +329,11 @@ START_TEST(nothing_that_is_heard_ends_a_member)
     for (int i = 0; i < 100000; i++) {
         now_ns++;
         for (size_t j = 0; j < sizeof data; j++) {
-            data[j] = (uint8_t)(j % 9 == 7 ? 1 + chance_below(&a.chance, 4) : j % 9 == 8);
+            data[j] = (uint8_t)(j % 9 == 7 ? 1 + prng_below(&a.chance, 4) : j % 9 == 8);
         }
         struct raft_message m = draw_message(&a.chance, a.raft, entries, data);
         step(&a, (struct raft_input){.type = RAFT_IN_MESSAGE, .now_ns = now_ns, .message = &m});
-        if (has_effect(&a, RAFT_PARADOX)) { // so it ends itself
+        if (has_effect(&a, RAFT_SAFETY_VIOLATION)) { // so it ends itself
             paradoxes++;
             now_ns = 0;
             begin(&a, 3);
@@ -338,7 +341,7 @@ START_TEST(nothing_that_is_heard_ends_a_member)
         }
         store(&a, now_ns);
         step(&a, (struct raft_input){.now_ns = now_ns});
-        leads += raft_leads(a.raft);
+        leads += raft_is_leader(a.raft);
     }
     ck_assert(leads > 0 && paradoxes > 0);
     teardown(&a);

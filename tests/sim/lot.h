@@ -57,7 +57,7 @@ struct climate {
     bool crowded;     // 40 to 150 more nodes start at once, at a broker that takes its time
     bool lossy;       // losses, copies, and latencies up to 3 gap
     unsigned waived;  // promises that are not made there, a bit for each
-    int misled_turns; // I17: so long two may be steady leaders there
+    int tolerated_overlap_turns; // I17: so long two may be steady leaders there
     enum { HINTS_NONE, HINTS_PROMPT, HINTS_BAD, HINTS_FALSE } hints; // BAD: late, or lost
 };
 
@@ -69,20 +69,20 @@ struct lot {
     int skew_ppm;
     int64_t begin_ns, late_ns, lease_ns;
     int64_t steady_lease_ns; // L1; 0: the shortest
-    struct hints hints;
+    struct presence_model hints;
     enum takeover takeover;
-    struct params other; // of those that begin with others than `params`
-    unsigned others;     // a bit for each of them
-    unsigned waived;     // of the climate,
-    int misled_turns;    // as well
-    int after_cycles;    // so long it lasts when all has been done
+    struct params other;         // of those that begin with others than `params`
+    unsigned others;             // a bit for each of them
+    unsigned waived;             // of the climate,
+    int tolerated_overlap_turns; // as well
+    int after_cycles;            // so long it lasts when all has been done
     int nodes, acts;
     int crowd;                 // so many more, to which nothing is done
     int64_t broker_ns;         // of each message; 0: it takes no time
     int values[LOT_NODES_MAX]; // below 0: none
-    struct wish wishes[LOT_NODES_MAX];
+    struct preference wishes[LOT_NODES_MAX];
     int64_t drain_ns;
-    struct work work;
+    struct drain_model work;
     struct act act[LOT_DEEDS_MAX];
 };
 

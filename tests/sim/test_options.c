@@ -25,20 +25,20 @@ static int split_line(char *argv[WORDS_MAX], char text[LINE_MAX_BYTES], const ch
     return argc;
 }
 
-static int read_line(struct options *options, char text[LINE_MAX_BYTES], const char *line)
+static int read_line(struct sim_options *options, char text[LINE_MAX_BYTES], const char *line)
 {
     char *argv[WORDS_MAX] = {(char[]){"actor-sim"}};
-    return options_read(options, split_line(argv, text, line), argv);
+    return sim_options_parse(options, split_line(argv, text, line), argv);
 }
 
-static void ck_read(struct options *options, char text[LINE_MAX_BYTES], const char *line)
+static void ck_read(struct sim_options *options, char text[LINE_MAX_BYTES], const char *line)
 {
     ck_assert_msg(read_line(options, text, line) == 0, "%s", options->why);
 }
 
 START_TEST(without_options_five_nodes_live_for_500_cycles)
 {
-    struct options options;
+    struct sim_options options;
     char text[LINE_MAX_BYTES];
     ck_read(&options, text, "");
     const struct plan *plan = &options.plan;
@@ -60,7 +60,7 @@ END_TEST
 
 START_TEST(the_plan_is_what_was_asked_for)
 {
-    struct options options;
+    struct sim_options options;
     char text[LINE_MAX_BYTES];
     ck_read(&options, text,
             "--nodes 20 --cycles 7 --cycle 5 --gap 0.5 --ring 3 --latency 0.1:0.25 --loss 0.01 "
@@ -92,7 +92,7 @@ END_TEST
 
 START_TEST(switches_are_seen)
 {
-    struct options options;
+    struct sim_options options;
     char text[LINE_MAX_BYTES];
     ck_read(&options, text,
             "--seed 9 --json --trace --plot --help --version --scenario file "
@@ -106,7 +106,7 @@ END_TEST
 
 START_TEST(runs_are_as_many_as_asked_for)
 {
-    struct options options;
+    struct sim_options options;
     char text[LINE_MAX_BYTES];
     ck_read(&options, text, "--runs 3");
     ck_assert_uint_eq(options.runs, 3);
@@ -115,7 +115,7 @@ END_TEST
 
 START_TEST(one_latency_is_the_only_one_there_is)
 {
-    struct options options;
+    struct sim_options options;
     char text[LINE_MAX_BYTES];
     ck_read(&options, text, "--latency 0.2");
     ck_assert_int_eq(options.plan.latency.min_ns, NS_PER_S / 5);
@@ -167,7 +167,7 @@ static const char *const good[] = {
 
 START_TEST(what_is_allowed_is_taken)
 {
-    struct options options;
+    struct sim_options options;
     char text[LINE_MAX_BYTES];
     ck_read(&options, text, good[_i]);
 }
@@ -259,7 +259,7 @@ static const struct {
 
 START_TEST(what_is_wrong_is_said_with_the_option)
 {
-    struct options options;
+    struct sim_options options;
     char text[LINE_MAX_BYTES];
     ck_assert_int_eq(read_line(&options, text, bad[_i].line), -1);
     ck_assert_str_eq(options.why, bad[_i].why);
@@ -268,7 +268,7 @@ END_TEST
 
 START_TEST(a_long_argument_is_shown_in_part)
 {
-    struct options options;
+    struct sim_options options;
     char text[LINE_MAX_BYTES];
     ck_assert_int_eq(
         read_line(&options, text, "--seed 0123456789012345678901234567890123456789012345"), -1);

@@ -24,39 +24,39 @@ START_TEST(chance_of_a_seed_is_always_the_same)
 {
     static const uint64_t of_1[] = {UINT64_C(0xe5fdc025e13eeed5), UINT64_C(0xe85028e6b31f8e7a),
                                     UINT64_C(0xa288ccdc266474e3)};
-    struct chance chance = {1};
+    struct prng chance = {1};
     for (int i = 0; i < 3; i++) {
-        ck_assert_uint_eq(chance_bits(&chance), of_1[i]);
+        ck_assert_uint_eq(prng_bits(&chance), of_1[i]);
     }
-    struct chance other = {2};
-    ck_assert_uint_ne(chance_bits(&other), of_1[0]);
+    struct prng other = {2};
+    ck_assert_uint_ne(prng_bits(&other), of_1[0]);
 }
 END_TEST
 
 START_TEST(chance_keeps_its_bounds_and_reaches_them)
 {
-    struct chance chance = {1};
+    struct prng chance = {1};
     bool below[6] = {false}, between[7] = {false};
     for (int i = 0; i < 1000; i++) {
-        uint64_t number = chance_below(&chance, 6);
-        int64_t place = chance_between(&chance, -3, 3) + 3;
+        uint64_t number = prng_below(&chance, 6);
+        int64_t place = prng_between(&chance, -3, 3) + 3;
         ck_assert(number < 6 && place >= 0 && place < 7);
         below[number] = between[place] = true;
     }
     for (int i = 0; i < 7; i++) {
         ck_assert(between[i] && (i == 6 || below[i]));
     }
-    ck_assert_uint_eq(chance_below(&chance, 1), 0);
-    ck_assert_int_eq(chance_between(&chance, 5, 5), 5);
+    ck_assert_uint_eq(prng_below(&chance, 1), 0);
+    ck_assert_int_eq(prng_between(&chance, 5, 5), 5);
 }
 END_TEST
 
 static int times_of(double share)
 {
-    struct chance chance = {1};
+    struct prng chance = {1};
     int times = 0;
     for (int i = 0; i < 10000; i++) {
-        times += chance_of(&chance, share);
+        times += prng_bernoulli(&chance, share);
     }
     return times;
 }
@@ -76,21 +76,21 @@ START_TEST(the_queue_goes_by_time_then_by_insertion)
 {
     static const int64_t times[] = {5, 3, 5, 1, 3, 5};
     static const uint32_t order[] = {3, 1, 4, 0, 2, 5};
-    struct queue queue = {0};
+    struct event_heap queue = {0};
     for (uint32_t i = 0; i < 6; i++) {
-        queue_put(&queue, (struct entry){.at_ns = times[i], .node = i});
+        event_heap_push(&queue, (struct heap_entry){.at_ns = times[i], .node = i});
     }
     for (int i = 0; i < 6; i++) {
-        ck_assert_uint_eq(queue_take(&queue).node, order[i]);
+        ck_assert_uint_eq(event_heap_pop(&queue).node, order[i]);
     }
     ck_assert_uint_eq(queue.count, 0);
-    queue_free(&queue);
+    event_heap_free(&queue);
 }
 END_TEST
 
-static struct entry take_after(struct queue *queue, const struct entry *last)
+static struct heap_entry take_after(struct event_heap *queue, const struct heap_entry *last)
 {
-    struct entry next = queue_take(queue);
+    struct heap_entry next = event_heap_pop(queue);
     ck_assert_int_ge(next.at_ns, last->at_ns);
     ck_assert(next.at_ns > last->at_ns || next.order > last->order || last->at_ns == 0);
     return next;
@@ -99,13 +99,13 @@ static struct entry take_after(struct queue *queue, const struct entry *last)
 // Two in, one out, then all out: many of the same time.
 START_TEST(the_queue_stays_in_order_while_it_is_used)
 {
-    struct queue queue = {0};
-    struct chance chance = {1};
-    struct entry last = {0};
+    struct event_heap queue = {0};
+    struct prng chance = {1};
+    struct heap_entry last = {0};
     for (int i = 0; i < 1000; i++) {
         for (int j = 0; j < 2; j++) {
-            int64_t wait_ns = chance_between(&chance, 1, 20);
-            queue_put(&queue, (struct entry){.at_ns = last.at_ns + wait_ns});
+            int64_t wait_ns = prng_between(&chance, 1, 20);
+            event_heap_push(&queue, (struct heap_entry){.at_ns = last.at_ns + wait_ns});
         }
         last = take_after(&queue, &last);
     }
@@ -113,7 +113,7 @@ START_TEST(the_queue_stays_in_order_while_it_is_used)
     while (queue.count > 0) {
         last = take_after(&queue, &last);
     }
-    queue_free(&queue);
+    event_heap_free(&queue);
 }
 END_TEST
 
@@ -173,14 +173,14 @@ END_TEST
 
 static struct world *w;
 static struct measure *measure;
-static struct figures figures;
+static struct run_stats figures;
 
 static void set_up(void)
 {
     const struct world_config config = {.seed = 1, .params = params_default};
     w = world_new(&config);
     measure = measure_new();
-    figures = (struct figures){0};
+    figures = (struct run_stats){0};
 }
 
 static void tear_down(void)
@@ -189,16 +189,16 @@ static void tear_down(void)
     world_free(w);
 }
 
-static void tell(double at, enum news_type type, int node, const struct effect *effect)
+static void tell(double at, enum world_event_type type, int node, const struct effect *effect)
 {
-    const struct news news = {type, ns(at), node, effect, -1};
-    measure_news(measure, &news);
+    const struct world_event news = {type, ns(at), node, effect, -1};
+    measure_observe(measure, &news);
 }
 
 static void report(double at, int node, const struct event *event)
 {
     const struct effect effect = {.type = EFFECT_EVENT, .event = *event};
-    tell(at, NEWS_EFFECT, node, &effect);
+    tell(at, WORLD_EFFECT, node, &effect);
 }
 
 static void lead(double at, int node, double until)
@@ -214,7 +214,7 @@ static void untag(double at, int node)
 static void transmit(double at, int node, const struct message *message)
 {
     const struct effect effect = {.type = EFFECT_SEND, .send = *message};
-    tell(at, NEWS_EFFECT, node, &effect);
+    tell(at, WORLD_EFFECT, node, &effect);
 }
 
 static void beacon(double at, int node)
@@ -245,17 +245,17 @@ static void begin(int count)
         world_start(w, world_add(w, name, 0));
     }
     for (int i = 0; i < count; i++) {
-        tell(1, NEWS_STARTED, i, NULL);
+        tell(1, WORLD_STARTED, i, NULL);
     }
 }
 
 static void end(double at)
 {
     measure_end(measure, ns(at));
-    measure_figures(measure, &figures);
+    measure_stats(measure, &figures);
 }
 
-static void ck_spread(const struct spread *spread, struct spread wanted)
+static void ck_spread(const struct distribution *spread, struct distribution wanted)
 {
     ck_assert_uint_eq(spread->count, wanted.count);
     ck_assert_double_eq_tol(spread->min, wanted.min, 1e-9);
@@ -286,14 +286,14 @@ START_TEST(the_measure_spreads_its_samples)
     for (int i = 0; i < 200; i++) {
         double at = 10 * i + 10;
         lead(at, 0, at + 8);
-        tell(at + 1, NEWS_KILLED, 0, NULL);
+        tell(at + 1, WORLD_KILLED, 0, NULL);
         lead(at + 1 + (i * 7 % 200 + 1) / 100.0, 1, at + 8);
         untag(at + 5, 1);
     }
     end(2010);
-    ck_spread(&figures.takeover_s, (struct spread){200, 0.01, 1, 1.98, 2});
-    ck_spread(&figures.first_tag_s, (struct spread){1, 9, 9, 9, 9});
-    ck_spread(&figures.turns, (struct spread){2, 200, 200, 200, 200});
+    ck_spread(&figures.takeover_s, (struct distribution){200, 0.01, 1, 1.98, 2});
+    ck_spread(&figures.first_tag_s, (struct distribution){1, 9, 9, 9, 9});
+    ck_spread(&figures.turns, (struct distribution){2, 200, 200, 200, 200});
     ck_assert_uint_eq(figures.heal_s.count, 0);
 }
 END_TEST
@@ -306,7 +306,7 @@ START_TEST(the_measure_gathers_runs)
         untag(6, 0);
         end(11);
     }
-    ck_spread(&figures.first_tag_s, (struct spread){3, 1, 2, 3, 3});
+    ck_spread(&figures.first_tag_s, (struct distribution){3, 1, 2, 3, 3});
     ck_assert_double_eq_tol(figures.virtual_s, 30, 1e-9);
     ck_assert_double_eq_tol(figures.tagged_share[1], (4 + 3 + 2) / 24.0, 1e-9);
 }
@@ -354,7 +354,7 @@ START_TEST(the_measure_sees_islands_heal)
     slot(9.5, 0, "n1", "n0");
     slot(12, 1, "n1", "n0");
     end(20);
-    ck_spread(&figures.heal_s, (struct spread){1, 4.5, 4.5, 4.5, 4.5});
+    ck_spread(&figures.heal_s, (struct distribution){1, 4.5, 4.5, 4.5, 4.5});
 }
 END_TEST
 
@@ -372,12 +372,12 @@ START_TEST(the_measure_sees_all_have_an_index)
     settle(18, 2, 3);
     settle(19, 2, 3); // nothing has changed
     world_kill(w, 2);
-    tell(20, NEWS_KILLED, 2, NULL);
+    tell(20, WORLD_KILLED, 2, NULL);
     settle(30, 0, 2); // the other one has still that of before
     report(31, 1, &(struct event){.type = EVENT_SETTLING});
     settle(41, 1, 2);
     end(50);
-    ck_spread(&figures.settled_s, (struct spread){2, 17, 17, 21, 21});
+    ck_spread(&figures.settled_s, (struct distribution){2, 17, 17, 21, 21});
 }
 END_TEST
 
@@ -386,12 +386,12 @@ START_TEST(the_measure_counts_the_members_of_each_island)
     begin(2);
     settle(15, 0, 2);
     settle(15, 1, 2);
-    world_move(w, 1, 1);
-    tell(20, NEWS_MOVED, 1, NULL);
+    world_set_partition(w, 1, 1);
+    tell(20, WORLD_MOVED, 1, NULL);
     settle(32, 0, 1);
     settle(34, 1, 1);
     end(50);
-    ck_spread(&figures.settled_s, (struct spread){2, 14, 14, 14, 14});
+    ck_spread(&figures.settled_s, (struct distribution){2, 14, 14, 14, 14});
 }
 END_TEST
 
@@ -422,7 +422,7 @@ END_TEST
 
 START_TEST(without_a_run_there_is_nothing_to_tell)
 {
-    measure_figures(measure, &figures);
+    measure_stats(measure, &figures);
     ck_assert_uint_eq(figures.first_tag_s.count, 0);
     ck_assert_uint_eq(figures.slots, 0);
     ck_assert_double_eq(figures.tagged_share[0], 0);
@@ -432,10 +432,10 @@ END_TEST
 
 // --- The trace ---------------------------------------------------------------------------------
 
-static void watch(void *context, const struct news *news)
+static void watch(void *context, const struct world_event *news)
 {
     struct trace **trace = context;
-    trace_news(*trace, news);
+    trace_observe(*trace, news);
 }
 
 // Plays a world of two nodes for a while, and hashes its trace.
@@ -513,11 +513,11 @@ START_TEST(the_last_50_lines_are_kept)
     ck_last_lines(trace, "");
     for (int i = 1; i <= 62; i++) {
         snprintf(text, sizeof text, "line %d", i);
-        trace_say(trace, ns(i + 0.25), "-", text);
+        trace_add_line(trace, ns(i + 0.25), "-", text);
         if (i == 1) {
             ck_last_lines(trace, "1.250000 - line 1\n");
         }
-        if (i > 62 - TRACE_KEPT) {
+        if (i > 62 - TRACE_LAST_LINES) {
             used += (size_t)snprintf(wanted + used, sizeof wanted - used, "%d.250000 - line %d\n",
                                      i, i);
         }
@@ -532,7 +532,7 @@ START_TEST(of_a_long_line_the_begin_is_kept)
     struct trace *trace = trace_new(w, NULL);
     char text[1001] = {0};
     memset(text, 'x', sizeof text - 1);
-    trace_say(trace, 0, "-", text);
+    trace_add_line(trace, 0, "-", text);
     char *last = last_lines(trace);
     ck_assert_uint_eq(strlen(last), 511 + 1);
     ck_assert_int_eq(strncmp(last, "0.000000 - xxx", 14), 0);
@@ -545,9 +545,9 @@ START_TEST(what_is_done_to_nodes_is_traced)
 {
     struct trace *trace = trace_new(w, NULL);
     world_add(w, "a", 0);
-    world_move(w, 0, 3);
-    for (int type = NEWS_STARTED; type <= NEWS_TOLD; type++) {
-        trace_news(trace, &(struct news){(enum news_type)type, 0, 0, NULL, -1});
+    world_set_partition(w, 0, 3);
+    for (int type = WORLD_STARTED; type <= WORLD_NOTIFIED_GONE; type++) {
+        trace_observe(trace, &(struct world_event){(enum world_event_type)type, 0, 0, NULL, -1});
     }
     ck_last_lines(trace, "0.000000 a * started\n0.000000 a * killed\n0.000000 a * frozen\n"
                          "0.000000 a * thawed\n0.000000 a * cut off\n0.000000 a * back\n"

@@ -47,19 +47,19 @@ static int64_t ns(double seconds)
 static void pass(double seconds)
 {
     now_ns += ns(seconds);
-    referee_settle(referee, now_ns);
+    referee_check_deadlines(referee, now_ns);
 }
 
-static void tell(enum news_type type, int node, const struct effect *effect)
+static void tell(enum world_event_type type, int node, const struct effect *effect)
 {
-    const struct news news = {type, now_ns, node, effect, -1};
-    referee_news(referee, &news);
+    const struct world_event news = {type, now_ns, node, effect, -1};
+    referee_observe(referee, &news);
 }
 
 static void report(int node, const struct event *event)
 {
     const struct effect effect = {.type = EFFECT_EVENT, .event = *event};
-    tell(NEWS_EFFECT, node, &effect);
+    tell(WORLD_EFFECT, node, &effect);
 }
 
 static void report_plain(int node, enum event_type type)
@@ -90,7 +90,7 @@ static void untag(int node)
 static void beacon(int node)
 {
     const struct effect effect = {.type = EFFECT_SEND, .send.type = MESSAGE_PING};
-    tell(NEWS_EFFECT, node, &effect);
+    tell(WORLD_EFFECT, node, &effect);
 }
 
 // The ring is names with blanks between them.
@@ -107,25 +107,25 @@ static void slot(int node, uint64_t number, const char *ring)
 static void start(int node)
 {
     world_start(w, node);
-    tell(NEWS_STARTED, node, NULL);
+    tell(WORLD_STARTED, node, NULL);
 }
 
 static void end(int node)
 {
     world_kill(w, node);
-    tell(NEWS_KILLED, node, NULL);
+    tell(WORLD_KILLED, node, NULL);
 }
 
 static void deafen(int node)
 {
-    world_deafen(w, node, true);
-    tell(NEWS_DEAF, node, NULL);
+    world_set_send_only(w, node, true);
+    tell(WORLD_SEND_ONLY, node, NULL);
 }
 
 static void move(int node, int island)
 {
-    world_move(w, node, island);
-    tell(NEWS_MOVED, node, NULL);
+    world_set_partition(w, node, island);
+    tell(WORLD_MOVED, node, NULL);
 }
 
 // Begins a world of `count` nodes, "n0" and so on, under `rules`.
@@ -209,7 +209,7 @@ static void i1_a_holder_that_is_killed(bool broken)
 static void freeze(int node, bool frozen)
 {
     (frozen ? world_freeze : world_thaw)(w, node);
-    tell(frozen ? NEWS_FROZEN : NEWS_THAWED, node, NULL);
+    tell(frozen ? WORLD_FROZEN : WORLD_THAWED, node, NULL);
 }
 
 // A holder sleeps, is given up and followed, and wakes before its tag has ended: it has read by
@@ -260,8 +260,8 @@ static void i1_of_one_whose_link_was_lost(bool broken)
     begin(2);
     set_up_with(0, 10);
     set_up_with(1, 10);
-    tell(NEWS_LINK_DOWN, 1, NULL);
-    tell(NEWS_LINK_UP, 1, NULL);
+    tell(WORLD_LINK_DOWN, 1, NULL);
+    tell(WORLD_LINK_UP, 1, NULL);
     pass(1);
     tag(0);
     if (broken) {
@@ -326,7 +326,7 @@ static void i2_a_ready_node(bool broken)
     take_turns(2, 2);
     for (int i = 0; i < 2 && !broken; i++) {
         world_set_value(w, i, -1);
-        tell(NEWS_VALUE, i, NULL);
+        tell(WORLD_VALUE, i, NULL);
     }
     pass(26);
 }
@@ -403,7 +403,7 @@ static void i3_of_nodes_that_hear_each_other(bool broken)
     begin(3);
     take_turns(3, 6);
     world_cut(w, 2, true);
-    tell(NEWS_CUT, 2, NULL);
+    tell(WORLD_CUT, 2, NULL);
     take_turns(2, 14);
     collide(0, broken ? 1 : 2);
 }
@@ -605,10 +605,10 @@ static void i6_asleep_past_the_end(bool broken)
     tag(0);
     pass(1);
     world_freeze(w, 0);
-    tell(NEWS_FROZEN, 0, NULL);
+    tell(WORLD_FROZEN, 0, NULL);
     pass(20);
     world_thaw(w, 0);
-    tell(NEWS_THAWED, 0, NULL);
+    tell(WORLD_THAWED, 0, NULL);
     if (broken) {
         report_plain(0, EVENT_PING);
     }
@@ -622,7 +622,7 @@ static void i6_a_lease_that_ran_out(bool broken)
     begin(2);
     tag(0);
     world_cut(w, 0, true);
-    tell(NEWS_CUT, 0, NULL);
+    tell(WORLD_CUT, 0, NULL);
     pass(5);
     if (!broken) {
         untag(0);
@@ -637,13 +637,13 @@ static void i6_a_lease_that_ran_out_asleep(bool broken)
     begin(2);
     tag(0);
     world_cut(w, 0, true);
-    tell(NEWS_CUT, 0, NULL);
+    tell(WORLD_CUT, 0, NULL);
     world_freeze(w, 0);
-    tell(NEWS_FROZEN, 0, NULL);
+    tell(WORLD_FROZEN, 0, NULL);
     pass(7);
     world_thaw(w, 0);
-    tell(NEWS_THAWED, 0, NULL);
-    tell(NEWS_EFFECT, 0, &(struct effect){.type = EFFECT_NOTE});
+    tell(WORLD_THAWED, 0, NULL);
+    tell(WORLD_EFFECT, 0, &(struct effect){.type = EFFECT_NOTE});
     if (!broken) {
         untag(0);
     }
@@ -731,11 +731,11 @@ static void i10_of_one_that_has_woken(bool broken)
     begin_roster();
     settled(0, 1);
     world_freeze(w, 0);
-    tell(NEWS_FROZEN, 0, NULL);
+    tell(WORLD_FROZEN, 0, NULL);
     settled(1, 1);
     pass(1);
     world_thaw(w, 0);
-    tell(NEWS_THAWED, 0, NULL);
+    tell(WORLD_THAWED, 0, NULL);
     if (!broken) {
         report_plain(0, EVENT_SETTLING);
     }
@@ -774,7 +774,7 @@ static void i17_two_steady_leaders(bool broken)
 // Where some are told what others are not.
 static void i17_for_longer_than_it_takes_to_notice(bool broken)
 {
-    rules.misled_turns = 1;
+    rules.tolerated_overlap_turns = 1;
     begin_steady();
     lead_steadily(0);
     lead_steadily(1);
@@ -803,7 +803,7 @@ static void i17_before_the_until_of_a_frozen_one(bool broken)
     begin_steady();
     report(0, &(struct event){.type = EVENT_STEADY, .until_ns = now_ns + ns(3), .epoch = -1});
     world_freeze(w, 0);
-    tell(NEWS_FROZEN, 0, NULL);
+    tell(WORLD_FROZEN, 0, NULL);
     pass(broken ? 2.9 : 3.1);
     lead_steadily(1);
     pass(0.1);
@@ -837,13 +837,13 @@ static void i17_of_one_that_has_woken(bool broken)
     begin_steady();
     lead_steadily(0);
     world_freeze(w, 0);
-    tell(NEWS_FROZEN, 0, NULL);
+    tell(WORLD_FROZEN, 0, NULL);
     pass(0.01);
-    referee_news(referee, &(struct news){NEWS_TOLD, now_ns, 1, NULL, 0});
+    referee_observe(referee, &(struct world_event){WORLD_NOTIFIED_GONE, now_ns, 1, NULL, 0});
     lead_steadily(1);
     pass(1);
     world_thaw(w, 0);
-    tell(NEWS_THAWED, 0, NULL);
+    tell(WORLD_THAWED, 0, NULL);
     if (!broken) {
         report_plain(0, EVENT_UNSTEADY);
     }
@@ -899,13 +899,13 @@ static void tell_view(int node, int64_t view, const struct name *members)
                  .view = view,
                  .members = {.count = 2, .names = members}},
     };
-    tell(NEWS_EFFECT, node, &effect);
+    tell(WORLD_EFFECT, node, &effect);
 }
 
 static void i13_who_is_first_makes_way(bool broken)
 {
     begin_roster();
-    world_set_wish(w, 1, (struct wish){.prefer = 9, .preempt = !broken});
+    world_set_preference(w, 1, (struct preference){.prefer = 9, .preempt = !broken});
     pass(1);
     tell_view(0, 4, n0_n1);
     pass(1);
@@ -915,8 +915,8 @@ static void i13_who_is_first_makes_way(bool broken)
 static void i13_for_one_that_wants_it_less(bool broken)
 {
     begin_roster();
-    world_set_wish(w, 0, (struct wish){.prefer = broken ? 9 : 8});
-    world_set_wish(w, 1, (struct wish){.prefer = 9, .preempt = true});
+    world_set_preference(w, 0, (struct preference){.prefer = broken ? 9 : 8});
+    world_set_preference(w, 1, (struct preference){.prefer = 9, .preempt = true});
     pass(1);
     tell_view(0, 4, n0_n1);
     pass(1);
@@ -927,7 +927,7 @@ static void i13_but_who_is_never_to_be_stays(bool broken)
 {
     rules.waived = 1u << INVARIANT_I19; // nobody claims the steady role in this play
     begin_roster();
-    world_set_wish(w, 0, (struct wish){.never = broken});
+    world_set_preference(w, 0, (struct preference){.never = broken});
     settled(0, 1);
     settled(1, 2);
     for (int i = 0; i < 6; i++) {
@@ -947,7 +947,7 @@ static void begin_drain(void)
     pass(1);
     report_plain(0, EVENT_SETTLING);
     report_plain(1, EVENT_SETTLING);
-    tell(NEWS_DRAINED, 0, NULL);
+    tell(WORLD_DRAINED, 0, NULL);
 }
 
 static void i14_before_another_has_stopped(bool broken)
@@ -955,7 +955,7 @@ static void i14_before_another_has_stopped(bool broken)
     begin_drain();
     pass(5);
     if (!broken) {
-        tell(NEWS_DRAINED, 1, NULL);
+        tell(WORLD_DRAINED, 1, NULL);
     }
     settled_in(0, 2, n1_n0);
 }
@@ -1004,13 +1004,13 @@ static void i14_of_one_that_a_newcomer_has_heard(bool broken)
 
 static void told(int node, int about)
 {
-    referee_news(referee, &(struct news){NEWS_TOLD, now_ns, node, NULL, about});
+    referee_observe(referee, &(struct world_event){WORLD_NOTIFIED_GONE, now_ns, node, NULL, about});
 }
 
 static void say(int node, const struct message *vers)
 {
     const struct effect effect = {.type = EFFECT_SEND, .send = *vers};
-    tell(NEWS_EFFECT, node, &effect);
+    tell(WORLD_EFFECT, node, &effect);
 }
 
 // A steady group, in which node 0 has spoken so long ago.
@@ -1100,7 +1100,7 @@ static void i15_of_one_that_said_that_its_turn_is_over(bool broken)
 {
     begin_turn(4);
     world_enable(w, 0, false);
-    tell(NEWS_DISABLED, 0, NULL);
+    tell(WORLD_DISABLED, 0, NULL);
     untag(0);
     say(0, &(struct message){.type = MESSAGE_VERS, .unready = true});
     pass(broken ? 1.8 : 1.75);
@@ -1112,7 +1112,7 @@ static void i15_unless_its_beacon_may_overtake_the_word(bool broken)
 {
     begin_turn(broken ? 0.2 : 0.05);
     world_enable(w, 0, false);
-    tell(NEWS_DISABLED, 0, NULL);
+    tell(WORLD_DISABLED, 0, NULL);
     say(0, &(struct message){.type = MESSAGE_VERS, .unready = true});
     pass(3.3);
     tag(1);
@@ -1132,7 +1132,7 @@ static void i15_of_one_that_stops(bool broken)
 static void i15_of_one_that_has_given_its_turn_away(bool broken)
 {
     begin_turn(4);
-    tell(NEWS_GIVES, 0, NULL);
+    tell(WORLD_HANDS_OVER, 0, NULL);
     untag(0);
     if (!broken) {
         world_freeze(w, 2);
@@ -1146,7 +1146,7 @@ static void i15_of_one_that_has_given_its_turn_away(bool broken)
 static void i15_of_an_heir_that_does_not_lead_at_once(bool broken)
 {
     begin_turn(4);
-    tell(NEWS_GIVES, 0, NULL);
+    tell(WORLD_HANDS_OVER, 0, NULL);
     untag(0);
     say(0, &(struct message){.type = MESSAGE_VERS, .heir = name_of("n2")});
     pass(broken ? 0.3 : 0.25);
@@ -1401,10 +1401,10 @@ END_TEST
 
 // --- Channels that are worse than the rules assume -----------------------------------------------
 
-static void watch(void *context, const struct news *news)
+static void watch(void *context, const struct world_event *news)
 {
     (void)context;
-    referee_news(referee, news);
+    referee_observe(referee, news);
 }
 
 static void live(int count, double seconds)
@@ -1418,7 +1418,7 @@ static void live(int count, double seconds)
         world_start(w, world_add(w, name, 0));
     }
     world_run(w, ns(seconds));
-    referee_settle(referee, world_now_ns(w));
+    referee_check_deadlines(referee, world_now_ns(w));
 }
 
 static const struct {

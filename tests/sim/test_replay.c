@@ -30,7 +30,7 @@ static uint32_t draw(void *context)
 {
     (void)context;
     uint32_t number = (uint32_t)hash_mix(++draws);
-    recorder_draw(recorder, number);
+    recorder_add_random(recorder, number);
     return number;
 }
 
@@ -60,7 +60,7 @@ static void tear_down(void)
     text = NULL;
 }
 
-static void step(struct input input, const struct heard *heard)
+static void step(struct input input, const struct received_packet *heard)
 {
     static struct effects effects;
     input.now_ns = now_ns;
@@ -72,9 +72,9 @@ static void step(struct input input, const struct heard *heard)
 static void hear(const struct message *sent)
 {
     static struct message message;
-    static struct members_room room;
+    static struct members_buffer room;
     uint8_t packet[MESSAGE_MAX_BYTES];
-    struct heard heard = {.packet = packet, .is_view = sent->type == MESSAGE_VIEW};
+    struct received_packet heard = {.packet = packet, .is_view = sent->type == MESSAGE_VIEW};
     heard.len = codec_encode(sent, packet, sizeof packet);
     enum drop drop = heard.is_view ? codec_decode_view(packet, heard.len, &room, &message)
                                    : codec_decode(packet, heard.len, &message);
@@ -106,7 +106,7 @@ static void hear_vers(const char *who)
                            .node = name_of(who),
                            .params = params_default,
                            .nonce = 5,
-                           .rules = RULES_PRESENT});
+                           .rules = RULES_CURRENT});
 }
 
 // Turns of all three, with every kind of input.
@@ -115,7 +115,7 @@ static void live(int turns)
     struct params params = params_default;
     const struct name names[] = {name_of("a"), name_of("m")};
     step((struct input){.type = INPUT_LINK_UP, .limits = {.packet_max = 2000, .crowd = 3}}, NULL);
-    step((struct input){.type = INPUT_HERE, .peer = {name_of("b"), 9}}, NULL);
+    step((struct input){.type = INPUT_PEER_PRESENT, .peer = {name_of("b"), 9}}, NULL);
     hear_vers("a");
     hear_vers("b");
     hear(&(struct message){.type = MESSAGE_VIEW,
@@ -131,10 +131,10 @@ static void live(int turns)
     for (int turn = 0; turn < turns; turn++) {
         hear_turn(turn % 2 == 0 ? "a" : "b", turn % 2 == 0 ? "b" : "a");
         pass(params.cycle_ns + 2 * params.gap_ns);
-        step((struct input){.type = INPUT_PROOF, .sent_ns = now_ns}, NULL);
+        step((struct input){.type = INPUT_ACK, .sent_ns = now_ns}, NULL);
     }
-    step((struct input){.type = INPUT_GIVE, .name = name_of("a")}, NULL);
-    step((struct input){.type = INPUT_GONE, .peer = {name_of("b"), 9}}, NULL);
+    step((struct input){.type = INPUT_HAND_OVER_TURN, .name = name_of("a")}, NULL);
+    step((struct input){.type = INPUT_PEER_GONE, .peer = {name_of("b"), 9}}, NULL);
     step((struct input){.type = INPUT_DRAINED}, NULL);
     pass(30 * NS_PER_S);
     step((struct input){.type = INPUT_LINK_DOWN}, NULL);
@@ -152,7 +152,7 @@ static bool tell(void)
 {
     free(text);
     FILE *file = open_memstream(&text, &text_len);
-    bool is_told = recorder_tell(recorder, "g", "m", write_text, file);
+    bool is_told = recorder_dump(recorder, "g", "m", write_text, file);
     fclose(file);
     return is_told;
 }
@@ -204,8 +204,9 @@ START_TEST(the_last_thousand_are_always_there)
     static const int turns[] = {100, 300, 700, 1100};
     live(turns[_i]);
     ck_assert(tell());
-    ck_assert_int_ge(count_lines() - 1, CHAPTER_STEPS < 3 * turns[_i] ? CHAPTER_STEPS : 0);
-    ck_assert_int_le(count_lines() - 1, 2 * CHAPTER_STEPS);
+    ck_assert_int_ge(count_lines() - 1,
+                     RECORDER_SEGMENT_STEPS < 3 * turns[_i] ? RECORDER_SEGMENT_STEPS : 0);
+    ck_assert_int_le(count_lines() - 1, 2 * RECORDER_SEGMENT_STEPS);
     ck_assert_msg(play(NULL, NULL) == REPLAY_SAME, "%s", said + strlen(said) - 500);
     ck_assert_ptr_nonnull(strstr(said, " < stop\n")); // the last one
 }

@@ -9,7 +9,7 @@
 #include <stdlib.h>
 
 static struct plan plan;
-static struct figures figures;
+static struct run_stats figures;
 static struct outcome outcome;
 
 static void set_up(void)
@@ -24,10 +24,10 @@ static void set_up(void)
 
 static void run_it(void)
 {
-    const struct onlookers onlookers = {.measure = measure_new()};
-    run(&plan, 1, &onlookers, &outcome);
-    measure_figures(onlookers.measure, &figures);
-    measure_free(onlookers.measure);
+    const struct observers observers = {.measure = measure_new()};
+    run(&plan, 1, &observers, &outcome);
+    measure_stats(observers.measure, &figures);
+    measure_free(observers.measure);
     ck_assert_msg(outcome.violations == 0, "%s", outcome.first.text);
 }
 
@@ -56,10 +56,10 @@ START_TEST(another_leads_as_soon_as_is_promised)
     bool is_told = _i % 2 == 1, is_steady = _i >= 2;
     const struct params *params = &plan.params;
     int64_t promised_ns =
-        is_steady ? is_told ? promise_killed_ns(params, params->gap_ns)
-                            : promise_silent_ns(params, 2 * params->gap_ns, params->gap_ns)
-        : is_told ? promise_told_turn_ns(params)
-                  : promise_turn_ns(params, params->gap_ns);
+        is_steady ? is_told ? failover_bound_killed_ns(params, params->gap_ns)
+                            : failover_bound_silent_ns(params, 2 * params->gap_ns, params->gap_ns)
+        : is_told ? failover_bound_notified_turn_ns(params)
+                  : failover_bound_turn_ns(params, params->gap_ns);
     plan.nodes = 5;
     plan.cycles = 3000;
     plan.latency.max_ns = params->gap_ns * 9 / 10;
@@ -68,7 +68,7 @@ START_TEST(another_leads_as_soon_as_is_promised)
     plan.kill_every = 12;
     plan.kill_steady = is_steady;
     run_it();
-    const struct spread *found = is_steady ? &figures.steady_takeover_s : &figures.takeover_s;
+    const struct distribution *found = is_steady ? &figures.steady_takeover_s : &figures.takeover_s;
     ck_assert_uint_ge(found->count, 200);
     ck_assert_double_le(found->max, (double)promised_ns / 1e9);
     ck_assert_double_ge(found->max, (double)promised_ns / 1e9 / 3); // it says something

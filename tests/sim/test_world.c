@@ -61,7 +61,7 @@ static void see_pause(int64_t now_ns)
     }
 }
 
-static void see_event(const struct news *news, const struct event *event)
+static void see_event(const struct world_event *news, const struct event *event)
 {
     watcher.counts.events[news->node][event->type]++;
     if (event->type == EVENT_TAG || event->type == EVENT_RENEW) {
@@ -73,7 +73,7 @@ static void see_event(const struct news *news, const struct event *event)
     }
 }
 
-static void see_effect(const struct news *news)
+static void see_effect(const struct world_event *news)
 {
     const struct effect *effect = news->effect;
     struct counts *counts = &watcher.counts;
@@ -84,21 +84,21 @@ static void see_effect(const struct news *news)
         counts->hists += effect->send.type == MESSAGE_HIST;
     } else if (effect->type == EFFECT_NOTE) {
         enum note note = effect->noted.note;
-        counts->collisions += note == NOTE_CROSSED_WON || note == NOTE_CROSSED_LOST;
+        counts->collisions += note == NOTE_COLLISION_WON || note == NOTE_COLLISION_LOST;
     }
 }
 
-static void watch(void *context, const struct news *news)
+static void watch(void *context, const struct world_event *news)
 {
     (void)context;
-    referee_news(watcher.referee, news);
-    measure_news(watcher.measure, news);
+    referee_observe(watcher.referee, news);
+    measure_observe(watcher.measure, news);
     if (watcher.trace != NULL) {
-        trace_news(watcher.trace, news);
+        trace_observe(watcher.trace, news);
     }
-    if (news->type == NEWS_EFFECT) {
+    if (news->type == WORLD_EFFECT) {
         see_effect(news);
-    } else if (news->type == NEWS_KILLED) {
+    } else if (news->type == WORLD_KILLED) {
         end_tag(news->node, news->now_ns);
     }
 }
@@ -134,9 +134,9 @@ static uint64_t events_of_all(enum event_type type)
 // seen.
 static double tagged_share(int count)
 {
-    struct figures figures;
+    struct run_stats figures;
     measure_end(watcher.measure, world_now_ns(w));
-    measure_figures(watcher.measure, &figures);
+    measure_stats(watcher.measure, &figures);
     measure_begin(watcher.measure, w, &config.params);
     return figures.tagged_share[count];
 }
@@ -231,7 +231,7 @@ static void steady_group(uint64_t seed, int count)
 
 static void ck_no_violation(const char *when)
 {
-    referee_settle(watcher.referee, world_now_ns(w));
+    referee_check_deadlines(watcher.referee, world_now_ns(w));
     const struct violation *first = referee_first(watcher.referee);
     ck_assert_msg(
         first == NULL, "seed %llu, %s, at %.3f s: %s: %s", (unsigned long long)config.seed, when,
@@ -427,7 +427,7 @@ START_TEST(v1_a_newcomer_of_other_parameters_agrees_with_the_group)
     other.cycle_ns = SECONDS(newcomers[_i].cycle);
     other.version = newcomers[_i].version;
     int newcomer = world_add(w, "newcomer", 0);
-    world_set_first_params(w, newcomer, &other);
+    world_set_initial_params(w, newcomer, &other);
     world_start(w, newcomer);
     run_for(SECONDS(30));
     bool stands = newcomers[_i].stands;
@@ -441,13 +441,13 @@ START_TEST(a_deaf_node_is_heard_and_hears_nobody)
     set_latency(0.5);
     begin(1);
     world_add(w, "deaf", 0);
-    world_deafen(w, 0, true);
+    world_set_send_only(w, 0, true);
     add_nodes(2);
     world_start(w, 0);
     run_for(SECONDS(100));
     ck_assert_uint_eq(events_of(0, EVENT_JOIN), 0);
     ck_assert_uint_eq(events_of(1, EVENT_JOIN), 2);
-    world_deafen(w, 0, false);
+    world_set_send_only(w, 0, false);
     run_for(SECONDS(100));
     ck_assert_uint_eq(events_of(0, EVENT_JOIN), 2);
 }
@@ -623,7 +623,7 @@ START_TEST(h1_a_hint_that_is_false_is_only_for_those_that_get_it)
         steady_group(seed, 5);
         int holder = next_holder(slot_max_ns());
         run_for(SECONDS(3));
-        world_hint(w, holder, (holder + 1) % 5, false);
+        world_notify_presence(w, holder, (holder + 1) % 5, false);
         run_for(1);
         ck_assert_uint_eq(events_of_all(EVENT_LEAVE), 1);
         run_for(SECONDS(100));
@@ -639,7 +639,7 @@ START_TEST(h2_a_holder_gives_its_turn_to_another)
     for (uint64_t seed = 1; seed <= 20; seed++) {
         steady_group(seed, 5);
         int holder = next_holder(slot_max_ns()), heir = (holder + 1 + (int)(seed % 4)) % 5;
-        world_give(w, holder, heir);
+        world_hand_over_turn(w, holder, heir);
         ck_assert_int_eq(next_holder(gaps_ns(1.51)), heir);
         ck_no_violation("the turn was given away");
     }
@@ -694,7 +694,7 @@ static void split(void)
 {
     steady_group(config.seed, 6);
     for (int i = 1; i < 6; i += 2) {
-        world_move(w, i, 1);
+        world_set_partition(w, i, 1);
     }
     run_for(SECONDS(200));
 }
@@ -702,7 +702,7 @@ static void split(void)
 static void heal(void)
 {
     for (int i = 1; i < 6; i += 2) {
-        world_move(w, i, 0);
+        world_set_partition(w, i, 0);
     }
 }
 

@@ -175,7 +175,7 @@ static void add_told(struct host *host, const char *text)
     snprintf(host->told + len, sizeof host->told - len, "%s; ", text);
 }
 
-static void on_answer(void *context, const struct objects_answer *answer)
+static void on_answer(void *context, const struct objects_response *answer)
 {
     struct host *host = context;
     char text[300], result[200];
@@ -239,7 +239,7 @@ struct objects *host_another(struct host *host)
         .bytes_max = host->bytes_max, .resize = resize, .context = host};
     struct objects *objects = objects_new(&config);
     if (host->ops != NULL) {
-        ck_assert(objects_add_kind(objects, "own", host->ops, host->own));
+        ck_assert(objects_add_custom(objects, "own", host->ops, host->own));
     }
     return objects;
 }
@@ -297,7 +297,7 @@ void host_begin(struct host *host)
     host->log = calloc(HOST_ENTRIES_MAX, sizeof *host->log);
     host->objects = objects_new(&config);
     if (host->ops != NULL) {
-        ck_assert(objects_add_kind(host->objects, "own", host->ops, host->own));
+        ck_assert(objects_add_custom(host->objects, "own", host->ops, host->own));
     }
 }
 
@@ -342,7 +342,7 @@ size_t host_command(const struct host *host, uint8_t *bytes, uint64_t number, co
         .session = host->session,
         .number = number,
         .confirmed = host->confirmed != 0 ? host->confirmed : number - 1,
-        .heard = host->heard,
+        .late_ack = host->late_ack,
         .object = object,
         .operation = operation,
         .arguments = cbor,

@@ -20,12 +20,12 @@ struct host {
     unsigned blocks, allocations; // blocks there are; calls for more memory
     struct host_entry *log;       // the entry at index i + 1
     uint64_t entries;
-    uint64_t session;                   // whose calls host_call() makes
-    uint64_t numbers[HOST_ENTRIES_MAX]; // the last number of the session with this id
-    uint64_t confirmed, heard;          // of the next call; 0: all answers before it
-    char answer[70000];                 // the last one of the present call
-    char told[HOST_TOLD_MAX];           // other answers, and changes
-    const struct objects_own_ops *ops;  // of an object "own"
+    uint64_t session;                     // whose calls host_call() makes
+    uint64_t numbers[HOST_ENTRIES_MAX];   // the last number of the session with this id
+    uint64_t confirmed, late_ack;         // of the next call; 0: all answers before it
+    char answer[70000];                   // the last one of the present call
+    char told[HOST_TOLD_MAX];             // other answers, and changes
+    const struct objects_custom_ops *ops; // of an object "own"
     void *own;
 };
 

@@ -410,7 +410,7 @@ END_TEST
 
 START_TEST(what_is_known_of_the_others_can_be_asked)
 {
-    struct other a, b;
+    struct member_status a, b;
     settled();
     b_is_lost();
     at(s, 20);

@@ -89,7 +89,7 @@ static unsigned encode_sends(const struct effects *fx)
 }
 
 static void step(struct engine *engine, struct recorder *recorder, const struct input *input,
-                 const struct heard *heard, struct effects *fx)
+                 const struct received_packet *heard, struct effects *fx)
 {
     recorder_begin(recorder, engine, input, heard);
     engine_step(engine, input, fx);
@@ -124,7 +124,7 @@ START_TEST(a_beacon_allocates_nothing)
         // The listener takes a turn of its own in each pause.
         int64_t now_ns = turn * pause_ns;
         struct input input = {.type = INPUT_MESSAGE, .now_ns = now_ns, .message = &m};
-        const struct heard heard = {.packet = packet, .len = make_beacon(turn, packet)};
+        const struct received_packet heard = {.packet = packet, .len = make_beacon(turn, packet)};
         decoded += codec_decode(packet, heard.len, &m) == DROP_NONE;
         step(engine, recorder, &input, &heard, &fx);
         sends += encode_sends(&fx);

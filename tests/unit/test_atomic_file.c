@@ -14,7 +14,7 @@
 #include <unistd.h>
 
 static char directory[64], path[96];
-static struct saver *saver;
+static struct atomic_file *saver;
 
 static void set_up(void)
 {
@@ -22,24 +22,24 @@ static void set_up(void)
     strcpy(directory, "/tmp/test-saver-XXXXXX");
     ck_assert_ptr_nonnull(mkdtemp(directory));
     snprintf(path, sizeof path, "%s/x", directory);
-    saver = saver_new(path);
+    saver = atomic_file_new(path);
     ck_assert_ptr_nonnull(saver);
 }
 
 static void tear_down(void)
 {
     char line[96];
-    saver_free(saver);
+    atomic_file_free(saver);
     snprintf(line, sizeof line, "rm -r %s", directory);
     ck_assert_int_eq(system(line), 0); // NOLINT(cert-env33-c): the test's own name
 }
 
-static enum saver_state wait_for(struct saver *one)
+static enum atomic_file_state wait_for(struct atomic_file *one)
 {
-    while (saver_state(one) == SAVER_IS_WRITING) {
+    while (atomic_file_state(one) == ATOMIC_FILE_WRITING) {
         sched_yield();
     }
-    return saver_state(one);
+    return atomic_file_state(one);
 }
 
 static const char *read_file(void)
@@ -60,9 +60,9 @@ START_TEST(the_newest_text_is_written)
     char text[16];
     for (int i = 0; i < 1000; i++) {
         snprintf(text, sizeof text, "text %d", i);
-        saver_write(saver, strdup(text));
+        atomic_file_write(saver, strdup(text));
     }
-    ck_assert_int_eq(wait_for(saver), SAVER_HAS_WRITTEN);
+    ck_assert_int_eq(wait_for(saver), ATOMIC_FILE_WRITTEN);
     ck_assert_str_eq(read_file(), "text 999");
     ck_assert_int_eq(stat(path, &about), 0);
     ck_assert_uint_eq(about.st_mode & 07777, 0644);
@@ -72,10 +72,10 @@ END_TEST
 START_TEST(a_file_keeps_its_mode_and_nothing_is_left_beside_it)
 {
     struct stat about;
-    saver_write(saver, strdup("first"));
+    atomic_file_write(saver, strdup("first"));
     wait_for(saver);
     ck_assert_int_eq(chmod(path, 0600), 0);
-    saver_write(saver, strdup("second"));
+    atomic_file_write(saver, strdup("second"));
     wait_for(saver);
     ck_assert_str_eq(read_file(), "second");
     ck_assert_int_eq(stat(path, &about), 0);
@@ -89,11 +89,11 @@ END_TEST
 START_TEST(what_could_not_be_written_is_known)
 {
     ck_assert_int_eq(rmdir(directory), 0);
-    saver_write(saver, strdup("lost"));
-    ck_assert_int_eq(wait_for(saver), SAVER_HAS_FAILED);
+    atomic_file_write(saver, strdup("lost"));
+    ck_assert_int_eq(wait_for(saver), ATOMIC_FILE_FAILED);
     ck_assert_int_eq(mkdir(directory, 0700), 0);
-    saver_write(saver, strdup("written"));
-    ck_assert_int_eq(wait_for(saver), SAVER_HAS_WRITTEN);
+    atomic_file_write(saver, strdup("written"));
+    ck_assert_int_eq(wait_for(saver), ATOMIC_FILE_WRITTEN);
     ck_assert_str_eq(read_file(), "written");
 }
 END_TEST
@@ -103,8 +103,8 @@ START_TEST(what_is_no_file_stays)
 {
     struct stat about;
     ck_assert_int_eq(symlink("/dev/null", path), 0);
-    saver_write(saver, strdup("text"));
-    ck_assert_int_eq(wait_for(saver), SAVER_HAS_FAILED);
+    atomic_file_write(saver, strdup("text"));
+    ck_assert_int_eq(wait_for(saver), ATOMIC_FILE_FAILED);
     ck_assert_int_eq(lstat(path, &about), 0);
     ck_assert(S_ISLNK(about.st_mode));
 }
@@ -113,11 +113,11 @@ END_TEST
 START_TEST(one_that_comes_after_another_writes_after_it)
 {
     for (int i = 0; i < 200; i++) {
-        saver_write(saver, strdup("of the one before"));
-        saver_free(saver);
-        saver = saver_new(path);
-        saver_write(saver, strdup("newer"));
-        ck_assert_int_eq(wait_for(saver), SAVER_HAS_WRITTEN);
+        atomic_file_write(saver, strdup("of the one before"));
+        atomic_file_free(saver);
+        saver = atomic_file_new(path);
+        atomic_file_write(saver, strdup("newer"));
+        ck_assert_int_eq(wait_for(saver), ATOMIC_FILE_WRITTEN);
         ck_assert_str_eq(read_file(), "newer");
     }
 }

@@ -13,41 +13,41 @@ enum { SEEDS = 1000, STEPS = 400, EXPECT_MAX = 5, NODES_MAX = 2 * EXPECT_MAX - 1
 struct node {
     uint64_t id;
     bool is_up;
-    uint64_t promise, stored_promise;
+    uint64_t bootstrap_vote, stored_promise;
     uint64_t cluster;
-    struct founder founder;
+    struct bootstrap bootstrap;
 };
 
-struct promise {
+struct bootstrap_vote {
     uint64_t from, cluster;
     struct node *to;
 };
 
 struct world {
-    struct chance chance;
+    struct prng chance;
     uint32_t expect, count;
     struct node nodes[NODES_MAX];
     bool is_cut[NODES_MAX][NODES_MAX];
-    struct promise under_way[WAY];
+    struct bootstrap_vote under_way[WAY];
     uint32_t way;      // how many are
     bool is_forgetful; // a fault: promises are not durable
 };
 
 static struct node *any_node(struct world *w)
 {
-    return &w->nodes[chance_below(&w->chance, w->count)];
+    return &w->nodes[prng_below(&w->chance, w->count)];
 }
 
 static void add_node(struct world *w)
 {
-    w->nodes[w->count++] = (struct node){.id = chance_bits(&w->chance) | 1};
+    w->nodes[w->count++] = (struct node){.id = prng_bits(&w->chance) | 1};
 }
 
 static void start(struct world *w, struct node *node)
 {
     node->is_up = true;
-    node->promise = node->stored_promise = w->is_forgetful ? 0 : node->stored_promise;
-    founder_init(&node->founder, node->id, w->expect);
+    node->bootstrap_vote = node->stored_promise = w->is_forgetful ? 0 : node->stored_promise;
+    bootstrap_init(&node->bootstrap, node->id, w->expect);
 }
 
 static void send_promise(struct world *w, struct node *from)
@@ -55,7 +55,7 @@ static void send_promise(struct world *w, struct node *from)
     for (uint32_t i = 0; i < w->count && w->way < WAY; i++) {
         if (!w->is_cut[from - w->nodes][i] && &w->nodes[i] != from) {
             w->under_way[w->way++] =
-                (struct promise){from->id, from->founder.cluster, &w->nodes[i]};
+                (struct bootstrap_vote){from->id, from->bootstrap.cluster, &w->nodes[i]};
         }
     }
 }
@@ -75,28 +75,30 @@ static void look(struct world *w, struct node *node)
             others[count++] = other->id;
         }
     }
-    uint64_t cluster = founder_look(&node->founder, others, count, node->promise);
-    node->promise = node->promise != 0 ? node->promise : cluster;
+    uint64_t cluster =
+        bootstrap_choose_members(&node->bootstrap, others, count, node->bootstrap_vote);
+    node->bootstrap_vote = node->bootstrap_vote != 0 ? node->bootstrap_vote : cluster;
     if (cluster != 0 && node->stored_promise == cluster) {
-        founder_promised(&node->founder, node->id, cluster);
+        bootstrap_record_vote(&node->bootstrap, node->id, cluster);
         send_promise(w, node);
     }
-    node->cluster = founder_is_complete(&node->founder) ? node->founder.cluster : 0;
+    node->cluster = bootstrap_is_complete(&node->bootstrap) ? node->bootstrap.cluster : 0;
 }
 
 static void store(struct node *node)
 {
-    node->stored_promise = node->is_up ? node->promise : node->stored_promise;
+    node->stored_promise = node->is_up ? node->bootstrap_vote : node->stored_promise;
 }
 
 static void deliver(struct world *w, bool is_lost)
 {
     if (w->way > 0) {
-        uint32_t at = (uint32_t)chance_below(&w->chance, w->way);
-        struct promise promise = w->under_way[at];
+        uint32_t at = (uint32_t)prng_below(&w->chance, w->way);
+        struct bootstrap_vote bootstrap_vote = w->under_way[at];
         w->under_way[at] = w->under_way[--w->way];
-        if (!is_lost && promise.to->is_up) {
-            founder_promised(&promise.to->founder, promise.from, promise.cluster);
+        if (!is_lost && bootstrap_vote.to->is_up) {
+            bootstrap_record_vote(&bootstrap_vote.to->bootstrap, bootstrap_vote.from,
+                                  bootstrap_vote.cluster);
         }
     }
 }
@@ -105,7 +107,7 @@ static void cut(struct world *w, double share)
 {
     for (uint32_t i = 0; i < NODES_MAX; i++) {
         for (uint32_t j = 0; j < i; j++) {
-            w->is_cut[i][j] = w->is_cut[j][i] = chance_of(&w->chance, share);
+            w->is_cut[i][j] = w->is_cut[j][i] = prng_bernoulli(&w->chance, share);
         }
     }
 }
@@ -122,7 +124,7 @@ static void lose_store(struct world *w)
 static void make_step(struct world *w)
 {
     struct node *node = any_node(w);
-    uint64_t what = chance_below(&w->chance, 100);
+    uint64_t what = prng_below(&w->chance, 100);
     if (what < 40) {
         look(w, node);
     } else if (what < 60) {
@@ -130,7 +132,7 @@ static void make_step(struct world *w)
     } else if (what < 85) {
         deliver(w, what < 65);
     } else if (what < 90) {
-        cut(w, (double)chance_below(&w->chance, 3) / 4);
+        cut(w, (double)prng_below(&w->chance, 3) / 4);
     } else if (what < 99) {
         start(w, node);
     } else {
@@ -141,8 +143,8 @@ static void make_step(struct world *w)
 static struct world make_world(uint64_t seed, bool is_forgetful)
 {
     struct world w = {.chance = {seed}, .is_forgetful = is_forgetful};
-    w.expect = 1 + (uint32_t)chance_below(&w.chance, EXPECT_MAX);
-    uint32_t count = w.expect + (uint32_t)chance_below(&w.chance, w.expect);
+    w.expect = 1 + (uint32_t)prng_below(&w.chance, EXPECT_MAX);
+    uint32_t count = w.expect + (uint32_t)prng_below(&w.chance, w.expect);
     while (w.count < count) {
         add_node(&w);
     }

@@ -105,15 +105,17 @@ static void tear_down(void)
 static void pass(int64_t span_ns)
 {
     for (int64_t until_ns = clock_ns + span_ns; clock_ns < until_ns; clock_ns += 150 * MS) {
-        const struct link_seat *next = seats_next_due(&node->seats);
+        const struct link_group *next = group_table_earliest(&node->group_table);
         if (next != NULL && next->due_ns <= clock_ns) {
             opened.host_ops->peer(opened.host, NULL, // it settles
                                   &(struct actor_transport_peer){.name = "a", .here = true});
-            for (struct link_seat *seat = node->seats.first; seat != NULL; seat = seat->next) {
-                seat->ops->step(seat, &(struct input){.type = INPUT_TIMER, .now_ns = clock_ns});
-                seats_set_due(&node->seats, seat, seat->ops->deadline_ns(seat));
+            for (struct link_group *handle = node->group_table.first; handle != NULL;
+                 handle = handle->next) {
+                handle->ops->step(handle, &(struct input){.type = INPUT_TIMER, .now_ns = clock_ns});
+                group_table_set_deadline(&node->group_table, handle,
+                                         handle->ops->deadline_ns(handle));
             }
-            link_settle(node);
+            link_run_deferred(node);
         }
     }
 }
@@ -140,7 +142,7 @@ static void free_it(void)
 START_TEST(one_that_frees_its_actor_hears_nothing_more)
 {
     ck_assert_str_eq(lead_and(free_it), "g tag\n(done)\n");
-    ck_assert(!link_has_seat(node, "g"));
+    ck_assert(!link_has_group(node, "g"));
     ck_assert_int_eq(actor_new(&first, node, config, on_event, NULL), ACTOR_OK);
 }
 END_TEST

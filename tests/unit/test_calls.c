@@ -26,7 +26,7 @@ static struct {
     int count;
     uint64_t ticket; // of the last sign of life
 } member;
-static struct caller caller;
+static struct calls calls;
 static struct locks locks;
 // What on_lock() was told last. Both outlive a test, since tear_down() ends the locks that are
 // held.
@@ -35,12 +35,12 @@ static struct said {
     int count;
 } said, second;
 
-int64_t member_now_ns(void)
+int64_t replica_now_ns(void)
 {
     return member.now_ns;
 }
 
-enum raft_refusal member_propose(struct member *m, const uint8_t *command, size_t len,
+enum raft_result replica_propose(struct replica *m, const uint8_t *command, size_t len,
                                  uint64_t *index)
 {
     (void)m;
@@ -48,40 +48,40 @@ enum raft_refusal member_propose(struct member *m, const uint8_t *command, size_
     memcpy(member.proposed[member.count].bytes, command, len);
     member.proposed[member.count].len = len;
     *index = member.index + (uint64_t)++member.count;
-    return RAFT_TAKEN;
+    return RAFT_ACCEPTED;
 }
 
-struct objects *member_objects(struct member *m)
+struct objects *replica_objects(struct replica *m)
 {
     (void)m;
     return member.objects;
 }
 
-uint64_t member_applied(const struct member *m)
+uint64_t replica_applied(const struct replica *m)
 {
     (void)m;
     return member.index;
 }
 
-const struct raft *member_raft(const struct member *m)
+const struct raft *replica_raft(const struct replica *m)
 {
     (void)m;
     return NULL;
 }
 
-struct wire *member_wire(struct member *m)
+struct mesh *replica_mesh(struct replica *m)
 {
     (void)m;
     return NULL;
 }
 
-void member_wake(struct member *m, int64_t at_ns)
+void replica_schedule_poll(struct replica *m, int64_t at_ns)
 {
     (void)m;
     (void)at_ns;
 }
 
-bool raft_leads(const struct raft *raft)
+bool raft_is_leader(const struct raft *raft)
 {
     (void)raft;
     return true;
@@ -93,16 +93,16 @@ uint64_t raft_leader(const struct raft *raft)
     return 1;
 }
 
-bool wire_is_up(const struct wire *wire, uint64_t id)
+bool mesh_is_up(const struct mesh *mesh, uint64_t id)
 {
-    (void)wire;
+    (void)mesh;
     (void)id;
     return false;
 }
 
-bool wire_send(struct wire *wire, uint64_t to, uint8_t type, const uv_buf_t *parts, size_t count)
+bool mesh_send(struct mesh *mesh, uint64_t to, uint8_t type, const uv_buf_t *parts, size_t count)
 {
-    (void)wire;
+    (void)mesh;
     (void)to;
     (void)type;
     (void)parts;
@@ -110,11 +110,11 @@ bool wire_send(struct wire *wire, uint64_t to, uint8_t type, const uv_buf_t *par
     return false;
 }
 
-bool asks_send(struct asks *asks, const struct question *question)
+bool leader_rpc_send(struct leader_rpc *rpc, const struct rpc_request *request)
 {
-    (void)asks;
-    ck_assert_int_eq(question->ask, ASK_SIGN);
-    member.ticket = question->ticket;
+    (void)rpc;
+    ck_assert_int_eq(request->rpc_type, RPC_KEEPALIVE);
+    member.ticket = request->ticket;
     return true;
 }
 
@@ -128,10 +128,10 @@ static void *resize(void *context, void *old, size_t len)
     return realloc(old, len);
 }
 
-static void on_answer(void *context, const struct objects_answer *answer)
+static void on_answer(void *context, const struct objects_response *answer)
 {
     (void)context;
-    caller_take_answer(&caller, answer);
+    calls_on_response(&calls, answer);
 }
 
 // Rounds, and entries that are applied, until there are no more.
@@ -144,7 +144,7 @@ static void run(void)
             objects_apply(member.objects, ++member.index, member.proposed[i].bytes,
                           member.proposed[i].len);
         }
-        caller_round(&caller, member.now_ns);
+        calls_poll(&calls, member.now_ns);
     }
 }
 
@@ -156,32 +156,32 @@ static void set_up(void)
     said = second = (struct said){0};
     member.objects = objects_new(&config);
     member.now_ns = 1000 * NS_PER_S;
-    caller_init(&caller, NULL, "a", NS_PER_S);
-    locks_init(&locks, NULL, NULL, &caller);
+    calls_init(&calls, NULL, "a", NS_PER_S);
+    locks_init(&locks, NULL, NULL, &calls);
 }
 
 static void tear_down(void)
 {
     locks_free(&locks);
-    caller_close(&caller);
+    calls_close(&calls);
     objects_free(member.objects);
 }
 
 // --- Calls --------------------------------------------------------------------------------------
 
-static void count_done(void *context, const struct caller_answer *answer)
+static void count_done(void *context, const struct calls_response *answer)
 {
     *(int *)context += answer->result == OBJECTS_DONE;
 }
 
 static void call(const char *operation, const void *arguments, size_t len, int *done)
 {
-    ck_assert(caller_call(&caller, &(struct caller_call){.object = "queue/a",
-                                                         .operation = operation,
-                                                         .arguments = arguments,
-                                                         .len = len,
-                                                         .on_answer = count_done,
-                                                         .context = done}));
+    ck_assert(calls_submit(&calls, &(struct calls_request){.object = "queue/a",
+                                                           .operation = operation,
+                                                           .arguments = arguments,
+                                                           .len = len,
+                                                           .on_answer = count_done,
+                                                           .context = done}));
 }
 
 // Several waits end at once, again and again. All members keep each answer until it is confirmed,
@@ -232,16 +232,16 @@ START_TEST(nobody_stands_in_line_who_has_given_up)
     call("take", NULL, 0, &taken);
     run();
     ck_assert_int_eq(taken, 1);
-    ck_assert(caller_call(&caller, &(struct caller_call){.object = "queue/a",
-                                                         .operation = "take",
-                                                         .arguments = wait,
-                                                         .len = sizeof wait,
-                                                         .timeout_ns = NS_PER_S,
-                                                         .on_answer = count_done,
-                                                         .context = &taken}));
-    caller_round(&caller, member.now_ns);
+    ck_assert(calls_submit(&calls, &(struct calls_request){.object = "queue/a",
+                                                           .operation = "take",
+                                                           .arguments = wait,
+                                                           .len = sizeof wait,
+                                                           .timeout_ns = NS_PER_S,
+                                                           .on_answer = count_done,
+                                                           .context = &taken}));
+    calls_poll(&calls, member.now_ns);
     member.now_ns += 2 * NS_PER_S;
-    caller_round(&caller, member.now_ns);
+    calls_poll(&calls, member.now_ns);
     run();
     call("put", value, sizeof value, &put);
     call("take", NULL, 0, &last);
@@ -266,7 +266,8 @@ static void on_lock(void *context, const char *name, int64_t until_ns, uint64_t 
 
 static void confirm_sign(void)
 {
-    locks_reply(&locks, &(struct reply){ASK_SIGN, member.ticket, RAFT_TAKEN, 0});
+    locks_on_response(&locks,
+                      &(struct rpc_response){RPC_KEEPALIVE, member.ticket, RAFT_ACCEPTED, 0});
 }
 
 static int held(void)
@@ -280,10 +281,10 @@ static int held(void)
 // sent.
 START_TEST(a_lock_comes_while_a_sign_is_under_way)
 {
-    ck_assert(locks_take(&locks, "x", 10 * NS_PER_S, false, on_lock, &said));
+    ck_assert(locks_acquire(&locks, "x", 10 * NS_PER_S, false, on_lock, &said));
     run();
     ck_assert_int_eq(said.count, 0);
-    locks_round(&locks, member.now_ns);
+    locks_poll(&locks, member.now_ns);
     member.now_ns += NS_PER_S / 10;
     confirm_sign();
     ck_assert_int_eq(said.count, 1);
@@ -292,8 +293,8 @@ START_TEST(a_lock_comes_while_a_sign_is_under_way)
     ck_assert(locks_release(&locks, "x"));
     run();
     member.now_ns += NS_PER_S * 5;
-    locks_round(&locks, member.now_ns); // sends a sign
-    ck_assert(locks_take(&locks, "x", 10 * NS_PER_S, false, on_lock, &second));
+    locks_poll(&locks, member.now_ns); // sends a sign
+    ck_assert(locks_acquire(&locks, "x", 10 * NS_PER_S, false, on_lock, &second));
     run();
     confirm_sign();
     ck_assert_int_eq(second.count, 1);
@@ -305,13 +306,13 @@ END_TEST
 // leader has begun all leases anew, and later signs would hold it for ever.
 START_TEST(a_lock_that_is_lost_is_given_up)
 {
-    ck_assert(locks_take(&locks, "x", 10 * NS_PER_S, false, on_lock, &said));
+    ck_assert(locks_acquire(&locks, "x", 10 * NS_PER_S, false, on_lock, &said));
     run();
-    locks_round(&locks, member.now_ns);
+    locks_poll(&locks, member.now_ns);
     confirm_sign();
     ck_assert_int_eq(held(), OBJECTS_DONE);
     member.now_ns += 9 * NS_PER_S;
-    locks_round(&locks, member.now_ns);
+    locks_poll(&locks, member.now_ns);
     ck_assert(said.count == 2 && said.until_ns == 0);
     run();
     ck_assert_int_eq(held(), OBJECTS_NONE);
@@ -323,19 +324,20 @@ END_TEST
 START_TEST(a_lock_that_came_too_late_is_lost)
 {
     uint8_t command[OBJECTS_COMMAND_MAX];
-    ck_assert(locks_take(&locks, "x", 10 * NS_PER_S, false, on_lock, &said));
+    ck_assert(locks_acquire(&locks, "x", 10 * NS_PER_S, false, on_lock, &said));
     run();
-    locks_round(&locks, member.now_ns);
-    locks_reply(&locks, &(struct reply){ASK_SIGN, member.ticket, RAFT_TAKEN, member.index + 1});
+    locks_poll(&locks, member.now_ns);
+    locks_on_response(&locks, &(struct rpc_response){RPC_KEEPALIVE, member.ticket, RAFT_ACCEPTED,
+                                                     member.index + 1});
     ck_assert_int_eq(said.count, 0);
 
-    objects_lead(member.objects, 1, member.now_ns);
+    objects_become_leader(member.objects, 1, member.now_ns);
     member.now_ns += 10 * NS_PER_S;
     size_t len = objects_expire(member.objects, member.now_ns, command, sizeof command);
     ck_assert(len > 0);
     objects_apply(member.objects, ++member.index, command, len);
     ck_assert_int_eq(held(), OBJECTS_NONE);
-    locks_round(&locks, member.now_ns);
+    locks_poll(&locks, member.now_ns);
     ck_assert(said.count == 1 && said.until_ns == 0);
 }
 END_TEST
@@ -346,8 +348,8 @@ struct news {
     bool gives_up;
 };
 
-static void on_news(void *context, const char *name, int64_t until_ns, uint64_t token,
-                    const char *reason)
+static void observer(void *context, const char *name, int64_t until_ns, uint64_t token,
+                     const char *reason)
 {
     struct news *news = context;
     size_t used = strlen(news->text);
@@ -361,25 +363,25 @@ static void on_news(void *context, const char *name, int64_t until_ns, uint64_t 
 
 static void hold(struct said *said)
 {
-    ck_assert(locks_take(&locks, "x", 10 * NS_PER_S, false, on_lock, said));
+    ck_assert(locks_acquire(&locks, "x", 10 * NS_PER_S, false, on_lock, said));
     run();
-    locks_round(&locks, member.now_ns);
+    locks_poll(&locks, member.now_ns);
     confirm_sign();
 }
 
 START_TEST(what_is_held_is_told_from_its_begin_to_its_end)
 {
     struct news news = {0};
-    locks_tell(&locks, on_news, &news);
+    locks_set_observer(&locks, observer, &news);
     hold(&said);
     member.now_ns += NS_PER_S;
-    locks_round(&locks, member.now_ns);
+    locks_poll(&locks, member.now_ns);
     confirm_sign();
     locks_release(&locks, "x");
     ck_assert_str_eq(news.text, "+new +renewed -released ");
     hold(&said);
     member.now_ns += 9 * NS_PER_S;
-    locks_round(&locks, member.now_ns);
+    locks_poll(&locks, member.now_ns);
     ck_assert_str_eq(news.text, "+new +renewed -released +new -lease ");
     run();
     hold(&said);
@@ -391,7 +393,7 @@ END_TEST
 START_TEST(whoever_hears_of_a_lock_may_give_it_up)
 {
     struct news news = {.gives_up = true};
-    locks_tell(&locks, on_news, &news);
+    locks_set_observer(&locks, observer, &news);
     hold(&said);
     ck_assert_str_eq(news.text, "+new -released ");
     ck_assert_int_eq(said.count, 0);

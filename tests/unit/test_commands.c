@@ -8,7 +8,7 @@
 
 enum { WORDS_MAX = 12 };
 
-static struct wishes wishes;
+static struct args args;
 static char line[256], *words[WORDS_MAX + 1], why[512];
 
 // Splits a line at its spaces.
@@ -26,41 +26,41 @@ static int split(const char *text)
 static bool read_line(const char *text)
 {
     int count = split(text);
-    return commands_read(&wishes, count, words, why, sizeof why);
+    return commands_parse(&args, count, words, why, sizeof why);
 }
 
 START_TEST(options_may_stand_before_and_behind_a_command)
 {
     ck_assert(read_line("actorctl --socket a.sock -g backup --json status"));
-    ck_assert_str_eq(wishes.socket, "a.sock");
-    ck_assert_str_eq(wishes.group, "backup");
-    ck_assert(wishes.is_json);
-    ck_assert_int_eq(wishes.command, COMMAND_STATUS);
+    ck_assert_str_eq(args.socket, "a.sock");
+    ck_assert_str_eq(args.group, "backup");
+    ck_assert(args.is_json);
+    ck_assert_int_eq(args.command, COMMAND_STATUS);
     ck_assert(read_line("actorctl handover b --json"));
-    ck_assert(wishes.is_json);
-    ck_assert_int_eq(wishes.count, 1);
-    ck_assert_str_eq(wishes.arguments[0], "b");
+    ck_assert(args.is_json);
+    ck_assert_int_eq(args.count, 1);
+    ck_assert_str_eq(args.arguments[0], "b");
 }
 END_TEST
 
 START_TEST(what_run_starts_keeps_its_own_options)
 {
     ck_assert(read_line("actorctl run --turn --grace 2.5 -- sleep --json 5"));
-    ck_assert(wishes.is_turn && !wishes.is_json);
-    ck_assert_int_eq(wishes.grace_ns, 2500000000);
-    ck_assert_int_eq(wishes.count, 3);
-    ck_assert_str_eq(wishes.arguments[0], "sleep");
+    ck_assert(args.is_turn && !args.is_json);
+    ck_assert_int_eq(args.grace_ns, 2500000000);
+    ck_assert_int_eq(args.count, 3);
+    ck_assert_str_eq(args.arguments[0], "sleep");
     ck_assert(read_line("actorctl run ls -h"));
-    ck_assert(!wishes.wants_help);
-    ck_assert_int_eq(wishes.grace_ns, -1);
+    ck_assert(!args.wants_help);
+    ck_assert_int_eq(args.grace_ns, -1);
 }
 END_TEST
 
 START_TEST(a_value_may_be_less_than_0)
 {
     ck_assert(read_line("actorctl value -5"));
-    ck_assert_int_eq(wishes.count, 1);
-    ck_assert_str_eq(wishes.arguments[0], "-5");
+    ck_assert_int_eq(args.count, 1);
+    ck_assert_str_eq(args.arguments[0], "-5");
 }
 END_TEST
 
@@ -73,11 +73,11 @@ static const char *const negative[] = {
 START_TEST(negative_numbers_are_arguments_among_options)
 {
     ck_assert_msg(read_line(negative[_i]), "%s", why);
-    ck_assert(wishes.is_json);
-    ck_assert_int_eq(wishes.count, 4);
+    ck_assert(args.is_json);
+    ck_assert_int_eq(args.count, 4);
     const char *const wanted[] = {"list/l", "set", "-1", "-2.5", NULL};
     for (size_t i = 0; i < sizeof wanted / sizeof *wanted; i++) {
-        ck_assert_pstr_eq(wishes.arguments[i], wanted[i]);
+        ck_assert_pstr_eq(args.arguments[i], wanted[i]);
     }
 }
 END_TEST

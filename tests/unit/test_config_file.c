@@ -8,12 +8,12 @@
 #include "daemon/config/config_file.h"
 
 static struct settings settings;
-static struct faults faults;
+static struct diagnostics diagnostics;
 
 static void set_up(void)
 {
     settings = (struct settings){.link = actor_link_config_new(),
-                                 .givens = calloc(1, sizeof *settings.givens)};
+                                 .raw_values = calloc(1, sizeof *settings.raw_values)};
     unsetenv("ACTORD_TEST_UNSET");
     setenv("ACTORD_TEST_SET", "7", 1);
 }
@@ -21,13 +21,13 @@ static void set_up(void)
 static void tear_down(void)
 {
     settings_free(&settings);
-    faults_clear(&faults);
+    diagnostics_clear(&diagnostics);
 }
 
 static void read_text(const char *text)
 {
-    file_read_text(settings.givens, "x.conf", text, &faults);
-    givens_apply(settings.givens, &settings, &faults);
+    config_file_parse(settings.raw_values, "x.conf", text, &diagnostics);
+    raw_values_apply(settings.raw_values, &settings, &diagnostics);
 }
 
 static int64_t cycle_ms_of(int group)
@@ -43,7 +43,7 @@ START_TEST(a_section_is_a_group_and_beats_what_stands_outside)
               "cycle = 7\n"
               "group backup { cycle = 5 }\n"
               "group \"other one\" { }\n");
-    ck_assert_msg(faults.count == 0, "%s", faults.lines[0]);
+    ck_assert_msg(diagnostics.count == 0, "%s", diagnostics.lines[0]);
     ck_assert_int_eq(settings.group_count, 2);
     ck_assert_str_eq(settings.groups[0].name, "backup");
     ck_assert_str_eq(settings.groups[1].name, "other one");
@@ -58,7 +58,7 @@ START_TEST(lists_have_each_element_once)
     read_text("listen = { /a, /b }\n"
               "listen = /c\n"
               "listen += { /d }\n");
-    ck_assert_msg(faults.count == 0, "%s", faults.lines[0]);
+    ck_assert_msg(diagnostics.count == 0, "%s", diagnostics.lines[0]);
     ck_assert_int_eq(settings.listen_count, 4);
     for (int i = 0; i < 4; i++) {
         ck_assert_str_eq(settings.listen[i], places[i]);
@@ -87,7 +87,7 @@ static const char *const good[] = {
 START_TEST(what_is_allowed_is_taken)
 {
     read_text(good[_i]);
-    ck_assert_msg(faults.count == 0, "%s: %s", good[_i], faults.lines[0]);
+    ck_assert_msg(diagnostics.count == 0, "%s: %s", good[_i], diagnostics.lines[0]);
 }
 END_TEST
 
@@ -185,18 +185,19 @@ START_TEST(what_is_wrong_is_said_with_its_line)
 {
     bool is_said = false;
     read_text(bad[_i].text);
-    for (int i = 0; i < faults.count; i++) {
-        is_said |= strncmp(faults.lines[i], bad[_i].why, strlen(bad[_i].why)) == 0;
-        ck_assert_ptr_null(strstr(faults.lines[i], "secret"));
+    for (int i = 0; i < diagnostics.count; i++) {
+        is_said |= strncmp(diagnostics.lines[i], bad[_i].why, strlen(bad[_i].why)) == 0;
+        ck_assert_ptr_null(strstr(diagnostics.lines[i], "secret"));
     }
-    ck_assert_msg(is_said, "%s: %s", bad[_i].text, faults.count > 0 ? faults.lines[0] : "no fault");
+    ck_assert_msg(is_said, "%s: %s", bad[_i].text,
+                  diagnostics.count > 0 ? diagnostics.lines[0] : "no fault");
 }
 END_TEST
 
 START_TEST(all_bad_values_are_said_at_once)
 {
     read_text("cycle = ten\ngap = x\ngroup a { nodes = 0 }\ngroup b { nodes = 0 }\n");
-    ck_assert_int_eq(faults.count, 4);
+    ck_assert_int_eq(diagnostics.count, 4);
 }
 END_TEST
 
@@ -226,25 +227,25 @@ static const struct {
 
 START_TEST(usual_spellings_mean_the_plain_form)
 {
-    struct givens *plain = calloc(1, sizeof *plain);
-    file_read_text(plain, "plain.conf", spellings[_i].plain, &faults);
+    struct raw_values *plain = calloc(1, sizeof *plain);
+    config_file_parse(plain, "plain.conf", spellings[_i].plain, &diagnostics);
     read_text(spellings[_i].typed);
-    ck_assert_msg(faults.count == 0, "%s: %s", spellings[_i].typed, faults.lines[0]);
+    ck_assert_msg(diagnostics.count == 0, "%s: %s", spellings[_i].typed, diagnostics.lines[0]);
     ck_assert_int_gt(plain->count, 0);
-    ck_assert_int_eq(settings.givens->count, plain->count);
+    ck_assert_int_eq(settings.raw_values->count, plain->count);
     for (int i = 0; i < plain->count; i++) {
-        ck_assert_ptr_eq(settings.givens->all[i].setting, plain->all[i].setting);
-        ck_assert_pstr_eq(settings.givens->all[i].group, plain->all[i].group);
-        ck_assert_str_eq(settings.givens->all[i].text, plain->all[i].text);
+        ck_assert_ptr_eq(settings.raw_values->all[i].setting, plain->all[i].setting);
+        ck_assert_pstr_eq(settings.raw_values->all[i].group, plain->all[i].group);
+        ck_assert_str_eq(settings.raw_values->all[i].text, plain->all[i].text);
     }
-    givens_free(plain);
+    raw_values_free(plain);
 }
 END_TEST
 
 START_TEST(hooks_take_units_and_lists_of_events)
 {
     read_text("on { event = { Steady, unsteady } exec = x timeout = 1.5m }");
-    ck_assert_msg(faults.count == 0, "%s", faults.lines[0]);
+    ck_assert_msg(diagnostics.count == 0, "%s", diagnostics.lines[0]);
     const struct hook *hook = &settings.groups[0].hooks[0];
     ck_assert(hook->events ==
               (UINT64_C(1) << ACTOR_EVENT_STEADY | UINT64_C(1) << ACTOR_EVENT_UNSTEADY));

@@ -20,7 +20,7 @@ static const struct params params = {.cycle_ns = 10 * NS_PER_S, .gap_ns = 2 * NS
 
 static const struct {
     uint32_t place;
-    bool willing, python_in_line;
+    bool willing, python_in_order;
     double d;
 } places[] = {
     // all ours
@@ -48,24 +48,24 @@ static const struct {
 
 START_TEST(d1_the_line)
 {
-    struct delay_line line = {places[_i].place, places[_i].willing, places[_i].python_in_line};
-    ck_d(delay_in_line(&params, &line), places[_i].d);
+    struct delay_position line = {places[_i].place, places[_i].willing, places[_i].python_in_order};
+    ck_d(delay_in_order(&params, &line), places[_i].d);
 }
 END_TEST
 
 START_TEST(d1_no_rounding_piles_up)
 {
     struct params odd = {.cycle_ns = 1000000007, .gap_ns = 100000999};
-    struct delay_line line = {.place = 1};
-    ck_assert_int_eq(delay_in_line(&odd, &line), 1000000007 + 150001498); // 1.5 gap
-    ck_assert_int_eq(delay_again(&odd), 1000000007 + 270002697);          // 2.7 gap
+    struct delay_position line = {.place = 1};
+    ck_assert_int_eq(delay_in_order(&odd, &line), 1000000007 + 150001498); // 1.5 gap
+    ck_assert_int_eq(delay_repeat_turn(&odd), 1000000007 + 270002697);     // 2.7 gap
 }
 END_TEST
 
 START_TEST(d1_the_longest_gap_does_not_overflow)
 {
     struct params longest = {.cycle_ns = 86400 * NS_PER_S, .gap_ns = 3600 * NS_PER_S};
-    ck_assert_int_eq(delay_again(&longest), (86400 + 9720) * NS_PER_S);
+    ck_assert_int_eq(delay_repeat_turn(&longest), (86400 + 9720) * NS_PER_S);
 }
 END_TEST
 
@@ -73,27 +73,27 @@ END_TEST
 
 START_TEST(d1_the_last_resort)
 {
-    ck_d(delay_last_resort(&params, 0, false), 2.4);
-    ck_d(delay_last_resort(&params, 0, true), 2.4 + 5); // and one cycle
+    ck_d(delay_fallback(&params, 0, false), 2.4);
+    ck_d(delay_fallback(&params, 0, true), 2.4 + 5); // and one cycle
 }
 END_TEST
 
 START_TEST(d1_the_sender_of_the_last_beacon)
 {
-    ck_d(delay_again(&params), 2.7);
+    ck_d(delay_repeat_turn(&params), 2.7);
 }
 END_TEST
 
 START_TEST(d1_not_ready)
 {
-    ck_d(delay_not_ready(&params, delay_again(&params)), 2.7 + 4.6);
+    ck_d(delay_not_ready(&params, delay_repeat_turn(&params)), 2.7 + 4.6);
 }
 END_TEST
 
 START_TEST(e1_a_turn_is_late_between_the_times_of_places_0_and_1)
 {
-    ck_d(delay_silence(&params, true), 0.25);
-    ck_d(delay_silence(&params, false), 1);
+    ck_d(delay_missed_turn(&params, true), 0.25);
+    ck_d(delay_missed_turn(&params, false), 1);
 }
 END_TEST
 
@@ -108,7 +108,7 @@ END_TEST
 
 static int64_t last_resort(uint64_t spread)
 {
-    return delay_last_resort(&params, spread, false);
+    return delay_fallback(&params, spread, false);
 }
 
 static const struct {
@@ -134,29 +134,29 @@ END_TEST
 
 START_TEST(d1_whoever_stands_further_back_waits_longer)
 {
-    struct delay_line line = {.willing = _i & 1, .python_in_line = _i & 2};
+    struct delay_position line = {.willing = _i & 1, .python_in_order = _i & 2};
     int64_t before_ns = 0;
     for (line.place = 0; line.place < 5; line.place++) {
-        int64_t delay_ns = delay_in_line(&params, &line);
+        int64_t delay_ns = delay_in_order(&params, &line);
         ck_assert_int_gt(delay_ns, before_ns);
         before_ns = delay_ns;
     }
-    ck_assert_int_gt(delay_last_resort(&params, 0, false), before_ns);
-    ck_assert_int_gt(delay_again(&params), delay_last_resort(&params, 400000000, false));
-    struct delay_line first = {.place = 0};
-    ck_assert_int_ge(delay_not_ready(&params, delay_in_line(&params, &first)),
-                     delay_last_resort(&params, 400000000, false) + 2 * params.gap_ns);
+    ck_assert_int_gt(delay_fallback(&params, 0, false), before_ns);
+    ck_assert_int_gt(delay_repeat_turn(&params), delay_fallback(&params, 400000000, false));
+    struct delay_position first = {.place = 0};
+    ck_assert_int_ge(delay_not_ready(&params, delay_in_order(&params, &first)),
+                     delay_fallback(&params, 400000000, false) + 2 * params.gap_ns);
 }
 END_TEST
 
 // The head's beacon and that of the next may each come a gap earlier or later than another's.
 START_TEST(e1_no_latency_makes_a_turn_of_place_0_late_or_one_of_place_1_early)
 {
-    struct delay_line line = {.place = 0, .willing = _i > 0, .python_in_line = _i == 0};
-    int64_t silence_ns = delay_silence(&params, line.willing);
-    ck_assert_int_le(delay_in_line(&params, &line) + params.gap_ns, silence_ns);
+    struct delay_position line = {.place = 0, .willing = _i > 0, .python_in_order = _i == 0};
+    int64_t silence_ns = delay_missed_turn(&params, line.willing);
+    ck_assert_int_le(delay_in_order(&params, &line) + params.gap_ns, silence_ns);
     line.place = 1;
-    ck_assert_int_ge(delay_in_line(&params, &line) - params.gap_ns, silence_ns);
+    ck_assert_int_ge(delay_in_order(&params, &line) - params.gap_ns, silence_ns);
 }
 END_TEST
 

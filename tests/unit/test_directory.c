@@ -38,7 +38,7 @@ static bool tell(const char *name, bool here, const char *ip)
                                      .addresses = "[]",
                                      .tags = "{}",
                                      .since_ms = clock_ms++};
-    return directory_take_peer(directory, &peer);
+    return directory_update_peer(directory, &peer);
 }
 
 static bool tell_uuid(const char *name, const char *uuid)
@@ -51,7 +51,7 @@ static bool tell_uuid(const char *name, const char *uuid)
                                      .addresses = "[\"10.0.0.1\"]",
                                      .tags = "{\"k\":\"t\"}",
                                      .since_ms = clock_ms++};
-    return directory_take_peer(directory, &peer);
+    return directory_update_peer(directory, &peer);
 }
 
 // "NAME IP +" for each node, with a - if it is away.
@@ -61,7 +61,7 @@ static const char *list(void)
     size_t used = 0;
     text[0] = '\0';
     for (size_t i = 0; i < directory->count; i++) {
-        const struct node *node = directory->nodes[i];
+        const struct directory_node *node = directory->nodes[i];
         used += (size_t)snprintf(text + used, sizeof text - used, "%s%s %s %c", i > 0 ? ", " : "",
                                  node->name, node->ip, node->available ? '+' : '-');
     }
@@ -152,7 +152,7 @@ END_TEST
 
 static bool hear(const char *uuid, const char *ip, int64_t at_ms)
 {
-    return directory_hear_stranger(directory, uuid, ip, clock_ms++, at_ms);
+    return directory_touch_legacy(directory, uuid, ip, clock_ms++, at_ms);
 }
 
 START_TEST(a_stranger_is_listed_and_says_nothing_of_members)
@@ -161,7 +161,7 @@ START_TEST(a_stranger_is_listed_and_says_nothing_of_members)
     ck_assert(!hear("u", "6.6.6.6", 1));
     ck_assert(!hear("a", "6.6.6.6", 1));
     ck_assert(!hear("me", "6.6.6.6", 1));
-    ck_assert(directory_know_stranger(directory, "old", "10.0.0.3", clock_ms));
+    ck_assert(directory_add_legacy(directory, "old", "10.0.0.3", clock_ms));
     ck_assert_str_eq(list(), "a 10.0.0.1 +, old 10.0.0.3 -");
     ck_assert(hear("old", NULL, 1));
     ck_assert(!hear("old", NULL, 2));
@@ -182,12 +182,12 @@ END_TEST
 START_TEST(a_stranger_that_is_silent_is_missed)
 {
     tell("a", true, "10.0.0.1");
-    ck_assert_int_eq(directory_miss_due_ms(directory, 50), INT64_MAX);
+    ck_assert_int_eq(directory_legacy_due_ms(directory, 50), INT64_MAX);
     hear("old", "10.0.0.3", 100);
     hear("new", "10.0.0.4", 120);
-    ck_assert_int_eq(directory_miss_due_ms(directory, 50), 150);
-    ck_assert(!directory_miss_strangers(directory, clock_ms, 149, 50));
-    ck_assert(directory_miss_strangers(directory, clock_ms, 150, 50));
+    ck_assert_int_eq(directory_legacy_due_ms(directory, 50), 150);
+    ck_assert(!directory_expire_legacy(directory, clock_ms, 149, 50));
+    ck_assert(directory_expire_legacy(directory, clock_ms, 150, 50));
     ck_assert_str_eq(list(), "a 10.0.0.1 +, new 10.0.0.4 +, old 10.0.0.3 -");
 }
 END_TEST
@@ -201,12 +201,12 @@ START_TEST(strangers_take_no_place_of_members)
         snprintf(name, sizeof name, "s%04d", i);
         hear(name, "10.0.0.2", i);
     }
-    ck_assert_uint_eq(directory->count, 1 + DIRECTORY_STRANGERS_MAX);
+    ck_assert_uint_eq(directory->count, 1 + DIRECTORY_LEGACY_MAX);
     ck_assert_ptr_nonnull(directory_find(directory, "a"));
-    directory_miss_strangers(directory, clock_ms, 10, 7);
+    directory_expire_legacy(directory, clock_ms, 10, 7);
     ck_assert(hear("late", "10.0.0.2", 11));
     ck_assert_ptr_null(directory_find(directory, "s0000"));
-    ck_assert_uint_eq(directory->count, 1 + DIRECTORY_STRANGERS_MAX);
+    ck_assert_uint_eq(directory->count, 1 + DIRECTORY_LEGACY_MAX);
 }
 END_TEST
 
@@ -216,7 +216,7 @@ static bool take_over(const char *json)
 {
     json_t *node = json_loads(json, 0, NULL);
     ck_assert_ptr_nonnull(node);
-    bool has_changed = directory_take_over(directory, node);
+    bool has_changed = directory_restore(directory, node);
     json_decref(node);
     return has_changed;
 }
@@ -233,9 +233,9 @@ START_TEST(a_restart_forgets_nobody)
     ck_assert_int_eq(directory->nodes[0]->since_ms, INT64_C(1700000000005));
     tell("a", true, "10.0.0.1");
     ck_assert_str_eq(list(), "a 10.0.0.1 +, b 10.0.0.2 -, c  +");
-    ck_assert(directory_end_doubt(directory, clock_ms));
+    ck_assert(directory_expire_unconfirmed(directory, clock_ms));
     ck_assert_str_eq(list(), "a 10.0.0.1 +, b 10.0.0.2 -, c  -");
-    ck_assert(!directory_end_doubt(directory, clock_ms));
+    ck_assert(!directory_expire_unconfirmed(directory, clock_ms));
 }
 END_TEST
 
@@ -280,7 +280,7 @@ START_TEST(the_sheet_has_all_of_them)
 {
     tell_uuid("a\"", "u");
     directory_set_link(directory, true);
-    char *text = sheet_of_peers(directory, "g \"written\": \"", 1700000000005);
+    char *text = render_peers(directory, "g \"written\": \"", 1700000000005);
     json_t *sheet = json_loads(text, JSON_REJECT_DUPLICATES, NULL);
     json_t *peers = json_object_get(sheet, "peers"), *a = json_array_get(peers, 1);
     ck_assert_msg(json_array_size(peers) == 2, "%s", text);
@@ -299,16 +299,16 @@ END_TEST
 
 START_TEST(two_sheets_are_equal_but_for_the_time)
 {
-    char *first = sheet_of_peers(directory, "g \"written\": \"", 5);
-    char *later = sheet_of_peers(directory, "g \"written\": \"", 7);
+    char *first = render_peers(directory, "g \"written\": \"", 5);
+    char *later = render_peers(directory, "g \"written\": \"", 7);
     ck_assert_str_ne(first, later);
-    ck_assert(sheets_are_equal(first, later));
+    ck_assert(render_is_equal(first, later));
     tell("a", true, NULL);
     free(later);
-    later = sheet_of_peers(directory, "g \"written\": \"", 7);
-    ck_assert(!sheets_are_equal(first, later));
-    ck_assert(sheets_are_equal("10.0.0.1 a\n", "10.0.0.1 a\n"));
-    ck_assert(!sheets_are_equal("10.0.0.1 a\n", "10.0.0.1 b\n"));
+    later = render_peers(directory, "g \"written\": \"", 7);
+    ck_assert(!render_is_equal(first, later));
+    ck_assert(render_is_equal("10.0.0.1 a\n", "10.0.0.1 a\n"));
+    ck_assert(!render_is_equal("10.0.0.1 a\n", "10.0.0.1 b\n"));
     free(first);
     free(later);
 }
@@ -354,11 +354,11 @@ START_TEST(a_name_server_gets_hosts_alone)
     if (hosts[_i].is_host) {
         snprintf(line + used, sizeof line - used, "%s %s\n", hosts[_i].ip, hosts[_i].name);
     }
-    char *text = sheet_of_hosts(directory);
+    char *text = render_hosts(directory);
     ck_assert_str_eq(text, line);
     free(text);
     tell(hosts[_i].name, false, NULL);
-    text = sheet_of_hosts(directory);
+    text = render_hosts(directory);
     ck_assert_str_eq(text, "10.0.0.9 me\n");
     free(text);
 }

@@ -14,16 +14,18 @@ static const struct hello full = {
     .expect = RAFT_VOTERS_MAX,
     .version = UINT32_MAX,
     .may_vote = true,
-    .wants_in = true,
-    .asks = true,
-    .places = {"tcp:192.0.2.1:4711", "tcp:[2001:db8::1]:4711", "unix:/run/actord/strict", "host:1"},
+    .wants_to_join = true,
+    .wants_reply = true,
+    .endpoints = {"tcp:192.0.2.1:4711", "tcp:[2001:db8::1]:4711", "unix:/run/actord/strict",
+                  "host:1"},
 };
 
 static bool is_same(const struct hello *a, const struct hello *b)
 {
     return a->id == b->id && a->cluster == b->cluster && a->expect == b->expect &&
-           a->version == b->version && a->may_vote == b->may_vote && a->wants_in == b->wants_in &&
-           a->asks == b->asks && memcmp(a->places, b->places, sizeof a->places) == 0;
+           a->version == b->version && a->may_vote == b->may_vote &&
+           a->wants_to_join == b->wants_to_join && a->wants_reply == b->wants_reply &&
+           memcmp(a->endpoints, b->endpoints, sizeof a->endpoints) == 0;
 }
 
 START_TEST(a_hello_is_read_as_it_was_written)
@@ -33,8 +35,8 @@ START_TEST(a_hello_is_read_as_it_was_written)
     for (size_t i = 0; i < 2; i++) {
         char text[HELLO_MAX];
         struct hello heard;
-        size_t len = hello_write(hellos[i], text, sizeof text);
-        ck_assert(hello_read(&heard, text, len));
+        size_t len = discovery_write_hello(hellos[i], text, sizeof text);
+        ck_assert(discovery_parse_hello(&heard, text, len));
         ck_assert(is_same(&heard, hellos[i]));
     }
 }
@@ -44,13 +46,14 @@ END_TEST
 START_TEST(a_text_that_is_full_has_fewer_places)
 {
     char text[HELLO_MAX];
-    size_t len = hello_write(&full, text, sizeof text);
+    size_t len = discovery_write_hello(&full, text, sizeof text);
     for (size_t size = 80; size < len; size++) {
         struct hello heard;
-        ck_assert(hello_read(&heard, text, hello_write(&full, text, size)));
-        ck_assert_str_eq(heard.places[PLACES_MAX - 1], "");
-        for (int i = 0; i < PLACES_MAX; i++) {
-            ck_assert(heard.places[i][0] == '\0' || strcmp(heard.places[i], full.places[i]) == 0);
+        ck_assert(discovery_parse_hello(&heard, text, discovery_write_hello(&full, text, size)));
+        ck_assert_str_eq(heard.endpoints[HELLO_ENDPOINTS_MAX - 1], "");
+        for (int i = 0; i < HELLO_ENDPOINTS_MAX; i++) {
+            ck_assert(heard.endpoints[i][0] == '\0' ||
+                      strcmp(heard.endpoints[i], full.endpoints[i]) == 0);
         }
     }
 }
@@ -73,7 +76,7 @@ static const char *const no_hellos[] = {
 START_TEST(something_else_is_refused)
 {
     struct hello hello;
-    ck_assert(!hello_read(&hello, no_hellos[_i], strlen(no_hellos[_i])));
+    ck_assert(!discovery_parse_hello(&hello, no_hellos[_i], strlen(no_hellos[_i])));
 }
 END_TEST
 
@@ -84,8 +87,8 @@ START_TEST(a_text_that_is_too_long_is_refused)
     memset(text, 'v', sizeof text);
     // NOLINTNEXTLINE(bugprone-not-null-terminated-result): more follows
     memcpy(text, "strict 1 1 0 0 0 ", 17);
-    ck_assert(hello_read(&hello, text, HELLO_MAX));
-    ck_assert(!hello_read(&hello, text, HELLO_MAX + 1));
+    ck_assert(discovery_parse_hello(&hello, text, HELLO_MAX));
+    ck_assert(!discovery_parse_hello(&hello, text, HELLO_MAX + 1));
 }
 END_TEST
 
@@ -95,17 +98,17 @@ START_TEST(a_full_table_forgets_who_was_silent_for_longest)
     struct neighbours all = {0};
     for (uint64_t id = 1; id <= NEIGHBOURS_MAX; id++) {
         struct hello hello = {.id = id};
-        neighbours_hear(&all, "a", &hello, (int64_t)id)->is_up = id == 1;
+        discovery_record_hello(&all, "a", &hello, (int64_t)id)->is_up = id == 1;
     }
-    struct neighbour *late = neighbours_hear(&all, "b", &full, NEIGHBOURS_MAX + 1);
+    struct neighbour *late = discovery_record_hello(&all, "b", &full, NEIGHBOURS_MAX + 1);
     ck_assert_uint_eq(all.count, NEIGHBOURS_MAX);
-    ck_assert_ptr_eq(neighbours_find(&all, full.id), late);
-    ck_assert_ptr_eq(neighbours_named(&all, "b"), late);
+    ck_assert_ptr_eq(discovery_find(&all, full.id), late);
+    ck_assert_ptr_eq(discovery_find_by_name(&all, "b"), late);
     ck_assert(!late->is_up);
-    ck_assert_ptr_nonnull(neighbours_find(&all, 1));
-    ck_assert_ptr_null(neighbours_find(&all, 2));
-    ck_assert_ptr_nonnull(neighbours_find(&all, 3));
-    neighbours_free(&all);
+    ck_assert_ptr_nonnull(discovery_find(&all, 1));
+    ck_assert_ptr_null(discovery_find(&all, 2));
+    ck_assert_ptr_nonnull(discovery_find(&all, 3));
+    discovery_free(&all);
 }
 END_TEST
 

@@ -52,10 +52,10 @@ static void tear_down(void)
 // that a node beyond it is found by the sanitizers.
 static void make_room(const struct input *input)
 {
-    uint32_t room = engine_room_for(bare.engine, input);
-    if (room > engine_room(bare.engine)) {
+    uint32_t room = engine_entries_needed(bare.engine, input);
+    if (room > engine_entries_allocated(bare.engine)) {
         void *memory = malloc(engine_bytes(room));
-        bare.engine = engine_move(bare.engine, memory, room);
+        bare.engine = engine_relocate(bare.engine, memory, room);
         free(bare.memory);
         bare.memory = memory;
     }
@@ -351,14 +351,14 @@ START_TEST(tagged_until_is_the_end_of_the_tag_or_of_the_lease)
     bare.engine = engine_init(bare.memory, &bare.config);
     step_at(1, INPUT_LINK_UP);
     run_until(3);
-    step((struct input){.type = INPUT_PROOF, .sent_ns = bare.now_ns}); // J6
+    step((struct input){.type = INPUT_ACK, .sent_ns = bare.now_ns}); // J6
     run_until(4.75);
     bare.now_ns = 5 * NS_PER_S;
-    step((struct input){.type = INPUT_PROOF, .sent_ns = bare.now_ns});
+    step((struct input){.type = INPUT_ACK, .sent_ns = bare.now_ns});
     step_at(6.25, INPUT_TIMER);
     ck_assert_int_eq(engine_tagged_until_ns(bare.engine), 13 * NS_PER_S);
     bare.now_ns = 7 * NS_PER_S;
-    step((struct input){.type = INPUT_PROOF, .sent_ns = bare.now_ns});
+    step((struct input){.type = INPUT_ACK, .sent_ns = bare.now_ns});
     ck_assert_int_eq(engine_tagged_until_ns(bare.engine), INT64_C(14665000000));
     step_at(8, INPUT_DISABLE);
     ck_assert_int_eq(engine_tagged_until_ns(bare.engine), 0);
@@ -698,7 +698,7 @@ static void set_any_params(void)
 
 static void hint_anything(void)
 {
-    step((struct input){.type = below(2) > 0 ? INPUT_GONE : INPUT_HERE,
+    step((struct input){.type = below(2) > 0 ? INPUT_PEER_GONE : INPUT_PEER_PRESENT,
                         .peer = {name_of(names[below(NAMES)]), below(3) * 1000}});
 }
 
@@ -716,7 +716,7 @@ static void do_any(void)
         set_any_value();
         break;
     case 3:
-        step((struct input){.type = INPUT_PROOF, .sent_ns = bare.now_ns - below(9) * NS_PER_S});
+        step((struct input){.type = INPUT_ACK, .sent_ns = bare.now_ns - below(9) * NS_PER_S});
         break;
     case 4:
         set_any_params();
@@ -731,7 +731,7 @@ static void do_any(void)
         hint_anything();
         break;
     case 10:
-        step((struct input){.type = INPUT_GIVE, .name = name_of(names[below(NAMES)])});
+        step((struct input){.type = INPUT_HAND_OVER_TURN, .name = name_of(names[below(NAMES)])});
         break;
     default:
         hear_any();

@@ -9,28 +9,28 @@
 #include <stdlib.h>
 #include <string.h>
 
-static struct mailbox mailbox;
+static struct event_queue event_queue;
 
 static void set_up(void)
 {
-    mailbox_open(&mailbox);
+    event_queue_open(&event_queue);
 }
 
 static void tear_down(void)
 {
-    mailbox_close(&mailbox);
+    event_queue_close(&event_queue);
 }
 
 static void put(const char *group, enum actor_event_type type, int64_t until_ns)
 {
     const struct actor_event event = {
         .type = type, .group = group, .node = "a", .until_ns = until_ns};
-    mailbox_put(&mailbox, &event);
+    event_queue_push(&event_queue, &event);
 }
 
 static bool is_readable(void)
 {
-    struct pollfd fd = {.fd = mailbox_fd(&mailbox), .events = POLLIN};
+    struct pollfd fd = {.fd = event_queue_fd(&event_queue), .events = POLLIN};
     return poll(&fd, 1, 0) == 1;
 }
 
@@ -46,9 +46,9 @@ START_TEST(an_event_is_kept_whole)
         .roster = {2, names},
         .index = 2,
     };
-    mailbox_put(&mailbox, &event);
+    event_queue_push(&event_queue, &event);
     reason[0] = first[0] = second[0] = 'x';
-    const struct actor_event *kept = mailbox_take(&mailbox);
+    const struct actor_event *kept = event_queue_pop(&event_queue);
     ck_assert_str_eq(kept->group, "g");
     ck_assert_str_eq(kept->reason, "end");
     ck_assert_ptr_null(kept->by);
@@ -56,7 +56,7 @@ START_TEST(an_event_is_kept_whole)
     ck_assert_str_eq(kept->roster.names[0], "b");
     ck_assert_str_eq(kept->ring.names[0], "a");
     ck_assert_uint_eq(kept->index, 2);
-    ck_assert_ptr_null(mailbox_take(&mailbox));
+    ck_assert_ptr_null(event_queue_pop(&event_queue));
 }
 END_TEST
 
@@ -66,11 +66,11 @@ START_TEST(a_descriptor_tells_that_events_wait)
     put("g", ACTOR_EVENT_PING, 0);
     put("g", ACTOR_EVENT_PING, 0);
     ck_assert(is_readable());
-    mailbox_take(&mailbox);
+    event_queue_pop(&event_queue);
     ck_assert(is_readable());
-    mailbox_take(&mailbox);
+    event_queue_pop(&event_queue);
     ck_assert(!is_readable());
-    mailbox_end(&mailbox);
+    event_queue_end(&event_queue);
     ck_assert(is_readable());
 }
 END_TEST
@@ -78,16 +78,16 @@ END_TEST
 START_TEST(what_says_nothing_of_roles_goes_first)
 {
     put("g", ACTOR_EVENT_TAG, 5);
-    for (int i = 0; i < 2 * MAILBOX_MAX; i++) {
+    for (int i = 0; i < 2 * EVENT_QUEUE_MAX; i++) {
         put("g", ACTOR_EVENT_PING, i);
     }
     put("g", ACTOR_EVENT_UNTAG, 0);
-    ck_assert_uint_eq(mailbox.count, MAILBOX_MAX);
-    ck_assert_int_eq(mailbox_take(&mailbox)->type, ACTOR_EVENT_TAG);
-    const struct actor_event *event = mailbox_take(&mailbox);
-    ck_assert_int_eq(event->until_ns, MAILBOX_MAX + 2); // the oldest have gone
+    ck_assert_uint_eq(event_queue.count, EVENT_QUEUE_MAX);
+    ck_assert_int_eq(event_queue_pop(&event_queue)->type, ACTOR_EVENT_TAG);
+    const struct actor_event *event = event_queue_pop(&event_queue);
+    ck_assert_int_eq(event->until_ns, EVENT_QUEUE_MAX + 2); // the oldest have gone
     while (event->type == ACTOR_EVENT_PING) {
-        event = mailbox_take(&mailbox);
+        event = event_queue_pop(&event_queue);
     }
     ck_assert_int_eq(event->type, ACTOR_EVENT_UNTAG);
     ck_assert_uint_eq(event->skipped, 1); // before the last one
@@ -100,12 +100,12 @@ START_TEST(a_tag_is_never_without_its_untag)
     static const char *const groups[] = {"g", "h"};
     int holds[] = {0, 0}, seen = 0, skipped = 0;
     int64_t until_ns[] = {0, 0};
-    for (int i = 0; i < 20 * MAILBOX_MAX; i++) {
+    for (int i = 0; i < 20 * EVENT_QUEUE_MAX; i++) {
         enum actor_event_type types[] = {ACTOR_EVENT_TAG, ACTOR_EVENT_RENEW, ACTOR_EVENT_RENEW,
                                          i % 8 < 4 ? ACTOR_EVENT_UNTAG : ACTOR_EVENT_DETAG};
         put(groups[i / 4 % 2], types[i % 4], i % 4 < 3 ? i + 1 : 0);
-        ck_assert_uint_le(mailbox.count, MAILBOX_MAX);
-        const struct actor_event *event = i % 7 == 0 ? mailbox_take(&mailbox) : NULL;
+        ck_assert_uint_le(event_queue.count, EVENT_QUEUE_MAX);
+        const struct actor_event *event = i % 7 == 0 ? event_queue_pop(&event_queue) : NULL;
         while (event != NULL) {
             int g = event->group[0] == 'h';
             bool ends = event->type == ACTOR_EVENT_UNTAG || event->type == ACTOR_EVENT_DETAG;
@@ -115,7 +115,8 @@ START_TEST(a_tag_is_never_without_its_untag)
             holds[g] = !ends;
             seen++;
             skipped += (int)event->skipped;
-            event = i == 20 * MAILBOX_MAX - 1 || seen % 5 != 0 ? mailbox_take(&mailbox) : NULL;
+            event = i == 20 * EVENT_QUEUE_MAX - 1 || seen % 5 != 0 ? event_queue_pop(&event_queue)
+                                                                   : NULL;
         }
     }
     ck_assert_int_gt(skipped, 0);
@@ -126,12 +127,12 @@ END_TEST
 START_TEST(many_groups_need_more)
 {
     char group[16];
-    for (int i = 0; i < 5 * MAILBOX_MAX; i++) {
+    for (int i = 0; i < 5 * EVENT_QUEUE_MAX; i++) {
         snprintf(group, sizeof group, "%d", i % 700);
         put(group, i / 700 % 2 == 0 ? ACTOR_EVENT_UNTAG : ACTOR_EVENT_TAG, 1);
     }
-    ck_assert_uint_le(mailbox.count, 2 * 700);
-    ck_assert_uint_ge(mailbox.count, 700);
+    ck_assert_uint_le(event_queue.count, 2 * 700);
+    ck_assert_uint_ge(event_queue.count, 700);
 }
 END_TEST
 

@@ -8,13 +8,13 @@
 #include <stdlib.h>
 #include <string.h>
 
-static struct why why;
+static struct explain_log why;
 static char told[16384]; // each as "SECONDS: SENTENCE\n"
 
 static void set_up(void)
 {
-    why_free(&why);
-    why = (struct why){0};
+    explain_free(&why);
+    why = (struct explain_log){0};
 }
 
 static void add_reason(void *context, const struct actor_reason *reason)
@@ -28,14 +28,14 @@ static void add_reason(void *context, const struct actor_reason *reason)
 static const char *tell(void)
 {
     told[0] = '\0';
-    why_tell(&why, add_reason, told);
+    explain_each(&why, add_reason, told);
     return told;
 }
 
 static void take(int seconds, const struct effect *effect)
 {
-    const struct why_time at = {seconds * 1000 + 5000, seconds * NS_PER_S};
-    why_take(&why, at, effect, 3 * NS_PER_S / 2);
+    const struct explain_time at = {seconds * 1000 + 5000, seconds * NS_PER_S};
+    explain_record(&why, at, effect, 3 * NS_PER_S / 2);
 }
 
 static void take_event(int seconds, struct event event)
@@ -45,7 +45,7 @@ static void take_event(int seconds, struct event event)
 
 static void begin_turn_of(int seconds, const char *who)
 {
-    take(seconds, &(struct effect){.type = EFFECT_NOTE, .noted = {NOTE_NEXT, name_of(who)}});
+    take(seconds, &(struct effect){.type = EFFECT_NOTE, .noted = {NOTE_NEXT_TURN, name_of(who)}});
 }
 
 static void take_turn_of(int seconds, const char *who)
@@ -140,7 +140,7 @@ END_TEST
 // Whatever happens there is a sentence for it, or nothing.
 START_TEST(each_note_is_a_fact_and_a_decision)
 {
-    for (int note = 0; note <= NOTE_VIEW_HEADLESS; note++) {
+    for (int note = 0; note <= NOTE_VIEW_NO_CANDIDATE; note++) {
         set_up();
         take(1,
              &(struct effect){.type = EFFECT_NOTE, .noted = {(enum note)note, name_of("gw-01")}});

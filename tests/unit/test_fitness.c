@@ -19,12 +19,12 @@ static const struct {
 
 START_TEST(so_many_in_a_row_change_the_verdict)
 {
-    struct fitness fitness = {.rise = series[_i].rise, .fall = series[_i].fall};
+    struct health_state fitness = {.rise = series[_i].rise, .fall = series[_i].fall};
     for (size_t i = 0; i < strlen(series[_i].results); i++) {
-        bool was_fit = fitness.is_fit;
-        bool is_new = fitness_result(&fitness, series[_i].results[i] == '+');
-        ck_assert_msg(fitness.is_fit == (series[_i].verdicts[i] == 'F'), "result %zu", i + 1);
-        ck_assert(is_new == (i == 0 || fitness.is_fit != was_fit)); // the first is always told
+        bool was_fit = fitness.is_healthy;
+        bool is_new = health_state_update(&fitness, series[_i].results[i] == '+');
+        ck_assert_msg(fitness.is_healthy == (series[_i].verdicts[i] == 'F'), "result %zu", i + 1);
+        ck_assert(is_new == (i == 0 || fitness.is_healthy != was_fit)); // the first is always told
     }
 }
 END_TEST

@@ -56,7 +56,7 @@ static int64_t beacon_ns, renewal_ns; // when the last beacon, and claim or hear
 static int noting_send(struct actor_transport *transport, const char *group, const void *bytes,
                        size_t len)
 {
-    struct members_room room;
+    struct members_buffer room;
     struct message m;
     bool is_beside = strchr(group, '/') != NULL;
     enum drop drop =
@@ -761,12 +761,13 @@ START_TEST(very_many_groups_begin_in_eight_batches)
         ck_assert_int_eq(actor_new(&actors[i], node, config, on_event, NULL), ACTOR_OK);
     }
     opened.host_ops->up(opened.host);
-    for (const struct link_seat *seat = node->seats.first; seat != NULL; seat = seat->next) {
-        const struct link_seat *first = node->seats.first;
-        while (first->due_ns != seat->due_ns) {
+    for (const struct link_group *handle = node->group_table.first; handle != NULL;
+         handle = handle->next) {
+        const struct link_group *first = node->group_table.first;
+        while (first->due_ns != handle->due_ns) {
             first = first->next;
         }
-        times += first == seat;
+        times += first == handle;
     }
     ck_assert_msg((times <= 2 * 8) == (count == MANY), "%d groups have %d times", count, times);
     for (int i = 0; i < count; i++) {

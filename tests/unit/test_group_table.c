@@ -8,12 +8,12 @@
 #include <stdlib.h>
 #include <string.h>
 
-enum { SEATS = 300, STEPS = 8000 };
+enum { GROUP_COUNT = 300, STEPS = 8000 };
 
-static struct seats seats;
-static struct link_seat all[SEATS];
-static char groups[SEATS][16];
-static bool is_taken[SEATS];
+static struct group_table group_table;
+static struct link_group all[GROUP_COUNT];
+static char groups[GROUP_COUNT][16];
+static bool is_taken[GROUP_COUNT];
 static uint32_t chance;
 
 static uint32_t draw(uint32_t most)
@@ -24,43 +24,44 @@ static uint32_t draw(uint32_t most)
 
 static void set_up(void)
 {
-    seats = (struct seats){.last = &seats.first};
+    group_table = (struct group_table){.last = &group_table.first};
     memset(is_taken, 0, sizeof is_taken);
-    for (int i = 0; i < SEATS; i++) {
+    for (int i = 0; i < GROUP_COUNT; i++) {
         snprintf(groups[i], sizeof groups[i], "g%d", i);
-        all[i] = (struct link_seat){.group = groups[i]};
+        all[i] = (struct link_group){.group = groups[i]};
     }
     chance = 1;
 }
 
 static void tear_down(void)
 {
-    seats_free(&seats);
+    group_table_free(&group_table);
 }
 
 static void change(int i)
 {
     if (!is_taken[i]) {
-        ck_assert(seats_add(&seats, &all[i]));
+        ck_assert(group_table_add(&group_table, &all[i]));
         is_taken[i] = true;
     } else if (draw(3) == 0) {
-        seats_remove(&seats, &all[i]);
+        group_table_remove(&group_table, &all[i]);
         is_taken[i] = false;
     } else {
-        seats_set_due(&seats, &all[i], draw(50));
+        group_table_set_deadline(&group_table, &all[i], draw(50));
     }
 }
 
 // In the order in which they were taken; the first one of those that are due first.
-static const struct link_seat *walk(uint32_t *count)
+static const struct link_group *walk(uint32_t *count)
 {
-    const struct link_seat *first = NULL, *before = NULL;
+    const struct link_group *first = NULL, *before = NULL;
     bool is_in_order = true;
     *count = 0;
-    for (const struct link_seat *seat = seats.first; seat != NULL; seat = seat->next) {
-        is_in_order &= before == NULL || before->number < seat->number;
-        first = first == NULL || seat->due_ns < first->due_ns ? seat : first;
-        before = seat;
+    for (const struct link_group *handle = group_table.first; handle != NULL;
+         handle = handle->next) {
+        is_in_order &= before == NULL || before->number < handle->number;
+        first = first == NULL || handle->due_ns < first->due_ns ? handle : first;
+        before = handle;
         ++*count;
     }
     ck_assert(is_in_order);
@@ -72,24 +73,24 @@ START_TEST(they_are_found_as_by_a_walk)
     char channel[20];
     uint32_t count;
     for (int step = 0; step < STEPS; step++) {
-        int i = (int)draw(SEATS);
-        change((int)draw(SEATS));
-        ck_assert_ptr_eq(seats_next_due(&seats), walk(&count));
-        ck_assert_uint_eq(count, seats.count);
+        int i = (int)draw(GROUP_COUNT);
+        change((int)draw(GROUP_COUNT));
+        ck_assert_ptr_eq(group_table_earliest(&group_table), walk(&count));
+        ck_assert_uint_eq(count, group_table.count);
         snprintf(channel, sizeof channel, "%s%s", groups[i], step % 2 == 0 ? "/@" : "");
-        ck_assert_ptr_eq(seats_find(&seats, channel), is_taken[i] ? &all[i] : NULL);
+        ck_assert_ptr_eq(group_table_find(&group_table, channel), is_taken[i] ? &all[i] : NULL);
     }
 }
 END_TEST
 
 START_TEST(a_name_that_begins_like_another_is_another)
 {
-    ck_assert_ptr_null(seats_find(&seats, "g1"));
-    ck_assert(seats_add(&seats, &all[1]));
-    ck_assert_ptr_eq(seats_find(&seats, "g1/@"), &all[1]);
-    ck_assert_ptr_null(seats_find(&seats, "g11"));
-    ck_assert_ptr_null(seats_find(&seats, "g"));
-    ck_assert_ptr_null(seats_find(&seats, ""));
+    ck_assert_ptr_null(group_table_find(&group_table, "g1"));
+    ck_assert(group_table_add(&group_table, &all[1]));
+    ck_assert_ptr_eq(group_table_find(&group_table, "g1/@"), &all[1]);
+    ck_assert_ptr_null(group_table_find(&group_table, "g11"));
+    ck_assert_ptr_null(group_table_find(&group_table, "g"));
+    ck_assert_ptr_null(group_table_find(&group_table, ""));
 }
 END_TEST
 

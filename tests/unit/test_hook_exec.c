@@ -40,7 +40,7 @@ static void teardown(void)
     uv_run(&loop, UV_RUN_DEFAULT);
     ck_assert_int_eq(uv_loop_close(&loop), 0);
     unlink(path);
-    log_finish();
+    log_flush();
 }
 
 static const char *written(void)
@@ -66,11 +66,11 @@ static struct child *start(const char *command, const char *input, int64_t timeo
 {
     struct child *child = NULL;
     char *const words[] = {"/bin/sh", "-c", (char *)command, NULL};
-    const struct child_plan plan = {.words = words,
-                                    .environment = environ,
-                                    .input = input,
-                                    .timeout_ms = timeout_ms,
-                                    .grace_ms = 100};
+    const struct child_options plan = {.words = words,
+                                       .environment = environ,
+                                       .input = input,
+                                       .timeout_ms = timeout_ms,
+                                       .grace_ms = 100};
     ck_assert_int_eq(child_start(&child, &loop, &plan, on_ended, NULL), 0);
     return child;
 }
@@ -90,7 +90,7 @@ static const char *run(const char *command, const char *input, int64_t timeout_m
 START_TEST(its_end_is_told)
 {
     char *const words[] = {"/nowhere/x", NULL};
-    const struct child_plan plan = {.words = words, .environment = environ, .timeout_ms = 5000};
+    const struct child_options plan = {.words = words, .environment = environ, .timeout_ms = 5000};
     struct child *child;
     ck_assert_str_eq(run("exit 3", NULL, 20000), "has ended with status 3");
     ck_assert_str_eq(run("kill -9 $$", NULL, 20000), "was ended by signal 9 (Killed)");
@@ -164,37 +164,37 @@ END_TEST
 static struct hook hooks[2];
 static struct group_settings settings = {.name = "g", .hooks = hooks};
 
-static struct programs *make(const char *first, const char *second)
+static struct hook_exec *make(const char *first, const char *second)
 {
     const char *const texts[] = {first, second};
     for (int i = 0; i < 2; i++) {
-        ck_assert_ptr_null(hook_read(texts[i], &hooks[i]));
+        ck_assert_ptr_null(hook_spec_parse(texts[i], &hooks[i]));
     }
     settings.hook_count = 2;
-    return programs_new(&loop, &settings, 0);
+    return hook_exec_new(&loop, &settings, 0);
 }
 
-static void end(struct programs *programs)
+static void end(struct hook_exec *programs)
 {
-    ck_assert(!programs_are_busy(programs));
-    programs_free(programs);
-    task_free(&hooks[0].task);
-    task_free(&hooks[1].task);
+    ck_assert(!hook_exec_is_busy(programs));
+    hook_exec_free(programs);
+    hook_action_free(&hooks[0].task);
+    hook_action_free(&hooks[1].task);
 }
 
-static void change_roles(struct programs *programs)
+static void change_roles(struct hook_exec *programs)
 {
     for (int i = 0; i < CHANGES; i++) {
         enum actor_event_type type = i % 2 == 0 ? ACTOR_EVENT_TAG : ACTOR_EVENT_UNTAG;
         char json[80];
         snprintf(json, sizeof json, "{\"event\": \"%s\", \"slot\": %d}", actor_event_name(type), i);
-        programs_tell(programs, type, json, false);
+        hook_exec_enqueue(programs, type, json, false);
     }
 }
 
 START_TEST(a_thousand_role_changes_are_told_in_order_and_none_is_lost)
 {
-    struct programs *programs =
+    struct hook_exec *programs =
         make("tag,untag=echo $ACTOR_EVENT $ACTOR_SLOT >>$OUT", "steady=echo never >>$OUT");
     char *expected = malloc(SHOWN);
     for (int i = 0, used = 0; i < CHANGES; i++) {
@@ -212,7 +212,7 @@ START_TEST(a_thousand_role_changes_are_told_in_order_and_none_is_lost)
 #ifdef __GLIBC__
     ck_assert_uint_le(mallinfo2().uordblks, most + 16 * (size_t)CHANGES);
 #endif
-    programs_end(programs, 1000);
+    hook_exec_begin_shutdown(programs, 1000);
     uv_run(&loop, UV_RUN_DEFAULT);
     free(expected);
     end(programs);
@@ -221,10 +221,10 @@ END_TEST
 
 START_TEST(one_runs_at_a_time_and_one_that_fails_holds_up_nobody)
 {
-    struct programs *programs =
+    struct hook_exec *programs =
         make("*=echo a >>$OUT; sleep 0.02; echo b >>$OUT; false", "tag=echo c >>$OUT");
-    programs_tell(programs, ACTOR_EVENT_TAG, "{}", false);
-    programs_tell(programs, ACTOR_EVENT_JOIN, "{}", false);
+    hook_exec_enqueue(programs, ACTOR_EVENT_TAG, "{}", false);
+    hook_exec_enqueue(programs, ACTOR_EVENT_JOIN, "{}", false);
     uv_run(&loop, UV_RUN_DEFAULT);
     ck_assert_str_eq(written(), "a\nb\nc\na\nb\n");
     end(programs);
@@ -239,14 +239,14 @@ static void on_timer(uv_timer_t *timer)
 
 START_TEST(an_event_waits_while_the_system_lacks_something)
 {
-    struct programs *programs = make("tag=echo a >>$OUT", "tag=echo b >>$OUT");
+    struct hook_exec *programs = make("tag=echo a >>$OUT", "tag=echo b >>$OUT");
     struct rlimit limit, none;
     uv_timer_t timer;
     getrlimit(RLIMIT_NOFILE, &limit);
     none = (struct rlimit){0, limit.rlim_max};
     setrlimit(RLIMIT_NOFILE, &none);
-    programs_tell(programs, ACTOR_EVENT_TAG, "{}", false);
-    ck_assert(programs_are_busy(programs));
+    hook_exec_enqueue(programs, ACTOR_EVENT_TAG, "{}", false);
+    ck_assert(hook_exec_is_busy(programs));
     uv_timer_init(&loop, &timer);
     timer.data = &limit;
     uv_timer_start(&timer, on_timer, 10, 0);

@@ -10,7 +10,7 @@
 #include "daemon/hooks/hook_queue.h"
 
 static struct hook_queue queue;
-static struct roles roles;
+static struct role_state roles;
 static char told[512];
 
 static enum actor_event_type type_of(const char *name)
@@ -33,7 +33,7 @@ static void put(const char *words)
         bool is_reassert = word[0] == '+';
         char *name = word + is_reassert, *number = strchr(name, ':');
         *number = '\0';
-        has_memory &= hook_queue_put(&queue, type_of(name), number + 1, is_reassert);
+        has_memory &= hook_queue_push(&queue, type_of(name), number + 1, is_reassert);
     }
     if (!has_memory) {
         ck_abort_msg("no memory"); // Check notes each assertion in a file, which takes its time
@@ -52,7 +52,7 @@ static const char *take(int count)
 {
     told[0] = '\0';
     for (int i = 0; i < count; i++) {
-        struct waiting *event = hook_queue_take(&queue);
+        struct queued_event *event = hook_queue_pop(&queue);
         if (event == NULL) {
             break;
         }
@@ -67,13 +67,13 @@ static const char *take(int count)
 static void setup(void)
 {
     hook_queue_init(&queue, false);
-    ck_assert(roles_init(&roles, "g", "a"));
+    ck_assert(role_state_init(&roles, "g", "a"));
 }
 
 static void teardown(void)
 {
     hook_queue_clear(&queue);
-    roles_free(&roles);
+    role_state_free(&roles);
 }
 
 // --- The queue -----------------------------------------------------------------------------------
@@ -90,7 +90,7 @@ END_TEST
 static void fill(const char *words)
 {
     put(words);
-    for (int i = queue.count; i < EVENTS_WAITING_MAX; i++) {
+    for (int i = queue.count; i < HOOK_QUEUE_MAX; i++) {
         put_numbered(i % 2 == 0 ? "tag" : "untag", i);
     }
 }
@@ -99,9 +99,9 @@ START_TEST(a_thousand_wait_and_none_is_lost)
 {
     bool is_in_order = true;
     fill("tag:0 untag:1");
-    ck_assert_int_eq(queue.count, EVENTS_WAITING_MAX);
-    ck_assert_uint_eq(queue.left_out, 0);
-    for (int i = 0; i < EVENTS_WAITING_MAX; i++) {
+    ck_assert_int_eq(queue.count, HOOK_QUEUE_MAX);
+    ck_assert_uint_eq(queue.dropped, 0);
+    for (int i = 0; i < HOOK_QUEUE_MAX; i++) {
         char expected[32];
         snprintf(expected, sizeof expected, "%s:%d", i % 2 == 0 ? "tag" : "untag", i);
         is_in_order &= strcmp(take(1), expected) == 0;
@@ -137,11 +137,11 @@ START_TEST(beyond_it_whole_pairs_are_left_out)
     for (const char *at = full[_i].left; *at != '\0'; at++) {
         words += *at == ' ';
     }
-    ck_assert_uint_eq(queue.left_out, full[_i].count);
-    ck_assert_int_eq(queue.count, EVENTS_WAITING_MAX + 1 - (int)full[_i].count);
+    ck_assert_uint_eq(queue.dropped, full[_i].count);
+    ck_assert_int_eq(queue.count, HOOK_QUEUE_MAX + 1 - (int)full[_i].count);
     ck_assert_str_eq(take(words), full[_i].left);
     while (queue.count > 1) {
-        free(hook_queue_take(&queue));
+        free(hook_queue_pop(&queue));
     }
     ck_assert_str_eq(take(1), "tag:last");
 }
@@ -149,17 +149,17 @@ END_TEST
 
 START_TEST(memory_is_bounded_and_what_is_told_stays_in_turn)
 {
-    enum { ALL = 10 * EVENTS_WAITING_MAX };
+    enum { ALL = 10 * HOOK_QUEUE_MAX };
     int most = 0, last = -1;
     bool is_in_turn = true;
     for (int i = 0; i < ALL; i++) {
         put_numbered(i % 2 == 0 ? "tag" : "untag", i);
         most = queue.count > most ? queue.count : most;
     }
-    ck_assert_int_eq(most, EVENTS_WAITING_MAX);
-    ck_assert_uint_eq(queue.left_out + (uint64_t)queue.count, ALL);
+    ck_assert_int_eq(most, HOOK_QUEUE_MAX);
+    ck_assert_uint_eq(queue.dropped + (uint64_t)queue.count, ALL);
     while (queue.count > 0) {
-        struct waiting *event = hook_queue_take(&queue);
+        struct queued_event *event = hook_queue_pop(&queue);
         int number = (int)strtol(event->json, NULL, 10);
         is_in_turn &= number > last && number % 2 == (last + 1) % 2;
         last = number;
@@ -189,13 +189,13 @@ START_TEST(what_was_not_taken_comes_first_again_if_it_is_still_true)
 {
     hook_queue_init(&queue, true);
     put("tag:1 steady:2");
-    struct waiting *event = hook_queue_take(&queue);
-    hook_queue_return(&queue, event);
+    struct queued_event *event = hook_queue_pop(&queue);
+    hook_queue_requeue(&queue, event);
     ck_assert_str_eq(take(1), "tag:1");
     put("tag:3");
-    event = hook_queue_take(&queue); // steady
+    event = hook_queue_pop(&queue); // steady
     put("unsteady:4");
-    hook_queue_return(&queue, event);
+    hook_queue_requeue(&queue, event);
     ck_assert_str_eq(take(3), "tag:3 unsteady:4");
 }
 END_TEST
@@ -203,7 +203,7 @@ END_TEST
 START_TEST(at_the_end_only_what_has_become_of_the_roles_is_told)
 {
     put("tag:1 join:2 untag:3 tag:4 steady:5 link-up:6 settled:7");
-    hook_queue_end(&queue);
+    hook_queue_begin_shutdown(&queue);
     put("unsteady:8 leave:9 untag:10 settling:11 link-down:12");
     ck_assert_str_eq(take(9), "unsteady:8 untag:10 settling:11");
 }
@@ -218,18 +218,19 @@ static bool tell(enum actor_event_type type, const char *json)
     const struct actor_event event = {.type = type};
     snprintf(text, sizeof text, "{\"event\": \"%s\"%s%s}", actor_event_name(type),
              json[0] != '\0' ? ", " : "", json);
-    return roles_event(&roles, &event, text);
+    return role_state_event(&roles, &event, text);
 }
 
 static bool must_reassert(enum actor_event_type type)
 {
-    return roles_must_reassert(&roles, &(struct actor_event){.type = type});
+    return role_state_must_reassert(&roles, &(struct actor_event){.type = type});
 }
 
-static void expect_again(enum subject role, const char *expected)
+static void expect_again(enum event_subject role, const char *expected)
 {
     enum actor_event_type type;
-    char *json = roles_reassert(&roles, role, (struct roles_now){"now", 1500000000}, &type);
+    char *json =
+        role_state_reassert(&roles, role, (struct role_state_now){"now", 1500000000}, &type);
     ck_assert_str_eq(json, expected);
     ck_assert_ptr_nonnull(strstr(json, actor_event_name(type)));
     free(json);
@@ -266,19 +267,19 @@ END_TEST
 
 START_TEST(a_role_is_told_as_it_is_now)
 {
-    expect_again(ABOUT_TURN, "{\"event\": \"untag\", \"group\": \"g\", \"node\": \"a\", "
-                             "\"time\": \"now\", \"mono\": 1.5, \"reason\": \"reassert\"}");
+    expect_again(SUBJECT_TURN, "{\"event\": \"untag\", \"group\": \"g\", \"node\": \"a\", "
+                               "\"time\": \"now\", \"mono\": 1.5, \"reason\": \"reassert\"}");
     tell(ACTOR_EVENT_TAG, "\"mono\": 0.25, \"value\": \"a\\u0000b\", \"until\": 8123.123456789");
     tell(ACTOR_EVENT_RENEW, "\"mono\": 0.5, \"until\": 8133.123456789");
-    expect_again(ABOUT_TURN, "{\"event\": \"tag\", \"mono\": 1.5, \"value\": \"a\\u0000b\", "
-                             "\"until\": 8133.123456789, \"time\": \"now\", "
-                             "\"reason\": \"reassert\"}");
-    tell(ACTOR_EVENT_DETAG, "\"by\": \"b\"");
-    expect_again(ABOUT_TURN, "{\"event\": \"untag\", \"by\": \"b\", \"time\": \"now\", "
-                             "\"mono\": 1.5, \"reason\": \"reassert\"}");
-    tell(ACTOR_EVENT_STEADY, "");
-    expect_again(ABOUT_STEADY, "{\"event\": \"steady\", \"time\": \"now\", \"mono\": 1.5, "
+    expect_again(SUBJECT_TURN, "{\"event\": \"tag\", \"mono\": 1.5, \"value\": \"a\\u0000b\", "
+                               "\"until\": 8133.123456789, \"time\": \"now\", "
                                "\"reason\": \"reassert\"}");
+    tell(ACTOR_EVENT_DETAG, "\"by\": \"b\"");
+    expect_again(SUBJECT_TURN, "{\"event\": \"untag\", \"by\": \"b\", \"time\": \"now\", "
+                               "\"mono\": 1.5, \"reason\": \"reassert\"}");
+    tell(ACTOR_EVENT_STEADY, "");
+    expect_again(SUBJECT_STEADY, "{\"event\": \"steady\", \"time\": \"now\", \"mono\": 1.5, "
+                                 "\"reason\": \"reassert\"}");
 }
 END_TEST
 
@@ -288,14 +289,14 @@ START_TEST(whoever_knows_no_detag_is_told_untag)
 {
     const uint32_t untag = 1U << ACTOR_EVENT_UNTAG, both = untag | 1U << ACTOR_EVENT_DETAG;
     const char *json = "{\"event\": \"detag\", \"slot\": 3, \"by\": \"b\"}";
-    ck_assert(retell_is_for(untag, ACTOR_EVENT_DETAG));
-    ck_assert(!retell_is_for(untag, ACTOR_EVENT_TAG));
-    ck_assert(!retell_is_for(1U << ACTOR_EVENT_TAG, ACTOR_EVENT_DETAG));
-    char *text = retell_event(untag, ACTOR_EVENT_DETAG, json);
+    ck_assert(hook_event_matches(untag, ACTOR_EVENT_DETAG));
+    ck_assert(!hook_event_matches(untag, ACTOR_EVENT_TAG));
+    ck_assert(!hook_event_matches(1U << ACTOR_EVENT_TAG, ACTOR_EVENT_DETAG));
+    char *text = hook_event_json(untag, ACTOR_EVENT_DETAG, json);
     ck_assert_str_eq(text,
                      "{\"event\": \"untag\", \"slot\": 3, \"by\": \"b\", \"reason\": \"detag\"}");
     free(text);
-    text = retell_event(both, ACTOR_EVENT_DETAG, json);
+    text = hook_event_json(both, ACTOR_EVENT_DETAG, json);
     ck_assert_str_eq(text, json);
     free(text);
 }
@@ -318,7 +319,7 @@ START_TEST(each_key_is_a_variable)
 {
     setenv("ACTOR_LEADER", "of another event", 1);
     setenv("ACTED", "1", 1);
-    char **environment = retell_environment(
+    char **environment = hook_event_environment(
         "{\"event\": \"link-up\", \"group\": \"a b=c\", \"n_hosts\": 10, \"until\": "
         "8123.415000000, "
         "\"value\": [1, \"x\"], \"full\": true, \"reason\": null, \"a-b\": \"x-y\"}");
@@ -332,7 +333,7 @@ START_TEST(each_key_is_a_variable)
     ck_assert_str_eq(variable(environment, "ACTOR_A_B"), "x-y");
     ck_assert_str_eq(variable(environment, "ACTED"), "1");
     ck_assert_ptr_null(variable(environment, "ACTOR_LEADER"));
-    retell_free_environment(environment);
+    hook_event_free_environment(environment);
 }
 END_TEST
 

@@ -6,16 +6,16 @@
 
 #include <stdlib.h>
 
-static struct serf_late late;
+static struct serf_lamport late;
 
 static void set_up(void)
 {
-    late = (struct serf_late){0};
+    late = (struct serf_lamport){0};
 }
 
 static bool is_late(uint64_t number, int64_t now_ms)
 {
-    return serf_late_is(&late, number, now_ms);
+    return serf_lamport_is_stale(&late, number, now_ms);
 }
 
 START_TEST(nothing_is_late_at_first)
@@ -107,7 +107,7 @@ START_TEST(any_pace_will_do)
         set_up();
         for (int64_t i = 0; i < 10000; i++) {
             ck_assert(!is_late(++number, i * step_ms));
-            ck_assert_int_le(late.count, SERF_LATE_STEPS);
+            ck_assert_int_le(late.count, SERF_LAMPORT_STEPS);
         }
     }
 }

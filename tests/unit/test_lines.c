@@ -7,7 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-static struct lines *lines;
+static struct line_queue *lines;
 static char taken[LINE_MAX_BYTES];
 
 static void set_up(void)
@@ -27,12 +27,12 @@ static unsigned put(int source, int number, size_t len)
 {
     struct line_stamp stamp = {source, number, 1000 * (int64_t)number};
     memset(line, 'a' + number % 26, len);
-    return lines_put(lines, &stamp, line, len);
+    return line_queue_push(lines, &stamp, line, len);
 }
 
 static void check_taken(int number, size_t len)
 {
-    ck_assert_uint_eq(lines_take(lines, taken), len);
+    ck_assert_uint_eq(line_queue_pop(lines, taken), len);
     memset(line, 'a' + number % 26, len);
     ck_assert_mem_eq(taken, line, len);
 }
@@ -40,7 +40,7 @@ static void check_taken(int number, size_t len)
 START_TEST(lines_come_out_as_they_went_in)
 {
     struct lost_lines lost;
-    ck_assert_uint_eq(lines_take(lines, taken), 0);
+    ck_assert_uint_eq(line_queue_pop(lines, taken), 0);
     for (int round = 0; round < 1000; round++) { // several times around the circle
         put(0, round, 1);
         put(1, round + 1, LINE_MAX_BYTES);
@@ -49,8 +49,8 @@ START_TEST(lines_come_out_as_they_went_in)
         check_taken(round + 1, LINE_MAX_BYTES);
         check_taken(round + 2, 777);
     }
-    ck_assert_uint_eq(lines_take(lines, taken), 0);
-    ck_assert(!lines_take_lost(lines, &lost));
+    ck_assert_uint_eq(line_queue_pop(lines, taken), 0);
+    ck_assert(!line_queue_pop_lost(lines, &lost));
 }
 END_TEST
 
@@ -61,36 +61,36 @@ START_TEST(without_room_the_oldest_go_and_are_counted)
     while (put(0, number, 1000) == 0) {
         number++;
     }
-    ck_assert_int_gt(number, LINES_BYTES / 1100);
+    ck_assert_int_gt(number, LINE_QUEUE_BYTES / 1100);
     ck_assert_uint_eq(put(0, number + 1, LINE_MAX_BYTES), 0); // there is room for more now
-    ck_assert(lines_take_lost(lines, &lost));
+    ck_assert(line_queue_pop_lost(lines, &lost));
     ck_assert_uint_gt(lost.count, 0);
-    ck_assert_uint_lt(lost.count, LINES_BYTES / 7000);
+    ck_assert_uint_lt(lost.count, LINE_QUEUE_BYTES / 7000);
     ck_assert_int_eq(lost.last.time_ms, (int64_t)lost.count - 1);
     ck_assert_int_eq(lost.last.mono_ns, 1000 * lost.last.time_ms);
-    ck_assert(!lines_take_lost(lines, &lost));
+    ck_assert(!line_queue_pop_lost(lines, &lost));
     for (int i = (int)lost.count; i <= number; i++) {
         check_taken(i, 1000);
     }
     check_taken(number + 1, LINE_MAX_BYTES);
-    ck_assert_uint_eq(lines_take(lines, taken), 0);
+    ck_assert_uint_eq(line_queue_pop(lines, taken), 0);
 }
 END_TEST
 
 START_TEST(each_source_is_told_what_it_lost)
 {
     struct lost_lines lost;
-    uint64_t counts[SOURCES_MAX] = {0};
+    uint64_t counts[LINE_SOURCES_MAX] = {0};
     unsigned dropped = 0;
     for (int number = 0; number < 1000; number++) {
-        dropped += put(number % 3 == 0 ? 0 : SOURCES_MAX - 1, number, 1000);
+        dropped += put(number % 3 == 0 ? 0 : LINE_SOURCES_MAX - 1, number, 1000);
     }
-    while (lines_take_lost(lines, &lost)) {
+    while (line_queue_pop_lost(lines, &lost)) {
         ck_assert_uint_eq(counts[lost.last.source], 0);
         counts[lost.last.source] = lost.count;
     }
     ck_assert_uint_eq(counts[0], (dropped + 2) / 3);
-    ck_assert_uint_eq(counts[0] + counts[SOURCES_MAX - 1], dropped);
+    ck_assert_uint_eq(counts[0] + counts[LINE_SOURCES_MAX - 1], dropped);
 }
 END_TEST
 

@@ -22,7 +22,7 @@
 #include <time.h>
 #include <unistd.h>
 
-enum { HELLO_BYTES = 80, LATE_MS = 60000, MANY = 1000 };
+enum { HANDSHAKE_HELLO_BYTES = 80, LATE_MS = 60000, MANY = 1000 };
 
 // --- The system ----------------------------------------------------------------------------------
 
@@ -46,7 +46,7 @@ ssize_t send(int fd, const void *bytes, size_t len, int flags)
 // --- Members -------------------------------------------------------------------------------------
 
 struct member {
-    struct wire *wire;
+    struct mesh *mesh;
     uint64_t id;
     int ups, downs, foreign, lines;
     uint64_t cluster; // of the last one that came up, or was refused
@@ -59,7 +59,7 @@ struct member {
 static uv_loop_t loop;
 static uv_timer_t late;
 static struct member a, b, c;
-static const uint8_t key[WIRE_KEY_BYTES] = "a key", other_key[WIRE_KEY_BYTES] = "another key";
+static const uint8_t key[MESH_KEY_BYTES] = "a key", other_key[MESH_KEY_BYTES] = "another key";
 static int freed;
 
 static void on_up(void *context, uint64_t id, uint64_t cluster)
@@ -96,7 +96,7 @@ static void on_log(void *context, int level, const char *text)
 static void on_freed(void *context)
 {
     struct member *m = context;
-    m->wire = NULL;
+    m->mesh = NULL;
     freed++;
 }
 
@@ -118,7 +118,7 @@ static bool on_frame(void *context, uint64_t from, uint8_t type, const uint8_t *
         m->is_wrong = m->is_wrong || body[i] != byte_of(number, i);
     }
     if (m->frees) {
-        wire_free(m->wire, on_freed);
+        mesh_free(m->mesh, on_freed);
     }
     return !m->refuses;
 }
@@ -142,10 +142,10 @@ static void pass(int64_t seconds)
     uv_timer_start(&late, on_late, LATE_MS, 0);
 }
 
-static struct wire_config config_of(struct member *m, uint64_t id)
+static struct mesh_config config_of(struct member *m, uint64_t id)
 {
     *m = (struct member){.id = id};
-    return (struct wire_config){
+    return (struct mesh_config){
         .loop = &loop,
         .id = id,
         .cluster = 5,
@@ -160,29 +160,29 @@ static struct wire_config config_of(struct member *m, uint64_t id)
     };
 }
 
-static void start(struct member *m, const struct wire_config *config)
+static void start(struct member *m, const struct mesh_config *config)
 {
     char why[400];
-    ck_assert_msg(wire_new(&m->wire, config, why, sizeof why) == 0, "%s", why);
+    ck_assert_msg(mesh_new(&m->mesh, config, why, sizeof why) == 0, "%s", why);
 }
 
 static void know(struct member *m, const struct member *other)
 {
-    const char *place = wire_place(other->wire);
-    wire_know(m->wire, other->id, &place, 1);
+    const char *place = mesh_endpoint(other->mesh);
+    mesh_set_endpoints(m->mesh, other->id, &place, 1);
 }
 
 static void meet(void)
 {
     know(&a, &b);
     know(&b, &a);
-    UNTIL(wire_is_up(a.wire, b.id) && wire_is_up(b.wire, a.id))
+    UNTIL(mesh_is_up(a.mesh, b.id) && mesh_is_up(b.mesh, a.id))
 }
 
 static void end(struct member *m)
 {
     int before = freed;
-    wire_free(m->wire, on_freed);
+    mesh_free(m->mesh, on_freed);
     UNTIL(freed > before)
 }
 
@@ -192,7 +192,7 @@ static void set_up(void)
     ck_assert_int_eq(uv_loop_init(&loop), 0);
     uv_timer_init(&loop, &late);
     pass(0);
-    struct wire_config of_a = config_of(&a, 1), of_b = config_of(&b, 2);
+    struct mesh_config of_a = config_of(&a, 1), of_b = config_of(&b, 2);
     start(&a, &of_a);
     start(&b, &of_b);
     c = (struct member){0};
@@ -202,7 +202,7 @@ static void tear_down(void)
 {
     struct member *all[] = {&a, &b, &c};
     for (int i = 0; i < 3; i++) {
-        if (all[i]->wire != NULL) {
+        if (all[i]->mesh != NULL) {
             end(all[i]);
         }
     }
@@ -215,7 +215,7 @@ static void tear_down(void)
 
 static int port_of(const struct member *m)
 {
-    return atoi(strrchr(wire_place(m->wire), ':') + 1); // NOLINT(cert-err34-c): ours
+    return atoi(strrchr(mesh_endpoint(m->mesh), ':') + 1); // NOLINT(cert-err34-c): ours
 }
 
 static int call(int port)
@@ -267,16 +267,16 @@ static bool is_closed(int fd)
 }
 
 // The hello that `a` says to member 9, and the socket on which it waits for an answer.
-static int overhear(uint8_t hello[HELLO_BYTES])
+static int overhear(uint8_t hello[HANDSHAKE_HELLO_BYTES])
 {
     char place[32];
-    const char *places[] = {place};
+    const char *endpoints[] = {place};
     int listener = listen_at(place);
-    wire_know(a.wire, 9, places, 1);
+    mesh_set_endpoints(a.mesh, 9, endpoints, 1);
     uv_run(&loop, UV_RUN_ONCE);
     int fd = accept(listener, NULL, NULL);
     ck_assert_int_ge(fd, 0);
-    hear(fd, hello, HELLO_BYTES);
+    hear(fd, hello, HANDSHAKE_HELLO_BYTES);
     close(listener);
     return fd;
 }
@@ -295,14 +295,14 @@ static size_t pass_on(int from, int to, uint8_t *bytes, size_t size)
 static size_t record_meeting(uint8_t *said, size_t size)
 {
     char place[32];
-    const char *places[] = {place};
+    const char *endpoints[] = {place};
     uint8_t answers[256];
     size_t len = 0;
     int listener = listen_at(place);
-    wire_know(a.wire, b.id, places, 1);
+    mesh_set_endpoints(a.mesh, b.id, endpoints, 1);
     uv_run(&loop, UV_RUN_ONCE);
     int of_a = accept(listener, NULL, NULL), of_b = call(port_of(&b));
-    while (!wire_is_up(a.wire, b.id) || !wire_is_up(b.wire, a.id)) {
+    while (!mesh_is_up(a.mesh, b.id) || !mesh_is_up(b.mesh, a.id)) {
         len += pass_on(of_a, of_b, said + len, size - len);
         pass_on(of_b, of_a, answers, sizeof answers);
         uv_run(&loop, UV_RUN_NOWAIT);
@@ -318,19 +318,19 @@ static size_t record_meeting(uint8_t *said, size_t size)
 
 static bool post(struct member *from, const struct member *to, uint64_t number, size_t len)
 {
-    static uint8_t bytes[WIRE_FRAME_MAX + 1];
+    static uint8_t bytes[MESH_FRAME_MAX + 1];
     for (size_t i = 0; i < len; i++) {
         bytes[i] = byte_of(number, i);
     }
     const uv_buf_t parts[] = {{.base = (char *)bytes, .len = len / 3},
                               {.base = NULL, .len = 0},
                               {.base = (char *)bytes + len / 3, .len = len - len / 3}};
-    return wire_send(from->wire, to->id, (uint8_t)number, parts, 3);
+    return mesh_send(from->mesh, to->id, (uint8_t)number, parts, 3);
 }
 
 START_TEST(frames_of_all_sizes_come_whole_and_in_order)
 {
-    static const size_t sizes[] = {0, 1, 10, 65514, 65515, 65536, 200000, WIRE_FRAME_MAX};
+    static const size_t sizes[] = {0, 1, 10, 65514, 65515, 65536, 200000, MESH_FRAME_MAX};
     uint64_t number = 0, bytes = 0;
     meet();
     for (size_t i = 0; i < sizeof sizes / sizeof *sizes; i++) {
@@ -345,8 +345,8 @@ START_TEST(frames_of_all_sizes_come_whole_and_in_order)
     }
     ck_assert(!a.is_wrong && !b.is_wrong);
     ck_assert_uint_eq(a.bytes, bytes);
-    ck_assert_uint_eq(wire_waiting(a.wire, b.id), 0);
-    ck_assert(!post(&a, &b, 0, WIRE_FRAME_MAX + 1));
+    ck_assert_uint_eq(mesh_queued_bytes(a.mesh, b.id), 0);
+    ck_assert(!post(&a, &b, 0, MESH_FRAME_MAX + 1));
 }
 END_TEST
 
@@ -370,7 +370,7 @@ START_TEST(a_queue_has_an_end)
     while (post(&a, &b, sent, 100000)) {
         sent++;
     }
-    ck_assert_uint_eq(sent, WIRE_QUEUE_MAX / 100005);
+    ck_assert_uint_eq(sent, MESH_QUEUE_MAX / 100005);
     UNTIL(b.frames == sent)
     ck_assert(post(&a, &b, sent, 100000));
     UNTIL(b.frames == sent + 1)
@@ -408,7 +408,7 @@ START_TEST(a_frame_that_no_member_would_send_ends_the_connection)
     post(&a, &b, 1, 10);
     UNTIL(a.downs == 1 && b.downs == 1)
     ck_assert_uint_eq(b.frames, 1);
-    ck_assert_uint_eq(wire_dropped(b.wire, WIRE_DROP_BROKEN), 1);
+    ck_assert_uint_eq(mesh_dropped(b.mesh, MESH_DROP_BROKEN), 1);
     b.refuses = false;
     UNTIL(a.ups == 2 && b.ups == 2)
 }
@@ -420,7 +420,7 @@ START_TEST(a_wire_can_be_freed_in_a_callback)
     b.frees = true;
     post(&a, &b, 0, 10);
     post(&a, &b, 1, 10);
-    UNTIL(b.wire == NULL && a.downs == 1)
+    UNTIL(b.mesh == NULL && a.downs == 1)
     ck_assert_uint_eq(b.frames, 1);
     ck_assert_int_eq(b.downs, 0);
 }
@@ -430,7 +430,7 @@ START_TEST(a_good_bye_is_sent_before_the_end)
 {
     meet();
     post(&a, &b, 0, 10);
-    wire_flush(a.wire);
+    mesh_flush(a.mesh);
     end(&a);
     UNTIL(b.downs == 1)
     ck_assert_uint_eq(b.frames, 1);
@@ -443,15 +443,15 @@ START_TEST(a_good_bye_outlives_a_reset)
 {
     meet();
     post(&b, &a, 0, 10);
-    wire_flush(b.wire);
+    mesh_flush(b.mesh);
     post(&a, &b, 0, 10);
-    wire_flush(a.wire);
-    wire_free(a.wire, on_freed);
+    mesh_flush(a.mesh);
+    mesh_free(a.mesh, on_freed);
     if (_i == 1) {
         post(&b, &a, 1, 10);
-        wire_flush(b.wire);
+        mesh_flush(b.mesh);
     }
-    UNTIL(b.downs == 1 && a.wire == NULL)
+    UNTIL(b.downs == 1 && a.mesh == NULL)
     ck_assert_uint_eq(b.frames, 1);
 }
 END_TEST
@@ -460,13 +460,13 @@ END_TEST
 
 START_TEST(another_key_opens_nothing)
 {
-    struct wire_config config = config_of(&c, 3);
+    struct mesh_config config = config_of(&c, 3);
     config.key = _i == 0 ? other_key : NULL;
     start(&c, &config);
     meet();
     know(&a, &c);
     know(&c, &b);
-    UNTIL(wire_dropped(a.wire, WIRE_DROP_KEY) > 2 && wire_dropped(c.wire, WIRE_DROP_KEY) > 2)
+    UNTIL(mesh_dropped(a.mesh, MESH_DROP_KEY) > 2 && mesh_dropped(c.mesh, MESH_DROP_KEY) > 2)
     ck_assert_int_eq(c.ups, 0);
     ck_assert_int_eq(a.ups, 1);
     ck_assert_int_eq(a.downs, 0);
@@ -482,11 +482,11 @@ START_TEST(without_a_key_only_this_host_is_heard)
     static const char *const all[] = {"0.0.0.0:0", "[::]:0", "10.0.0.1:0"};
     static const char *const local[] = {"127.0.0.2:0", "[::1]:0", "unix:/tmp/test_mesh.sock"};
     char why[400];
-    struct wire_config config = config_of(&c, 3);
+    struct mesh_config config = config_of(&c, 3);
     config.key = NULL;
     for (int i = 0; i < 3; i++) {
         config.listen = all[i];
-        ck_assert_int_eq(wire_new(&c.wire, &config, why, sizeof why), -1);
+        ck_assert_int_eq(mesh_new(&c.mesh, &config, why, sizeof why), -1);
         ck_assert_ptr_nonnull(strstr(why, "for which the group needs a key"));
         config.listen = local[i];
         start(&c, &config);
@@ -494,7 +494,7 @@ START_TEST(without_a_key_only_this_host_is_heard)
     }
     start(&c, &config);
     const char *far = "10.0.0.1:7";
-    wire_know(c.wire, 1, &far, 1);
+    mesh_set_endpoints(c.mesh, 1, &far, 1);
     ck_assert_ptr_nonnull(strstr(c.line, "without a key only this one is allowed"));
 }
 END_TEST
@@ -505,14 +505,14 @@ START_TEST(what_is_no_place_is_refused)
         "",      "127.0.0.1",       ":7",   "127.0.0.1:",   "a.host:7", "127.0.0.1:7x",
         "unix:", "127.0.0.1:65536", "[::1", "127.0.0.1:-1", "[]:7"};
     char why[400];
-    struct wire_config config = config_of(&c, 3);
+    struct mesh_config config = config_of(&c, 3);
     for (size_t i = 0; i < sizeof bad / sizeof *bad; i++) {
         config.listen = bad[i];
-        ck_assert_msg(wire_new(&c.wire, &config, why, sizeof why) == -1, "%s", bad[i]);
+        ck_assert_msg(mesh_new(&c.mesh, &config, why, sizeof why) == -1, "%s", bad[i]);
         ck_assert_ptr_nonnull(strstr(why, "is no place; allowed: "));
     }
-    config.listen = wire_place(a.wire);
-    ck_assert_int_eq(wire_new(&c.wire, &config, why, sizeof why), -1);
+    config.listen = mesh_endpoint(a.mesh);
+    ck_assert_int_eq(mesh_new(&c.mesh, &config, why, sizeof why), -1);
     ck_assert_ptr_nonnull(strstr(why, strerror(EADDRINUSE)));
 }
 END_TEST
@@ -520,7 +520,7 @@ END_TEST
 START_TEST(members_meet_at_a_path_that_a_killed_process_has_left)
 {
     char why[400];
-    struct wire_config config = config_of(&c, 3);
+    struct mesh_config config = config_of(&c, 3);
     config.key = key;
     config.listen = "unix:/tmp/test_mesh.sock";
     for (int i = 0; i < 2; i++) {
@@ -528,9 +528,9 @@ START_TEST(members_meet_at_a_path_that_a_killed_process_has_left)
         know(&a, &c);
         UNTIL(a.ups == i + 1)
         struct member second;
-        struct wire_config same = config_of(&second, 4);
+        struct mesh_config same = config_of(&second, 4);
         same.listen = config.listen;
-        ck_assert_int_eq(wire_new(&second.wire, &same, why, sizeof why), -1);
+        ck_assert_int_eq(mesh_new(&second.mesh, &same, why, sizeof why), -1);
         ck_assert_int_eq(rename("/tmp/test_mesh.sock", "/tmp/test_mesh.left"), 0);
         end(&c);
         ck_assert_int_eq(rename("/tmp/test_mesh.left", "/tmp/test_mesh.sock"), 0);
@@ -541,7 +541,7 @@ END_TEST
 
 START_TEST(clusters_keep_apart)
 {
-    struct wire_config config = config_of(&c, 3);
+    struct mesh_config config = config_of(&c, 3);
     config.cluster = 6;
     start(&c, &config);
     know(&a, &c);
@@ -549,31 +549,31 @@ START_TEST(clusters_keep_apart)
     ck_assert_uint_eq(a.cluster, 6);
     ck_assert_uint_eq(c.cluster, 5);
     ck_assert_int_eq(a.ups + c.ups, 0);
-    ck_assert_uint_gt(wire_dropped(c.wire, WIRE_DROP_FOREIGN), 0);
+    ck_assert_uint_gt(mesh_dropped(c.mesh, MESH_DROP_FOREIGN), 0);
 }
 END_TEST
 
 // Two that have none meet; what each becomes a member of is told to the other.
 START_TEST(a_member_without_a_cluster_meets_any)
 {
-    wire_set_cluster(a.wire, 0);
-    wire_set_cluster(b.wire, 0);
+    mesh_set_cluster(a.mesh, 0);
+    mesh_set_cluster(b.mesh, 0);
     meet();
-    wire_set_cluster(a.wire, 5);
+    mesh_set_cluster(a.mesh, 5);
     UNTIL(b.ups == 2 && b.cluster == 5)
-    wire_set_cluster(b.wire, 5); // as b knew: nothing has to be told
+    mesh_set_cluster(b.mesh, 5); // as b knew: nothing has to be told
     UNTIL(a.ups == 2)
     ck_assert_int_eq(a.downs, 1);
-    wire_set_cluster(b.wire, 6);
+    mesh_set_cluster(b.mesh, 6);
     UNTIL(a.foreign > 0 && b.foreign > 0)
-    ck_assert(!wire_is_up(a.wire, b.id));
+    ck_assert(!mesh_is_up(a.mesh, b.id));
 }
 END_TEST
 
 START_TEST(somebody_else_may_be_at_a_place_now)
 {
-    const char *place = wire_place(b.wire);
-    wire_know(a.wire, 7, &place, 1);
+    const char *place = mesh_endpoint(b.mesh);
+    mesh_set_endpoints(a.mesh, 7, &place, 1);
     UNTIL(a.lines == 1)
     ck_assert_ptr_nonnull(strstr(a.line, "another member is there"));
     ck_assert_int_eq(a.ups + b.ups, 0);
@@ -587,17 +587,17 @@ END_TEST
 START_TEST(two_that_dial_each_other_keep_one_connection)
 {
     const char *nowhere = "127.0.0.1:1";
-    wire_know(a.wire, b.id, &nowhere, 1);
+    mesh_set_endpoints(a.mesh, b.id, &nowhere, 1);
     know(&b, &a);
     UNTIL(a.lines == 1)
     ck_assert_int_eq(a.ups, 0);
     pass(5);
     know(&a, &b);
-    UNTIL(wire_is_up(a.wire, b.id) && wire_is_up(b.wire, a.id))
+    UNTIL(mesh_is_up(a.mesh, b.id) && mesh_is_up(b.mesh, a.id))
     for (int i = 0; i < 100; i++) {
         uv_run(&loop, UV_RUN_NOWAIT);
     }
-    ck_assert(wire_is_up(a.wire, b.id) && wire_is_up(b.wire, a.id));
+    ck_assert(mesh_is_up(a.mesh, b.id) && mesh_is_up(b.mesh, a.id));
     ck_assert_int_eq(a.ups - a.downs, 1);
     ck_assert_int_eq(b.ups - b.downs, 1);
     uint64_t from_a = b.next, from_b = a.next;
@@ -621,7 +621,7 @@ END_TEST
 START_TEST(a_member_that_started_anew_is_heard_at_once)
 {
     struct member *other = _i == 0 ? &b : &a;
-    struct wire_config config = config_of(&c, _i == 0 ? a.id : b.id);
+    struct mesh_config config = config_of(&c, _i == 0 ? a.id : b.id);
     meet();
     start(&c, &config);
     know(&c, other);
@@ -635,19 +635,19 @@ END_TEST
 
 START_TEST(a_lost_connection_is_made_anew)
 {
-    struct wire_config config = config_of(&c, 2);
+    struct mesh_config config = config_of(&c, 2);
     char place[128];
     meet();
-    snprintf(place, sizeof place, "%s", wire_place(b.wire));
+    snprintf(place, sizeof place, "%s", mesh_endpoint(b.mesh));
     end(&b);
     UNTIL(a.downs == 1)
     config.listen = place;
     start(&c, &config);
     UNTIL(a.ups == 2 && c.ups == 1)
-    wire_forget(a.wire, 2);
+    mesh_forget(a.mesh, 2);
     UNTIL(c.downs == 1)
     ck_assert_int_eq(a.downs, 1); // who has said so need not be told
-    ck_assert(!wire_is_up(a.wire, 2));
+    ck_assert(!mesh_is_up(a.mesh, 2));
 }
 END_TEST
 
@@ -671,14 +671,14 @@ static const struct {
 
 START_TEST(garbage_costs_a_count)
 {
-    static const enum wire_drop reasons[] = {WIRE_DROP_BROKEN, WIRE_DROP_BROKEN, WIRE_DROP_BROKEN,
-                                             WIRE_DROP_BROKEN, WIRE_DROP_KEY,    WIRE_DROP_VERSION};
-    enum wire_drop reason = reasons[_i];
+    static const enum mesh_drop reasons[] = {MESH_DROP_BROKEN, MESH_DROP_BROKEN, MESH_DROP_BROKEN,
+                                             MESH_DROP_BROKEN, MESH_DROP_KEY,    MESH_DROP_VERSION};
+    enum mesh_drop reason = reasons[_i];
     meet();
     for (uint64_t i = 1; i <= 20; i++) {
         int fd = call(port_of(&b));
         say(fd, garbage[_i].bytes, garbage[_i].len);
-        UNTIL(wire_dropped(b.wire, reason) == i)
+        UNTIL(mesh_dropped(b.mesh, reason) == i)
         ck_assert(is_closed(fd));
         close(fd);
     }
@@ -700,10 +700,10 @@ START_TEST(a_recorded_meeting_opens_nothing)
     ck_assert_uint_eq(len, sizeof answer);
     meet();
     int fd = call(port_of(&b));
-    say(fd, said, HELLO_BYTES);
+    say(fd, said, HANDSHAKE_HELLO_BYTES);
     hear(fd, answer, sizeof answer);
-    say(fd, said + HELLO_BYTES, len - HELLO_BYTES);
-    UNTIL(wire_dropped(b.wire, WIRE_DROP_BROKEN) == 1)
+    say(fd, said + HANDSHAKE_HELLO_BYTES, len - HANDSHAKE_HELLO_BYTES);
+    UNTIL(mesh_dropped(b.mesh, MESH_DROP_BROKEN) == 1)
     ck_assert(is_closed(fd));
     ck_assert_int_eq(b.ups, 2);
     ck_assert_int_eq(b.downs, 1);
@@ -713,10 +713,10 @@ END_TEST
 
 START_TEST(a_greeting_that_is_sent_back_opens_nothing)
 {
-    uint8_t hello[HELLO_BYTES];
+    uint8_t hello[HANDSHAKE_HELLO_BYTES];
     int fd = overhear(hello);
     say(fd, hello, sizeof hello);
-    UNTIL(wire_dropped(a.wire, WIRE_DROP_BROKEN) == 1)
+    UNTIL(mesh_dropped(a.mesh, MESH_DROP_BROKEN) == 1)
     ck_assert(is_closed(fd));
     ck_assert_int_eq(a.ups, 0);
     close(fd);
@@ -732,9 +732,9 @@ START_TEST(who_says_nothing_is_sent_away)
     uv_run(&loop, UV_RUN_NOWAIT);
     ck_assert(!is_closed(fd));
     pass(2);
-    UNTIL(wire_dropped(b.wire, WIRE_DROP_SLOW) == 1)
+    UNTIL(mesh_dropped(b.mesh, MESH_DROP_SLOW) == 1)
     ck_assert(is_closed(fd));
-    ck_assert(wire_is_up(a.wire, b.id));
+    ck_assert(mesh_is_up(a.mesh, b.id));
     close(fd);
 }
 END_TEST
@@ -752,7 +752,7 @@ START_TEST(a_thousand_strangers_leave_room_for_members)
     for (int i = 0; i < MANY; i++) {
         fds[i] = call(port_of(&b));
         if (i % 100 == 99) { // fewer than the kernel queues
-            UNTIL(wire_dropped(b.wire, WIRE_DROP_MANY) + 64 == (uint64_t)i + 1)
+            UNTIL(mesh_dropped(b.mesh, MESH_DROP_MANY) + 64 == (uint64_t)i + 1)
         }
     }
 #ifdef __GLIBC__
@@ -772,7 +772,7 @@ START_TEST(a_member_that_reads_nothing_is_waited_for)
 {
     uv_loop_t idle;
     uint64_t sent = 0;
-    struct wire_config config = config_of(&c, 3);
+    struct mesh_config config = config_of(&c, 3);
     ck_assert_int_eq(uv_loop_init(&idle), 0);
     config.loop = &idle;
     start(&c, &config);
@@ -788,14 +788,14 @@ START_TEST(a_member_that_reads_nothing_is_waited_for)
         pass(2);
         uv_run(&loop, UV_RUN_NOWAIT);
     }
-    ck_assert_uint_gt(wire_waiting(a.wire, c.id), WIRE_QUEUE_MAX / 2);
+    ck_assert_uint_gt(mesh_queued_bytes(a.mesh, c.id), MESH_QUEUE_MAX / 2);
     while (c.frames < sent) {
         uv_run(&loop, UV_RUN_NOWAIT);
         uv_run(&idle, UV_RUN_NOWAIT);
     }
     ck_assert_int_eq(a.downs + c.downs, 0);
     ck_assert(!c.is_wrong);
-    wire_free(c.wire, on_freed);
+    mesh_free(c.mesh, on_freed);
     uv_run(&idle, UV_RUN_DEFAULT);
     ck_assert_int_eq(uv_loop_close(&idle), 0);
 }
@@ -845,8 +845,8 @@ START_TEST(a_host_that_vanishes_is_given_up_and_found_again)
     set_cable(true);
     end(&a);
     end(&b);
-    struct wire_config of_a = config_of(&a, 1), of_b = config_of(&b, 2);
-    of_a.patience_ms = of_b.patience_ms = 300;
+    struct mesh_config of_a = config_of(&a, 1), of_b = config_of(&b, 2);
+    of_a.ack_timeout_ms = of_b.ack_timeout_ms = 300;
     start(&a, &of_a);
     start(&b, &of_b);
     meet();

@@ -17,7 +17,7 @@ static void set_up(void)
 
 static void tear_down(void)
 {
-    mqtt_echoes_forget(&echoes);
+    mqtt_echoes_clear(&echoes);
 }
 
 // Publishes each letter as a packet, at the times 1, 2, 3 and so on.
@@ -30,7 +30,7 @@ static void publish(const char *packets)
 
 static int64_t receive(char packet)
 {
-    return mqtt_echoes_take(&echoes, &packet, 1);
+    return mqtt_echoes_match(&echoes, &packet, 1);
 }
 
 START_TEST(a_repeated_packet_does_not_acknowledge_the_one_in_between)

@@ -10,29 +10,29 @@
 enum { REFUSED_VERSION = 0x84, REFUSED_RETAINED = 0x9a, TOO_LARGE = 0x95, UNANSWERED = 0 };
 
 static const int64_t minute_ns = INT64_C(60000000000), prompt_ns = 1000000000;
-static struct mqtt_offer offer;
+static struct mqtt_negotiation negotiation;
 
 static void set_up(void)
 {
-    mqtt_offer_init(&offer, 60);
-    mqtt_offer_begin(&offer, minute_ns);
+    mqtt_negotiation_init(&negotiation, 60);
+    mqtt_negotiation_begin(&negotiation, minute_ns);
 }
 
 static void take(void)
 {
     char text[256];
-    mqtt_offer_taken(&offer, prompt_ns, text, sizeof text);
+    mqtt_negotiation_accepted(&negotiation, prompt_ns, text, sizeof text);
 }
 
 START_TEST(mqtt_5_is_asked_for_again_ten_minutes_later)
 {
-    ck_assert_ptr_nonnull(mqtt_offer_refused(&offer, _i));
-    ck_assert_int_eq(offer.terms.version, MQTT_3_1_1);
+    ck_assert_ptr_nonnull(mqtt_negotiation_refused(&negotiation, _i));
+    ck_assert_int_eq(negotiation.connect_params.version, MQTT_3_1_1);
     take();
-    mqtt_offer_begin(&offer, 11 * minute_ns);
-    ck_assert_int_eq(offer.terms.version, MQTT_3_1_1);
-    mqtt_offer_begin(&offer, 11 * minute_ns + 1);
-    ck_assert_int_eq(offer.terms.version, MQTT_5);
+    mqtt_negotiation_begin(&negotiation, 11 * minute_ns);
+    ck_assert_int_eq(negotiation.connect_params.version, MQTT_3_1_1);
+    mqtt_negotiation_begin(&negotiation, 11 * minute_ns + 1);
+    ck_assert_int_eq(negotiation.connect_params.version, MQTT_5);
 }
 END_TEST
 
@@ -40,26 +40,27 @@ END_TEST
 START_TEST(one_that_has_spoken_mqtt_5_is_asked_for_it_again_when_it_is_silent)
 {
     take();
-    ck_assert_ptr_null(mqtt_offer_refused(&offer, UNANSWERED));
-    ck_assert_ptr_null(mqtt_offer_refused(&offer, UNANSWERED));
-    ck_assert_int_eq(offer.terms.version, MQTT_5);
-    ck_assert_ptr_nonnull(mqtt_offer_refused(&offer, UNANSWERED)); // it may be another by now
-    ck_assert_int_eq(offer.terms.version, MQTT_3_1_1);
+    ck_assert_ptr_null(mqtt_negotiation_refused(&negotiation, UNANSWERED));
+    ck_assert_ptr_null(mqtt_negotiation_refused(&negotiation, UNANSWERED));
+    ck_assert_int_eq(negotiation.connect_params.version, MQTT_5);
+    ck_assert_ptr_nonnull(
+        mqtt_negotiation_refused(&negotiation, UNANSWERED)); // it may be another by now
+    ck_assert_int_eq(negotiation.connect_params.version, MQTT_3_1_1);
 }
 END_TEST
 
 START_TEST(limits_that_were_found_out_are_forgotten_then)
 {
     struct mqtt_limits limits = {.packet_max = 4096, .retains = true};
-    ck_assert(mqtt_offer_learn(&offer, REFUSED_RETAINED, 0));
-    ck_assert(!mqtt_offer_learn(&offer, REFUSED_RETAINED, 0));
-    ck_assert(mqtt_offer_learn(&offer, TOO_LARGE, 1000));
-    mqtt_offer_limit(&offer, &limits);
+    ck_assert(mqtt_negotiation_learn_limit(&negotiation, REFUSED_RETAINED, 0));
+    ck_assert(!mqtt_negotiation_learn_limit(&negotiation, REFUSED_RETAINED, 0));
+    ck_assert(mqtt_negotiation_learn_limit(&negotiation, TOO_LARGE, 1000));
+    mqtt_negotiation_merge_limits(&negotiation, &limits);
     ck_assert(!limits.retains);
     ck_assert_uint_eq(limits.packet_max, 500);
-    mqtt_offer_begin(&offer, 12 * minute_ns);
+    mqtt_negotiation_begin(&negotiation, 12 * minute_ns);
     limits = (struct mqtt_limits){.packet_max = 4096, .retains = true};
-    mqtt_offer_limit(&offer, &limits);
+    mqtt_negotiation_merge_limits(&negotiation, &limits);
     ck_assert(limits.retains);
     ck_assert_uint_eq(limits.packet_max, 4096);
 }
@@ -68,9 +69,9 @@ END_TEST
 START_TEST(a_larger_limit_changes_no_smaller_one)
 {
     struct mqtt_limits limits = {.packet_max = 100};
-    ck_assert(mqtt_offer_learn(&offer, TOO_LARGE, 1000));
-    ck_assert(!mqtt_offer_learn(&offer, TOO_LARGE, 501));
-    mqtt_offer_limit(&offer, &limits);
+    ck_assert(mqtt_negotiation_learn_limit(&negotiation, TOO_LARGE, 1000));
+    ck_assert(!mqtt_negotiation_learn_limit(&negotiation, TOO_LARGE, 501));
+    mqtt_negotiation_merge_limits(&negotiation, &limits);
     ck_assert_uint_eq(limits.packet_max, 100);
 }
 END_TEST
@@ -78,28 +79,28 @@ END_TEST
 // So a wrong port is told of as well.
 START_TEST(one_that_never_answers_is_told_of_after_each_round)
 {
-    ck_assert_ptr_nonnull(mqtt_offer_refused(&offer, UNANSWERED));
-    ck_assert_ptr_null(mqtt_offer_refused(&offer, UNANSWERED));
-    ck_assert_int_eq(offer.terms.will, MQTT_WILL_EMPTY);
-    mqtt_offer_refused(&offer, UNANSWERED);
-    mqtt_offer_refused(&offer, UNANSWERED);
-    ck_assert_int_eq(offer.terms.will, MQTT_WILL_NONE);
+    ck_assert_ptr_nonnull(mqtt_negotiation_refused(&negotiation, UNANSWERED));
+    ck_assert_ptr_null(mqtt_negotiation_refused(&negotiation, UNANSWERED));
+    ck_assert_int_eq(negotiation.connect_params.will, MQTT_WILL_EMPTY);
+    mqtt_negotiation_refused(&negotiation, UNANSWERED);
+    mqtt_negotiation_refused(&negotiation, UNANSWERED);
+    ck_assert_int_eq(negotiation.connect_params.will, MQTT_WILL_NONE);
 }
 END_TEST
 
 // Many may ask it at once. One that does not know MQTT 5 is asked in 3.1.1 as soon as ever.
 START_TEST(a_silent_one_gets_more_time)
 {
-    static const int patience_s[] = {3, 3, 6, 6, 12, 12, 24, 24, 24};
-    for (size_t i = 0; i < sizeof patience_s / sizeof *patience_s; i++) {
-        ck_assert_int_eq(offer.terms.version, i % 2 == 0 ? MQTT_5 : MQTT_3_1_1);
-        ck_assert_int_eq(offer.terms.patience_s, patience_s[i]);
-        mqtt_offer_refused(&offer, UNANSWERED);
-        mqtt_offer_begin(&offer, minute_ns);
+    static const int timeout_s[] = {3, 3, 6, 6, 12, 12, 24, 24, 24};
+    for (size_t i = 0; i < sizeof timeout_s / sizeof *timeout_s; i++) {
+        ck_assert_int_eq(negotiation.connect_params.version, i % 2 == 0 ? MQTT_5 : MQTT_3_1_1);
+        ck_assert_int_eq(negotiation.connect_params.timeout_s, timeout_s[i]);
+        mqtt_negotiation_refused(&negotiation, UNANSWERED);
+        mqtt_negotiation_begin(&negotiation, minute_ns);
     }
     take();
-    mqtt_offer_begin(&offer, minute_ns);
-    ck_assert_int_eq(offer.terms.patience_s, 3);
+    mqtt_negotiation_begin(&negotiation, minute_ns);
+    ck_assert_int_eq(negotiation.connect_params.timeout_s, 3);
 }
 END_TEST
 
@@ -107,38 +108,38 @@ START_TEST(a_busy_one_is_asked_for_all_again)
 {
     char text[256];
     for (int i = 0; i < 5; i++) {
-        mqtt_offer_refused(&offer, UNANSWERED);
+        mqtt_negotiation_refused(&negotiation, UNANSWERED);
     }
-    ck_assert_int_eq(offer.terms.version, MQTT_3_1_1);
-    ck_assert_int_eq(offer.terms.will, MQTT_WILL_NONE);
-    mqtt_offer_taken(&offer, prompt_ns + 1, text, sizeof text);
+    ck_assert_int_eq(negotiation.connect_params.version, MQTT_3_1_1);
+    ck_assert_int_eq(negotiation.connect_params.will, MQTT_WILL_NONE);
+    mqtt_negotiation_accepted(&negotiation, prompt_ns + 1, text, sizeof text);
     ck_assert_ptr_nonnull(strstr(text, "the broker is busy, and has answered MQTT 3.1.1 first"));
-    mqtt_offer_begin(&offer, minute_ns);
-    ck_assert_int_eq(offer.terms.version, MQTT_5);
-    ck_assert_int_eq(offer.terms.will, MQTT_WILL_EMPTY);
-    mqtt_offer_refused(&offer, UNANSWERED);
-    mqtt_offer_begin(&offer, minute_ns);
-    ck_assert_int_eq(offer.terms.version, MQTT_3_1_1); // unless it is silent again
+    mqtt_negotiation_begin(&negotiation, minute_ns);
+    ck_assert_int_eq(negotiation.connect_params.version, MQTT_5);
+    ck_assert_int_eq(negotiation.connect_params.will, MQTT_WILL_EMPTY);
+    mqtt_negotiation_refused(&negotiation, UNANSWERED);
+    mqtt_negotiation_begin(&negotiation, minute_ns);
+    ck_assert_int_eq(negotiation.connect_params.version, MQTT_3_1_1); // unless it is silent again
 }
 END_TEST
 
 START_TEST(only_a_shorter_keepalive_is_taken_over)
 {
-    ck_assert(!mqtt_offer_shorten(&offer, 0));
-    ck_assert(!mqtt_offer_shorten(&offer, 61));
-    ck_assert(mqtt_offer_shorten(&offer, 10));
-    ck_assert_int_eq(offer.terms.keepalive_s, 10);
-    ck_assert(!mqtt_offer_shorten(&offer, 10));
+    ck_assert(!mqtt_negotiation_shorten_keepalive(&negotiation, 0));
+    ck_assert(!mqtt_negotiation_shorten_keepalive(&negotiation, 61));
+    ck_assert(mqtt_negotiation_shorten_keepalive(&negotiation, 10));
+    ck_assert_int_eq(negotiation.connect_params.keepalive_s, 10);
+    ck_assert(!mqtt_negotiation_shorten_keepalive(&negotiation, 10));
 }
 END_TEST
 
 START_TEST(the_log_hears_of_each_thing_once)
 {
     char text[256];
-    mqtt_offer_refused(&offer, REFUSED_VERSION);
-    mqtt_offer_taken(&offer, prompt_ns, text, sizeof text);
+    mqtt_negotiation_refused(&negotiation, REFUSED_VERSION);
+    mqtt_negotiation_accepted(&negotiation, prompt_ns, text, sizeof text);
     ck_assert_str_eq(text, "the broker speaks MQTT 3.1.1, and not 5");
-    mqtt_offer_taken(&offer, prompt_ns, text, sizeof text);
+    mqtt_negotiation_accepted(&negotiation, prompt_ns, text, sizeof text);
     ck_assert_str_eq(text, "");
 }
 END_TEST

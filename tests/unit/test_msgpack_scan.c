@@ -15,13 +15,14 @@ struct bytes {
 };
 
 // Scans a copy with nothing behind it, so that a sanitizer sees each step too far.
-static enum msgpack_found scan(const uint8_t *bytes, size_t len, unsigned depth_max, size_t *size)
+static enum msgpack_scan_result scan(const uint8_t *bytes, size_t len, unsigned depth_max,
+                                     size_t *size)
 {
     uint8_t *copy = malloc(len > 0 ? len : 1);
     ck_assert_ptr_nonnull(copy);
     memcpy(copy, bytes, len);
     *size = 0;
-    enum msgpack_found found = msgpack_scan(copy, len, depth_max, size);
+    enum msgpack_scan_result found = msgpack_scan(copy, len, depth_max, size);
     free(copy);
     return found;
 }
@@ -31,14 +32,14 @@ static void expect_item(const uint8_t *bytes, size_t len)
 {
     uint8_t more[2 * ITEM_MAX];
     size_t size;
-    ck_assert_int_eq(scan(bytes, len, DEPTH, &size), MSGPACK_WHOLE);
+    ck_assert_int_eq(scan(bytes, len, DEPTH, &size), MSGPACK_COMPLETE);
     ck_assert_uint_eq(size, len);
     memset(more, 0xc1, sizeof more);
     memcpy(more, bytes, len);
-    ck_assert_int_eq(scan(more, sizeof more, DEPTH, &size), MSGPACK_WHOLE);
+    ck_assert_int_eq(scan(more, sizeof more, DEPTH, &size), MSGPACK_COMPLETE);
     ck_assert_uint_eq(size, len);
     for (size_t part = 0; part < len; part++) {
-        ck_assert_int_eq(scan(bytes, part, DEPTH, &size), MSGPACK_PART);
+        ck_assert_int_eq(scan(bytes, part, DEPTH, &size), MSGPACK_INCOMPLETE);
         ck_assert_uint_gt(size, part);
         ck_assert_uint_le(size, len);
     }
@@ -109,13 +110,13 @@ END_TEST
 START_TEST(stops_at_a_depth)
 {
     size_t size;
-    ck_assert_int_eq(SCAN(0, &size, 0x91, 1), MSGPACK_BAD);
-    ck_assert_int_eq(SCAN(1, &size, 0x91, 1), MSGPACK_WHOLE);
-    ck_assert_int_eq(SCAN(1, &size, 0x91, 0x90), MSGPACK_WHOLE);
-    ck_assert_int_eq(SCAN(1, &size, 0x91, 0x91), MSGPACK_BAD); // though cut off
-    ck_assert_int_eq(SCAN(1, &size, 0x81, 1, 0x91), MSGPACK_BAD);
-    ck_assert_int_eq(SCAN(2, &size, 0x92, 0x91, 1, 0x91, 1), MSGPACK_WHOLE);
-    ck_assert_int_eq(SCAN(2, &size, 0x92, 0x91, 1, 0x91, 0x91, 1), MSGPACK_BAD);
+    ck_assert_int_eq(SCAN(0, &size, 0x91, 1), MSGPACK_INVALID);
+    ck_assert_int_eq(SCAN(1, &size, 0x91, 1), MSGPACK_COMPLETE);
+    ck_assert_int_eq(SCAN(1, &size, 0x91, 0x90), MSGPACK_COMPLETE);
+    ck_assert_int_eq(SCAN(1, &size, 0x91, 0x91), MSGPACK_INVALID); // though cut off
+    ck_assert_int_eq(SCAN(1, &size, 0x81, 1, 0x91), MSGPACK_INVALID);
+    ck_assert_int_eq(SCAN(2, &size, 0x92, 0x91, 1, 0x91, 1), MSGPACK_COMPLETE);
+    ck_assert_int_eq(SCAN(2, &size, 0x92, 0x91, 1, 0x91, 0x91, 1), MSGPACK_INVALID);
 }
 END_TEST
 
@@ -125,17 +126,17 @@ START_TEST(stops_at_the_deepest_that_there_is)
     size_t size;
     memset(nested, 0x91, sizeof nested);
     nested[MSGPACK_DEPTH_MAX] = 1;
-    ck_assert_int_eq(scan(nested, sizeof nested, MSGPACK_DEPTH_MAX, &size), MSGPACK_WHOLE);
+    ck_assert_int_eq(scan(nested, sizeof nested, MSGPACK_DEPTH_MAX, &size), MSGPACK_COMPLETE);
     nested[MSGPACK_DEPTH_MAX] = 0x91;
-    ck_assert_int_eq(scan(nested, sizeof nested, MSGPACK_DEPTH_MAX, &size), MSGPACK_BAD);
+    ck_assert_int_eq(scan(nested, sizeof nested, MSGPACK_DEPTH_MAX, &size), MSGPACK_INVALID);
 }
 END_TEST
 
 START_TEST(refuses_the_byte_that_means_nothing)
 {
     size_t size;
-    ck_assert_int_eq(SCAN(DEPTH, &size, 0xc1), MSGPACK_BAD);
-    ck_assert_int_eq(SCAN(DEPTH, &size, 0x92, 1, 0xc1), MSGPACK_BAD);
+    ck_assert_int_eq(SCAN(DEPTH, &size, 0xc1), MSGPACK_INVALID);
+    ck_assert_int_eq(SCAN(DEPTH, &size, 0x92, 1, 0xc1), MSGPACK_INVALID);
 }
 END_TEST
 
@@ -148,15 +149,15 @@ static size_t saturated(uint64_t size)
 START_TEST(tells_how_much_a_header_promises)
 {
     size_t size;
-    ck_assert_int_eq(SCAN(DEPTH, &size, 0xdd, 0xff, 0xff, 0xff, 0xff), MSGPACK_PART);
+    ck_assert_int_eq(SCAN(DEPTH, &size, 0xdd, 0xff, 0xff, 0xff, 0xff), MSGPACK_INCOMPLETE);
     ck_assert_uint_eq(size, saturated(5 + UINT64_C(0xffffffff)));
-    ck_assert_int_eq(SCAN(DEPTH, &size, 0xdf, 0xff, 0xff, 0xff, 0xff), MSGPACK_PART);
+    ck_assert_int_eq(SCAN(DEPTH, &size, 0xdf, 0xff, 0xff, 0xff, 0xff), MSGPACK_INCOMPLETE);
     ck_assert_uint_eq(size, saturated(5 + 2 * UINT64_C(0xffffffff)));
-    ck_assert_int_eq(SCAN(DEPTH, &size, 0xc6, 0xff, 0xff, 0xff, 0xff), MSGPACK_PART);
+    ck_assert_int_eq(SCAN(DEPTH, &size, 0xc6, 0xff, 0xff, 0xff, 0xff), MSGPACK_INCOMPLETE);
     ck_assert_uint_eq(size, saturated(5 + UINT64_C(0xffffffff)));
-    ck_assert_int_eq(SCAN(DEPTH, &size, 0xdc, 1, 0, 0xda, 1, 0), MSGPACK_PART);
+    ck_assert_int_eq(SCAN(DEPTH, &size, 0xdc, 1, 0, 0xda, 1, 0), MSGPACK_INCOMPLETE);
     ck_assert_uint_eq(size, 3 + 3 + 256 + 255);
-    ck_assert_int_eq(SCAN(DEPTH, &size, 0x93, 0xda, 1), MSGPACK_PART);
+    ck_assert_int_eq(SCAN(DEPTH, &size, 0x93, 0xda, 1), MSGPACK_INCOMPLETE);
     ck_assert_uint_eq(size, 1 + 3 + 2);
 }
 END_TEST
@@ -181,15 +182,15 @@ START_TEST(is_right_about_anything)
         size_t size;
         draw_bytes(&drawn);
         switch (scan(drawn.bytes, drawn.len, DEPTH, &size)) {
-        case MSGPACK_WHOLE:
+        case MSGPACK_COMPLETE:
             ck_assert_uint_le(size, drawn.len);
             expect_item(drawn.bytes, size);
             whole++;
             break;
-        case MSGPACK_PART:
+        case MSGPACK_INCOMPLETE:
             ck_assert_uint_gt(size, drawn.len);
             break;
-        case MSGPACK_BAD:
+        case MSGPACK_INVALID:
             break;
         }
     }

@@ -51,7 +51,7 @@ static void forget_letter(char letter)
 
 static void see(char letter)
 {
-    nodes_see(&nodes, find((char[]){letter, '\0'}), 1);
+    nodes_touch(&nodes, find((char[]){letter, '\0'}), 1);
 }
 
 // Asserts that the queue reads so, from either end.
@@ -161,7 +161,7 @@ static void ck_sorted(void)
 {
     for (uint32_t rank = 0; rank < nodes.count; rank++) {
         node_id id = nodes.order[rank];
-        ck_assert_uint_eq(nodes_rank(&nodes, id), rank);
+        ck_assert_uint_eq(nodes_sorted_position(&nodes, id), rank);
         ck_assert_uint_eq(nodes_get(&nodes, id)->hash, name_hash(nodes_name(&nodes, id)));
         if (rank > 0) {
             node_id before = nodes.order[rank - 1];
@@ -200,8 +200,8 @@ START_TEST(e1_of_equal_hashes_the_name_decides)
     nodes_get(&nodes, b)->hash = nodes_get(&nodes, d)->hash = 1;
     nodes.order[0] = b;
     nodes.order[1] = d;
-    ck_assert_uint_eq(nodes_rank(&nodes, b), 0);
-    ck_assert_uint_eq(nodes_rank(&nodes, d), 1);
+    ck_assert_uint_eq(nodes_sorted_position(&nodes, b), 0);
+    ck_assert_uint_eq(nodes_sorted_position(&nodes, d), 1);
 }
 END_TEST
 
@@ -230,9 +230,9 @@ END_TEST
 START_TEST(h4_when_a_node_was_seen_is_kept)
 {
     add_letters("ab");
-    nodes_see(&nodes, find("a"), 5);
+    nodes_touch(&nodes, find("a"), 5);
     ck_assert_int_eq(nodes_get(&nodes, find("a"))->seen_ns, 5);
-    nodes_see(&nodes, find("a"), 7); // it is the newest already
+    nodes_touch(&nodes, find("a"), 7); // it is the newest already
     ck_assert_int_eq(nodes_get(&nodes, find("a"))->seen_ns, 7);
     ck_assert_int_eq(nodes_get(&nodes, find("b"))->seen_ns, 0);
 }

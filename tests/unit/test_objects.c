@@ -534,7 +534,7 @@ START_TEST(the_table_tells_how_to_call)
     for (; (row = objects_operation_at(count)) != NULL; count++) {
         ck_assert(row->least <= row->count && row->count <= OBJECTS_ARGUMENTS_MAX);
         ck_assert(strlen(row->what) > 10 && row->what[strlen(row->what) - 1] == '.');
-        if (strcmp(row->kind, "dict") == 0 && strcmp(row->name, "set-new") == 0) {
+        if (strcmp(row->type, "dict") == 0 && strcmp(row->name, "set-new") == 0) {
             objects_usage(row, text, sizeof text);
             ck_assert_str_eq(text, "KEY VALUE [{\"ttl\": SECONDS, \"session\": true}]");
             ck_assert_uint_eq(objects_usage(row, text, 4), 45);
@@ -561,7 +561,7 @@ START_TEST(the_document_has_the_table)
         objects_usage(row, usage, sizeof usage);
         snprintf(line, sizeof line, "| `%s%s%s` |%s | %s |\n", row->name, *usage != '\0' ? " " : "",
                  usage, row->reads ? " reads" : "", row->what);
-        ck_assert_msg(strstr(document, line) != NULL, "%s lacks, under %s: %s", path, row->kind,
+        ck_assert_msg(strstr(document, line) != NULL, "%s lacks, under %s: %s", path, row->type,
                       line);
     }
 }

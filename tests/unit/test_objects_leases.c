@@ -21,7 +21,7 @@ static void set_up(void)
     host.ops = NULL;
     host_begin(&host);
     host_open(&host, "gw-01");
-    objects_lead(host.objects, 1, START_S * NS_PER_S);
+    objects_become_leader(host.objects, 1, START_S * NS_PER_S);
 }
 
 static void tear_down(void)
@@ -56,7 +56,7 @@ START_TEST(a_lock_ends_after_the_last_sign)
 {
     host_call(&host, "lock/a", "take", "[{\"ttl\": 5}]");
     ck_assert_double_eq(due(), 5);
-    ck_assert(objects_sign(host.objects, host.session, at(3)));
+    ck_assert(objects_keepalive(host.objects, host.session, at(3)));
     ck_assert_double_eq(due(), 8);
     ck_assert_int_eq(expire(7.9), 0);
     host_told(&host);
@@ -74,7 +74,7 @@ START_TEST(a_silent_session_stands_in_no_line)
     host.session = dead;
     host_call(&host, "queue/q", "take", "[{\"wait\": true}]");
     ck_assert_double_eq(due(), 10);
-    ck_assert(objects_sign(host.objects, dead, at(5)));
+    ck_assert(objects_keepalive(host.objects, dead, at(5)));
     ck_assert_int_eq(expire(14.9), 0);
     host_told(&host);
     ck_assert_int_eq(expire(15), 1);
@@ -91,12 +91,12 @@ START_TEST(a_line_that_was_joined_meanwhile_is_kept)
     uint8_t bytes[600];
     host_call(&host, "queue/q", "take", "[{\"wait\": true}]");
     size_t len = objects_expire(host.objects, at(10), bytes, sizeof bytes);
-    ck_assert(len > 0 && !objects_sign(host.objects, host.session, at(10)));
+    ck_assert(len > 0 && !objects_keepalive(host.objects, host.session, at(10)));
     host_call(&host, "queue/r", "take", "[{\"wait\": true}]");
     host_told(&host);
     host_apply(&host, bytes, len);
     ck_assert_str_eq(host_told(&host), "1#1 none; ");
-    ck_assert(objects_sign(host.objects, host.session, at(11)));
+    ck_assert(objects_keepalive(host.objects, host.session, at(11)));
     ck_assert_double_eq(due(), 21);
     host_call(&host, "queue/r", "put", "[7]");
     ck_assert_str_eq(host_told(&host), "1#2 done 7; queue/r; ");
@@ -110,12 +110,12 @@ START_TEST(a_lock_that_ends_goes_to_the_next)
     host_call(&host, "lock/a", "take", "[{\"ttl\": 5}]");
     host.session = first;
     host_call(&host, "lock/a", "take", "[{\"ttl\": 4, \"wait\": true}]");
-    ck_assert(objects_sign(host.objects, first, at(1)));
+    ck_assert(objects_keepalive(host.objects, first, at(1)));
     host_told(&host);
     ck_assert_int_eq(expire(6), 1);
     ck_assert_str_eq(host_told(&host), "1#1 done; lock/a; ");
     ck_assert_double_eq(due(), 10);
-    ck_assert(objects_sign(host.objects, second, at(7)));
+    ck_assert(objects_keepalive(host.objects, second, at(7)));
     ck_assert_double_eq(due(), 10);
 }
 END_TEST
@@ -128,11 +128,11 @@ START_TEST(no_sign_is_confirmed_while_a_lease_ends)
     host_call(&host, "lock/a", "take", "[{\"ttl\": 5}]");
     size_t len = objects_expire(host.objects, at(5), bytes, sizeof bytes);
     ck_assert_uint_gt(len, 0);
-    ck_assert(!objects_sign(host.objects, host.session, at(5.1)));
+    ck_assert(!objects_keepalive(host.objects, host.session, at(5.1)));
     ck_assert_uint_eq(objects_expire(host.objects, at(5.9), bytes, sizeof bytes), 0);
     ck_assert_uint_eq(objects_expire(host.objects, at(6), bytes, sizeof bytes), len); // again
     host_apply(&host, bytes, len);
-    ck_assert(objects_sign(host.objects, host.session, at(6.1)));
+    ck_assert(objects_keepalive(host.objects, host.session, at(6.1)));
     ck_assert_str_eq(host_peek(&host, "lock/a", "held", "[]"), "none");
 }
 END_TEST
@@ -153,7 +153,7 @@ START_TEST(what_was_renewed_does_not_end)
     host_apply(&host, entry, entry_len);
     ck_assert_str_eq(host_told(&host), "");
     ck_assert_str_eq(host_peek(&host, "dict/a", "get", "[\"k\"]"), "done 2");
-    ck_assert(objects_sign(host.objects, host.session, at(5.1)));
+    ck_assert(objects_keepalive(host.objects, host.session, at(5.1)));
 }
 END_TEST
 
@@ -164,7 +164,7 @@ START_TEST(an_entry_ends_as_was_said)
     host_call(&host, "dict/a", "set", "[\"session\", 1, {\"session\": true}]");
     host_call(&host, "dict/a", "set", "[\"for ever\", 1]");
     ck_assert_double_eq(due(), 5);
-    ck_assert(objects_sign(host.objects, host.session, at(4)));
+    ck_assert(objects_keepalive(host.objects, host.session, at(4)));
     host_told(&host);
     ck_assert_int_eq(expire(5), 1);
     ck_assert_str_eq(host_told(&host), "dict/a time; ");
@@ -174,7 +174,7 @@ START_TEST(an_entry_ends_as_was_said)
     ck_assert_int_eq(expire(604), 1);
     ck_assert_str_eq(host_told(&host), "dict/a session; 1#0 ended; ");
     ck_assert_str_eq(host_peek(&host, "dict/a", "keys", "[]"), "done [\"for ever\"]");
-    ck_assert(!objects_sign(host.objects, 1, at(605)));
+    ck_assert(!objects_keepalive(host.objects, 1, at(605)));
 }
 END_TEST
 
@@ -208,11 +208,11 @@ START_TEST(a_new_leader_begins_anew)
 {
     host_call(&host, "lock/a", "take", "[{\"ttl\": 5}]");
     host_call(&host, "lock/b", "take", "[{\"ttl\": 3}]");
-    objects_follow(host.objects);
+    objects_become_follower(host.objects);
     ck_assert_double_eq(due(), -1);
-    ck_assert(!objects_sign(host.objects, host.session, at(1)));
+    ck_assert(!objects_keepalive(host.objects, host.session, at(1)));
     ck_assert_int_eq(expire(100), 0);
-    objects_lead(host.objects, 2, at(200));
+    objects_become_leader(host.objects, 2, at(200));
     ck_assert_double_eq(due(), 203);
     ck_assert_int_eq(expire(205), 2);
 }
@@ -226,12 +226,12 @@ START_TEST(an_end_that_was_proposed_may_still_come)
     host_call(&host, "lock/a", "take", "[{\"ttl\": 5}]");
     size_t len = objects_expire(host.objects, at(5), bytes, sizeof bytes);
     ck_assert_uint_gt(len, 0);
-    objects_follow(host.objects);
-    objects_lead(host.objects, 1, at(5.5));
-    ck_assert(!objects_sign(host.objects, host.session, at(5.6)));
-    objects_follow(host.objects);
-    objects_lead(host.objects, 3, at(5.7));
-    ck_assert(objects_sign(host.objects, host.session, at(5.8)));
+    objects_become_follower(host.objects);
+    objects_become_leader(host.objects, 1, at(5.5));
+    ck_assert(!objects_keepalive(host.objects, host.session, at(5.6)));
+    objects_become_follower(host.objects);
+    objects_become_leader(host.objects, 3, at(5.7));
+    ck_assert(objects_keepalive(host.objects, host.session, at(5.8)));
     ck_assert_double_eq(due(), 10.8);
 }
 END_TEST
@@ -250,7 +250,7 @@ START_TEST(leases_end_in_order)
         ck_assert_str_eq(host_call(&host, name, "take", arguments), "done");
     }
     for (int i = 0; i < SESSIONS; i += 2) {
-        ck_assert(objects_sign(host.objects, sessions[i], at(1 + i * 0.1)));
+        ck_assert(objects_keepalive(host.objects, sessions[i], at(1 + i * 0.1)));
     }
     double last = 0;
     for (int i = 0; i < SESSIONS; i++) {
@@ -275,7 +275,7 @@ START_TEST(leases_are_loaded)
     uint8_t *saved = host_save(host.objects, 100, &len), bytes[600];
     struct objects *other = host_another(&host);
     ck_assert(host_load(other, saved, len, len));
-    objects_lead(other, 1, at(0));
+    objects_become_leader(other, 1, at(0));
     ck_assert_int_eq(objects_due_ns(other), at(4));
     ck_assert_uint_gt(objects_expire(other, at(4), bytes, sizeof bytes), 0);
     ck_assert_int_eq(objects_due_ns(other), at(5));

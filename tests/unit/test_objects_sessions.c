@@ -124,8 +124,8 @@ START_TEST(answers_take_bytes_within_limits)
     while (strstr(send(number, "dict/a", "set-new", "[\"k\", 1]"), "exists \"xx") != NULL) {
         number++;
     }
-    ck_assert_uint_eq(number - 2, OBJECTS_KEPT_MAX / LEN + 1);
-    ck_assert_uint_gt(objects_bytes(host.objects), before + OBJECTS_KEPT_MAX);
+    ck_assert_uint_eq(number - 2, OBJECTS_CACHED_BYTES_MAX / LEN + 1);
+    ck_assert_uint_gt(objects_bytes(host.objects), before + OBJECTS_CACHED_BYTES_MAX);
     host.confirmed = number - 1;
     ck_assert_ptr_nonnull(strstr(send(number, "counter/a", "add", "[1]"), "done 1"));
     ck_assert_uint_lt(objects_bytes(host.objects), before + 1000);
@@ -164,9 +164,9 @@ START_TEST(a_late_answer_is_kept)
                      "1#1 done 5; 1#2 done 6; queue/a; 1#4 done; ");
     ck_assert_str_eq(send(2, "queue/a", "take", wait), "1#2 done 6; ");
     ck_assert_str_eq(send(1, "queue/a", "take", wait), "1#1 done 5; ");
-    host.heard = 1;
+    host.late_ack = 1;
     ck_assert_str_eq(send(5, "counter/a", "add", "[1]"), "counter/a; 1#5 done 2; ");
-    host.heard = 0;
+    host.late_ack = 0;
     ck_assert_str_eq(send(1, "queue/a", "take", wait), "");
     ck_assert_str_eq(send(2, "queue/a", "take", wait), "1#2 done 6; ");
 }
@@ -194,9 +194,9 @@ START_TEST(so_many_calls_may_wait)
     ck_assert_str_eq(host_call(&host, "queue/b", "take", "[]"), "none");
     host_call(&host, "queue/a", "put", "[1]"); // is an answer that was not heard
     ck_assert_str_eq(host_call(&host, "queue/b", "take", "[{\"wait\": true}]"), "full");
-    host.heard = 1;
+    host.late_ack = 1;
     ck_assert_str_eq(host_call(&host, "queue/b", "take", "[{\"wait\": true}]"), "waiting");
-    host.heard = 0;
+    host.late_ack = 0;
 }
 END_TEST
 

@@ -124,7 +124,7 @@ START_TEST(a_snapshot_is_given_up)
     objects_save_begin(host.objects);
     ck_assert_uint_eq(objects_save_next(host.objects, bytes, sizeof bytes), sizeof bytes);
     host_call(&host, "list/a", "push", "[1]");
-    objects_save_give_up(host.objects);
+    objects_save_abort(host.objects);
     ck_assert_uint_eq(objects_save_next(host.objects, bytes, sizeof bytes), 0);
     objects_save_begin(host.objects);
     objects_save_begin(host.objects);
@@ -198,7 +198,7 @@ static int sum_apply(void *object, int version, const void *command, size_t len,
 {
     struct sum *sum = object;
     const uint8_t *bytes = command;
-    ck_assert(*answer_len == OBJECTS_ANSWER_MAX && version == 0);
+    ck_assert(*answer_len == OBJECTS_RESPONSE_MAX && version == 0);
     if (memcmp(bytes,
                "\x81\x64"
                "fail",
@@ -249,7 +249,7 @@ static int sum_load(void *object, int (*read)(void *from, void *bytes, size_t le
     return read(from, object, sizeof(struct sum)) == sizeof(struct sum) ? 0 : -1;
 }
 
-static const struct objects_own_ops sum_ops = {
+static const struct objects_custom_ops sum_ops = {
     .apply = sum_apply, .bytes = sum_bytes, .save = sum_save, .load = sum_load, .peek = sum_peek};
 
 START_TEST(a_program_has_its_own_objects)
@@ -261,8 +261,8 @@ START_TEST(a_program_has_its_own_objects)
     host.own = &sum;
     host_begin(&host);
     host_open(&host, "gw-01");
-    ck_assert(!objects_add_kind(host.objects, "own", &sum_ops, &sum));
-    ck_assert(!objects_add_kind(host.objects, "own/x", &sum_ops, &sum));
+    ck_assert(!objects_add_custom(host.objects, "own", &sum_ops, &sum));
+    ck_assert(!objects_add_custom(host.objects, "own/x", &sum_ops, &sum));
     size_t before = objects_bytes(host.objects);
     host_run(&host, (const struct host_step[]){
                         {"own", "add", "[3]", "done 3"},

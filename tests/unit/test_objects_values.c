@@ -25,23 +25,23 @@ static void ck_written(const char *given, const char *expected)
 {
     uint8_t bytes[200], written[200] = {0}, wanted[200] = {0};
     struct span from = {bytes, read_hex(given, bytes)}, value;
-    uint8_t *end = value_write(&from, written, written + sizeof written);
+    uint8_t *end = canonical_write(&from, written, written + sizeof written);
     ck_assert_msg((end != NULL) == (expected != NULL), "%s", given);
     if (expected == NULL) {
         from = (struct span){bytes, strlen(given) / 2};
-        ck_assert_msg(!value_take(&from, &value), "%s", given);
+        ck_assert_msg(!canonical_take(&from, &value), "%s", given);
         return;
     }
     size_t len = read_hex(expected, wanted);
     ck_assert_uint_eq((size_t)(end - written), len);
     ck_assert_mem_eq(written, wanted, len);
     from = (struct span){written, len};
-    ck_assert(value_take(&from, &value) && from.len == 0 && value.len == len);
+    ck_assert(canonical_take(&from, &value) && from.len == 0 && value.len == len);
     from = (struct span){bytes, strlen(given) / 2};
-    ck_assert_int_eq(value_take(&from, &value), strcmp(given, expected) == 0);
-    for (size_t room = 0; room < len; room++) {
+    ck_assert_int_eq(canonical_take(&from, &value), strcmp(given, expected) == 0);
+    for (size_t capacity = 0; capacity < len; capacity++) {
         from = (struct span){bytes, strlen(given) / 2};
-        ck_assert_ptr_null(value_write(&from, written, written + room));
+        ck_assert_ptr_null(canonical_write(&from, written, written + capacity));
     }
 }
 
@@ -110,13 +110,13 @@ END_TEST
 
 START_TEST(values_are_so_deep)
 {
-    char given[2 * VALUE_DEPTH_MAX + 5] = "";
-    for (int i = 0; i < VALUE_DEPTH_MAX; i++) {
+    char given[2 * CANONICAL_DEPTH_MAX + 5] = "";
+    for (int i = 0; i < CANONICAL_DEPTH_MAX; i++) {
         strcat(given, "81"); // NOLINT(clang-analyzer-security.insecureAPI.strcpy)
     }
     strcat(given, "01"); // NOLINT(clang-analyzer-security.insecureAPI.strcpy)
     ck_written(given, given);
-    memcpy(given + 2 * VALUE_DEPTH_MAX, "8101", 5);
+    memcpy(given + 2 * CANONICAL_DEPTH_MAX, "8101", 5);
     ck_written(given, NULL);
 }
 END_TEST
@@ -136,7 +136,7 @@ START_TEST(a_large_map_is_sorted)
         given[len + 5] = 0xf6;
     }
     struct span from = {given, len}, value;
-    uint8_t *end = value_write(&from, written, written + sizeof written);
+    uint8_t *end = canonical_write(&from, written, written + sizeof written);
     ck_assert_ptr_nonnull(end);
     ck_assert_uint_eq((size_t)(end - written), len);
     ck_assert_mem_eq(written + 3,
@@ -144,7 +144,7 @@ START_TEST(a_large_map_is_sorted)
                      "0001",
                      5);
     from = (struct span){written, len};
-    ck_assert(value_take(&from, &value));
+    ck_assert(canonical_take(&from, &value));
 }
 END_TEST
 
@@ -187,8 +187,8 @@ START_TEST(values_have_an_order)
     for (int i = 0; i < COUNT; i++) {
         for (int k = 0; k < COUNT; k++) {
             struct span first = {a, read_hex(values[i], a)}, second = {b, read_hex(values[k], b)};
-            ck_assert_msg(sign(value_compare_order(first, second)) == sign(i - k), "%s %s",
-                          values[i], values[k]);
+            ck_assert_msg(sign(canonical_compare(first, second)) == sign(i - k), "%s %s", values[i],
+                          values[k]);
         }
     }
 }

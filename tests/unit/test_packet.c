@@ -193,7 +193,7 @@ START_TEST(an_encoding_that_a_build_has_not_is_refused)
 {
     never.encoding = ACTOR_TRANSPORT_MSGPACK;
     const char *why = open_link("a", "never://h");
-    if (translate_is_there()) {
+    if (transcode_is_available()) {
         ck_assert_ptr_null(why);
         struct actor *actor = join("1.5");
         ck_assert_ptr_nonnull(actor);

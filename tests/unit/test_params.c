@@ -19,7 +19,7 @@ START_TEST(the_defaults_are_those_of_the_paper)
     ck_assert_int_eq(p->splits, 4);
     ck_assert_int_eq(p->n_hosts, 10);
     ck_assert(!p->force_in);
-    ck_assert_ptr_null(params_fault(p));
+    ck_assert_ptr_null(params_validate(p));
 }
 END_TEST
 
@@ -75,18 +75,18 @@ START_TEST(each_number_has_its_bounds)
     struct params high = with(bounds[_i].field, bounds[_i].high);
     struct params below = with(bounds[_i].field, bounds[_i].low - 1);
     struct params above = with(bounds[_i].field, bounds[_i].high + 1);
-    ck_assert_ptr_null(params_fault(&low));
-    ck_assert_ptr_null(params_fault(&high));
-    ck_assert_pstr_eq(params_fault(&below), bounds[_i].allowed);
-    ck_assert_pstr_eq(params_fault(&above), bounds[_i].allowed);
+    ck_assert_ptr_null(params_validate(&low));
+    ck_assert_ptr_null(params_validate(&high));
+    ck_assert_pstr_eq(params_validate(&below), bounds[_i].allowed);
+    ck_assert_pstr_eq(params_validate(&above), bounds[_i].allowed);
 }
 END_TEST
 
 START_TEST(all_nodes_are_minus_1_and_no_other_number_below_1)
 {
     struct params all = with(FIELD_NODES, -1), fewer = with(FIELD_NODES, -2);
-    ck_assert_ptr_null(params_fault(&all));
-    ck_assert_ptr_nonnull(params_fault(&fewer));
+    ck_assert_ptr_null(params_validate(&all));
+    ck_assert_ptr_nonnull(params_validate(&fewer));
 }
 END_TEST
 
@@ -94,9 +94,9 @@ START_TEST(a_cycle_holds_three_gaps)
 {
     struct params p = params_default;
     p.cycle_ns = 3 * p.gap_ns;
-    ck_assert_ptr_null(params_fault(&p));
+    ck_assert_ptr_null(params_validate(&p));
     p.cycle_ns--;
-    ck_assert_pstr_eq(params_fault(&p), "cycle must be at least 3 gap");
+    ck_assert_pstr_eq(params_validate(&p), "cycle must be at least 3 gap");
 }
 END_TEST
 

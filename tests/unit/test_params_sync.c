@@ -136,7 +136,7 @@ static void in_a_group(void)
 // one is lower, and if it is greater?
 static const struct {
     void (*begin)(void);
-    enum use theirs;
+    enum params_usage theirs;
     bool takes_lower, takes_greater;
 } meetings[] = {
     {listening, USE_NONE, false, true},   // two that come at one time

@@ -19,13 +19,13 @@ static const struct params slow = {
 START_TEST(what_differs_is_named_with_its_unit)
 {
     struct params one = params_default;
-    char text[PARAMS_TEXT_MAX];
+    char text[EXPLAIN_PARAMS_MAX];
     one.cycle_ns = 600 * NS_PER_S;
-    params_text(&one, &params_default, text);
+    explain_params(&one, &params_default, text);
     ck_assert_str_eq(text, "cycle 600 s");
-    params_text(&params_default, &one, text);
+    explain_params(&params_default, &one, text);
     ck_assert_str_eq(text, "cycle 10 s");
-    params_text(&slow, &params_default, text);
+    explain_params(&slow, &params_default, text);
     ck_assert_str_eq(text, "cycle 600 s, gap 0.25 s, nodes -1, splits 64, n_hosts 1000000, "
                            "force_in true");
 }
@@ -34,9 +34,9 @@ END_TEST
 START_TEST(a_version_is_no_difference)
 {
     struct params other = params_default;
-    char text[PARAMS_TEXT_MAX] = "x";
+    char text[EXPLAIN_PARAMS_MAX] = "x";
     other.version = 7;
-    params_text(&params_default, &other, text);
+    explain_params(&params_default, &other, text);
     ck_assert_str_eq(text, "");
 }
 END_TEST
@@ -44,13 +44,13 @@ END_TEST
 START_TEST(the_longest_numbers_fit)
 {
     struct params most = slow;
-    char text[PARAMS_TEXT_MAX];
+    char text[EXPLAIN_PARAMS_MAX];
     most.cycle_ns = 86399999999999;
     most.gap_ns = 10000001;
     most.force_in = false;
     struct params other = {.force_in = true};
-    params_text(&most, &other, text);
-    ck_assert_uint_lt(strlen(text), PARAMS_TEXT_MAX - 1);
+    explain_params(&most, &other, text);
+    ck_assert_uint_lt(strlen(text), EXPLAIN_PARAMS_MAX - 1);
     ck_assert_ptr_nonnull(strstr(text, "force_in false"));
 }
 END_TEST

@@ -18,7 +18,7 @@ static void hear(const char *node, int runners, int prefer, int64_t backoff_ns)
                               .backoff_end_ns = now_ns + backoff_ns,
                               .expires_ns = now_ns + 1000 * S};
     snprintf(standby.node, sizeof standby.node, "%s", node);
-    placement_hear(&placement, &standby, now_ns);
+    placement_update_standby(&placement, &standby, now_ns);
 }
 
 static const char *successor(void)

@@ -21,20 +21,20 @@ static void tear_down(void)
     script_free(s);
 }
 
-static struct wish prefers(int prefer)
+static struct preference prefers(int prefer)
 {
-    return (struct wish){.prefer = (uint8_t)prefer};
+    return (struct preference){.prefer = (uint8_t)prefer};
 }
 
-static struct wish preempts(int prefer)
+static struct preference preempts(int prefer)
 {
-    return (struct wish){.prefer = (uint8_t)prefer, .preempt = true};
+    return (struct preference){.prefer = (uint8_t)prefer, .preempt = true};
 }
 
-static const struct wish never = {.never = true};
+static const struct preference never = {.never = true};
 
 // Nobody spoke, but these have said `vers`: tagged from 6.25 on, and it is 7.
-static void tagged_beside(const char *names, const struct wish *wishes)
+static void tagged_beside(const char *names, const struct preference *wishes)
 {
     at(s, 1);
     link_up(s);
@@ -45,7 +45,7 @@ static void tagged_beside(const char *names, const struct wish *wishes)
 }
 
 // The same, with the view that this makes of a view with z, m, a, b that a was heard to publish.
-static void tagged_under_z(const struct wish wishes[3])
+static void tagged_under_z(const struct preference wishes[3])
 {
     at(s, 1);
     link_up(s);
@@ -60,7 +60,7 @@ static void tagged_under_z(const struct wish wishes[3])
 
 static const struct {
     int mine;
-    struct wish of_a, of_b;
+    struct preference of_a, of_b;
     const char *view;
 } fresh[] = {
     {0, {0}, {0}, "> view 1 by m: a b m"},
@@ -76,13 +76,13 @@ static const struct {
 START_TEST(s3_without_a_view_who_prefers_it_most_is_first)
 {
     script_config(s)->wish = prefers(fresh[_i].mine);
-    tagged_beside("ab", (const struct wish[]){fresh[_i].of_a, fresh[_i].of_b});
+    tagged_beside("ab", (const struct preference[]){fresh[_i].of_a, fresh[_i].of_b});
     expect_line(s, fresh[_i].view);
 }
 END_TEST
 
 static const struct {
-    struct wish of_z, of_a, of_b;
+    struct preference of_z, of_a, of_b;
     const char *view;
 } led[] = {
     {{0}, {0}, {.prefer = 100}, "> view 4 by a: z m a b wishes 0 0 0 100"},
@@ -102,7 +102,7 @@ static const struct {
 
 START_TEST(s3_who_is_first_stays_so_but_for_one_that_preempts)
 {
-    tagged_under_z((const struct wish[]){led[_i].of_z, led[_i].of_a, led[_i].of_b});
+    tagged_under_z((const struct preference[]){led[_i].of_z, led[_i].of_a, led[_i].of_b});
     forget(s);
     at(s, 7);
     expect_line(s, led[_i].view);
@@ -111,7 +111,7 @@ END_TEST
 
 START_TEST(s3_when_the_first_has_left_it_goes_to_the_one_who_prefers_it_most)
 {
-    tagged_under_z((const struct wish[]){{0}, {0}, {.prefer = 1}});
+    tagged_under_z((const struct preference[]){{0}, {0}, {.prefer = 1}});
     hear_left(s, "z", 5);
     at(s, 7);
     expect_line(s, "> view 5 by m: b m a wishes 1 0 0");
@@ -120,7 +120,7 @@ END_TEST
 
 START_TEST(s3_who_comes_is_not_first_however_much_it_prefers_it)
 {
-    tagged_beside("a", (const struct wish[]){{0}});
+    tagged_beside("a", (const struct preference[]){{0}});
     hear_wish(s, "Z", prefers(100));
     at(s, 9);
     expect_line(s, "> view 2 by m: a m Z wishes 0 0 100");
@@ -129,7 +129,7 @@ END_TEST
 
 START_TEST(s3_who_preempts_takes_it_when_it_comes)
 {
-    tagged_beside("a", (const struct wish[]){{0}});
+    tagged_beside("a", (const struct preference[]){{0}});
     hear_wish(s, "Z", preempts(1));
     at(s, 9);
     expect_line(s, "> view 2 by m: Z a m wishes 129 0 0");
@@ -138,7 +138,7 @@ END_TEST
 
 START_TEST(s3_a_wish_that_changes_is_heeded_at_once)
 {
-    tagged_beside("ab", (const struct wish[]){{0}, {0}});
+    tagged_beside("ab", (const struct preference[]){{0}, {0}});
     at(s, 9);
     forget(s);
     hear_wish(s, "b", preempts(100));
@@ -188,7 +188,7 @@ END_TEST
 START_TEST(s3_a_view_that_does_not_fit_for_its_wishes_is_not_published)
 {
     script_config(s)->packet_max = 113;
-    tagged_beside("a", (const struct wish[]){{0}});
+    tagged_beside("a", (const struct preference[]){{0}});
     expect_line(s, "> view 1 by m: a m");
     at(s, 9);
     hear_wish(s, "a", prefers(30));
@@ -211,7 +211,7 @@ END_TEST
 
 START_TEST(s3_who_is_never_first_prefers_nothing)
 {
-    script_config(s)->wish = (struct wish){.prefer = 30, .never = true, .preempt = true};
+    script_config(s)->wish = (struct preference){.prefer = 30, .never = true, .preempt = true};
     at(s, 1);
     link_up(s);
     expect_line(s, "> vers never");

@@ -10,8 +10,8 @@
 enum { SEEDS = 1000, CHANGES = 100, NODES = 9, REPLACE_NS = 100 };
 
 struct group {
-    struct chance chance;
-    struct policy_node nodes[NODES];
+    struct prng chance;
+    struct promotion_node nodes[NODES];
     uint32_t voters; // so many there are to be
 };
 
@@ -25,7 +25,7 @@ static struct votes count_votes(const struct group *g)
     for (int i = 0; i < NODES; i++) {
         bool is_voter = g->nodes[i].role == RAFT_VOTER;
         votes.all += is_voter;
-        votes.here += is_voter && g->nodes[i].is_here;
+        votes.here += is_voter && g->nodes[i].is_reachable;
     }
     return votes;
 }
@@ -38,13 +38,13 @@ static bool has_majority(struct votes votes)
 static struct group make_group(uint64_t seed)
 {
     struct group g = {.chance = {seed}};
-    g.voters = 1 + (uint32_t)chance_below(&g.chance, RAFT_VOTERS_MAX);
+    g.voters = 1 + (uint32_t)prng_below(&g.chance, RAFT_VOTERS_MAX);
     for (uint32_t i = 0; i < NODES; i++) {
-        g.nodes[i] = (struct policy_node){.id = i + 1,
-                                          .role = i == 0 ? RAFT_VOTER : RAFT_NO_MEMBER,
-                                          .is_here = i == 0,
-                                          .wants_in = true,
-                                          .may_vote = i == 0 || !chance_of(&g.chance, 0.2)};
+        g.nodes[i] = (struct promotion_node){.id = i + 1,
+                                             .role = i == 0 ? RAFT_VOTER : RAFT_NO_MEMBER,
+                                             .is_reachable = i == 0,
+                                             .wants_to_join = true,
+                                             .may_vote = i == 0 || !prng_bernoulli(&g.chance, 0.2)};
     }
     return g;
 }
@@ -52,18 +52,18 @@ static struct group make_group(uint64_t seed)
 // Something happens to a node. The first one leads, and stays.
 static void change(struct group *g)
 {
-    struct policy_node *node = &g->nodes[1 + chance_below(&g->chance, NODES - 1)];
-    node->is_here = chance_of(&g->chance, 0.7);
-    node->is_level = node->is_here && chance_of(&g->chance, 0.8);
-    node->silent_ns = node->is_here ? 0 : (int64_t)chance_below(&g->chance, 2 * REPLACE_NS);
-    node->is_replaced = !node->is_here && chance_of(&g->chance, 0.1);
+    struct promotion_node *node = &g->nodes[1 + prng_below(&g->chance, NODES - 1)];
+    node->is_reachable = prng_bernoulli(&g->chance, 0.7);
+    node->is_caught_up = node->is_reachable && prng_bernoulli(&g->chance, 0.8);
+    node->silent_ns = node->is_reachable ? 0 : (int64_t)prng_below(&g->chance, 2 * REPLACE_NS);
+    node->is_replaced = !node->is_reachable && prng_bernoulli(&g->chance, 0.1);
 }
 
 // The leader carries out what it is told, as long as a majority is there to commit it.
 static void settle(struct group *g)
 {
     for (int steps = 0; has_majority(count_votes(g)); steps++) {
-        struct policy_step step = policy_next(g->nodes, NODES, g->voters, REPLACE_NS);
+        struct promotion_step step = promotion_next(g->nodes, NODES, g->voters, REPLACE_NS);
         if (step.id == 0) {
             return;
         }
@@ -97,22 +97,27 @@ START_TEST(a_group_never_goes_below_what_it_has)
 }
 END_TEST
 
-static struct policy_node voter(uint64_t id, bool is_here)
+static struct promotion_node voter(uint64_t id, bool is_reachable)
 {
-    return (struct policy_node){
-        .id = id, .role = RAFT_VOTER, .is_here = is_here, .silent_ns = is_here ? 0 : REPLACE_NS};
+    return (struct promotion_node){.id = id,
+                                   .role = RAFT_VOTER,
+                                   .is_reachable = is_reachable,
+                                   .silent_ns = is_reachable ? 0 : REPLACE_NS};
 }
 
 START_TEST(a_silent_voter_keeps_its_vote_until_another_can_have_it)
 {
-    struct policy_node nodes[4] = {voter(1, true), voter(2, true), voter(3, false)};
-    ck_assert_uint_eq(policy_next(nodes, 3, 3, REPLACE_NS).id, 0);
-    nodes[3] = (struct policy_node){
-        .id = 4, .role = RAFT_OBSERVER, .is_here = true, .is_level = true, .may_vote = true};
-    struct policy_step step = policy_next(nodes, 4, 3, REPLACE_NS);
+    struct promotion_node nodes[4] = {voter(1, true), voter(2, true), voter(3, false)};
+    ck_assert_uint_eq(promotion_next(nodes, 3, 3, REPLACE_NS).id, 0);
+    nodes[3] = (struct promotion_node){.id = 4,
+                                       .role = RAFT_OBSERVER,
+                                       .is_reachable = true,
+                                       .is_caught_up = true,
+                                       .may_vote = true};
+    struct promotion_step step = promotion_next(nodes, 4, 3, REPLACE_NS);
     ck_assert(step.id == 3 && step.role == RAFT_OBSERVER);
     nodes[2].silent_ns = REPLACE_NS - 1;
-    ck_assert_uint_eq(policy_next(nodes, 4, 3, REPLACE_NS).id, 0);
+    ck_assert_uint_eq(promotion_next(nodes, 4, 3, REPLACE_NS).id, 0);
 }
 END_TEST
 

@@ -124,27 +124,27 @@ static void send_packet(void)
     ck_assert_int_eq(send(inbox[1], "p", 1, 0), 1);
 }
 
-static int64_t noting_deadline(const struct link_seat *seat)
+static int64_t noting_deadline(const struct link_group *group_handle)
 {
-    (void)seat;
+    (void)group_handle;
     return deadline_ns;
 }
 
-static void noting_step(struct link_seat *seat, const struct input *input)
+static void noting_step(struct link_group *group_handle, const struct input *input)
 {
-    (void)seat;
+    (void)group_handle;
     if (input->type == INPUT_TIMER) {
         deadline_ns = NEVER;
         note("t");
-    } else if (input->type == INPUT_HERE || input->type == INPUT_GONE) {
-        note(input->type == INPUT_HERE ? "+" : "-");
+    } else if (input->type == INPUT_PEER_PRESENT || input->type == INPUT_PEER_GONE) {
+        note(input->type == INPUT_PEER_PRESENT ? "+" : "-");
     }
 }
 
-static void noting_packet(struct link_seat *seat, const char *channel, const void *bytes,
+static void noting_packet(struct link_group *group_handle, const char *channel, const void *bytes,
                           size_t len)
 {
-    (void)seat;
+    (void)group_handle;
     (void)channel;
     (void)bytes;
     (void)len;
@@ -155,31 +155,31 @@ static void noting_packet(struct link_seat *seat, const char *channel, const voi
     }
 }
 
-static void noting_overrun(struct link_seat *seat, uint64_t count)
+static void noting_overrun(struct link_group *group_handle, uint64_t count)
 {
-    (void)seat;
+    (void)group_handle;
     (void)count;
 }
 
-static void noting_change(struct link_seat *seat, bool up)
+static void noting_change(struct link_group *group_handle, bool up)
 {
-    (void)seat;
+    (void)group_handle;
     (void)up;
 }
 
-static bool noting_requests(struct link_seat *seat)
+static bool noting_requests(struct link_group *group_handle)
 {
-    (void)seat;
+    (void)group_handle;
     return true;
 }
 
-static void noting_peer(struct link_seat *of, const char *peer)
+static void noting_peer(struct link_group *of, const char *peer)
 {
     (void)of;
     (void)peer;
 }
 
-static const struct link_seat_ops noting = {
+static const struct link_group_ops noting = {
     .deadline_ns = noting_deadline,
     .step = noting_step,
     .packet = noting_packet,
@@ -192,7 +192,7 @@ static const struct link_seat_ops noting = {
 
 // --- Tools ---------------------------------------------------------------------------------------
 
-static struct link_seat seat;
+static struct link_group group_handle;
 
 static void set_up(void)
 {
@@ -206,15 +206,15 @@ static void set_up(void)
     told[0] = '\0';
     answers = listed = 0;
     is_about_b = false;
-    seat = (struct link_seat){.ops = &noting, .group = "g"};
-    ck_assert(link_add_seat(node, &seat));
+    group_handle = (struct link_group){.ops = &noting, .group = "g"};
+    ck_assert(link_add_group(node, &group_handle));
     opened.host_ops->up(opened.host);
     actor_link_dispatch(node); // from now on all is watched
 }
 
 static void tear_down(void)
 {
-    link_remove_seat(node, &seat);
+    link_remove_group(node, &group_handle);
     actor_link_free(node);
 }
 
@@ -222,7 +222,7 @@ static void tear_down(void)
 static void be_due(void)
 {
     deadline_ns = link_now_ns();
-    link_ask(node, &seat);
+    link_schedule_requests(node, &group_handle);
 }
 
 // Until the timer has acted, or a thing that never ends has had its time.
@@ -298,7 +298,7 @@ END_TEST
 START_TEST(a_thread_gets_a_moment_before_a_late_timer)
 {
     deadline_ns = link_now_ns() - NS_PER_S;
-    link_ask(node, &seat);
+    link_schedule_requests(node, &group_handle);
     actor_link_dispatch(node);
     ck_assert_str_eq(told, "");
     listed = 1;

@@ -29,8 +29,8 @@ static const struct {
 START_TEST(a_place_is_read)
 {
     struct redis_place place;
-    const char *fault = redis_place_read(places[_i].url, &place);
-    ck_assert_msg(fault == NULL, "%s: %s", places[_i].url, fault);
+    const char *error = redis_place_read(places[_i].url, &place);
+    ck_assert_msg(error == NULL, "%s: %s", places[_i].url, error);
     ck_assert_str_eq(place.host, places[_i].place.host);
     ck_assert_str_eq(place.path, places[_i].place.path);
     ck_assert_str_eq(place.user, places[_i].place.user);
@@ -41,7 +41,7 @@ START_TEST(a_place_is_read)
 END_TEST
 
 static const struct {
-    const char *url, *fault;
+    const char *url, *error;
 } no_places[] = {
     {"", "must be redis://"},           {"redis:h", "must be redis://"},
     {"unix://h/x", "must be redis://"}, {"unix:///", "2 to 107 bytes"},
@@ -58,9 +58,9 @@ static const struct {
 START_TEST(what_is_no_place_is_refused)
 {
     struct redis_place place;
-    const char *fault = redis_place_read(no_places[_i].url, &place);
-    ck_assert_msg(fault != NULL, "%s is taken", no_places[_i].url);
-    ck_assert_msg(strstr(fault, no_places[_i].fault) != NULL, "%s: %s", no_places[_i].url, fault);
+    const char *error = redis_place_read(no_places[_i].url, &place);
+    ck_assert_msg(error != NULL, "%s is taken", no_places[_i].url);
+    ck_assert_msg(strstr(error, no_places[_i].error) != NULL, "%s: %s", no_places[_i].url, error);
 }
 END_TEST
 
@@ -83,42 +83,42 @@ END_TEST
 
 START_TEST(commands_are_written_one_after_the_other)
 {
-    struct commands commands = {0};
-    commands_add_words(&commands, "SET", "a b", "", NULL);
-    commands_add_words(&commands, "PING", NULL);
+    struct resp_commands commands = {0};
+    resp_commands_add_words(&commands, "SET", "a b", "", NULL);
+    resp_commands_add_words(&commands, "PING", NULL);
     ck_assert_uint_eq(commands.count, 2);
     ck_assert(!commands.has_failed);
     static const char expected[] = "*3\r\n$3\r\nSET\r\n$3\r\na b\r\n$0\r\n\r\n*1\r\n$4\r\nPING\r\n";
     ck_assert_uint_eq(commands.len, sizeof expected - 1);
     ck_assert_mem_eq(commands.bytes, expected, commands.len);
-    commands_free(&commands);
+    resp_commands_free(&commands);
 }
 END_TEST
 
 // --- What it answers -----------------------------------------------------------------------------
 
-static struct replies *replies;
+static struct resp_parser *replies;
 
 static void set_up(void)
 {
-    replies = replies_new();
+    replies = resp_parser_new();
     ck_assert_ptr_nonnull(replies);
 }
 
 static void tear_down(void)
 {
-    replies_free(replies);
+    resp_parser_free(replies);
 }
 
 static void feed(const char *text)
 {
-    replies_feed(replies, text, strlen(text));
+    resp_parser_feed(replies, text, strlen(text));
 }
 
-static struct reply *take(void)
+static struct resp_reply *take(void)
 {
     const char *why;
-    struct reply *reply = replies_take(replies, &why);
+    struct resp_reply *reply = resp_parser_next(replies, &why);
     ck_assert_msg(reply != NULL, "%s", why != NULL ? why : "there is none yet");
     return reply;
 }
@@ -127,34 +127,34 @@ START_TEST(answers_are_read_as_they_come)
 {
     const char *why, *text = "*2\r\n$1\r\n0\r\n*3\r\n$2\r\nab\r\n:7\r\n$-1\r\n-OOM full\r\n";
     for (size_t i = 0; i < strlen(text) - 1; i++) {
-        replies_feed(replies, text + i, 1);
+        resp_parser_feed(replies, text + i, 1);
         if (i < 31) { // the first is whole then
-            ck_assert_ptr_null(replies_take(replies, &why));
+            ck_assert_ptr_null(resp_parser_next(replies, &why));
             ck_assert_ptr_null(why);
         }
     }
-    struct reply *reply = take();
-    ck_assert(reply->type == REPLY_LIST && reply->count == 2);
-    ck_assert_ptr_null(reply_error(reply));
-    const struct reply *items = reply->items[1];
+    struct resp_reply *reply = take();
+    ck_assert(reply->type == RESP_ARRAY && reply->count == 2);
+    ck_assert_ptr_null(resp_reply_error(reply));
+    const struct resp_reply *items = reply->items[1];
     ck_assert_str_eq(items->items[0]->text, "ab");
     ck_assert_int_eq(items->items[1]->number, 7);
-    ck_assert(items->items[2]->type == REPLY_NOTHING);
-    reply_free(reply);
-    ck_assert_ptr_null(replies_take(replies, &why));
+    ck_assert(items->items[2]->type == RESP_NIL);
+    resp_reply_free(reply);
+    ck_assert_ptr_null(resp_parser_next(replies, &why));
     feed("\n");
     reply = take();
-    ck_assert_str_eq(reply_error(reply), "OOM full");
-    reply_free(reply);
+    ck_assert_str_eq(resp_reply_error(reply), "OOM full");
+    resp_reply_free(reply);
 }
 END_TEST
 
 START_TEST(an_error_within_a_list_is_found)
 {
     feed("*2\r\n+OK\r\n*2\r\n:1\r\n-WRONGTYPE x\r\n");
-    struct reply *reply = take();
-    ck_assert_str_eq(reply_error(reply), "WRONGTYPE x");
-    reply_free(reply);
+    struct resp_reply *reply = take();
+    ck_assert_str_eq(resp_reply_error(reply), "WRONGTYPE x");
+    resp_reply_free(reply);
 }
 END_TEST
 
@@ -170,7 +170,7 @@ START_TEST(who_is_no_redis_is_told_from_one)
 {
     const char *why;
     feed(no_answers[_i]);
-    ck_assert_ptr_null(replies_take(replies, &why));
+    ck_assert_ptr_null(resp_parser_next(replies, &why));
     ck_assert_ptr_nonnull(why);
 }
 END_TEST
@@ -183,13 +183,13 @@ START_TEST(an_answer_has_an_end)
     memset(part, 'x', sizeof part);
     feed("$1000000000\r\n");
     while (why == NULL && sent < 100000) {
-        replies_feed(replies, part, sizeof part);
+        resp_parser_feed(replies, part, sizeof part);
         sent += sizeof part;
-        ck_assert_ptr_null(replies_take(replies, &why));
+        ck_assert_ptr_null(resp_parser_next(replies, &why));
     }
     ck_assert_str_eq(why, "an answer has more than 65536 bytes");
-    ck_assert_uint_ge(sent, REPLY_MAX_BYTES);
-    ck_assert_uint_lt(sent, REPLY_MAX_BYTES + 2 * sizeof part);
+    ck_assert_uint_ge(sent, RESP_MAX_BYTES);
+    ck_assert_uint_lt(sent, RESP_MAX_BYTES + 2 * sizeof part);
 }
 END_TEST
 
@@ -198,10 +198,10 @@ START_TEST(many_short_answers_are_none_too_long)
     const char *why;
     for (int i = 0; i < 20000; i++) {
         feed("+OK\r\n");
-        reply_free(take());
+        resp_reply_free(take());
     }
     feed("$3\r\na");
-    ck_assert_ptr_null(replies_take(replies, &why));
+    ck_assert_ptr_null(resp_parser_next(replies, &why));
     ck_assert_ptr_null(why);
 }
 END_TEST

@@ -78,7 +78,7 @@ static const struct {
 START_TEST(f1_a_turn_moves_the_sender_to_the_front)
 {
     struct ring ring = ring_of(turns[_i].ring);
-    ring_turn(&ring, (node_id)turns[_i].sender, 5);
+    ring_move_to_front(&ring, (node_id)turns[_i].sender, 5);
     ck_assert_str_eq(letters_of(&ring), turns[_i].becomes);
 }
 END_TEST
@@ -86,7 +86,7 @@ END_TEST
 START_TEST(f1_a_ring_longer_than_its_size_is_cut)
 {
     struct ring ring = ring_of("abcdefg");
-    ring_turn(&ring, 'x', 3);
+    ring_move_to_front(&ring, 'x', 3);
     ck_assert_str_eq(letters_of(&ring), "xab");
 }
 END_TEST
@@ -94,11 +94,11 @@ END_TEST
 START_TEST(f1_nodes_that_are_gone_fade_out)
 {
     struct ring ring = ring_of("abcde"); // c, d and e are gone
-    ring_turn(&ring, 'b', 5);
-    ring_turn(&ring, 'a', 5);
-    ring_turn(&ring, 'b', 5);
+    ring_move_to_front(&ring, 'b', 5);
+    ring_move_to_front(&ring, 'a', 5);
+    ring_move_to_front(&ring, 'b', 5);
     ck_assert_str_eq(letters_of(&ring), "ba");
-    ring_turn(&ring, 'a', 5);
+    ring_move_to_front(&ring, 'a', 5);
     ck_assert_str_eq(letters_of(&ring), "ab");
 }
 END_TEST
@@ -118,7 +118,7 @@ START_TEST(f1_the_longest_ring_drops_its_last_for_a_newcomer)
         struct ring ring;
         node_id behind;
     } longest = {longest_ring(), 77};
-    ring_turn(&longest.ring, 1000, RING_MAX);
+    ring_move_to_front(&longest.ring, 1000, RING_MAX);
     ck_assert_uint_eq(longest.ring.count, RING_MAX);
     ck_assert_uint_eq(longest.ring.ids[0], 1000);
     for (uint32_t i = 1; i < RING_MAX; i++) {
@@ -131,7 +131,7 @@ END_TEST
 START_TEST(f1_the_last_of_the_longest_ring_drops_nobody)
 {
     struct ring ring = longest_ring();
-    ring_turn(&ring, RING_MAX - 1, RING_MAX);
+    ring_move_to_front(&ring, RING_MAX - 1, RING_MAX);
     ck_assert_uint_eq(ring.count, RING_MAX);
     ck_assert_uint_eq(ring.ids[0], RING_MAX - 1);
     ck_assert_uint_eq(ring.ids[RING_MAX - 1], RING_MAX - 2);

@@ -9,7 +9,7 @@
 
 static int64_t now_ms; // all times here are in ms
 static struct role role;
-static struct duty duty;
+static struct role_control duty;
 
 static int64_t ns(int64_t ms)
 {
@@ -20,7 +20,7 @@ static void set_up(void)
 {
     now_ms = 0;
     role = (struct role){.gap_ns = ns(1500)};
-    duty = (struct duty){.grace_ns = ns(300)};
+    duty = (struct role_control){.grace_ns = ns(300)};
 }
 
 static void tell(const char *json)
@@ -137,50 +137,51 @@ END_TEST
 
 // --- The deadline --------------------------------------------------------------------------------
 
-static void ck_deed(const struct deadline *deadline, int64_t at_ms, enum deed deed, int64_t next_ms)
+static void ck_deed(const struct deadline *deadline, int64_t at_ms, enum deadline_action deed,
+                    int64_t next_ms)
 {
     int64_t next_ns = 0;
-    ck_assert_int_eq(deadline_deed(deadline, ns(at_ms), &next_ns), deed);
+    ck_assert_int_eq(deadline_next_action(deadline, ns(at_ms), &next_ns), deed);
     ck_assert_int_eq(next_ns, ns(next_ms));
 }
 
 START_TEST(a_lapsing_lease_stops_the_command_whatever_its_grace)
 {
     struct deadline deadline = {.until_ns = ns(3000), .gap_ns = ns(1500), .grace_ns = ns(86400000)};
-    ck_deed(&deadline, 2624, DEED_NONE, 2625);
-    ck_deed(&deadline, 2625, DEED_ASK, 2950);
-    deadline.asked_ns = ns(2625);
-    ck_deed(&deadline, 2949, DEED_NONE, 2950);
-    ck_deed(&deadline, 2950, DEED_KILL, 2952);
-    ck_deed(&deadline, 9000, DEED_KILL, 9250);
+    ck_deed(&deadline, 2624, DEADLINE_WAIT, 2625);
+    ck_deed(&deadline, 2625, DEADLINE_TERM, 2950);
+    deadline.term_sent_ns = ns(2625);
+    ck_deed(&deadline, 2949, DEADLINE_WAIT, 2950);
+    ck_deed(&deadline, 2950, DEADLINE_KILL, 2952);
+    ck_deed(&deadline, 9000, DEADLINE_KILL, 9250);
 }
 END_TEST
 
 START_TEST(a_short_gap_has_shorter_margins)
 {
     struct deadline deadline = {.until_ns = ns(1000), .gap_ns = ns(120), .grace_ns = ns(120)};
-    ck_deed(&deadline, 954, DEED_NONE, 955);
-    ck_deed(&deadline, 955, DEED_ASK, 970);
-    ck_deed(&deadline, 970, DEED_KILL, 972);
+    ck_deed(&deadline, 954, DEADLINE_WAIT, 955);
+    ck_deed(&deadline, 955, DEADLINE_TERM, 970);
+    ck_deed(&deadline, 970, DEADLINE_KILL, 972);
 }
 END_TEST
 
 START_TEST(an_orderly_end_gives_the_grace_but_not_beyond_until)
 {
     struct deadline deadline = {
-        .until_ns = ns(10000), .gap_ns = ns(1500), .grace_ns = ns(3000), .asked_ns = ns(2000)};
-    ck_deed(&deadline, 4999, DEED_NONE, 5000);
-    ck_deed(&deadline, 5000, DEED_KILL, 5002);
-    deadline.asked_ns = ns(9000);
-    ck_deed(&deadline, 9500, DEED_NONE, 9950);
+        .until_ns = ns(10000), .gap_ns = ns(1500), .grace_ns = ns(3000), .term_sent_ns = ns(2000)};
+    ck_deed(&deadline, 4999, DEADLINE_WAIT, 5000);
+    ck_deed(&deadline, 5000, DEADLINE_KILL, 5002);
+    deadline.term_sent_ns = ns(9000);
+    ck_deed(&deadline, 9500, DEADLINE_WAIT, 9950);
 }
 END_TEST
 
 // --- The duty ------------------------------------------------------------------------------------
 
-static struct order ck_order(int64_t at_ms, enum order_kind kind)
+static struct order ck_order(int64_t at_ms, enum order_type kind)
 {
-    struct order order = duty_next(&duty, &role, ns(at_ms));
+    struct order order = role_control_next(&duty, &role, ns(at_ms));
     ck_assert_int_eq(order.kind, kind);
     return order;
 }
@@ -200,16 +201,16 @@ START_TEST(a_command_runs_while_the_role_lasts)
     hold_until(3000);
     ck_assert_int_eq(ck_order(1500, ORDER_RENEW).deadline.until_ns, ns(3000));
     role.is_held = false;
-    ck_assert_int_eq(ck_order(2500, ORDER_END).deadline.until_ns, ns(3000));
+    ck_assert_int_eq(ck_order(2500, ORDER_STOP).deadline.until_ns, ns(3000));
     ck_order(2500, ORDER_NONE);
     hold_until(5000); // again, before the command has ended
     ck_order(2600, ORDER_RENEW);
     ck_order(2600, ORDER_NONE);
-    duty_ended(&duty);
+    role_control_ended(&duty);
     ck_order(2700, ORDER_START);
     duty.is_leaving = true;
-    ck_order(2800, ORDER_END);
-    duty_ended(&duty);
+    ck_order(2800, ORDER_STOP);
+    role_control_ended(&duty);
     ck_order(2900, ORDER_NONE);
 }
 END_TEST
@@ -238,10 +239,10 @@ START_TEST(the_grace_of_a_turn_comes_before_its_end)
     duty.grace_ns = ns(6000);
     tell("{\"event\": \"tag\", \"until\": 8}");
     struct order order = ck_order(0, ORDER_START);
-    ck_assert_int_eq(deadline_ask_ns(&order.deadline), ns(1950));
-    duty = (struct duty){.grace_ns = ns(60000)}; // longer than the turn
+    ck_assert_int_eq(deadline_term_ns(&order.deadline), ns(1950));
+    duty = (struct role_control){.grace_ns = ns(60000)}; // longer than the turn
     order = ck_order(0, ORDER_START);
-    ck_assert_int_eq(deadline_ask_ns(&order.deadline), ns(3950));
+    ck_assert_int_eq(deadline_term_ns(&order.deadline), ns(3950));
 }
 END_TEST
 
@@ -251,10 +252,10 @@ START_TEST(the_grace_of_a_turn_counts_from_its_planned_end)
     duty.grace_ns = ns(2000);
     tell("{\"event\": \"tag\", \"until\": 4, \"ends\": 8}");
     struct order order = ck_order(0, ORDER_START);
-    ck_assert_int_eq(deadline_ask_ns(&order.deadline), ns(3625));
+    ck_assert_int_eq(deadline_term_ns(&order.deadline), ns(3625));
     tell("{\"event\": \"renew\", \"until\": 7.5, \"ends\": 8, \"reason\": \"until\"}");
     order = ck_order(0, ORDER_RENEW);
-    ck_assert_int_eq(deadline_ask_ns(&order.deadline), ns(5950));
+    ck_assert_int_eq(deadline_term_ns(&order.deadline), ns(5950));
 }
 END_TEST
 
@@ -265,8 +266,8 @@ START_TEST(a_new_epoch_restarts_the_command)
     tell("{\"event\": \"steady\", \"until\": 4, \"epoch\": 9007199254740991}");
     ck_order(0, ORDER_RENEW);
     tell("{\"event\": \"steady\", \"until\": 4, \"epoch\": 9007199254740992}");
-    ck_order(0, ORDER_END);
-    duty_ended(&duty);
+    ck_order(0, ORDER_STOP);
+    role_control_ended(&duty);
     ck_assert_int_eq(ck_order(0, ORDER_START).epoch, 9007199254740992);
 }
 END_TEST

@@ -13,8 +13,8 @@
 #define TWO "22222222222222222222222222222222222222222222222222222222222222aB\n"
 
 static struct seal *sender, *hearer;
-static const struct seal_mark from = {7, "actor", "g", 1000, false};
-static struct seal_mark to = {8, "actor", "g", 1000, false};
+static const struct seal_context from = {7, "actor", "g", 1000, false};
+static struct seal_context to = {8, "actor", "g", 1000, false};
 static char why[200];
 
 static int read_text(struct seal **seal, const char *text)
@@ -24,14 +24,14 @@ static int read_text(struct seal **seal, const char *text)
     ck_assert_int_ge(fd, 0);
     ck_assert_int_eq((int)write(fd, text, strlen(text)), (int)strlen(text));
     close(fd);
-    int error = seal_read(seal, path, why, sizeof why);
+    int error = seal_load_keys(seal, path, why, sizeof why);
     unlink(path);
     return error;
 }
 
 static void set_up(void)
 {
-    to = (struct seal_mark){8, "actor", "g", 1000, false};
+    to = (struct seal_context){8, "actor", "g", 1000, false};
     sender = hearer = NULL;
     ck_assert_int_eq(read_text(&sender, ONE), 0);
     ck_assert_int_eq(read_text(&hearer, ONE), 0);
@@ -49,14 +49,14 @@ static size_t seal_word(const char *word, uint8_t packet[MESSAGE_MAX_BYTES])
     for (; word[len] != '\0'; len++) {
         packet[len] = (uint8_t)word[len];
     }
-    return seal_packet(sender, &from, packet, len);
+    return seal_encrypt(sender, &from, packet, len);
 }
 
 static enum drop open_packet(const uint8_t *packet, size_t len)
 {
     uint8_t opened[MESSAGE_MAX_BYTES];
     size_t opened_len = 0;
-    enum drop drop = seal_open(hearer, &to, packet, len, opened, &opened_len);
+    enum drop drop = seal_decrypt(hearer, &to, packet, len, opened, &opened_len);
     if (drop == DROP_NONE) {
         ck_assert_uint_eq(opened_len, 5);
         ck_assert_mem_eq(opened, "hello", 5);
@@ -68,11 +68,11 @@ START_TEST(what_is_sealed_is_opened_once)
 {
     uint8_t packet[MESSAGE_MAX_BYTES];
     size_t len = seal_word("hello", packet);
-    ck_assert_uint_eq(len, 5 + SEAL_BYTES);
-    ck_assert(seal_is_on(packet, len));
+    ck_assert_uint_eq(len, 5 + SEAL_OVERHEAD_BYTES);
+    ck_assert(seal_is_encrypted(packet, len));
     ck_assert_ptr_null(memmem(packet, len, "hello", 5));
     ck_assert_int_eq(open_packet(packet, len), DROP_NONE);
-    ck_assert_int_eq(open_packet(packet, len), DROP_AGAIN);
+    ck_assert_int_eq(open_packet(packet, len), DROP_REPLAY);
 }
 END_TEST
 
@@ -82,7 +82,7 @@ START_TEST(each_changed_byte_and_each_shorter_length_is_noticed)
     size_t len = seal_word("hello", packet);
     for (size_t i = 0; i < len; i++) {
         packet[i] ^= 1;
-        ck_assert_int_eq(open_packet(packet, len), i == 0 ? DROP_UNSEALED : DROP_SEAL);
+        ck_assert_int_eq(open_packet(packet, len), i == 0 ? DROP_UNENCRYPTED : DROP_AUTHENTICATION);
         packet[i] ^= 1;
         ck_assert_int_ne(open_packet(packet, i), DROP_NONE);
     }
@@ -95,10 +95,10 @@ START_TEST(what_this_link_has_sealed_comes_back_once_where_it_does)
     uint8_t packet[MESSAGE_MAX_BYTES];
     size_t len = seal_word("hello", packet);
     to.incarnation = from.incarnation;
-    ck_assert_int_eq(open_packet(packet, len), DROP_AGAIN);
+    ck_assert_int_eq(open_packet(packet, len), DROP_REPLAY);
     to.hears_itself = true;
     ck_assert_int_eq(open_packet(packet, len), DROP_NONE);
-    ck_assert_int_eq(open_packet(packet, len), DROP_AGAIN);
+    ck_assert_int_eq(open_packet(packet, len), DROP_REPLAY);
 }
 END_TEST
 
@@ -107,10 +107,10 @@ START_TEST(it_counts_in_its_own_channel_alone)
     uint8_t packet[MESSAGE_MAX_BYTES];
     size_t len = seal_word("hello", packet);
     to.channel = "g/@";
-    ck_assert_int_eq(open_packet(packet, len), DROP_SEAL);
+    ck_assert_int_eq(open_packet(packet, len), DROP_AUTHENTICATION);
     to.channel = "g";
     to.prefix = "other";
-    ck_assert_int_eq(open_packet(packet, len), DROP_SEAL);
+    ck_assert_int_eq(open_packet(packet, len), DROP_AUTHENTICATION);
 }
 END_TEST
 
@@ -123,8 +123,8 @@ START_TEST(what_overtakes_another_is_heard_and_so_is_that)
     }
     ck_assert_int_eq(open_packet(packets[69], len), DROP_NONE);
     for (int i = 68; i >= 0; i--) {
-        ck_assert_int_eq(open_packet(packets[i], len), 69 - i < 64 ? DROP_NONE : DROP_AGAIN);
-        ck_assert_int_eq(open_packet(packets[i], len), DROP_AGAIN);
+        ck_assert_int_eq(open_packet(packets[i], len), 69 - i < 64 ? DROP_NONE : DROP_REPLAY);
+        ck_assert_int_eq(open_packet(packets[i], len), DROP_REPLAY);
     }
 }
 END_TEST
@@ -132,7 +132,7 @@ END_TEST
 static const struct {
     int64_t time_s;
     enum drop drop;
-} ages[] = {{1300, DROP_NONE}, {1301, DROP_OLD}, {700, DROP_NONE}, {699, DROP_OLD}};
+} ages[] = {{1300, DROP_NONE}, {1301, DROP_TIMESTAMP}, {700, DROP_NONE}, {699, DROP_TIMESTAMP}};
 
 START_TEST(what_was_sealed_long_ago_counts_for_nothing)
 {
@@ -148,7 +148,7 @@ START_TEST(keys_are_changed_while_all_go_on)
 {
     uint8_t packet[MESSAGE_MAX_BYTES];
     ck_assert_int_eq(read_text(&sender, TWO), 0);
-    ck_assert_int_eq(open_packet(packet, seal_word("hello", packet)), DROP_SEAL);
+    ck_assert_int_eq(open_packet(packet, seal_word("hello", packet)), DROP_AUTHENTICATION);
     ck_assert_int_eq(read_text(&hearer, ONE "# the next one\n" TWO), 0);
     ck_assert_int_eq(open_packet(packet, seal_word("hello", packet)), DROP_NONE);
     ck_assert_int_eq(read_text(&sender, ONE), 0);

@@ -88,8 +88,8 @@ static void deliver_all(void)
         }
         packets[i--] = packets[--packet_count];
         if (nodes[packet.to] != NULL) {
-            ck_assert(sessions_heard(nodes[packet.to], now_ns, names[packet.from], packet.bytes,
-                                     packet.len));
+            ck_assert(sessions_receive(nodes[packet.to], now_ns, names[packet.from], packet.bytes,
+                                       packet.len));
         }
         free(packet.bytes);
     }
@@ -116,8 +116,8 @@ static void tell_roster(int node)
         roster[i] = names[order[i]];
         index = order[i] == node ? (uint32_t)i + 1 : index;
     }
-    sessions_placed(nodes[node], now_ns,
-                    &(struct sessions_roster){view, index, (size_t)node_count, roster});
+    sessions_settled(nodes[node], now_ns,
+                     &(struct sessions_roster){view, index, (size_t)node_count, roster});
     step_node(node);
 }
 
@@ -166,7 +166,7 @@ static void check_exclusive(const struct client *client)
 
 static void ask(struct client *client, int node)
 {
-    struct sessions_answer answer = sessions_ask(nodes[node], now_ns, client->id);
+    struct sessions_response answer = sessions_poll(nodes[node], now_ns, client->id);
     bool settled = answer.state == SESSIONS_SETTLED;
     client->index = settled ? answer.index : 0;
     client->total = settled ? answer.total : 0;
@@ -364,11 +364,11 @@ START_TEST(there_is_an_end_to_sessions)
     start_node(0);
     for (int i = 0; i < SESSIONS_MAX + 10; i++) {
         snprintf(id, sizeof id, "%d", i);
-        struct sessions_answer answer = sessions_ask(nodes[0], now_ns, id);
+        struct sessions_response answer = sessions_poll(nodes[0], now_ns, id);
         ck_assert_int_eq(answer.state, i < SESSIONS_MAX ? SESSIONS_SETTLING : SESSIONS_FULL);
     }
     run_for(3 * TIMEOUT);
-    ck_assert_int_eq(sessions_ask(nodes[0], now_ns, "more").state, SESSIONS_SETTLING);
+    ck_assert_int_eq(sessions_poll(nodes[0], now_ns, "more").state, SESSIONS_SETTLING);
 }
 END_TEST
 
@@ -425,7 +425,7 @@ START_TEST(what_has_changed_meanwhile_and_back_is_a_change)
     start_settled(1, 2);
     sessions_settling(nodes[0], now_ns);
     sessions_leave(nodes[0], now_ns, clients[0].id);
-    sessions_ask(nodes[0], now_ns, clients[0].id);
+    sessions_poll(nodes[0], now_ns, clients[0].id);
     placed_ns[0] = now_ns + S;
     run_for(SETTLE);
     ck_assert(clients[0].index == 0 && clients[1].index == 0);
@@ -439,28 +439,28 @@ START_TEST(one_that_is_cut_off_stops_in_time)
     start_settled(2, 1);
     cut_until_ns[1] = now_ns + 60 * S;
     run_for(600 * MS);
-    ck_assert_int_eq(sessions_ask(nodes[1], now_ns, clients[0].id).state, SESSIONS_SETTLED);
+    ck_assert_int_eq(sessions_poll(nodes[1], now_ns, clients[0].id).state, SESSIONS_SETTLED);
     run_for(600 * MS); // settle - timeout - gap - 0.25 s after the last telling
-    ck_assert_int_eq(sessions_ask(nodes[1], now_ns, clients[0].id).state, SESSIONS_SETTLING);
+    ck_assert_int_eq(sessions_poll(nodes[1], now_ns, clients[0].id).state, SESSIONS_SETTLING);
 }
 END_TEST
 
 START_TEST(who_knows_of_one_more_gives_no_places)
 {
     start_settled(2, 2);
-    ck_assert_int_eq(sessions_ask(nodes[1], now_ns, clients[0].id).state, SESSIONS_SETTLED);
-    sessions_ask(nodes[1], now_ns, "more");
-    ck_assert_int_eq(sessions_ask(nodes[1], now_ns, clients[0].id).state, SESSIONS_SETTLING);
+    ck_assert_int_eq(sessions_poll(nodes[1], now_ns, clients[0].id).state, SESSIONS_SETTLED);
+    sessions_poll(nodes[1], now_ns, "more");
+    ck_assert_int_eq(sessions_poll(nodes[1], now_ns, clients[0].id).state, SESSIONS_SETTLING);
 }
 END_TEST
 
 START_TEST(a_table_of_another_leader_counts_as_a_change)
 {
     start_settled(2, 2);
-    struct wire wire = {.kind = WIRE_TABLE, .settled = true};
-    uint8_t bytes[WIRE_BYTES_MAX];
-    size_t len = wire_write(&wire, bytes);
-    sessions_heard(nodes[0], now_ns, "x", bytes, len);
+    struct session_packet wire = {.kind = SESSION_WIRE_TABLE, .settled = true};
+    uint8_t bytes[SESSION_WIRE_BYTES_MAX];
+    size_t len = session_wire_encode(&wire, bytes);
+    sessions_receive(nodes[0], now_ns, "x", bytes, len);
     run_for(SETTLE - 500 * MS);
     ck_assert(clients[0].index == 0 && clients[1].index == 0);
     run_for(2 * S);
@@ -478,9 +478,9 @@ START_TEST(what_was_told_before_a_sleep_is_not_believed_after_it)
     run_for(30 * S);
     ck_assert_int_gt(now_ns, asleep_ns);
     nodes[1] = sleeper;
-    ck_assert_int_eq(sessions_ask(sleeper, now_ns, clients[0].id).state, SESSIONS_SETTLING);
+    ck_assert_int_eq(sessions_poll(sleeper, now_ns, clients[0].id).state, SESSIONS_SETTLING);
     run_for(GAP / 2);
-    ck_assert_int_eq(sessions_ask(sleeper, now_ns, clients[0].id).state, SESSIONS_SETTLING);
+    ck_assert_int_eq(sessions_poll(sleeper, now_ns, clients[0].id).state, SESSIONS_SETTLING);
 }
 END_TEST
 
@@ -488,9 +488,9 @@ START_TEST(a_leader_that_sleeps_does_not_wake_as_one)
 {
     start_settled(1, 1);
     now_ns += 30 * S; // before anything else is told
-    ck_assert_int_eq(sessions_ask(nodes[0], now_ns, clients[0].id).state, SESSIONS_SETTLING);
+    ck_assert_int_eq(sessions_poll(nodes[0], now_ns, clients[0].id).state, SESSIONS_SETTLING);
     step_node(0);
-    ck_assert_int_eq(sessions_ask(nodes[0], now_ns, clients[0].id).state, SESSIONS_SETTLING);
+    ck_assert_int_eq(sessions_poll(nodes[0], now_ns, clients[0].id).state, SESSIONS_SETTLING);
 }
 END_TEST
 
@@ -500,11 +500,12 @@ START_TEST(a_leader_that_has_other_times_is_not_followed)
     sessions_free(nodes[0]);
     nodes[0] = sessions_new(TIMEOUT, SETTLE + S);
     sessions_set_gap(nodes[0], GAP);
-    struct wire wire = {.kind = WIRE_TABLE, .view = view, .timeout_ms = 2000, .settle_ms = 4500};
-    uint8_t bytes[WIRE_BYTES_MAX];
-    size_t len = wire_write(&wire, bytes);
-    ck_assert(!sessions_heard(nodes[1], now_ns, "a", bytes, len));
-    ck_assert_int_eq(sessions_ask(nodes[1], now_ns, clients[0].id).state, SESSIONS_SETTLING);
+    struct session_packet wire = {
+        .kind = SESSION_WIRE_TABLE, .view = view, .timeout_ms = 2000, .settle_ms = 4500};
+    uint8_t bytes[SESSION_WIRE_BYTES_MAX];
+    size_t len = session_wire_encode(&wire, bytes);
+    ck_assert(!sessions_receive(nodes[1], now_ns, "a", bytes, len));
+    ck_assert_int_eq(sessions_poll(nodes[1], now_ns, clients[0].id).state, SESSIONS_SETTLING);
 }
 END_TEST
 
@@ -522,7 +523,7 @@ START_TEST(a_leader_need_not_tell_of_no_sessions)
     start_node(0);
     start_node(1);
     run_for(10 * SETTLE);
-    sessions_ask(nodes[1], now_ns, "first");
+    sessions_poll(nodes[1], now_ns, "first");
     step_node(1);
     ck_assert_ptr_null(sessions_silent_leader(nodes[1], now_ns));
     run_for(SETTLE / 2);
@@ -624,39 +625,44 @@ END_TEST
 
 // --- Packets -------------------------------------------------------------------------------------
 
-static struct wire wires[] = {
-    {.kind = WIRE_ASKED, .key_count = 2, .keys = {1, UINT64_MAX}},
-    {.kind = WIRE_LEFT, .key_count = 1, .keys = {77}},
-    {.kind = WIRE_TABLE,
+static struct session_packet wires[] = {
+    {.kind = SESSION_WIRE_POLLED, .key_count = 2, .keys = {1, UINT64_MAX}},
+    {.kind = SESSION_WIRE_LEFT, .key_count = 1, .keys = {77}},
+    {.kind = SESSION_WIRE_TABLE,
      .view = INT64_C(1) << 53,
      .timeout_ms = 3600000,
      .settle_ms = 1,
      .settled = true,
      .count = 4096,
      .digest = UINT64_MAX - 1},
-    {.kind = WIRE_PIECE, .digest = 5, .count = 9, .first = 6, .key_count = 3, .keys = {4, 5, 6}},
-    {.kind = WIRE_WANT, .digest = 5},
+    {.kind = SESSION_WIRE_PIECE,
+     .digest = 5,
+     .count = 9,
+     .first = 6,
+     .key_count = 3,
+     .keys = {4, 5, 6}},
+    {.kind = SESSION_WIRE_REQUEST, .digest = 5},
 };
 
 START_TEST(a_packet_is_read_as_it_was_written_and_no_part_of_it_is)
 {
-    struct wire again;
-    uint8_t bytes[WIRE_BYTES_MAX + 1] = {0};
-    size_t len = wire_write(&wires[_i], bytes);
+    struct session_packet again;
+    uint8_t bytes[SESSION_WIRE_BYTES_MAX + 1] = {0};
+    size_t len = session_wire_encode(&wires[_i], bytes);
     ck_assert_mem_eq(bytes, "blc1", 4);
-    ck_assert(wire_read(&again, bytes, len));
-    uint8_t rewritten[WIRE_BYTES_MAX];
-    ck_assert_uint_eq(wire_write(&again, rewritten), len);
+    ck_assert(session_wire_decode(&again, bytes, len));
+    uint8_t rewritten[SESSION_WIRE_BYTES_MAX];
+    ck_assert_uint_eq(session_wire_encode(&again, rewritten), len);
     ck_assert_mem_eq(bytes, rewritten, len);
     for (size_t part = 0; part < len; part++) {
         uint8_t *exact = malloc(part + 1);
         memcpy(exact, bytes, part);
         bool whole_keys = wires[_i].key_count > 0 && (len - part) % 8 == 0 &&
                           len - part <= 8 * wires[_i].key_count;
-        ck_assert(wire_read(&again, exact, part) == whole_keys);
+        ck_assert(session_wire_decode(&again, exact, part) == whole_keys);
         free(exact);
     }
-    ck_assert(!wire_read(&again, bytes, len + 1));
+    ck_assert(!session_wire_decode(&again, bytes, len + 1));
 }
 END_TEST
 
@@ -673,9 +679,9 @@ START_TEST(what_is_no_packet_is_not_read)
         {"blc1a\0\0\0\0\0\0\0\0", 13},
         {"blc1t\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\x10\x01\0\0\0\0\0\0\0\0", 32},
     };
-    struct wire wire;
+    struct session_packet wire;
     for (size_t i = 0; i < sizeof bad / sizeof *bad; i++) {
-        ck_assert(!wire_read(&wire, bad[i].bytes, bad[i].len));
+        ck_assert(!session_wire_decode(&wire, bad[i].bytes, bad[i].len));
     }
 }
 END_TEST
@@ -687,17 +693,17 @@ START_TEST(a_table_comes_in_pieces_in_any_order)
     for (uint32_t i = 0; i < 5; i++) {
         table.keys[i] = i + 10;
     }
-    session_table_seal(&table);
+    session_table_rehash(&table);
     session_table_begin(&copy, table.count, table.digest);
-    ck_assert(!session_table_take(&copy, 3, &table.keys[3], 2));
-    ck_assert(!session_table_take(&copy, 4, &table.keys[3], 2)); // beyond its end
-    ck_assert(!session_table_take(&copy, 6, &table.keys[3], 0));
-    ck_assert(!session_table_take(&copy, 0, &table.keys[1], 3)); // another's
-    ck_assert(!session_table_take(&copy, 0, &table.keys[0], 3));
-    ck_assert(session_table_take(&copy, 3, &table.keys[3], 2));
+    ck_assert(!session_table_add_piece(&copy, 3, &table.keys[3], 2));
+    ck_assert(!session_table_add_piece(&copy, 4, &table.keys[3], 2)); // beyond its end
+    ck_assert(!session_table_add_piece(&copy, 6, &table.keys[3], 0));
+    ck_assert(!session_table_add_piece(&copy, 0, &table.keys[1], 3)); // another's
+    ck_assert(!session_table_add_piece(&copy, 0, &table.keys[0], 3));
+    ck_assert(session_table_add_piece(&copy, 3, &table.keys[3], 2));
     ck_assert(session_sum_equal(&copy.sum, &table.sum));
-    ck_assert_uint_eq(session_table_place(&copy, 12), 3);
-    ck_assert_uint_eq(session_table_place(&copy, 15), 0);
+    ck_assert_uint_eq(session_table_index(&copy, 12), 3);
+    ck_assert_uint_eq(session_table_index(&copy, 15), 0);
 }
 END_TEST
 
@@ -710,7 +716,7 @@ START_TEST(nonsense_changes_nothing)
         for (size_t at = 5; at < sizeof bytes; at++) {
             bytes[at] = (uint8_t)(below(3) == 0 ? below(256) : 0);
         }
-        sessions_heard(nodes[below(2)], now_ns, below(2) == 0 ? "a" : "x", bytes, len);
+        sessions_receive(nodes[below(2)], now_ns, below(2) == 0 ? "a" : "x", bytes, len);
         if (i % 100 == 0) {
             run_for(STEP);
         }

@@ -10,7 +10,7 @@
 
 enum { WORDS_MAX = 140, TEXT_MAX = 1024 };
 
-static struct faults faults;
+static struct diagnostics diagnostics;
 
 // Reads "actord" and the words of `line`. What is wrong is in `faults`.
 static bool read_line(struct settings *settings, const char *line)
@@ -22,8 +22,8 @@ static bool read_line(struct settings *settings, const char *line)
     for (char *word = strtok(text, " "); word != NULL; word = strtok(NULL, " ")) {
         argv[argc++] = word;
     }
-    faults_clear(&faults);
-    return settings_read(settings, argc, argv, &faults);
+    diagnostics_clear(&diagnostics);
+    return settings_read(settings, argc, argv, &diagnostics);
 }
 
 START_TEST(without_options_there_is_one_group)
@@ -42,12 +42,13 @@ START_TEST(a_word_that_is_refused_is_shown_without_what_a_terminal_would_obey)
 {
     struct settings settings;
     ck_assert(!read_line(&settings, "--name k\xc3\xbc\nn\x1b[1m/\xff\xc2\x85\x7f"));
-    ck_assert_msg(strstr(faults.lines[0],
+    ck_assert_msg(strstr(diagnostics.lines[0],
                          "--name k\xc3\xbc\\x0an\\x1b[1m/\\xff\\xc2\\x85\\x7f: a node's") != NULL,
-                  "%s", faults.lines[0]);
+                  "%s", diagnostics.lines[0]);
     settings_free(&settings);
     ck_assert(!read_line(&settings, "\x1b[1m"));
-    ck_assert_msg(strncmp(faults.lines[0], "\\x1b[1m: only", 13) == 0, "%s", faults.lines[0]);
+    ck_assert_msg(strncmp(diagnostics.lines[0], "\\x1b[1m: only", 13) == 0, "%s",
+                  diagnostics.lines[0]);
     settings_free(&settings);
 }
 END_TEST
@@ -160,7 +161,7 @@ static const char *const good[] = {
 START_TEST(what_is_allowed_is_taken)
 {
     struct settings settings;
-    ck_assert_msg(read_line(&settings, good[_i]), "%s", faults.lines[0]);
+    ck_assert_msg(read_line(&settings, good[_i]), "%s", diagnostics.lines[0]);
     settings_free(&settings);
 }
 END_TEST
@@ -272,10 +273,11 @@ START_TEST(what_is_wrong_is_said_with_the_option)
 {
     struct settings settings;
     ck_assert(!read_line(&settings, bad[_i].line));
-    ck_assert_msg(strncmp(faults.lines[0], bad[_i].why, strlen(bad[_i].why)) == 0, "%s",
-                  faults.lines[0]);
-    ck_assert_msg(strlen(faults.lines[0]) > strlen("--value {}: "), "%s", faults.lines[0]);
-    ck_assert_msg(strstr(faults.lines[0], "secret") == NULL, "%s", faults.lines[0]);
+    ck_assert_msg(strncmp(diagnostics.lines[0], bad[_i].why, strlen(bad[_i].why)) == 0, "%s",
+                  diagnostics.lines[0]);
+    ck_assert_msg(strlen(diagnostics.lines[0]) > strlen("--value {}: "), "%s",
+                  diagnostics.lines[0]);
+    ck_assert_msg(strstr(diagnostics.lines[0], "secret") == NULL, "%s", diagnostics.lines[0]);
     settings_free(&settings);
 }
 END_TEST
@@ -318,7 +320,7 @@ START_TEST(too_many_groups_are_refused)
         used += snprintf(line + used, sizeof line - (size_t)used, "-g%d ", i);
     }
     ck_assert(!read_line(&settings, line));
-    ck_assert_str_eq(faults.lines[0], "--group 64: at most 64 groups are allowed");
+    ck_assert_str_eq(diagnostics.lines[0], "--group 64: at most 64 groups are allowed");
     settings_free(&settings);
 }
 END_TEST
@@ -331,7 +333,7 @@ START_TEST(too_many_tags_are_refused)
         used += snprintf(line + used, sizeof line - (size_t)used, "--tag %d=x ", i);
     }
     ck_assert(!read_line(&settings, line));
-    ck_assert_str_eq(faults.lines[0], "--tag 16=x: a node has at most 16 tags");
+    ck_assert_str_eq(diagnostics.lines[0], "--tag 16=x: a node has at most 16 tags");
     settings_free(&settings);
 }
 END_TEST

@@ -20,7 +20,7 @@ enum { ENTRIES_MAX = 4096, WHY_BYTES = 400, PATH_BYTES = 64 };
 
 static uv_loop_t loop;
 static struct store *store;
-static struct store_me me;
+static struct store_metadata me;
 static struct store_snapshot snapshot;
 static char why[WHY_BYTES];
 static char folder[PATH_BYTES / 2], path[PATH_BYTES];
@@ -61,7 +61,7 @@ static int write_batch(const struct store_batch *batch)
 static int prepare(const uint8_t *bytes, size_t len)
 {
     int over = 1;
-    store_prepare(store, bytes, len, on_over, &over);
+    store_prepare_snapshot(store, bytes, len, on_over, &over);
     return wait_for(&over);
 }
 
@@ -134,9 +134,9 @@ static void live(struct content *c, uint64_t term, struct store_batch *batch)
 {
     static struct store_entry entries[8];
     static uint8_t bytes[8][1000];
-    static struct store_me self;
-    static struct store_snapshot about;
-    self = (struct store_me){.id = 7, .cluster = 9, .term = term, .vote = term % 3};
+    static struct store_metadata self;
+    static struct store_snapshot metadata;
+    self = (struct store_metadata){.id = 7, .cluster = 9, .term = term, .vote = term % 3};
     uint64_t from = c->last + 1;
     if (term % 5 == 0 && c->last > c->snapshot + 2) {
         from -= 2;
@@ -154,8 +154,8 @@ static void live(struct content *c, uint64_t term, struct store_batch *batch)
     c->last = from + batch->count - 1;
     if (term % 12 == 0) {
         c->snapshot = c->last - 6;
-        about = (struct store_snapshot){c->snapshot, c->terms[c->snapshot], "abc", 3};
-        batch->snapshot = &about;
+        metadata = (struct store_snapshot){c->snapshot, c->terms[c->snapshot], "abc", 3};
+        batch->snapshot = &metadata;
     }
 }
 
@@ -205,7 +205,7 @@ static void on_entry(void *context, const struct store_entry *entry)
     size_t len = len_of(index, term);
     fill(bytes, len, index);
     r->is_same = r->is_same && entry->index == index && entry->term == term &&
-                 entry->kind == index % 3 && entry->len == len &&
+                 entry->type == index % 3 && entry->len == len &&
                  (len == 0 || memcmp(entry->data, bytes, len) == 0);
 }
 
@@ -231,12 +231,12 @@ static bool holds(const struct content *c)
 
 START_TEST(a_new_file_has_no_member)
 {
-    struct stat about;
+    struct stat metadata;
     ck_assert_int_eq(open_store(path), 0);
     ck_assert_uint_eq(me.id, 0);
     ck_assert_uint_eq(snapshot.index, 0);
-    ck_assert_int_eq(stat(path, &about), 0);
-    ck_assert_uint_eq(about.st_mode & 0777, 0600); // and nobody else reads it
+    ck_assert_int_eq(stat(path, &metadata), 0);
+    ck_assert_uint_eq(metadata.st_mode & 0777, 0600); // and nobody else reads it
     close_store();
 }
 END_TEST
@@ -279,7 +279,7 @@ END_TEST
 START_TEST(everything_can_be_forgotten_in_one_transaction)
 {
     static struct content c;
-    const struct store_me nobody = {0};
+    const struct store_metadata nobody = {0};
     const struct store_snapshot none = {0};
     ck_assert_int_eq(open_store(path), 0);
     run_life(&c, 14);
@@ -300,7 +300,7 @@ START_TEST(a_write_need_not_wait_for_a_snapshot)
     int prepared = 1;
     struct store_entry entry = {.term = 1, .data = bytes, .len = 10};
     ck_assert_int_eq(open_store(path), 0);
-    store_prepare(store, bytes, sizeof bytes, on_over, &prepared);
+    store_prepare_snapshot(store, bytes, sizeof bytes, on_over, &prepared);
     while (prepared > 0) {
         entry.index++;
         ck_assert_int_eq(write_batch(&(struct store_batch){.entries = &entry, .count = 1}), 0);
@@ -328,7 +328,7 @@ START_TEST(a_copy_is_made_while_writes_go_on)
     over = 1;
     store_backup(store, copy, on_over, &over);
     ck_assert_int_eq(wait_for(&over), -1);
-    ck_assert_ptr_nonnull(strstr(store_why(store), "there is such a file"));
+    ck_assert_ptr_nonnull(strstr(store_error(store), "there is such a file"));
     ck_assert_uint_eq(run_life(&c, end + 1), end + 1); // it is as good as before
     close_store();
     ck_assert_int_eq(open_store(copy), 0);
@@ -350,7 +350,7 @@ START_TEST(a_store_can_be_closed_while_it_works)
     run_life(&c, 14);
     ck_assert_int_eq(prepare(bytes, sizeof bytes), 0);
     store_backup(store, copy, on_over, &over);
-    store_prepare(store, bytes, sizeof bytes, on_over, &over);
+    store_prepare_snapshot(store, bytes, sizeof bytes, on_over, &over);
     store_close(store, on_closed, &closed);
     wait_for(&closed);
     ck_assert_int_eq(over, 1);
@@ -571,10 +571,10 @@ START_TEST(a_damaged_file_is_refused)
         ck_assert_ptr_nonnull(strstr(why, "(SQLite: "));
         return;
     }
-    bool is_whole = store_read_log(store, ignore_entry, NULL) == 0 &&
-                    store_read_snapshot(store, ignore_part, NULL) == 0;
-    ck_assert(!is_whole);
-    ck_assert_msg(strstr(store_why(store), "it is damaged") != NULL, "%s", store_why(store));
+    bool is_complete = store_read_log(store, ignore_entry, NULL) == 0 &&
+                       store_read_snapshot(store, ignore_part, NULL) == 0;
+    ck_assert(!is_complete);
+    ck_assert_msg(strstr(store_error(store), "it is damaged") != NULL, "%s", store_error(store));
     ck_assert_int_eq(write_batch(&(struct store_batch){.me = &me}), -1);
     close_store();
 }
@@ -599,12 +599,12 @@ START_TEST(a_store_that_has_failed_writes_no_more)
     run_life(&c, 5);
     disk_fail_at(disk_count() + 2, failures[_i].code);
     ck_assert_uint_eq(run_life(&c, 20), 5);
-    ck_assert_str_eq(store_why(store), failures[_i].why);
+    ck_assert_str_eq(store_error(store), failures[_i].why);
     disk_survive_kill();
     long count = disk_count();
     ck_assert_int_eq(write_batch(&(struct store_batch){.me = &me}), -1);
     ck_assert_int_eq(prepare(snapshot_bytes, 10), -1);
-    ck_assert_str_eq(store_why(store), failures[_i].why);
+    ck_assert_str_eq(store_error(store), failures[_i].why);
     close_store();
     ck_assert_int_eq(disk_count(), count);
 }
@@ -704,13 +704,13 @@ START_TEST(a_long_log_goes_little_by_little)
     }
     close_store();
     ck_assert_int_eq(open_store("g"), 0);
-    const struct store_snapshot about = {.index = LOG, .term = 1};
+    const struct store_snapshot metadata = {.index = LOG, .term = 1};
     size_t most = 0, last = 0;
     ck_assert_int_eq(prepare(bytes, sizeof bytes), 0);
     for (uint64_t i = 1; i <= ROUNDS; i++) {
         const struct store_entry entry = {LOG + i, 1, 0, bytes, sizeof bytes};
         const struct store_batch batch = {
-            .entries = &entry, .count = 1, .snapshot = i == 1 ? &about : NULL};
+            .entries = &entry, .count = 1, .snapshot = i == 1 ? &metadata : NULL};
         size_t before = disk_traffic();
         ck_assert_int_eq(write_batch(&batch), 0);
         last = disk_traffic() - before;

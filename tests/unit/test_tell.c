@@ -123,7 +123,7 @@ static uint64_t dropped(enum drop drop)
 
 START_TEST(what_is_told_travels_beside_the_group)
 {
-    struct members_room members;
+    struct members_buffer members;
     struct message m;
     come_up();
     ck_assert_int_eq(actor_tell(actor, "hello", 5), ACTOR_OK);
@@ -215,7 +215,7 @@ END_TEST
 // The timer, which would come later.
 static void let_it_tell(void)
 {
-    uv_timer_t *timer = &node->herald.timer;
+    uv_timer_t *timer = &node->announcer.timer;
     ck_assert(uv_is_active((uv_handle_t *)timer));
     ck_assert_uint_le(uv_timer_get_due_in(timer), 1000);
     uv_timer_stop(timer);
@@ -225,7 +225,7 @@ static void let_it_tell(void)
 
 static bool tells_about_itself(void)
 {
-    struct members_room members;
+    struct members_buffer members;
     struct message m;
     return sent_len > 0 && codec_decode_view(sent, sent_len, &members, &m) == DROP_NONE &&
            m.type == MESSAGE_TELL && m.data_len > 20 &&
@@ -242,7 +242,7 @@ START_TEST(a_node_tells_three_times_what_it_announces)
         let_it_tell();
         ck_assert(tells_about_itself());
     }
-    ck_assert(!uv_is_active((uv_handle_t *)&node->herald.timer));
+    ck_assert(!uv_is_active((uv_handle_t *)&node->announcer.timer));
 }
 END_TEST
 
@@ -258,7 +258,7 @@ START_TEST(a_node_tells_it_once_more_when_somebody_comes)
     let_it_tell();
     ck_assert(tells_about_itself());
     opened.host_ops->message(opened.host, "g", init, sizeof init - 1);
-    ck_assert(!uv_is_active((uv_handle_t *)&node->herald.timer));
+    ck_assert(!uv_is_active((uv_handle_t *)&node->announcer.timer));
 }
 END_TEST
 

@@ -12,11 +12,11 @@
 
 static enum drop decode(const uint8_t *bytes, size_t len, struct message *m)
 {
-    static uint8_t cbor[TRANSLATE_CBOR_MAX];
+    static uint8_t cbor[TRANSCODE_CBOR_MAX];
     // In memory of its own, for the address sanitizer.
     uint8_t *copy = malloc(len > 0 ? len : 1);
     memcpy(copy, bytes, len);
-    enum drop drop = translate_to_cbor(copy, len, cbor, &len);
+    enum drop drop = transcode_to_cbor(copy, len, cbor, &len);
     free(copy);
     return drop == DROP_NONE ? codec_decode(cbor, len, m) : drop;
 }
@@ -24,7 +24,7 @@ static enum drop decode(const uint8_t *bytes, size_t len, struct message *m)
 static size_t encode(const struct message *m, uint8_t *packet, size_t size)
 {
     uint8_t cbor[MESSAGE_MAX_BYTES];
-    return translate_from_cbor(cbor, codec_encode(m, cbor, sizeof cbor), packet, size);
+    return transcode_from_cbor(cbor, codec_encode(m, cbor, sizeof cbor), packet, size);
 }
 
 // --- What Python nodes of asyncactor 0.24 sent, as Serf agents passed it on ---------------------
@@ -215,10 +215,10 @@ END_TEST
 // Everything is a byte longer in CBOR at most.
 START_TEST(the_longest_packet_has_room_as_cbor)
 {
-    static uint8_t packet[MESSAGE_MAX_BYTES] = "\xdc\x0f\xfd", cbor[TRANSLATE_CBOR_MAX];
+    static uint8_t packet[MESSAGE_MAX_BYTES] = "\xdc\x0f\xfd", cbor[TRANSCODE_CBOR_MAX];
     size_t len = 0;
     memset(packet + 3, 0x7f, sizeof packet - 3); // 24 to 127 take two bytes there
-    ck_assert_int_eq(translate_to_cbor(packet, sizeof packet, cbor, &len), DROP_NONE);
+    ck_assert_int_eq(transcode_to_cbor(packet, sizeof packet, cbor, &len), DROP_NONE);
     ck_assert_uint_eq(len, 3 + 2 * (sizeof packet - 3));
 }
 END_TEST

@@ -5,19 +5,19 @@
 #include <stdlib.h>
 #include <string.h>
 
-struct group **groups_find(struct group **first, const char *name)
+struct channel_entry **channel_list_find(struct channel_entry **first, const char *name)
 {
-    struct group **place = first;
+    struct channel_entry **place = first;
     while (*place != NULL && strcmp((*place)->name, name) != 0) {
         place = &(*place)->next;
     }
     return place;
 }
 
-void groups_free(struct group **first)
+void channel_list_free(struct channel_entry **first)
 {
     while (*first != NULL) {
-        struct group *group = *first;
+        struct channel_entry *group = *first;
         *first = group->next;
         free(group);
     }
@@ -28,46 +28,46 @@ void groups_free(struct group **first)
 enum { ROOM_FIRST = 8 };
 
 // Returns the bucket for a name, by 32-bit FNV-1a.
-static struct group **list_of(const struct groups_index *index, const char *name)
+static struct channel_entry **list_of(const struct channel_table *index, const char *name)
 {
     uint32_t hash = 2166136261;
     for (; *name != '\0'; name++) {
         hash = (hash ^ (unsigned char)*name) * 16777619;
     }
-    return &index->lists[hash % index->room];
+    return &index->buckets[hash % index->capacity];
 }
 
-static void put(const struct groups_index *index, struct group *group)
+static void put(const struct channel_table *index, struct channel_entry *group)
 {
-    struct group **list = list_of(index, group->name);
-    group->next_alike = *list;
+    struct channel_entry **list = list_of(index, group->name);
+    group->next_in_bucket = *list;
     *list = group;
 }
 
-static bool make_room(struct groups_index *index)
+static bool make_room(struct channel_table *index)
 {
-    struct groups_index old = *index;
-    unsigned room = old.room > 0 ? 2 * old.room : ROOM_FIRST;
-    struct group **lists = calloc(room, sizeof(struct group *));
-    if (lists == NULL) {
+    struct channel_table old = *index;
+    unsigned capacity = old.capacity > 0 ? 2 * old.capacity : ROOM_FIRST;
+    struct channel_entry **buckets = calloc(capacity, sizeof(struct channel_entry *));
+    if (buckets == NULL) {
         return false;
     }
-    index->lists = lists;
-    index->room = room;
-    for (unsigned i = 0; i < old.room; i++) {
-        while (old.lists[i] != NULL) {
-            struct group *group = old.lists[i];
-            old.lists[i] = group->next_alike;
+    index->buckets = buckets;
+    index->capacity = capacity;
+    for (unsigned i = 0; i < old.capacity; i++) {
+        while (old.buckets[i] != NULL) {
+            struct channel_entry *group = old.buckets[i];
+            old.buckets[i] = group->next_in_bucket;
             put(index, group);
         }
     }
-    free(old.lists);
+    free(old.buckets);
     return true;
 }
 
-bool groups_index_add(struct groups_index *index, struct group *group)
+bool channel_table_add(struct channel_table *index, struct channel_entry *group)
 {
-    if (index->count == index->room && !make_room(index)) {
+    if (index->count == index->capacity && !make_room(index)) {
         return false;
     }
     put(index, group);
@@ -75,26 +75,26 @@ bool groups_index_add(struct groups_index *index, struct group *group)
     return true;
 }
 
-void groups_index_remove(struct groups_index *index, const struct group *group)
+void channel_table_remove(struct channel_table *index, const struct channel_entry *group)
 {
-    struct group **at = list_of(index, group->name);
+    struct channel_entry **at = list_of(index, group->name);
     while (*at != group) {
-        at = &(*at)->next_alike;
+        at = &(*at)->next_in_bucket;
     }
-    *at = group->next_alike;
+    *at = group->next_in_bucket;
     index->count--;
 }
 
-struct group *groups_index_find(const struct groups_index *index, const char *name)
+struct channel_entry *channel_table_find(const struct channel_table *index, const char *name)
 {
-    struct group *group = index->room > 0 ? *list_of(index, name) : NULL;
+    struct channel_entry *group = index->capacity > 0 ? *list_of(index, name) : NULL;
     while (group != NULL && strcmp(group->name, name) != 0) {
-        group = group->next_alike;
+        group = group->next_in_bucket;
     }
     return group;
 }
 
-void groups_index_free(struct groups_index *index)
+void channel_table_free(struct channel_table *index)
 {
-    free(index->lists);
+    free(index->buckets);
 }

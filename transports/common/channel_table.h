@@ -1,39 +1,40 @@
 // SPDX-License-Identifier: MIT
 // The list of groups that a transport has joined. Each transport defines its own per-group struct,
-// which must start with `struct group link` and be a single malloc() block.
-#ifndef TRANSPORTS_COMMON_GROUPS_H
-#define TRANSPORTS_COMMON_GROUPS_H
+// which must start with `struct channel_entry link` and be a single malloc() block.
+#ifndef TRANSPORTS_COMMON_CHANNEL_TABLE_H
+#define TRANSPORTS_COMMON_CHANNEL_TABLE_H
 
 #include <stdbool.h>
 
-struct group {
-    struct group *next;
-    const char *name;         // points into the same allocation
-    struct group *next_alike; // next entry in the same hash bucket
+struct channel_entry {
+    struct channel_entry *next;
+    const char *name;                     // points into the same allocation
+    struct channel_entry *next_in_bucket; // next entry in the same hash bucket
 };
 
 // Iterates over a list. `item` is a pointer variable of the transport's per-group type.
-#define GROUPS_EACH(item, first) \
+#define CHANNEL_LIST_EACH(item, first) \
     for ((item) = (void *)(first); (item) != NULL; (item) = (void *)(item)->link.next)
 
 // Returns the list pointer that refers to the named group. If the group is absent, returns the
 // terminating pointer, whose value is NULL.
-struct group **groups_find(struct group **first, const char *name);
+struct channel_entry **channel_list_find(struct channel_entry **first, const char *name);
 
 // Frees every group in the list.
-void groups_free(struct group **first);
+void channel_list_free(struct channel_entry **first);
 
 // A hash table over a list, for a transport that looks up a group for every packet. Zero-initialize
 // before use.
-struct groups_index {
-    struct group **lists; // `room` buckets
-    unsigned count, room;
+struct channel_table {
+    struct channel_entry **buckets; // `room` buckets
+    unsigned count, capacity;
 };
 
 // Returns false, with the index unchanged, when out of memory.
-bool groups_index_add(struct groups_index *index, struct group *group);
-void groups_index_remove(struct groups_index *index, const struct group *group);
-struct group *groups_index_find(const struct groups_index *index, const char *name); // or NULL
-void groups_index_free(struct groups_index *index);
+bool channel_table_add(struct channel_table *index, struct channel_entry *group);
+void channel_table_remove(struct channel_table *index, const struct channel_entry *group);
+struct channel_entry *channel_table_find(const struct channel_table *index,
+                                         const char *name); // or NULL
+void channel_table_free(struct channel_table *index);
 
 #endif

@@ -20,43 +20,43 @@ void host_log(const struct actor_transport_config *config, enum actor_log_level 
     config->host_ops->log(config->host, (int)level, line);
 }
 
-void host_tell_up(const struct actor_transport_config *config, struct host_news *news)
+void host_report_up(const struct actor_transport_config *config, struct host_status *status)
 {
-    if (!news->is_up) {
-        news->is_up = true;
+    if (!status->is_up) {
+        status->is_up = true;
         config->host_ops->up(config->host);
     }
 }
 
-void host_tell_down(const struct actor_transport_config *config, struct host_news *news,
-                    const char *reason)
+void host_report_down(const struct actor_transport_config *config, struct host_status *status,
+                      const char *reason)
 {
-    if (news->is_up || strcmp(news->reason, reason) != 0) {
-        news->is_up = false;
-        snprintf(news->reason, sizeof news->reason, "%s", reason);
-        config->host_ops->down(config->host, news->reason);
+    if (status->is_up || strcmp(status->reason, reason) != 0) {
+        status->is_up = false;
+        snprintf(status->reason, sizeof status->reason, "%s", reason);
+        config->host_ops->down(config->host, status->reason);
     }
 }
 
-bool host_tell_proof(const struct actor_transport_config *config, struct host_news *news,
+bool host_report_ack(const struct actor_transport_config *config, struct host_status *status,
                      int64_t sent_ns)
 {
-    if (sent_ns <= news->proved_ns) {
+    if (sent_ns <= status->acked_ns) {
         return false;
     }
-    news->proved_ns = sent_ns;
+    status->acked_ns = sent_ns;
     config->host_ops->proof(config->host, sent_ns);
     return true;
 }
 
-void host_tell_peer(const struct actor_transport_config *config, const char *name,
-                    const char *about)
+void host_report_peer(const struct actor_transport_config *config, const char *name,
+                      const char *about)
 {
     const struct actor_transport_peer peer = {.name = name, .here = about != NULL, .about = about};
     config->host_ops->peer(config->host, NULL, &peer);
 }
 
-int host_keep_about(char **kept, const char *about, size_t max)
+int host_store_about(char **kept, const char *about, size_t max)
 {
     if (strlen(about) > max) {
         return -EMSGSIZE;

@@ -10,10 +10,10 @@
 enum { HOST_REASON_MAX = 512 }; // size of an error message, including the NUL
 
 // The link state last reported to the host.
-struct host_news {
+struct host_status {
     bool is_up;
     char reason[HOST_REASON_MAX]; // reason of the last down()
-    int64_t proved_ns;            // send time of the last acknowledged packet
+    int64_t acked_ns;             // send time of the last acknowledged packet
 };
 
 // Logs one line through the host.
@@ -22,22 +22,22 @@ __attribute__((format(printf, 3, 4))) void host_log(const struct actor_transport
                                                     ...);
 
 // Reports the link as up, unless already reported. The callback may close the transport.
-void host_tell_up(const struct actor_transport_config *config, struct host_news *news);
+void host_report_up(const struct actor_transport_config *config, struct host_status *status);
 // Reports the link as down, unless it is already down for the same reason. The callback may close
 // the transport.
-void host_tell_down(const struct actor_transport_config *config, struct host_news *news,
-                    const char *reason);
+void host_report_down(const struct actor_transport_config *config, struct host_status *status,
+                      const char *reason);
 // Reports the acknowledgement of a packet sent at `sent_ns`, unless an equal or later time was
 // already reported. Returns whether the host was called. The callback may close the transport.
-bool host_tell_proof(const struct actor_transport_config *config, struct host_news *news,
+bool host_report_ack(const struct actor_transport_config *config, struct host_status *status,
                      int64_t sent_ns);
 // Reports a peer's announcement for all of its groups. A NULL `about` means that the peer is gone.
 // The callback may close the transport.
-void host_tell_peer(const struct actor_transport_config *config, const char *name,
-                    const char *about);
+void host_report_peer(const struct actor_transport_config *config, const char *name,
+                      const char *about);
 
 // Replaces *kept with a copy of this node's announcement, which may be up to `max` bytes long.
 // Returns 0, -EMSGSIZE or -ENOMEM. On error *kept is unchanged.
-int host_keep_about(char **kept, const char *about, size_t max);
+int host_store_about(char **kept, const char *about, size_t max);
 
 #endif

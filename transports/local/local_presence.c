@@ -16,16 +16,16 @@ enum { SEEN_MAX = 1024, NAME_BYTES = 128 };
 
 #define ABOUT_SUFFIX ".about"
 
-struct seen {
-    struct seen *next;
-    bool probed; // during the current members_bury_the_dead()
+struct known_peer {
+    struct known_peer *next;
+    bool probed; // during the current local_presence_reap_dead()
     char member[MEMBER_DIGITS + 1];
     char name[];
 };
 
 // --- Paths -------------------------------------------------------------------------------------
 
-struct sockaddr_un member_address(const char *dir, const char *dot, const char *member)
+struct sockaddr_un local_member_address(const char *dir, const char *dot, const char *member)
 {
     struct sockaddr_un address = {.sun_family = AF_UNIX};
     size_t dir_len = strlen(dir), room = sizeof address.sun_path - dir_len;
@@ -34,28 +34,29 @@ struct sockaddr_un member_address(const char *dir, const char *dot, const char *
     return address;
 }
 
-bool is_member(const char *file)
+bool local_is_member_file(const char *file)
 {
     return strlen(file) == MEMBER_DIGITS && strspn(file, "0123456789abcdef") == MEMBER_DIGITS;
 }
 
-static void about_path(const struct members *m, const char *dot, const char *member,
+static void about_path(const struct local_presence *m, const char *dot, const char *member,
                        char path[PATH_MAX])
 {
     snprintf(path, PATH_MAX, "%s/%s%s%s", m->dir, dot, member, ABOUT_SUFFIX);
 }
 
-bool members_is_about(const struct members *m, const char *file, char member[MEMBER_DIGITS + 1])
+bool local_presence_is_about_file(const struct local_presence *m, const char *file,
+                                  char member[MEMBER_DIGITS + 1])
 {
     snprintf(member, MEMBER_DIGITS + 1, "%.*s", MEMBER_DIGITS, file);
-    return is_member(member) && strcmp(file + MEMBER_DIGITS, ABOUT_SUFFIX) == 0 &&
+    return local_is_member_file(member) && strcmp(file + MEMBER_DIGITS, ABOUT_SUFFIX) == 0 &&
            strcmp(member, m->own) != 0;
 }
 
 // The probe only connects, so the member receives nothing.
-int member_probe(const char *dir, const char *member)
+int local_member_probe(const char *dir, const char *member)
 {
-    const struct sockaddr_un to = member_address(dir, "", member);
+    const struct sockaddr_un to = local_member_address(dir, "", member);
     int fd = socket(AF_UNIX, SOCK_DGRAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
     int error = connect(fd, (const struct sockaddr *)&to, sizeof to) < 0 ? errno : 0;
     if (fd >= 0) {
@@ -68,14 +69,14 @@ int member_probe(const char *dir, const char *member)
 
 // A system call filter may forbid lchown(), so the call is made only where it is needed. EPERM
 // means that the bus's owner is not in its group, which does not keep the owner from the bus.
-bool member_set_gid(const char *path, gid_t gid)
+bool local_member_set_gid(const char *path, gid_t gid)
 {
     struct stat found;
     return gid == (gid_t)-1 || (lstat(path, &found) == 0 && found.st_gid == gid) ||
            lchown(path, (uid_t)-1, gid) == 0 || errno == EPERM;
 }
 
-static bool write_about(const struct members *m, int fd, const char *about)
+static bool write_about(const struct local_presence *m, int fd, const char *about)
 {
     char text[NAME_BYTES + MEMBER_ABOUT_BYTES];
     int len = snprintf(text, sizeof text, "%s\n%s", m->config->name, about);
@@ -83,14 +84,14 @@ static bool write_about(const struct members *m, int fd, const char *about)
 }
 
 // Writes to a temporary name that readers ignore, then renames the complete file.
-void members_show(struct members *m, const char *about, mode_t mode, gid_t gid)
+void local_presence_publish(struct local_presence *m, const char *about, mode_t mode, gid_t gid)
 {
     char unready[PATH_MAX], path[PATH_MAX];
     about_path(m, ".", m->own, unready);
     about_path(m, "", m->own, path);
     int fd = open(unready, O_WRONLY | O_CREAT | O_TRUNC | O_NOFOLLOW | O_CLOEXEC, mode);
     if (fd >= 0 && write_about(m, fd, about) && fchmod(fd, mode) == 0 &&
-        member_set_gid(unready, gid) && rename(unready, path) == 0) {
+        local_member_set_gid(unready, gid) && rename(unready, path) == 0) {
         int before = m->about_fd;
         m->about_fd = fd;
         if (before >= 0) {
@@ -102,7 +103,7 @@ void members_show(struct members *m, const char *about, mode_t mode, gid_t gid)
     }
 }
 
-void members_hide(struct members *m)
+void local_presence_withdraw(struct local_presence *m)
 {
     if (m->about_fd >= 0) {
         char path[PATH_MAX];
@@ -115,7 +116,7 @@ void members_hide(struct members *m)
 
 // --- Peers ---------------------------------------------------------------------------------------
 
-static void tell(const struct members *m, const struct seen *seen, const char *about)
+static void tell(const struct local_presence *m, const struct known_peer *seen, const char *about)
 {
     const struct actor_transport_peer peer = {
         .name = seen->name,
@@ -126,19 +127,19 @@ static void tell(const struct members *m, const struct seen *seen, const char *a
     m->config->host_ops->peer(m->config->host, m->group, &peer);
 }
 
-static struct seen **find_seen(struct members *m, const char *member)
+static struct known_peer **find_seen(struct local_presence *m, const char *member)
 {
-    struct seen **place = &m->seen;
+    struct known_peer **place = &m->seen;
     while (*place != NULL && strcmp((*place)->member, member) != 0) {
         place = &(*place)->next;
     }
     return place;
 }
 
-static struct seen *add_seen(struct members *m, const char *member, const char *name)
+static struct known_peer *add_seen(struct local_presence *m, const char *member, const char *name)
 {
     size_t size = strlen(name) + 1;
-    struct seen *seen = m->seen_count < SEEN_MAX ? malloc(sizeof *seen + size) : NULL;
+    struct known_peer *seen = m->seen_count < SEEN_MAX ? malloc(sizeof *seen + size) : NULL;
     if (seen != NULL) {
         memcpy(seen->member, member, sizeof seen->member);
         memcpy(seen->name, name, size);
@@ -152,7 +153,8 @@ static struct seen *add_seen(struct members *m, const char *member, const char *
 
 // Reads a .about file: the node name, a newline and a JSON object. Leaves the NUL-terminated name
 // in `text` and returns the JSON, or NULL on error.
-static const char *read_about(const struct members *m, const char *member, char *text, size_t size)
+static const char *read_about(const struct local_presence *m, const char *member, char *text,
+                              size_t size)
 {
     char path[PATH_MAX];
     about_path(m, "", member, path);
@@ -170,11 +172,11 @@ static const char *read_about(const struct members *m, const char *member, char 
     return end + 1;
 }
 
-void members_look_at(struct members *m, const char *member)
+void local_presence_poll(struct local_presence *m, const char *member)
 {
     char text[NAME_BYTES + MEMBER_ABOUT_BYTES];
     const char *about = read_about(m, member, text, sizeof text);
-    struct seen *seen = *find_seen(m, member);
+    struct known_peer *seen = *find_seen(m, member);
     if (about != NULL && seen == NULL) {
         seen = add_seen(m, member, text);
     }
@@ -183,15 +185,15 @@ void members_look_at(struct members *m, const char *member)
     }
 }
 
-void members_look_at_all(struct members *m)
+void local_presence_poll_all(struct local_presence *m)
 {
     DIR *listing = opendir(m->dir);
     const struct dirent *entry;
     char member[MEMBER_DIGITS + 1];
-    m->looked = true;
-    while (m->looked && listing != NULL && (entry = readdir(listing)) != NULL) {
-        if (members_is_about(m, entry->d_name, member)) {
-            members_look_at(m, member);
+    m->is_scanned = true;
+    while (m->is_scanned && listing != NULL && (entry = readdir(listing)) != NULL) {
+        if (local_presence_is_about_file(m, entry->d_name, member)) {
+            local_presence_poll(m, member);
         }
     }
     if (listing != NULL) {
@@ -200,40 +202,40 @@ void members_look_at_all(struct members *m)
 }
 
 // Two processes may share a node name. The node is reported as gone only when neither remains.
-static void tell_gone(struct members *m, const struct seen *gone)
+static void tell_gone(struct local_presence *m, const struct known_peer *gone)
 {
-    const struct seen *left = m->seen;
+    const struct known_peer *left = m->seen;
     while (left != NULL && strcmp(left->name, gone->name) != 0) {
         left = left->next;
     }
     if (left != NULL) {
-        members_look_at(m, left->member);
+        local_presence_poll(m, left->member);
     } else {
         tell(m, gone, NULL);
     }
 }
 
-void members_clear_away(const struct members *m, const char *member)
+void local_presence_remove_files(const struct local_presence *m, const char *member)
 {
     char path[PATH_MAX];
-    const struct sockaddr_un socket = member_address(m->dir, "", member);
+    const struct sockaddr_un socket = local_member_address(m->dir, "", member);
     about_path(m, "", member, path);
     unlink(socket.sun_path);
     unlink(path);
 }
 
-static void bury(struct members *m, struct seen *seen)
+static void bury(struct local_presence *m, struct known_peer *seen)
 {
-    members_clear_away(m, seen->member);
+    local_presence_remove_files(m, seen->member);
     *find_seen(m, seen->member) = seen->next;
     m->seen_count--;
     tell_gone(m, seen);
     free(seen);
 }
 
-static struct seen *find_unprobed(const struct members *m)
+static struct known_peer *find_unprobed(const struct local_presence *m)
 {
-    struct seen *seen = m->seen;
+    struct known_peer *seen = m->seen;
     while (seen != NULL && seen->probed) {
         seen = seen->next;
     }
@@ -241,14 +243,14 @@ static struct seen *find_unprobed(const struct members *m)
 }
 
 // Each search restarts at the head of the list, because a host callback may change the list.
-void members_bury_the_dead(struct members *m)
+void local_presence_reap_dead(struct local_presence *m)
 {
-    struct seen *seen;
+    struct known_peer *seen;
     for (seen = m->seen; seen != NULL; seen = seen->next) {
         seen->probed = false;
     }
     while ((seen = find_unprobed(m)) != NULL) {
-        int error = member_probe(m->dir, seen->member);
+        int error = local_member_probe(m->dir, seen->member);
         seen->probed = true;
         if (error == ECONNREFUSED || error == ENOENT) {
             bury(m, seen);
@@ -256,13 +258,13 @@ void members_bury_the_dead(struct members *m)
     }
 }
 
-void members_forget(struct members *m)
+void local_presence_reset(struct local_presence *m)
 {
     while (m->seen != NULL) {
-        struct seen *seen = m->seen;
+        struct known_peer *seen = m->seen;
         m->seen = seen->next;
         free(seen);
     }
     m->seen_count = 0;
-    m->looked = false;
+    m->is_scanned = false;
 }

@@ -22,8 +22,8 @@ static void add_family(struct mqtt_addresses *addresses, const struct addrinfo *
     }
 }
 
-bool mqtt_addresses_find(struct mqtt_addresses *addresses, const char *host, int port, char *why,
-                         size_t why_size)
+bool mqtt_connect_resolve(struct mqtt_addresses *addresses, const char *host, int port, char *why,
+                          size_t why_size)
 {
     const struct addrinfo hints = {.ai_family = AF_UNSPEC, .ai_socktype = SOCK_STREAM};
     struct addrinfo *found = NULL;
@@ -45,7 +45,7 @@ bool mqtt_addresses_find(struct mqtt_addresses *addresses, const char *host, int
     return true;
 }
 
-int mqtt_addresses_choose(struct mqtt_addresses *addresses, bool any)
+int mqtt_connect_choose_address(struct mqtt_addresses *addresses, bool any)
 {
     int error = 0;
     size_t count = addresses->count, first = any ? addresses->chosen % count : 0;
@@ -55,7 +55,7 @@ int mqtt_addresses_choose(struct mqtt_addresses *addresses, bool any)
     }
     for (size_t i = 0; i < count; i++) {
         size_t next = (first + i) % count;
-        error = mqtt_address_try(&addresses->list[next]);
+        error = mqtt_connect_probe(&addresses->list[next]);
         if (error == 0) {
             addresses->chosen = next;
             return 0;
@@ -64,13 +64,13 @@ int mqtt_addresses_choose(struct mqtt_addresses *addresses, bool any)
     return error;
 }
 
-void mqtt_addresses_note(struct mqtt_addresses *addresses, bool has_answered)
+void mqtt_connect_record_result(struct mqtt_addresses *addresses, bool has_answered)
 {
     addresses->works = has_answered;
     addresses->chosen += !has_answered;
 }
 
-int mqtt_address_connect(const struct mqtt_address *address)
+int mqtt_connect_socket(const struct mqtt_address *address)
 {
     int fd = socket(address->socket.ss_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
     if (fd < 0) {
@@ -95,9 +95,9 @@ int mqtt_address_connect(const struct mqtt_address *address)
     return fd;
 }
 
-int mqtt_address_try(const struct mqtt_address *address)
+int mqtt_connect_probe(const struct mqtt_address *address)
 {
-    int fd = mqtt_address_connect(address);
+    int fd = mqtt_connect_socket(address);
     if (fd < 0) {
         return errno;
     }
@@ -105,7 +105,7 @@ int mqtt_address_try(const struct mqtt_address *address)
     return 0;
 }
 
-void mqtt_address_print(const struct mqtt_address *address, char *text, size_t size)
+void mqtt_address_format(const struct mqtt_address *address, char *text, size_t size)
 {
     if (getnameinfo((const struct sockaddr *)&address->socket, address->len, text, (socklen_t)size,
                     NULL, 0, NI_NUMERICHOST) != 0) {

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: MIT
 // The resolved addresses of a broker. Any address may be unreachable, so the first that accepts a
 // connection is used, starting with the address that worked last.
-#ifndef TRANSPORTS_MQTT_ADDRESS_H
-#define TRANSPORTS_MQTT_ADDRESS_H
+#ifndef TRANSPORTS_MQTT_CONNECT_H
+#define TRANSPORTS_MQTT_CONNECT_H
 
 #include <stdbool.h>
 #include <stddef.h>
@@ -24,20 +24,20 @@ struct mqtt_addresses {
 };
 
 // Resolves a host name; may block for a long time. Returns false with an error message in `why`.
-bool mqtt_addresses_find(struct mqtt_addresses *addresses, const char *host, int port, char *why,
-                         size_t why_size);
+bool mqtt_connect_resolve(struct mqtt_addresses *addresses, const char *host, int port, char *why,
+                          size_t why_size);
 // Chooses the address to connect to. If there are several and none is known to work, probes each
 // for up to a second. If `any` is false, only the first address is eligible. Returns 0, or an errno
 // if no address accepts a connection.
-int mqtt_addresses_choose(struct mqtt_addresses *addresses, bool any);
+int mqtt_connect_choose_address(struct mqtt_addresses *addresses, bool any);
 // Records the outcome of a connect. If the broker did not respond, moves on to the next address.
-void mqtt_addresses_note(struct mqtt_addresses *addresses, bool has_answered);
+void mqtt_connect_record_result(struct mqtt_addresses *addresses, bool has_answered);
 
 // Probes an address by connecting and closing at once. Returns 0 or an errno.
-int mqtt_address_try(const struct mqtt_address *address);
+int mqtt_connect_probe(const struct mqtt_address *address);
 // Connects with a timeout of one second. Returns a non-blocking socket, or -1 with errno set.
-int mqtt_address_connect(const struct mqtt_address *address);
+int mqtt_connect_socket(const struct mqtt_address *address);
 // Formats the address in numeric form.
-void mqtt_address_print(const struct mqtt_address *address, char *text, size_t size);
+void mqtt_address_format(const struct mqtt_address *address, char *text, size_t size);
 
 #endif

@@ -23,73 +23,76 @@ void mqtt_connection_set_state(struct actor_transport *transport, enum state sta
 
 void mqtt_connection_start(struct actor_transport *transport)
 {
-    mqtt_offer_begin(&transport->offer, clock_now_ns());
-    transport->generation = mqtt_worker_connect(transport->worker, &transport->offer.terms);
+    mqtt_negotiation_begin(&transport->negotiation, clock_now_ns());
+    transport->generation =
+        mqtt_worker_connect(transport->worker, &transport->negotiation.connect_params);
     if (transport->generation == 0) {
         mqtt_connection_set_state(transport, WAITING, RETRY_LAST_MS);
     } else {
-        mqtt_requests_flush_soon(transport);
+        mqtt_publish_schedule_flush(transport);
         mqtt_connection_set_state(transport, CONNECTING, 0);
     }
 }
 
-void mqtt_connection_set_hears(struct actor_transport *transport, struct topic *topic, bool hears)
+void mqtt_connection_set_verified(struct actor_transport *transport, struct topic *topic,
+                                  bool is_verified)
 {
-    transport->unheard += topic->hears && !hears;
-    transport->unheard -= !topic->hears && hears;
-    topic->hears = hears;
+    transport->unverified_count += topic->is_verified && !is_verified;
+    transport->unverified_count -= !topic->is_verified && is_verified;
+    topic->is_verified = is_verified;
 }
 
 static void forget_echoes(struct actor_transport *transport)
 {
     struct topic *topic;
-    GROUPS_EACH(topic, transport->groups)
+    CHANNEL_LIST_EACH(topic, transport->groups)
     {
-        mqtt_connection_set_hears(transport, topic, false);
-        topic->is_greeted_later = false;
-        mqtt_echoes_forget(&topic->echoes);
+        mqtt_connection_set_verified(transport, topic, false);
+        topic->is_probe_deferred = false;
+        mqtt_echoes_clear(&topic->echoes);
     }
-    transport->doubt_ns = 0;
-    uv_timer_stop(&transport->hearing);
+    transport->reprobed_ns = 0;
+    uv_timer_stop(&transport->echo_timer);
 }
 
-void mqtt_connection_go_waiting(struct actor_transport *transport, uint64_t delay_ms,
-                                const char *reason)
+void mqtt_connection_retry_later(struct actor_transport *transport, uint64_t delay_ms,
+                                 const char *reason)
 {
-    mqtt_worker_hang_up(transport->worker);
+    mqtt_worker_disconnect(transport->worker);
     transport->generation = 0; // ignore further events of that connection
     mqtt_presence_down(transport->presence);
     forget_echoes(transport);
     mqtt_connection_set_state(transport, WAITING, jitter_around_ms(delay_ms));
-    host_tell_down(&transport->config, &transport->told, reason);
+    host_report_down(&transport->config, &transport->reported, reason);
 }
 
 // The connection stays open: the node can still withdraw its presence, and resubscribing is cheaper
 // than reconnecting for each retry.
-void mqtt_connection_go_deaf(struct actor_transport *transport, const struct topic *topic)
+void mqtt_connection_report_send_only(struct actor_transport *transport, const struct topic *topic)
 {
     char reason[HOST_REASON_MAX];
     // MQTT 3.1.1 acknowledges a publish even if the ACL denies it.
-    const char *rights = transport->offer.terms.version == MQTT_5 ? "write there, but not read"
-                                                                  : "not read there, or not write";
+    const char *rights = transport->negotiation.connect_params.version == MQTT_5
+                             ? "write there, but not read"
+                             : "not read there, or not write";
     snprintf(reason, sizeof reason,
              "the broker takes what is published to %s and does not send it back: this user may %s",
              topic->text, rights);
-    mqtt_presence_take_back(transport->presence);
+    mqtt_presence_withdraw(transport->presence);
     mqtt_presence_down(transport->presence);
-    mqtt_requests_flush_soon(transport);
+    mqtt_publish_schedule_flush(transport);
     forget_echoes(transport);
-    mqtt_connection_set_state(transport, DEAF, jitter_around_ms(RETRY_REFUSED_MS));
-    host_tell_down(&transport->config, &transport->told, reason);
+    mqtt_connection_set_state(transport, SEND_ONLY, jitter_around_ms(RETRY_REFUSED_MS));
+    host_report_down(&transport->config, &transport->reported, reason);
 }
 
-void mqtt_connection_go_up_when_heard(struct actor_transport *transport)
+void mqtt_connection_report_up_if_verified(struct actor_transport *transport)
 {
-    if (transport->state == SUBSCRIBING && transport->unheard == 0) {
+    if (transport->state == SUBSCRIBING && transport->unverified_count == 0) {
         mqtt_connection_set_state(transport, UP, 0);
         mqtt_presence_up(transport->presence, transport->limits.retains,
-                         transport->offer.terms.keepalive_s);
-        host_tell_up(&transport->config, &transport->told);
+                         transport->negotiation.connect_params.keepalive_s);
+        host_report_up(&transport->config, &transport->reported);
     }
 }
 
@@ -101,37 +104,38 @@ bool mqtt_is_connected(const struct actor_transport *transport)
 static void subscribe_all(struct actor_transport *transport)
 {
     mqtt_connection_set_state(transport, SUBSCRIBING, SUBSCRIBE_MS);
-    mqtt_requests_prove(transport, PROOF_UNSUBSCRIBE); // tests whether the broker answers it
+    mqtt_publish_noop(transport, NOOP_UNSUBSCRIBE); // tests whether the broker answers it
     // The broker may refuse the presence subscription; the link comes up regardless.
     mqtt_worker_subscribe(transport->worker, mqtt_presence_filter(transport->presence), false);
     const struct topic *topic;
-    GROUPS_EACH(topic, transport->groups)
+    CHANNEL_LIST_EACH(topic, transport->groups)
     {
         // On error, the state times out.
         mqtt_worker_subscribe(transport->worker, topic->text, false);
     }
-    mqtt_requests_flush_soon(transport);
-    mqtt_connection_go_up_when_heard(transport);
+    mqtt_publish_schedule_flush(transport);
+    mqtt_connection_report_up_if_verified(transport);
 }
 
 void mqtt_connection_accepted(struct actor_transport *transport, const struct mqtt_item *item)
 {
     char found[HOST_REASON_MAX];
     transport->limits = item->limits;
-    mqtt_offer_limit(&transport->offer, &transport->limits);
-    transport->proof = PROOF_SUBSCRIBE; // every usable broker answers SUBSCRIBE
-    transport->proof_ns = 0;
+    mqtt_negotiation_merge_limits(&transport->negotiation, &transport->limits);
+    transport->proof = NOOP_SUBSCRIBE; // every usable broker answers SUBSCRIBE
+    transport->noop_sent_ns = 0;
     transport->connected_ms = uv_now(transport->config.loop);
     snprintf(transport->broker_address, sizeof transport->broker_address, "%s", item->text);
-    if (mqtt_offer_shorten(&transport->offer, item->limits.keepalive_s)) {
+    if (mqtt_negotiation_shorten_keepalive(&transport->negotiation, item->limits.keepalive_s)) {
         // Paho keeps the keepalive that it was given, so the broker would drop the connection.
         host_log(&transport->config, ACTOR_LOG_INFO,
                  "the broker wants a keepalive of %d s -> reconnecting", item->limits.keepalive_s);
-        mqtt_worker_hang_up(transport->worker);
+        mqtt_worker_disconnect(transport->worker);
         mqtt_connection_start(transport);
         return;
     }
-    mqtt_offer_taken(&transport->offer, clock_now_ns() - item->sent_ns, found, sizeof found);
+    mqtt_negotiation_accepted(&transport->negotiation, clock_now_ns() - item->sent_ns, found,
+                              sizeof found);
     if (found[0] != '\0') {
         host_log(&transport->config, ACTOR_LOG_NOTICE, "%s", found);
     }
@@ -146,9 +150,10 @@ void mqtt_connection_failed(struct actor_transport *transport, const struct mqtt
     bool was_reached = item->code > 0 || item->unanswered;
     int refusal = item->code > 0 ? item->code : 0;
     bool took_long = clock_now_ns() - item->sent_ns > 2 * SECOND_NS;
-    const char *next = was_reached ? mqtt_offer_refused(&transport->offer, refusal) : NULL;
+    const char *next =
+        was_reached ? mqtt_negotiation_refused(&transport->negotiation, refusal) : NULL;
     if (!was_reached) {
-        mqtt_offer_unreached(&transport->offer);
+        mqtt_negotiation_unreachable(&transport->negotiation);
     }
     if (next != NULL && next[0] != '\0') {
         host_log(&transport->config, ACTOR_LOG_INFO, "%s", next);
@@ -157,10 +162,10 @@ void mqtt_connection_failed(struct actor_transport *transport, const struct mqtt
         mqtt_connection_set_state(transport, WAITING, jitter_around_ms(RETRY_FIRST_MS));
     } else if (item->code > 0) {
         mqtt_describe_refusal(item->code, transport->config.user, reason, sizeof reason);
-        mqtt_connection_go_waiting(transport, next != NULL ? RETRY_FIRST_MS : RETRY_REFUSED_MS,
-                                   reason);
+        mqtt_connection_retry_later(transport, next != NULL ? RETRY_FIRST_MS : RETRY_REFUSED_MS,
+                                    reason);
     } else {
-        mqtt_connection_go_waiting(transport, retry_take_ms(&transport->retry), item->text);
+        mqtt_connection_retry_later(transport, retry_take_ms(&transport->retry), item->text);
     }
 }
 
@@ -171,7 +176,7 @@ static void warn_of_throws(struct actor_transport *transport, int code)
     host_log(&transport->config, ACTOR_LOG_WARNING,
              "the last %d connections to the broker were ended within seconds -> waiting longer "
              "each time. The likely cause: %s",
-             transport->throws, cause);
+             transport->flap_count, cause);
 }
 
 // Two clients with the same ID would disconnect each other forever, so short-lived connections get
@@ -180,25 +185,26 @@ static void warn_of_throws(struct actor_transport *transport, int code)
 static uint64_t delay_after_loss(struct actor_transport *transport, int code)
 {
     uint64_t lasted_ms = uv_now(transport->config.loop) - transport->connected_ms;
-    bool was_good = lasted_ms >= STEADY_MS && lasted_ms >= 2 * transport->thrown.next_ms;
+    bool was_good =
+        lasted_ms >= STABLE_CONNECTION_MS && lasted_ms >= 2 * transport->flap_backoff.next_ms;
     if (was_good || code == MQTT_NOT_READ) {
         retry_reset(&transport->retry);
-        retry_reset(&transport->thrown);
-        transport->throws = 0;
+        retry_reset(&transport->flap_backoff);
+        transport->flap_count = 0;
         return retry_take_ms(&transport->retry);
     }
-    if (++transport->throws == THROWN_TOLD) {
+    if (++transport->flap_count == FLAP_WARN_COUNT) {
         warn_of_throws(transport, code);
     }
-    return retry_take_ms(transport->throws == 1 ? &transport->retry : &transport->thrown);
+    return retry_take_ms(transport->flap_count == 1 ? &transport->retry : &transport->flap_backoff);
 }
 
 void mqtt_connection_lost(struct actor_transport *transport, const struct mqtt_item *item)
 {
     char reason[HOST_REASON_MAX];
-    mqtt_offer_learn(&transport->offer, item->code, 0);
+    mqtt_negotiation_learn_limit(&transport->negotiation, item->code, 0);
     mqtt_describe_loss(item->code, reason, sizeof reason);
-    mqtt_connection_go_waiting(transport, delay_after_loss(transport, item->code), reason);
+    mqtt_connection_retry_later(transport, delay_after_loss(transport, item->code), reason);
 }
 
 struct topic *mqtt_find_topic(const struct actor_transport *transport, const char *text)
@@ -206,7 +212,7 @@ struct topic *mqtt_find_topic(const struct actor_transport *transport, const cha
     const char *prefix = transport->config.prefix;
     size_t len = strlen(prefix);
     bool is_below = strncmp(text, prefix, len) == 0 && text[len] == '/';
-    return is_below ? (struct topic *)groups_index_find(&transport->topics, text + len + 1) : NULL;
+    return is_below ? (struct topic *)channel_table_find(&transport->topics, text + len + 1) : NULL;
 }
 
 static void on_timer(uv_timer_t *timer)
@@ -217,9 +223,9 @@ static void on_timer(uv_timer_t *timer)
         mqtt_connection_start(transport);
         break;
     case SUBSCRIBING:
-        mqtt_connection_go_waiting(transport, retry_take_ms(&transport->retry), UNCONFIRMED);
+        mqtt_connection_retry_later(transport, retry_take_ms(&transport->retry), UNCONFIRMED);
         break;
-    case DEAF:
+    case SEND_ONLY:
         subscribe_all(transport);
         break;
     case CONNECTING:

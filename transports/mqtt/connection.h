@@ -13,17 +13,18 @@ void mqtt_connection_set_state(struct actor_transport *transport, enum state sta
 void mqtt_connection_start(struct actor_transport *transport);
 
 // Records whether reception on a topic is verified, and updates the count of unverified topics.
-void mqtt_connection_set_hears(struct actor_transport *transport, struct topic *topic, bool hears);
+void mqtt_connection_set_verified(struct actor_transport *transport, struct topic *topic,
+                                  bool is_verified);
 
 // Disconnects, reports `reason` to the host and reconnects after `delay_ms`, with jitter.
-void mqtt_connection_go_waiting(struct actor_transport *transport, uint64_t delay_ms,
-                                const char *reason);
+void mqtt_connection_retry_later(struct actor_transport *transport, uint64_t delay_ms,
+                                 const char *reason);
 
 // Reports the link as down because it is send-only: packets on `topic` are not echoed.
-void mqtt_connection_go_deaf(struct actor_transport *transport, const struct topic *topic);
+void mqtt_connection_report_send_only(struct actor_transport *transport, const struct topic *topic);
 
 // Reports the link as up once reception is verified on every topic.
-void mqtt_connection_go_up_when_heard(struct actor_transport *transport);
+void mqtt_connection_report_up_if_verified(struct actor_transport *transport);
 
 // Returns whether the state is SUBSCRIBING or UP.
 bool mqtt_is_connected(const struct actor_transport *transport);

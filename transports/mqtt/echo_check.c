@@ -13,26 +13,27 @@ enum {
 
 static void on_echo_due(uv_timer_t *timer);
 
-void mqtt_hearing_watch(struct actor_transport *transport)
+void mqtt_echo_check_schedule(struct actor_transport *transport)
 {
-    if (!uv_is_active((uv_handle_t *)&transport->hearing)) {
+    if (!uv_is_active((uv_handle_t *)&transport->echo_timer)) {
         uv_update_time(transport->config.loop);
-        uv_timer_start(&transport->hearing, on_echo_due, ECHO_MS + 1, 0); // libuv rounds down
+        uv_timer_start(&transport->echo_timer, on_echo_due, ECHO_MS + 1, 0); // libuv rounds down
     }
 }
 
-int mqtt_hearing_publish(struct actor_transport *transport, struct topic *topic, const void *bytes,
-                         size_t len, struct mqtt_manner manner)
+int mqtt_echo_check_publish(struct actor_transport *transport, struct topic *topic,
+                            const void *bytes, size_t len,
+                            struct mqtt_publish_options publish_options)
 {
-    if (!mqtt_requests_fits(transport, topic->text, len, 0)) {
+    if (!mqtt_publish_fits(transport, topic->text, len, 0)) {
         return -EMSGSIZE;
     }
     if (!mqtt_echoes_expect(&topic->echoes, bytes, len, clock_now_ns())) {
         return -ENOMEM;
     }
-    topic->is_last_qos0 = manner.is_qos0;
-    mqtt_hearing_watch(transport);
-    return mqtt_requests_publish(transport, topic->text, bytes, len, manner);
+    topic->is_last_qos0 = publish_options.is_qos0;
+    mqtt_echo_check_schedule(transport);
+    return mqtt_publish(transport, topic->text, bytes, len, publish_options);
 }
 
 // Sends a probe. A listen-only node sends nothing, so its topic counts as verified. Returns false
@@ -43,47 +44,47 @@ static bool greet(struct actor_transport *transport, struct topic *topic)
     const struct actor_transport_config *config = &transport->config;
     size_t len = config->host_ops->greeting(config->host, topic->link.name, packet);
     if (len == 0) {
-        mqtt_connection_set_hears(transport, topic, true);
-        mqtt_echoes_forget(&topic->echoes);
+        mqtt_connection_set_verified(transport, topic, true);
+        mqtt_echoes_clear(&topic->echoes);
         return true;
     }
-    return mqtt_hearing_publish(transport, topic, packet, len, (struct mqtt_manner){0}) !=
-           -EMSGSIZE;
+    return mqtt_echo_check_publish(transport, topic, packet, len,
+                                   (struct mqtt_publish_options){0}) != -EMSGSIZE;
 }
 
-int64_t mqtt_hearing_missing_ns(const struct actor_transport *transport)
+int64_t mqtt_echo_check_missing_ns(const struct actor_transport *transport)
 {
     return mqtt_echoes_missing_of_all_ns(&transport->missing);
 }
 
-void mqtt_hearing_greet(struct actor_transport *transport, struct topic *topic)
+void mqtt_echo_check_probe(struct actor_transport *transport, struct topic *topic)
 {
     char reason[HOST_REASON_MAX];
     if (greet(transport, topic)) {
-        mqtt_connection_go_up_when_heard(transport);
+        mqtt_connection_report_up_if_verified(transport);
         return;
     }
     snprintf(reason, sizeof reason,
              "the broker takes packets of %zu bytes, and those of a group are larger",
              transport->limits.packet_max);
-    mqtt_connection_go_waiting(transport, REPAIR_MS, reason);
+    mqtt_connection_retry_later(transport, RETRY_LIMITS_MS, reason);
 }
 
-void mqtt_hearing_listen_first(struct actor_transport *transport, struct topic *topic)
+void mqtt_echo_check_defer_probe(struct actor_transport *transport, struct topic *topic)
 {
-    topic->is_greeted_later = true;
-    if (!uv_is_active((uv_handle_t *)&transport->hearing)) {
+    topic->is_probe_deferred = true;
+    if (!uv_is_active((uv_handle_t *)&transport->echo_timer)) {
         uv_update_time(transport->config.loop);
-        uv_timer_start(&transport->hearing, on_echo_due, jitter_within_ms(ECHO_MS), 0);
+        uv_timer_start(&transport->echo_timer, on_echo_due, jitter_within_ms(ECHO_MS), 0);
     }
 }
 
 static struct topic *find_ungreeted(const struct actor_transport *transport)
 {
     struct topic *topic;
-    GROUPS_EACH(topic, transport->groups)
+    CHANNEL_LIST_EACH(topic, transport->groups)
     {
-        if (topic->is_greeted_later) {
+        if (topic->is_probe_deferred) {
             return topic;
         }
     }
@@ -94,9 +95,9 @@ static void greet_unheard(struct actor_transport *transport)
 {
     struct topic *topic;
     while (mqtt_is_connected(transport) && (topic = find_ungreeted(transport)) != NULL) {
-        topic->is_greeted_later = false;
-        if (!topic->hears) {
-            mqtt_hearing_greet(transport, topic); // the host may leave the group or close
+        topic->is_probe_deferred = false;
+        if (!topic->is_verified) {
+            mqtt_echo_check_probe(transport, topic); // the host may leave the group or close
         }
     }
 }
@@ -104,13 +105,13 @@ static void greet_unheard(struct actor_transport *transport)
 static void greet_again(struct actor_transport *transport)
 {
     struct topic *topic;
-    transport->doubt_ns = clock_now_ns();
-    GROUPS_EACH(topic, transport->groups)
+    transport->reprobed_ns = clock_now_ns();
+    CHANNEL_LIST_EACH(topic, transport->groups)
     {
         greet(transport, topic);
     }
     if (transport->limits.qos == 0) { // with QoS 1 the probes are acknowledged
-        mqtt_requests_prove(transport, transport->proof);
+        mqtt_publish_noop(transport, transport->proof);
     }
 }
 
@@ -119,7 +120,7 @@ static void greet_again(struct actor_transport *transport)
 static void greet_behind_missing(struct actor_transport *transport, int64_t due_ns)
 {
     struct topic *topic;
-    GROUPS_EACH(topic, transport->groups)
+    CHANNEL_LIST_EACH(topic, transport->groups)
     {
         if (topic->is_last_qos0 && mqtt_echoes_missing_ns(&topic->echoes) <= due_ns) {
             greet(transport, topic);
@@ -131,15 +132,15 @@ static void greet_behind_missing(struct actor_transport *transport, int64_t due_
 // groups that have exceeded SUBSCRIBE_MS count.
 static bool is_subscribing(const struct actor_transport *transport, bool for_long)
 {
-    bool any = transport->state == UP && transport->unheard > 0;
+    bool any = transport->state == UP && transport->unverified_count > 0;
     if (!any || !for_long) {
         return any;
     }
     int64_t due_ns = clock_now_ns() - SUBSCRIBE_MS * INT64_C(1000000);
     const struct topic *topic;
-    GROUPS_EACH(topic, transport->groups)
+    CHANNEL_LIST_EACH(topic, transport->groups)
     {
-        if (!topic->hears && topic->asked_ns <= due_ns) {
+        if (!topic->is_verified && topic->joined_ns <= due_ns) {
             return true;
         }
     }
@@ -153,7 +154,7 @@ static const struct topic *find_deaf(const struct actor_transport *transport, in
 {
     int64_t long_due_ns = due_ns - SUBSCRIBE_MS * INT64_C(1000000);
     const struct topic *topic;
-    GROUPS_EACH(topic, transport->groups)
+    CHANNEL_LIST_EACH(topic, transport->groups)
     {
         if (mqtt_echoes_withheld_ns(&topic->echoes) <= due_ns ||
             mqtt_echoes_missing_ns(&topic->echoes) <= long_due_ns) {
@@ -175,41 +176,43 @@ static void on_echo_due(uv_timer_t *timer)
     int64_t due_ns = clock_now_ns() - ECHO_MS * INT64_C(1000000);
     greet_behind_missing(transport, due_ns);
     const struct topic *deaf = find_deaf(transport, due_ns);
-    int64_t doubt_ns = transport->doubt_ns;
-    if (deaf != NULL && doubt_ns == 0) {
+    int64_t reprobed_ns = transport->reprobed_ns;
+    if (deaf != NULL && reprobed_ns == 0) {
         greet_again(transport);
-    } else if (deaf != NULL && doubt_ns <= due_ns && doubt_ns <= transport->confirmed_ns) {
-        mqtt_connection_go_deaf(transport, deaf);
+    } else if (deaf != NULL && reprobed_ns <= due_ns && reprobed_ns <= transport->confirmed_ns) {
+        mqtt_connection_report_send_only(transport, deaf);
         return;
     }
     if (is_subscribing(transport, true)) {
-        mqtt_connection_go_waiting(transport, retry_take_ms(&transport->thrown), UNCONFIRMED);
+        mqtt_connection_retry_later(transport, retry_take_ms(&transport->flap_backoff),
+                                    UNCONFIRMED);
         return;
     }
-    if (mqtt_hearing_missing_ns(transport) != INT64_MAX || is_subscribing(transport, false)) {
-        mqtt_hearing_watch(transport);
+    if (mqtt_echo_check_missing_ns(transport) != INT64_MAX || is_subscribing(transport, false)) {
+        mqtt_echo_check_schedule(transport);
     }
 }
 
-void mqtt_hearing_prove(struct actor_transport *transport, int64_t sent_ns)
+void mqtt_echo_check_report_ack(struct actor_transport *transport, int64_t sent_ns)
 {
     if (transport->state == UP) {
-        host_tell_proof(&transport->config, &transport->told, sent_ns);
+        host_report_ack(&transport->config, &transport->reported, sent_ns);
     }
 }
 
-void mqtt_hearing_take_echo(struct actor_transport *transport, struct topic *topic, int64_t sent_ns)
+void mqtt_echo_check_on_echo(struct actor_transport *transport, struct topic *topic,
+                             int64_t sent_ns)
 {
-    int64_t oldest_ns = mqtt_hearing_missing_ns(transport);
-    mqtt_connection_set_hears(transport, topic, true);
-    if (oldest_ns > transport->doubt_ns) {
-        transport->doubt_ns = 0;
+    int64_t oldest_ns = mqtt_echo_check_missing_ns(transport);
+    mqtt_connection_set_verified(transport, topic, true);
+    if (oldest_ns > transport->reprobed_ns) {
+        transport->reprobed_ns = 0;
     }
     if (oldest_ns == INT64_MAX && !is_subscribing(transport, false)) {
-        uv_timer_stop(&transport->hearing);
+        uv_timer_stop(&transport->echo_timer);
     }
-    mqtt_connection_go_up_when_heard(transport);
+    mqtt_connection_report_up_if_verified(transport);
     if (sent_ns < oldest_ns) { // otherwise an older echo on another topic is still missing
-        mqtt_hearing_prove(transport, sent_ns);
+        mqtt_echo_check_report_ack(transport, sent_ns);
     }
 }

@@ -14,20 +14,20 @@
 static void on_subscribed(struct actor_transport *transport, const struct mqtt_item *item)
 {
     struct topic *topic = mqtt_find_topic(transport, item->text);
-    if (topic == NULL || item->code < 0 || transport->state == DEAF) {
+    if (topic == NULL || item->code < 0 || transport->state == SEND_ONLY) {
         return;
     }
     if (item->code > 0) {
         char reason[HOST_REASON_MAX];
         snprintf(reason, sizeof reason, "the broker does not allow subscribing to %s (%s)",
                  item->text, mqtt_reason_name(item->code));
-        mqtt_connection_go_waiting(transport, RETRY_REFUSED_MS, reason);
+        mqtt_connection_retry_later(transport, RETRY_REFUSED_MS, reason);
         return;
     }
     if (mqtt_presence_is_crowded(transport->presence)) {
-        mqtt_hearing_listen_first(transport, topic);
+        mqtt_echo_check_defer_probe(transport, topic);
     } else {
-        mqtt_hearing_greet(transport, topic);
+        mqtt_echo_check_probe(transport, topic);
     }
 }
 
@@ -43,15 +43,16 @@ static void on_published(struct actor_transport *transport, const struct mqtt_it
     } else if (item->code == 0) {
         mqtt_presence_published(transport->presence, item->text);
     }
-    if (item->code <= 0 || mqtt_is_proof(item->text)) {
+    if (item->code <= 0 || mqtt_is_noop_topic(item->text)) {
         return;
     }
-    size_t bytes = mqtt_frame_bytes(transport, strlen(item->text), item->expiry_s) + item->len;
-    bool is_news = mqtt_offer_learn(&transport->offer, item->code, bytes);
+    size_t bytes =
+        mqtt_publish_overhead_bytes(transport, strlen(item->text), item->expiry_s) + item->len;
+    bool is_news = mqtt_negotiation_learn_limit(&transport->negotiation, item->code, bytes);
     snprintf(reason, sizeof reason, "the broker does not allow publishing to %s (%s)", item->text,
              mqtt_reason_name(item->code));
     if (topic != NULL) {
-        mqtt_connection_go_waiting(transport, is_news ? RETRY_FIRST_MS : RETRY_REFUSED_MS, reason);
+        mqtt_connection_retry_later(transport, is_news ? RETRY_FIRST_MS : RETRY_REFUSED_MS, reason);
     } else if (complaint_is_due(&transport->refused)) {
         host_log(&transport->config, ACTOR_LOG_WARNING, "%s: %" PRIu64 " refused so far", reason,
                  transport->refused.count);
@@ -62,12 +63,12 @@ static void on_published(struct actor_transport *transport, const struct mqtt_it
 static void on_packet(struct actor_transport *transport, struct topic *topic,
                       const struct mqtt_item *item)
 {
-    int64_t sent_ns = mqtt_echoes_take(&topic->echoes, item->bytes, item->len);
+    int64_t sent_ns = mqtt_echoes_match(&topic->echoes, item->bytes, item->len);
     if (sent_ns != 0) {
-        mqtt_hearing_take_echo(transport, topic, sent_ns);
+        mqtt_echo_check_on_echo(transport, topic, sent_ns);
     } else if (transport->state == SUBSCRIBING && mqtt_presence_is_crowded(transport->presence)) {
-        mqtt_connection_set_hears(transport, topic, true);
-        mqtt_connection_go_up_when_heard(transport);
+        mqtt_connection_set_verified(transport, topic, true);
+        mqtt_connection_report_up_if_verified(transport);
     } else if (transport->state == UP) {
         const char *name = item->text + (topic->link.name - topic->text); // outlives a leave()
         transport->config.host_ops->message(transport->config.host, name, item->bytes, item->len);
@@ -76,14 +77,14 @@ static void on_packet(struct actor_transport *transport, struct topic *topic,
 
 static void on_message(struct actor_transport *transport, const struct mqtt_item *item)
 {
-    if (mqtt_presence_heard(transport->presence, item->text, item->bytes, item->len,
-                            item->retain)) {
+    if (mqtt_presence_receive(transport->presence, item->text, item->bytes, item->len,
+                              item->retain)) {
         if (transport->state == SUBSCRIBING) {
             mqtt_connection_set_state(transport, SUBSCRIBING,
                                       SUBSCRIBE_MS); // progress: extend timeout
         } else if (transport->state == UP && mqtt_presence_is_withheld(transport->presence) &&
-                   mqtt_offer_leave5(&transport->offer)) {
-            mqtt_connection_go_waiting(
+                   mqtt_negotiation_downgrade(&transport->negotiation)) {
+            mqtt_connection_retry_later(
                 transport, RETRY_FIRST_MS,
                 "the broker passes no presence on by MQTT 5 -> trying MQTT 3.1.1");
         }
@@ -110,25 +111,25 @@ static void on_confirmed(struct actor_transport *transport, int64_t sent_ns)
     }
     if (sent_ns > transport->confirmed_ns) {
         transport->confirmed_ns = sent_ns;
-        mqtt_presence_proved(transport->presence, sent_ns);
+        mqtt_presence_acked(transport->presence, sent_ns);
     }
-    if (sent_ns < mqtt_hearing_missing_ns(transport)) {
-        mqtt_hearing_prove(transport, sent_ns);
+    if (sent_ns < mqtt_echo_check_missing_ns(transport)) {
+        mqtt_echo_check_report_ack(transport, sent_ns);
     }
 }
 
 static void on_unsubscribed(struct actor_transport *transport, const struct mqtt_item *item)
 {
-    if (item->code >= 0 && mqtt_is_proof(item->text)) {
-        transport->proof = PROOF_UNSUBSCRIBE;
+    if (item->code >= 0 && mqtt_is_noop_topic(item->text)) {
+        transport->proof = NOOP_UNSUBSCRIBE;
     }
 }
 
 // The request has already released its slot in the send window.
 static void on_unanswered(struct actor_transport *transport, const struct mqtt_item *item)
 {
-    if (mqtt_is_proof(item->text)) {
-        mqtt_requests_change_proof(transport);
+    if (mqtt_is_noop_topic(item->text)) {
+        mqtt_publish_next_noop_type(transport);
     } else if (complaint_is_due(&transport->unanswered)) {
         host_log(&transport->config, ACTOR_LOG_WARNING,
                  "the broker has not answered what was asked for %s: %" PRIu64 " so far",
@@ -140,15 +141,15 @@ static void on_unanswered(struct actor_transport *transport, const struct mqtt_i
 static bool is_answer(const struct mqtt_item *item)
 {
     return item->sent_ns != 0 &&
-           (item->code == 0 || (item->code > 0 && item->kind != MQTT_CONNECT));
+           (item->code == 0 || (item->code > 0 && item->type != MQTT_CONNECT));
 }
 
-void mqtt_news_take(struct actor_transport *transport, const struct mqtt_item *item)
+void mqtt_incoming_handle(struct actor_transport *transport, const struct mqtt_item *item)
 {
     if (transport->state == CLOSING || item->generation != transport->generation) {
         return;
     }
-    switch (item->kind) {
+    switch (item->type) {
     case MQTT_CONNECT:
         (item->code == 0 ? mqtt_connection_accepted : mqtt_connection_failed)(transport, item);
         break;

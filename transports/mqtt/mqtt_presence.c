@@ -31,7 +31,7 @@ enum {
 };
 
 struct doubt {
-    struct group key; // entry in the `doubted` index
+    struct channel_entry key; // entry in the `doubted` index
     LIST_ENTRY(doubt) entry;
     bool is_asked; // named in the last query
     char name[];
@@ -57,7 +57,7 @@ enum delivery {
 struct mqtt_presence {
     const struct actor_transport_config *config;
     mqtt_presence_send_fn *send;
-    mqtt_presence_prove_fn *prove;
+    mqtt_presence_request_ack_fn *prove;
     void *context;
     void (*closed)(void *context);
     uv_timer_t refresh, doubt, answer, echo;
@@ -65,15 +65,15 @@ struct mqtt_presence {
     bool is_up;
     enum delivery delivery;
     enum stage stage;
-    uint64_t verdict_ms;         // time from a query until a silent node is reported gone
-    int64_t prove_ns;            // start of the PROVING stage
-    LIST_HEAD(, doubt) doubts;   // unconfirmed retained presences
-    struct groups_index doubted; // `doubts`, indexed by name
-    char *about;                 // this node's announcement, or NULL
-    size_t prefix_len;           // length of `topic` without the node name
-    char topic[TOPIC_MAX];       // PREFIX/@/NODE
-    char all[TOPIC_MAX];         // PREFIX/@/+
-    char question[TOPIC_MAX];    // PREFIX/@/: queries the listed nodes, or all
+    uint64_t verdict_ms;          // time from a query until a silent node is reported gone
+    int64_t prove_ns;             // start of the PROVING stage
+    LIST_HEAD(, doubt) doubts;    // unconfirmed retained presences
+    struct channel_table doubted; // `doubts`, indexed by name
+    char *about;                  // this node's announcement, or NULL
+    size_t prefix_len;            // length of `topic` without the node name
+    char topic[TOPIC_MAX];        // PREFIX/@/NODE
+    char all[TOPIC_MAX];          // PREFIX/@/+
+    char question[TOPIC_MAX];     // PREFIX/@/: queries the listed nodes, or all
 };
 
 // --- This node -----------------------------------------------------------------------------------
@@ -108,14 +108,14 @@ bool mqtt_presence_is_withheld(const struct mqtt_presence *p)
 
 int mqtt_presence_announce(struct mqtt_presence *p, const char *about)
 {
-    int error = host_keep_about(&p->about, about, ABOUT_MAX);
+    int error = host_store_about(&p->about, about, ABOUT_MAX);
     if (error == 0) {
         announce(p);
     }
     return error;
 }
 
-void mqtt_presence_take_back(struct mqtt_presence *p)
+void mqtt_presence_withdraw(struct mqtt_presence *p)
 {
     if (p->is_up && p->about != NULL) {
         p->send(p->context, p->topic, "", 0, true, 0);
@@ -130,7 +130,7 @@ static struct doubt *take_doubt(struct mqtt_presence *p, struct doubt *doubt)
 {
     if (doubt != NULL) {
         LIST_REMOVE(doubt, entry);
-        groups_index_remove(&p->doubted, &doubt->key);
+        channel_table_remove(&p->doubted, &doubt->key);
     }
     return doubt;
 }
@@ -143,7 +143,7 @@ static void add_doubt(struct mqtt_presence *p, const char *name)
         return;
     }
     doubt->key.name = memcpy(doubt->name, name, size);
-    if (groups_index_add(&p->doubted, &doubt->key)) {
+    if (channel_table_add(&p->doubted, &doubt->key)) {
         LIST_INSERT_HEAD(&p->doubts, doubt, entry);
     } else {
         free(doubt);
@@ -161,7 +161,7 @@ static void forget_kept(struct mqtt_presence *p, const char *name)
 {
     host_log(p->config, ACTOR_LOG_NOTICE, "the broker kept a presence of %s, which is gone", name);
     clear(p, name);
-    host_tell_peer(p->config, name, NULL);
+    host_report_peer(p->config, name, NULL);
 }
 
 static void on_doubt(uv_timer_t *timer);
@@ -259,7 +259,7 @@ void mqtt_presence_published(struct mqtt_presence *p, const char *topic)
     }
 }
 
-void mqtt_presence_proved(struct mqtt_presence *p, int64_t sent_ns)
+void mqtt_presence_acked(struct mqtt_presence *p, int64_t sent_ns)
 {
     if (p->stage != PROVING || sent_ns < p->prove_ns) {
         return;
@@ -305,13 +305,13 @@ static void hear_peer(struct mqtt_presence *p, const char *name, const void *byt
         }
         len = 0;
     }
-    free(take_doubt(p, (struct doubt *)groups_index_find(&p->doubted, name)));
+    free(take_doubt(p, (struct doubt *)channel_table_find(&p->doubted, name)));
     if (kept && len > 0) {
         add_doubt(p, name);
     } else if (crowd_times(p) > 1) {
         put_question_off(p);
     }
-    host_tell_peer(p->config, name, len > 0 ? about : NULL);
+    host_report_peer(p->config, name, len > 0 ? about : NULL);
 }
 
 // Returns whether a query addresses this node. An empty query, as older agents send, addresses all
@@ -339,8 +339,8 @@ bool mqtt_presence_is_crowded(const struct mqtt_presence *p)
     return crowd_times(p) > 1;
 }
 
-bool mqtt_presence_heard(struct mqtt_presence *p, const char *topic, const void *bytes, size_t len,
-                         bool kept)
+bool mqtt_presence_receive(struct mqtt_presence *p, const char *topic, const void *bytes,
+                           size_t len, bool kept)
 {
     if (strcmp(topic, p->question) == 0) {
         hear_question(p, bytes, len);
@@ -364,8 +364,8 @@ bool mqtt_presence_heard(struct mqtt_presence *p, const char *topic, const void 
 // --- Lifecycle -----------------------------------------------------------------------------------
 
 struct mqtt_presence *mqtt_presence_new(const struct actor_transport_config *config,
-                                        mqtt_presence_send_fn *send, mqtt_presence_prove_fn *prove,
-                                        void *context)
+                                        mqtt_presence_send_fn *send,
+                                        mqtt_presence_request_ack_fn *prove, void *context)
 {
     struct mqtt_presence *p = calloc(1, sizeof *p);
     if (p == NULL) {
@@ -394,7 +394,7 @@ static void on_closed(uv_handle_t *timer)
     if (--p->handles == 0) {
         void (*closed)(void *) = p->closed;
         void *context = p->context;
-        groups_index_free(&p->doubted);
+        channel_table_free(&p->doubted);
         free(p->about);
         free(p);
         closed(context);

@@ -6,8 +6,8 @@
 // be stale. Such nodes are queried, a few at a time, and a node that does not announce itself again
 // is reported gone. In the identifiers, a "doubt" is an unconfirmed retained presence and a
 // "question" is a query.
-#ifndef TRANSPORTS_MQTT_PRESENCE_H
-#define TRANSPORTS_MQTT_PRESENCE_H
+#ifndef TRANSPORTS_MQTT_MQTT_PRESENCE_H
+#define TRANSPORTS_MQTT_MQTT_PRESENCE_H
 
 #include "asyncactor/transport.h"
 
@@ -18,13 +18,13 @@ typedef void mqtt_presence_send_fn(void *context, const char *topic, const void 
                                    bool retain, unsigned expiry_s);
 
 // Requests an acknowledgement from the broker; called only while up. The result is passed to
-// mqtt_presence_proved().
-typedef void mqtt_presence_prove_fn(void *context);
+// mqtt_presence_acked().
+typedef void mqtt_presence_request_ack_fn(void *context);
 
 // Returns NULL when out of memory. `config` is borrowed. `context` is passed to every callback.
 struct mqtt_presence *mqtt_presence_new(const struct actor_transport_config *config,
-                                        mqtt_presence_send_fn *send, mqtt_presence_prove_fn *prove,
-                                        void *context);
+                                        mqtt_presence_send_fn *send,
+                                        mqtt_presence_request_ack_fn *prove, void *context);
 // Frees the object asynchronously, then calls closed().
 void mqtt_presence_close(struct mqtt_presence *presence, void (*closed)(void *context));
 
@@ -39,12 +39,12 @@ int mqtt_presence_announce(struct mqtt_presence *presence, const char *about);
 // peers. A node that does not respond is reported gone only after more than `keepalive_s`.
 void mqtt_presence_up(struct mqtt_presence *presence, bool is_kept, int keepalive_s);
 void mqtt_presence_down(struct mqtt_presence *presence);
-void mqtt_presence_take_back(struct mqtt_presence *presence); // withdraws this node, if up
+void mqtt_presence_withdraw(struct mqtt_presence *presence); // withdraws this node, if up
 
 // Reports that the broker has acknowledged a publish to `topic`.
 void mqtt_presence_published(struct mqtt_presence *presence, const char *topic);
 // Reports that the broker has acknowledged a packet sent at `sent_ns` (CLOCK_BOOTTIME).
-void mqtt_presence_proved(struct mqtt_presence *presence, int64_t sent_ns);
+void mqtt_presence_acked(struct mqtt_presence *presence, int64_t sent_ns);
 
 // Returns whether the broker forwards queries but not announcements or wills. Artemis 2.57 does
 // this to MQTT 5 clients: a wildcard filter receives no message published with the retain flag.
@@ -55,7 +55,7 @@ bool mqtt_presence_is_withheld(const struct mqtt_presence *presence);
 bool mqtt_presence_is_crowded(const struct mqtt_presence *presence);
 
 // Handles a message and returns true if `topic` is a presence topic. `kept` is the retain flag.
-bool mqtt_presence_heard(struct mqtt_presence *presence, const char *topic, const void *bytes,
-                         size_t len, bool kept);
+bool mqtt_presence_receive(struct mqtt_presence *presence, const char *topic, const void *bytes,
+                           size_t len, bool kept);
 
 #endif

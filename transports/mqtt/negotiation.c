@@ -19,40 +19,43 @@ enum {
     SUSPECT_VERSION5 = 3
 };
 
-void mqtt_offer_init(struct mqtt_offer *offer, int keepalive_s)
+void mqtt_negotiation_init(struct mqtt_negotiation *negotiation, int keepalive_s)
 {
-    *offer = (struct mqtt_offer){
-        .terms = {.version = MQTT_5, .retains = true, .qos = 1, .keepalive_s = keepalive_s},
+    *negotiation = (struct mqtt_negotiation){
+        .connect_params = {.version = MQTT_5,
+                           .retains = true,
+                           .qos = 1,
+                           .keepalive_s = keepalive_s},
         .packet_max = SIZE_MAX,
-        .told = MQTT_5,
+        .logged_version = MQTT_5,
     };
 }
 
-void mqtt_offer_begin(struct mqtt_offer *offer, int64_t now_ns)
+void mqtt_negotiation_begin(struct mqtt_negotiation *negotiation, int64_t now_ns)
 {
-    if (offer->unanswered == 0) {
-        offer->terms.patience_s = PATIENCE_FIRST_S;
+    if (negotiation->unanswered == 0) {
+        negotiation->connect_params.timeout_s = PATIENCE_FIRST_S;
     }
-    if (offer->is_busy) {
-        offer->terms.version = MQTT_5;
-        offer->terms.will = MQTT_WILL_EMPTY;
-        offer->is_busy = false;
+    if (negotiation->is_busy) {
+        negotiation->connect_params.version = MQTT_5;
+        negotiation->connect_params.will = MQTT_WILL_EMPTY;
+        negotiation->is_busy = false;
     }
-    if (offer->unanswered == 0 && now_ns - offer->asked5_ns > ASK_AGAIN_NS) {
-        offer->terms.version = MQTT_5;
-        offer->refuses_retained = false;
-        offer->packet_max = SIZE_MAX;
+    if (negotiation->unanswered == 0 && now_ns - negotiation->v5_requested_ns > ASK_AGAIN_NS) {
+        negotiation->connect_params.version = MQTT_5;
+        negotiation->refuses_retained = false;
+        negotiation->packet_max = SIZE_MAX;
     }
-    if (offer->terms.version == MQTT_5) {
-        offer->asked5_ns = now_ns;
+    if (negotiation->connect_params.version == MQTT_5) {
+        negotiation->v5_requested_ns = now_ns;
     }
 }
 
-bool mqtt_offer_shorten(struct mqtt_offer *offer, int keepalive_s)
+bool mqtt_negotiation_shorten_keepalive(struct mqtt_negotiation *negotiation, int keepalive_s)
 {
-    bool is_shorter = keepalive_s > 0 && keepalive_s < offer->terms.keepalive_s;
+    bool is_shorter = keepalive_s > 0 && keepalive_s < negotiation->connect_params.keepalive_s;
     if (is_shorter) {
-        offer->terms.keepalive_s = keepalive_s;
+        negotiation->connect_params.keepalive_s = keepalive_s;
     }
     return is_shorter;
 }
@@ -87,80 +90,81 @@ static bool is_about_packet(int reason)
     }
 }
 
-static const char *change_version(struct mqtt_offer *offer)
+static const char *change_version(struct mqtt_negotiation *negotiation)
 {
-    if (offer->terms.version == MQTT_5) {
-        offer->terms.version = MQTT_3_1_1;
+    if (negotiation->connect_params.version == MQTT_5) {
+        negotiation->connect_params.version = MQTT_3_1_1;
         return "the broker refuses MQTT 5 -> trying MQTT 3.1.1";
     }
-    offer->terms.version = MQTT_5;
+    negotiation->connect_params.version = MQTT_5;
     return NULL;
 }
 
 // Handles a connect without a response. Some brokers close the connection or stay silent when the
 // version or the will is unsupported, and so do servers that are not brokers. All combinations are
 // therefore tried in turn.
-static const char *change_silently(struct mqtt_offer *offer)
+static const char *change_silently(struct mqtt_negotiation *negotiation)
 {
-    struct mqtt_terms *terms = &offer->terms;
-    offer->unanswered++;
-    if (offer->has_spoken5 && offer->unanswered < SUSPECT_VERSION5) {
+    struct mqtt_connect_params *connect_params = &negotiation->connect_params;
+    negotiation->unanswered++;
+    if (negotiation->has_v5_worked && negotiation->unanswered < SUSPECT_VERSION5) {
         return NULL;
     }
-    if (terms->version == MQTT_5) {
-        bool is_news = !offer->has_spoken5 && offer->unanswered == 1;
-        terms->version = MQTT_3_1_1;
+    if (connect_params->version == MQTT_5) {
+        bool is_news = !negotiation->has_v5_worked && negotiation->unanswered == 1;
+        connect_params->version = MQTT_3_1_1;
         return is_news ? "the broker does not answer MQTT 5 -> trying MQTT 3.1.1" : "";
     }
-    terms->version = MQTT_5;
-    if (offer->unanswered >= SUSPECT_WILL) {
-        terms->will = terms->will == MQTT_WILL_NONE ? MQTT_WILL_EMPTY : MQTT_WILL_NONE;
+    connect_params->version = MQTT_5;
+    if (negotiation->unanswered >= SUSPECT_WILL) {
+        connect_params->will =
+            connect_params->will == MQTT_WILL_NONE ? MQTT_WILL_EMPTY : MQTT_WILL_NONE;
     }
     return NULL;
 }
 
 // Doubles the timeout only when MQTT 5 is retried, so that the first fallback to 3.1.1 comes
 // quickly.
-static void be_patient(struct mqtt_terms *terms)
+static void be_patient(struct mqtt_connect_params *connect_params)
 {
-    int more_s = 2 * terms->patience_s;
-    if (terms->version == MQTT_5) {
-        terms->patience_s = more_s < PATIENCE_LAST_S ? more_s : PATIENCE_LAST_S;
+    int more_s = 2 * connect_params->timeout_s;
+    if (connect_params->version == MQTT_5) {
+        connect_params->timeout_s = more_s < PATIENCE_LAST_S ? more_s : PATIENCE_LAST_S;
     }
 }
 
-static const char *change_will(struct mqtt_offer *offer, int reason)
+static const char *change_will(struct mqtt_negotiation *negotiation, int reason)
 {
-    struct mqtt_terms *terms = &offer->terms;
-    if (reason == MQTTREASONCODE_RETAIN_NOT_SUPPORTED && terms->retains) {
-        terms->retains = false;
+    struct mqtt_connect_params *connect_params = &negotiation->connect_params;
+    if (reason == MQTTREASONCODE_RETAIN_NOT_SUPPORTED && connect_params->retains) {
+        connect_params->retains = false;
         return "the broker keeps no messages -> trying a will that is not retained";
     }
-    if (reason == MQTTREASONCODE_QOS_NOT_SUPPORTED && terms->qos > 0) {
-        terms->qos = 0;
+    if (reason == MQTTREASONCODE_QOS_NOT_SUPPORTED && connect_params->qos > 0) {
+        connect_params->qos = 0;
         return "the broker confirms no messages -> trying a will of QoS 0";
     }
-    switch (terms->will) {
+    switch (connect_params->will) {
     case MQTT_WILL_EMPTY:
-        terms->will = MQTT_WILL_BYTE;
+        connect_params->will = MQTT_WILL_BYTE;
         return "the broker may not like an empty will -> trying one of one byte";
     case MQTT_WILL_BYTE:
-        terms->will = MQTT_WILL_NONE;
+        connect_params->will = MQTT_WILL_NONE;
         return "the broker may not like a will -> trying without";
     case MQTT_WILL_NONE:
         break;
     }
-    terms->will = MQTT_WILL_EMPTY; // the will was not the cause
+    connect_params->will = MQTT_WILL_EMPTY; // the will was not the cause
     return NULL;
 }
 
 // Some brokers refuse the login if the user may not publish to the will topic. The fallback is
 // tried only once, because the broker may count failed logins.
-static const char *doubt_login(struct mqtt_offer *offer)
+static const char *doubt_login(struct mqtt_negotiation *negotiation)
 {
-    enum mqtt_will *will = &offer->terms.will;
-    if (!offer->is_login_refused && *will != MQTT_WILL_NONE) {
-        offer->is_login_refused = true;
+    enum mqtt_will *will = &negotiation->connect_params.will;
+    if (!negotiation->is_login_refused && *will != MQTT_WILL_NONE) {
+        negotiation->is_login_refused = true;
         *will = MQTT_WILL_NONE;
         return "the broker refuses the login, or the will -> trying without a will";
     }
@@ -168,78 +172,82 @@ static const char *doubt_login(struct mqtt_offer *offer)
     return NULL;
 }
 
-const char *mqtt_offer_refused(struct mqtt_offer *offer, int reason)
+const char *mqtt_negotiation_refused(struct mqtt_negotiation *negotiation, int reason)
 {
     if (reason == 0) {
-        const char *next = change_silently(offer);
-        be_patient(&offer->terms);
+        const char *next = change_silently(negotiation);
+        be_patient(&negotiation->connect_params);
         return next;
     }
-    offer->unanswered = 0;
-    return mqtt_is_version_refusal(reason) ? change_version(offer)
-           : mqtt_is_login_refusal(reason) ? doubt_login(offer)
-           : is_about_packet(reason)       ? change_will(offer, reason)
+    negotiation->unanswered = 0;
+    return mqtt_is_version_refusal(reason) ? change_version(negotiation)
+           : mqtt_is_login_refusal(reason) ? doubt_login(negotiation)
+           : is_about_packet(reason)       ? change_will(negotiation, reason)
                                            : NULL;
 }
 
-void mqtt_offer_unreached(struct mqtt_offer *offer)
+void mqtt_negotiation_unreachable(struct mqtt_negotiation *negotiation)
 {
-    if (offer->unanswered > 0) {
-        offer->unanswered = 0;
-        offer->terms.version = MQTT_5;
+    if (negotiation->unanswered > 0) {
+        negotiation->unanswered = 0;
+        negotiation->connect_params.version = MQTT_5;
     }
 }
 
-void mqtt_offer_taken(struct mqtt_offer *offer, int64_t took_ns, char *text, size_t size)
+void mqtt_negotiation_accepted(struct mqtt_negotiation *negotiation, int64_t took_ns, char *text,
+                               size_t size)
 {
-    offer->is_busy = offer->unanswered > 0 && took_ns > LATE_NS;
-    enum mqtt_version version = offer->terms.version;
-    bool has_no_will = offer->terms.will == MQTT_WILL_NONE;
-    const char *spoken = version == offer->told ? ""
-                         : version == MQTT_5    ? "the broker speaks MQTT 5"
-                         : offer->is_busy ? "the broker is busy, and has answered MQTT 3.1.1 first"
-                                          : "the broker speaks MQTT 3.1.1, and not 5";
-    const char *will = has_no_will && !offer->is_will_told
+    negotiation->is_busy = negotiation->unanswered > 0 && took_ns > LATE_NS;
+    enum mqtt_version version = negotiation->connect_params.version;
+    bool has_no_will = negotiation->connect_params.will == MQTT_WILL_NONE;
+    const char *spoken = version == negotiation->logged_version ? ""
+                         : version == MQTT_5                    ? "the broker speaks MQTT 5"
+                         : negotiation->is_busy
+                             ? "the broker is busy, and has answered MQTT 3.1.1 first"
+                             : "the broker speaks MQTT 3.1.1, and not 5";
+    const char *will = has_no_will && !negotiation->is_will_logged
                            ? "the broker takes no will: when this node has died the others notice "
                              "by its silence alone"
                            : "";
     snprintf(text, size, "%s%s%s", spoken, *spoken != '\0' && *will != '\0' ? "; " : "", will);
-    offer->told = version;
-    offer->has_spoken5 |= version == MQTT_5;
-    offer->has_left5 &= version == MQTT_5;
-    offer->is_will_told = has_no_will;
-    offer->is_login_refused = false;
-    offer->unanswered = 0;
+    negotiation->logged_version = version;
+    negotiation->has_v5_worked |= version == MQTT_5;
+    negotiation->is_downgraded &= version == MQTT_5;
+    negotiation->is_will_logged = has_no_will;
+    negotiation->is_login_refused = false;
+    negotiation->unanswered = 0;
 }
 
-bool mqtt_offer_leave5(struct mqtt_offer *offer)
+bool mqtt_negotiation_downgrade(struct mqtt_negotiation *negotiation)
 {
-    if (offer->terms.version != MQTT_5 || offer->has_left5) {
+    if (negotiation->connect_params.version != MQTT_5 || negotiation->is_downgraded) {
         return false;
     }
-    offer->terms.version = offer->told = MQTT_3_1_1;
-    offer->has_left5 = true;
-    offer->is_busy = false;
+    negotiation->connect_params.version = negotiation->logged_version = MQTT_3_1_1;
+    negotiation->is_downgraded = true;
+    negotiation->is_busy = false;
     return true;
 }
 
-bool mqtt_offer_learn(struct mqtt_offer *offer, int reason, size_t bytes)
+bool mqtt_negotiation_learn_limit(struct mqtt_negotiation *negotiation, int reason, size_t bytes)
 {
-    if (reason == MQTTREASONCODE_RETAIN_NOT_SUPPORTED && !offer->refuses_retained) {
-        offer->refuses_retained = true;
+    if (reason == MQTTREASONCODE_RETAIN_NOT_SUPPORTED && !negotiation->refuses_retained) {
+        negotiation->refuses_retained = true;
         return true;
     }
-    if (reason == MQTTREASONCODE_PACKET_TOO_LARGE && bytes > 0 && bytes <= offer->packet_max) {
-        offer->packet_max = bytes / 2; // halving converges in a few attempts
+    if (reason == MQTTREASONCODE_PACKET_TOO_LARGE && bytes > 0 &&
+        bytes <= negotiation->packet_max) {
+        negotiation->packet_max = bytes / 2; // halving converges in a few attempts
         return true;
     }
     return false;
 }
 
-void mqtt_offer_limit(const struct mqtt_offer *offer, struct mqtt_limits *limits)
+void mqtt_negotiation_merge_limits(const struct mqtt_negotiation *negotiation,
+                                   struct mqtt_limits *limits)
 {
-    limits->retains &= !offer->refuses_retained;
-    if (offer->packet_max < limits->packet_max) {
-        limits->packet_max = offer->packet_max;
+    limits->retains &= !negotiation->refuses_retained;
+    if (negotiation->packet_max < limits->packet_max) {
+        limits->packet_max = negotiation->packet_max;
     }
 }

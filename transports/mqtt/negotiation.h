@@ -2,8 +2,8 @@
 // Connect negotiation: the options that a node requests, and the fallbacks when a broker refuses
 // them. Not every broker gives a reason; some close the connection or stay silent. Options that
 // worked are reused for the next connect.
-#ifndef TRANSPORTS_MQTT_TERMS_H
-#define TRANSPORTS_MQTT_TERMS_H
+#ifndef TRANSPORTS_MQTT_NEGOTIATION_H
+#define TRANSPORTS_MQTT_NEGOTIATION_H
 
 #include <stdbool.h>
 #include <stddef.h>
@@ -21,13 +21,13 @@ enum mqtt_will {
 #define MQTT_GONE "0"
 
 // The options of a connect request.
-struct mqtt_terms {
+struct mqtt_connect_params {
     enum mqtt_version version;
     enum mqtt_will will;
     bool retains; // the will is retained
     int qos;      // QoS of the will
     int keepalive_s;
-    int patience_s; // connect timeout
+    int timeout_s; // connect timeout
 };
 
 // The limits in a broker's CONNACK. MQTT 3.1.1 reports none.
@@ -40,53 +40,55 @@ struct mqtt_limits {
 };
 
 // Negotiation state. Modified only by the functions below.
-struct mqtt_offer {
-    struct mqtt_terms terms; // options for the next connect
-    int64_t asked5_ns;       // when MQTT 5 was last requested
-    int unanswered;          // consecutive connects without a response
-    bool is_busy;            // the last response was slow and followed unanswered connects
-    bool has_spoken5;        // MQTT 5 has worked during this process's lifetime
-    bool has_left5;          // fell back because of a broker bug; 3.1.1 has not worked yet
-    bool is_login_refused;   // since the last successful connect
-    bool refuses_retained;   // learned from an error
-    size_t packet_max;       // learned from an error; SIZE_MAX if no limit is known
-    enum mqtt_version told;  // the version last logged
-    bool is_will_told;       // the lack of a will was logged
+struct mqtt_negotiation {
+    struct mqtt_connect_params connect_params; // options for the next connect
+    int64_t v5_requested_ns;                   // when MQTT 5 was last requested
+    int unanswered;                            // consecutive connects without a response
+    bool is_busy;                     // the last response was slow and followed unanswered connects
+    bool has_v5_worked;               // MQTT 5 has worked during this process's lifetime
+    bool is_downgraded;               // fell back because of a broker bug; 3.1.1 has not worked yet
+    bool is_login_refused;            // since the last successful connect
+    bool refuses_retained;            // learned from an error
+    size_t packet_max;                // learned from an error; SIZE_MAX if no limit is known
+    enum mqtt_version logged_version; // the version last logged
+    bool is_will_logged;              // the lack of a will was logged
 };
 
-void mqtt_offer_init(struct mqtt_offer *offer, int keepalive_s);
+void mqtt_negotiation_init(struct mqtt_negotiation *negotiation, int keepalive_s);
 
 // Call before each connect, with the CLOCK_BOOTTIME time. Periodically requests all features again,
 // because the broker may have been replaced.
-void mqtt_offer_begin(struct mqtt_offer *offer, int64_t now_ns);
+void mqtt_negotiation_begin(struct mqtt_negotiation *negotiation, int64_t now_ns);
 
 // Applies the broker's Server Keep Alive if it is shorter than the requested keepalive. Returns
 // whether the keepalive changed.
-bool mqtt_offer_shorten(struct mqtt_offer *offer, int keepalive_s);
+bool mqtt_negotiation_shorten_keepalive(struct mqtt_negotiation *negotiation, int keepalive_s);
 
 // Call after the broker refused a connect (`reason` > 0) or did not respond to it (0). A silent
 // broker may be overloaded, so the timeout grows each time MQTT 5 is retried. Returns a log message
 // that describes the next fallback, "" if there is nothing new to log, or NULL if there is no
 // fallback and the failure must be reported to the host.
-const char *mqtt_offer_refused(struct mqtt_offer *offer, int reason);
+const char *mqtt_negotiation_refused(struct mqtt_negotiation *negotiation, int reason);
 
 // Call after a connect that did not reach the broker. Earlier silence is then attributed to the
 // broker shutting down, not to the protocol version.
-void mqtt_offer_unreached(struct mqtt_offer *offer);
+void mqtt_negotiation_unreachable(struct mqtt_negotiation *negotiation);
 
 // Call after a successful connect that took `took_ns`. Writes a log message about the broker's
 // limitations, or "" if there is nothing new to log.
-void mqtt_offer_taken(struct mqtt_offer *offer, int64_t took_ns, char *text, size_t size);
+void mqtt_negotiation_accepted(struct mqtt_negotiation *negotiation, int64_t took_ns, char *text,
+                               size_t size);
 
 // Falls back to MQTT 3.1.1 for the next connect, to work around a broker bug. Returns false if
 // 3.1.1 is already in use or was already tried without success.
-bool mqtt_offer_leave5(struct mqtt_offer *offer);
+bool mqtt_negotiation_downgrade(struct mqtt_negotiation *negotiation);
 
 // Learns a limit that the broker did not announce from the reason code of a disconnect (`bytes` is
 // 0) or of a refused packet of `bytes` bytes. Returns whether the limit is new.
-bool mqtt_offer_learn(struct mqtt_offer *offer, int reason, size_t bytes);
+bool mqtt_negotiation_learn_limit(struct mqtt_negotiation *negotiation, int reason, size_t bytes);
 // Merges the learned limits into the limits that the broker announced.
-void mqtt_offer_limit(const struct mqtt_offer *offer, struct mqtt_limits *limits);
+void mqtt_negotiation_merge_limits(const struct mqtt_negotiation *negotiation,
+                                   struct mqtt_limits *limits);
 
 // Classify a CONNACK code: 1 to 5 belong to MQTT 3.1.1, 128 and above to MQTT 5.
 bool mqtt_is_version_refusal(int reason);

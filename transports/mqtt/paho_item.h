@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: MIT
 // Items exchanged between the loop, the worker thread and Paho: requests with their results, and
 // events. The worker owns the queues that hold the items.
-#ifndef TRANSPORTS_MQTT_ITEM_H
-#define TRANSPORTS_MQTT_ITEM_H
+#ifndef TRANSPORTS_MQTT_PAHO_ITEM_H
+#define TRANSPORTS_MQTT_PAHO_ITEM_H
 
 #include "negotiation.h"
 
@@ -38,7 +38,7 @@ enum {
     MQTT_NOT_READ = -1001 // the loop has stopped collecting events
 };
 
-enum mqtt_kind {
+enum mqtt_item_type {
     MQTT_CONNECT,
     MQTT_SUBSCRIBE,
     MQTT_UNSUBSCRIBE,
@@ -52,17 +52,17 @@ enum mqtt_kind {
 struct mqtt_item {
     TAILQ_ENTRY(mqtt_item) entry;
     const struct mqtt_paho *paho; // the connection that the request was submitted to
-    enum mqtt_kind kind;
-    unsigned generation;       // identifies the connection
-    int code;                  // 0: success; positive: broker's reason code; negative: Paho's
-    int64_t sent_ns;           // CLOCK_BOOTTIME at submission; 0 if never acknowledged
-    struct mqtt_terms terms;   // connect: requested options
-    struct mqtt_limits limits; // connect: the broker's limits
-    bool unanswered;           // connect: TCP accepted, but no CONNACK; others: timed out
-    bool retain;               // publish, message
-    bool is_qos0;              // publish
-    bool no_local;             // subscribe: MQTT 5 No Local option
-    unsigned expiry_s;         // publish: message expiry; 0 means never
+    enum mqtt_item_type type;
+    unsigned generation; // identifies the connection
+    int code;            // 0: success; positive: broker's reason code; negative: Paho's
+    int64_t sent_ns;     // CLOCK_BOOTTIME at submission; 0 if never acknowledged
+    struct mqtt_connect_params connect_params; // connect: requested options
+    struct mqtt_limits limits;                 // connect: the broker's limits
+    bool unanswered;   // connect: TCP accepted, but no CONNACK; others: timed out
+    bool retain;       // publish, message
+    bool is_qos0;      // publish
+    bool no_local;     // subscribe: MQTT 5 No Local option
+    unsigned expiry_s; // publish: message expiry; 0 means never
     // The topic. For a connect: the broker's address, an error message, or "" if `code` gives the
     // reason.
     char *text;

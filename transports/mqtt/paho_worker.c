@@ -61,7 +61,7 @@ struct mqtt_worker {
     pthread_mutex_t lock; // protects the remaining fields
     pthread_cond_t changed;
     struct uv_async_s *wake;
-    int gather_fd; // timerfd that wakes the loop when batching, or -1
+    int batch_fd; // timerfd that wakes the loop when batching, or -1
     enum phase phase;
     unsigned asked;      // generation of the loop's latest connect request
     unsigned generation; // generation of the worker's current connection
@@ -101,7 +101,7 @@ static int64_t monotonic_ns(void)
 // --- Items and queues; the caller holds the lock -------------------------------------------------
 
 // Allocates an item with space for `len` bytes, and copies `bytes` unless it is NULL.
-static struct mqtt_item *item_new(enum mqtt_kind kind, const char *text, const void *bytes,
+static struct mqtt_item *item_new(enum mqtt_item_type type, const char *text, const void *bytes,
                                   size_t len)
 {
     size_t text_size = strlen(text) + 1;
@@ -109,7 +109,7 @@ static struct mqtt_item *item_new(enum mqtt_kind kind, const char *text, const v
     if (item == NULL) {
         return NULL;
     }
-    item->kind = kind;
+    item->type = type;
     item->text = (char *)(item + 1);
     item->bytes = (unsigned char *)item->text + text_size;
     item->len = len;
@@ -129,10 +129,10 @@ static void free_all(struct mqtt_items *items)
     }
 }
 
-static struct mqtt_item *remove_oldest(struct mqtt_items *items, enum mqtt_kind kind)
+static struct mqtt_item *remove_oldest(struct mqtt_items *items, enum mqtt_item_type type)
 {
     struct mqtt_item *item = TAILQ_FIRST(items);
-    while (item != NULL && item->kind != kind) {
+    while (item != NULL && item->type != type) {
         item = TAILQ_NEXT(item, entry);
     }
     if (item != NULL) {
@@ -151,7 +151,7 @@ static bool is_loop_late(const struct mqtt_worker *worker)
 static void wake_loop(const struct mqtt_worker *worker)
 {
     const struct itimerspec soon = {.it_value.tv_nsec = GATHER_NS};
-    if (worker->gather_fd < 0 || timerfd_settime(worker->gather_fd, 0, &soon, NULL) != 0) {
+    if (worker->batch_fd < 0 || timerfd_settime(worker->batch_fd, 0, &soon, NULL) != 0) {
         uv_async_send(worker->wake);
     }
 }
@@ -197,8 +197,8 @@ static void on_connected(void *context, const struct mqtt_limits *limits)
         worker->phase = CONNECTED;
         worker->limits = *limits;
         worker->connect->limits = *limits;
-        mqtt_paho_limit(&worker->paho, limits);
-        mqtt_paho_print_address(&worker->paho, worker->connect);
+        mqtt_paho_apply_limits(&worker->paho, limits);
+        mqtt_paho_format_address(&worker->paho, worker->connect);
         post(worker, worker->connect);
         worker->connect = NULL;
         pthread_cond_signal(&worker->changed);
@@ -244,7 +244,7 @@ static void on_completed(void *context, struct mqtt_item *item, int code)
     pthread_mutex_lock(&worker->lock);
     TAILQ_REMOVE(&worker->in_flight, item, entry);
     *(item->unanswered ? &worker->unanswered : &worker->unconfirmed) -= 1;
-    worker->published -= item->kind == MQTT_PUBLISH && !item->is_qos0;
+    worker->published -= item->type == MQTT_PUBLISH && !item->is_qos0;
     item->code = code;
     if (item->sent_ns > worker->answered_ns) {
         worker->answered_ns = item->sent_ns;
@@ -340,8 +340,8 @@ static struct mqtt_item *next_request(struct mqtt_worker *worker)
             return NULL;
         }
         TAILQ_REMOVE(&worker->requests, item, entry);
-        worker->publishes -= item->kind == MQTT_PUBLISH;
-        if (connected || item->kind == MQTT_CONNECT) {
+        worker->publishes -= item->type == MQTT_PUBLISH;
+        if (connected || item->type == MQTT_CONNECT) {
             return item;
         }
         free(item);
@@ -374,7 +374,7 @@ static void run(struct mqtt_worker *worker, struct mqtt_item *item)
 {
     TAILQ_INSERT_TAIL(&worker->in_flight, item, entry);
     worker->unconfirmed++;
-    worker->published += item->kind == MQTT_PUBLISH && !item->is_qos0;
+    worker->published += item->type == MQTT_PUBLISH && !item->is_qos0;
     pthread_mutex_unlock(&worker->lock);
     mqtt_paho_submit(&worker->paho, item);
     pthread_mutex_lock(&worker->lock);
@@ -404,7 +404,7 @@ static void clean_up(struct mqtt_worker *worker)
     pthread_mutex_unlock(&worker->lock);
     mqtt_paho_close(&worker->paho);
     if (failed != NULL && !is_ending(worker)) {
-        mqtt_paho_explain(&worker->paho, failed);
+        mqtt_paho_diagnose(&worker->paho, failed);
     }
     pthread_mutex_lock(&worker->lock);
     free_all(&worker->in_flight);
@@ -516,7 +516,7 @@ static void *work(void *context)
         } else if (is_loop_late(worker) && !comes_after_all(worker)) {
             part(worker);
         } else if ((item = next_request(worker)) != NULL) {
-            (item->kind == MQTT_CONNECT ? run_connect : run)(worker, item);
+            (item->type == MQTT_CONNECT ? run_connect : run)(worker, item);
         } else if (may_sender_sleep(worker) && monotonic_ns() >= worker->wake_ns) {
             wake_sender(worker);
         } else if (worker->phase != BROKEN) {
@@ -591,7 +591,7 @@ struct mqtt_worker *mqtt_worker_start(const struct mqtt_broker *broker, struct u
     TAILQ_INIT(&worker->in_flight);
     TAILQ_INIT(&worker->news);
     worker->wake = wake;
-    worker->gather_fd = -1;
+    worker->batch_fd = -1;
     worker->publishes_max = PUBLISHES_LEAST;
     worker->paho.ops = &paho_ops;
     worker->paho.context = worker;
@@ -607,10 +607,11 @@ static void ask(struct mqtt_worker *worker, struct mqtt_item *item)
 {
     item->generation = worker->asked;
     TAILQ_INSERT_TAIL(&worker->requests, item, entry);
-    worker->publishes += item->kind == MQTT_PUBLISH;
+    worker->publishes += item->type == MQTT_PUBLISH;
 }
 
-unsigned mqtt_worker_connect(struct mqtt_worker *worker, const struct mqtt_terms *terms)
+unsigned mqtt_worker_connect(struct mqtt_worker *worker,
+                             const struct mqtt_connect_params *connect_params)
 {
     // The payload space follows `text` and serves as the buffer for the result text.
     struct mqtt_item *item = item_new(MQTT_CONNECT, "", NULL, MQTT_REASON_MAX);
@@ -620,9 +621,9 @@ unsigned mqtt_worker_connect(struct mqtt_worker *worker, const struct mqtt_terms
         free(lost);
         return 0;
     }
-    item->terms = *terms;
+    item->connect_params = *connect_params;
     pthread_mutex_lock(&worker->lock);
-    worker->patience_ns = terms->keepalive_s * INT64_C(1000000000);
+    worker->patience_ns = connect_params->keepalive_s * INT64_C(1000000000);
     worker->asked = worker->asked == UINT_MAX ? 1 : worker->asked + 1;
     unsigned generation = lost->generation = worker->asked;
     free(worker->lost);
@@ -632,7 +633,7 @@ unsigned mqtt_worker_connect(struct mqtt_worker *worker, const struct mqtt_terms
     return generation;
 }
 
-void mqtt_worker_hang_up(struct mqtt_worker *worker)
+void mqtt_worker_disconnect(struct mqtt_worker *worker)
 {
     pthread_mutex_lock(&worker->lock);
     if (worker->phase == CONNECTED) {
@@ -642,10 +643,10 @@ void mqtt_worker_hang_up(struct mqtt_worker *worker)
     pthread_mutex_unlock(&worker->lock);
 }
 
-static int ask_about(struct mqtt_worker *worker, enum mqtt_kind kind, const char *filter,
+static int ask_about(struct mqtt_worker *worker, enum mqtt_item_type type, const char *filter,
                      bool no_local)
 {
-    struct mqtt_item *item = item_new(kind, filter, NULL, 0);
+    struct mqtt_item *item = item_new(type, filter, NULL, 0);
     if (item == NULL) {
         return -ENOMEM;
     }
@@ -666,7 +667,7 @@ int mqtt_worker_unsubscribe(struct mqtt_worker *worker, const char *filter)
     return ask_about(worker, MQTT_UNSUBSCRIBE, filter, false);
 }
 
-void mqtt_worker_expect(struct mqtt_worker *worker, unsigned topics)
+void mqtt_worker_size_queue(struct mqtt_worker *worker, unsigned topics)
 {
     size_t most = (size_t)topics * PUBLISHES_A_TOPIC;
     pthread_mutex_lock(&worker->lock);
@@ -675,16 +676,16 @@ void mqtt_worker_expect(struct mqtt_worker *worker, unsigned topics)
 }
 
 int mqtt_worker_publish(struct mqtt_worker *worker, const char *topic, const void *bytes,
-                        size_t len, struct mqtt_manner manner)
+                        size_t len, struct mqtt_publish_options publish_options)
 {
     struct mqtt_item *dropped = NULL;
     struct mqtt_item *item = item_new(MQTT_PUBLISH, topic, bytes, len);
     if (item == NULL) {
         return -ENOMEM;
     }
-    item->retain = manner.retain;
-    item->expiry_s = manner.expiry_s;
-    item->is_qos0 = manner.is_qos0;
+    item->retain = publish_options.retain;
+    item->expiry_s = publish_options.expiry_s;
+    item->is_qos0 = publish_options.is_qos0;
     pthread_mutex_lock(&worker->lock);
     if (worker->publishes >= worker->publishes_max) {
         dropped = remove_oldest(&worker->requests, MQTT_PUBLISH);
@@ -696,14 +697,14 @@ int mqtt_worker_publish(struct mqtt_worker *worker, const char *topic, const voi
     return dropped != NULL;
 }
 
-void mqtt_worker_gather(struct mqtt_worker *worker, int timer_fd)
+void mqtt_worker_set_batching(struct mqtt_worker *worker, int timer_fd)
 {
     pthread_mutex_lock(&worker->lock);
-    worker->gather_fd = timer_fd;
+    worker->batch_fd = timer_fd;
     pthread_mutex_unlock(&worker->lock);
 }
 
-void mqtt_worker_go(struct mqtt_worker *worker)
+void mqtt_worker_flush(struct mqtt_worker *worker)
 {
     pthread_mutex_lock(&worker->lock);
     bool asked = !TAILQ_EMPTY(&worker->requests);
@@ -713,7 +714,7 @@ void mqtt_worker_go(struct mqtt_worker *worker)
     }
 }
 
-bool mqtt_worker_take(struct mqtt_worker *worker, struct mqtt_items *items, uint64_t *overrun)
+bool mqtt_worker_collect(struct mqtt_worker *worker, struct mqtt_items *items, uint64_t *overrun)
 {
     pthread_mutex_lock(&worker->lock);
     TAILQ_CONCAT(items, &worker->news, entry);
@@ -730,7 +731,7 @@ bool mqtt_worker_take(struct mqtt_worker *worker, struct mqtt_items *items, uint
     return alive;
 }
 
-void mqtt_worker_end(struct mqtt_worker *worker, int64_t patience_ns)
+void mqtt_worker_stop(struct mqtt_worker *worker, int64_t patience_ns)
 {
     pthread_mutex_lock(&worker->lock);
     worker->end_by_ns = monotonic_ns() + patience_ns;

@@ -2,8 +2,8 @@
 // The worker thread of the MQTT transport. The worker makes all Paho calls, which may block, and
 // queues the results for the loop. There is no automatic reconnect: each mqtt_worker_connect()
 // makes one attempt, on a new Paho handle.
-#ifndef TRANSPORTS_MQTT_WORKER_H
-#define TRANSPORTS_MQTT_WORKER_H
+#ifndef TRANSPORTS_MQTT_PAHO_WORKER_H
+#define TRANSPORTS_MQTT_PAHO_WORKER_H
 
 #include "paho_item.h"
 
@@ -11,7 +11,7 @@ struct mqtt_worker;
 struct uv_async_s;
 
 // Publish options.
-struct mqtt_manner {
+struct mqtt_publish_options {
     bool retain;
     bool is_qos0;      // not acknowledged by the broker
     unsigned expiry_s; // message expiry; 0 means never
@@ -21,41 +21,43 @@ struct mqtt_manner {
 // memory or a thread is unavailable.
 struct mqtt_worker *mqtt_worker_start(const struct mqtt_broker *broker, struct uv_async_s *wake);
 
-// --- Requests, queued until mqtt_worker_go() -----------------------------------------------------
+// --- Requests, queued until mqtt_worker_flush()
+// -----------------------------------------------------
 
 // Queues a connect; there must be no current connection. Returns the connection's generation, or 0
 // when out of memory. The result is an MQTT_CONNECT item. A successful connection ends with one
-// MQTT_LOST item, unless mqtt_worker_hang_up() closed it.
-unsigned mqtt_worker_connect(struct mqtt_worker *worker, const struct mqtt_terms *terms);
+// MQTT_LOST item, unless mqtt_worker_disconnect() closed it.
+unsigned mqtt_worker_connect(struct mqtt_worker *worker,
+                             const struct mqtt_connect_params *connect_params);
 
 // Queue a request for the current connection; the request is discarded if the connection ends.
 // Return 0 or -ENOMEM. `no_local` suppresses this node's own messages, with MQTT 5 only.
 int mqtt_worker_subscribe(struct mqtt_worker *worker, const char *filter, bool no_local);
 int mqtt_worker_unsubscribe(struct mqtt_worker *worker, const char *filter);
-// mqtt_worker_expect() sizes the publish queue: 4 per topic and at least 256, because every topic
-// publishes when the link comes up. mqtt_worker_publish() works like the requests above, but
+// mqtt_worker_size_queue() sizes the publish queue: 4 per topic and at least 256, because every
+// topic publishes when the link comes up. mqtt_worker_publish() works like the requests above, but
 // returns 1 if the queue was full and the oldest publish was dropped.
-void mqtt_worker_expect(struct mqtt_worker *worker, unsigned topics);
+void mqtt_worker_size_queue(struct mqtt_worker *worker, unsigned topics);
 int mqtt_worker_publish(struct mqtt_worker *worker, const char *topic, const void *bytes,
-                        size_t len, struct mqtt_manner manner);
+                        size_t len, struct mqtt_publish_options publish_options);
 
 // Wakes the thread. Call once for a batch of requests, because the wake-up is the main cost.
-void mqtt_worker_go(struct mqtt_worker *worker);
+void mqtt_worker_flush(struct mqtt_worker *worker);
 
 // Enables batching: the first queued event arms `timer_fd` for 3 ms instead of waking the loop. -1
 // disables batching. The caller owns the descriptor and keeps it open until mqtt_worker_free().
-void mqtt_worker_gather(struct mqtt_worker *worker, int timer_fd);
+void mqtt_worker_set_batching(struct mqtt_worker *worker, int timer_fd);
 
 // Closes the connection immediately and discards its requests.
-void mqtt_worker_hang_up(struct mqtt_worker *worker);
+void mqtt_worker_disconnect(struct mqtt_worker *worker);
 
 // Moves all queued results and events to `items`; the caller must free() each. Sets *overrun to the
 // number of messages dropped since the last call. Returns false if the thread has ended and nothing
 // more will follow.
-bool mqtt_worker_take(struct mqtt_worker *worker, struct mqtt_items *items, uint64_t *overrun);
+bool mqtt_worker_collect(struct mqtt_worker *worker, struct mqtt_items *items, uint64_t *overrun);
 
 // Asks the thread to end once pending requests are complete, or after `patience_ns` at the latest.
-void mqtt_worker_end(struct mqtt_worker *worker, int64_t patience_ns);
+void mqtt_worker_stop(struct mqtt_worker *worker, int64_t patience_ns);
 // Frees the worker. If the thread is still blocked in Paho, the thread frees the worker when it
 // ends.
 void mqtt_worker_free(struct mqtt_worker *worker);

@@ -18,22 +18,23 @@ enum {
 
 static void on_requests(uv_idle_t *idle);
 
-void mqtt_requests_flush_soon(struct actor_transport *transport)
+void mqtt_publish_schedule_flush(struct actor_transport *transport)
 {
     uv_idle_start(&transport->requests, on_requests);
 }
 
-size_t mqtt_frame_bytes(const struct actor_transport *transport, size_t topic_len,
-                        unsigned expiry_s)
+size_t mqtt_publish_overhead_bytes(const struct actor_transport *transport, size_t topic_len,
+                                   unsigned expiry_s)
 {
-    size_t properties = transport->offer.terms.version == MQTT_5 ? 1 + (expiry_s > 0 ? 5 : 0) : 0;
+    size_t properties =
+        transport->negotiation.connect_params.version == MQTT_5 ? 1 + (expiry_s > 0 ? 5 : 0) : 0;
     return 5 + 2 + topic_len + 2 + properties;
 }
 
-bool mqtt_requests_fits(struct actor_transport *transport, const char *topic, size_t len,
-                        unsigned expiry_s)
+bool mqtt_publish_fits(struct actor_transport *transport, const char *topic, size_t len,
+                       unsigned expiry_s)
 {
-    size_t bytes = mqtt_frame_bytes(transport, strlen(topic), expiry_s) + len;
+    size_t bytes = mqtt_publish_overhead_bytes(transport, strlen(topic), expiry_s) + len;
     bool is_small = bytes <= transport->limits.packet_max;
     if (!is_small && complaint_is_due(&transport->too_large)) {
         host_log(&transport->config, ACTOR_LOG_WARNING,
@@ -44,15 +45,15 @@ bool mqtt_requests_fits(struct actor_transport *transport, const char *topic, si
     return is_small;
 }
 
-int mqtt_requests_publish(struct actor_transport *transport, const char *topic, const void *bytes,
-                          size_t len, struct mqtt_manner manner)
+int mqtt_publish(struct actor_transport *transport, const char *topic, const void *bytes,
+                 size_t len, struct mqtt_publish_options publish_options)
 {
-    if (!mqtt_requests_fits(transport, topic, len, manner.expiry_s)) {
+    if (!mqtt_publish_fits(transport, topic, len, publish_options.expiry_s)) {
         return -EMSGSIZE;
     }
-    mqtt_requests_flush_soon(transport);
-    manner.retain &= transport->limits.retains;
-    return mqtt_worker_publish(transport->worker, topic, bytes, len, manner);
+    mqtt_publish_schedule_flush(transport);
+    publish_options.retain &= transport->limits.retains;
+    return mqtt_worker_publish(transport->worker, topic, bytes, len, publish_options);
 }
 
 bool mqtt_has_many_groups(const struct actor_transport *transport)
@@ -60,54 +61,54 @@ bool mqtt_has_many_groups(const struct actor_transport *transport)
     return transport->topics.count >= TOPICS_MANY;
 }
 
-void mqtt_requests_prove(struct actor_transport *transport, enum proof proof)
+void mqtt_publish_noop(struct actor_transport *transport, enum noop_type proof)
 {
     char topic[TOPIC_MAX];
     snprintf(topic, sizeof topic, "%s" PROOF_TOPIC, transport->config.prefix);
     switch (proof) {
-    case PROOF_UNSUBSCRIBE: // a no-op without a subscription
+    case NOOP_UNSUBSCRIBE: // a no-op without a subscription
         mqtt_worker_unsubscribe(transport->worker, topic);
         break;
-    case PROOF_PUBLISH:
+    case NOOP_PUBLISH:
         if (transport->limits.qos > 0) {
-            mqtt_worker_publish(transport->worker, topic, "", 0, (struct mqtt_manner){0});
+            mqtt_worker_publish(transport->worker, topic, "", 0, (struct mqtt_publish_options){0});
             break;
         } // QoS 0 is not acknowledged, so subscribe instead
         // fall through
-    case PROOF_SUBSCRIBE:
-    case PROOFS:
+    case NOOP_SUBSCRIBE:
+    case NOOP_TYPE_COUNT:
         mqtt_worker_subscribe(transport->worker, topic, true);
         break;
     }
-    mqtt_requests_flush_soon(transport);
+    mqtt_publish_schedule_flush(transport);
 }
 
-void mqtt_requests_change_proof(struct actor_transport *transport)
+void mqtt_publish_next_noop_type(struct actor_transport *transport)
 {
-    transport->proof = (transport->proof + 1) % PROOFS;
+    transport->proof = (transport->proof + 1) % NOOP_TYPE_COUNT;
 }
 
 static void ask_for_wanted_proof(struct actor_transport *transport)
 {
-    if (transport->confirmed_ns < transport->proof_ns) {
-        mqtt_requests_change_proof(transport);
+    if (transport->confirmed_ns < transport->noop_sent_ns) {
+        mqtt_publish_next_noop_type(transport);
     }
-    transport->proof_ns = clock_now_ns();
-    mqtt_requests_prove(transport, transport->proof);
+    transport->noop_sent_ns = clock_now_ns();
+    mqtt_publish_noop(transport, transport->proof);
 }
 
 static void on_requests(uv_idle_t *idle)
 {
     struct actor_transport *transport = idle->data;
-    if (transport->wants_proof && transport->state == UP) {
+    if (transport->wants_ack && transport->state == UP) {
         ask_for_wanted_proof(transport);
     }
-    transport->wants_proof = false;
+    transport->wants_ack = false;
     uv_idle_stop(idle);
-    mqtt_worker_go(transport->worker);
+    mqtt_worker_flush(transport->worker);
 }
 
-bool mqtt_is_proof(const char *topic)
+bool mqtt_is_noop_topic(const char *topic)
 {
     size_t len = strlen(topic), end = strlen(PROOF_TOPIC);
     return len >= end && strcmp(topic + len - end, PROOF_TOPIC) == 0;

@@ -141,8 +141,8 @@ static const char *load_files(SSL_CTX *context, const struct mqtt_broker *broker
     return NULL;
 }
 
-const char *mqtt_tls_fault(int fd, const struct mqtt_broker *broker, const unsigned char *alpn,
-                           size_t alpn_len, char *text, size_t size)
+const char *mqtt_tls_diagnose(int fd, const struct mqtt_broker *broker, const unsigned char *alpn,
+                              size_t alpn_len, char *text, size_t size)
 {
     const char *fault = "TLS: no memory";
     bool is_wanted = false;

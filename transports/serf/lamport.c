@@ -3,7 +3,7 @@
 
 #include <string.h>
 
-static void settle_first(struct serf_late *late)
+static void settle_first(struct serf_lamport *late)
 {
     late->settled = late->steps[0].highest;
     late->settled_ms = late->steps[0].end_ms;
@@ -11,28 +11,29 @@ static void settle_first(struct serf_late *late)
     memmove(late->steps, late->steps + 1, (size_t)late->count * sizeof *late->steps);
 }
 
-static void settle(struct serf_late *late, int64_t now_ms)
+static void settle(struct serf_lamport *late, int64_t now_ms)
 {
-    while (late->count > 0 && now_ms - late->steps[0].end_ms >= SERF_LATE_MS) {
+    while (late->count > 0 && now_ms - late->steps[0].end_ms >= SERF_LAMPORT_STALE_MS) {
         settle_first(late);
     }
-    if (now_ms - late->settled_ms >= SERF_LATE_FORGET_MS) {
+    if (now_ms - late->settled_ms >= SERF_LAMPORT_EXPIRY_MS) {
         late->settled = 0;
     }
 }
 
 // A step is dated by the end of its interval, so the age of a Lamport time is never overestimated.
-static void see(struct serf_late *late, uint64_t number, int64_t now_ms)
+static void see(struct serf_lamport *late, uint64_t number, int64_t now_ms)
 {
-    struct serf_late_step *last = late->count > 0 ? &late->steps[late->count - 1] : NULL;
+    struct serf_lamport_step *last = late->count > 0 ? &late->steps[late->count - 1] : NULL;
     if (last != NULL && now_ms < last->end_ms) {
         last->highest = number > last->highest ? number : last->highest;
     } else if (last == NULL || number > last->highest) {
-        late->steps[late->count++] = (struct serf_late_step){now_ms + SERF_LATE_STEP_MS, number};
+        late->steps[late->count++] =
+            (struct serf_lamport_step){now_ms + SERF_LAMPORT_STEP_MS, number};
     }
 }
 
-bool serf_late_is(struct serf_late *late, uint64_t number, int64_t now_ms)
+bool serf_lamport_is_stale(struct serf_lamport *late, uint64_t number, int64_t now_ms)
 {
     settle(late, now_ms);
     if (number < late->settled) {

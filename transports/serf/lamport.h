@@ -12,34 +12,34 @@
 // that time, and its event must get through. (In a measurement, none of 4,366 timely events was
 // rejected, and five in six events over 2 s late were detected. A tolerance of 4 detects only
 // half.)
-#ifndef TRANSPORTS_SERF_LATE_H
-#define TRANSPORTS_SERF_LATE_H
+#ifndef TRANSPORTS_SERF_LAMPORT_H
+#define TRANSPORTS_SERF_LAMPORT_H
 
 #include <stdbool.h>
 #include <stdint.h>
 
 enum {
-    SERF_LATE_MS = 2000,
-    SERF_LATE_STEP_MS = 250,
-    SERF_LATE_STEPS = SERF_LATE_MS / SERF_LATE_STEP_MS + 2,
+    SERF_LAMPORT_STALE_MS = 2000,
+    SERF_LAMPORT_STEP_MS = 250,
+    SERF_LAMPORT_STEPS = SERF_LAMPORT_STALE_MS / SERF_LAMPORT_STEP_MS + 2,
     // A Lamport time expires after this long, so that a bogus, huge 64-bit value cannot block all
     // other events forever.
-    SERF_LATE_FORGET_MS = 60000,
+    SERF_LAMPORT_EXPIRY_MS = 60000,
 };
 
 // Zero-initialize for each connection, because a restarted agent counts from 1.
-struct serf_late {
-    uint64_t settled; // highest Lamport time seen at least SERF_LATE_MS ago
+struct serf_lamport {
+    uint64_t settled; // highest Lamport time seen at least SERF_LAMPORT_STALE_MS ago
     int64_t settled_ms;
-    struct serf_late_step {
+    struct serf_lamport_step {
         int64_t end_ms;
         uint64_t highest;
-    } steps[SERF_LATE_STEPS]; // more recent maxima, oldest first
+    } steps[SERF_LAMPORT_STEPS]; // more recent maxima, oldest first
     int count;
 };
 
 // Records an event with Lamport time `number` and returns whether the event is stale. `now_ms` must
 // come from one monotonic clock.
-bool serf_late_is(struct serf_late *late, uint64_t number, int64_t now_ms);
+bool serf_lamport_is_stale(struct serf_lamport *late, uint64_t number, int64_t now_ms);
 
 #endif

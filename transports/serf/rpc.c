@@ -23,11 +23,11 @@ enum {
     LATE_MS = 100,   // a timer later than this means that the process was stalled
 };
 
-struct question {
-    STAILQ_ENTRY(question) entry;
+struct request {
+    STAILQ_ENTRY(request) entry;
     uint64_t seq;
-    enum serf_question kind;
-    int64_t asked_ns;
+    enum serf_request_type kind;
+    int64_t requested_ns;
     uint64_t asked_ms; // loop clock
 };
 
@@ -52,9 +52,9 @@ struct serf_rpc {
     bool closing;
     const char *broken; // pending error, which the timer reports
     // Sending.
-    STAILQ_HEAD(questions, question) questions; // pending requests
-    uint64_t seq;                               // last sequence number, without a stream's low bit
-    uint64_t probe;                             // sequence number of the pending probe, or 0
+    STAILQ_HEAD(questions, request) questions; // pending requests
+    uint64_t seq;                              // last sequence number, without a stream's low bit
+    uint64_t probe;                            // sequence number of the pending probe, or 0
     bool probe_again;
     uv_write_t write;
     bool holds_sigpipe; // SIGPIPE stays blocked until the write completes
@@ -76,13 +76,13 @@ struct serf_rpc {
 static void part_has_ended(struct serf_rpc *rpc)
 {
     const struct serf_rpc_config config = rpc->config;
-    struct question *question;
+    struct request *request;
     if (--rpc->parts > 0) {
         return;
     }
-    while ((question = STAILQ_FIRST(&rpc->questions)) != NULL) {
+    while ((request = STAILQ_FIRST(&rpc->questions)) != NULL) {
         STAILQ_REMOVE_HEAD(&rpc->questions, entry);
-        free(question);
+        free(request);
     }
     if (rpc->found != NULL) {
         freeaddrinfo(rpc->found);
@@ -156,20 +156,20 @@ static uint64_t later_of(uint64_t a, uint64_t b)
 // response timeout restarts.
 static void watch_answers(struct serf_rpc *rpc, uint64_t now_ms)
 {
-    const struct question *oldest = STAILQ_FIRST(&rpc->questions);
-    uint64_t patience_ms = rpc->config.patience_ms;
+    const struct request *oldest = STAILQ_FIRST(&rpc->questions);
+    uint64_t response_timeout_ms = rpc->config.response_timeout_ms;
     if (now_ms - rpc->due_ms > LATE_MS) {
         rpc->woke_ms = now_ms;
     }
-    if (oldest == NULL && now_ms - rpc->heard_ms >= patience_ms / 2) {
+    if (oldest == NULL && now_ms - rpc->heard_ms >= response_timeout_ms / 2) {
         serf_rpc_probe(rpc);
-        set_timer(rpc, now_ms + patience_ms);
+        set_timer(rpc, now_ms + response_timeout_ms);
     } else if (oldest == NULL) {
-        set_timer(rpc, rpc->heard_ms + patience_ms / 2);
-    } else if (now_ms - later_of(oldest->asked_ms, rpc->woke_ms) >= patience_ms) {
+        set_timer(rpc, rpc->heard_ms + response_timeout_ms / 2);
+    } else if (now_ms - later_of(oldest->asked_ms, rpc->woke_ms) >= response_timeout_ms) {
         fail(rpc, "the agent does not answer");
     } else {
-        set_timer(rpc, later_of(oldest->asked_ms, rpc->woke_ms) + patience_ms);
+        set_timer(rpc, later_of(oldest->asked_ms, rpc->woke_ms) + response_timeout_ms);
     }
 }
 
@@ -242,34 +242,34 @@ static void pack_text(struct serf_rpc *rpc, const char *text)
 
 // Streams get odd sequence numbers, so that records of a stopped stream are still recognized as
 // stream records.
-static uint64_t next_seq(struct serf_rpc *rpc, enum serf_question kind)
+static uint64_t next_seq(struct serf_rpc *rpc, enum serf_request_type kind)
 {
     rpc->seq += 2;
     return rpc->seq + (kind == SERF_STREAM);
 }
 
 // Queues a request, and packs its header and the start of a body map with `pairs` entries.
-static uint64_t ask(struct serf_rpc *rpc, enum serf_question kind, const char *command,
+static uint64_t ask(struct serf_rpc *rpc, enum serf_request_type kind, const char *command,
                     unsigned pairs)
 {
-    struct question *question = calloc(1, sizeof *question);
-    if (question == NULL) {
+    struct request *request = calloc(1, sizeof *request);
+    if (request == NULL) {
         fail_soon(rpc, "no memory");
         return 0;
     }
     uv_update_time(rpc->config.loop);
-    question->kind = kind;
-    question->seq = next_seq(rpc, kind);
-    question->asked_ns = clock_now_ns();
-    question->asked_ms = uv_now(rpc->config.loop);
-    STAILQ_INSERT_TAIL(&rpc->questions, question, entry);
+    request->kind = kind;
+    request->seq = next_seq(rpc, kind);
+    request->requested_ns = clock_now_ns();
+    request->asked_ms = uv_now(rpc->config.loop);
+    STAILQ_INSERT_TAIL(&rpc->questions, request, entry);
     msgpack_pack_map(&rpc->packer, 2);
     pack_text(rpc, "Command");
     pack_text(rpc, command);
     pack_text(rpc, "Seq");
-    msgpack_pack_uint64(&rpc->packer, question->seq);
+    msgpack_pack_uint64(&rpc->packer, request->seq);
     msgpack_pack_map(&rpc->packer, pairs);
-    return question->seq;
+    return request->seq;
 }
 
 void serf_rpc_handshake(struct serf_rpc *rpc)
@@ -400,13 +400,13 @@ static const msgpack_object *find(const msgpack_object *map, const char *key,
 
 static void take_answer(struct serf_rpc *rpc, const char *error)
 {
-    struct question *question = STAILQ_FIRST(&rpc->questions);
-    const struct serf_answer answer = {question->kind, question->seq, question->asked_ns, error};
+    struct request *request = STAILQ_FIRST(&rpc->questions);
+    const struct serf_response answer = {request->kind, request->seq, request->requested_ns, error};
     STAILQ_REMOVE_HEAD(&rpc->questions, entry);
-    free(question);
+    free(request);
     rpc->has_answered = true;
     if (STAILQ_EMPTY(&rpc->questions) && rpc->broken == NULL) {
-        set_timer(rpc, rpc->heard_ms + rpc->config.patience_ms / 2);
+        set_timer(rpc, rpc->heard_ms + rpc->config.response_timeout_ms / 2);
     }
     if (answer.seq == rpc->probe) {
         rpc->probe = 0;
@@ -414,7 +414,7 @@ static void take_answer(struct serf_rpc *rpc, const char *error)
             serf_rpc_probe(rpc);
         }
     }
-    rpc->config.ops->answered(rpc->config.context, &answer);
+    rpc->config.ops->response_received(rpc->config.context, &answer);
 }
 
 // Sanitizes the agent's error message, which ends up in logs and JSON.
@@ -442,7 +442,7 @@ static void take_header(struct serf_rpc *rpc, const msgpack_object *header)
     char words[WORDS_MAX];
     const msgpack_object *error = find(header, "Error", MSGPACK_OBJECT_STR);
     const msgpack_object *seq = find(header, "Seq", MSGPACK_OBJECT_POSITIVE_INTEGER);
-    const struct question *asked = STAILQ_FIRST(&rpc->questions);
+    const struct request *asked = STAILQ_FIRST(&rpc->questions);
     if (error == NULL || seq == NULL) {
         fail_of_sense(rpc);
     } else if (asked != NULL && seq->via.u64 == asked->seq) {
@@ -554,10 +554,10 @@ static void take_item(struct serf_rpc *rpc, const uint8_t *bytes, size_t len)
 static void take_items(struct serf_rpc *rpc)
 {
     size_t at = 0, size = 0;
-    enum msgpack_found found = MSGPACK_WHOLE;
-    while (found == MSGPACK_WHOLE && !rpc->closing) {
+    enum msgpack_scan_result found = MSGPACK_COMPLETE;
+    while (found == MSGPACK_COMPLETE && !rpc->closing) {
         found = msgpack_scan(rpc->bytes + at, rpc->len - at, DEPTH_MAX, &size);
-        if (found == MSGPACK_WHOLE) {
+        if (found == MSGPACK_COMPLETE) {
             take_item(rpc, rpc->bytes + at, size);
             at += size;
         }
@@ -565,7 +565,7 @@ static void take_items(struct serf_rpc *rpc)
     rpc->len -= at;
     memmove(rpc->bytes, rpc->bytes + at, rpc->len);
     rpc->wanted = size;
-    if (found == MSGPACK_BAD || (size > rpc->config.message_max && !rpc->has_answered)) {
+    if (found == MSGPACK_INVALID || (size > rpc->config.message_max && !rpc->has_answered)) {
         fail_of_sense(rpc);
     } else if (size > rpc->config.message_max) {
         char reason[REASON_MAX];
@@ -613,7 +613,7 @@ static void on_connect(uv_connect_t *connect, int status)
     }
     rpc->connected = true;
     rpc->heard_ms = uv_now(rpc->config.loop);
-    set_timer(rpc, rpc->heard_ms + rpc->config.patience_ms / 2);
+    set_timer(rpc, rpc->heard_ms + rpc->config.response_timeout_ms / 2);
     uv_read_start((uv_stream_t *)&rpc->tcp, on_alloc, on_read);
     rpc->config.ops->connected(rpc->config.context);
 }
@@ -632,7 +632,7 @@ static void try_next_address(struct serf_rpc *rpc)
     rpc->parts++;
     uv_tcp_nodelay(&rpc->tcp, 1);
     uv_update_time(rpc->config.loop);
-    set_timer(rpc, uv_now(rpc->config.loop) + rpc->config.patience_ms);
+    set_timer(rpc, uv_now(rpc->config.loop) + rpc->config.response_timeout_ms);
     int error = uv_tcp_connect(&rpc->connect, &rpc->tcp, address->ai_addr, on_connect);
     if (error != 0) {
         give_up_address(rpc, error);

@@ -6,7 +6,7 @@
 // body map. There is no framing, so a reader that misjudges whether a body follows misreads the
 // rest of the stream. All input is validated before it is unpacked, and an invalid response fails
 // the connection. The connection sends its own keepalives and fails if the agent does not respond
-// within `patience_ms`.
+// within `response_timeout_ms`.
 #ifndef TRANSPORTS_SERF_RPC_H
 #define TRANSPORTS_SERF_RPC_H
 
@@ -17,7 +17,7 @@
 struct uv_loop_s;
 struct serf_rpc;
 
-enum serf_question {
+enum serf_request_type {
     SERF_HANDSHAKE,
     SERF_AUTH,
     SERF_STREAM,
@@ -27,11 +27,11 @@ enum serf_question {
     SERF_TAGS,
 };
 
-struct serf_answer {
-    enum serf_question question;
-    uint64_t seq;      // request sequence number; for SERF_STREAM also the stream ID
-    int64_t asked_ns;  // time of the request, CLOCK_BOOTTIME
-    const char *error; // the agent's error message in printable ASCII, or ""
+struct serf_response {
+    enum serf_request_type request;
+    uint64_t seq;         // request sequence number; for SERF_STREAM also the stream ID
+    int64_t requested_ns; // time of the request, CLOCK_BOOTTIME
+    const char *error;    // the agent's error message in printable ASCII, or ""
 };
 
 struct serf_event {
@@ -53,7 +53,7 @@ struct serf_tag {
 struct serf_rpc_ops {
     void (*connected)(void *context);
     // Called once per request, in request order.
-    void (*answered)(void *context, const struct serf_answer *answer);
+    void (*response_received)(void *context, const struct serf_response *answer);
     void (*event)(void *context, const struct serf_event *event);
     // An agent joined, left or changed its tags. Requires serf_rpc_watch().
     void (*changed)(void *context);
@@ -71,8 +71,8 @@ struct serf_rpc_config { // pointers must outlive the connection
     void *context;
     const char *host;
     int port;
-    uint64_t patience_ms; // response timeout; a keepalive is sent after half this idle time
-    size_t message_max;   // bytes; a larger message from the agent fails the connection
+    uint64_t response_timeout_ms; // response timeout; a keepalive is sent after half this idle time
+    size_t message_max;           // bytes; a larger message from the agent fails the connection
 };
 
 // Starts connecting. Returns NULL when out of memory.

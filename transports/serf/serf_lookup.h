@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: MIT
 // Host name resolution in a separate thread. getaddrinfo() can block for a long time, so the caller
 // can abandon a lookup without waiting.
-#ifndef TRANSPORTS_SERF_LOOKUP_H
-#define TRANSPORTS_SERF_LOOKUP_H
+#ifndef TRANSPORTS_SERF_SERF_LOOKUP_H
+#define TRANSPORTS_SERF_SERF_LOOKUP_H
 
 struct addrinfo;
 struct serf_lookup;

@@ -120,7 +120,7 @@ static void look_for_own(struct serf_presence *p)
 
 int serf_presence_announce(struct serf_presence *p, const char *about)
 {
-    int error = host_keep_about(&p->about, about, ABOUT_MAX);
+    int error = host_store_about(&p->about, about, ABOUT_MAX);
     if (error == 0) {
         set_tag_soon(p);
     }
@@ -306,7 +306,7 @@ static void tell_vanished(struct serf_presence *p, struct seen **place)
         char name[NAME_MAX_BYTES + 1];
         snprintf(name, sizeof name, "%s", (*place)->name);
         forget(p, place);
-        host_tell_peer(p->config, name, NULL);
+        host_report_peer(p->config, name, NULL);
     }
 }
 
@@ -319,7 +319,7 @@ static void tell_changes(struct serf_presence *p)
     }
     while (p->is_up && (untold = find_untold(p)) != NULL) {
         untold->told = true;
-        host_tell_peer(p->config, untold->name, untold->about);
+        host_report_peer(p->config, untold->name, untold->about);
     }
 }
 
@@ -415,9 +415,9 @@ static void begin(struct serf_presence *p)
     set_tag_soon(p);
 }
 
-static void on_accepted(struct serf_presence *p, enum serf_question question)
+static void on_accepted(struct serf_presence *p, enum serf_request_type request)
 {
-    switch (question) {
+    switch (request) {
     case SERF_HANDSHAKE:
         if (!serf_rpc_auth(p->rpc, p->config->password, p->config->password_file)) {
             begin(p);
@@ -437,15 +437,15 @@ static void on_accepted(struct serf_presence *p, enum serf_question question)
     }
 }
 
-static void on_answered(void *context, const struct serf_answer *answer)
+static void on_answered(void *context, const struct serf_response *answer)
 {
     struct serf_presence *p = context;
-    if (answer->question == SERF_TAGS) {
+    if (answer->request == SERF_TAGS) {
         on_tag_answered(p, answer->error);
     } else if (p->closing) {
         return;
     } else if (answer->error[0] == '\0') {
-        on_accepted(p, answer->question);
+        on_accepted(p, answer->request);
     } else {
         char reason[WORDS_MAX];
         snprintf(reason, sizeof reason, "the agent refuses what Serf agents do (\"%s\")",
@@ -496,7 +496,7 @@ static void finish(struct serf_presence *p)
 
 static const struct serf_rpc_ops rpc_ops = {
     .connected = on_connected,
-    .answered = on_answered,
+    .response_received = on_answered,
     .changed = on_changed,
     .tag = on_tag,
     .failed = on_failed,
@@ -511,7 +511,7 @@ static void connect_rpc(struct serf_presence *p)
         .context = p,
         .host = p->config->address,
         .port = p->config->port != 0 ? p->config->port : SERF_PORT,
-        .patience_ms = PATIENCE_MS,
+        .response_timeout_ms = PATIENCE_MS,
         .message_max = LIST_MAX,
     };
     p->rpc = serf_rpc_open(&to);

@@ -6,8 +6,8 @@
 //
 // Presence uses its own RPC connection, separate from the beacons, because an agent answers no
 // other request on a connection while it broadcasts a tag change.
-#ifndef TRANSPORTS_SERF_PRESENCE_H
-#define TRANSPORTS_SERF_PRESENCE_H
+#ifndef TRANSPORTS_SERF_SERF_PRESENCE_H
+#define TRANSPORTS_SERF_SERF_PRESENCE_H
 
 #include "asyncactor/transport.h"
 

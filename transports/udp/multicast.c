@@ -20,29 +20,29 @@ enum {
 };
 
 // Formats an error message. Returns false, so that a failing function can return the result.
-__attribute__((format(printf, 2, 3))) static bool say(char why[UDP_WHY_BYTES], const char *format,
+__attribute__((format(printf, 2, 3))) static bool say(char why[UDP_ERROR_BYTES], const char *format,
                                                       ...)
 {
     va_list arguments;
     va_start(arguments, format);
-    vsnprintf(why, UDP_WHY_BYTES, format, arguments);
+    vsnprintf(why, UDP_ERROR_BYTES, format, arguments);
     va_end(arguments);
     return false;
 }
 
 // --- Addresses ---------------------------------------------------------------------------------
 
-static bool is_ipv6(const struct udp_meeting *m)
+static bool is_ipv6(const struct udp_endpoint *m)
 {
     return m->address.any.sa_family == AF_INET6;
 }
 
-static socklen_t address_len(const struct udp_meeting *m)
+static socklen_t address_len(const struct udp_endpoint *m)
 {
     return is_ipv6(m) ? sizeof m->address.v6 : sizeof m->address.v4;
 }
 
-bool udp_parse_address(struct udp_meeting *m, const char *text, int port)
+bool udp_parse_address(struct udp_endpoint *m, const char *text, int port)
 {
     union udp_address *to = &m->address;
     memset(to, 0, sizeof *to);
@@ -60,7 +60,7 @@ bool udp_parse_address(struct udp_meeting *m, const char *text, int port)
     return false;
 }
 
-bool udp_needs_iface(const struct udp_meeting *m)
+bool udp_needs_iface(const struct udp_endpoint *m)
 {
     return is_ipv6(m) && (IN6_IS_ADDR_MC_LINKLOCAL(&m->address.v6.sin6_addr) ||
                           IN6_IS_ADDR_MC_NODELOCAL(&m->address.v6.sin6_addr));
@@ -111,8 +111,8 @@ static const struct ifaddrs *find_entry(const struct ifaddrs *all, const char *n
     return all;
 }
 
-static bool choose_interface(const struct ifaddrs *all, const char *name, struct udp_place *place,
-                             char why[UDP_WHY_BYTES])
+static bool choose_interface(const struct ifaddrs *all, const char *name,
+                             struct udp_interface *place, char why[UDP_ERROR_BYTES])
 {
     const struct ifaddrs *link = find_entry(all, name, AF_PACKET);
     if (link == NULL) {
@@ -131,7 +131,7 @@ static bool choose_interface(const struct ifaddrs *all, const char *name, struct
 
 // Returns the multicast address, with the interface as its scope ID if the address needs a scope.
 // Index 0 leaves the choice to the routing table.
-static union udp_address address_at(const struct udp_meeting *m, unsigned index)
+static union udp_address address_at(const struct udp_endpoint *m, unsigned index)
 {
     union udp_address address = m->address;
     if (udp_needs_iface(m)) {
@@ -140,7 +140,7 @@ static union udp_address address_at(const struct udp_meeting *m, unsigned index)
     return address;
 }
 
-static bool send_from(int fd, const struct udp_meeting *m, unsigned index)
+static bool send_from(int fd, const struct udp_endpoint *m, unsigned index)
 {
     struct ip_mreqn request = {.imr_ifindex = (int)index};
     return is_ipv6(m) ? setsockopt(fd, IPPROTO_IPV6, IPV6_MULTICAST_IF, &index, sizeof index) == 0
@@ -148,7 +148,7 @@ static bool send_from(int fd, const struct udp_meeting *m, unsigned index)
 }
 
 // Finds the source address that the kernel would use for a datagram. Returns 0 or an errno.
-static int ask_source(const struct udp_meeting *m, unsigned index, union udp_address *source)
+static int ask_source(const struct udp_endpoint *m, unsigned index, union udp_address *source)
 {
     int fd = socket(m->address.any.sa_family, SOCK_DGRAM | SOCK_CLOEXEC, 0);
     union udp_address to = address_at(m, index);
@@ -175,8 +175,8 @@ static const struct ifaddrs *find_owner(const struct ifaddrs *all, const union u
     return all;
 }
 
-static bool choose_named(const struct udp_meeting *m, const struct ifaddrs *all,
-                         struct udp_place *place, char why[UDP_WHY_BYTES])
+static bool choose_named(const struct udp_endpoint *m, const struct ifaddrs *all,
+                         struct udp_interface *place, char why[UDP_ERROR_BYTES])
 {
     union udp_address source;
     if (!choose_interface(all, m->iface, place, why)) {
@@ -194,8 +194,8 @@ static bool choose_named(const struct udp_meeting *m, const struct ifaddrs *all,
            say(why, "%s cannot be reached by %s: %s", m->text, m->iface, strerror(error));
 }
 
-static bool choose_by_route(const struct udp_meeting *m, const struct ifaddrs *all,
-                            struct udp_place *place, char why[UDP_WHY_BYTES])
+static bool choose_by_route(const struct udp_endpoint *m, const struct ifaddrs *all,
+                            struct udp_interface *place, char why[UDP_ERROR_BYTES])
 {
     union udp_address source;
     int error = ask_source(m, 0, &source);
@@ -212,7 +212,7 @@ static bool choose_by_route(const struct udp_meeting *m, const struct ifaddrs *a
     return choose_interface(all, name, place, why);
 }
 
-static void add_network(struct udp_place *place, const struct sockaddr *address,
+static void add_network(struct udp_interface *place, const struct sockaddr *address,
                         const struct sockaddr *mask)
 {
     size_t len, mask_len;
@@ -225,8 +225,8 @@ static void add_network(struct udp_place *place, const struct sockaddr *address,
     }
 }
 
-static void list_networks(const struct udp_meeting *m, const struct ifaddrs *all,
-                          struct udp_place *place)
+static void list_networks(const struct udp_endpoint *m, const struct ifaddrs *all,
+                          struct udp_interface *place)
 {
     place->network_count = 0;
     for (; all != NULL; all = all->ifa_next) {
@@ -239,7 +239,8 @@ static void list_networks(const struct udp_meeting *m, const struct ifaddrs *all
     }
 }
 
-bool udp_find_place(const struct udp_meeting *m, struct udp_place *place, char why[UDP_WHY_BYTES])
+bool udp_find_interface(const struct udp_endpoint *m, struct udp_interface *place,
+                        char why[UDP_ERROR_BYTES])
 {
     struct ifaddrs *all;
     if (getifaddrs(&all) != 0) {
@@ -254,7 +255,7 @@ bool udp_find_place(const struct udp_meeting *m, struct udp_place *place, char w
     return found;
 }
 
-bool udp_is_neighbour(const struct udp_place *place, const union udp_address *from)
+bool udp_is_neighbour(const struct udp_interface *place, const union udp_address *from)
 {
     size_t len;
     const unsigned char *bytes = bytes_of(&from->any, &len);
@@ -290,7 +291,7 @@ static bool set_options(int fd, const struct option *options, size_t count)
 
 // Enables fragmentation, by routers in IPv4 and by the sender in IPv6, because the sender is not
 // notified when a multicast datagram exceeds a link's MTU.
-static bool set_up_socket(int fd, const struct udp_meeting *m)
+static bool set_up_socket(int fd, const struct udp_endpoint *m)
 {
     const struct option both[] = {
         {SOL_SOCKET, SO_REUSEADDR, 1}, // agents on one host share the port
@@ -314,7 +315,7 @@ static bool set_up_socket(int fd, const struct udp_meeting *m)
                        : set_options(fd, v4, sizeof v4 / sizeof *v4));
 }
 
-static bool join(int fd, const struct udp_meeting *m, unsigned index)
+static bool join(int fd, const struct udp_endpoint *m, unsigned index)
 {
     struct group_req request = {.gr_interface = index};
     memcpy(&request.gr_group, &m->address, sizeof m->address);
@@ -323,8 +324,8 @@ static bool join(int fd, const struct udp_meeting *m, unsigned index)
 }
 
 // Binds to the multicast address, so that the kernel rejects unicast datagrams to the same port.
-int udp_open_socket(const struct udp_meeting *m, const struct udp_place *place,
-                    char why[UDP_WHY_BYTES])
+int udp_open_socket(const struct udp_endpoint *m, const struct udp_interface *place,
+                    char why[UDP_ERROR_BYTES])
 {
     union udp_address at = address_at(m, place->index);
     int fd = socket(m->address.any.sa_family, SOCK_DGRAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
@@ -344,7 +345,7 @@ int udp_open_socket(const struct udp_meeting *m, const struct udp_place *place,
     return -1;
 }
 
-int udp_open_news(const struct udp_meeting *m)
+int udp_open_netlink(const struct udp_endpoint *m)
 {
     unsigned routes = is_ipv6(m) ? RTMGRP_IPV6_ROUTE : RTMGRP_IPV4_ROUTE;
     unsigned addresses = is_ipv6(m) ? RTMGRP_IPV6_IFADDR : RTMGRP_IPV4_IFADDR;

@@ -1,15 +1,15 @@
 // SPDX-License-Identifier: MIT
 // Network layer of the UDP transport: IPv4 and IPv6 multicast addresses, interface selection and
 // socket setup.
-#ifndef TRANSPORTS_UDP_LAN_H
-#define TRANSPORTS_UDP_LAN_H
+#ifndef TRANSPORTS_UDP_MULTICAST_H
+#define TRANSPORTS_UDP_MULTICAST_H
 
 #include <net/if.h>
 #include <netinet/in.h>
 #include <stdbool.h>
 #include <stddef.h>
 
-enum { UDP_WHY_BYTES = 256, UDP_NETWORKS_MAX = 64, UDP_ADDRESS_BYTES = 16 };
+enum { UDP_ERROR_BYTES = 256, UDP_NETWORKS_MAX = 64, UDP_ADDRESS_BYTES = 16 };
 
 union udp_address {
     struct sockaddr any;
@@ -18,7 +18,7 @@ union udp_address {
 };
 
 // The multicast endpoint from the URL.
-struct udp_meeting {
+struct udp_endpoint {
     union udp_address address;
     char text[INET6_ADDRSTRLEN]; // `address` as text
     const char *iface;           // if NULL, the routing table selects the interface
@@ -31,7 +31,7 @@ struct udp_network {
 };
 
 // A usable network interface.
-struct udp_place {
+struct udp_interface {
     unsigned index;
     char name[IF_NAMESIZE];
     size_t network_count;
@@ -40,28 +40,28 @@ struct udp_place {
 
 // Sets meeting->address and meeting->text. Returns whether `text` is an IPv4 or IPv6 multicast
 // address.
-bool udp_parse_address(struct udp_meeting *meeting, const char *text, int port);
+bool udp_parse_address(struct udp_endpoint *endpoint, const char *text, int port);
 
 // Returns whether the address has link-local or interface-local scope, and so needs an interface.
-bool udp_needs_iface(const struct udp_meeting *meeting);
+bool udp_needs_iface(const struct udp_endpoint *endpoint);
 
 // Finds the interface for the multicast address. Returns false, with an error message, if no
 // interface is usable.
-bool udp_find_place(const struct udp_meeting *meeting, struct udp_place *place,
-                    char why[UDP_WHY_BYTES]);
+bool udp_find_interface(const struct udp_endpoint *endpoint, struct udp_interface *place,
+                        char why[UDP_ERROR_BYTES]);
 
 // Opens a socket that joins the multicast group on the interface and receives only datagrams for
 // that address and port. Returns -1, with an error message, on failure.
-int udp_open_socket(const struct udp_meeting *meeting, const struct udp_place *place,
-                    char why[UDP_WHY_BYTES]);
+int udp_open_socket(const struct udp_endpoint *endpoint, const struct udp_interface *place,
+                    char why[UDP_ERROR_BYTES]);
 
 // Opens an rtnetlink socket that signals changes of interfaces, addresses and, if no interface is
-// named, routes. Call udp_find_place() for the new state. Returns -1 and sets errno on failure.
-int udp_open_news(const struct udp_meeting *meeting);
+// named, routes. Call udp_find_interface() for the new state. Returns -1 and sets errno on failure.
+int udp_open_netlink(const struct udp_endpoint *endpoint);
 
 // Returns whether the sender is on one of the interface's subnets. Requiring a TTL of 255 would
 // prove that a datagram is local, but datagrams sent with that TTL could leave the LAN. Routers do
 // not forward multicast by default, and should filter forged internal source addresses.
-bool udp_is_neighbour(const struct udp_place *place, const union udp_address *from);
+bool udp_is_neighbour(const struct udp_interface *place, const union udp_address *from);
 
 #endif

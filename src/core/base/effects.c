@@ -28,7 +28,7 @@ struct message *emit_send(const struct engine *e, struct effects *fx, enum messa
     m->lease = (struct lease_fields){0};
 #endif
     m->heir = m->follows = NAME_NONE;
-    m->wish = (struct wish){0};
+    m->wish = (struct preference){0};
     m->away_s = m->rules = 0;
     m->use = USE_GROUP;
     m->value = VALUE_NULL;
@@ -74,7 +74,7 @@ void emit_ring(const struct engine *e, struct history *to, const struct ring *fr
     }
 }
 
-bool beacon_has_room(const struct engine *e, node_id predecessor)
+bool beacon_fits_packet(const struct engine *e, node_id predecessor)
 {
     size_t mine = 2 * (size_t)nodes_name(&e->nodes, SELF).len; // in `node` and in the history
     size_t other = nodes_name(&e->nodes, predecessor).len;
@@ -82,7 +82,8 @@ bool beacon_has_room(const struct engine *e, node_id predecessor)
            e->config.packet_max;
 }
 
-void send_ring(const struct engine *e, struct message *m, const struct ring *ring, uint32_t limit)
+void fill_beacon_history(const struct engine *e, struct message *m, const struct ring *ring,
+                         uint32_t limit)
 {
     size_t bytes = FRAME_BYTES + m->value.len + (m->type == MESSAGE_PING ? m->node.len : 0);
     m->history.count = 0;
@@ -96,7 +97,7 @@ void send_ring(const struct engine *e, struct message *m, const struct ring *rin
     }
 }
 
-void emit_prove(struct effects *fx)
+void emit_ack_request(struct effects *fx)
 {
-    emit(fx, EFFECT_PROVE);
+    emit(fx, EFFECT_REQUEST_ACK);
 }

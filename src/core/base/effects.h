@@ -2,8 +2,8 @@
 // Builds the effects of a step. Each emit function that takes `fx` appends one effect; `fx` is
 // large enough for any step. The caller fills in the remaining fields of a returned message or
 // event.
-#ifndef CORE_EFFECTS_H
-#define CORE_EFFECTS_H
+#ifndef CORE_BASE_EFFECTS_H
+#define CORE_BASE_EFFECTS_H
 
 #include "engine_state.h"
 
@@ -14,16 +14,17 @@ void emit_note(struct effects *fx, enum note note, struct name who);
 void emit_drop(struct effects *fx, enum drop reason);
 
 // J3: asks the transport for an acknowledgement that shows that the link works.
-void emit_prove(struct effects *fx);
+void emit_ack_request(struct effects *fx);
 
 // Converts a ring of node ids to names, which are borrowed from the node table.
 void emit_ring(const struct engine *e, struct history *to, const struct ring *from);
 
 // Whether this node's beacon fits into a packet when it includes the predecessor's name.
-bool beacon_has_room(const struct engine *e, node_id predecessor);
+bool beacon_fits_packet(const struct engine *e, node_id predecessor);
 
 // Fills in the history of a beacon or hist with at most `limit` names from the ring. The oldest
 // names are left out if the packet would be too large.
-void send_ring(const struct engine *e, struct message *m, const struct ring *ring, uint32_t limit);
+void fill_beacon_history(const struct engine *e, struct message *m, const struct ring *ring,
+                         uint32_t limit);
 
 #endif

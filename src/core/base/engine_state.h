@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: MIT
 // The engine's state. Each part is written only by the file named in its PART() marker; all other
 // files only read it. tests/parts checks this by compiling each file with the other parts const.
-#ifndef CORE_STATE_H
-#define CORE_STATE_H
+#ifndef CORE_BASE_ENGINE_STATE_H
+#define CORE_BASE_ENGINE_STATE_H
 
 #include "core/engine.h"
 #include "ring.h"
@@ -19,11 +19,11 @@ enum phase {
     PHASE_SILENT, // permanent: stopped, or duplicate name (J5)
 };
 
-enum hold_state {
-    HOLD_NONE,
-    HOLD_PENDING,  // for one gap after this node's beacon
-    HOLD_TAGGED,   // this node is the turn leader
-    HOLD_RENEWING, // turn leader, and pending for the next turn (D2)
+enum turn_lease_state {
+    TURN_LEASE_NONE,
+    TURN_LEASE_PENDING,  // for one gap after this node's beacon
+    TURN_LEASE_TAGGED,   // this node is the turn leader
+    TURN_LEASE_RENEWING, // turn leader, and pending for the next turn (D2)
 };
 
 struct stored_value {
@@ -39,7 +39,7 @@ struct self {
 };
 
 // J4: late timers.
-struct wake {
+struct suspend_state {
     int64_t armed_ns;       // the deadline set by the last step
     int64_t quiet_until_ns; // no scheduled message is sent before this time (also J5)
     int64_t woke_until_ns;  // messages read before this time may have been queued
@@ -61,23 +61,23 @@ struct join {
 };
 
 // A beacon of this node, as it was sent.
-struct sent {
+struct sent_beacon {
     int64_t at_ns;
     bool lone; // the beacon named no other node
     struct stored_value value;
 };
 
 // This node's beacons.
-struct own {
+struct own_beacons {
     int64_t due_ns; // when the next beacon is due
-    struct sent last, previous;
+    struct sent_beacon last, previous;
     uint64_t contents; // hash of the last beacon, to recognize its echo (J5)
     uint64_t slot;     // slot of the last beacon
     bool alone;        // D2: this node was alone at its last beacon
 };
 
 // V1: usage of the current parameter set.
-struct in_use {
+struct params_sync {
     uint32_t number;  // generation of the set: starts at 1, grows with each change
     bool is_running;  // this node, or a node that shares the set, has taken a turn with it
     bool is_shared;   // another node uses the same set
@@ -85,7 +85,7 @@ struct in_use {
 };
 
 // Scheduled `vers` messages.
-struct say {
+struct vers_schedule {
     int64_t vers_ns;      // V1: when to send this node's parameters
     int64_t introduce_ns; // M1: when to send an introduction
     bool introduce;       // M1: introduce this node with its next beacon or hist
@@ -94,7 +94,7 @@ struct say {
     int64_t last_end_ns; // last `vers` that reported not ready or handed the turn over
 };
 
-struct told {
+struct reported_events {
     uint64_t slot;       // hash of the last `slot` event
     uint64_t good_nodes; // hash of the last `good-node` event
     int64_t recover_ns;  // start of the rate limit window for `recover` events
@@ -124,23 +124,23 @@ struct turn {
 };
 
 // E1: the node that entered the ring last, and how many turns ago.
-struct entry {
+struct ring_entry {
     node_id who;
     uint64_t turns_since;
     bool seen; // observed, not assumed; after an assumption other nodes may disagree
 };
 
 // The election order (E1, X1).
-struct line {
-    struct entry entry, entry_before; // `entry_before`: before the head's beacon (F2)
-    node_id expected;                 // the node that may enter in this slot, or NODE_ABSENT
-    bool expects_surely;              // `expected` is based on an observed entry
+struct election_order {
+    struct ring_entry entry, entry_before; // `entry_before`: before the head's beacon (F2)
+    node_id expected;                      // the node that may enter in this slot, or NODE_ABSENT
+    bool expects_surely;                   // `expected` is based on an observed entry
     int64_t expected_by_ns;
     bool lot_lost; // X1: this node is expected, but lost the random draw
 };
 
-struct hold {
-    enum hold_state state;
+struct turn_lease {
+    enum turn_lease_state state;
     uint64_t tag_slot;
     int64_t tag_end_ns, pending_end_ns;
     int64_t proof_ns; // J3: send time of the last acknowledged packet
@@ -154,7 +154,7 @@ struct hold {
 };
 
 // W1: the latest beacons from the two most recent other senders.
-struct wait {
+struct holdoff {
     int64_t came_ns; // when this node began to listen
     struct {
         node_id who;
@@ -169,7 +169,7 @@ struct handover {
 };
 
 // A scheduled hist (J1, F3).
-struct answer {
+struct hist_schedule {
     int64_t at_ns;
     bool old; // F3: send `ring`, from before a partition healed, not the current ring
     struct ring ring;
@@ -191,7 +191,7 @@ struct view {
 };
 
 // The ranks of the current view, and member counts (S1).
-struct places {
+struct ranks {
     uint32_t count;
     PART(ranks) node_id *ids; // in rank order; NODE_ABSENT: evicted
     uint32_t seen;            // members that this node sees, including itself
@@ -212,7 +212,7 @@ struct index {
 };
 
 // Timers for sending views (S1).
-struct publish {
+struct view_timer {
     int64_t sent_ns;   // when this node last sent a view
     int64_t due_ns;    // next publication; only while tagged
     int64_t answer_ns; // when to answer a lower view with the current one
@@ -230,7 +230,7 @@ struct drain {
 };
 
 // Announced absence (S5).
-struct away {
+struct absence {
     int64_t next_ns; // earliest time at which an absence may expire
 };
 
@@ -314,7 +314,7 @@ struct epoch {
 };
 
 // Compatibility with older nodes (O1 to O3).
-struct older {
+struct legacy_steady {
     bool all_use_lease;   // the group is not mixed
     int64_t vers_ns;      // the last `vers` of older rules
     node_id named;        // leader named by the last view with `turn`, or NODE_ABSENT
@@ -335,33 +335,33 @@ struct engine {
     PART(engine) struct self self;
     PART(node_cache) struct nodes nodes; // other files own some fields of each node
     PART(params_sync) struct params params;
-    PART(params_sync) struct in_use in_use;
-    PART(suspend) struct wake wake;
+    PART(params_sync) struct params_sync in_use;
+    PART(suspend) struct suspend_state wake;
     PART(join) struct join join;
-    PART(beacon_send) struct own own;
-    PART(vers) struct say say;
-    PART(turn_events) struct told told;
+    PART(beacon_send) struct own_beacons own;
+    PART(vers) struct vers_schedule say;
+    PART(turn_events) struct reported_events told;
 
     PART(beacon_recv) struct turn turn;
-    PART(holdoff) struct wait wait;
-    PART(order) struct line line;
-    PART(turn_lease) struct hold hold;
+    PART(holdoff) struct holdoff wait;
+    PART(order) struct election_order line;
+    PART(turn_lease) struct turn_lease hold;
     PART(handover) struct handover handover;
-    PART(history) struct answer answer;
+    PART(history) struct hist_schedule answer;
 
     PART(roster) struct view view;
-    PART(ranks) struct places places;
+    PART(ranks) struct ranks places;
     PART(index) struct index index;
-    PART(view_timer) struct publish publish;
+    PART(view_timer) struct view_timer publish;
     PART(drain) struct drain drain;
-    PART(absence) struct away away;
+    PART(absence) struct absence away;
 
 #if CORE_HAS_LEASE
     PART(lease) struct lease lease;
     PART(lease_waits) struct lease_waits lease_waits;
     PART(standby) struct standby standby;
     PART(epoch) struct epoch epoch;
-    PART(legacy_steady) struct older older;
+    PART(legacy_steady) struct legacy_steady older;
 #endif
 };
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Read-only queries about the lease (PROTOCOL.md L1 to L6), for every layer of the core.
-#ifndef CORE_LEASE_FACTS_H
-#define CORE_LEASE_FACTS_H
+#ifndef CORE_BASE_LEASE_QUERY_H
+#define CORE_BASE_LEASE_QUERY_H
 
 #include "engine_state.h"
 

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: MIT
 // Size limits, which bound memory use. The defaults are those of PROTOCOL.md. Firmware for small
 // groups may lower them (-DCORE_RING_MAX=8, ...), and then drops messages that exceed them.
-#ifndef CORE_LIMITS_H
-#define CORE_LIMITS_H
+#ifndef CORE_BASE_LIMITS_H
+#define CORE_BASE_LIMITS_H
 
 #ifndef CORE_RING_MAX
 #define CORE_RING_MAX 64 // upper bound of `nodes` and `splits`

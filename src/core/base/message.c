@@ -24,7 +24,7 @@ const char *drop_text(enum drop reason)
         return "no type, an unknown one, or one of another channel";
     case DROP_MISSING:
         return "a key is missing";
-    case DROP_KIND:
+    case DROP_VALUE_TYPE:
         return "a value of a kind that its key cannot have";
     case DROP_BOUNDS:
         return "a number or a set of parameters out of bounds";
@@ -43,15 +43,15 @@ const char *drop_text(enum drop reason)
         return "from another node of this node's name";
     case DROP_OVERRUN:
         return "not read in time";
-    case DROP_SEALED:
+    case DROP_ENCRYPTED:
         return "sealed, and this node has no key";
-    case DROP_UNSEALED:
+    case DROP_UNENCRYPTED:
         return "not sealed, and this group has a key";
-    case DROP_SEAL:
+    case DROP_AUTHENTICATION:
         return "sealed with another key, or changed on its way";
-    case DROP_AGAIN:
+    case DROP_REPLAY:
         return "sealed, and said again";
-    case DROP_OLD:
+    case DROP_TIMESTAMP:
         return "sealed over 300 s ago, or in the future, by this host's clock";
     case DROP_COUNT:
         break;

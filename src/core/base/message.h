@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: MIT
 // Decoded wire messages (M1, S1). A message borrows all its data, from the received packet or from
 // the sending engine.
-#ifndef CORE_MESSAGE_H
-#define CORE_MESSAGE_H
+#ifndef CORE_BASE_MESSAGE_H
+#define CORE_BASE_MESSAGE_H
 
 #include "name.h"
 #include "params.h"
@@ -38,12 +38,12 @@ enum message_type {
 };
 
 // Whether the type travels in the view channel, GROUP/@.
-static inline bool message_is_beside(enum message_type type)
+static inline bool message_uses_view_channel(enum message_type type)
 {
     return type >= MESSAGE_VIEW;
 }
 
-static inline bool message_is_of_lease(enum message_type type)
+static inline bool message_is_lease_type(enum message_type type)
 {
     return CORE_HAS_LEASE && type >= MESSAGE_CLAIM;
 }
@@ -71,7 +71,7 @@ struct history {
 };
 
 // S3: a node's preference for index 1 and the steady role. `never` overrides the other fields.
-struct wish {
+struct preference {
     uint8_t prefer; // 0 to PREFER_MAX
     bool never;
     bool preempt;
@@ -94,18 +94,18 @@ enum { AWAY_MAX_S = 604800 }; // a week
 
 // Protocol revisions of actord nodes: 3 makes the turn provably safe, 4 adds the lease. A node that
 // sends no revision follows the oldest rules.
-enum { RULES_SAFE_TURN = 3, RULES_LEASE = 4, RULES_PRESENT = RULES_LEASE, RULES_MAX = 1000000 };
+enum { RULES_SAFE_TURN = 3, RULES_LEASE = 4, RULES_CURRENT = RULES_LEASE, RULES_MAX = 1000000 };
 
 // V1: how many nodes use a parameter set. A `vers` without this information, as older actord nodes
 // send it, counts as USE_GROUP.
-enum use {
+enum params_usage {
     USE_GROUP, // several nodes
     USE_LONE,  // only the sender
     USE_NONE,  // no node yet: the sender is still listening
 };
 
 // Storage for the arrays of a struct members.
-struct members_room {
+struct members_buffer {
     struct name names[MEMBERS_MAX];
     uint32_t wishes[MEMBERS_MAX];
     uint32_t waits[MEMBERS_MAX + 1];
@@ -116,7 +116,7 @@ struct message {
     enum message_type type;
     struct name node;       // all types but hist; view: the original publisher
     struct params params;   // vers
-    enum use use;           // vers (actord): how many nodes use `params`
+    enum params_usage use;  // vers (actord): how many nodes use `params`
     uint64_t nonce;         // vers (actord), tell, lease messages: 1 to NONCE_MAX; 0: none
     bool unready;           // vers (actord): the sender cannot lead now
     bool asks;              // vers (actord): probe for Python nodes (J1); the version is 0
@@ -124,7 +124,7 @@ struct message {
     bool resigns;           // vers (actord): the sender has ended its steady role (O2)
     struct name heir;       // successor; vers (actord): for the turn (H2); release: L5
     struct name follows;    // vers (actord): head whose turn the sender ends (W2), or none
-    struct wish wish;       // vers (actord)
+    struct preference wish; // vers (actord)
     uint32_t away_s;        // vers (actord): announced absence (S5); 0: none
     uint32_t rules;         // vers (actord): protocol revision, or 0; view: see O1
     struct value value;     // ping, hist
@@ -150,25 +150,25 @@ enum drop {
     DROP_MALFORMED, // not one whole item of the encoding
     DROP_TRAILING,  // bytes after the map
     DROP_NOT_A_MAP,
-    DROP_KEY,      // a non-text or duplicate key, or over 64 keys
-    DROP_ENCODING, // indefinite length, a CBOR tag, or invalid UTF-8
-    DROP_TOO_DEEP, // nested deeper than 8
-    DROP_TYPE,     // `t` missing or unknown, or in the wrong channel
-    DROP_MISSING,  // a required key is missing
-    DROP_KIND,     // a value has the wrong type for its key
-    DROP_BOUNDS,   // a number or a set of parameters out of bounds
-    DROP_NAME,     // invalid node name
-    DROP_VALUE,    // over 256 bytes, a map, or not finite
-    DROP_HISTORY,  // empty, over 64 names, a duplicate, or the sender is not first
-    DROP_MEMBERS,  // empty, over 512 names, a duplicate, or more numbers than names
-    DROP_LOCKED,   // new parameters, but the local set is locked
-    DROP_OWN_NAME, // from another node with this node's name
-    DROP_OVERRUN,  // the receive queue overflowed
-    DROP_SEALED,   // encrypted, but this node has no key
-    DROP_UNSEALED, // not encrypted, but this node has a key
-    DROP_SEAL,     // authentication failed: wrong key or modified packet
-    DROP_AGAIN,    // replay of an encrypted packet
-    DROP_OLD,      // encrypted, with a timestamp too far in the past or future
+    DROP_KEY,            // a non-text or duplicate key, or over 64 keys
+    DROP_ENCODING,       // indefinite length, a CBOR tag, or invalid UTF-8
+    DROP_TOO_DEEP,       // nested deeper than 8
+    DROP_TYPE,           // `t` missing or unknown, or in the wrong channel
+    DROP_MISSING,        // a required key is missing
+    DROP_VALUE_TYPE,     // a value has the wrong type for its key
+    DROP_BOUNDS,         // a number or a set of parameters out of bounds
+    DROP_NAME,           // invalid node name
+    DROP_VALUE,          // over 256 bytes, a map, or not finite
+    DROP_HISTORY,        // empty, over 64 names, a duplicate, or the sender is not first
+    DROP_MEMBERS,        // empty, over 512 names, a duplicate, or more numbers than names
+    DROP_LOCKED,         // new parameters, but the local set is locked
+    DROP_OWN_NAME,       // from another node with this node's name
+    DROP_OVERRUN,        // the receive queue overflowed
+    DROP_ENCRYPTED,      // encrypted, but this node has no key
+    DROP_UNENCRYPTED,    // not encrypted, but this node has a key
+    DROP_AUTHENTICATION, // authentication failed: wrong key or modified packet
+    DROP_REPLAY,         // replay of an encrypted packet
+    DROP_TIMESTAMP,      // encrypted, with a timestamp too far in the past or future
     DROP_COUNT
 };
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Node names: validation, ordering and hashing.
-#ifndef CORE_NAME_H
-#define CORE_NAME_H
+#ifndef CORE_BASE_NAME_H
+#define CORE_BASE_NAME_H
 
 #include "limits.h"
 

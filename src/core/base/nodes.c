@@ -22,7 +22,7 @@ void nodes_init(struct nodes *nodes, void *memory, uint32_t room, uint32_t capac
     };
 }
 
-void nodes_move(struct nodes *nodes, void *memory, uint32_t room)
+void nodes_relocate(struct nodes *nodes, void *memory, uint32_t room)
 {
     const struct nodes from = *nodes;
     assert(room >= from.used);
@@ -77,7 +77,7 @@ node_id nodes_find(const struct nodes *nodes, struct name name)
     return is_there ? nodes->order[rank] : NODE_UNKNOWN;
 }
 
-uint32_t nodes_rank(const struct nodes *nodes, node_id id)
+uint32_t nodes_sorted_position(const struct nodes *nodes, node_id id)
 {
     bool is_there;
     return find_rank(nodes, nodes_get(nodes, id)->hash, nodes_name(nodes, id), &is_there);
@@ -137,7 +137,7 @@ node_id nodes_add(struct nodes *nodes, struct name name, int64_t now_ns)
     return id;
 }
 
-bool nodes_put_back(struct nodes *nodes, node_id id, struct name name)
+bool nodes_restore(struct nodes *nodes, node_id id, struct name name)
 {
     bool is_free = nodes_get(nodes, id)->len == 0 && nodes_find(nodes, name) == NODE_UNKNOWN;
     if (is_free) {
@@ -146,7 +146,7 @@ bool nodes_put_back(struct nodes *nodes, node_id id, struct name name)
     return is_free;
 }
 
-void nodes_free_others(struct nodes *nodes)
+void nodes_rebuild_free_list(struct nodes *nodes)
 {
     for (node_id id = nodes->used; id-- > 0;) {
         if (nodes_get(nodes, id)->len == 0) {
@@ -158,7 +158,7 @@ void nodes_free_others(struct nodes *nodes)
 
 void nodes_remove(struct nodes *nodes, node_id id)
 {
-    uint32_t rank = nodes_rank(nodes, id);
+    uint32_t rank = nodes_sorted_position(nodes, id);
     nodes->count--;
     memmove(nodes->order + rank, nodes->order + rank + 1,
             (nodes->count - rank) * sizeof *nodes->order);
@@ -167,7 +167,7 @@ void nodes_remove(struct nodes *nodes, node_id id)
     nodes->free = id;
 }
 
-void nodes_see(struct nodes *nodes, node_id id, int64_t now_ns)
+void nodes_touch(struct nodes *nodes, node_id id, int64_t now_ns)
 {
     nodes_get(nodes, id)->seen_ns = now_ns;
     if (nodes->newest != id) {

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: MIT
 // The node table: a bounded table of all known nodes, ordered for least-recently-seen eviction
 // (H4).
-#ifndef CORE_NODES_H
-#define CORE_NODES_H
+#ifndef CORE_BASE_NODES_H
+#define CORE_BASE_NODES_H
 
 #include "message.h"
 
@@ -81,7 +81,7 @@ struct node {
         uint8_t viewless; // S2: consecutive turns without a view, at most VIEWLESS_MAX
     };
     PART(preference) struct {
-        struct wish wish; // S3: last received preference
+        struct preference wish; // S3: last received preference
     };
     PART(absence) struct {
         int64_t back_by_ns; // S5: announced return time; 0: none
@@ -115,11 +115,11 @@ struct nodes {
 size_t nodes_bytes(uint32_t room);
 
 // `memory` must be aligned for any type and outlive the table. To grow beyond `room`, up to
-// `capacity`, call nodes_move() first.
+// `capacity`, call nodes_relocate() first.
 void nodes_init(struct nodes *nodes, void *memory, uint32_t room, uint32_t capacity);
 
 // Copies the table to new memory. The old memory is no longer used.
-void nodes_move(struct nodes *nodes, void *memory, uint32_t room);
+void nodes_relocate(struct nodes *nodes, void *memory, uint32_t room);
 
 // Returns NODE_UNKNOWN if the name is not in the table.
 node_id nodes_find(const struct nodes *nodes, struct name name);
@@ -128,14 +128,14 @@ node_id nodes_find(const struct nodes *nodes, struct name name);
 node_id nodes_add(struct nodes *nodes, struct name name, int64_t now_ns);
 void nodes_remove(struct nodes *nodes, node_id id);
 
-// Restore a table in zeroed memory. Call nodes_put_back() for each node, oldest first, with an id
-// below `used`; it returns false if the id or name is taken. Then call nodes_free_others() to
+// Restore a table in zeroed memory. Call nodes_restore() for each node, oldest first, with an id
+// below `used`; it returns false if the id or name is taken. Then call nodes_rebuild_free_list() to
 // rebuild the free list.
-bool nodes_put_back(struct nodes *nodes, node_id id, struct name name);
-void nodes_free_others(struct nodes *nodes);
+bool nodes_restore(struct nodes *nodes, node_id id, struct name name);
+void nodes_rebuild_free_list(struct nodes *nodes);
 
 // Marks a node as the most recently seen, and so the last to be evicted.
-void nodes_see(struct nodes *nodes, node_id id, int64_t now_ns);
+void nodes_touch(struct nodes *nodes, node_id id, int64_t now_ns);
 
 // Inline because handling one beacon calls this function about sixty times.
 inline struct node *nodes_get(const struct nodes *nodes, node_id id)
@@ -147,6 +147,6 @@ inline struct node *nodes_get(const struct nodes *nodes, node_id id)
 struct name nodes_name(const struct nodes *nodes, node_id id); // NUL-terminated
 
 // Returns the node's position in `order`.
-uint32_t nodes_rank(const struct nodes *nodes, node_id id);
+uint32_t nodes_sorted_position(const struct nodes *nodes, node_id id);
 
 #endif

@@ -16,7 +16,7 @@ const struct params params_default = {
 
 #define VERSION_MAX (INT64_C(1) << 53)
 
-const char *params_fault(const struct params *p)
+const char *params_validate(const struct params *p)
 {
     if (p->version < 0 || p->version > VERSION_MAX) {
         return "version must be 0 to 2^53";
@@ -107,7 +107,7 @@ int64_t params_lease_ns(const struct params *params, int64_t wanted_ns)
                                                  : wanted_ns;
 }
 
-int64_t params_beat_ns(const struct params *params, int64_t lease_ns)
+int64_t params_heartbeat_ns(const struct params *params, int64_t lease_ns)
 {
     int64_t share_ns = lease_ns / 20 * 9, turn_ns = params->cycle_ns - params->gap_ns;
     return share_ns < turn_ns ? share_ns : turn_ns;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 // The parameters that a group shares: defaults, bounds and precedence between two sets.
-#ifndef CORE_PARAMS_H
-#define CORE_PARAMS_H
+#ifndef CORE_BASE_PARAMS_H
+#define CORE_BASE_PARAMS_H
 
 #include "limits.h"
 
@@ -26,7 +26,7 @@ struct params {
 extern const struct params params_default;
 
 // Returns NULL if the parameters are valid, else a static message that states the allowed range.
-const char *params_fault(const struct params *params);
+const char *params_validate(const struct params *params);
 
 // V1: returns <0 if b takes precedence, >0 if a does, and 0 if the sets are equal. The higher
 // version wins; at equal versions, the set whose CBOR encoding sorts higher bytewise.
@@ -44,6 +44,6 @@ int64_t params_slack_ns(const struct params *params);
 int64_t params_lease_ns(const struct params *params, int64_t wanted_ns);
 
 // L3: the heartbeat interval of a leader with this lease.
-int64_t params_beat_ns(const struct params *params, int64_t lease_ns);
+int64_t params_heartbeat_ns(const struct params *params, int64_t lease_ns);
 
 #endif

@@ -38,12 +38,12 @@ bool is_linked(const struct engine *e)
     return e->join.phase == PHASE_LISTENING || e->join.phase == PHASE_RUNNING;
 }
 
-enum use use_of_params(const struct engine *e)
+enum params_usage current_params_usage(const struct engine *e)
 {
     return !e->in_use.is_running ? USE_NONE : e->in_use.is_shared ? USE_GROUP : USE_LONE;
 }
 
-bool is_out_of_turns(const struct node *node)
+bool is_out_of_rotation(const struct node *node)
 {
     return node->gone && !(CORE_HAS_LEASE && node->keeps_turns);
 }
@@ -55,26 +55,26 @@ bool head_is_me(const struct engine *e)
 
 bool holds_tag(const struct engine *e)
 {
-    return e->hold.state == HOLD_TAGGED || e->hold.state == HOLD_RENEWING;
+    return e->hold.state == TURN_LEASE_TAGGED || e->hold.state == TURN_LEASE_RENEWING;
 }
 
-bool hold_is_pending(const struct engine *e)
+bool turn_is_pending(const struct engine *e)
 {
-    return e->hold.state == HOLD_PENDING || e->hold.state == HOLD_RENEWING;
+    return e->hold.state == TURN_LEASE_PENDING || e->hold.state == TURN_LEASE_RENEWING;
 }
 
-bool link_owes(const struct engine *e)
+bool link_ack_is_outstanding(const struct engine *e)
 {
     return e->config.lease_ns > 0 && e->hold.proof_ns < e->hold.said_ns;
 }
 
 bool link_is_slow(const struct engine *e)
 {
-    bool is_late = link_owes(e) && e->now_ns - e->hold.said_ns > e->params.gap_ns;
+    bool is_late = link_ack_is_outstanding(e) && e->now_ns - e->hold.said_ns > e->params.gap_ns;
     return e->self.enabled && is_linked(e) && (is_late || e->hold.is_late);
 }
 
-bool proof_is_stale(const struct engine *e)
+bool ack_is_stale(const struct engine *e)
 {
     return e->config.lease_ns > 0 && e->now_ns - e->hold.proof_ns >= e->config.lease_ns;
 }
@@ -84,17 +84,17 @@ int64_t cycle_max_ns(const struct engine *e)
     return e->params.cycle_ns + e->params.gap_ns * 5 / 2;
 }
 
-int64_t crossing_ns(const struct engine *e)
+int64_t collision_window_ns(const struct engine *e)
 {
     return e->params.gap_ns * 17 / 8;
 }
 
-int64_t uncrossing_ns(const struct engine *e)
+int64_t collision_holdoff_ns(const struct engine *e)
 {
     return e->params.gap_ns * 9 / 4;
 }
 
-int64_t willing_ns(const struct engine *e)
+int64_t on_schedule_ns(const struct engine *e)
 {
     return e->params.cycle_ns - e->params.gap_ns - params_slack_ns(&e->params) / 2;
 }
@@ -104,7 +104,7 @@ int64_t stagger_ns(const struct engine *e, int place)
     return e->params.gap_ns - (e->params.gap_ns >> (place < 62 ? place : 62));
 }
 
-int64_t some_of(const struct engine *e, int64_t most_ns)
+int64_t random_up_to_ns(const struct engine *e, int64_t most_ns)
 {
     uint32_t chance = e->config.draw(e->config.draw_context);
     return (int64_t)((double)most_ns * (chance / 4294967296.0));
@@ -134,14 +134,14 @@ static int count_crowd(const struct engine *e, int most)
     return e->join.phase == PHASE_LISTENING && told > known ? told : known;
 }
 
-bool is_in_crowd(const struct engine *e)
+bool group_is_large(const struct engine *e)
 {
     return count_crowd(e, CROWD) == CROWD;
 }
 
-int64_t by_chance_ns(const struct engine *e)
+int64_t random_delay_ns(const struct engine *e)
 {
-    return some_of(e, e->params.gap_ns * (1 + count_crowd(e, CROWD_MAX) / CROWD));
+    return random_up_to_ns(e, e->params.gap_ns * (1 + count_crowd(e, CROWD_MAX) / CROWD));
 }
 
 int64_t left_out_span_ns(const struct engine *e)
@@ -149,7 +149,7 @@ int64_t left_out_span_ns(const struct engine *e)
     return e->params.gap_ns * (1 + count_others(e, true, CROWD_MAX) / CROWD);
 }
 
-uint64_t contents_of(const struct message *m)
+uint64_t message_content_hash(const struct message *m)
 {
     uint64_t hash = name_hash((struct name){(const char *)m->value.cbor, m->value.len});
     for (size_t i = 0; i < m->history.count; i++) {
@@ -159,7 +159,7 @@ uint64_t contents_of(const struct message *m)
 }
 
 // A Python node echoes parameters as it received them, under the original sender's name.
-bool is_python_set(const struct message *m)
+bool is_python_params(const struct message *m)
 {
     return m->type == MESSAGE_VERS && m->nonce == 0;
 }

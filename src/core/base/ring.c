@@ -18,7 +18,7 @@ int ring_find(const struct ring *ring, node_id id)
     return -1;
 }
 
-void ring_turn(struct ring *ring, node_id id, uint32_t size)
+void ring_move_to_front(struct ring *ring, node_id id, uint32_t size)
 {
     int found = ring_find(ring, id);
     uint32_t place = found < 0 ? ring->count : (uint32_t)found;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 // The ring: the most recent beacon senders, newest first. The first node is the head.
-#ifndef CORE_RING_H
-#define CORE_RING_H
+#ifndef CORE_BASE_RING_H
+#define CORE_BASE_RING_H
 
 #include "nodes.h"
 #include "params.h"
@@ -19,7 +19,7 @@ int ring_find(const struct ring *ring, node_id id);
 
 // Moves a node that has taken a turn to the front of a ring of at most `size` nodes. If the node
 // was on the ring but not last, the last node is dropped, so that dead nodes age out (F1).
-void ring_turn(struct ring *ring, node_id id, uint32_t size);
+void ring_move_to_front(struct ring *ring, node_id id, uint32_t size);
 
 // Appends the nodes of `from` that are not yet on the ring, in order, up to `size` nodes.
 void ring_fill(struct ring *ring, const struct ring *from, uint32_t size);

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 // The values that nodes attach to their beacons, and their order, which decides collisions (P1).
-#ifndef CORE_VALUE_H
-#define CORE_VALUE_H
+#ifndef CORE_BASE_VALUE_H
+#define CORE_BASE_VALUE_H
 
 #include "limits.h"
 

@@ -6,14 +6,14 @@
 #include "lease_query.h"
 #include "predicates.h"
 
-void say_nothing(struct engine *e)
+void vers_cancel_all(struct engine *e)
 {
     e->say.vers_ns = e->say.introduce_ns = NEVER;
 }
 
-void say_init(struct engine *e)
+void vers_init(struct engine *e)
 {
-    say_nothing(e);
+    vers_cancel_all(e);
     e->say.last_vers_ns = e->say.last_end_ns = LONG_AGO_NS;
 }
 
@@ -21,35 +21,35 @@ static struct message *emit_vers(struct engine *e, struct effects *fx)
 {
     struct message *m = emit_send(e, fx, MESSAGE_VERS);
     m->params = e->params;
-    m->use = use_of_params(e);
+    m->use = current_params_usage(e);
     m->nonce = e->config.nonce;
     m->unready = !is_ready(e) && !lease_hides_unready(e);
 #if CORE_HAS_LEASE
     m->epoch = highest_epoch(e);
 #endif
     m->wish = e->config.wish;
-    m->away_s = away_announced_s(e);
-    m->rules = RULES_PRESENT;
+    m->away_s = absence_announced_s(e);
+    m->rules = RULES_CURRENT;
     if (m->unready) {
         e->say.last_end_ns = e->now_ns;
     }
     return m;
 }
 
-void say_heir(struct engine *e, struct name heir, struct effects *fx)
+void vers_send_successor(struct engine *e, struct name heir, struct effects *fx)
 {
     emit_vers(e, fx)->heir = heir;
     e->say.last_end_ns = e->now_ns;
 }
 
-void say_leave(struct engine *e, struct name heir, struct effects *fx)
+void vers_send_leave(struct engine *e, struct name heir, struct effects *fx)
 {
     struct message *m = emit_vers(e, fx);
     m->left = m->unready = true;
     m->heir = heir;
 }
 
-void say_ask(struct engine *e, struct effects *fx)
+void vers_send_probe(struct engine *e, struct effects *fx)
 {
     struct message *m = emit_vers(e, fx);
     m->asks = true;
@@ -67,60 +67,60 @@ static struct message *introduce(struct engine *e, struct effects *fx)
     return m;
 }
 
-void say_vers(struct engine *e, struct effects *fx)
+void vers_send(struct engine *e, struct effects *fx)
 {
     introduce(e, fx);
 }
 
-void say_follows(struct engine *e, struct effects *fx)
+void vers_send_follows(struct engine *e, struct effects *fx)
 {
     introduce(e, fx)->follows = nodes_name(&e->nodes, e->turn.ring.ids[0]);
 }
 
-void say_resigns(struct engine *e)
+void vers_schedule_resignation(struct engine *e)
 {
     e->say.resigns = true;
     e->say.introduce_ns = e->now_ns;
 }
 
-void say_vers_at(struct engine *e, int64_t at_ns)
+void vers_schedule_params(struct engine *e, int64_t at_ns)
 {
     e->say.vers_ns = earlier(e->say.vers_ns, at_ns);
 }
 
-void say_vers_not(struct engine *e)
+void vers_cancel_params(struct engine *e)
 {
     e->say.vers_ns = NEVER;
 }
 
-int64_t say_due_ns(const struct engine *e)
+int64_t vers_due_ns(const struct engine *e)
 {
     return earlier(e->say.vers_ns, e->say.introduce_ns);
 }
 
-void say_due(struct engine *e, struct effects *fx)
+void vers_send_due(struct engine *e, struct effects *fx)
 {
-    if (e->now_ns >= say_due_ns(e)) {
-        say_vers(e, fx);
+    if (e->now_ns >= vers_due_ns(e)) {
+        vers_send(e, fx);
     }
 }
 
-void say_who_soon(struct engine *e)
+void vers_introduce_soon(struct engine *e)
 {
     if (e->say.introduce_ns == NEVER) {
         int64_t from_ns = later(e->now_ns, e->wake.quiet_until_ns);
-        e->say.introduce_ns = from_ns + by_chance_ns(e);
+        e->say.introduce_ns = from_ns + random_delay_ns(e);
     }
 }
 
 // M1: a newcomer must learn which nodes are actord nodes. Only nodes that will get no turn, or are
 // themselves listening, send a separate introduction. More would cause a message storm.
-void say_who_to_newcomer(struct engine *e)
+void vers_introduce_to_newcomer(struct engine *e)
 {
     bool listens = e->join.phase == PHASE_LISTENING && e->join.listen_end_ns != NEVER;
     bool has_no_turn = e->self.enabled && !is_ready(e) && ring_find(&e->turn.ring, SELF) >= 0;
-    if ((listens && !is_in_crowd(e)) || has_no_turn) {
-        say_who_soon(e);
+    if ((listens && !group_is_large(e)) || has_no_turn) {
+        vers_introduce_soon(e);
     }
     e->say.introduce = true;
 }
@@ -130,25 +130,25 @@ static bool may_say_again(const struct engine *e)
     return e->self.enabled && e->now_ns - e->say.last_vers_ns >= 2 * e->params.gap_ns;
 }
 
-void say_who_again(struct engine *e)
+void vers_introduce_again(struct engine *e)
 {
     if (may_say_again(e)) {
-        say_who_soon(e);
+        vers_introduce_soon(e);
     }
 }
 
-void say_who_left_out(struct engine *e)
+void vers_introduce_if_unlisted(struct engine *e)
 {
     int64_t from_ns = later(e->now_ns, e->wake.quiet_until_ns), span_ns = left_out_span_ns(e);
     if (may_say_again(e) && e->say.introduce_ns > from_ns + span_ns) {
-        e->say.introduce_ns = from_ns + some_of(e, span_ns);
+        e->say.introduce_ns = from_ns + random_up_to_ns(e, span_ns);
     }
 }
 
-void say_who_to_lone_head(struct engine *e)
+void vers_introduce_to_lone_head(struct engine *e)
 {
     bool has_place = e->line.expected == SELF || ring_find(&e->turn.ring, SELF) >= 0;
     if (has_place && is_ready(e) && e->join.phase == PHASE_RUNNING) {
-        say_who_soon(e);
+        vers_introduce_soon(e);
     }
 }

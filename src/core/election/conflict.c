@@ -6,7 +6,7 @@
 #include <assert.h>
 #include <string.h>
 
-void read_history(const struct engine *e, const struct message *m, struct heard *h)
+void conflict_read_history(const struct engine *e, const struct message *m, struct received_turn *h)
 {
     assert(m->history.count > 0);
     h->m = m;
@@ -54,17 +54,17 @@ static int compare_beacons(const struct beacon *a, const struct beacon *b)
 // Whether a beacon collides with an earlier one: it arrives so soon that neither sender had
 // received the other's beacon. A beacon that names the earlier sender is no collision if it comes
 // on schedule, or early and announced (W2; nodes with older rules do not announce).
-static bool has_crossed(const struct engine *e, const struct heard *h, int64_t since_ns,
+static bool has_crossed(const struct engine *e, const struct received_turn *h, int64_t since_ns,
                         bool names_sender, int64_t next_ns)
 {
     bool says_so = h->sender == e->turn.head.follower || nodes_get(&e->nodes, h->sender)->is_older;
     bool has_followed = names_sender && (says_so || since_ns >= next_ns);
-    return since_ns < crossing_ns(e) && !has_followed;
+    return since_ns < collision_window_ns(e) && !has_followed;
 }
 
 // X1: whether the head's predecessor is a Python node that sends again after it has received the
 // head's beacon. That node has chosen a different head and will not yield.
-static bool has_refused_head(const struct engine *e, const struct heard *h)
+static bool has_refused_head(const struct engine *e, const struct received_turn *h)
 {
     return !nodes_get(&e->nodes, h->sender)->ours && h->sender == ring_at(&e->turn.ring, 1) &&
            h->history.count > 1 && since_head_ns(e) >= e->params.gap_ns;
@@ -72,13 +72,13 @@ static bool has_refused_head(const struct engine *e, const struct heard *h)
 
 // X1: a Python node starts without listening, and other Python nodes compare its beacon by value
 // and name only. actord nodes must do the same, or there would be two heads.
-static bool is_lone_python(const struct engine *e, const struct heard *h)
+static bool is_lone_python(const struct engine *e, const struct received_turn *h)
 {
     return !nodes_get(&e->nodes, h->sender)->ours && h->history.count == 1;
 }
 
 // Whether `beacon` is better than the received message.
-static bool is_better(const struct engine *e, struct beacon beacon, const struct heard *h)
+static bool is_better(const struct engine *e, struct beacon beacon, const struct received_turn *h)
 {
     struct beacon other = beacon_of(h->m);
     beacon.lone |= is_lone_python(e, h);
@@ -88,25 +88,27 @@ static bool is_better(const struct engine *e, struct beacon beacon, const struct
 // --- Y1: whether this node yields its turn -------------------------------------------------------
 
 // F2: whether the beacons collided and this node's beacon wins.
-static bool beats_other(const struct engine *e, const struct sent *sent, const struct heard *h)
+static bool beats_other(const struct engine *e, const struct sent_beacon *sent,
+                        const struct received_turn *h)
 {
     struct beacon mine = {stored_value(&sent->value), sent->lone, e->config.name};
-    bool is_judged = is_lone_python(e, h) ||
-                     has_crossed(e, h, e->now_ns - sent->at_ns, h->before == SELF, willing_ns(e));
+    bool is_judged = is_lone_python(e, h) || has_crossed(e, h, e->now_ns - sent->at_ns,
+                                                         h->before == SELF, on_schedule_ns(e));
     return is_judged && !has_refused_head(e, h) && is_better(e, mine, h);
 }
 
 // During a renewal, the new turn is judged by the new beacon, and the tag by both beacons. An
 // inherited tag (H2) has no beacon of its own, so any other node's beacon ends it.
-static void judge_hold(const struct engine *e, const struct heard *h, struct verdict *verdict)
+static void judge_hold(const struct engine *e, const struct received_turn *h,
+                       struct conflict_result *verdict)
 {
-    bool is_pending = hold_is_pending(e), is_tagged = holds_tag(e);
+    bool is_pending = turn_is_pending(e), is_tagged = holds_tag(e);
     bool keeps_last = (is_pending || is_tagged) && beats_other(e, &e->own.last, h);
-    const struct sent *held = is_pending ? &e->own.previous : &e->own.last;
+    const struct sent_beacon *held = is_pending ? &e->own.previous : &e->own.last;
     bool inherits = e->hold.may_inherit;
     bool is_in_time = is_tagged && !inherits && h->before == SELF && e->hold.is_awake &&
-                      e->now_ns - held->at_ns >= willing_ns(e);
-    verdict->is_willing = is_in_time && !is_pending;
+                      e->now_ns - held->at_ns >= on_schedule_ns(e);
+    verdict->is_on_schedule = is_in_time && !is_pending;
     if (is_pending) {
         bool keeps_tag = !inherits && (is_in_time || beats_other(e, &e->own.previous, h));
         verdict->yields = !keeps_last;
@@ -118,7 +120,7 @@ static void judge_hold(const struct engine *e, const struct heard *h, struct ver
 
 // --- F1 to F6: the effect on the head ------------------------------------------------------------
 
-static bool begins_my_ring(const struct engine *e, const struct heard *h)
+static bool begins_my_ring(const struct engine *e, const struct received_turn *h)
 {
     return h->history.count <= e->turn.ring.count &&
            memcmp(h->history.ids, e->turn.ring.ids, h->history.count * sizeof *e->turn.ring.ids) ==
@@ -127,16 +129,16 @@ static bool begins_my_ring(const struct engine *e, const struct heard *h)
 
 // F4: whether the head's beacon is a duplicate, or arrives after a hist that overtook it. A head
 // that has named a successor has ended that turn.
-static bool is_copy(const struct engine *e, const struct heard *h)
+static bool is_copy(const struct engine *e, const struct received_turn *h)
 {
-    bool is_same =
-        e->turn.head.by_beacon ? contents_of(h->m) == e->turn.head.contents : begins_my_ring(e, h);
+    bool is_same = e->turn.head.by_beacon ? message_content_hash(h->m) == e->turn.head.contents
+                                          : begins_my_ring(e, h);
     return is_same && e->handover.heir == NODE_ABSENT && since_head_ns(e) < e->params.gap_ns;
 }
 
 // F3: whether the message comes from another partition: the local head is not among the
 // predecessors of its sender, and the second node of the local ring is not in its history.
-static bool is_island(const struct engine *e, const struct heard *h)
+static bool is_merge(const struct engine *e, const struct received_turn *h)
 {
     node_id head = e->turn.ring.ids[0], second = ring_at(&e->turn.ring, 1);
     for (uint32_t i = 1; i < h->history.count; i++) {
@@ -148,16 +150,16 @@ static bool is_island(const struct engine *e, const struct heard *h)
 }
 
 // A third node may see the regular next turn begin up to two latencies before the end of the cycle.
-static bool has_crossed_head(const struct engine *e, const struct heard *h)
+static bool has_crossed_head(const struct engine *e, const struct received_turn *h)
 {
-    int64_t next_ns = head_is_me(e) ? willing_ns(e) : e->params.cycle_ns - 2 * e->params.gap_ns;
+    int64_t next_ns = head_is_me(e) ? on_schedule_ns(e) : e->params.cycle_ns - 2 * e->params.gap_ns;
     bool is_judged = e->turn.head.in_time || h->history.count == 1;
     return is_judged && !has_refused_head(e, h) && e->turn.head.by_beacon &&
            e->handover.since_ns == NEVER &&
            has_crossed(e, h, since_head_ns(e), h->before == e->turn.ring.ids[0], next_ns);
 }
 
-static bool head_is_better(const struct engine *e, const struct heard *h)
+static bool head_is_better(const struct engine *e, const struct received_turn *h)
 {
     node_id id = e->turn.ring.ids[0];
     struct beacon head = {head_value(e), e->turn.head.lone, nodes_name(&e->nodes, id)};
@@ -170,23 +172,23 @@ static bool head_is_better(const struct engine *e, const struct heard *h)
 }
 
 // Whether a starting Python node loses to the head. The head's hist will inform that node.
-static bool is_worse_python(const struct engine *e, const struct heard *h)
+static bool is_worse_python(const struct engine *e, const struct received_turn *h)
 {
     return is_lone_python(e, h) && since_head_ns(e) <= cycle_max_ns(e) && head_is_better(e, h);
 }
 
 // F1: a node that cannot lead becomes the head only by following the head, or when no node leads.
 // It does not displace a pending node.
-static bool is_ignored(const struct engine *e, const struct heard *h)
+static bool is_ignored(const struct engine *e, const struct received_turn *h)
 {
-    bool follows = h->before == e->turn.ring.ids[0] && !hold_is_pending(e);
+    bool follows = h->before == e->turn.ring.ids[0] && !turn_is_pending(e);
     return value_is_null(h->m->value) && !value_is_null(head_value(e)) && !follows &&
            since_head_ns(e) <= cycle_max_ns(e);
 }
 
 // Whether the sender repeats its turn ahead of the regular schedule, as a node does that believes
 // it is alone (D2).
-static bool is_before_time(const struct engine *e, const struct heard *h)
+static bool is_before_time(const struct engine *e, const struct received_turn *h)
 {
     const struct node *node = nodes_get(&e->nodes, h->sender);
     return node->spoke_ns != 0 &&
@@ -197,7 +199,7 @@ static bool is_before_time(const struct engine *e, const struct heard *h)
 // although this node had sent a `vers`. Had the `vers` arrived, the sender would not believe it is
 // alone (D2). A `vers` from before this node's link-up does not count, because the sender may have
 // restarted unnoticed. A beacon within a gap of the last may be a duplicate.
-static bool is_deaf(const struct engine *e, const struct heard *h)
+static bool is_deaf(const struct engine *e, const struct received_turn *h)
 {
     const struct node *node = nodes_get(&e->nodes, h->sender);
     int64_t told_ns = node->told_ns, heard_ns = node->spoke_ns;
@@ -211,51 +213,52 @@ static bool is_deaf(const struct engine *e, const struct heard *h)
 
 // F6: the sender still names no other node and still sends early; a head that is not alone waits
 // cycle + 2.7 gap. The threshold allows for a send-only node that is slightly late on a busy host.
-static bool is_still_deaf(const struct engine *e, const struct heard *h)
+static bool is_still_deaf(const struct engine *e, const struct received_turn *h)
 {
     const struct node *node = nodes_get(&e->nodes, h->sender);
     int64_t waited_ns = e->params.cycle_ns + e->params.gap_ns;
     return node->deaf_ns != 0 && h->history.count == 1 && e->now_ns - node->deaf_ns < waited_ns;
 }
 
-static enum finding judge_next(const struct engine *e, const struct heard *h,
-                               struct verdict *verdict)
+static enum conflict_type judge_next(const struct engine *e, const struct received_turn *h,
+                                     struct conflict_result *verdict)
 {
-    verdict->is_island = is_island(e, h);
+    verdict->is_merge = is_merge(e, h);
     if (is_ignored(e, h)) {
-        verdict->is_island = false;
-        return FINDING_NO_VALUE;
+        verdict->is_merge = false;
+        return CONFLICT_NO_VALUE;
     }
     if (is_worse_python(e, h) && !verdict->yields) {
-        return FINDING_CROSSED_WON;
+        return CONFLICT_COLLISION_WON;
     }
     if (has_crossed_head(e, h)) {
         if (!head_is_better(e, h)) {
-            return FINDING_CROSSED_LOST;
+            return CONFLICT_COLLISION_LOST;
         }
         if (!head_is_me(e) || !verdict->yields) {
-            return FINDING_CROSSED_WON;
+            return CONFLICT_COLLISION_WON;
         }
     }
-    return verdict->is_island ? FINDING_MET : FINDING_NEXT;
+    return verdict->is_merge ? CONFLICT_MERGE : CONFLICT_NEXT_TURN;
 }
 
-struct verdict judge_beacon(const struct engine *e, const struct heard *h)
+struct conflict_result conflict_classify_beacon(const struct engine *e,
+                                                const struct received_turn *h)
 {
-    struct verdict verdict = {0};
+    struct conflict_result verdict = {0};
     bool is_head = h->sender == e->turn.ring.ids[0];
     if (is_still_deaf(e, h)) {
-        verdict.finding = FINDING_DEAF;
+        verdict.finding = CONFLICT_SEND_ONLY;
         return verdict;
     }
     if (is_head && is_copy(e, h)) {
-        verdict.finding = FINDING_COPY;
+        verdict.finding = CONFLICT_DUPLICATE;
         return verdict;
     }
     verdict.is_before_time = is_before_time(e, h);
-    verdict.becomes_deaf = verdict.is_before_time && is_deaf(e, h);
-    if (verdict.becomes_deaf) {
-        verdict.finding = FINDING_DEAF;
+    verdict.becomes_send_only = verdict.is_before_time && is_deaf(e, h);
+    if (verdict.becomes_send_only) {
+        verdict.finding = CONFLICT_SEND_ONLY;
         return verdict;
     }
     if (!value_is_null(h->m->value)) {
@@ -265,34 +268,35 @@ struct verdict judge_beacon(const struct engine *e, const struct heard *h)
         verdict.finding = judge_next(e, h, &verdict);
         // A pending node without a value cannot lead, so it also yields to a beacon without a
         // value.
-        bool is_moved = verdict.finding == FINDING_NEXT || verdict.finding == FINDING_MET ||
-                        verdict.finding == FINDING_CROSSED_LOST;
-        verdict.yields |= is_moved && hold_is_pending(e);
+        bool is_moved = verdict.finding == CONFLICT_NEXT_TURN ||
+                        verdict.finding == CONFLICT_MERGE ||
+                        verdict.finding == CONFLICT_COLLISION_LOST;
+        verdict.yields |= is_moved && turn_is_pending(e);
         return verdict;
     }
-    verdict.finding = FINDING_AGAIN;
+    verdict.finding = CONFLICT_REPEAT_TURN;
     return verdict;
 }
 
 // F5: whether the hist reveals a collision that this node missed and lost: a better turn with the
 // same predecessor as this node's pending turn.
-static bool must_obey(const struct engine *e, const struct heard *h)
+static bool must_obey(const struct engine *e, const struct received_turn *h)
 {
     bool follows_the_same =
         h->before == ring_at(&e->turn.ring, 1) && (h->before != NODE_ABSENT || !e->turn.head.again);
-    return hold_is_pending(e) && head_is_me(e) && follows_the_same && !head_is_better(e, h);
+    return turn_is_pending(e) && head_is_me(e) && follows_the_same && !head_is_better(e, h);
 }
 
-struct verdict judge_hist(const struct engine *e, const struct heard *h)
+struct conflict_result conflict_classify_hist(const struct engine *e, const struct received_turn *h)
 {
-    struct verdict verdict = {.finding = FINDING_HIST};
+    struct conflict_result verdict = {.finding = CONFLICT_HIST};
     if (h->sender == e->turn.ring.ids[0]) {
         return verdict;
     }
-    verdict.is_island = is_island(e, h);
+    verdict.is_merge = is_merge(e, h);
     verdict.yields = must_obey(e, h);
     if (since_head_ns(e) > cycle_max_ns(e) || verdict.yields) {
-        verdict.finding = FINDING_HIST_TAKEN;
+        verdict.finding = CONFLICT_HIST_ADOPTED;
     }
     return verdict;
 }

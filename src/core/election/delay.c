@@ -32,22 +32,22 @@ static int64_t spread_over(const struct params *params, int64_t thousandths, uin
     return (int64_t)(spread % (uint64_t)(params->gap_ns / 1000 * thousandths + 1));
 }
 
-int64_t delay_in_line(const struct params *params, const struct delay_line *line)
+int64_t delay_in_order(const struct params *params, const struct delay_position *line)
 {
     if (line->place == 0) {
         return after_cycle(params, line->willing ? WILLING : 0);
     }
     uint32_t place = line->place < PLACES ? line->place : PLACES - 1;
-    return after_cycle(params, line->python_in_line ? in_mixed_line[place] : in_line[place]);
+    return after_cycle(params, line->python_in_order ? in_mixed_line[place] : in_line[place]);
 }
 
-int64_t delay_last_resort(const struct params *params, uint64_t spread, bool ring_lives)
+int64_t delay_fallback(const struct params *params, uint64_t spread, bool ring_lives)
 {
     return after_cycle(params, LAST_RESORT) + spread_over(params, LAST_RESORT_SPREAD, spread) +
            (ring_lives ? params->cycle_ns : 0);
 }
 
-int64_t delay_again(const struct params *params)
+int64_t delay_repeat_turn(const struct params *params)
 {
     return after_cycle(params, AGAIN);
 }
@@ -62,7 +62,7 @@ int64_t delay_not_ready(const struct params *params, int64_t delay_ns)
     return delay_ns + after_cycle(params, NOT_READY) - params->cycle_ns;
 }
 
-int64_t delay_silence(const struct params *params, bool head_is_ours)
+int64_t delay_missed_turn(const struct params *params, bool head_is_ours)
 {
     return after_cycle(params, head_is_ours ? SILENCE : SILENCE_OF_PYTHON);
 }

@@ -1,26 +1,26 @@
 // SPDX-License-Identifier: MIT
 // The delay table of D1, as pure functions. Each function returns how long a node waits before it
 // sends its own beacon, in nanoseconds from the last beacon.
-#ifndef CORE_DELAY_H
-#define CORE_DELAY_H
+#ifndef CORE_ELECTION_DELAY_H
+#define CORE_ELECTION_DELAY_H
 
 #include "core/base/params.h"
 
-struct delay_line {
-    uint32_t place;      // position in the election order, from 0
-    bool willing;        // the head is an actord node, whose tag ends before the cycle does
-    bool python_in_line; // a Python node is on the ring or expected: avoid its send times
+struct delay_position {
+    uint32_t place;       // position in the election order, from 0
+    bool willing;         // the head is an actord node, whose tag ends before the cycle does
+    bool python_in_order; // a Python node is on the ring or expected: avoid its send times
 };
 
 // Delay of a node that has a position in the election order.
-int64_t delay_in_line(const struct params *params, const struct delay_line *line);
+int64_t delay_in_order(const struct params *params, const struct delay_position *line);
 
 // Fallback delay of all other nodes. `spread` is a uniformly distributed number that supplies
 // jitter. `ring_lives`, set while two or more ring members are believed alive, adds one cycle.
-int64_t delay_last_resort(const struct params *params, uint64_t spread, bool ring_lives);
+int64_t delay_fallback(const struct params *params, uint64_t spread, bool ring_lives);
 
 // Delay of the last beacon's sender, for the case that no other node takes over.
-int64_t delay_again(const struct params *params);
+int64_t delay_repeat_turn(const struct params *params);
 
 // Delay of the last beacon's sender when it is alone: short enough that the new turn takes effect
 // before the old tag ends (D2).
@@ -30,6 +30,6 @@ int64_t delay_renewal(const struct params *params);
 int64_t delay_not_ready(const struct params *params, int64_t delay_ns);
 
 // Delay after which the node at position 0 counts as having missed its turn (E1).
-int64_t delay_silence(const struct params *params, bool head_is_ours);
+int64_t delay_missed_turn(const struct params *params, bool head_is_ours);
 
 #endif

@@ -48,12 +48,12 @@ void handover_new_turn(struct engine *e)
 {
     e->handover.since_ns = NEVER;
     e->handover.heir = NODE_ABSENT;
-    if (is_out_of_turns(nodes_get(&e->nodes, e->turn.ring.ids[0]))) {
+    if (is_out_of_rotation(nodes_get(&e->nodes, e->turn.ring.ids[0]))) {
         handover_start(e, false);
     }
 }
 
-bool handover_heard(struct engine *e, const struct message *m)
+bool handover_received(struct engine *e, const struct message *m)
 {
     node_id sender = nodes_find(&e->nodes, m->node), heir = nodes_find(&e->nodes, m->heir);
     if (sender == NODE_UNKNOWN || nodes_get(&e->nodes, sender)->incarnation != m->nonce) {
@@ -70,13 +70,13 @@ bool handover_may_go_to(const struct engine *e, struct name heir)
 {
     node_id id = nodes_find(&e->nodes, heir);
     return holds_tag(e) && id != NODE_UNKNOWN && id != SELF && nodes_get(&e->nodes, id)->heard &&
-           line_leads(e, id);
+           order_can_lead(e, id);
 }
 
 // Only an actord node understands `heir`.
-struct name handover_heir(const struct engine *e)
+struct name handover_successor(const struct engine *e)
 {
-    node_id id = holds_tag(e) ? line_first(e) : NODE_ABSENT;
+    node_id id = holds_tag(e) ? order_first(e) : NODE_ABSENT;
     bool is_ours = id != NODE_ABSENT && nodes_get(&e->nodes, id)->ours;
     return is_ours ? nodes_name(&e->nodes, id) : NAME_NONE;
 }
@@ -86,7 +86,7 @@ struct name handover_heir(const struct engine *e)
 bool handover_may_inherit(const struct engine *e)
 {
     return e->turn.ring.count > 0 && !head_is_me(e) && e->turn.head.by_beacon &&
-           e->turn.head.in_time && wait_heard_alone(e);
+           e->turn.head.in_time && holdoff_only_head_sent(e);
 }
 
 // When position 0 may send. Within a gap of the head's beacon, some nodes may not have received
@@ -102,8 +102,8 @@ static int64_t first_due_ns(const struct engine *e)
 static bool is_too_late(const struct engine *e)
 {
     const struct node *head = nodes_get(&e->nodes, e->turn.ring.ids[0]);
-    int64_t latest_ns =
-        e->turn.head.heard_ns + willing_ns(e) - 2 * e->params.gap_ns - params_slack_ns(&e->params);
+    int64_t latest_ns = e->turn.head.heard_ns + on_schedule_ns(e) - 2 * e->params.gap_ns -
+                        params_slack_ns(&e->params);
     bool reads_follows = head->ours && !head->is_older;
     return !reads_follows && (!e->turn.head.in_time || first_due_ns(e) >= latest_ns);
 }
@@ -116,7 +116,7 @@ int64_t handover_due_ns(const struct engine *e, uint64_t spread)
         return NEVER;
     }
     int places;
-    int place = line_handover_place(e, &places);
+    int place = order_handover_position(e, &places);
     if (place >= 0) {
         return first_due_ns(e) + place_ns(e, place);
     }

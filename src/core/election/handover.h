@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Early hand-over of the turn (H2): the head is gone, or has announced the end of its turn.
-#ifndef CORE_HANDOVER_H
-#define CORE_HANDOVER_H
+#ifndef CORE_ELECTION_HANDOVER_H
+#define CORE_ELECTION_HANDOVER_H
 
 #include "core/base/engine_state.h"
 
@@ -18,10 +18,10 @@ void handover_new_turn(struct engine *e);
 
 // H2: handles a message that names a successor (`heir`). Returns whether the successor is this
 // node.
-bool handover_heard(struct engine *e, const struct message *m);
+bool handover_received(struct engine *e, const struct message *m);
 
 // The successor that this node names when it stops as turn leader, or NAME_NONE.
-struct name handover_heir(const struct engine *e);
+struct name handover_successor(const struct engine *e);
 
 // Whether this node may lead for the rest of the head's turn if the head names it as successor.
 bool handover_may_inherit(const struct engine *e);

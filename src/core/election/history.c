@@ -5,7 +5,7 @@
 #include "core/base/predicates.h"
 #include "core/base/vers.h"
 
-void answer_init(struct engine *e)
+void history_init(struct engine *e)
 {
     e->answer.at_ns = NEVER;
     e->answer.sent_ns = INT64_MIN;
@@ -22,14 +22,14 @@ static void send_hist(struct engine *e, const struct ring *ring, struct value va
 {
     struct message *m = emit_send(e, fx, MESSAGE_HIST);
     m->value = value;
-    send_ring(e, m, ring, ring->count);
+    fill_beacon_history(e, m, ring, ring->count);
     nodes_get(&e->nodes, ring->ids[0])->hist_ns = e->now_ns;
     if (ring->ids[0] == SELF) {
         e->answer.sent_ns = e->now_ns;
     }
 }
 
-void answer_newcomer(struct engine *e, int place)
+void history_schedule_for_newcomer(struct engine *e, int place)
 {
     if (e->answer.at_ns != NEVER) {
         return;
@@ -44,7 +44,8 @@ void answer_newcomer(struct engine *e, int place)
     e->answer.old = false;
 }
 
-void answer_islands(struct engine *e, const struct ring *ring, const struct stored_value *value)
+void history_schedule_after_merge(struct engine *e, const struct ring *ring,
+                                  const struct stored_value *value)
 {
     int place = ring_find(ring, SELF);
     bool waits = e->answer.at_ns != NEVER && e->answer.old && e->answer.ring.ids[0] == ring->ids[0];
@@ -57,34 +58,34 @@ void answer_islands(struct engine *e, const struct ring *ring, const struct stor
     e->answer.value = *value;
 }
 
-void answer_at_once(struct engine *e, struct effects *fx)
+void history_send_now(struct engine *e, struct effects *fx)
 {
     if (e->now_ns >= e->wake.quiet_until_ns && !is_recent(e, e->turn.ring.ids[0])) {
         send_hist(e, &e->turn.ring, head_value(e), fx);
     }
 }
 
-void answer_due(struct engine *e, struct effects *fx)
+void history_send_due(struct engine *e, struct effects *fx)
 {
     if (e->now_ns < e->answer.at_ns) {
         return;
     }
     if (!is_ready(e)) {
-        answer_drop(e);
+        history_cancel(e);
         return;
     }
     if (e->answer.old) {
         send_hist(e, &e->answer.ring, stored_value(&e->answer.value), fx);
     } else {
         if (e->say.introduce) {
-            say_vers(e, fx); // M1: introduce this node to the newcomer first
+            vers_send(e, fx); // M1: introduce this node to the newcomer first
         }
         send_hist(e, &e->turn.ring, head_value(e), fx);
     }
-    answer_drop(e);
+    history_cancel(e);
 }
 
-void answer_heard(struct engine *e, const struct message *m)
+void history_received(struct engine *e, const struct message *m)
 {
     node_id head = nodes_find(&e->nodes, m->history.names[0]);
     if (head == NODE_UNKNOWN) {
@@ -96,11 +97,11 @@ void answer_heard(struct engine *e, const struct message *m)
     // listened.
     bool keeps = !e->answer.old && head_is_me(e);
     if (e->answer.at_ns != NEVER && ring_at(mine, 0) == head && !keeps) {
-        answer_drop(e);
+        history_cancel(e);
     }
 }
 
-void answer_drop(struct engine *e)
+void history_cancel(struct engine *e)
 {
     e->answer.at_ns = NEVER;
 }

@@ -4,19 +4,19 @@
 #include "core/base/effects.h"
 #include "core/base/predicates.h"
 
-void wait_init(struct engine *e)
+void holdoff_init(struct engine *e)
 {
     e->wait.came_ns = e->wait.last.heard_ns = e->wait.before.heard_ns = LONG_AGO_NS;
     e->wait.last.who = e->wait.before.who = NODE_ABSENT;
 }
 
-void wait_came(struct engine *e)
+void holdoff_start(struct engine *e)
 {
     e->wait.came_ns = e->now_ns;
 }
 
 // A beacon without a value never leads to a tag, so it causes no hold-off.
-void wait_heard(struct engine *e, const struct heard *h)
+void holdoff_note_beacon(struct engine *e, const struct received_turn *h)
 {
     bool counts = h->by_beacon && h->sender != SELF && h->sender != NODE_UNKNOWN;
     if (!counts || value_is_null(h->m->value)) {
@@ -37,7 +37,7 @@ static int64_t other_heard_ns(const struct engine *e, node_id but)
 
 // A beacon that arrived earlier was sent at least a gap before the head's, so its sender has
 // yielded by now.
-bool wait_heard_alone(const struct engine *e)
+bool holdoff_only_head_sent(const struct engine *e)
 {
     return other_heard_ns(e, e->turn.ring.ids[0]) < e->turn.head.heard_ns - 2 * e->params.gap_ns;
 }
@@ -47,7 +47,7 @@ bool wait_heard_alone(const struct engine *e)
 static int64_t python_rival_ns(const struct engine *e, node_id head)
 {
     int64_t after_ns = e->wait.last.heard_ns - e->turn.head.heard_ns;
-    bool may_stand = after_ns > 0 && after_ns < crossing_ns(e) && head != NODE_ABSENT &&
+    bool may_stand = after_ns > 0 && after_ns < collision_window_ns(e) && head != NODE_ABSENT &&
                      e->wait.last.who != NODE_ABSENT && e->handover.since_ns == NEVER &&
                      !nodes_get(&e->nodes, head)->ours &&
                      !nodes_get(&e->nodes, e->wait.last.who)->ours;
@@ -57,11 +57,12 @@ static int64_t python_rival_ns(const struct engine *e, node_id head)
 
 // The head needs no hold-off if this node's beacon names it, because the head yields on receiving
 // that beacon.
-int64_t wait_end_ns(const struct engine *e)
+int64_t holdoff_end_ns(const struct engine *e)
 {
     node_id head = ring_at(&e->turn.ring, 0);
-    bool is_named = head != NODE_ABSENT && beacon_has_room(e, head);
-    int64_t crossed_ns = other_heard_ns(e, is_named ? head : NODE_UNKNOWN) + uncrossing_ns(e);
+    bool is_named = head != NODE_ABSENT && beacon_fits_packet(e, head);
+    int64_t crossed_ns =
+        other_heard_ns(e, is_named ? head : NODE_UNKNOWN) + collision_holdoff_ns(e);
     crossed_ns = later(crossed_ns, python_rival_ns(e, head));
     return later(crossed_ns, e->wait.came_ns + e->params.gap_ns * 5 / 2);
 }

@@ -15,22 +15,22 @@ enum { LINE_PLACES = 5 };
 // Without presence, how often an expected node may stay silent before it counts as gone.
 enum { MISSES_MAX = 2 };
 
-void line_init(struct engine *e)
+void order_init(struct engine *e)
 {
     e->line.expected = NODE_ABSENT;
 }
 
-bool line_leads(const struct engine *e, node_id id)
+bool order_can_lead(const struct engine *e, node_id id)
 {
     const struct node *node = nodes_get(&e->nodes, id);
     return id == SELF ? is_ready(e)
-                      : node->ready != READY_NO && !is_out_of_turns(node) && node->deaf_ns == 0;
+                      : node->ready != READY_NO && !is_out_of_rotation(node) && node->deaf_ns == 0;
 }
 
 static bool ring_has_leader(const struct engine *e)
 {
     for (uint32_t i = 0; i < e->turn.ring.count; i++) {
-        if (line_leads(e, e->turn.ring.ids[i])) {
+        if (order_can_lead(e, e->turn.ring.ids[i])) {
             return true;
         }
     }
@@ -46,7 +46,7 @@ static bool ring_is_full(const struct engine *e)
 static bool is_candidate(const struct engine *e, node_id id)
 {
     const struct node *node = nodes_get(&e->nodes, id);
-    if (node->known_slot >= e->turn.slot || !line_leads(e, id) ||
+    if (node->known_slot >= e->turn.slot || !order_can_lead(e, id) ||
         ring_find(&e->turn.ring, id) >= 0) {
         return false;
     }
@@ -65,7 +65,7 @@ static bool is_candidate(const struct engine *e, node_id id)
 static node_id candidate_after_entry(const struct engine *e, uint64_t skip)
 {
     uint32_t count = e->nodes.count;
-    uint32_t start = nodes_rank(&e->nodes, e->line.entry.who);
+    uint32_t start = nodes_sorted_position(&e->nodes, e->line.entry.who);
     uint64_t found = 0;
     for (uint32_t step = 1; step <= count; step++) {
         node_id id = e->nodes.order[(start + step) % count];
@@ -87,7 +87,7 @@ static bool is_only_candidate(const struct engine *e, node_id id)
     return true;
 }
 
-static bool python_in_line(const struct engine *e)
+static bool python_in_order(const struct engine *e)
 {
     for (uint32_t i = 0; i < e->turn.ring.count; i++) {
         if (!nodes_get(&e->nodes, e->turn.ring.ids[i])->ours) {
@@ -130,42 +130,42 @@ static node_id find_expected(struct engine *e)
         return NODE_ABSENT;
     }
     node_id id = candidate_after_entry(e, (uint64_t)turns);
-    if (id == SELF && full && python_in_line(e) && is_only_candidate(e, SELF)) {
+    if (id == SELF && full && python_in_order(e) && is_only_candidate(e, SELF)) {
         e->line.lot_lost = !draw_lot(e);
     }
     return id;
 }
 
-void line_note_entry(struct engine *e, node_id id, bool was_on_ring)
+void order_note_entry(struct engine *e, node_id id, bool was_on_ring)
 {
     if (was_on_ring) {
         e->line.entry.turns_since++;
     } else {
-        e->line.entry = (struct entry){id, 0, true};
+        e->line.entry = (struct ring_entry){id, 0, true};
     }
 }
 
-void line_assume_entry(struct engine *e, node_id id)
+void order_assume_entry(struct engine *e, node_id id)
 {
-    e->line.entry = e->line.entry_before = (struct entry){id, 0, false};
+    e->line.entry = e->line.entry_before = (struct ring_entry){id, 0, false};
 }
 
-void line_keep_entry(struct engine *e)
+void order_save_entry(struct engine *e)
 {
     e->line.entry_before = e->line.entry;
 }
 
-void line_take_back_entry(struct engine *e)
+void order_restore_entry(struct engine *e)
 {
     e->line.entry = e->line.entry_before;
 }
 
-void line_missed_turns(struct engine *e)
+void order_missed_turns(struct engine *e)
 {
     e->line.expects_surely = false;
 }
 
-void line_heard(struct engine *e, node_id id, bool is_new)
+void order_note_message(struct engine *e, node_id id, bool is_new)
 {
     struct node *node = nodes_get(&e->nodes, id);
     if (is_new) {
@@ -174,17 +174,17 @@ void line_heard(struct engine *e, node_id id, bool is_new)
     node->missed = 0;
 }
 
-void line_self_said(struct engine *e)
+void order_self_sent(struct engine *e)
 {
     nodes_get(&e->nodes, SELF)->missed = 0;
 }
 
-void line_self_came(struct engine *e, uint64_t slot)
+void order_self_joined(struct engine *e, uint64_t slot)
 {
     nodes_get(&e->nodes, SELF)->known_slot = slot;
 }
 
-void line_expect_nobody(struct engine *e)
+void order_expect_nobody(struct engine *e)
 {
     e->line.expected = NODE_ABSENT;
 }
@@ -202,7 +202,7 @@ static void pass_over(struct engine *e, node_id silent)
 
 // X1: a silent Python node is retried later. It may never get to send before then, because actord
 // nodes are always faster.
-node_id line_count_silence(struct engine *e)
+node_id order_count_miss(struct engine *e)
 {
     if (!e->line.expects_surely || e->line.expected == NODE_ABSENT ||
         e->line.expected == e->turn.ring.ids[0] || e->now_ns < e->line.expected_by_ns) {
@@ -224,11 +224,11 @@ node_id line_count_silence(struct engine *e)
 static bool two_live_on_ring(const struct engine *e)
 {
     int live = 0;
-    if (!line_leads(e, e->turn.ring.ids[0])) {
+    if (!order_can_lead(e, e->turn.ring.ids[0])) {
         return false;
     }
     for (uint32_t i = 0; i < e->turn.ring.count; i++) {
-        live += line_leads(e, e->turn.ring.ids[i]);
+        live += order_can_lead(e, e->turn.ring.ids[i]);
     }
     return live >= 2;
 }
@@ -248,7 +248,7 @@ static int places_behind_expected(const struct engine *e)
 
 static bool expects_leader(const struct engine *e)
 {
-    return e->line.expected != NODE_ABSENT && line_leads(e, e->line.expected);
+    return e->line.expected != NODE_ABSENT && order_can_lead(e, e->line.expected);
 }
 
 // Counts the nodes ahead of `id` in the election order: the expected newcomer, then the ring from
@@ -261,7 +261,7 @@ static int places_before(const struct engine *e, node_id id, bool *stands_there)
     *stands_there = false;
     for (uint32_t i = e->turn.ring.count; i-- > 1 && !*stands_there;) {
         *stands_there = e->turn.ring.ids[i] == id;
-        place += !*stands_there && (line_leads(e, e->turn.ring.ids[i]) || !led);
+        place += !*stands_there && (order_can_lead(e, e->turn.ring.ids[i]) || !led);
     }
     return place;
 }
@@ -279,13 +279,13 @@ static int place_in_line(const struct engine *e, bool last_turn)
     return stands_there || (last_turn && behind >= 0) ? place + behind : -1;
 }
 
-node_id line_first(const struct engine *e)
+node_id order_first(const struct engine *e)
 {
     if (expects_leader(e)) {
         return e->line.expected;
     }
     for (uint32_t i = e->turn.ring.count; i-- > 1;) {
-        if (line_leads(e, e->turn.ring.ids[i])) {
+        if (order_can_lead(e, e->turn.ring.ids[i])) {
             return e->turn.ring.ids[i];
         }
     }
@@ -296,7 +296,7 @@ static int places_on_ring(const struct engine *e)
 {
     int places = expects_leader(e);
     for (uint32_t i = 1; i < e->turn.ring.count; i++) {
-        places += line_leads(e, e->turn.ring.ids[i]);
+        places += order_can_lead(e, e->turn.ring.ids[i]);
     }
     return places;
 }
@@ -310,9 +310,9 @@ static bool heir_stands_before(const struct engine *e, int place)
 }
 
 // Only nodes that can lead count, and the head's named successor comes first.
-int line_handover_place(const struct engine *e, int *places)
+int order_handover_position(const struct engine *e, int *places)
 {
-    bool bequeathed = e->handover.heir != NODE_ABSENT && line_leads(e, e->handover.heir);
+    bool bequeathed = e->handover.heir != NODE_ABSENT && order_can_lead(e, e->handover.heir);
     *places = places_on_ring(e) + bequeathed + LINE_PLACES - 1; // includes the next candidates
     if (bequeathed && e->handover.heir == SELF) {
         return 0;
@@ -329,10 +329,10 @@ static bool is_renewing(const struct engine *e)
 
 static int64_t silence_ns(const struct engine *e)
 {
-    return delay_silence(&e->params, nodes_get(&e->nodes, e->turn.ring.ids[0])->ours);
+    return delay_missed_turn(&e->params, nodes_get(&e->nodes, e->turn.ring.ids[0])->ours);
 }
 
-void line_begin_turn(struct engine *e)
+void order_begin_turn(struct engine *e)
 {
     nodes_get(&e->nodes, e->turn.ring.ids[0])->sent_slot = e->turn.slot;
     e->line.expected = find_expected(e);
@@ -345,26 +345,26 @@ static int64_t delay_by_place(const struct engine *e, uint64_t spread)
     bool ring_lives = two_live_on_ring(e);
     int place = place_in_line(e, !ring_lives);
     if (place < 0) {
-        return delay_last_resort(&e->params, spread, ring_lives);
+        return delay_fallback(&e->params, spread, ring_lives);
     }
-    struct delay_line line = {
+    struct delay_position line = {
         .place = (uint32_t)place,
         .willing = nodes_get(&e->nodes, e->turn.ring.ids[0])->ours && is_ready(e),
-        .python_in_line = python_in_line(e),
+        .python_in_order = python_in_order(e),
     };
-    return delay_in_line(&e->params, &line);
+    return delay_in_order(&e->params, &line);
 }
 
-int64_t line_delay_ns(const struct engine *e, uint64_t spread)
+int64_t order_delay_ns(const struct engine *e, uint64_t spread)
 {
     const struct params *params = &e->params;
 
     if (!is_ready(e) && ring_has_leader(e)) {
-        return delay_not_ready(params, delay_last_resort(params, spread, true));
+        return delay_not_ready(params, delay_fallback(params, spread, true));
     }
     if (head_is_me(e) && is_ready(e)) {
-        return is_renewing(e) ? delay_renewal(params) : delay_again(params);
+        return is_renewing(e) ? delay_renewal(params) : delay_repeat_turn(params);
     }
-    int64_t delay_ns = head_is_me(e) ? delay_again(params) : delay_by_place(e, spread);
+    int64_t delay_ns = head_is_me(e) ? delay_repeat_turn(params) : delay_by_place(e, spread);
     return is_ready(e) ? delay_ns : delay_not_ready(params, delay_ns);
 }

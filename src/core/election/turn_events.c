@@ -10,7 +10,7 @@
 // application.
 enum { RECOVERS_MAX = 8 };
 
-void report_init(struct engine *e)
+void turn_events_init(struct engine *e)
 {
     e->told.recover_ns = LONG_AGO_NS;
 }
@@ -27,7 +27,7 @@ static bool slot_is_told(struct engine *e)
     return told;
 }
 
-void report_slot(struct engine *e, bool is_led, struct effects *fx)
+void turn_events_slot(struct engine *e, bool is_led, struct effects *fx)
 {
     if (slot_is_told(e)) {
         return;
@@ -59,7 +59,7 @@ static void report_good_nodes(struct engine *e, struct effects *fx)
     e->told.good_nodes = hash;
 }
 
-void report_turn_of_other(struct engine *e, struct effects *fx)
+void turn_events_other_leader(struct engine *e, struct effects *fx)
 {
     bool is_led = !value_is_null(head_value(e)) && !head_is_me(e);
     if (is_led) {
@@ -67,14 +67,14 @@ void report_turn_of_other(struct engine *e, struct effects *fx)
         event->who = nodes_name(&e->nodes, e->turn.ring.ids[0]);
         event->value = head_value(e);
     }
-    report_slot(e, is_led, fx);
+    turn_events_slot(e, is_led, fx);
     if (value_is_null(stored_value(&e->self.value))) {
         report_good_nodes(e, fx);
     }
 }
 
-bool report_recover(struct engine *e, const struct message *m, const struct ring *mine,
-                    bool is_replaced, struct effects *fx)
+bool turn_events_recover(struct engine *e, const struct message *m, const struct ring *mine,
+                         bool is_replaced, struct effects *fx)
 {
     if (e->now_ns - e->told.recover_ns >= e->params.gap_ns) {
         e->told.recover_ns = e->now_ns;

@@ -8,22 +8,22 @@
 
 #include <assert.h>
 
-void hold_init(struct engine *e)
+void turn_lease_init(struct engine *e)
 {
     e->hold.tag_end_ns = e->hold.pending_end_ns = e->hold.prove_ns = e->hold.awake_ns = NEVER;
 }
 
-static void set_hold(struct engine *e, enum hold_state state)
+static void set_hold(struct engine *e, enum turn_lease_state state)
 {
     e->hold.state = state;
-    if (!hold_is_pending(e)) {
+    if (!turn_is_pending(e)) {
         e->hold.pending_end_ns = NEVER;
         e->hold.may_inherit = e->hold.is_heir = false;
     }
     if (!holds_tag(e)) {
         e->hold.tag_end_ns = e->hold.awake_ns = NEVER;
     }
-    if (state == HOLD_NONE) {
+    if (state == TURN_LEASE_NONE) {
         e->hold.prove_ns = NEVER;
     }
 }
@@ -39,7 +39,7 @@ static bool beacon_is_proven(const struct engine *e)
 // holds no steady lease.
 static bool lease_suffices(const struct engine *e)
 {
-    return e->hold.state == HOLD_TAGGED && !holds_lease(e) &&
+    return e->hold.state == TURN_LEASE_TAGGED && !holds_lease(e) &&
            e->hold.tag_end_ns <= e->hold.proof_ns + e->config.lease_ns;
 }
 
@@ -55,18 +55,18 @@ static int64_t lease_renewal_ns(const struct engine *e)
     return e->hold.proof_ns + lease_ns - (spare_ns < lease_ns / 2 ? spare_ns : lease_ns / 2);
 }
 
-void hold_link_up(struct engine *e)
+void turn_lease_link_up(struct engine *e)
 {
     e->hold.proof_ns = e->now_ns;
     e->hold.is_late = false;
 }
 
-void hold_said(struct engine *e)
+void turn_lease_await_ack(struct engine *e)
 {
     e->hold.said_ns = e->now_ns;
 }
 
-bool hold_proven(struct engine *e, int64_t sent_ns)
+bool turn_lease_acked(struct engine *e, int64_t sent_ns)
 {
     bool was_slow = link_is_slow(e);
     if (sent_ns >= e->hold.proof_ns) {
@@ -79,56 +79,56 @@ bool hold_proven(struct engine *e, int64_t sent_ns)
     return was_slow && !link_is_slow(e);
 }
 
-int64_t hold_ask_ns(const struct engine *e)
+int64_t turn_lease_probe_ns(const struct engine *e)
 {
-    return !link_is_slow(e) ? NEVER
-           : link_owes(e)   ? e->hold.said_ns + 2 * e->params.gap_ns
-                            : e->now_ns;
+    return !link_is_slow(e)             ? NEVER
+           : link_ack_is_outstanding(e) ? e->hold.said_ns + 2 * e->params.gap_ns
+                                        : e->now_ns;
 }
 
 // J6: probes whether the link has recovered. No other node receives the response.
 static void ask_slow_link(struct engine *e, struct effects *fx)
 {
-    if (e->now_ns >= hold_ask_ns(e)) {
-        emit_prove(fx);
-        hold_said(e);
+    if (e->now_ns >= turn_lease_probe_ns(e)) {
+        emit_ack_request(fx);
+        turn_lease_await_ack(e);
         e->hold.is_late = true;
     }
 }
 
 // J3: both the turn leader and the steady leader must keep checking that their messages get
 // through.
-void hold_prove_due(struct engine *e, struct effects *fx)
+void turn_lease_request_ack_due(struct engine *e, struct effects *fx)
 {
     ask_slow_link(e, fx);
     if (holds_lease(e) && e->hold.prove_ns == NEVER) {
         e->hold.prove_ns = lease_renewal_ns(e);
-    } else if (!holds_lease(e) && e->hold.state == HOLD_NONE) {
+    } else if (!holds_lease(e) && e->hold.state == TURN_LEASE_NONE) {
         e->hold.prove_ns = NEVER;
     }
     if (e->now_ns >= e->hold.prove_ns) {
-        emit_prove(fx);
+        emit_ack_request(fx);
         e->hold.prove_ns = e->now_ns + e->config.lease_ns / 4;
     }
 }
 
-int64_t hold_lease_end_ns(const struct engine *e)
+int64_t turn_lease_keepalive_end_ns(const struct engine *e)
 {
     bool leads = holds_tag(e) || holds_lease(e);
     return e->config.lease_ns > 0 && leads ? e->hold.proof_ns + e->config.lease_ns : NEVER;
 }
 
-void hold_pend(struct engine *e, bool may_inherit)
+void turn_lease_start_pending(struct engine *e, bool may_inherit)
 {
-    assert(!hold_is_pending(e));
-    set_hold(e, holds_tag(e) ? HOLD_RENEWING : HOLD_PENDING);
+    assert(!turn_is_pending(e));
+    set_hold(e, holds_tag(e) ? TURN_LEASE_RENEWING : TURN_LEASE_PENDING);
     e->hold.pending_end_ns = e->now_ns + e->params.gap_ns;
     e->hold.may_inherit = may_inherit;
 }
 
-void hold_become_heir(struct engine *e)
+void turn_lease_become_successor(struct engine *e)
 {
-    if (e->hold.state == HOLD_PENDING && e->hold.may_inherit && !e->hold.is_heir) {
+    if (e->hold.state == TURN_LEASE_PENDING && e->hold.may_inherit && !e->hold.is_heir) {
         e->hold.is_heir = true;
         e->hold.prove_ns = e->config.lease_ns > 0 ? e->now_ns : NEVER;
     }
@@ -151,14 +151,14 @@ static int64_t turn_end_ns(const struct engine *e)
 // Y1: half a gap before the regular next beacon may arrive, which leaves room for a late timer.
 static int64_t awake_ns(const struct engine *e)
 {
-    return e->own.last.at_ns + willing_ns(e) - e->params.gap_ns / 2;
+    return e->own.last.at_ns + on_schedule_ns(e) - e->params.gap_ns / 2;
 }
 
 static void become_tagged(struct engine *e, struct effects *fx)
 {
-    bool renewed = e->hold.state == HOLD_RENEWING;
+    bool renewed = e->hold.state == TURN_LEASE_RENEWING;
 
-    set_hold(e, HOLD_TAGGED);
+    set_hold(e, TURN_LEASE_TAGGED);
     e->hold.tag_slot = e->turn.slot;
     e->hold.tag_end_ns = turn_end_ns(e);
     e->hold.awake_ns = awake_ns(e);
@@ -167,28 +167,28 @@ static void become_tagged(struct engine *e, struct effects *fx)
     emit_slot_event(e, fx, renewed ? EVENT_RENEW : EVENT_TAG);
 }
 
-bool hold_may_inherit(const struct engine *e)
+bool turn_lease_may_inherit(const struct engine *e)
 {
-    return e->hold.state == HOLD_PENDING && e->hold.is_heir && !value_is_null(head_value(e)) &&
-           !proof_is_stale(e) && beacon_is_proven(e);
+    return e->hold.state == TURN_LEASE_PENDING && e->hold.is_heir &&
+           !value_is_null(head_value(e)) && !ack_is_stale(e) && beacon_is_proven(e);
 }
 
 // The inherited tag outlasts the pending gap by the slack, so that the renewal follows even if the
 // timer is late.
-void hold_inherit(struct engine *e, struct effects *fx)
+void turn_lease_inherit(struct engine *e, struct effects *fx)
 {
-    if (hold_may_inherit(e) && e->now_ns >= e->wake.quiet_until_ns) {
-        e->hold.state = HOLD_RENEWING;
+    if (turn_lease_may_inherit(e) && e->now_ns >= e->wake.quiet_until_ns) {
+        e->hold.state = TURN_LEASE_RENEWING;
         e->hold.tag_slot = e->turn.slot;
         e->hold.tag_end_ns = e->hold.pending_end_ns + params_slack_ns(&e->params);
         emit_slot_event(e, fx, EVENT_TAG);
     }
 }
 
-bool hold_resolve(struct engine *e, struct effects *fx)
+bool turn_lease_resolve(struct engine *e, struct effects *fx)
 {
     bool tagged = false;
-    if (!hold_is_pending(e) || e->now_ns < e->hold.pending_end_ns) {
+    if (!turn_is_pending(e) || e->now_ns < e->hold.pending_end_ns) {
         return false;
     }
     assert(head_is_me(e));
@@ -197,47 +197,47 @@ bool hold_resolve(struct engine *e, struct effects *fx)
         return false;
     }
     if (value_is_null(head_value(e))) {
-        hold_give_up(e, UNTAG_DISABLED, fx);
+        turn_lease_give_up(e, UNTAG_DISABLED, fx);
     } else if (e->now_ns >= turn_end_ns(e)) {
-        hold_give_up(e, UNTAG_END, fx); // repeated late timers, or a shorter cycle
-    } else if (proof_is_stale(e) || !beacon_is_proven(e)) {
-        emit_note(fx, NOTE_NO_PROOF, NAME_NONE);
-        hold_give_up(e, UNTAG_LEASE, fx);
+        turn_lease_give_up(e, UNTAG_END, fx); // repeated late timers, or a shorter cycle
+    } else if (ack_is_stale(e) || !beacon_is_proven(e)) {
+        emit_note(fx, NOTE_NO_ACK, NAME_NONE);
+        turn_lease_give_up(e, UNTAG_LEASE, fx);
     } else {
         become_tagged(e, fx);
         tagged = true;
     }
-    report_slot(e, holds_tag(e), fx);
+    turn_events_slot(e, holds_tag(e), fx);
     return tagged;
 }
 
 // A pending renewal that succeeds afterwards is reported as a new tag.
-void hold_end_tag(struct engine *e, enum untag_reason reason, struct effects *fx)
+void turn_lease_end_tag(struct engine *e, enum untag_reason reason, struct effects *fx)
 {
-    bool is_pending = hold_is_pending(e);
+    bool is_pending = turn_is_pending(e);
     int64_t pending_end_ns = e->hold.pending_end_ns;
-    hold_give_up(e, reason, fx);
+    turn_lease_give_up(e, reason, fx);
     if (is_pending) {
-        set_hold(e, HOLD_PENDING);
+        set_hold(e, TURN_LEASE_PENDING);
         e->hold.pending_end_ns = pending_end_ns;
     }
 }
 
-void hold_expire(struct engine *e, struct effects *fx)
+void turn_lease_expire(struct engine *e, struct effects *fx)
 {
     if (!holds_tag(e)) {
         return;
     }
-    if (proof_is_stale(e)) {
-        hold_give_up(e, UNTAG_LEASE, fx);
+    if (ack_is_stale(e)) {
+        turn_lease_give_up(e, UNTAG_LEASE, fx);
     } else if (e->now_ns >= e->hold.tag_end_ns) {
         // Beyond the slack another node may already lead, so the end is not orderly.
         bool overslept = e->now_ns - e->hold.tag_end_ns > params_slack_ns(&e->params);
-        hold_end_tag(e, overslept ? UNTAG_SUSPEND : UNTAG_END, fx);
+        turn_lease_end_tag(e, overslept ? UNTAG_SUSPEND : UNTAG_END, fx);
     }
 }
 
-void hold_note_awake(struct engine *e)
+void turn_lease_note_awake(struct engine *e)
 {
     if (e->now_ns >= e->hold.awake_ns) {
         e->hold.is_awake = e->now_ns - e->hold.awake_ns < e->params.gap_ns / 2;
@@ -245,49 +245,49 @@ void hold_note_awake(struct engine *e)
     }
 }
 
-void hold_give_up(struct engine *e, enum untag_reason reason, struct effects *fx)
+void turn_lease_give_up(struct engine *e, enum untag_reason reason, struct effects *fx)
 {
     if (holds_tag(e)) {
         struct event *event = emit_event(fx, EVENT_UNTAG);
         event->slot = e->hold.tag_slot;
         event->reason = reason;
     }
-    set_hold(e, HOLD_NONE);
+    set_hold(e, TURN_LEASE_NONE);
 }
 
-void hold_lose(struct engine *e, struct name by, struct effects *fx)
+void turn_lease_lose(struct engine *e, struct name by, struct effects *fx)
 {
     if (holds_tag(e)) {
         struct event *event = emit_event(fx, EVENT_DETAG);
         event->slot = e->hold.tag_slot;
         event->who = by;
     }
-    set_hold(e, HOLD_NONE);
+    set_hold(e, TURN_LEASE_NONE);
 }
 
 // Late in the turn, the beacon may overtake its `follows` message. The tag was then kept (Y1) and
 // must end now.
-void hold_followed(struct engine *e, struct effects *fx)
+void turn_lease_superseded(struct engine *e, struct effects *fx)
 {
     if (holds_tag(e)) {
-        hold_end_tag(e, UNTAG_HANDOVER, fx);
+        turn_lease_end_tag(e, UNTAG_HANDOVER, fx);
     }
 }
 
-void hold_forget_pending(struct engine *e, struct effects *fx)
+void turn_lease_forget_pending(struct engine *e, struct effects *fx)
 {
-    bool is_over = e->now_ns >= e->hold.tag_end_ns || proof_is_stale(e) || e->hold.is_heir;
+    bool is_over = e->now_ns >= e->hold.tag_end_ns || ack_is_stale(e) || e->hold.is_heir;
     if (holds_tag(e) && is_over) {
-        hold_give_up(e, UNTAG_SUSPEND, fx);
-    } else if (hold_is_pending(e)) {
+        turn_lease_give_up(e, UNTAG_SUSPEND, fx);
+    } else if (turn_is_pending(e)) {
         int64_t end_ns = e->hold.tag_end_ns;
-        set_hold(e, holds_tag(e) ? HOLD_TAGGED : HOLD_NONE);
+        set_hold(e, holds_tag(e) ? TURN_LEASE_TAGGED : TURN_LEASE_NONE);
         e->hold.tag_end_ns = end_ns;
     }
 }
 
 // Other nodes measure the new cycle from the same beacon.
-void hold_shorten(struct engine *e)
+void turn_lease_shorten(struct engine *e)
 {
     if (holds_tag(e)) {
         e->hold.tag_end_ns = earlier(e->hold.tag_end_ns, turn_end_ns(e));

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Which members may become the steady leader, and in which order (L2).
-#ifndef CORE_CANDIDATES_H
-#define CORE_CANDIDATES_H
+#ifndef CORE_LEASE_CANDIDATES_H
+#define CORE_LEASE_CANDIDATES_H
 
 #include "core/base/engine_state.h"
 

@@ -31,5 +31,5 @@ int64_t epoch_next(const struct engine *e)
 {
     int64_t wall_us = e->now_ns / 1000 + e->epoch.clock_offset_us;
     int64_t floor = later(wall_us, later(e->epoch.highest, e->epoch.claimed));
-    return earlier(floor + 1 + some_of(e, EPOCH_SPREAD), EPOCH_MAX);
+    return earlier(floor + 1 + random_up_to_ns(e, EPOCH_SPREAD), EPOCH_MAX);
 }

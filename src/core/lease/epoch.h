@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 // The epoch (L8): a fencing token that grows with each steady leader.
-#ifndef CORE_EPOCH_H
-#define CORE_EPOCH_H
+#ifndef CORE_LEASE_EPOCH_H
+#define CORE_LEASE_EPOCH_H
 
 #include "core/base/engine_state.h"
 

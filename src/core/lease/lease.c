@@ -34,7 +34,7 @@ static int64_t repeat_ns(const struct engine *e)
 
 int64_t lease_free_ns(const struct engine *e, bool is_forced)
 {
-    return later(lease_waits_end_ns(e, is_forced), older_wait_end_ns(e));
+    return later(lease_waits_end_ns(e, is_forced), legacy_steady_wait_end_ns(e));
 }
 
 // --- Sending -----------------------------------------------------------------------------------
@@ -67,7 +67,7 @@ static uint32_t length_ms(const struct engine *e)
 static int64_t end_ns(const struct engine *e)
 {
     int64_t length_ns = lease_length_ns(e);
-    return earlier(e->now_ns + length_ns - length_ns / 50, older_limit_ns(e));
+    return earlier(e->now_ns + length_ns - length_ns / 50, legacy_steady_limit_ns(e));
 }
 
 // Only the oldest and the newest renewal wait to be counted. The oldest is acknowledged first, so
@@ -118,10 +118,10 @@ static void send_beat(struct engine *e, struct effects *fx)
     note_renewal(e, deputy, late);
     lease->send_ns =
         e->now_ns +
-        (m->lease.confirm ? repeat_ns(e) : params_beat_ns(&e->params, lease_length_ns(e)));
+        (m->lease.confirm ? repeat_ns(e) : params_heartbeat_ns(&e->params, lease_length_ns(e)));
 }
 
-void lease_beat_soon(struct engine *e)
+void lease_schedule_heartbeat(struct engine *e)
 {
     if (holds_lease(e)) {
         e->lease.send_ns = earlier(e->lease.send_ns, e->lease.sent_ns + repeat_ns(e));
@@ -149,7 +149,7 @@ static void take_renewal(struct engine *e, struct renewal renewal)
     lease->counted.epoch = renewal.epoch;
     lease->oldest = renewal.seq == lease->newest.seq ? no_renewal : lease->newest;
     if (renewal.is_late && lease->confirm_by_ns == NEVER) {
-        lease->send_ns = renewal.sent_ns + params_beat_ns(&e->params, lease_length_ns(e));
+        lease->send_ns = renewal.sent_ns + params_heartbeat_ns(&e->params, lease_length_ns(e));
     }
 }
 
@@ -237,10 +237,10 @@ static void release(struct engine *e, node_id heir, struct effects *fx)
     if (heir != NODE_ABSENT) {
         m->heir = nodes_name(&e->nodes, heir);
         m->lease.for_ms = length_ms(e);
-        lease_waits_for_heir(e, heir, m);
+        lease_waits_for_successor(e, heir, m);
     }
     if (owes_vers) {
-        say_vers(e, fx);
+        vers_send(e, fx);
     }
 }
 
@@ -298,7 +298,7 @@ void lease_expire(struct engine *e, struct effects *fx)
 
 // The confirmation shows that the successor is alive before the service stops. It also gives the
 // successor the recent timer that it needs to lead at once (L5).
-void lease_move(struct engine *e, node_id successor)
+void lease_hand_over(struct engine *e, node_id successor)
 {
     struct lease *lease = &e->lease;
     if (holds_lease(e) && !group_is_mixed(e) && successor != SELF &&
@@ -318,7 +318,7 @@ static void hear_release(struct engine *e, node_id sender, const struct message 
     }
     if (m->lease.offer) {
         if (lease->successor == NODE_ABSENT) {
-            lease_move(e, sender);
+            lease_hand_over(e, sender);
         }
         return;
     }
@@ -334,7 +334,7 @@ static void hear_release(struct engine *e, node_id sender, const struct message 
 
 // --- L4: other claimants and leaders -----------------------------------------------------------
 
-void lease_heard(struct engine *e, node_id sender, const struct message *m, struct effects *fx)
+void lease_received(struct engine *e, node_id sender, const struct message *m, struct effects *fx)
 {
     struct lease *lease = &e->lease;
     bool is_beat = m->type == MESSAGE_BEAT, is_claim = m->type == MESSAGE_CLAIM;
@@ -351,20 +351,20 @@ void lease_heard(struct engine *e, node_id sender, const struct message *m, stru
         } else if (m->type == MESSAGE_RELEASE) {
             hear_release(e, sender, m, fx);
         } else if (is_beat || is_claim) {
-            lease_beat_soon(e);
+            lease_schedule_heartbeat(e);
         }
     }
 }
 
 // Other nodes shorten their waits to the longest lease of the new parameters.
-void lease_fit(struct engine *e)
+void lease_params_changed(struct engine *e)
 {
     struct lease *lease = &e->lease;
     int64_t most_ns = e->now_ns + params_lease_ns(&e->params, 0) * 49 / 50;
     lease->counted.end_ns = earlier(lease->counted.end_ns, most_ns);
     lease->oldest.end_ns = earlier(lease->oldest.end_ns, most_ns);
     lease->newest.end_ns = earlier(lease->newest.end_ns, most_ns);
-    lease_beat_soon(e);
+    lease_schedule_heartbeat(e);
 }
 
 // --- Time --------------------------------------------------------------------------------------
@@ -373,7 +373,7 @@ void lease_fit(struct engine *e)
 static void check_conditions(struct engine *e, struct effects *fx)
 {
     const struct lease *lease = &e->lease;
-    if (!older_allows_lease(e)) {
+    if (!legacy_steady_allows_lease(e)) {
         lease_abandon(e, UNTAG_HANDOVER, fx);
     } else if (lease->state == LEASE_CLAIMING) {
         bool has_slept = e->now_ns - lease->sent_ns > e->params.gap_ns / 2 + repeat_ns(e);
@@ -393,7 +393,7 @@ static void renew(struct engine *e, struct effects *fx)
         lease->send_ns = e->now_ns;
     }
     if (choose_deputy(e) != lease->newest.deputy) {
-        lease_beat_soon(e);
+        lease_schedule_heartbeat(e);
     }
     if (e->now_ns >= lease->send_ns) {
         send_beat(e, fx);
@@ -410,7 +410,7 @@ void lease_due(struct engine *e, bool is_timer, struct effects *fx)
     }
     check_conditions(e, fx);
     count_renewals(e);
-    if (is_timer && e->now_ns >= begin_ns(e) && !proof_is_stale(e)) {
+    if (is_timer && e->now_ns >= begin_ns(e) && !ack_is_stale(e)) {
         begin(e);
     }
     if (holds_lease(e)) {
@@ -427,12 +427,12 @@ int64_t lease_due_ns(const struct engine *e)
     if (lease->state == LEASE_IDLE) {
         return NEVER;
     }
-    if (!older_allows_lease(e)) {
+    if (!legacy_steady_allows_lease(e)) {
         return e->now_ns; // this node's own view has named another leader
     }
     int64_t at_ns = earlier(lease->send_ns, lease->confirm_by_ns);
     if (holds_lease(e)) {
         return earlier(at_ns, lease_until_ns(e));
     }
-    return earlier(earlier(at_ns, lease->counted.end_ns), proof_is_stale(e) ? NEVER : begin_ns(e));
+    return earlier(earlier(at_ns, lease->counted.end_ns), ack_is_stale(e) ? NEVER : begin_ns(e));
 }

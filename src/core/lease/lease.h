@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 // This node's own lease: claim, renewal, hand-over and release (L2 to L5, L7).
-#ifndef CORE_LEASE_H
-#define CORE_LEASE_H
+#ifndef CORE_LEASE_LEASE_H
+#define CORE_LEASE_LEASE_H
 
 #include "core/base/engine_state.h"
 
@@ -18,17 +18,17 @@ void lease_step_down(struct engine *e, enum untag_reason reason, struct effects 
 void lease_retain(struct engine *e, bool retains, struct effects *fx);
 
 // L5: hands the role to a candidate once it confirms.
-void lease_move(struct engine *e, node_id successor);
+void lease_hand_over(struct engine *e, node_id successor);
 
 // Sends a release while this node neither leads nor claims; the caller may add to it.
 struct message *lease_send_release(struct engine *e, struct effects *fx);
 
 // L4: reacts to a lease message of another process, and to an `init`.
-void lease_heard(struct engine *e, node_id sender, const struct message *m, struct effects *fx);
-void lease_beat_soon(struct engine *e);
+void lease_received(struct engine *e, node_id sender, const struct message *m, struct effects *fx);
+void lease_schedule_heartbeat(struct engine *e);
 
 // V1: the parameters have changed.
-void lease_fit(struct engine *e);
+void lease_params_changed(struct engine *e);
 
 // Ends a lease that has run out, and a hand-over that the successor has not confirmed.
 void lease_expire(struct engine *e, struct effects *fx);

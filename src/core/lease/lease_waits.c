@@ -84,7 +84,7 @@ static void lengthen(struct engine *e, struct lease_wait *wait, const struct mes
     }
 }
 
-bool lease_waits_heard(struct engine *e, node_id sender, const struct message *m)
+bool lease_waits_received(struct engine *e, node_id sender, const struct message *m)
 {
     struct lease_wait *wait = find_or_add(e, sender, m->nonce);
     end_heir_waits(e, sender, m);
@@ -123,7 +123,7 @@ bool lease_waits_follow(struct engine *e, node_id sender, const struct message *
     return is_new;
 }
 
-void lease_waits_for_heir(struct engine *e, node_id heir, const struct message *release)
+void lease_waits_for_successor(struct engine *e, node_id heir, const struct message *release)
 {
     if (e->epoch.of_beats > release->epoch) {
         return; // the successor's heartbeat has overtaken the release

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: MIT
 // Tracks other processes' leases. Each lease causes a wait, during which this node must not lead
 // (L1, L5, L6).
-#ifndef CORE_LEASE_WAITS_H
-#define CORE_LEASE_WAITS_H
+#ifndef CORE_LEASE_LEASE_WAITS_H
+#define CORE_LEASE_LEASE_WAITS_H
 
 #include "core/base/engine_state.h"
 
@@ -10,13 +10,13 @@ void lease_waits_init(struct engine *e);
 
 // Notes a lease message from another process. Returns false for a duplicate or out-of-order
 // message.
-bool lease_waits_heard(struct engine *e, node_id sender, const struct message *m);
+bool lease_waits_received(struct engine *e, node_id sender, const struct message *m);
 
 // Notes a current heartbeat. Returns whether it shows a new leader or epoch, to be reported.
 bool lease_waits_follow(struct engine *e, node_id sender, const struct message *beat);
 
 // L5: starts a wait for the successor named in a release, including this node's own release.
-void lease_waits_for_heir(struct engine *e, node_id heir, const struct message *release);
+void lease_waits_for_successor(struct engine *e, node_id heir, const struct message *release);
 
 // This node has become the leader.
 void lease_waits_lead(struct engine *e);

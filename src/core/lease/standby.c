@@ -34,7 +34,7 @@ void standby_init(struct engine *e)
 static bool is_eligible(const struct engine *e)
 {
     return is_linked(e) && nodes_get(&e->nodes, SELF)->place > 0 && is_lease_candidate(e, SELF) &&
-           older_allows_claim(e) && !partition_is_likely(e);
+           legacy_steady_allows_claim(e) && !partition_is_likely(e);
 }
 
 // L9: after an outage the previous leader gets two gaps to reconnect and claim first.
@@ -51,7 +51,7 @@ static int64_t earliest_claim_ns(const struct engine *e)
 }
 
 // Candidates that are unblocked by one event count their delays from that event.
-void standby_watch(struct engine *e)
+void standby_note_blocked(struct engine *e)
 {
     if (e->lease.state != LEASE_IDLE || earliest_claim_ns(e) > e->now_ns || !is_eligible(e)) {
         e->standby.blocked_ns = e->now_ns;
@@ -76,7 +76,7 @@ static int64_t claim_ns(const struct engine *e, uint32_t rank)
     at_ns += gap_ns / 4 * (rank <= RANKS_IN_ORDER ? rank : RANKS_IN_ORDER + 1);
     at_ns += rank > RANKS_IN_ORDER && e->standby.spread_ns != NEVER ? e->standby.spread_ns : 0;
     at_ns = later(at_ns, later(e->wake.quiet_until_ns, e->lease.sent_ns + gap_ns / 8));
-    return link_owes(e) || link_is_slow(e) ? NEVER : at_ns;
+    return link_ack_is_outstanding(e) || link_is_slow(e) ? NEVER : at_ns;
 }
 
 static uint32_t rank_of_claim(const struct engine *e)
@@ -93,7 +93,7 @@ static void claim_due(struct engine *e, struct effects *fx)
         return;
     }
     if (rank > RANKS_IN_ORDER && standby->spread_ns == NEVER && !may_inherit(e)) {
-        standby->spread_ns = by_chance_ns(e);
+        standby->spread_ns = random_delay_ns(e);
         return;
     }
     bool is_heir = may_inherit(e);
@@ -154,7 +154,7 @@ static void hear_bequest(struct engine *e, const struct message *release)
     }
 }
 
-void standby_heard(struct engine *e, node_id sender, const struct message *m)
+void standby_received(struct engine *e, node_id sender, const struct message *m)
 {
     if (e->lease.state != LEASE_IDLE) {
         return;
@@ -171,12 +171,12 @@ void standby_heard(struct engine *e, node_id sender, const struct message *m)
 // --- L1: newcomers -----------------------------------------------------------------------------
 
 // A newcomer's own wait covers a lease of 2 gap. A leader that is awake answers first.
-void standby_init_heard(struct engine *e)
+void standby_init_received(struct engine *e)
 {
     int64_t gap_ns = e->params.gap_ns;
     bool is_long = e->lease_waits.length_ns > 2 * gap_ns + NS_PER_MS;
     if (is_long && lease_waits_leader(e) != NULL && e->standby.relay_ns == NEVER) {
-        e->standby.relay_ns = e->now_ns + gap_ns / 4 + some_of(e, gap_ns / 2);
+        e->standby.relay_ns = e->now_ns + gap_ns / 4 + random_up_to_ns(e, gap_ns / 2);
     }
 }
 

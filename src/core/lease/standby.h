@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: MIT
 // The duties of a node that neither leads nor claims: when to claim (L2), answers to the leader
 // (L3, L5), and passing a long wait on to newcomers (L1).
-#ifndef CORE_STANDBY_H
-#define CORE_STANDBY_H
+#ifndef CORE_LEASE_STANDBY_H
+#define CORE_LEASE_STANDBY_H
 
 #include "core/base/engine_state.h"
 
@@ -10,11 +10,11 @@ void standby_init(struct engine *e);
 void standby_link_down(struct engine *e);
 
 // Notes, before an input is handled, whether this node could have claimed until now.
-void standby_watch(struct engine *e);
+void standby_note_blocked(struct engine *e);
 
 // Notes a current lease message of another process.
-void standby_heard(struct engine *e, node_id sender, const struct message *m);
-void standby_init_heard(struct engine *e);
+void standby_received(struct engine *e, node_id sender, const struct message *m);
+void standby_init_received(struct engine *e);
 
 // Acts only at a timer, which comes after all queued messages have been read.
 void standby_due(struct engine *e, struct effects *fx);

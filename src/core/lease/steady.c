@@ -20,7 +20,7 @@ void steady_init(struct engine *e)
     lease_init(e);
     lease_waits_init(e);
     standby_init(e);
-    older_init(e);
+    legacy_steady_init(e);
 }
 
 void steady_link_up(struct engine *e)
@@ -33,7 +33,7 @@ void steady_link_down(struct engine *e, enum untag_reason reason, struct effects
     lease_waits_link_down(e, e->lease.state == LEASE_LEADING);
     lease_abandon(e, reason, fx);
     standby_link_down(e);
-    older_link_down(e);
+    legacy_steady_link_down(e);
 }
 
 void steady_step_down(struct engine *e, enum untag_reason reason, struct effects *fx)
@@ -41,9 +41,9 @@ void steady_step_down(struct engine *e, enum untag_reason reason, struct effects
     lease_step_down(e, reason, fx);
 }
 
-void steady_fit(struct engine *e)
+void steady_params_changed(struct engine *e)
 {
-    lease_fit(e);
+    lease_params_changed(e);
 }
 
 // --- Messages ----------------------------------------------------------------------------------
@@ -56,8 +56,8 @@ static void note_sender(struct engine *e, node_id sender, const struct message *
     uint64_t incarnation = nodes_get(&e->nodes, sender)->incarnation;
     if (m->type != MESSAGE_WAIT && sender != SELF &&
         (incarnation == 0 || incarnation == m->nonce)) {
-        presence_note_sender(e, m, fx);
-        older_message_heard(e, sender, m);
+        failure_detector_note_sender(e, m, fx);
+        legacy_steady_message_received(e, sender, m);
     }
 }
 
@@ -83,40 +83,40 @@ static void hear_lease_message(struct engine *e, const struct message *m, struct
     if (m->nonce == e->config.nonce && name_equal(m->node, e->config.name)) {
         return; // an echo
     }
-    node_id sender = known_intern(e, m->node);
+    node_id sender = node_cache_intern(e, m->node);
     if (is_ignored(e, sender, m)) {
         return;
     }
     note_sender(e, sender, m, fx);
-    bool is_current = lease_waits_heard(e, sender, m);
+    bool is_current = lease_waits_received(e, sender, m);
     if (m->type == MESSAGE_RELEASE && !name_is_none(m->heir)) {
-        lease_waits_for_heir(e, known_intern(e, m->heir), m);
+        lease_waits_for_successor(e, node_cache_intern(e, m->heir), m);
     }
     epoch_seen(e, m);
     if (is_current || m->type == MESSAGE_WAIT) {
-        lease_heard(e, sender, m, fx);
+        lease_received(e, sender, m, fx);
         if (m->type == MESSAGE_BEAT) {
             follow(e, sender, m, fx);
         }
-        standby_heard(e, sender, m);
+        standby_received(e, sender, m);
     }
 }
 
-void steady_heard(struct engine *e, const struct message *m, struct effects *fx)
+void steady_received(struct engine *e, const struct message *m, struct effects *fx)
 {
     if (!e->config.has_roster || m->type == MESSAGE_PING || m->type == MESSAGE_HIST) {
         return;
     }
-    if (message_is_of_lease(m->type)) {
+    if (message_is_lease_type(m->type)) {
         hear_lease_message(e, m, fx);
     } else if (m->type == MESSAGE_INIT) {
-        lease_beat_soon(e);
-        standby_init_heard(e);
-    } else if (!is_python_set(m)) {
+        lease_schedule_heartbeat(e);
+        standby_init_received(e);
+    } else if (!is_python_params(m)) {
         epoch_raise(e, m->epoch);
     }
     if (m->type == MESSAGE_VIEW) {
-        presence_view_heard(e, m);
+        failure_detector_view_received(e, m);
     }
 }
 
@@ -143,7 +143,7 @@ static void raise_epoch(struct engine *e, int64_t epoch, struct effects *fx)
     bool is_news = epoch > highest_epoch(e);
     epoch_raise(e, epoch);
     if (is_news && is_linked(e) && e->self.enabled && !holds_lease(e)) {
-        say_vers(e, fx);
+        vers_send(e, fx);
     }
 }
 
@@ -153,7 +153,7 @@ static node_id find_successor(const struct engine *e, struct name name)
     return id != NODE_UNKNOWN && id != SELF && is_lease_candidate(e, id) ? id : NODE_ABSENT;
 }
 
-bool steady_may_move(const struct engine *e, struct name successor)
+bool steady_may_hand_over(const struct engine *e, struct name successor)
 {
     return e->lease.state == LEASE_LEADING && !group_is_mixed(e) &&
            find_successor(e, successor) != NODE_ABSENT;
@@ -161,7 +161,7 @@ bool steady_may_move(const struct engine *e, struct name successor)
 
 void steady_input(struct engine *e, const struct input *input, struct effects *fx)
 {
-    if (input->type == INPUT_GONE) {
+    if (input->type == INPUT_PEER_GONE) {
         note_gone(e, &input->peer, fx);
     } else if (input->type == INPUT_OVERRUN) {
         lease_waits_resume(e);
@@ -169,8 +169,8 @@ void steady_input(struct engine *e, const struct input *input, struct effects *f
         epoch_set_clock(e, input->number);
     } else if (input->type == INPUT_EPOCH) {
         raise_epoch(e, input->number, fx);
-    } else if (input->type == INPUT_MOVE && steady_may_move(e, input->name)) {
-        lease_move(e, find_successor(e, input->name));
+    } else if (input->type == INPUT_HAND_OVER_STEADY && steady_may_hand_over(e, input->name)) {
+        lease_hand_over(e, find_successor(e, input->name));
     } else if (input->type == INPUT_RETAIN) {
         lease_retain(e, input->number != 0, fx);
     }
@@ -183,7 +183,7 @@ void steady_expire(struct engine *e, struct effects *fx)
     if (!e->config.has_roster) {
         return;
     }
-    standby_watch(e);
+    standby_note_blocked(e);
     lease_expire(e, fx);
 }
 
@@ -197,7 +197,7 @@ static void time_out_leader(struct engine *e, struct effects *fx)
     node_id silent = e->now_ns >= timeout_ns(e) ? lease_waits_take_timed_out(e) : NODE_ABSENT;
     if (silent != NODE_ABSENT && !nodes_get(&e->nodes, silent)->gone) {
         emit_note(fx, NOTE_LEASE_EXPIRED, nodes_name(&e->nodes, silent));
-        presence_timed_out(e, silent, fx);
+        failure_detector_timed_out(e, silent, fx);
         index_forget_misses(e, silent); // L2: its outage explains them
     }
 }
@@ -212,7 +212,7 @@ void steady_due(struct engine *e, bool is_timer, struct effects *fx)
         standby_due(e, fx);
     }
     lease_due(e, is_timer, fx);
-    older_due(e, fx);
+    legacy_steady_due(e, fx);
 }
 
 int64_t steady_due_ns(const struct engine *e)

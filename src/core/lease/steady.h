@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: MIT
 // The steady leader's entry points: passes the engine's inputs to the lease (lease.h), the waits
 // for other leases (lease_waits.h) and the duties of a node on standby (standby.h).
-#ifndef CORE_STEADY_H
-#define CORE_STEADY_H
+#ifndef CORE_LEASE_STEADY_H
+#define CORE_LEASE_STEADY_H
 
 #include "core/base/engine_state.h"
 
@@ -16,13 +16,13 @@ void steady_link_down(struct engine *e, enum untag_reason reason, struct effects
 void steady_step_down(struct engine *e, enum untag_reason reason, struct effects *fx);
 
 // Notes any message, after the other rules have handled it.
-void steady_heard(struct engine *e, const struct message *m, struct effects *fx);
+void steady_received(struct engine *e, const struct message *m, struct effects *fx);
 
-// Handles the inputs that concern only the steady leader, and INPUT_GONE.
+// Handles the inputs that concern only the steady leader, and INPUT_PEER_GONE.
 void steady_input(struct engine *e, const struct input *input, struct effects *fx);
 
 // V1: the parameters have changed.
-void steady_fit(struct engine *e);
+void steady_params_changed(struct engine *e);
 
 // Called before each input: ends an expired lease or hand-over.
 void steady_expire(struct engine *e, struct effects *fx);
@@ -31,7 +31,7 @@ void steady_expire(struct engine *e, struct effects *fx);
 void steady_due(struct engine *e, bool is_timer, struct effects *fx);
 int64_t steady_due_ns(const struct engine *e);
 
-// Whether INPUT_MOVE would start a hand-over. NAME_NONE stands for any candidate.
-bool steady_may_move(const struct engine *e, struct name successor);
+// Whether INPUT_HAND_OVER_STEADY would start a hand-over. NAME_NONE stands for any candidate.
+bool steady_may_hand_over(const struct engine *e, struct name successor);
 
 #endif

@@ -4,12 +4,12 @@
 #include "core/base/predicates.h"
 #include "ranks.h"
 
-void away_init(struct engine *e)
+void absence_init(struct engine *e)
 {
     e->away.next_ns = NEVER;
 }
 
-void away_announce(struct engine *e, int64_t span_ns)
+void absence_announce(struct engine *e, int64_t span_ns)
 {
     nodes_get(&e->nodes, SELF)->back_by_ns = span_ns > 0 ? e->now_ns + span_ns : 0;
 }
@@ -20,12 +20,12 @@ static int64_t left_ns(const struct engine *e, node_id id)
     return back_by_ns > e->now_ns ? back_by_ns - e->now_ns : 0;
 }
 
-uint32_t away_announced_s(const struct engine *e)
+uint32_t absence_announced_s(const struct engine *e)
 {
     return (uint32_t)((left_ns(e, SELF) + NS_PER_S - 1) / NS_PER_S);
 }
 
-void away_heard(struct engine *e, node_id id, uint32_t away_s)
+void absence_received(struct engine *e, node_id id, uint32_t away_s)
 {
     nodes_get(&e->nodes, id)->back_by_ns = away_s > 0 ? e->now_ns + away_s * NS_PER_S : 0;
 }
@@ -38,7 +38,7 @@ static void begin_absence(struct engine *e, struct node *node)
     }
 }
 
-bool away_begins(struct engine *e, node_id id)
+bool absence_begins(struct engine *e, node_id id)
 {
     struct node *node = nodes_get(&e->nodes, id);
     node->is_away = false;
@@ -48,7 +48,7 @@ bool away_begins(struct engine *e, node_id id)
     return node->is_away;
 }
 
-void away_ends(struct engine *e, node_id id)
+void absence_ends(struct engine *e, node_id id)
 {
     nodes_get(&e->nodes, id)->is_away = false;
 }
@@ -65,12 +65,12 @@ static void take_one(struct engine *e, node_id id, uint32_t away_s, struct effec
     if (id == SELF || is_known || is_over) {
         return;
     }
-    away_heard(e, id, away_s);
+    absence_received(e, id, away_s);
     begin_absence(e, node);
-    places_watch(e, id, fx);
+    ranks_update_and_invalidate(e, id, fx);
 }
 
-void away_take(struct engine *e, const struct members *members, struct effects *fx)
+void absence_adopt(struct engine *e, const struct members *members, struct effects *fx)
 {
     for (uint32_t i = 0; i < members->count && members->away_s != NULL; i++) {
         if (members->away_s[i] > 0 && e->places.ids[i] != NODE_ABSENT) {
@@ -79,7 +79,7 @@ void away_take(struct engine *e, const struct members *members, struct effects *
     }
 }
 
-const uint32_t *away_tell(const struct engine *e, uint32_t seconds[MEMBERS_MAX])
+const uint32_t *absence_list_remaining(const struct engine *e, uint32_t seconds[MEMBERS_MAX])
 {
     uint32_t any = 0;
     for (uint32_t i = 0; i < e->places.count; i++) {
@@ -91,7 +91,7 @@ const uint32_t *away_tell(const struct engine *e, uint32_t seconds[MEMBERS_MAX])
 }
 
 // Returns when the next absence may expire. After a suspend, queued messages are read first (J4).
-int64_t away_due_ns(const struct engine *e)
+int64_t absence_due_ns(const struct engine *e)
 {
     if (!is_linked(e) || e->away.next_ns == NEVER) {
         return NEVER;
@@ -100,9 +100,9 @@ int64_t away_due_ns(const struct engine *e)
 }
 
 // Returns at most one node per step, because each expiry emits an event.
-node_id away_due(struct engine *e)
+node_id absence_next_expired(struct engine *e)
 {
-    if (e->now_ns < away_due_ns(e)) {
+    if (e->now_ns < absence_due_ns(e)) {
         return NODE_ABSENT;
     }
     node_id over = NODE_ABSENT;

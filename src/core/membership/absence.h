@@ -1,36 +1,36 @@
 // SPDX-License-Identifier: MIT
 // Announced absence (S5): a member that leaves keeps its rank in the view until its announced
 // return time.
-#ifndef CORE_AWAY_H
-#define CORE_AWAY_H
+#ifndef CORE_MEMBERSHIP_ABSENCE_H
+#define CORE_MEMBERSHIP_ABSENCE_H
 
 #include "core/base/engine_state.h"
 
-void away_init(struct engine *e);
+void absence_init(struct engine *e);
 
 // Sets how long from now this node may be absent; 0 withdraws the announcement.
-void away_announce(struct engine *e, int64_t span_ns);
+void absence_announce(struct engine *e, int64_t span_ns);
 
-uint32_t away_announced_s(const struct engine *e);
+uint32_t absence_announced_s(const struct engine *e);
 
 // Records the absence that a node has announced; 0 means none.
-void away_heard(struct engine *e, node_id id, uint32_t away_s);
+void absence_received(struct engine *e, node_id id, uint32_t away_s);
 
 // Call when a node goes. Returns true if the node is within its announced absence.
-bool away_begins(struct engine *e, node_id id);
+bool absence_begins(struct engine *e, node_id id);
 
 // Call when a message from the node arrives again.
-void away_ends(struct engine *e, node_id id);
+void absence_ends(struct engine *e, node_id id);
 
 // Adopts the absences listed in a received view.
-void away_take(struct engine *e, const struct members *members, struct effects *fx);
+void absence_adopt(struct engine *e, const struct members *members, struct effects *fx);
 
 // Writes each member's remaining absence in rank order and returns `seconds`, or NULL if no member
 // is absent. Times are rounded down so that they do not grow as nodes relay them.
-const uint32_t *away_tell(const struct engine *e, uint32_t seconds[MEMBERS_MAX]);
-int64_t away_due_ns(const struct engine *e);
+const uint32_t *absence_list_remaining(const struct engine *e, uint32_t seconds[MEMBERS_MAX]);
+int64_t absence_due_ns(const struct engine *e);
 
 // Returns a node whose absence has expired, or NODE_ABSENT.
-node_id away_due(struct engine *e);
+node_id absence_next_expired(struct engine *e);
 
 #endif

@@ -10,7 +10,7 @@ void drain_init(struct engine *e)
     e->drain.sent_ns = LONG_AGO_NS;
 }
 
-void drain_drop(struct engine *e)
+void drain_cancel(struct engine *e)
 {
     e->drain.due_ns = NEVER;
 }
@@ -46,7 +46,7 @@ void drain_new_view(struct engine *e)
     e->drain.works_otherwise = e->drain.undrained;
 }
 
-bool drain_works_otherwise(const struct engine *e)
+bool drain_has_stale_work(const struct engine *e)
 {
     return e->drain.undrained && e->drain.works_otherwise &&
            e->now_ns < e->index.gave_up_ns + e->config.drain_ns;
@@ -119,7 +119,7 @@ static bool note_drained(struct engine *e, node_id id, int64_t view)
     return false;
 }
 
-bool drain_heard(struct engine *e, const struct message *m)
+bool drain_received(struct engine *e, const struct message *m)
 {
     node_id id = nodes_find(&e->nodes, m->node);
     return id != NODE_UNKNOWN && id != SELF && note_drained(e, id, m->view);
@@ -141,7 +141,7 @@ void drain_returned(struct engine *e, node_id id)
 
 // --- This node's confirmation --------------------------------------------------------------------
 
-void drain_owes(struct engine *e)
+void drain_mark_undrained(struct engine *e)
 {
     e->drain.undrained = e->config.drain_ns > 0;
     e->drain.works_otherwise = false;
@@ -160,7 +160,7 @@ bool drain_done(struct engine *e)
 }
 
 // Every awaited member answers the same view, so the answer gets a random delay.
-void drain_take(struct engine *e, const struct members *members)
+void drain_adopt(struct engine *e, const struct members *members)
 {
     uint16_t place = nodes_get(&e->nodes, SELF)->place;
     if (members->waits == NULL) {
@@ -175,11 +175,11 @@ void drain_take(struct engine *e, const struct members *members)
     bool answers = place > 0 && members->waits[place] != 0 && !e->drain.undrained;
     if (answers && e->drain.due_ns == NEVER && e->index.end_ns == NEVER) {
         int64_t again_ns = e->drain.sent_ns + 2 * e->params.gap_ns;
-        e->drain.due_ns = later(e->now_ns + by_chance_ns(e), again_ns);
+        e->drain.due_ns = later(e->now_ns + random_delay_ns(e), again_ns);
     }
 }
 
-void drain_due(struct engine *e, struct effects *fx)
+void drain_send_due(struct engine *e, struct effects *fx)
 {
     if (e->now_ns < e->drain.due_ns) {
         return;

@@ -2,8 +2,8 @@
 // Draining (S4): before a new view settles, the members that had a share of the work in the
 // previous view get time to confirm that they have stopped. A `drained` message covers all views up
 // to its number.
-#ifndef CORE_DRAIN_H
-#define CORE_DRAIN_H
+#ifndef CORE_MEMBERSHIP_DRAIN_H
+#define CORE_MEMBERSHIP_DRAIN_H
 
 #include "core/base/engine_state.h"
 
@@ -20,9 +20,9 @@ void drain_new_view(struct engine *e);
 void drain_forget(struct engine *e, node_id id);
 
 // Handles a `drained` message. Returns true if the message confirms a newer view than before.
-bool drain_heard(struct engine *e, const struct message *m);
+bool drain_received(struct engine *e, const struct message *m);
 
-// Treats a leave message as a confirmation (J2). Returns the same as drain_heard().
+// Treats a leave message as a confirmation (J2). Returns the same as drain_received().
 bool drain_left(struct engine *e, node_id id);
 
 // Call when a node returns: the node may again have a share in the current view.
@@ -38,10 +38,10 @@ const uint32_t *drain_waits(const struct engine *e, uint32_t waits[MEMBERS_MAX +
 // --- This node's confirmation ---
 // Whether the application has yet to stop work from another view, and the drain timeout is still
 // running.
-bool drain_works_otherwise(const struct engine *e);
+bool drain_has_stale_work(const struct engine *e);
 
 // Call when this node gets an index, and with it work to drain later.
-void drain_owes(struct engine *e);
+void drain_mark_undrained(struct engine *e);
 
 // Call when the application has stopped its work. Returns true if that confirmation was
 // outstanding.
@@ -49,12 +49,12 @@ bool drain_done(struct engine *e);
 
 // Adopts the outstanding confirmations listed in the current view, and schedules this node's own if
 // the view asks for it.
-void drain_take(struct engine *e, const struct members *members);
+void drain_adopt(struct engine *e, const struct members *members);
 
 // Cancels the scheduled `drained` message.
-void drain_drop(struct engine *e);
+void drain_cancel(struct engine *e);
 
 // Sends the scheduled `drained` message if it is due.
-void drain_due(struct engine *e, struct effects *fx);
+void drain_send_due(struct engine *e, struct effects *fx);
 
 #endif

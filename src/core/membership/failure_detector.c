@@ -12,7 +12,7 @@
 #include "preference.h"
 #include "ranks.h"
 
-void presence_init(struct engine *e)
+void failure_detector_init(struct engine *e)
 {
     struct node *self = nodes_get(&e->nodes, SELF);
     self->ours = self->heard = true;
@@ -58,10 +58,10 @@ static void mark_gone(struct engine *e, node_id id, enum member_reason reason, s
     }
     node->keeps_turns = false;
     node->has_left |= reason == MEMBER_LEFT;
-    if (!away_begins(e, id)) {
+    if (!absence_begins(e, id)) {
         leave_member(e, id, reason, fx);
     }
-    places_watch(e, id, fx);
+    ranks_update_and_invalidate(e, id, fx);
 }
 
 static void note_gone(struct engine *e, node_id id, enum member_reason reason, struct effects *fx)
@@ -73,7 +73,7 @@ static void note_gone(struct engine *e, node_id id, enum member_reason reason, s
     }
 }
 
-void presence_gone(struct engine *e, const struct peer *peer, struct effects *fx)
+void failure_detector_gone(struct engine *e, const struct peer *peer, struct effects *fx)
 {
     node_id id = nodes_find(&e->nodes, peer->name);
     if (id == NODE_UNKNOWN || id == SELF ||
@@ -94,32 +94,32 @@ static void come_back(struct engine *e, node_id id, struct effects *fx)
         drain_returned(e, id);
     }
     node->gone = node->has_left = false;
-    places_heard(e, id);
-    away_ends(e, id);
+    ranks_readmit(e, id);
+    absence_ends(e, id);
     join_member(e, id, fx);
-    places_watch(e, id, fx);
+    ranks_update_and_invalidate(e, id, fx);
 }
 
-void presence_defended(struct engine *e, node_id id, struct effects *fx)
+void failure_detector_refuted(struct engine *e, node_id id, struct effects *fx)
 {
     if (id != NODE_UNKNOWN && nodes_get(&e->nodes, id)->gone) {
         come_back(e, id, fx);
     }
 }
 
-void presence_deaf(struct engine *e, node_id id, struct effects *fx)
+void failure_detector_send_only(struct engine *e, node_id id, struct effects *fx)
 {
-    emit_event(fx, EVENT_DEAF)->who = nodes_name(&e->nodes, id);
-    leave_member(e, id, MEMBER_DEAF, fx);
-    places_watch(e, id, fx);
+    emit_event(fx, EVENT_SEND_ONLY)->who = nodes_name(&e->nodes, id);
+    leave_member(e, id, MEMBER_SEND_ONLY, fx);
+    ranks_update_and_invalidate(e, id, fx);
 }
 
-void presence_hears(struct engine *e, node_id id, struct effects *fx)
+void failure_detector_receives_again(struct engine *e, node_id id, struct effects *fx)
 {
     if (!nodes_get(&e->nodes, id)->gone) {
         join_member(e, id, fx);
     }
-    places_watch(e, id, fx);
+    ranks_update_and_invalidate(e, id, fx);
 }
 
 // H3: a node that returns after more than 2 gap may come from a healed partition, so a pending or
@@ -127,14 +127,14 @@ void presence_hears(struct engine *e, node_id id, struct effects *fx)
 static void greet_returned(struct engine *e, const struct node *node, struct effects *fx)
 {
     bool was_away = node->gone && e->now_ns - node->gone_ns > 2 * e->params.gap_ns;
-    if (was_away && e->hold.state != HOLD_NONE) {
-        answer_at_once(e, fx);
+    if (was_away && e->hold.state != TURN_LEASE_NONE) {
+        history_send_now(e, fx);
     }
 }
 
-void presence_here(struct engine *e, const struct peer *peer, struct effects *fx)
+void failure_detector_present(struct engine *e, const struct peer *peer, struct effects *fx)
 {
-    node_id id = known_intern(e, peer->name);
+    node_id id = node_cache_intern(e, peer->name);
     if (id == SELF) {
         return;
     }
@@ -152,7 +152,7 @@ static void note_rules(struct engine *e, node_id id, uint32_t rules, struct effe
     struct node *node = nodes_get(&e->nodes, id);
     bool is_older = rules < RULES_SAFE_TURN;
     if (is_older && !node->is_older) {
-        emit_note(fx, NOTE_OLDER_RULES, nodes_name(&e->nodes, id));
+        emit_note(fx, NOTE_LEGACY_RULES, nodes_name(&e->nodes, id));
     }
     node->is_older = is_older;
     node->ours = true;
@@ -161,13 +161,14 @@ static void note_rules(struct engine *e, node_id id, uint32_t rules, struct effe
 // H1: a message that arrives within a gap after its sender was reported as gone was already in
 // flight, unless it is an `init` or comes from another process. Any other message shows that the
 // sender is alive.
-void presence_heard(struct engine *e, node_id id, const struct message *m, struct effects *fx)
+void failure_detector_received(struct engine *e, node_id id, const struct message *m,
+                               struct effects *fx)
 {
     struct node *node = nodes_get(&e->nodes, id);
     bool in_flight = node->gone && !is_outdated(node, m->nonce) && m->type != MESSAGE_INIT &&
                      e->now_ns - node->gone_ns < e->params.gap_ns;
     node->heard = true;
-    if (message_is_of_lease(m->type)) {
+    if (message_is_lease_type(m->type)) {
         node->ours = true;
         node->timed_out = false;
     } else if (m->type == MESSAGE_VERS) {
@@ -181,14 +182,14 @@ void presence_heard(struct engine *e, node_id id, const struct message *m, struc
         node->incarnation = m->nonce;
     }
     if (m->type == MESSAGE_VERS) {
-        away_heard(e, id, m->away_s);
+        absence_received(e, id, m->away_s);
     } else if (node->is_away) {
-        away_heard(e, id, 0);
+        absence_received(e, id, 0);
     }
     come_back(e, id, fx);
 }
 
-void presence_note_readiness(struct engine *e, node_id id, const struct message *m)
+void failure_detector_note_readiness(struct engine *e, node_id id, const struct message *m)
 {
     struct node *node = nodes_get(&e->nodes, id);
     if (m->type == MESSAGE_PING || m->type == MESSAGE_HIST) {
@@ -201,11 +202,11 @@ void presence_note_readiness(struct engine *e, node_id id, const struct message 
 }
 
 // Ignores a delayed leave message from an earlier process of the same name.
-bool presence_left(struct engine *e, const struct message *m, struct effects *fx)
+bool failure_detector_left(struct engine *e, const struct message *m, struct effects *fx)
 {
     node_id id = nodes_find(&e->nodes, m->node);
     if (id != NODE_UNKNOWN && !is_outdated(nodes_get(&e->nodes, id), m->nonce)) {
-        away_heard(e, id, m->away_s);
+        absence_received(e, id, m->away_s);
         bool drained = drain_left(e, id);
         note_gone(e, id, MEMBER_LEFT, fx);
         return drained;
@@ -213,7 +214,7 @@ bool presence_left(struct engine *e, const struct message *m, struct effects *fx
     return false;
 }
 
-void presence_expired(struct engine *e, node_id id, struct effects *fx)
+void failure_detector_expired(struct engine *e, node_id id, struct effects *fx)
 {
     note_gone(e, id, MEMBER_EXPIRED, fx);
 }
@@ -228,7 +229,7 @@ static void mark_expired(struct engine *e, node_id id, struct effects *fx)
 // The node keeps its position in the election order. It may only be frozen, while its applications
 // rely on `until`. Also, delayed messages may have timed it out at only some members, which would
 // then disagree on the order.
-void presence_timed_out(struct engine *e, node_id id, struct effects *fx)
+void failure_detector_timed_out(struct engine *e, node_id id, struct effects *fx)
 {
     struct node *node = nodes_get(&e->nodes, id);
     node->timed_out = true;
@@ -236,7 +237,7 @@ void presence_timed_out(struct engine *e, node_id id, struct effects *fx)
     node->keeps_turns = true;
 }
 
-void presence_view_heard(struct engine *e, const struct message *view)
+void failure_detector_view_received(struct engine *e, const struct message *view)
 {
     node_id sender =
         view->turn > 0 ? nodes_find(&e->nodes, view->members.names[view->turn - 1]) : NODE_UNKNOWN;
@@ -250,7 +251,7 @@ void presence_view_heard(struct engine *e, const struct message *view)
 // itself (D2).
 static void expire_beside_lone_node(struct engine *e, struct effects *fx)
 {
-    if (!CORE_HAS_LEASE || !e->own.alone || e->hold.state != HOLD_TAGGED) {
+    if (!CORE_HAS_LEASE || !e->own.alone || e->hold.state != TURN_LEASE_TAGGED) {
         return;
     }
     for (uint32_t i = 0; i < e->places.count; i++) {
@@ -264,52 +265,52 @@ static void expire_beside_lone_node(struct engine *e, struct effects *fx)
     }
 }
 
-void presence_silent(struct engine *e, node_id id, struct effects *fx)
+void failure_detector_silent(struct engine *e, node_id id, struct effects *fx)
 {
     const struct node *node = nodes_get(&e->nodes, id);
     // H4: a broker may redeliver the cleared presence of a dead node.
     bool is_known = node->present && (!e->config.lingers || node->word_ns > node->gone_ns);
-    if (!is_known && !away_begins(e, id)) {
+    if (!is_known && !absence_begins(e, id)) {
         leave_member(e, id, MEMBER_EXPIRED, fx);
-        places_watch(e, id, fx);
+        ranks_update_and_invalidate(e, id, fx);
     }
 }
 
-void presence_forget_unseen(struct engine *e, struct effects *fx)
+void failure_detector_evict_stale(struct engine *e, struct effects *fx)
 {
     expire_beside_lone_node(e, fx);
-    node_id id = known_unseen(e);
+    node_id id = node_cache_oldest_stale(e);
     if (id == NODE_ABSENT) {
         return;
     }
     if (id == e->line.expected && id != SELF) {
-        line_expect_nobody(e); // a lone node renews before a missed turn could count
+        order_expect_nobody(e); // a lone node renews before a missed turn could count
     }
     if (id != SELF && !nodes_get(&e->nodes, id)->is_away) {
-        presence_silent(e, id, fx); // may begin an announced absence
+        failure_detector_silent(e, id, fx); // may begin an announced absence
     }
-    known_drop_unseen(e, id);
+    node_cache_evict_stale(e, id);
 }
 
-void presence_note_sender(struct engine *e, const struct message *m, struct effects *fx)
+void failure_detector_note_sender(struct engine *e, const struct message *m, struct effects *fx)
 {
     bool is_hist = m->type == MESSAGE_HIST;
-    node_id id = known_intern(e, is_hist ? m->history.names[0] : m->node);
+    node_id id = node_cache_intern(e, is_hist ? m->history.names[0] : m->node);
     const struct node *node = nodes_get(&e->nodes, id);
     bool gives_up = node->ready != READY_NO && ring_at(&e->turn.ring, 0) == id;
     bool is_new = !node->heard || m->type == MESSAGE_INIT;
 
-    presence_note_readiness(e, id, m);
+    failure_detector_note_readiness(e, id, m);
     if (is_hist) {
         return;
     }
     if (gives_up && m->type == MESSAGE_VERS && m->unready) {
         handover_start(e, true); // J2: the head has given up its tag
     }
-    presence_heard(e, id, m, fx);
-    line_heard(e, id, is_new);
+    failure_detector_received(e, id, m, fx);
+    order_note_message(e, id, is_new);
     if (m->type == MESSAGE_VERS) {
-        wishes_heard(e, id, m->wish);
+        preference_received(e, id, m->wish);
     }
-    places_watch(e, id, fx);
+    ranks_update_and_invalidate(e, id, fx);
 }

@@ -37,7 +37,7 @@ struct event *emit_view(const struct engine *e, struct effects *fx, enum event_t
     return event;
 }
 
-bool view_is_true(const struct engine *e)
+bool view_matches_members(const struct engine *e)
 {
     return e->view.number > 0 && e->places.named == e->places.count &&
            e->places.seen == e->places.count;
@@ -52,7 +52,7 @@ int64_t index_settle_ns(const struct engine *e)
     return later(e->config.settle_ns, least_ns);
 }
 
-int64_t index_lapse_ns(const struct engine *e)
+int64_t index_lifetime_ns(const struct engine *e)
 {
     return e->params.cycle_ns + e->params.gap_ns * 7 / 2;
 }
@@ -76,18 +76,18 @@ void index_link_up(struct engine *e, struct effects *fx)
 {
     e->index.heard_ns = e->now_ns;
     e->index.usable_ns =
-        e->now_ns + index_lapse_ns(e); // a partition may have healed while the link was down
-    index_doubt(e, fx);
+        e->now_ns + index_lifetime_ns(e); // a partition may have healed while the link was down
+    index_invalidate(e, fx);
     if (e->config.has_roster && !e->index.told_settling) {
         tell_settling(e, fx);
     }
 }
 
-void index_doubt(struct engine *e, struct effects *fx)
+void index_invalidate(struct engine *e, struct effects *fx)
 {
     give_up(e, fx);
     e->index.changed_ns = e->now_ns;
-    publish_soon(e);
+    view_timer_publish_soon(e);
 }
 
 void index_expire(struct engine *e, struct effects *fx)
@@ -114,7 +114,7 @@ static int64_t view_wait_ns(const struct engine *e)
 static void miss_view(struct engine *e, struct effects *fx)
 {
     struct node *node = nodes_get(&e->nodes, e->index.view_of);
-    index_drop_view(e);
+    index_cancel_view_wait(e);
     if (!node->ours || node->ready == READY_NO || (node->gone && node->timed_out)) {
         return;
     }
@@ -124,12 +124,12 @@ static void miss_view(struct engine *e, struct effects *fx)
     if (node->viewless < VIEWLESS_MAX) {
         node->viewless++;
     }
-    index_doubt(e, fx);
+    index_invalidate(e, fx);
 }
 
 // One missed view may come from a leader that died or was suspended. Two in a row indicate a
 // partitioned channel.
-bool index_is_divided(const struct engine *e)
+bool index_channel_is_partitioned(const struct engine *e)
 {
     bool is_divided = false;
     for (uint32_t i = 0; i < e->places.count; i++) {
@@ -140,7 +140,7 @@ bool index_is_divided(const struct engine *e)
     return is_divided;
 }
 
-void index_drop_view(struct engine *e)
+void index_cancel_view_wait(struct engine *e)
 {
     e->index.view_due_ns = NEVER;
 }
@@ -174,7 +174,7 @@ void index_forget_misses(struct engine *e, node_id id)
 
 // The previous turn's last view may arrive during this turn. Under older rules a view does not
 // identify its sender.
-void index_view_heard(struct engine *e, const struct message *m)
+void index_view_received(struct engine *e, const struct message *m)
 {
     bool is_due = e->index.view_due_ns != NEVER;
     node_id holder = is_due ? e->index.view_of : NODE_UNKNOWN;
@@ -185,7 +185,7 @@ void index_view_heard(struct engine *e, const struct message *m)
         index_forget_misses(e, holder);
     }
     if (is_due && holder == e->index.view_of) {
-        index_drop_view(e);
+        index_cancel_view_wait(e);
     }
 }
 
@@ -195,7 +195,7 @@ void index_view_due(struct engine *e, struct effects *fx)
     if (e->now_ns >= e->index.view_due_ns && e->handover.since_ns == NEVER) {
         miss_view(e, fx);
     } else if (e->now_ns >= e->index.view_due_ns) {
-        index_drop_view(e);
+        index_cancel_view_wait(e);
     }
 }
 
@@ -203,20 +203,20 @@ void index_view_due(struct engine *e, struct effects *fx)
 
 // A stalled link delivers its backlog at once. So does the queue of a node that was suspended with
 // no timer set to detect the suspend.
-void index_hears(struct engine *e)
+void index_note_traffic(struct engine *e)
 {
     int64_t alive_ns = e->config.lease_ns > 0 ? e->hold.proof_ns : e->own.last.at_ns;
-    if (e->now_ns - alive_ns > index_lapse_ns(e) &&
-        e->now_ns - e->index.heard_ns > index_lapse_ns(e)) {
+    if (e->now_ns - alive_ns > index_lifetime_ns(e) &&
+        e->now_ns - e->index.heard_ns > index_lifetime_ns(e)) {
         e->index.stale_until_ns = e->now_ns + e->params.gap_ns;
     }
     e->index.heard_ns = e->now_ns;
 }
 
-void index_wait(struct engine *e)
+void index_await_old_indexes(struct engine *e)
 {
     if (e->view.number > 0) {
-        e->index.usable_ns = e->now_ns + index_lapse_ns(e);
+        e->index.usable_ns = e->now_ns + index_lifetime_ns(e);
     }
 }
 
@@ -231,14 +231,15 @@ static void renew_after_waking(struct engine *e)
 {
     const struct head *head = &e->turn.head;
     if (e->index.end_ns != NEVER && head->in_time && head->heard_ns >= e->index.stale_until_ns) {
-        e->index.end_ns = later(e->index.end_ns, head->heard_ns + index_lapse_ns(e));
+        e->index.end_ns = later(e->index.end_ns, head->heard_ns + index_lifetime_ns(e));
     }
 }
 
 // After a partition heals, the view is settled for only one side, so `usable_ns` delays the index.
-void index_take(struct engine *e, struct effects *fx)
+void index_acquire(struct engine *e, struct effects *fx)
 {
-    if (!view_is_true(e) || e->now_ns < e->index.usable_ns || index_is_divided(e)) {
+    if (!view_matches_members(e) || e->now_ns < e->index.usable_ns ||
+        index_channel_is_partitioned(e)) {
         return;
     }
     if (index_may_be_stale(e)) {
@@ -246,13 +247,13 @@ void index_take(struct engine *e, struct effects *fx)
         return;
     }
     bool is_new = e->index.end_ns == NEVER;
-    if (is_new && drain_works_otherwise(e)) {
+    if (is_new && drain_has_stale_work(e)) {
         return;
     }
-    e->index.end_ns = e->now_ns + index_lapse_ns(e);
+    e->index.end_ns = e->now_ns + index_lifetime_ns(e);
     if (is_new) {
         e->index.told_settling = false;
-        drain_owes(e);
+        drain_mark_undrained(e);
         emit_view(e, fx, EVENT_SETTLED)->index = nodes_get(&e->nodes, SELF)->place;
     }
 }

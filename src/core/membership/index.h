@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: MIT
 // This node's index (S2): its rank in a settled view, held until membership changes or the view is
 // no longer confirmed.
-#ifndef CORE_INDEX_H
-#define CORE_INDEX_H
+#ifndef CORE_MEMBERSHIP_INDEX_H
+#define CORE_MEMBERSHIP_INDEX_H
 
 #include "core/base/engine_state.h"
 
@@ -10,7 +10,7 @@ void index_init(struct engine *e);
 void index_link_up(struct engine *e, struct effects *fx);
 
 // Call for every received message, to detect a backlog after a long silence.
-void index_hears(struct engine *e);
+void index_note_traffic(struct engine *e);
 
 // Starts waiting for the view that the new turn should bring.
 void index_turn_begins(struct engine *e, struct effects *fx);
@@ -18,19 +18,19 @@ void index_turn_begins(struct engine *e, struct effects *fx);
 // Resets the count of the node's turns that brought no view.
 void index_forget_misses(struct engine *e, node_id id);
 
-void index_view_heard(struct engine *e, const struct message *m);
+void index_view_received(struct engine *e, const struct message *m);
 
 // Counts a missed view if the wait has timed out.
 void index_view_due(struct engine *e, struct effects *fx);
 
 // Stops waiting for the turn's view.
-void index_drop_view(struct engine *e);
+void index_cancel_view_wait(struct engine *e);
 
 // Whether the view channel seems partitioned: a member's beacons arrive, but its views do not.
-bool index_is_divided(const struct engine *e);
+bool index_channel_is_partitioned(const struct engine *e);
 
 // Gives up the index and restarts the settle time, after a change of membership or view.
-void index_doubt(struct engine *e, struct effects *fx);
+void index_invalidate(struct engine *e, struct effects *fx);
 
 // Gives up the index if it has expired.
 void index_expire(struct engine *e, struct effects *fx);
@@ -40,19 +40,19 @@ bool index_may_be_stale(const struct engine *e);
 
 // Call when the view changes: blocks a new index while other nodes may still hold one from the
 // previous view.
-void index_wait(struct engine *e);
+void index_await_old_indexes(struct engine *e);
 
 // Takes or renews the index, if allowed, when the current view is reported as settled.
-void index_take(struct engine *e, struct effects *fx);
+void index_acquire(struct engine *e, struct effects *fx);
 
 // How long an index lasts without confirmation.
-int64_t index_lapse_ns(const struct engine *e);
+int64_t index_lifetime_ns(const struct engine *e);
 
 // S1: how long membership must stay unchanged for a view to settle.
 int64_t index_settle_ns(const struct engine *e);
 
 // Whether the view lists exactly the members that this node sees.
-bool view_is_true(const struct engine *e);
+bool view_matches_members(const struct engine *e);
 struct name view_publisher(const struct engine *e);
 
 // The view's member names; the result borrows from `e` and `fx`.

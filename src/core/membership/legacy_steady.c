@@ -9,16 +9,16 @@
 #include "core/lease/lease_waits.h"
 #include "index.h"
 
-void older_init(struct engine *e)
+void legacy_steady_init(struct engine *e)
 {
-    struct older *older = &e->older;
-    older_link_down(e);
+    struct legacy_steady *older = &e->older;
+    legacy_steady_link_down(e);
     older->vers_ns = older->since_ns = older->told_ns = older->other_ns = LONG_AGO_NS;
     older->limit_ns = older->waits_end_ns = LONG_AGO_NS;
 }
 
 // An older node may join while the link is down, so the next view has to show that none has.
-void older_link_down(struct engine *e)
+void legacy_steady_link_down(struct engine *e)
 {
     e->older.all_use_lease = false;
     e->older.named = NODE_ABSENT;
@@ -84,7 +84,7 @@ static void become_mixed(struct engine *e)
     e->older.vers_ns = e->now_ns;
 }
 
-void older_message_heard(struct engine *e, node_id sender, const struct message *m)
+void legacy_steady_message_received(struct engine *e, node_id sender, const struct message *m)
 {
     struct node *node = nodes_get(&e->nodes, sender);
     if (m->type == MESSAGE_INIT || m->resigns || m->unready) {
@@ -101,7 +101,7 @@ void older_message_heard(struct engine *e, node_id sender, const struct message 
 // --- O3: waiting for an older leader -----------------------------------------------------------
 
 // The named node may read the view a gap later than this node.
-void older_may_lead(struct engine *e, node_id id)
+void legacy_steady_may_lead(struct engine *e, node_id id)
 {
     if (id == NODE_ABSENT || id == NODE_UNKNOWN) {
         return;
@@ -136,7 +136,7 @@ static int64_t role_end_ns(const struct engine *e, const struct node *node, bool
     return earlier(node->named_end_ns, has_hints ? NEVER : read_ns + lapse_ns(e));
 }
 
-int64_t older_wait_end_ns(const struct engine *e)
+int64_t legacy_steady_wait_end_ns(const struct engine *e)
 {
     int64_t last_ns = LONG_AGO_NS;
     if (e->now_ns > e->older.waits_end_ns + e->params.gap_ns) {
@@ -195,13 +195,13 @@ static node_id choose_name(const struct engine *e)
     return NODE_ABSENT;
 }
 
-bool older_name_is_outdated(const struct engine *e)
+bool legacy_steady_name_is_outdated(const struct engine *e)
 {
     return group_is_mixed(e) && choose_name(e) != e->older.named;
 }
 
 // An older node ignores leader names for 2 gap after it starts.
-int64_t older_repeat_ns(const struct engine *e)
+int64_t legacy_steady_repeat_ns(const struct engine *e)
 {
     if (!group_is_mixed(e) || e->older.named == NODE_ABSENT) {
         return NEVER;
@@ -233,7 +233,7 @@ static void resign(struct engine *e)
     struct node *self = nodes_get(&e->nodes, SELF);
     int64_t left_ns = self->named_end_ns - e->now_ns;
     if (left_ns > 0 && is_ready(e) && group_is_mixed(e)) {
-        say_resigns(e);
+        vers_schedule_resignation(e);
     }
     if (left_ns <= lapse_ns(e)) {
         self->named_end_ns = 0;
@@ -242,7 +242,7 @@ static void resign(struct engine *e)
 
 static void change_name(struct engine *e, node_id who)
 {
-    struct older *older = &e->older;
+    struct legacy_steady *older = &e->older;
     if (older->named != NODE_ABSENT && group_is_mixed(e) && is_silent(e, older->named)) {
         nodes_get(&e->nodes, older->named)->silent_ns = e->now_ns;
     }
@@ -258,8 +258,8 @@ static void change_name(struct engine *e, node_id who)
 // Two names that are read within a gap may have been sent in the other order.
 static void take_name(struct engine *e, node_id who)
 {
-    struct older *older = &e->older;
-    older_may_lead(e, who);
+    struct legacy_steady *older = &e->older;
+    legacy_steady_may_lead(e, who);
     if (who != older->named) {
         change_name(e, who);
     }
@@ -272,7 +272,7 @@ static void take_name(struct engine *e, node_id who)
     }
 }
 
-void older_complete_view(struct engine *e, struct message *view)
+void legacy_steady_complete_view(struct engine *e, struct message *view)
 {
     node_id who = choose_name(e);
     e->older.all_use_lease = may_trust_rules(e) && !has_older_candidate(e);
@@ -294,9 +294,9 @@ static void answer_name(struct engine *e, node_id holder, struct effects *fx)
         return;
     }
     if (e->now_ns < e->wake.quiet_until_ns || link_is_slow(e)) {
-        say_who_soon(e); // J4, J6
+        vers_introduce_soon(e); // J4, J6
     } else {
-        say_vers(e, fx);
+        vers_send(e, fx);
     }
 }
 
@@ -306,12 +306,12 @@ static node_id member_at(const struct engine *e, const struct message *view, uin
 }
 
 // A view without `turn` is an older leader's hand-over, which only an older successor acts on.
-void older_view_heard(struct engine *e, const struct message *view, bool is_lower,
-                      struct effects *fx)
+void legacy_steady_view_received(struct engine *e, const struct message *view, bool is_lower,
+                                 struct effects *fx)
 {
     node_id who = member_at(e, view, view->steady), holder = member_at(e, view, view->turn);
     if (view->turn == 0) {
-        older_may_lead(e, who);
+        legacy_steady_may_lead(e, who);
         return;
     }
     if (holder != NODE_UNKNOWN && nodes_get(&e->nodes, holder)->deaf_ns != 0) {
@@ -324,31 +324,31 @@ void older_view_heard(struct engine *e, const struct message *view, bool is_lowe
         answer_name(e, holder, fx);
     }
     if (who == SELF && is_lower) {
-        older_may_lead(e, SELF); // the publisher may not know who leads
+        legacy_steady_may_lead(e, SELF); // the publisher may not know who leads
     } else {
         take_name(e, who != NODE_UNKNOWN ? who : NODE_ABSENT);
     }
 }
 
-bool older_allows_lease(const struct engine *e)
+bool legacy_steady_allows_lease(const struct engine *e)
 {
     return !group_is_mixed(e) || e->older.named == SELF;
 }
 
-bool older_allows_claim(const struct engine *e)
+bool legacy_steady_allows_claim(const struct engine *e)
 {
     bool has_time = e->older.limit_ns - e->now_ns > 2 * e->params.gap_ns;
     return !group_is_mixed(e) || (e->older.named == SELF && e->older.is_sure && has_time);
 }
 
-int64_t older_limit_ns(const struct engine *e)
+int64_t legacy_steady_limit_ns(const struct engine *e)
 {
     return group_is_mixed(e) ? e->older.limit_ns : NEVER;
 }
 
-void older_due(struct engine *e, struct effects *fx)
+void legacy_steady_due(struct engine *e, struct effects *fx)
 {
-    struct older *older = &e->older;
+    struct legacy_steady *older = &e->older;
     if (e->now_ns < older->report_ns) {
         return;
     }

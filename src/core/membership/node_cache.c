@@ -9,18 +9,18 @@
 // I11: each of N nodes leads within 2 N * `nodes` turns.
 enum { FORGET_TURNS_MAX = 1000000 };
 
-void known_init(struct engine *e, void *memory, uint32_t room, struct name self)
+void node_cache_init(struct engine *e, void *memory, uint32_t room, struct name self)
 {
     nodes_init(&e->nodes, memory, room, e->config.capacity);
     nodes_add(&e->nodes, self, 0);
 }
 
-void known_move(struct engine *e, void *memory, uint32_t room)
+void node_cache_relocate(struct engine *e, void *memory, uint32_t room)
 {
-    nodes_move(&e->nodes, memory, room);
+    nodes_relocate(&e->nodes, memory, room);
 }
 
-bool known_is_needed(const struct engine *e, node_id id)
+bool node_cache_is_referenced(const struct engine *e, node_id id)
 {
     return id == SELF || id == e->line.expected || id == e->handover.heir ||
            lease_refers_to(e, id) || id == e->line.entry.who || id == e->line.entry_before.who ||
@@ -32,29 +32,29 @@ bool known_is_needed(const struct engine *e, node_id id)
 
 void known_forget(struct engine *e, node_id id)
 {
-    places_forget(e, id);
+    ranks_forget(e, id);
     nodes_remove(&e->nodes, id);
 }
 
 static node_id oldest_not_needed(const struct engine *e)
 {
     node_id id = e->nodes.oldest;
-    while (known_is_needed(e, id)) {
+    while (node_cache_is_referenced(e, id)) {
         id = nodes_get(&e->nodes, id)->newer;
     }
     return id;
 }
 
-void known_see(struct engine *e, node_id id)
+void node_cache_touch(struct engine *e, node_id id)
 {
-    nodes_see(&e->nodes, id, e->now_ns);
+    nodes_touch(&e->nodes, id, e->now_ns);
 }
 
-node_id known_intern(struct engine *e, struct name name)
+node_id node_cache_intern(struct engine *e, struct name name)
 {
     node_id id = nodes_find(&e->nodes, name);
     if (id != NODE_UNKNOWN) {
-        known_see(e, id);
+        node_cache_touch(e, id);
         return id;
     }
     if (e->nodes.count == e->nodes.capacity) {
@@ -63,7 +63,7 @@ node_id known_intern(struct engine *e, struct name name)
     return nodes_add(&e->nodes, name, e->now_ns);
 }
 
-node_id known_unseen(const struct engine *e)
+node_id node_cache_oldest_stale(const struct engine *e)
 {
     node_id id = e->nodes.oldest;
     int64_t turns = 2 * ((int64_t)e->nodes.count + 2) * params_ring_size(&e->params);
@@ -72,11 +72,11 @@ node_id known_unseen(const struct engine *e)
     return is_unseen ? id : NODE_ABSENT;
 }
 
-void known_drop_unseen(struct engine *e, node_id id)
+void node_cache_evict_stale(struct engine *e, node_id id)
 {
     const struct node *node = nodes_get(&e->nodes, id);
-    if (known_is_needed(e, id) || node->present || node->is_away) {
-        nodes_see(&e->nodes, id, node->seen_ns); // move to the end of the eviction queue
+    if (node_cache_is_referenced(e, id) || node->present || node->is_away) {
+        nodes_touch(&e->nodes, id, node->seen_ns); // move to the end of the eviction queue
     } else {
         known_forget(e, id);
     }

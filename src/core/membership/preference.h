@@ -1,25 +1,26 @@
 // SPDX-License-Identifier: MIT
 // Chooses index 1 (S3): the incumbent if it may stay, otherwise by the members' preferences
 // ("wishes").
-#ifndef CORE_WISHES_H
-#define CORE_WISHES_H
+#ifndef CORE_MEMBERSHIP_PREFERENCE_H
+#define CORE_MEMBERSHIP_PREFERENCE_H
 
 #include "core/base/engine_state.h"
 
 // Records a node's preference, from the node itself or from a view. The latest report wins.
-void wishes_heard(struct engine *e, node_id id, struct wish wish);
+void preference_received(struct engine *e, node_id id, struct preference wish);
 
 // Records the preferences in the current view. Returns true if the view misstates this node's
 // preference.
-bool wishes_take(struct engine *e, const struct members *members);
+bool preference_adopt(struct engine *e, const struct members *members);
 
 // Writes the members' encoded preferences in rank order. Returns `numbers`, or NULL if all are
 // zero.
-const uint32_t *wishes_tell(const struct engine *e, uint32_t numbers[MEMBERS_MAX]);
-bool wishes_any(const struct node *node);
+const uint32_t *preference_encode_all(const struct engine *e, uint32_t numbers[MEMBERS_MAX]);
+bool preference_is_set(const struct node *node);
 
 // Returns the position in `ids` of the node that should be index 1, or `count` if no node is
 // eligible. `is_led`: ids[0] is the incumbent.
-uint32_t wishes_first(const struct engine *e, const node_id *ids, uint32_t count, bool is_led);
+uint32_t preference_choose_first(const struct engine *e, const node_id *ids, uint32_t count,
+                                 bool is_led);
 
 #endif

@@ -6,19 +6,19 @@
 
 #include <string.h>
 
-size_t places_bytes(uint32_t room)
+size_t ranks_bytes(uint32_t room)
 {
     return (room < MEMBERS_MAX / 2 ? 2 * room : MEMBERS_MAX) * sizeof(node_id);
 }
 
-void places_init(struct engine *e, void *memory)
+void ranks_init(struct engine *e, void *memory)
 {
     e->places.ids = memory;
     e->places.seen = 1;
     nodes_get(&e->nodes, SELF)->seen = true;
 }
 
-void places_move(struct engine *e, void *memory)
+void ranks_relocate(struct engine *e, void *memory)
 {
     const node_id *from = e->places.ids;
     e->places.ids = memory;
@@ -39,7 +39,7 @@ static bool is_member(const struct node *node)
     return node->place > 0 && !node->was_member && !node->gone;
 }
 
-bool places_look_at(struct engine *e, node_id id)
+bool ranks_update_member(struct engine *e, node_id id)
 {
     struct node *node = nodes_get(&e->nodes, id);
     bool seen = id == SELF || is_member(node), changed = seen != node->seen;
@@ -51,7 +51,7 @@ bool places_look_at(struct engine *e, node_id id)
     return changed;
 }
 
-bool places_are_known(const struct engine *e)
+bool ranks_are_known(const struct engine *e)
 {
     uint32_t i = 0;
     while (i < e->places.count && e->places.ids[i] != NODE_ABSENT) {
@@ -60,14 +60,14 @@ bool places_are_known(const struct engine *e)
     return i > 0 && i == e->places.count;
 }
 
-void places_watch(struct engine *e, node_id id, struct effects *fx)
+void ranks_update_and_invalidate(struct engine *e, node_id id, struct effects *fx)
 {
-    if (places_look_at(e, id)) {
-        index_doubt(e, fx);
+    if (ranks_update_member(e, id)) {
+        index_invalidate(e, fx);
     }
 }
 
-void places_take(struct engine *e, node_id id, uint32_t place)
+void ranks_assign(struct engine *e, node_id id, uint32_t place)
 {
     struct node *node = nodes_get(&e->nodes, id);
     node->place = (uint16_t)place;
@@ -83,13 +83,13 @@ static void leave_place(struct engine *e, node_id id)
     e->places.named -= node->seen;
 }
 
-void places_begin(struct engine *e, uint32_t count)
+void ranks_begin(struct engine *e, uint32_t count)
 {
     for (uint32_t i = 0; i < e->places.count; i++) {
         node_id id = e->places.ids[i];
         if (id != NODE_ABSENT) {
             leave_place(e, id);
-            places_look_at(e, id);
+            ranks_update_member(e, id);
         }
     }
     for (uint32_t i = 0; i < count; i++) {
@@ -98,21 +98,21 @@ void places_begin(struct engine *e, uint32_t count)
     e->places.count = count;
 }
 
-void places_deny_unnamed(struct engine *e)
+void ranks_exclude_unlisted(struct engine *e)
 {
     for (uint32_t rank = 0; rank < e->nodes.count; rank++) {
         node_id id = e->nodes.order[rank];
         nodes_get(&e->nodes, id)->denied = nodes_get(&e->nodes, id)->place == 0;
-        places_look_at(e, id);
+        ranks_update_member(e, id);
     }
 }
 
-void places_heard(struct engine *e, node_id id)
+void ranks_readmit(struct engine *e, node_id id)
 {
     nodes_get(&e->nodes, id)->denied = false;
 }
 
-void places_forget(struct engine *e, node_id id)
+void ranks_forget(struct engine *e, node_id id)
 {
     struct node *node = nodes_get(&e->nodes, id);
     drain_forget(e, id);

@@ -1,38 +1,38 @@
 // SPDX-License-Identifier: MIT
 // Tracks which nodes count as members (S1), and their ranks ("places") in the current view.
-#ifndef CORE_PLACES_H
-#define CORE_PLACES_H
+#ifndef CORE_MEMBERSHIP_RANKS_H
+#define CORE_MEMBERSHIP_RANKS_H
 
 #include "core/base/engine_state.h"
 
 // Returns the memory size in bytes for a view's ranks. A received view may add as many nodes as the
 // node table holds; if the table is full, some of them are evicted at once.
-size_t places_bytes(uint32_t room);
-void places_init(struct engine *e, void *memory);
-void places_move(struct engine *e, void *memory);
+size_t ranks_bytes(uint32_t room);
+void ranks_init(struct engine *e, void *memory);
+void ranks_relocate(struct engine *e, void *memory);
 
 // Starts a view of `count` members, with all ranks unassigned.
-void places_begin(struct engine *e, uint32_t count);
+void ranks_begin(struct engine *e, uint32_t count);
 
 // Assigns a rank, counted from 1.
-void places_take(struct engine *e, node_id id, uint32_t place);
+void ranks_assign(struct engine *e, node_id id, uint32_t place);
 
 // Re-evaluates whether a node counts as a member. Returns true if that has changed.
-bool places_look_at(struct engine *e, node_id id);
+bool ranks_update_member(struct engine *e, node_id id);
 
-// Like places_look_at(), and gives up the index on a change.
-void places_watch(struct engine *e, node_id id, struct effects *fx);
+// Like ranks_update_member(), and gives up the index on a change.
+void ranks_update_and_invalidate(struct engine *e, node_id id, struct effects *fx);
 
 // Whether a view exists and all its members are in the node table.
-bool places_are_known(const struct engine *e);
+bool ranks_are_known(const struct engine *e);
 
 // S1: adopts a received view's membership by excluding all nodes that the view does not list.
-void places_deny_unnamed(struct engine *e);
+void ranks_exclude_unlisted(struct engine *e);
 
 // Lifts that exclusion, because the node has shown that it is alive.
-void places_heard(struct engine *e, node_id id);
+void ranks_readmit(struct engine *e, node_id id);
 
 // Removes a node from the ranks before its eviction from the node table.
-void places_forget(struct engine *e, node_id id);
+void ranks_forget(struct engine *e, node_id id);
 
 #endif

@@ -33,8 +33,8 @@ enum {
 static void begin_view(struct engine *e, int64_t view, struct name by, uint32_t count)
 {
     drain_new_view(e);
-    places_begin(e, count);
-    index_wait(e);
+    ranks_begin(e, count);
+    index_await_old_indexes(e);
     e->view.number = view;
     e->view.publisher_len = by.len;
     memmove(e->view.publisher, by.text, by.len); // the two may overlap
@@ -46,7 +46,7 @@ static void begin_view(struct engine *e, int64_t view, struct name by, uint32_t 
 // node cannot be sent, so any other view replaces it.
 static int compare_view(const struct engine *e, const struct message *m)
 {
-    if (e->view.number > 0 && !places_are_known(e)) {
+    if (e->view.number > 0 && !ranks_are_known(e)) {
         return 1;
     }
     if (m->view != e->view.number) {
@@ -72,9 +72,9 @@ static void take_view(struct engine *e, const struct message *m)
     begin_view(e, m->view, m->node, (uint32_t)m->members.count);
     for (uint32_t i = 0; i < e->places.count; i++) {
         node_id id = nodes_find(&e->nodes, m->members.names[i]);
-        places_take(e, id == NODE_UNKNOWN ? known_intern(e, m->members.names[i]) : id, i + 1);
+        ranks_assign(e, id == NODE_UNKNOWN ? node_cache_intern(e, m->members.names[i]) : id, i + 1);
     }
-    places_deny_unnamed(e);
+    ranks_exclude_unlisted(e);
 }
 
 // H4: a node that is not ready takes no turns. Without presence notifications, other nodes would
@@ -100,50 +100,50 @@ static void hear_view(struct engine *e, const struct message *m, struct effects 
 {
     int order = compare_view(e, m);
     if (is_by_deaf(e, m)) {
-        emit_note(fx, NOTE_VIEW_DEAF, m->node);
+        emit_note(fx, NOTE_VIEW_SEND_ONLY, m->node);
         return;
     }
-    index_view_heard(e, m);
+    index_view_received(e, m);
     if (order != 0 || !names_the_same(e, &m->members)) {
-        emit_note(fx, order < 0 ? NOTE_VIEW_OTHER : NOTE_VIEW_NEW, m->node);
-        index_doubt(e, fx);
+        emit_note(fx, order < 0 ? NOTE_VIEW_LOWER : NOTE_VIEW_NEW, m->node);
+        index_invalidate(e, fx);
         if (order < 0) {
             drain_new_view(e);
-            publish_answer(e);
+            view_timer_schedule_response(e);
             return;
         }
         take_view(e, m);
     }
-    publish_drop_answer(e);
+    view_timer_cancel_response(e);
     e->view.said = true;
     e->view.said_settled = m->settled;
     e->view.settled_ns = m->settled && !index_may_be_stale(e) ? e->now_ns : LONG_AGO_NS;
     if (m->settled || m->shared) {
         drain_settled(e);
     }
-    drain_take(e, &m->members);
-    away_take(e, &m->members, fx);
+    drain_adopt(e, &m->members);
+    absence_adopt(e, &m->members, fx);
     bool is_left_out = nodes_get(&e->nodes, SELF)->place == 0;
     if (is_left_out) {
-        say_who_left_out(e);
+        vers_introduce_if_unlisted(e);
     }
-    if (wishes_take(e, &m->members) || is_silent_for_long(e)) {
-        say_who_again(e);
+    if (preference_adopt(e, &m->members) || is_silent_for_long(e)) {
+        vers_introduce_again(e);
     }
     if (m->settled) {
-        index_take(e, fx);
+        index_acquire(e, fx);
     }
     if (e->places.named < e->places.count) {
         e->view.is_wrong = true;
-        publish_answer(e);
+        view_timer_schedule_response(e);
     }
 }
 
-void roster_heard(struct engine *e, const struct message *m, struct effects *fx)
+void roster_view_received(struct engine *e, const struct message *m, struct effects *fx)
 {
     if (e->config.has_roster) {
         hear_view(e, m, fx);
-        older_view_heard(e, m, compare_view(e, m) < 0, fx);
+        legacy_steady_view_received(e, m, compare_view(e, m) < 0, fx);
     }
 }
 
@@ -186,7 +186,7 @@ static bool has_room_for(const struct engine *e, struct name by, const node_id *
     for (uint32_t i = 0; i < count; i++) {
         const struct node *node = nodes_get(&e->nodes, ids[i]);
         bytes += NAME_BYTES + node->len;
-        wishes |= wishes_any(node) ? LIST_BYTES + WISH_BYTES * count : 0;
+        wishes |= preference_is_set(node) ? LIST_BYTES + WISH_BYTES * count : 0;
         away += node->is_away ? AWAY_BYTES - HERE_BYTES : 0;
     }
     away += away > 0 ? LIST_BYTES + HERE_BYTES * count : 0;
@@ -223,9 +223,9 @@ static uint32_t choose_members(struct engine *e, node_id ids[MEMBERS_MAX], struc
         return 0;
     }
     bool is_led = e->view.number > 0 && e->places.ids[0] == ids[0];
-    uint32_t first = wishes_first(e, ids, count, is_led);
+    uint32_t first = preference_choose_first(e, ids, count, is_led);
     if (first == count) {
-        note_none(e, NOTE_VIEW_HEADLESS, fx);
+        note_none(e, NOTE_VIEW_NO_CANDIDATE, fx);
         return 0;
     }
     node_id id = ids[first];
@@ -245,15 +245,15 @@ static bool make_view(struct engine *e, struct effects *fx)
     }
     // O3: the previous turn leader sent no view, but may be the steady leader and frozen.
     if (e->view.number == 0) {
-        older_may_lead(e, ring_at(&e->turn.ring, 1));
+        legacy_steady_may_lead(e, ring_at(&e->turn.ring, 1));
     }
     int64_t number = e->view.number < VIEW_MAX ? e->view.number + 1 : VIEW_MAX;
     begin_view(e, number, next_publisher(e), count);
     for (uint32_t i = 0; i < count; i++) {
-        places_take(e, ids[i], i + 1);
-        places_look_at(e, ids[i]);
+        ranks_assign(e, ids[i], i + 1);
+        ranks_update_member(e, ids[i]);
     }
-    index_doubt(e, fx);
+    index_invalidate(e, fx);
     return true;
 }
 
@@ -265,8 +265,8 @@ static struct message *emit_view_message(const struct engine *e, bool settled, s
     m->settled = settled;
     m->epoch = highest_epoch(e);
     m->members = view_names(e, fx);
-    m->members.wishes = wishes_tell(e, fx->room.wishes);
-    m->members.away_s = away_tell(e, fx->room.away_s);
+    m->members.wishes = preference_encode_all(e, fx->room.wishes);
+    m->members.away_s = absence_list_remaining(e, fx->room.away_s);
     m->members.waits = settled ? NULL : drain_waits(e, fx->room.waits);
     m->shared = !settled && e->drain.was_settled && e->config.drain_ns > 0;
     return m;
@@ -275,10 +275,10 @@ static struct message *emit_view_message(const struct engine *e, bool settled, s
 static void send_view(struct engine *e, bool settled, struct effects *fx)
 {
     struct message *m = emit_view_message(e, settled, fx);
-    m->turn = e->hold.state != HOLD_NONE ? nodes_get(&e->nodes, SELF)->place : 0;
-    publish_sent(e);
+    m->turn = e->hold.state != TURN_LEASE_NONE ? nodes_get(&e->nodes, SELF)->place : 0;
+    view_timer_sent(e);
     if (m->turn > 0) {
-        older_complete_view(e, m);
+        legacy_steady_complete_view(e, m);
     }
 }
 
@@ -317,15 +317,16 @@ static int64_t settles_ns(const struct engine *e)
 // before it has an index.
 static bool is_settled(const struct engine *e)
 {
-    bool is_said = e->view.settled_ns >= e->index.changed_ns && view_is_true(e);
+    bool is_said = e->view.settled_ns >= e->index.changed_ns && view_matches_members(e);
     bool is_over = is_said || e->index.end_ns != NEVER || e->now_ns >= settles_ns(e);
-    return is_over && !index_is_divided(e);
+    return is_over && !index_channel_is_partitioned(e);
 }
 
 void roster_drained(struct engine *e)
 {
-    if (e->publish.due_ns != NEVER && view_is_true(e) && settles_ns(e) < e->publish.due_ns) {
-        publish_at(e, settles_ns(e));
+    if (e->publish.due_ns != NEVER && view_matches_members(e) &&
+        settles_ns(e) < e->publish.due_ns) {
+        view_timer_publish_at(e, settles_ns(e));
     }
 }
 
@@ -333,7 +334,8 @@ void roster_drained(struct engine *e)
 // a message.
 static bool may_stay(const struct engine *e)
 {
-    return view_is_true(e) && wishes_first(e, e->places.ids, e->places.count, true) == 0 &&
+    return view_matches_members(e) &&
+           preference_choose_first(e, e->places.ids, e->places.count, true) == 0 &&
            has_room_for(e, view_publisher(e), e->places.ids, e->places.count);
 }
 
@@ -341,51 +343,52 @@ static bool may_stay(const struct engine *e)
 // the next tag.
 void roster_due(struct engine *e, struct effects *fx)
 {
-    if (holds_tag(e) && older_name_is_outdated(e) && may_stay(e)) {
-        publish_soon(e);
+    if (holds_tag(e) && legacy_steady_name_is_outdated(e) && may_stay(e)) {
+        view_timer_publish_soon(e);
     }
     if (e->now_ns < e->publish.due_ns || (!may_stay(e) && is_quoted(fx))) {
         return;
     }
     bool there_is_one = may_stay(e) || make_view(e, fx);
-    publish_at(e, NEVER);
+    view_timer_publish_at(e, NEVER);
     if (!there_is_one) {
         return;
     }
     bool settled = is_settled(e);
     publish_view(e, settled, fx);
     if (settled) {
-        index_take(e, fx);
-    } else if (!index_is_divided(e)) {
-        publish_at(e, settles_ns(e));
+        index_acquire(e, fx);
+    } else if (!index_channel_is_partitioned(e)) {
+        view_timer_publish_at(e, settles_ns(e));
     }
-    int64_t next_ns = older_name_is_outdated(e) ? e->now_ns + e->params.gap_ns : older_repeat_ns(e);
-    publish_at(e, earlier(e->publish.due_ns, next_ns));
+    int64_t next_ns = legacy_steady_name_is_outdated(e) ? e->now_ns + e->params.gap_ns
+                                                        : legacy_steady_repeat_ns(e);
+    view_timer_publish_at(e, earlier(e->publish.due_ns, next_ns));
 }
 
 // A member that has restarted needs the view before it can claim (L2) or be named (O2). A
 // newcomer that knew this node only from a lease message or a presence notification would publish
 // a `prefer` of 0 for it, and might let a lower preference preempt it (S3).
-void roster_word_heard(struct engine *e, const struct message *m)
+void roster_init_or_vers_received(struct engine *e, const struct message *m)
 {
     node_id id = nodes_find(&e->nodes, m->node);
     bool is_init = m->type == MESSAGE_INIT;
-    older_message_heard(e, id, m);
-    if (is_init && e->self.enabled && e->config.wish.prefer > 0 && !is_in_crowd(e)) {
-        say_who_soon(e);
+    legacy_steady_message_received(e, id, m);
+    if (is_init && e->self.enabled && e->config.wish.prefer > 0 && !group_is_large(e)) {
+        vers_introduce_soon(e);
     }
     if (is_init && holds_tag(e) && nodes_get(&e->nodes, id)->place > 0) {
         int64_t at_ns = id == e->older.named && group_is_mixed(e)
-                            ? older_repeat_ns(e)
+                            ? legacy_steady_repeat_ns(e)
                             : later(e->publish.sent_ns + e->params.gap_ns, e->now_ns);
-        publish_at(e, earlier(e->publish.due_ns, at_ns));
+        view_timer_publish_at(e, earlier(e->publish.due_ns, at_ns));
     }
 }
 
 // A new steady leader's name is published with the beacon, a gap before the tag begins.
-void roster_spoke(struct engine *e, struct effects *fx)
+void roster_beacon_sent(struct engine *e, struct effects *fx)
 {
-    bool has_news = e->config.has_roster && older_name_is_outdated(e);
+    bool has_news = e->config.has_roster && legacy_steady_name_is_outdated(e);
     if (has_news && (may_stay(e) || (!is_quoted(fx) && make_view(e, fx)))) {
         publish_view(e, false, fx);
     }
@@ -393,17 +396,17 @@ void roster_spoke(struct engine *e, struct effects *fx)
 
 // Answers a lower view with the current view, and a view that lists a departed node with a new
 // view. Sends nothing if a member has been evicted meanwhile, because its name is lost.
-void roster_answer_due(struct engine *e, struct effects *fx)
+void roster_response_due(struct engine *e, struct effects *fx)
 {
     if (e->now_ns < e->publish.answer_ns) {
         return;
     }
-    publish_drop_answer(e);
+    view_timer_cancel_response(e);
     if (e->view.is_wrong && e->places.named < e->places.count) {
         make_view(e, fx);
     }
     e->view.is_wrong = false;
-    if (e->self.enabled && places_are_known(e) &&
+    if (e->self.enabled && ranks_are_known(e) &&
         has_room_for(e, view_publisher(e), e->places.ids, e->places.count)) {
         send_view(e, false, fx);
     }

@@ -18,27 +18,27 @@ struct search {
     const char *group; // with `asks`: a group that the agent must have; NULL: any
     int count;
     int error; // errno of opendir(), or 0
-    char first[PLACE_MAX_BYTES];
-    char names[WHY_MAX_BYTES / 2];
+    char first[ENDPOINT_MAX_BYTES];
+    char names[ERROR_MAX_BYTES / 2];
 };
 
 static bool answers(struct agent *agent, const char *group)
 {
-    char path[PLACE_MAX_BYTES], why[WHY_MAX_BYTES];
+    char path[ENDPOINT_MAX_BYTES], why[ERROR_MAX_BYTES];
     long status = 0;
     char *escaped = group != NULL ? curl_easy_escape(NULL, group, 0) : NULL;
     snprintf(path, sizeof path, "/v1/groups%s%s", escaped != NULL ? "/" : "",
              escaped != NULL ? escaped : "");
     curl_free(escaped);
-    agent->patience_s = 1;
-    free(request_send(agent, "GET", path, NULL, &status, why));
+    agent->response_timeout_s = 1;
+    free(http_request_send(agent, "GET", path, NULL, &status, why));
     return status == HTTP_OK;
 }
 
 static void note_socket(struct search *search, const char *name)
 {
     struct agent agent = {0};
-    snprintf(agent.place, sizeof agent.place, "%.128s/%.108s", search->directory, name);
+    snprintf(agent.endpoint, sizeof agent.endpoint, "%.128s/%.108s", search->directory, name);
     if (search->asks && !answers(&agent, search->group)) {
         return;
     }
@@ -46,7 +46,7 @@ static void note_socket(struct search *search, const char *name)
     snprintf(search->names + used, sizeof search->names - used, "%s%.108s", used > 0 ? ", " : "",
              name);
     if (search->count++ == 0) {
-        memcpy(search->first, agent.place, sizeof search->first);
+        memcpy(search->first, agent.endpoint, sizeof search->first);
     }
 }
 
@@ -68,18 +68,18 @@ static struct search search_directory(const char *directory, bool asks, const ch
     return search;
 }
 
-static void explain_absence(const struct search *search, char why[WHY_MAX_BYTES])
+static void explain_absence(const struct search *search, char why[ERROR_MAX_BYTES])
 {
     if (search->error == EACCES) {
-        snprintf(why, WHY_MAX_BYTES,
+        snprintf(why, ERROR_MAX_BYTES,
                  "cannot look for an agent's socket in %s: %s (use sudo, or join the group actord)",
                  search->directory, strerror(search->error));
     } else if (search->group != NULL) {
-        snprintf(why, WHY_MAX_BYTES,
+        snprintf(why, ERROR_MAX_BYTES,
                  "there is no agent's socket for the group %.64s in %s (see --socket)",
                  search->group, search->directory);
     } else {
-        snprintf(why, WHY_MAX_BYTES, "there is no agent's socket in %s (see --socket)",
+        snprintf(why, ERROR_MAX_BYTES, "there is no agent's socket in %s (see --socket)",
                  search->directory);
     }
 }
@@ -87,9 +87,9 @@ static void explain_absence(const struct search *search, char why[WHY_MAX_BYTES]
 // A login sets XDG_RUNTIME_DIR, but the system service has its socket in /run. The search falls
 // back to /run only if the user has no actord directory: a user whose own agent is down must not
 // reach the service by accident.
-static bool find_only_one(struct agent *agent, char why[WHY_MAX_BYTES])
+static bool find_only_one(struct agent *agent, char why[ERROR_MAX_BYTES])
 {
-    char directory[PLACE_MAX_BYTES / 2];
+    char directory[ENDPOINT_MAX_BYTES / 2];
     const char *user = getenv("XDG_RUNTIME_DIR");
     snprintf(directory, sizeof directory, "%s/actord", user != NULL ? user : "/run");
     struct search search = search_directory(directory, false, NULL);
@@ -101,35 +101,36 @@ static bool find_only_one(struct agent *agent, char why[WHY_MAX_BYTES])
     if (search.count == 0) {
         explain_absence(&search, why);
     } else if (search.count > 1) {
-        snprintf(why, WHY_MAX_BYTES, "choose one of the agents in %s with -g or --socket: %s",
+        snprintf(why, ERROR_MAX_BYTES, "choose one of the agents in %s with -g or --socket: %s",
                  search.directory, search.names);
     }
-    snprintf(agent->place, sizeof agent->place, "%s", search.first);
+    snprintf(agent->endpoint, sizeof agent->endpoint, "%s", search.first);
     agent->is_searched = true;
     return search.count == 1;
 }
 
-bool place_find(struct agent *agent, const char *given, char why[WHY_MAX_BYTES])
+bool find_socket(struct agent *agent, const char *requested, char why[ERROR_MAX_BYTES])
 {
-    const char *place = given != NULL ? given : getenv("ACTORCTL_SOCKET");
-    if (place == NULL || *place == '\0') {
+    const char *endpoint = requested != NULL ? requested : getenv("ACTORCTL_SOCKET");
+    if (endpoint == NULL || *endpoint == '\0') {
         return find_only_one(agent, why);
     }
-    bool is_named = strchr(place, '/') != NULL || strchr(place, ':') != NULL;
-    int len = snprintf(agent->place, sizeof agent->place, "%s%s", is_named ? "" : "./", place);
-    if (len >= (int)sizeof agent->place) {
-        snprintf(why, WHY_MAX_BYTES, "a place has at most %d bytes", PLACE_MAX_BYTES - 1);
+    bool is_named = strchr(endpoint, '/') != NULL || strchr(endpoint, ':') != NULL;
+    int len =
+        snprintf(agent->endpoint, sizeof agent->endpoint, "%s%s", is_named ? "" : "./", endpoint);
+    if (len >= (int)sizeof agent->endpoint) {
+        snprintf(why, ERROR_MAX_BYTES, "a place has at most %d bytes", ENDPOINT_MAX_BYTES - 1);
         return false;
     }
     return true;
 }
 
-bool place_is_here(const struct agent *agent)
+bool agent_is_local(const struct agent *agent)
 {
     static const char *const here[] = {"127.", "localhost:", "[::1]:"};
-    bool is_here = strchr(agent->place, '/') != NULL;
+    bool is_here = strchr(agent->endpoint, '/') != NULL;
     for (size_t i = 0; i < sizeof here / sizeof *here; i++) {
-        is_here |= strncmp(agent->place, here[i], strlen(here[i])) == 0;
+        is_here |= strncmp(agent->endpoint, here[i], strlen(here[i])) == 0;
     }
     return is_here;
 }

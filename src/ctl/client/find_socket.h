@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Determines the endpoint of the agent that actorctl talks to.
-#ifndef CTL_PLACE_H
-#define CTL_PLACE_H
+#ifndef CTL_CLIENT_FIND_SOCKET_H
+#define CTL_CLIENT_FIND_SOCKET_H
 
 #include "http_request.h"
 
@@ -10,9 +10,9 @@
 // `agent->group`; a repeated search always requires that group. Returns false, with a message in
 // `why`, if no socket or several sockets match. After a failed search, `agent->place` is empty only
 // if no socket matched.
-bool place_find(struct agent *agent, const char *given, char why[WHY_MAX_BYTES]);
+bool find_socket(struct agent *agent, const char *requested, char why[ERROR_MAX_BYTES]);
 
 // Whether the agent's endpoint is a Unix socket or a loopback address.
-bool place_is_here(const struct agent *agent);
+bool agent_is_local(const struct agent *agent);
 
 #endif

@@ -9,12 +9,12 @@
 
 enum { PATIENCE_S = 10, TOKEN_MAX_BYTES = 4096 };
 
-static bool is_path(const char *place)
+static bool is_path(const char *endpoint)
 {
-    return strchr(place, '/') != NULL;
+    return strchr(endpoint, '/') != NULL;
 }
 
-void request_add_header(struct request *request, const char *header)
+void http_request_add_header(struct http_request *request, const char *header)
 {
     struct curl_slist *headers = curl_slist_append(request->headers, header);
     if (headers != NULL) {
@@ -24,7 +24,7 @@ void request_add_header(struct request *request, const char *header)
 }
 
 // Sends the first line of the file as the bearer token.
-static bool add_token(struct request *request, const char *file, char why[WHY_MAX_BYTES])
+static bool add_token(struct http_request *request, const char *file, char why[ERROR_MAX_BYTES])
 {
     static const char scheme[] = "Authorization: Bearer ";
     char header[sizeof scheme + TOKEN_MAX_BYTES];
@@ -40,9 +40,9 @@ static bool add_token(struct request *request, const char *file, char why[WHY_MA
         for (size_t len = strlen(token); len > 0 && strchr(" \t", token[len - 1]) != NULL; len--) {
             token[len - 1] = '\0';
         }
-        request_add_header(request, header);
+        http_request_add_header(request, header);
     } else {
-        snprintf(why, WHY_MAX_BYTES, "cannot read a token from %s: %s", file,
+        snprintf(why, ERROR_MAX_BYTES, "cannot read a token from %s: %s", file,
                  stream == NULL ? strerror(errno) : "the file is empty");
     }
     if (stream != NULL) {
@@ -52,17 +52,17 @@ static bool add_token(struct request *request, const char *file, char why[WHY_MA
     return is_read;
 }
 
-bool request_open(struct request *request, const struct agent *agent, const char *path,
-                  char why[WHY_MAX_BYTES])
+bool http_request_open(struct http_request *request, const struct agent *agent, const char *path,
+                       char why[ERROR_MAX_BYTES])
 {
     char url[2048];
-    bool has_socket = is_path(agent->place);
-    *request = (struct request){.handle = curl_easy_init()};
+    bool has_socket = is_path(agent->endpoint);
+    *request = (struct http_request){.handle = curl_easy_init()};
     if (request->handle == NULL) {
-        snprintf(why, WHY_MAX_BYTES, "there is no memory");
+        snprintf(why, ERROR_MAX_BYTES, "there is no memory");
         return false;
     }
-    snprintf(url, sizeof url, "http://%s%s", has_socket ? "localhost" : agent->place, path);
+    snprintf(url, sizeof url, "http://%s%s", has_socket ? "localhost" : agent->endpoint, path);
     curl_easy_setopt(request->handle, CURLOPT_URL, url);
     curl_easy_setopt(request->handle, CURLOPT_PROTOCOLS_STR, "http");
     curl_easy_setopt(request->handle, CURLOPT_PROXY, "");
@@ -70,44 +70,44 @@ bool request_open(struct request *request, const struct agent *agent, const char
     curl_easy_setopt(request->handle, CURLOPT_TCP_KEEPALIVE, 1L);
     curl_easy_setopt(request->handle, CURLOPT_CONNECTTIMEOUT, (long)PATIENCE_S);
     if (has_socket) {
-        curl_easy_setopt(request->handle, CURLOPT_UNIX_SOCKET_PATH, agent->place);
+        curl_easy_setopt(request->handle, CURLOPT_UNIX_SOCKET_PATH, agent->endpoint);
     } else if (agent->token_file != NULL && !add_token(request, agent->token_file, why)) {
-        request_close(request);
+        http_request_close(request);
         return false;
     }
     return true;
 }
 
-void request_close(struct request *request)
+void http_request_close(struct http_request *request)
 {
     curl_easy_cleanup(request->handle);
     curl_slist_free_all(request->headers);
-    *request = (struct request){0};
+    *request = (struct http_request){0};
 }
 
 // --- Errors --------------------------------------------------------------------------------------
 
-static long system_error(const struct request *request)
+static long system_error(const struct http_request *request)
 {
     long error = 0;
     curl_easy_getinfo(request->handle, CURLINFO_OS_ERRNO, &error);
     return error;
 }
 
-bool request_found_nobody(const struct request *request, CURLcode result)
+bool http_request_found_no_agent(const struct http_request *request, CURLcode result)
 {
     long error = system_error(request);
     return result == CURLE_COULDNT_CONNECT && (error == ECONNREFUSED || error == ENOENT);
 }
 
-void request_explain(const struct request *request, const struct agent *agent, CURLcode result,
-                     char why[WHY_MAX_BYTES])
+void http_request_error(const struct http_request *request, const struct agent *agent,
+                        CURLcode result, char why[ERROR_MAX_BYTES])
 {
     long error = system_error(request);
-    if (request_found_nobody(request, result)) {
-        snprintf(why, WHY_MAX_BYTES, "no agent answers at %s", agent->place);
+    if (http_request_found_no_agent(request, result)) {
+        snprintf(why, ERROR_MAX_BYTES, "no agent answers at %s", agent->endpoint);
     } else {
-        snprintf(why, WHY_MAX_BYTES, "cannot ask the agent at %s: %s", agent->place,
+        snprintf(why, ERROR_MAX_BYTES, "cannot ask the agent at %s: %s", agent->endpoint,
                  result == CURLE_COULDNT_CONNECT && error != 0 ? strerror((int)error)
                                                                : curl_easy_strerror(result));
     }
@@ -135,30 +135,30 @@ static size_t on_answer(char *bytes, size_t unit, size_t count, void *context)
     return len;
 }
 
-char *request_send(const struct agent *agent, const char *method, const char *path,
-                   const char *body, long *status, char why[WHY_MAX_BYTES])
+char *http_request_send(const struct agent *agent, const char *method, const char *path,
+                        const char *body, long *status, char why[ERROR_MAX_BYTES])
 {
-    struct request request;
+    struct http_request request;
     struct answer answer = {0};
-    if (!request_open(&request, agent, path, why)) {
+    if (!http_request_open(&request, agent, path, why)) {
         return NULL;
     }
     curl_easy_setopt(request.handle, CURLOPT_CUSTOMREQUEST, method);
     curl_easy_setopt(request.handle, CURLOPT_TIMEOUT,
-                     agent->patience_s > 0 ? agent->patience_s : (long)PATIENCE_S);
+                     agent->response_timeout_s > 0 ? agent->response_timeout_s : (long)PATIENCE_S);
     curl_easy_setopt(request.handle, CURLOPT_WRITEFUNCTION, on_answer);
     curl_easy_setopt(request.handle, CURLOPT_WRITEDATA, &answer);
     if (body != NULL) {
-        request_add_header(&request, "Content-Type: application/json");
+        http_request_add_header(&request, "Content-Type: application/json");
         curl_easy_setopt(request.handle, CURLOPT_POSTFIELDS, body);
     }
     CURLcode result = curl_easy_perform(request.handle);
     curl_easy_getinfo(request.handle, CURLINFO_RESPONSE_CODE, status);
     if (result != CURLE_OK || answer.text == NULL) {
-        request_explain(&request, agent, result, why);
+        http_request_error(&request, agent, result, why);
         free(answer.text);
         answer.text = NULL;
     }
-    request_close(&request);
+    http_request_close(&request);
     return answer.text;
 }

@@ -10,14 +10,14 @@ enum { ROOM_BYTES = 4096 };
 static bool append(struct sse *sse, char byte)
 {
     size_t used = sse->data_len + sse->line_len;
-    if (used + 2 > sse->room) {
-        size_t room = sse->room > 0 ? 2 * sse->room : ROOM_BYTES;
-        char *text = realloc(sse->text, room);
+    if (used + 2 > sse->capacity) {
+        size_t capacity = sse->capacity > 0 ? 2 * sse->capacity : ROOM_BYTES;
+        char *text = realloc(sse->text, capacity);
         if (text == NULL) {
             return false;
         }
         sse->text = text;
-        sse->room = room;
+        sse->capacity = capacity;
     }
     sse->text[used] = byte;
     sse->text[used + 1] = '\0';

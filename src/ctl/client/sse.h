@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 // An incremental parser of server-sent events (text/event-stream). The parser does no I/O.
-#ifndef CTL_SSE_H
-#define CTL_SSE_H
+#ifndef CTL_CLIENT_SSE_H
+#define CTL_CLIENT_SSE_H
 
 #include <stdbool.h>
 #include <stddef.h>
@@ -12,7 +12,7 @@ enum { SSE_EVENT_MAX_BYTES = 64 * 1024 * 1024, SSE_ID_MAX_BYTES = 64 };
 // Zero-initialize before use.
 struct sse {
     char *text; // the data of the current event, followed by the current line
-    size_t data_len, line_len, room;
+    size_t data_len, line_len, capacity;
     bool is_too_long;
     char id[SSE_ID_MAX_BYTES]; // the last event ID received, for Last-Event-ID; "": none
 };

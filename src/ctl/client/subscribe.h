@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 // A subscription to an agent's events. The subscription reconnects when the stream ends.
-#ifndef CTL_NEWS_H
-#define CTL_NEWS_H
+#ifndef CTL_CLIENT_SUBSCRIBE_H
+#define CTL_CLIENT_SUBSCRIBE_H
 
 #include "http_request.h"
 #include "sse.h"
@@ -10,45 +10,46 @@
 
 struct json_t;
 
-enum news_state {
-    NEWS_FINE,    // no error; events may or may not have arrived
-    NEWS_NOBODY,  // no agent listens at the endpoint, so any earlier agent has exited
-    NEWS_TROUBLE, // a temporary error
-    NEWS_REFUSED  // a permanent error: a retry would fail too
+enum subscription_state {
+    SUBSCRIPTION_OK,       // no error; events may or may not have arrived
+    SUBSCRIPTION_NO_AGENT, // no agent listens at the endpoint, so any earlier agent has exited
+    SUBSCRIPTION_RETRY,    // a temporary error
+    SUBSCRIPTION_REFUSED   // a permanent error: a retry would fail too
 };
 
-typedef void news_fn(void *context, const struct json_t *event);
+typedef void subscription_event_fn(void *context, const struct json_t *event);
 
 // The caller sets the first seven members and zeroes the others.
-struct news {
+struct subscription {
     const struct agent *agent;
-    const char *path;  // the path of another stream; NULL: /v1/events
-    const char *group; // NULL: all groups
-    const char *query; // extra query parameters for /v1/events; NULL: none
-    bool catches_up;   // a reconnection replays missed events instead of the current state
-    news_fn *on_event;
+    const char *path;    // the path of another stream; NULL: /v1/events
+    const char *group;   // NULL: all groups
+    const char *query;   // extra query parameters for /v1/events; NULL: none
+    bool replays_missed; // a reconnection replays missed events instead of the current state
+    subscription_event_fn *on_event;
     void *context;
     CURLM *multi;
-    struct request request;
+    struct http_request request;
     struct sse sse;
     int fd;             // the socket of the open stream
     unsigned events;    // the number of events delivered
     int64_t missing_ms; // the time of the first 404 in the current series; 0: none
     int64_t next_ms;    // the earliest time of the next request (CLOCK_MONOTONIC)
-    int64_t pause_ms;   // the current backoff
-    char refusal[WHY_MAX_BYTES];
+    int64_t backoff_ms; // the current backoff
+    char refusal[ERROR_MAX_BYTES];
     size_t refusal_len;
-    char why[WHY_MAX_BYTES]; // the error message, unless the state is NEWS_FINE
+    char why[ERROR_MAX_BYTES]; // the error message, unless the state is SUBSCRIPTION_OK
 };
 
 // Passes all pending events to on_event and returns at once. Without pending events, waits up to
 // `timeout_ms` for the stream or one of the `others` to become ready.
-enum news_state news_wait(struct news *news, struct curl_waitfd *others, unsigned count,
-                          int timeout_ms);
+enum subscription_state subscription_wait(struct subscription *subscription,
+                                          struct curl_waitfd *others, unsigned count,
+                                          int timeout_ms);
 
 // Whether a stream is open or has been requested.
-bool news_is_open(const struct news *news);
+bool subscription_is_open(const struct subscription *subscription);
 
-void news_close(struct news *news);
+void subscription_close(struct subscription *subscription);
 
 #endif

@@ -25,7 +25,7 @@ struct download {
 
 static enum status refuse_file(const char *file, int error)
 {
-    char why[WHY_MAX_BYTES];
+    char why[ERROR_MAX_BYTES];
     snprintf(why, sizeof why, "cannot write the backup to %.400s: %s", file, strerror(error));
     return fail(STATUS_REFUSED, why);
 }
@@ -47,12 +47,12 @@ static enum status refuse_response(const json_t *response)
 
 static enum status start_export(struct download *download)
 {
-    char why[WHY_MAX_BYTES];
+    char why[ERROR_MAX_BYTES];
     long code = 0;
-    char *text =
-        request_send(&download->agent, "POST", download->path, "{\"do\": \"export\"}", &code, why);
+    char *text = http_request_send(&download->agent, "POST", download->path, "{\"do\": \"export\"}",
+                                   &code, why);
     if (text == NULL) {
-        return fail(STATUS_NOBODY, why);
+        return fail(STATUS_NO_AGENT, why);
     }
     json_t *response = json_loads(text, 0, NULL);
     enum status status = STATUS_OK;
@@ -72,24 +72,24 @@ static enum status start_export(struct download *download)
 static enum status request_part(const struct download *download, json_int_t offset, FILE *part,
                                 long *code)
 {
-    struct request request;
-    char why[WHY_MAX_BYTES], body[128];
-    if (!request_open(&request, &download->agent, download->path, why)) {
-        return fail(STATUS_NOBODY, why);
+    struct http_request request;
+    char why[ERROR_MAX_BYTES], body[128];
+    if (!http_request_open(&request, &download->agent, download->path, why)) {
+        return fail(STATUS_NO_AGENT, why);
     }
     snprintf(body, sizeof body, "{\"do\": \"download\", \"what\": %lld, \"offset\": %lld}",
              (long long)download->id, (long long)offset);
-    request_add_header(&request, "Content-Type: application/json");
+    http_request_add_header(&request, "Content-Type: application/json");
     curl_easy_setopt(request.handle, CURLOPT_POSTFIELDS, body);
-    curl_easy_setopt(request.handle, CURLOPT_TIMEOUT, download->agent.patience_s);
+    curl_easy_setopt(request.handle, CURLOPT_TIMEOUT, download->agent.response_timeout_s);
     curl_easy_setopt(request.handle, CURLOPT_WRITEDATA, part);
     CURLcode result = curl_easy_perform(request.handle);
     curl_easy_getinfo(request.handle, CURLINFO_RESPONSE_CODE, code);
     if (result != CURLE_OK) {
-        request_explain(&request, &download->agent, result, why);
+        http_request_error(&request, &download->agent, result, why);
     }
-    request_close(&request);
-    return result == CURLE_OK ? STATUS_OK : fail(STATUS_NOBODY, why);
+    http_request_close(&request);
+    return result == CURLE_OK ? STATUS_OK : fail(STATUS_NO_AGENT, why);
 }
 
 // --- The file ------------------------------------------------------------------------------------
@@ -178,15 +178,15 @@ static bool leave_to_agent(const char *reason)
     return false;
 }
 
-bool backup_download(const struct agent *agent, const struct wishes *wishes, const char *file,
-                     enum status *status)
+bool cmd_backup_download(const struct agent *agent, const struct args *args, const char *file,
+                         enum status *status)
 {
     struct download download = {.agent = *agent, .file = file};
     char temporary[PATH_MAX];
-    if (!find_group_path(agent, wishes, "/strict", download.path, sizeof download.path, status)) {
+    if (!rest_group_path(agent, args, "/strict", download.path, sizeof download.path, status)) {
         return true;
     }
-    download.agent.patience_s = wishes->timeout_s > 0 ? (long)wishes->timeout_s + 1 : EXPORT_S;
+    download.agent.response_timeout_s = args->timeout_s > 0 ? (long)args->timeout_s + 1 : EXPORT_S;
     download.fd = open_temporary(file, temporary);
     if (download.fd == -EACCES && file[0] == '/') {
         return leave_to_agent("this user may not write to that directory");
@@ -199,7 +199,7 @@ bool backup_download(const struct agent *agent, const struct wishes *wishes, con
     close(download.fd);
     if (*status != STATUS_OK) {
         unlink(temporary);
-    } else if (wishes->is_json) {
+    } else if (args->is_json) {
         puts("{\"result\": \"done\", \"answer\": null, \"index\": 0}");
     }
     return !download.is_unsupported || leave_to_agent("the agent is too old to send its store");

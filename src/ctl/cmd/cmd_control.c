@@ -10,7 +10,7 @@ static json_t *read_json(const char *text, enum status *status)
 {
     json_t *json = json_loads(text, JSON_DECODE_ANY | JSON_ALLOW_NUL, NULL);
     if (json == NULL) {
-        char why[WHY_MAX_BYTES];
+        char why[ERROR_MAX_BYTES];
         snprintf(why, sizeof why, "%.200s is no JSON (a text needs quotes: '\"text\"')", text);
         *status = fail(STATUS_USAGE, why);
     }
@@ -31,11 +31,11 @@ static bool add_change(json_t *changes, const char *text, enum status *status)
     return value != NULL && json_object_set_new(changes, key, value) == 0;
 }
 
-static json_t *read_changes(const struct wishes *wishes, enum status *status)
+static json_t *read_changes(const struct args *args, enum status *status)
 {
     json_t *changes = json_object();
-    for (int i = 0; i < wishes->count; i++) {
-        if (!add_change(changes, wishes->arguments[i], status)) {
+    for (int i = 0; i < args->count; i++) {
+        if (!add_change(changes, args->arguments[i], status)) {
             json_decref(changes);
             return NULL;
         }
@@ -43,20 +43,20 @@ static json_t *read_changes(const struct wishes *wishes, enum status *status)
     return changes;
 }
 
-static enum status send_to(const struct agent *agent, const struct wishes *wishes,
-                           const char *method, const char *resource, json_t *body)
+static enum status send_to(const struct agent *agent, const struct args *args, const char *method,
+                           const char *resource, json_t *body)
 {
     enum status status = STATUS_REFUSED;
     char path[512];
-    if (!find_group_path(agent, wishes, resource, path, sizeof path, &status)) {
+    if (!rest_group_path(agent, args, resource, path, sizeof path, &status)) {
         json_decref(body);
         return status;
     }
-    json_t *group = exchange(agent, method, path, body, &status);
+    json_t *group = rest_call(agent, method, path, body, &status);
     if (group == NULL) {
         return status;
     }
-    if (wishes->is_json) {
+    if (args->is_json) {
         print_json(group);
     }
     json_decref(group);
@@ -65,35 +65,35 @@ static enum status send_to(const struct agent *agent, const struct wishes *wishe
 
 // --- One row for each command --------------------------------------------------------------------
 
-static json_t *argument_text(const struct wishes *wishes, enum status *status)
+static json_t *argument_text(const struct args *args, enum status *status)
 {
     (void)status;
-    return json_string(wishes->count > 0 ? wishes->arguments[0] : "");
+    return json_string(args->count > 0 ? args->arguments[0] : "");
 }
 
-static json_t *argument_json(const struct wishes *wishes, enum status *status)
+static json_t *argument_json(const struct args *args, enum status *status)
 {
-    return read_json(wishes->arguments[0], status);
+    return read_json(args->arguments[0], status);
 }
 
-static json_t *yes(const struct wishes *wishes, enum status *status)
+static json_t *yes(const struct args *args, enum status *status)
 {
-    (void)wishes;
+    (void)args;
     (void)status;
     return json_true();
 }
 
-static json_t *no_or_drain(const struct wishes *wishes, enum status *status)
+static json_t *no_or_drain(const struct args *args, enum status *status)
 {
     (void)status;
-    return wishes->drains ? json_string("drain") : json_false();
+    return args->drains ? json_string("drain") : json_false();
 }
 
-enum status tell_agent(const struct agent *agent, const struct wishes *wishes)
+enum status cmd_control(const struct agent *agent, const struct args *args)
 {
     static const struct {
         const char *method, *resource;
-        json_t *(*body)(const struct wishes *wishes, enum status *status); // NULL on error
+        json_t *(*body)(const struct args *args, enum status *status); // NULL on error
     } told[COMMANDS] = {
         [COMMAND_VALUE] = {"PUT", "/value", argument_json},
         [COMMAND_ENABLE] = {"PUT", "/enabled", yes},
@@ -106,9 +106,9 @@ enum status tell_agent(const struct agent *agent, const struct wishes *wishes)
         [COMMAND_TELL] = {"POST", "/tell", argument_json},
     };
     enum status status = STATUS_USAGE;
-    assert(told[wishes->command].body != NULL);
-    json_t *body = told[wishes->command].body(wishes, &status);
-    return body != NULL ? send_to(agent, wishes, told[wishes->command].method,
-                                  told[wishes->command].resource, body)
+    assert(told[args->command].body != NULL);
+    json_t *body = told[args->command].body(args, &status);
+    return body != NULL ? send_to(agent, args, told[args->command].method,
+                                  told[args->command].resource, body)
                         : status;
 }

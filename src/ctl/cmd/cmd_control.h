@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: MIT
 // Commands that change the state of a group.
-#ifndef CTL_TELL_H
-#define CTL_TELL_H
+#ifndef CTL_CMD_CMD_CONTROL_H
+#define CTL_CMD_CMD_CONTROL_H
 
 #include "rest.h"
 
-enum status tell_agent(const struct agent *agent, const struct wishes *wishes);
+enum status cmd_control(const struct agent *agent, const struct args *args);
 
 #endif

@@ -10,25 +10,25 @@
 
 enum { DIGITS_MAX = 2 * 4096 };
 
-enum status inspect_why(const struct agent *agent, const struct wishes *wishes)
+enum status cmd_why(const struct agent *agent, const struct args *args)
 {
     enum status status = STATUS_REFUSED;
     char path[512];
-    if (!find_group_path(agent, wishes, "/why", path, sizeof path, &status)) {
+    if (!rest_group_path(agent, args, "/why", path, sizeof path, &status)) {
         return status;
     }
-    json_t *answer = exchange(agent, "GET", path, NULL, &status);
+    json_t *answer = rest_call(agent, "GET", path, NULL, &status);
     if (answer == NULL) {
         return status;
     }
-    if (wishes->is_json) {
+    if (args->is_json) {
         print_json(answer);
     }
     const json_t *reason;
     size_t i;
     json_array_foreach(json_object_get(answer, "because"), i, reason)
     {
-        if (!wishes->is_json) {
+        if (!args->is_json) {
             printf("%s  ", json_string_value(json_object_get(reason, "time")));
             escape_print(stdout, json_string_value(json_object_get(reason, "sentence")));
             putchar('\n');
@@ -39,17 +39,17 @@ enum status inspect_why(const struct agent *agent, const struct wishes *wishes)
 }
 
 // The record is not a JSON document, but an error response is.
-enum status inspect_record(const struct agent *agent, const struct wishes *wishes)
+enum status cmd_record(const struct agent *agent, const struct args *args)
 {
     enum status status = STATUS_REFUSED;
-    char path[512], why[WHY_MAX_BYTES];
+    char path[512], why[ERROR_MAX_BYTES];
     long code = 0;
-    if (!find_group_path(agent, wishes, "/record", path, sizeof path, &status)) {
+    if (!rest_group_path(agent, args, "/record", path, sizeof path, &status)) {
         return status;
     }
-    char *answer = request_send(agent, "GET", path, NULL, &code, why);
+    char *answer = http_request_send(agent, "GET", path, NULL, &code, why);
     if (answer == NULL) {
-        return fail(STATUS_NOBODY, why);
+        return fail(STATUS_NO_AGENT, why);
     }
     if (code == 200) {
         fputs(answer, stdout);
@@ -77,16 +77,16 @@ static void read_digits(char digits[DIGITS_MAX + 2])
     digits[len] = '\0';
 }
 
-enum status inspect_packet(const struct agent *agent, const struct wishes *wishes)
+enum status cmd_decode(const struct agent *agent, const struct args *args)
 {
     enum status status = STATUS_REFUSED;
     char digits[DIGITS_MAX + 2];
-    const char *text = wishes->arguments[0];
+    const char *text = args->arguments[0];
     if (strcmp(text, "-") == 0) {
         read_digits(digits);
         text = digits;
     }
-    json_t *answer = exchange(agent, "POST", "/v1/decode", json_string(text), &status);
+    json_t *answer = rest_call(agent, "POST", "/v1/decode", json_string(text), &status);
     if (answer == NULL) {
         return status;
     }

@@ -1,16 +1,16 @@
 // SPDX-License-Identifier: MIT
 // The diagnostic commands: explain a node's role, dump the flight recorder, decode a packet.
-#ifndef CTL_INSPECT_H
-#define CTL_INSPECT_H
+#ifndef CTL_CMD_CMD_DEBUG_H
+#define CTL_CMD_CMD_DEBUG_H
 
 #include "rest.h"
 
-enum status inspect_why(const struct agent *agent, const struct wishes *wishes);
+enum status cmd_why(const struct agent *agent, const struct args *args);
 
 // Prints a record for actor-sim --replay.
-enum status inspect_record(const struct agent *agent, const struct wishes *wishes);
+enum status cmd_record(const struct agent *agent, const struct args *args);
 
 // Decodes and prints a packet given in hexadecimal. The argument "-" selects standard input.
-enum status inspect_packet(const struct agent *agent, const struct wishes *wishes);
+enum status cmd_decode(const struct agent *agent, const struct args *args);
 
 #endif

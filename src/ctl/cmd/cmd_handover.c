@@ -31,7 +31,7 @@ static bool has_moved(const json_t *group, const char *target)
 static enum status fail_late(const json_t *group, const char *target, double timeout_s)
 {
     const char *leader = text_of(group, "steady");
-    char why[WHY_MAX_BYTES];
+    char why[ERROR_MAX_BYTES];
     snprintf(why, sizeof why,
              "the steady role has not moved to %.64s within %g s; %.64s has it (see actorctl "
              "members and actorctl why)",
@@ -40,30 +40,29 @@ static enum status fail_late(const json_t *group, const char *target, double tim
     return fail(STATUS_REFUSED, why);
 }
 
-enum status steady_handover(const struct agent *agent, const struct wishes *wishes)
+enum status cmd_handover_steady(const struct agent *agent, const struct args *args)
 {
-    const char *target = wishes->count > 0 ? wishes->arguments[0] : "";
+    const char *target = args->count > 0 ? args->arguments[0] : "";
     enum status status = STATUS_REFUSED;
     char path[512], route[sizeof path + sizeof "/steady"];
-    if (!find_group_path(agent, wishes, "", path, sizeof path, &status)) {
+    if (!rest_group_path(agent, args, "", path, sizeof path, &status)) {
         return status;
     }
     snprintf(route, sizeof route, "%s/steady", path);
-    json_t *group = exchange(agent, "PUT", route, json_string(target), &status);
+    json_t *group = rest_call(agent, "PUT", route, json_string(target), &status);
     double gap_s = number_of(json_object_get(group, "parameters"), "gap");
-    double timeout_s =
-        wishes->timeout_s > 0 ? wishes->timeout_s : MAX(TIMEOUT_S, TIMEOUT_GAPS * gap_s);
+    double timeout_s = args->timeout_s > 0 ? args->timeout_s : MAX(TIMEOUT_S, TIMEOUT_GAPS * gap_s);
     double deadline = number_of(group, "mono") + timeout_s;
     while (group != NULL && !has_moved(group, target) && number_of(group, "mono") < deadline) {
         json_decref(group);
         nanosleep(&(struct timespec){.tv_nsec = POLL_NS}, NULL);
-        group = exchange(agent, "GET", path, NULL, &status);
+        group = rest_call(agent, "GET", path, NULL, &status);
     }
     if (group == NULL) {
         return status;
     }
     status = has_moved(group, target) ? STATUS_OK : fail_late(group, target, timeout_s);
-    if (status == STATUS_OK && wishes->is_json) {
+    if (status == STATUS_OK && args->is_json) {
         print_json(group);
     }
     json_decref(group);

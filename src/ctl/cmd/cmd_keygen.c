@@ -29,7 +29,7 @@ static enum status refuse(const char *path)
     return STATUS_REFUSED;
 }
 
-enum status keygen(const char *path)
+enum status cmd_keygen(const char *path)
 {
     if (path == NULL) {
         return write_key(STDOUT_FILENO) ? STATUS_OK : refuse("standard output");

@@ -45,18 +45,18 @@ static void print_report(const json_t *report, const char *result)
     }
 }
 
-enum status cmd_reload(const struct agent *agent, const struct wishes *wishes)
+enum status cmd_reload(const struct agent *agent, const struct args *args)
 {
     enum status status = STATUS_REFUSED;
     struct agent patient = *agent;
-    patient.patience_s = wishes->timeout_s > 0 ? (long)ceil(wishes->timeout_s) : TIMEOUT_S;
-    json_t *report = exchange(&patient, "POST", "/v1/reload", json_object(), &status);
+    patient.response_timeout_s = args->timeout_s > 0 ? (long)ceil(args->timeout_s) : TIMEOUT_S;
+    json_t *report = rest_call(&patient, "POST", "/v1/reload", json_object(), &status);
     if (report == NULL) {
         return status;
     }
     const char *result = text_of(json_object_get(report, "result"));
     bool is_accepted = strcmp(result, "applied") == 0 || strcmp(result, "restarting") == 0;
-    if (wishes->is_json) {
+    if (args->is_json) {
         print_json(report);
     } else {
         print_report(report, result);

@@ -17,7 +17,7 @@ static int64_t ns_of(double seconds)
 
 static bool is_local(const struct agent *agent)
 {
-    if (agent->place[0] != '\0' && !place_is_here(agent)) {
+    if (agent->endpoint[0] != '\0' && !agent_is_local(agent)) {
         fail(STATUS_USAGE, "this command needs an agent on this host, since the clocks of others "
                            "differ");
         return false;
@@ -26,33 +26,32 @@ static bool is_local(const struct agent *agent)
 }
 
 // Returns a new reference to the group's status. On failure, returns NULL and sets `status`.
-static json_t *fetch_group(const struct agent *agent, const struct wishes *wishes,
-                           enum status *status)
+static json_t *fetch_group(const struct agent *agent, const struct args *args, enum status *status)
 {
     char path[512];
-    return find_group_path(agent, wishes, "", path, sizeof path, status)
-               ? exchange(agent, "GET", path, NULL, status)
+    return rest_group_path(agent, args, "", path, sizeof path, status)
+               ? rest_call(agent, "GET", path, NULL, status)
                : NULL;
 }
 
-int cmd_run(const struct agent *agent, const struct wishes *wishes)
+int cmd_run(const struct agent *agent, const struct args *args)
 {
-    double timeout_s = wishes->timeout_s == 0 && wishes->never_waits ? ANSWER_S : wishes->timeout_s;
-    const struct run_settings settings = {.kind = wishes->is_turn ? ROLE_TURN : ROLE_STEADY,
-                                          .group = wishes->group,
-                                          .grace_ns = wishes->grace_ns,
+    double timeout_s = args->timeout_s == 0 && args->never_waits ? ANSWER_S : args->timeout_s;
+    const struct run_settings settings = {.kind = args->is_turn ? ROLE_TURN : ROLE_STEADY,
+                                          .group = args->group,
+                                          .grace_ns = args->grace_ns,
                                           .timeout_ns = ns_of(timeout_s),
-                                          .never_waits = wishes->never_waits,
-                                          .task = task_of_command(wishes->arguments)};
+                                          .never_waits = args->never_waits,
+                                          .task = task_from_command(args->arguments)};
     return is_local(agent) ? run_task(agent, &settings) : STATUS_USAGE;
 }
 
-int cmd_lock(const struct agent *agent, const struct wishes *wishes)
+int cmd_lock(const struct agent *agent, const struct args *args)
 {
     enum status status = STATUS_USAGE;
     char path[1024];
     int64_t asked_ns = alarm_now_ns();
-    json_t *group = is_local(agent) ? fetch_group(agent, wishes, &status) : NULL;
+    json_t *group = is_local(agent) ? fetch_group(agent, args, &status) : NULL;
     if (group == NULL) {
         return (int)status;
     }
@@ -61,33 +60,34 @@ int cmd_lock(const struct agent *agent, const struct wishes *wishes)
         .kind = ROLE_LOCK,
         .lock = path,
         .gap_ns = ns_of(json_is_number(gap) ? json_number_value(gap) : 1.5),
-        .grace_ns = wishes->grace_ns,
-        .timeout_ns = ns_of(wishes->timeout_s),
-        .task = task_of_command(wishes->arguments)};
+        .grace_ns = args->grace_ns,
+        .timeout_ns = ns_of(args->timeout_s),
+        .task = task_from_command(args->arguments)};
     bool shares_clock = role_shares_clock(group, asked_ns, alarm_now_ns());
     json_decref(group);
     if (!shares_clock) {
-        fail(STATUS_REFUSED, run_other_clock);
-        return RUN_TROUBLE;
+        fail(STATUS_REFUSED, run_clock_error);
+        return RUN_ERROR;
     }
-    return share_lock_path(agent, wishes, path, sizeof path, &status) ? run_task(agent, &settings)
-                                                                      : (int)status;
+    return cmd_strict_lock_path(agent, args, path, sizeof path, &status)
+               ? run_task(agent, &settings)
+               : (int)status;
 }
 
 // Compares two readings of the agent's clock, so the agent may be on another host.
-int cmd_is_leader(const struct agent *agent, const struct wishes *wishes)
+int cmd_is_leader(const struct agent *agent, const struct args *args)
 {
     enum status status = STATUS_USAGE;
     struct agent timed = *agent;
-    timed.patience_s = wishes->timeout_s > 0 ? (long)(wishes->timeout_s + 0.999) : 0;
-    json_t *group = fetch_group(&timed, wishes, &status);
+    timed.response_timeout_s = args->timeout_s > 0 ? (long)(args->timeout_s + 0.999) : 0;
+    json_t *group = fetch_group(&timed, args, &status);
     if (group == NULL) { // status 1 must mean "another node leads", not "unknown group"
         return status == STATUS_REFUSED ? STATUS_USAGE : (int)status;
     }
-    const json_t *until = json_object_get(group, wishes->is_turn ? "until" : "steady_until");
+    const json_t *until = json_object_get(group, args->is_turn ? "until" : "steady_until");
     bool leads = json_number_value(until) > json_number_value(json_object_get(group, "mono"));
     json_decref(group);
-    if (wishes->is_json) {
+    if (args->is_json) {
         print_json(json_boolean(leads));
     }
     return leads ? 0 : 1;

@@ -21,46 +21,45 @@ static const char *word(const json_t *object, const char *key)
 // --- Status --------------------------------------------------------------------------------------
 
 // Returns an object whose "groups" array holds the selected group, or all groups.
-static json_t *fetch_groups(const struct agent *agent, const struct wishes *wishes,
-                            enum status *status)
+static json_t *fetch_groups(const struct agent *agent, const struct args *args, enum status *status)
 {
     char path[512];
-    if (wishes->group == NULL) {
-        return exchange(agent, "GET", "/v1/groups", NULL, status);
+    if (args->group == NULL) {
+        return rest_call(agent, "GET", "/v1/groups", NULL, status);
     }
-    if (!find_group_path(agent, wishes, "", path, sizeof path, status)) {
+    if (!rest_group_path(agent, args, "", path, sizeof path, status)) {
         return NULL;
     }
-    json_t *group = exchange(agent, "GET", path, NULL, status);
+    json_t *group = rest_call(agent, "GET", path, NULL, status);
     return group != NULL ? json_pack("{s:[o]}", "groups", group) : NULL;
 }
 
 // Adds the columns INDEX and MEMBERS.
-static void add_share(struct table *table, const json_t *group)
+static void add_share(struct columns *table, const json_t *group)
 {
     char cell[CELL_MAX];
     json_int_t index = json_integer_value(json_object_get(group, "index"));
     json_int_t total = json_integer_value(json_object_get(group, "total"));
     snprintf(cell, sizeof cell, "%" JSON_INTEGER_FORMAT " of %" JSON_INTEGER_FORMAT, index, total);
-    table_add(table, index > 0 ? cell : NULL);
+    columns_add(table, index > 0 ? cell : NULL);
     snprintf(cell, sizeof cell, "%zu", 1 + json_array_size(json_object_get(group, "members")));
-    table_add(table, cell);
+    columns_add(table, cell);
 }
 
-static void add_status(struct table *table, const json_t *group)
+static void add_status(struct columns *table, const json_t *group)
 {
-    table_add(table, word(group, "group"));
-    table_add(table, word(group, "node"));
-    table_add(table, word(group, "role"));
-    table_add(table, word(group, "leader"));
-    table_add(table, word(group, "steady"));
+    columns_add(table, word(group, "group"));
+    columns_add(table, word(group, "node"));
+    columns_add(table, word(group, "role"));
+    columns_add(table, word(group, "leader"));
+    columns_add(table, word(group, "steady"));
     add_share(table, group);
 }
 
-typedef void add_fn(struct table *table, const json_t *group);
+typedef void add_fn(struct columns *table, const json_t *group);
 
 // Calls `add` for each group in the response.
-static void fill(struct table *table, const json_t *answer, add_fn *add)
+static void fill(struct columns *table, const json_t *answer, add_fn *add)
 {
     const json_t *group;
     size_t i;
@@ -70,22 +69,22 @@ static void fill(struct table *table, const json_t *answer, add_fn *add)
     }
 }
 
-static enum status show(const struct agent *agent, const struct wishes *wishes, struct table *table,
+static enum status show(const struct agent *agent, const struct args *args, struct columns *table,
                         add_fn *add)
 {
     enum status status = STATUS_REFUSED;
-    json_t *answer = fetch_groups(agent, wishes, &status);
+    json_t *answer = fetch_groups(agent, args, &status);
     if (answer == NULL) {
         return status;
     }
-    if (wishes->is_json) {
-        print_json(wishes->group == NULL ? answer
-                                         : json_array_get(json_object_get(answer, "groups"), 0));
+    if (args->is_json) {
+        print_json(args->group == NULL ? answer
+                                       : json_array_get(json_object_get(answer, "groups"), 0));
     } else {
         fill(table, answer, add);
-        table_print(table, stdout, isatty(STDOUT_FILENO));
+        columns_print(table, stdout, isatty(STDOUT_FILENO));
     }
-    table_free(table);
+    columns_free(table);
     json_decref(answer);
     return STATUS_OK;
 }
@@ -104,7 +103,7 @@ static const char *verdict(const json_t *group, bool is_link_up)
 // Prints the table for terminals. Scripts get the fields of add_status(), whose order is fixed.
 static void print_state(const json_t *state, const char *only_group)
 {
-    struct table table = {
+    struct columns table = {
         .headings = {"GROUP", "STEADY", "LINK", "STATE", "NODE", "TURN", "INDEX", "MEMBERS"}};
     const json_t *link = json_object_get(state, "link"), *group;
     bool is_up = json_is_true(json_object_get(link, "up"));
@@ -113,17 +112,17 @@ static void print_state(const json_t *state, const char *only_group)
     {
         const char *name = word(group, "group");
         if (only_group == NULL || (name != NULL && strcmp(name, only_group) == 0)) {
-            table_add(&table, name);
-            table_add(&table, word(group, "steady"));
-            table_add(&table, is_up ? "up" : "down");
-            table_add(&table, verdict(group, is_up));
-            table_add(&table, word(group, "node"));
-            table_add(&table, word(group, "leader"));
+            columns_add(&table, name);
+            columns_add(&table, word(group, "steady"));
+            columns_add(&table, is_up ? "up" : "down");
+            columns_add(&table, verdict(group, is_up));
+            columns_add(&table, word(group, "node"));
+            columns_add(&table, word(group, "leader"));
             add_share(&table, group);
         }
     }
-    table_print(&table, stdout, true);
-    table_free(&table);
+    columns_print(&table, stdout, true);
+    columns_free(&table);
     if (!is_up && word(link, "reason") != NULL) {
         printf("The link is down: ");
         escape_print(stdout, word(link, "reason"));
@@ -131,23 +130,23 @@ static void print_state(const json_t *state, const char *only_group)
     }
 }
 
-enum status show_status(const struct agent *agent, const struct wishes *wishes)
+enum status cmd_status(const struct agent *agent, const struct args *args)
 {
-    struct table table = {
+    struct columns table = {
         .headings = {"GROUP", "NODE", "ROLE", "TURN", "STEADY", "INDEX", "MEMBERS"}};
-    if (wishes->is_json || !isatty(STDOUT_FILENO)) {
-        return show(agent, wishes, &table, add_status);
+    if (args->is_json || !isatty(STDOUT_FILENO)) {
+        return show(agent, args, &table, add_status);
     }
     enum status status = STATUS_REFUSED;
-    json_t *state = fetch_groups(agent, wishes, &status); // fails for an unknown group
-    if (state != NULL && wishes->group != NULL) {
+    json_t *state = fetch_groups(agent, args, &status); // fails for an unknown group
+    if (state != NULL && args->group != NULL) {
         json_decref(state);
-        state = exchange(agent, "GET", "/v1/groups", NULL, &status); // includes the link's state
+        state = rest_call(agent, "GET", "/v1/groups", NULL, &status); // includes the link's state
     }
     if (state == NULL) {
         return status;
     }
-    print_state(state, wishes->group);
+    print_state(state, args->group);
     json_decref(state);
     return STATUS_OK;
 }
@@ -162,7 +161,7 @@ static const char *role_of(const json_t *group, const char *node)
     return leads && is_steady ? "turn, steady" : leads ? "turn" : is_steady ? "steady" : NULL;
 }
 
-static void add_list(struct table *table, const json_t *list)
+static void add_list(struct columns *table, const json_t *list)
 {
     char cell[CELL_MAX] = "";
     const json_t *item;
@@ -173,10 +172,10 @@ static void add_list(struct table *table, const json_t *list)
         snprintf(cell + used, sizeof cell - used, "%s%s", i > 0 ? " " : "",
                  json_is_string(item) ? json_string_value(item) : "?");
     }
-    table_add(table, cell);
+    columns_add(table, cell);
 }
 
-static void add_tags(struct table *table, json_t *tags)
+static void add_tags(struct columns *table, json_t *tags)
 {
     char cell[CELL_MAX] = "";
     const char *key;
@@ -187,21 +186,21 @@ static void add_tags(struct table *table, json_t *tags)
         snprintf(cell + used, sizeof cell - used, "%s%s=%s", used > 0 ? " " : "", key,
                  json_is_string(value) ? json_string_value(value) : "?");
     }
-    table_add(table, cell);
+    columns_add(table, cell);
 }
 
-static void add_member(struct table *table, const json_t *group, const char *node,
+static void add_member(struct columns *table, const json_t *group, const char *node,
                        const json_t *about)
 {
-    table_add(table, word(group, "group"));
-    table_add(table, node);
-    table_add(table, role_of(group, node));
-    table_add(table, word(about, "version"));
+    columns_add(table, word(group, "group"));
+    columns_add(table, node);
+    columns_add(table, role_of(group, node));
+    columns_add(table, word(about, "version"));
     add_list(table, json_object_get(about, "addresses"));
     add_tags(table, json_object_get(about, "tags"));
 }
 
-static void add_members(struct table *table, const json_t *group)
+static void add_members(struct columns *table, const json_t *group)
 {
     const char *self = word(group, "node");
     const json_t *member;
@@ -216,10 +215,10 @@ static void add_members(struct table *table, const json_t *group)
     }
 }
 
-enum status show_members(const struct agent *agent, const struct wishes *wishes)
+enum status cmd_members(const struct agent *agent, const struct args *args)
 {
-    struct table table = {.headings = {"GROUP", "NODE", "LEADS", "VERSION", "ADDRESSES", "TAGS"}};
-    return show(agent, wishes, &table, add_members);
+    struct columns table = {.headings = {"GROUP", "NODE", "LEADS", "VERSION", "ADDRESSES", "TAGS"}};
+    return show(agent, args, &table, add_members);
 }
 
 // --- Events --------------------------------------------------------------------------------------
@@ -258,34 +257,34 @@ static void print_line(const json_t *event)
 
 static void on_event(void *context, const json_t *event)
 {
-    const struct wishes *wishes = context;
+    const struct args *args = context;
     const char *name = word(event, "event");
-    if (wishes->is_json) {
+    if (args->is_json) {
         print_json(event);
     } else if (name != NULL && strcmp(name, "state") == 0) {
         if (isatty(STDOUT_FILENO)) {
-            print_state(event, wishes->group);
+            print_state(event, args->group);
         }
     } else if (name != NULL && word(event, "group") != NULL) {
         print_line(event);
     }
 }
 
-enum status show_events(const struct agent *agent, const struct wishes *wishes)
+enum status cmd_watch(const struct agent *agent, const struct args *args)
 {
-    struct news news = {.agent = agent,
-                        .group = wishes->group,
-                        .catches_up = true,
-                        .on_event = on_event,
-                        .context = (void *)wishes};
-    enum news_state state = NEWS_FINE, told = NEWS_FINE;
-    while (state != NEWS_REFUSED) {
-        state = news_wait(&news, NULL, 0, WAIT_MS);
-        if (state != NEWS_FINE && state != told) {
-            fail(STATUS_NOBODY, news.why);
+    struct subscription subscription = {.agent = agent,
+                                        .group = args->group,
+                                        .replays_missed = true,
+                                        .on_event = on_event,
+                                        .context = (void *)args};
+    enum subscription_state state = SUBSCRIPTION_OK, told = SUBSCRIPTION_OK;
+    while (state != SUBSCRIPTION_REFUSED) {
+        state = subscription_wait(&subscription, NULL, 0, WAIT_MS);
+        if (state != SUBSCRIPTION_OK && state != told) {
+            fail(STATUS_NO_AGENT, subscription.why);
         }
         told = state;
     }
-    news_close(&news);
+    subscription_close(&subscription);
     return STATUS_REFUSED;
 }

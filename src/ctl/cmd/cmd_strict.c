@@ -18,9 +18,9 @@ static json_t *read_argument(const char *text)
     if (json != NULL) {
         return json;
     }
-    if (exceeds_parser(&error) &&
+    if (exceeds_json_parser(&error) &&
         (text[0] == '[' || text[0] == '{' || (size_t)error.position == strlen(text))) {
-        char why[WHY_MAX_BYTES];
+        char why[ERROR_MAX_BYTES];
         snprintf(why, sizeof why, "cannot store %.100s: %s; for a string, add quotes: '\"text\"'",
                  text, error.text);
         fail(STATUS_USAGE, why);
@@ -71,73 +71,72 @@ static enum status tell_result(const json_t *answer, bool is_json, bool reads)
     return is_done ? STATUS_OK : STATUS_REFUSED;
 }
 
-static enum status ask(const struct agent *agent, const struct wishes *wishes, const char *resource,
+static enum status ask(const struct agent *agent, const struct args *args, const char *resource,
                        json_t *body)
 {
     enum status status = STATUS_REFUSED;
     char path[512];
     struct agent patient = *agent;
-    if (!find_group_path(agent, wishes, resource, path, sizeof path, &status)) {
+    if (!rest_group_path(agent, args, resource, path, sizeof path, &status)) {
         json_decref(body);
         return status;
     }
-    if (wishes->timeout_s > 0) {
-        json_object_set_new(body, "timeout", json_real(wishes->timeout_s));
+    if (args->timeout_s > 0) {
+        json_object_set_new(body, "timeout", json_real(args->timeout_s));
     }
-    patient.patience_s = (long)(wishes->timeout_s > 0 ? wishes->timeout_s : 10) + ANSWER_S;
-    json_t *answer = exchange(&patient, "POST", path, body, &status);
+    patient.response_timeout_s = (long)(args->timeout_s > 0 ? args->timeout_s : 10) + ANSWER_S;
+    json_t *answer = rest_call(&patient, "POST", path, body, &status);
     if (answer != NULL) {
-        status = tell_result(answer, wishes->is_json, wishes->command == COMMAND_READ);
+        status = tell_result(answer, args->is_json, args->command == COMMAND_READ);
         json_decref(answer);
     }
     return status;
 }
 
-enum status share_call(const struct agent *agent, const struct wishes *wishes)
+enum status cmd_call(const struct agent *agent, const struct args *args)
 {
-    bool reads = wishes->command == COMMAND_READ;
-    json_t *arguments = read_arguments(wishes->arguments + 2, wishes->count - 2);
+    bool reads = args->command == COMMAND_READ;
+    json_t *arguments = read_arguments(args->arguments + 2, args->count - 2);
     if (arguments == NULL) {
         return STATUS_USAGE;
     }
-    json_t *body = json_pack("{s:s, s:s, s:o}", "object", wishes->arguments[0], "operation",
-                             wishes->arguments[1], "arguments", arguments);
+    json_t *body = json_pack("{s:s, s:s, s:o}", "object", args->arguments[0], "operation",
+                             args->arguments[1], "arguments", arguments);
     if (reads) {
-        json_object_set_new(body, "read",
-                            json_string(wishes->level != NULL ? wishes->level : "sure"));
+        json_object_set_new(body, "read", json_string(args->level != NULL ? args->level : "sure"));
     }
-    return ask(agent, wishes, "/call", body);
+    return ask(agent, args, "/call", body);
 }
 
 // --- Locks ---------------------------------------------------------------------------------------
 
-bool share_lock_path(const struct agent *agent, const struct wishes *wishes, char *path,
-                     size_t size, enum status *status)
+bool cmd_strict_lock_path(const struct agent *agent, const struct args *args, char *path,
+                          size_t size, enum status *status)
 {
     char resource[800];
-    char *name = curl_easy_escape(NULL, wishes->lock, 0);
+    char *name = curl_easy_escape(NULL, args->lock, 0);
     snprintf(resource, sizeof resource, "/lock?name=%s&ttl=%g%s", name != NULL ? name : "",
-             wishes->ttl_s > 0 ? wishes->ttl_s : 10, wishes->waits ? "&wait=1" : "");
+             args->ttl_s > 0 ? args->ttl_s : 10, args->waits ? "&wait=1" : "");
     curl_free(name);
-    return find_group_path(agent, wishes, resource, path, size, status);
+    return rest_group_path(agent, args, resource, path, size, status);
 }
 
 // --- Members -------------------------------------------------------------------------------------
 
-static enum status show_status(const struct agent *agent, const struct wishes *wishes)
+static enum status cmd_status(const struct agent *agent, const struct args *args)
 {
     enum status status = STATUS_REFUSED;
     char path[512];
     const json_t *member;
     size_t i;
-    if (!find_group_path(agent, wishes, "/strict", path, sizeof path, &status)) {
+    if (!rest_group_path(agent, args, "/strict", path, sizeof path, &status)) {
         return status;
     }
-    json_t *strict = exchange(agent, "GET", path, NULL, &status);
+    json_t *strict = rest_call(agent, "GET", path, NULL, &status);
     if (strict == NULL) {
         return status;
     }
-    if (wishes->is_json) {
+    if (args->is_json) {
         print_json(strict);
     } else {
         const char *leader = json_string_value(json_object_get(strict, "leader"));
@@ -146,7 +145,7 @@ static enum status show_status(const struct agent *agent, const struct wishes *w
     }
     json_array_foreach(json_object_get(strict, "members"), i, member)
     {
-        if (!wishes->is_json) {
+        if (!args->is_json) {
             printf("%-20s %-9s %s\n", json_string_value(json_object_get(member, "name")),
                    json_string_value(json_object_get(member, "role")),
                    json_is_true(json_object_get(member, "here")) ? "here" : "silent");
@@ -157,53 +156,53 @@ static enum status show_status(const struct agent *agent, const struct wishes *w
 }
 
 // Changes the nodes in order, and stops at the first failure.
-static enum status change_nodes(const struct agent *agent, const struct wishes *wishes,
+static enum status change_nodes(const struct agent *agent, const struct args *args,
                                 const char *word)
 {
     enum status status = STATUS_OK;
-    for (int i = 1; i < wishes->count && status == STATUS_OK; i++) {
-        status = ask(agent, wishes, "/strict",
-                     json_pack("{s:s, s:s}", "do", word, "node", wishes->arguments[i]));
+    for (int i = 1; i < args->count && status == STATUS_OK; i++) {
+        status = ask(agent, args, "/strict",
+                     json_pack("{s:s, s:s}", "do", word, "node", args->arguments[i]));
     }
     return status;
 }
 
 // The agent writes the file itself, as in release 0.2.0.
-static enum status back_up_in_agent(const struct agent *agent, const struct wishes *wishes)
+static enum status back_up_in_agent(const struct agent *agent, const struct args *args)
 {
-    json_t *body = json_pack("{s:s, s:s}", "do", "backup", "what", wishes->arguments[1]);
-    return body != NULL ? ask(agent, wishes, "/strict", body)
+    json_t *body = json_pack("{s:s, s:s}", "do", "backup", "what", args->arguments[1]);
+    return body != NULL ? ask(agent, args, "/strict", body)
                         : fail(STATUS_USAGE, "texts must be UTF-8");
 }
 
-enum status share_strict(const struct agent *agent, const struct wishes *wishes)
+enum status cmd_strict(const struct agent *agent, const struct args *args)
 {
-    const char *word = wishes->arguments[0];
-    const char *more = wishes->count > 1 ? wishes->arguments[1] : NULL;
+    const char *word = args->arguments[0];
+    const char *more = args->count > 1 ? args->arguments[1] : NULL;
     if (strcmp(word, "status") == 0) {
-        return show_status(agent, wishes);
+        return cmd_status(agent, args);
     }
-    if (strcmp(word, "solo") == 0 && !wishes->gives_up_others) {
+    if (strcmp(word, "solo") == 0 && !args->abandons_others) {
         return fail(STATUS_USAGE,
                     "what only the other members have stored will be lost: say so with "
                     "--lose-quorum");
     }
-    if (strcmp(word, "reset") == 0 && !wishes->deletes) {
+    if (strcmp(word, "reset") == 0 && !args->deletes) {
         return fail(STATUS_USAGE, "all that this member has will be lost: say so with --delete");
     }
     if (more != NULL && strcmp(word, "backup") == 0) {
         enum status status = STATUS_REFUSED;
-        return backup_download(agent, wishes, more, &status) ? status
-                                                             : back_up_in_agent(agent, wishes);
+        return cmd_backup_download(agent, args, more, &status) ? status
+                                                               : back_up_in_agent(agent, args);
     }
     if (more != NULL && strcmp(word, "restore") != 0 && strcmp(word, "version") != 0 &&
         strcmp(word, "handover") != 0) {
-        return change_nodes(agent, wishes, word);
+        return change_nodes(agent, args, word);
     }
     json_t *body = json_pack("{s:s}", "do", word);
     if (more != NULL && json_object_set_new(body, "what", read_argument(more)) != 0) {
         json_decref(body);
         return STATUS_USAGE;
     }
-    return ask(agent, wishes, "/strict", body);
+    return ask(agent, args, "/strict", body);
 }

@@ -7,16 +7,16 @@
 #include <stdlib.h>
 #include <string.h>
 
-void table_add(struct table *table, const char *text)
+void columns_add(struct columns *table, const char *text)
 {
-    if (table->count == table->room) {
-        size_t room = table->room > 0 ? 2 * table->room : 64;
-        char **cells = realloc(table->cells, room * sizeof *cells);
+    if (table->count == table->capacity) {
+        size_t capacity = table->capacity > 0 ? 2 * table->capacity : 64;
+        char **cells = realloc(table->cells, capacity * sizeof *cells);
         if (cells == NULL) {
             return;
         }
         table->cells = cells;
-        table->room = room;
+        table->capacity = capacity;
     }
     char *copy = escape_copy(text != NULL && *text != '\0' ? text : "-");
     if (copy != NULL) {
@@ -24,7 +24,7 @@ void table_add(struct table *table, const char *text)
     }
 }
 
-static size_t count_columns(const struct table *table)
+static size_t count_columns(const struct columns *table)
 {
     size_t columns = 0;
     while (table->headings[columns] != NULL) {
@@ -43,7 +43,7 @@ static size_t width_of(const char *text)
     return width;
 }
 
-static void find_widths(const struct table *table, size_t columns, size_t widths[TABLE_COLUMNS])
+static void find_widths(const struct columns *table, size_t columns, size_t widths[COLUMNS_MAX])
 {
     for (size_t column = 0; column < columns; column++) {
         widths[column] = width_of(table->headings[column]);
@@ -63,24 +63,23 @@ static void print_row(FILE *out, const char *const *cells, size_t columns, const
     fprintf(out, "%s\n", cells[columns - 1]);
 }
 
-void table_print(const struct table *table, FILE *out, bool is_for_people)
+void columns_print(const struct columns *table, FILE *out, bool is_terminal)
 {
-    size_t columns = count_columns(table), widths[TABLE_COLUMNS] = {0};
+    size_t columns = count_columns(table), widths[COLUMNS_MAX] = {0};
     find_widths(table, columns, widths);
-    if (is_for_people) {
+    if (is_terminal) {
         print_row(out, table->headings, columns, widths);
     }
     for (size_t i = 0; i + columns <= table->count; i += columns) {
-        print_row(out, (const char *const *)table->cells + i, columns,
-                  is_for_people ? widths : NULL);
+        print_row(out, (const char *const *)table->cells + i, columns, is_terminal ? widths : NULL);
     }
 }
 
-void table_free(struct table *table)
+void columns_free(struct columns *table)
 {
     for (size_t i = 0; i < table->count; i++) {
         free(table->cells[i]);
     }
     free(table->cells);
-    *table = (struct table){0};
+    *table = (struct columns){0};
 }

@@ -26,28 +26,28 @@ void print_json(const json_t *json)
     fflush(stdout);
 }
 
-bool exceeds_parser(const json_error_t *error)
+bool exceeds_json_parser(const json_error_t *error)
 {
     return json_error_code(error) == json_error_numeric_overflow ||
            json_error_code(error) == json_error_null_byte_in_key;
 }
 
-json_t *exchange(const struct agent *agent, const char *method, const char *path, json_t *body,
-                 enum status *status)
+json_t *rest_call(const struct agent *agent, const char *method, const char *path, json_t *body,
+                  enum status *status)
 {
     long code = 0;
-    char why[WHY_MAX_BYTES];
+    char why[ERROR_MAX_BYTES];
     char *text = body != NULL ? exact_json_dumps(body, 0) : NULL;
-    char *answer = request_send(agent, method, path, text, &code, why);
+    char *answer = http_request_send(agent, method, path, text, &code, why);
     free(text);
     json_decref(body);
     if (answer == NULL) {
-        *status = fail(STATUS_NOBODY, why);
+        *status = fail(STATUS_NO_AGENT, why);
         return NULL;
     }
     json_error_t error;
     json_t *json = json_loads(answer, JSON_DECODE_ANY | JSON_ALLOW_NUL, &error);
-    if (json == NULL && exceeds_parser(&error)) {
+    if (json == NULL && exceeds_json_parser(&error)) {
         // Only the library can store such a value. The answer is shown, since the call was made.
         fprintf(stderr, "actorctl: cannot parse the answer (%s); the agent sent: %s\n", error.text,
                 answer);
@@ -78,7 +78,7 @@ static bool write_path(const char *group, const char *resource, char *path, size
 
 static enum status refuse_choice(const json_t *groups)
 {
-    char why[WHY_MAX_BYTES] = "choose one of the groups with -g:";
+    char why[ERROR_MAX_BYTES] = "choose one of the groups with -g:";
     const json_t *group;
     size_t i;
     json_array_foreach(groups, i, group)
@@ -90,13 +90,13 @@ static enum status refuse_choice(const json_t *groups)
     return fail(STATUS_USAGE, why);
 }
 
-bool find_group_path(const struct agent *agent, const struct wishes *wishes, const char *resource,
+bool rest_group_path(const struct agent *agent, const struct args *args, const char *resource,
                      char *path, size_t size, enum status *status)
 {
-    if (wishes->group != NULL) {
-        return write_path(wishes->group, resource, path, size);
+    if (args->group != NULL) {
+        return write_path(args->group, resource, path, size);
     }
-    json_t *all = exchange(agent, "GET", "/v1/groups", NULL, status);
+    json_t *all = rest_call(agent, "GET", "/v1/groups", NULL, status);
     if (all == NULL) {
         return false;
     }

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 // JSON requests to an agent. Errors are printed to standard error.
-#ifndef CTL_EXCHANGE_H
-#define CTL_EXCHANGE_H
+#ifndef CTL_CMD_REST_H
+#define CTL_CMD_REST_H
 
 #include "ctl/client/http_request.h"
 #include "ctl/commands.h"
@@ -13,7 +13,7 @@ enum status {
     STATUS_OK = 0,
     STATUS_REFUSED = 1, // the agent rejected the request
     STATUS_USAGE = 2,
-    STATUS_NOBODY = 3 // no agent was found, or the agent is unreachable
+    STATUS_NO_AGENT = 3 // no agent was found, or the agent is unreachable
 };
 
 // Prints an error message and returns `status`.
@@ -21,17 +21,17 @@ enum status fail(enum status status, const char *why);
 
 // Sends a request and takes ownership of `body`, which may be NULL. Returns the response as a new
 // reference, or NULL with the exit status in `*status`.
-json_t *exchange(const struct agent *agent, const char *method, const char *path, json_t *body,
-                 enum status *status);
+json_t *rest_call(const struct agent *agent, const char *method, const char *path, json_t *body,
+                  enum status *status);
 
 // Writes the path of a resource of the selected group, or of the agent's only group.
-bool find_group_path(const struct agent *agent, const struct wishes *wishes, const char *resource,
+bool rest_group_path(const struct agent *agent, const struct args *args, const char *resource,
                      char *path, size_t size, enum status *status);
 
 void print_json(const json_t *json);
 
 // Whether Jansson stopped at valid JSON that it cannot hold: a number out of range, or U+0000 in a
 // key.
-bool exceeds_parser(const json_error_t *error);
+bool exceeds_json_parser(const json_error_t *error);
 
 #endif

@@ -11,14 +11,14 @@
 enum { PATH_BYTES = 2048 };
 
 // Finds the cgroup2 mount point in lines of the form "DEVICE MOUNT_POINT cgroup2 OPTIONS 0 0".
-static bool find_mount(char place[PATH_BYTES])
+static bool find_mount(char endpoint[PATH_BYTES])
 {
     FILE *mounts = fopen("/proc/self/mounts", "re");
     char line[2 * PATH_BYTES], type[32];
     bool is_found = false;
     while (mounts != NULL && !is_found && fgets(line, sizeof line, mounts) != NULL) {
         is_found =
-            sscanf(line, "%*s %2047s %31s", place, type) == 2 && strcmp(type, "cgroup2") == 0;
+            sscanf(line, "%*s %2047s %31s", endpoint, type) == 2 && strcmp(type, "cgroup2") == 0;
     }
     if (mounts != NULL) {
         fclose(mounts);
@@ -41,23 +41,23 @@ static bool find_own(char path[PATH_BYTES])
     return is_found;
 }
 
-void cage_make(struct cage *cage)
+void cgroup_create(struct cgroup *cgroup)
 {
-    char place[PATH_BYTES], own[PATH_BYTES];
-    cage->fd = -1;
-    if (!find_mount(place) || !find_own(own)) {
+    char endpoint[PATH_BYTES], own[PATH_BYTES];
+    cgroup->fd = -1;
+    if (!find_mount(endpoint) || !find_own(own)) {
         return;
     }
-    int len = snprintf(cage->path, sizeof cage->path, "%s%s/actorctl-%d", place,
+    int len = snprintf(cgroup->path, sizeof cgroup->path, "%s%s/actorctl-%d", endpoint,
                        strcmp(own, "/") != 0 ? own : "", (int)getpid());
-    if (len < (int)sizeof cage->path && mkdir(cage->path, 0755) == 0) {
-        cage->fd = open(cage->path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    if (len < (int)sizeof cgroup->path && mkdir(cgroup->path, 0755) == 0) {
+        cgroup->fd = open(cgroup->path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     }
 }
 
-static void write_file(const struct cage *cage, const char *name, const char *text)
+static void write_file(const struct cgroup *cgroup, const char *name, const char *text)
 {
-    int fd = cage->fd >= 0 ? openat(cage->fd, name, O_WRONLY | O_CLOEXEC) : -1;
+    int fd = cgroup->fd >= 0 ? openat(cgroup->fd, name, O_WRONLY | O_CLOEXEC) : -1;
     if (fd >= 0) {
         // After a failed write, the command is supervised as if no cgroup existed.
         (void)!write(fd, text, strlen(text));
@@ -65,21 +65,21 @@ static void write_file(const struct cage *cage, const char *name, const char *te
     }
 }
 
-void cage_enter(const struct cage *cage)
+void cgroup_enter(const struct cgroup *cgroup)
 {
-    write_file(cage, "cgroup.procs", "0");
+    write_file(cgroup, "cgroup.procs", "0");
 }
 
-void cage_kill(const struct cage *cage)
+void cgroup_kill(const struct cgroup *cgroup)
 {
-    write_file(cage, "cgroup.kill", "1");
+    write_file(cgroup, "cgroup.kill", "1");
 }
 
-void cage_remove(struct cage *cage)
+void cgroup_remove(struct cgroup *cgroup)
 {
-    if (cage->fd >= 0) {
-        close(cage->fd);
-        rmdir(cage->path);
-        cage->fd = -1;
+    if (cgroup->fd >= 0) {
+        close(cgroup->fd);
+        rmdir(cgroup->path);
+        cgroup->fd = -1;
     }
 }

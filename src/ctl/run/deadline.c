@@ -18,7 +18,7 @@ static int64_t kill_margin_ns(const struct deadline *deadline)
     return MIN(KILL_EARLY_NS, deadline->gap_ns / 4);
 }
 
-int64_t deadline_ask_ns(const struct deadline *deadline)
+int64_t deadline_term_ns(const struct deadline *deadline)
 {
     int64_t margin_ns = kill_margin_ns(deadline);
     int64_t notice_ns = MAX(deadline->notice_ns, margin_ns / 2);
@@ -28,22 +28,23 @@ int64_t deadline_ask_ns(const struct deadline *deadline)
 int64_t deadline_kill_ns(const struct deadline *deadline)
 {
     int64_t latest_ns = deadline->until_ns - kill_margin_ns(deadline);
-    return deadline->asked_ns != 0 ? MIN(deadline->asked_ns + deadline->grace_ns, latest_ns)
-                                   : latest_ns;
+    return deadline->term_sent_ns != 0 ? MIN(deadline->term_sent_ns + deadline->grace_ns, latest_ns)
+                                       : latest_ns;
 }
 
-enum deed deadline_deed(const struct deadline *deadline, int64_t now_ns, int64_t *next_ns)
+enum deadline_action deadline_next_action(const struct deadline *deadline, int64_t now_ns,
+                                          int64_t *next_ns)
 {
-    int64_t kill_ns = deadline_kill_ns(deadline), ask_ns = deadline_ask_ns(deadline);
+    int64_t kill_ns = deadline_kill_ns(deadline), ask_ns = deadline_term_ns(deadline);
     if (now_ns >= kill_ns) {
         int64_t pause_ns = MAX((now_ns - kill_ns) / 4, AGAIN_MIN_NS);
         *next_ns = now_ns + MIN(pause_ns, AGAIN_MAX_NS);
-        return DEED_KILL;
+        return DEADLINE_KILL;
     }
-    if (deadline->asked_ns == 0 && now_ns >= ask_ns) {
+    if (deadline->term_sent_ns == 0 && now_ns >= ask_ns) {
         *next_ns = MIN(now_ns + deadline->grace_ns, kill_ns);
-        return DEED_ASK;
+        return DEADLINE_TERM;
     }
-    *next_ns = deadline->asked_ns != 0 ? kill_ns : ask_ns;
-    return DEED_NONE;
+    *next_ns = deadline->term_sent_ns != 0 ? kill_ns : ask_ns;
+    return DEADLINE_WAIT;
 }

@@ -2,7 +2,7 @@
 // Decides when to start, renew and stop the command.
 #include "duty.h"
 
-static struct deadline deadline_of(const struct duty *duty, const struct role *role)
+static struct deadline deadline_of(const struct role_control *duty, const struct role *role)
 {
     struct deadline deadline = {.until_ns = role->until_ns,
                                 .gap_ns = role_gap_ns(role),
@@ -16,7 +16,7 @@ static struct deadline deadline_of(const struct duty *duty, const struct role *r
     return deadline;
 }
 
-struct order duty_next(struct duty *duty, const struct role *role, int64_t now_ns)
+struct order role_control_next(struct role_control *duty, const struct role *role, int64_t now_ns)
 {
     struct order order = {.deadline = deadline_of(duty, role),
                           .is_lock = role->kind == ROLE_LOCK,
@@ -28,13 +28,13 @@ struct order duty_next(struct duty *duty, const struct role *role, int64_t now_n
     // A command with an old epoch would be fenced off, so it is restarted with the new epoch.
     bool is_stale = duty->epoch != 0 && role->epoch != 0 && role->epoch != duty->epoch;
     if (!duty->is_running) {
-        if (may_run && now_ns < deadline_ask_ns(&order.deadline)) {
+        if (may_run && now_ns < deadline_term_ns(&order.deadline)) {
             order.kind = ORDER_START;
             duty->is_running = true;
             duty->epoch = role->epoch;
         }
     } else if (!duty->is_ending && (!may_run || is_stale)) {
-        order.kind = ORDER_END;
+        order.kind = ORDER_STOP;
         duty->is_ending = true;
     } else if (role->until_ns != duty->deadline.until_ns) {
         order.kind = ORDER_RENEW;
@@ -45,7 +45,7 @@ struct order duty_next(struct duty *duty, const struct role *role, int64_t now_n
     return order;
 }
 
-void duty_ended(struct duty *duty)
+void role_control_ended(struct role_control *duty)
 {
     duty->is_running = duty->is_ending = false;
 }

@@ -6,7 +6,7 @@
 #include "role.h"
 #include "supervisor.h"
 
-struct duty {
+struct role_control {
     int64_t grace_ns;         // negative: use the group's gap
     bool is_leaving;          // the runner is exiting
     bool is_running;          // the command or one of its descendants is alive
@@ -16,9 +16,9 @@ struct duty {
 };
 
 // Returns the next order, which the caller must send. Call repeatedly until ORDER_NONE.
-struct order duty_next(struct duty *duty, const struct role *role, int64_t now_ns);
+struct order role_control_next(struct role_control *duty, const struct role *role, int64_t now_ns);
 
 // Records that the command and all its descendants have exited.
-void duty_ended(struct duty *duty);
+void role_control_ended(struct role_control *duty);
 
 #endif

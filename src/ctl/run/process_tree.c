@@ -140,7 +140,7 @@ static void visit_all(struct walk *walk, pid_t root, bool has_lists)
     }
 }
 
-struct survivor tree_signal(pid_t root, pid_t group, int signal)
+struct survivor process_tree_signal(pid_t root, pid_t group, int signal)
 {
     struct walk walk = {.signal = signal};
     if (group != 0 && kill(-group, signal) == 0) {
@@ -154,7 +154,7 @@ struct survivor tree_signal(pid_t root, pid_t group, int signal)
     return walk.survivor;
 }
 
-void tree_warn(struct survivor survivor)
+void process_tree_warn(struct survivor survivor)
 {
     if (survivor.error != 0) {
         dprintf(STDERR_FILENO,

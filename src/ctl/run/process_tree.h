@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Signals all descendants of a process, including those in other process groups and sessions.
-#ifndef CTL_TREE_H
-#define CTL_TREE_H
+#ifndef CTL_RUN_PROCESS_TREE_H
+#define CTL_RUN_PROCESS_TREE_H
 
 #include <sys/types.h>
 
@@ -14,9 +14,9 @@ struct survivor {
 
 // Signals the process group `group` first, unless it is 0, and then the other descendants of
 // `root`, which must be a subreaper. Without /proc only the group is reached.
-struct survivor tree_signal(pid_t root, pid_t group, int signal);
+struct survivor process_tree_signal(pid_t root, pid_t group, int signal);
 
 // Warns on standard error that the process has survived SIGKILL, and names the remedy.
-void tree_warn(struct survivor survivor);
+void process_tree_warn(struct survivor survivor);
 
 #endif

@@ -8,11 +8,11 @@
 
 struct json_t;
 
-enum role_kind { ROLE_STEADY, ROLE_TURN, ROLE_LOCK };
+enum role_type { ROLE_STEADY, ROLE_TURN, ROLE_LOCK };
 
 // Zero-initialize, then set `kind` and, for a lock, `gap_ns`. Times are on CLOCK_BOOTTIME.
 struct role {
-    enum role_kind kind;
+    enum role_type kind;
     char group[65];   // the first group that the agent has reported; "": none yet
     bool is_strict;   // the group uses Raft
     bool is_held;     // this node has the role

@@ -33,28 +33,28 @@ enum {
     SIGNALED = 128
 };
 
-const char run_other_clock[] =
+const char run_clock_error[] =
     "the agent's CLOCK_BOOTTIME differs from this process's, so its deadlines cannot be kept: run "
     "actorctl on the agent's host and in its time namespace";
 
 struct runner {
     const struct run_settings *settings;
     struct agent agent;
-    struct cage cage;
+    struct cgroup cgroup;
     struct supervisor supervisor;
-    struct news news;
+    struct subscription subscription;
     struct role role;
-    struct duty duty;
-    struct enrolment enrolment;
+    struct role_control duty;
+    struct runner_registration registration;
     const char *outcome; // reported to the agent when the runner exits
     int signals, alarm;
-    int64_t asked_ns;     // no later than the request for the current stream
-    int64_t idle_ns;      // when the runner began to wait for the role
-    enum news_state told; // the last logged error state of the stream
-    bool has_answer;      // the current stream has delivered an event
-    bool has_started;     // the current ORDER_START has created a process
-    pid_t group;          // the command's process group; 0: none
-    int failure;          // an exit status that overrides the command's; 0: none
+    int64_t asked_ns;             // no later than the request for the current stream
+    int64_t idle_ns;              // when the runner began to wait for the role
+    enum subscription_state told; // the last logged error state of the stream
+    bool has_answer;              // the current stream has delivered an event
+    bool has_started;             // the current ORDER_START has created a process
+    pid_t group;                  // the command's process group; 0: none
+    int failure;                  // an exit status that overrides the command's; 0: none
     bool has_ended;
     int status;
 };
@@ -88,13 +88,15 @@ static void give_up(struct runner *runner, int status, const char *why)
 static void send_orders(struct runner *runner)
 {
     struct order order;
-    while ((order = duty_next(&runner->duty, &runner->role, alarm_now_ns())).kind != ORDER_NONE) {
+    while ((order = role_control_next(&runner->duty, &runner->role, alarm_now_ns())).kind !=
+           ORDER_NONE) {
         // The agent releases a lock when its connection closes, so the supervisor keeps the
         // connection open. The connection of a registered runner likewise shows that the command
         // may be running.
         bool holds =
-            order.kind == ORDER_START && (order.is_lock || runner->enrolment.group[0] != '\0');
-        bool is_sent = supervisor_order(&runner->supervisor, &order, holds ? runner->news.fd : -1);
+            order.kind == ORDER_START && (order.is_lock || runner->registration.group[0] != '\0');
+        bool is_sent =
+            supervisor_order(&runner->supervisor, &order, holds ? runner->subscription.fd : -1);
         if (!is_sent && order.kind != ORDER_RENEW) {
             kill(runner->supervisor.pid, SIGKILL);
         }
@@ -107,11 +109,11 @@ static void enforce_deadline(struct runner *runner)
     int64_t next_ns = deadline_kill_ns(&runner->duty.deadline), now_ns = alarm_now_ns();
     if (now_ns >= next_ns) {
         runner->duty.is_ending = true;
-        cage_kill(&runner->cage);
-        tree_signal(runner->supervisor.pid, runner->group, SIGKILL);
+        cgroup_kill(&runner->cgroup);
+        process_tree_signal(runner->supervisor.pid, runner->group, SIGKILL);
         task_clean_up(&runner->settings->task);
         supervisor_order(&runner->supervisor, &(struct order){.kind = ORDER_KILL}, -1);
-        deadline_deed(&runner->duty.deadline, now_ns, &next_ns);
+        deadline_next_action(&runner->duty.deadline, now_ns, &next_ns);
     }
     alarm_set(runner->alarm, next_ns);
 }
@@ -129,7 +131,7 @@ static void limit_waiting(struct runner *runner)
     } else if (!runner->has_answer) {
         give_up(runner, RUN_NO_AGENT, "timeout: the agent has not answered");
     } else if (settings->kind == ROLE_LOCK) {
-        give_up(runner, RUN_HELD, "timeout: the lock was not granted");
+        give_up(runner, RUN_NO_LOCK, "timeout: the lock was not granted");
     } else {
         give_up(runner, RUN_NOT_LEADER, "timeout: this node does not have the role");
     }
@@ -138,8 +140,8 @@ static void limit_waiting(struct runner *runner)
 static void do_duty(struct runner *runner)
 {
     if (!runner->duty.is_leaving) {
-        enrolment_update(&runner->enrolment, &runner->agent, runner->role.is_held,
-                         runner->duty.is_running);
+        runner_registration_update(&runner->registration, &runner->agent, runner->role.is_held,
+                                   runner->duty.is_running);
     }
     send_orders(runner);
     alarm_clear(runner->alarm);
@@ -168,20 +170,20 @@ static void on_event(void *context, const json_t *event)
 {
     struct runner *runner = context;
     int64_t now_ns = alarm_now_ns();
-    runner->told = NEWS_FINE;
+    runner->told = SUBSCRIPTION_OK;
     runner->has_answer = true;
     if (is_event(event, "state") && !role_shares_clock(event, runner->asked_ns, now_ns)) {
-        give_up(runner, RUN_TROUBLE, run_other_clock);
+        give_up(runner, RUN_ERROR, run_clock_error);
     }
-    if (runner->failure == RUN_TROUBLE) {
+    if (runner->failure == RUN_ERROR) {
         return;
     }
     role_event(&runner->role, event, now_ns);
-    enrolment_event(&runner->enrolment, event);
+    runner_registration_event(&runner->registration, event);
     // A lost lock is not requested again: another node may have done the work.
     if (runner->role.kind == ROLE_LOCK && is_event(event, "unlock")) {
         const char *reason = json_string_value(json_object_get(event, "reason"));
-        give_up(runner, RUN_HELD, reason != NULL ? reason : "the lock is lost");
+        give_up(runner, RUN_NO_LOCK, reason != NULL ? reason : "the lock is lost");
     }
     if (!runner->role.is_held) {
         send_orders(runner);
@@ -193,51 +195,55 @@ static void on_event(void *context, const json_t *event)
 static void note_disconnect(struct runner *runner)
 {
     if (runner->role.kind == ROLE_LOCK && runner->role.is_held) {
-        give_up(runner, RUN_HELD, "the lock is lost: the agent has closed the connection");
+        give_up(runner, RUN_NO_LOCK, "the lock is lost: the agent has closed the connection");
     }
     runner->has_answer = false;
-    enrolment_disconnect(&runner->enrolment);
+    runner_registration_disconnect(&runner->registration);
     role_disconnect(&runner->role, alarm_now_ns());
     runner->role.is_held &= runner->duty.is_running;
 }
 
-static void note_state(struct runner *runner, enum news_state state)
+static void note_state(struct runner *runner, enum subscription_state state)
 {
-    if (runner->has_answer && !news_is_open(&runner->news)) {
+    if (runner->has_answer && !subscription_is_open(&runner->subscription)) {
         note_disconnect(runner);
     }
-    if (state == NEWS_NOBODY || state == NEWS_REFUSED) {
+    if (state == SUBSCRIPTION_NO_AGENT || state == SUBSCRIPTION_REFUSED) {
         runner->role.is_held = false;
     }
-    if (state == NEWS_REFUSED) {
-        give_up(runner, RUN_TROUBLE, NULL);
-    } else if (state == NEWS_NOBODY && runner->settings->never_waits && !runner->duty.is_running) {
+    if (state == SUBSCRIPTION_REFUSED) {
+        give_up(runner, RUN_ERROR, NULL);
+    } else if (state == SUBSCRIPTION_NO_AGENT && runner->settings->never_waits &&
+               !runner->duty.is_running) {
         give_up(runner, RUN_NO_AGENT, NULL);
     }
-    if (state != NEWS_FINE && state != runner->told) {
-        say(runner->news.why);
+    if (state != SUBSCRIPTION_OK && state != runner->told) {
+        say(runner->subscription.why);
         runner->told = state;
     }
 }
 
-static enum news_state wait_for_news(struct runner *runner)
+static enum subscription_state wait_for_news(struct runner *runner)
 {
     struct curl_waitfd others[] = {{.fd = runner->supervisor.fd, .events = CURL_WAIT_POLLIN},
                                    {.fd = runner->signals, .events = CURL_WAIT_POLLIN},
                                    {.fd = runner->alarm, .events = CURL_WAIT_POLLIN}};
     // The group's agent may come back at another socket, if the host has several agents.
-    if (runner->told == NEWS_NOBODY && runner->agent.is_searched && runner->agent.group != NULL &&
-        !runner->duty.is_running && !news_is_open(&runner->news)) {
-        runner->agent.place[0] = '\0';
+    if (runner->told == SUBSCRIPTION_NO_AGENT && runner->agent.is_searched &&
+        runner->agent.group != NULL && !runner->duty.is_running &&
+        !subscription_is_open(&runner->subscription)) {
+        runner->agent.endpoint[0] = '\0';
     }
-    if (runner->agent.place[0] == '\0' && !place_find(&runner->agent, NULL, runner->news.why)) {
+    if (runner->agent.endpoint[0] == '\0' &&
+        !find_socket(&runner->agent, NULL, runner->subscription.why)) {
         poll(NULL, 0, SEARCH_MS);
-        return runner->agent.place[0] == '\0' ? NEWS_NOBODY : NEWS_REFUSED;
+        return runner->agent.endpoint[0] == '\0' ? SUBSCRIPTION_NO_AGENT : SUBSCRIPTION_REFUSED;
     }
-    if (!news_is_open(&runner->news)) {
+    if (!subscription_is_open(&runner->subscription)) {
         runner->asked_ns = alarm_now_ns();
     }
-    return news_wait(&runner->news, others, sizeof others / sizeof *others, IDLE_MS);
+    return subscription_wait(&runner->subscription, others, sizeof others / sizeof *others,
+                             IDLE_MS);
 }
 
 // --- The supervisor ------------------------------------------------------------------------------
@@ -247,11 +253,11 @@ static void replace_supervisor(struct runner *runner)
 {
     pid_t pid = 0;
     for (int kills = 1; pid >= 0; kills++) {
-        cage_kill(&runner->cage);
-        struct survivor survivor = tree_signal(getpid(), runner->group, SIGKILL);
+        cgroup_kill(&runner->cgroup);
+        struct survivor survivor = process_tree_signal(getpid(), runner->group, SIGKILL);
         runner->group = 0;
         if (kills == KILLS_BEFORE_WARNING) {
-            tree_warn(survivor);
+            process_tree_warn(survivor);
         }
         poll(NULL, 0, KILL_AGAIN_MS);
         while ((pid = waitpid(-1, NULL, WNOHANG)) > 0) {
@@ -261,21 +267,22 @@ static void replace_supervisor(struct runner *runner)
         task_clean_up(&runner->settings->task);
     }
     say("the supervisor of the command was killed, so the command is ended too");
-    finish(runner, RUN_TROUBLE);
+    finish(runner, RUN_ERROR);
 }
 
 static void note_end(struct runner *runner, const struct report *report)
 {
-    bool was_stopped = report->was_asked || runner->duty.is_ending;
+    bool was_stopped = report->was_terminated || runner->duty.is_ending;
     bool has_started = runner->has_started, is_lock = runner->role.kind == ROLE_LOCK;
-    duty_ended(&runner->duty);
+    role_control_ended(&runner->duty);
     runner->has_started = false;
     if (!has_started) {
         return;
     }
     runner->idle_ns = alarm_now_ns();
     if (is_lock && was_stopped && !runner->duty.is_leaving) {
-        give_up(runner, RUN_HELD, "the lock was not renewed in time, so the command was stopped");
+        give_up(runner, RUN_NO_LOCK,
+                "the lock was not renewed in time, so the command was stopped");
     }
     if (runner->settings->never_waits && was_stopped && !runner->duty.is_leaving) {
         give_up(runner, RUN_NOT_LEADER, "the role has ended, so the command was stopped");
@@ -351,14 +358,14 @@ static int watch_signals(void)
 static void part(struct runner *runner)
 {
     struct pollfd end = {.fd = runner->supervisor.fd, .events = POLLIN};
-    enrolment_end(&runner->enrolment, &runner->agent, runner->outcome);
+    runner_registration_end(&runner->registration, &runner->agent, runner->outcome);
     shutdown(end.fd, SHUT_WR);
     poll(&end, 1, PART_MS);
     close(end.fd);
     close(runner->signals);
     close(runner->alarm);
-    cage_remove(&runner->cage);
-    news_close(&runner->news);
+    cgroup_remove(&runner->cgroup);
+    subscription_close(&runner->subscription);
 }
 
 int run_task(const struct agent *agent, const struct run_settings *settings)
@@ -368,27 +375,27 @@ int run_task(const struct agent *agent, const struct run_settings *settings)
         .agent = *agent,
         .role = {.kind = settings->kind, .gap_ns = settings->gap_ns},
         .duty = {.grace_ns = settings->grace_ns},
-        .news = {.path = settings->lock, .group = settings->group, .on_event = on_event},
+        .subscription = {.path = settings->lock, .group = settings->group, .on_event = on_event},
         .outcome = "left",
         .idle_ns = alarm_now_ns()};
     if (settings->kind == ROLE_STEADY) {
-        enrolment_init(&runner.enrolment, settings->grace_ns, settings->never_waits);
-        runner.news.query = runner.enrolment.query;
+        runner_registration_init(&runner.registration, settings->grace_ns, settings->never_waits);
+        runner.subscription.query = runner.registration.query;
     }
-    runner.news.agent = &runner.agent;
-    runner.news.context = &runner;
+    runner.subscription.agent = &runner.agent;
+    runner.subscription.context = &runner;
     prctl(PR_SET_CHILD_SUBREAPER, 1);
-    cage_make(&runner.cage);
-    if (!supervisor_start(&runner.supervisor, &settings->task, &runner.cage)) {
+    cgroup_create(&runner.cgroup);
+    if (!supervisor_start(&runner.supervisor, &settings->task, &runner.cgroup)) {
         fprintf(stderr, "actorctl: cannot start the supervisor: %s\n", strerror(errno));
-        cage_remove(&runner.cage);
-        return RUN_TROUBLE;
+        cgroup_remove(&runner.cgroup);
+        return RUN_ERROR;
     }
     runner.signals = watch_signals();
     runner.alarm = alarm_new();
     if (runner.signals < 0 || runner.alarm < 0) {
         fprintf(stderr, "actorctl: cannot watch signals and the time: %s\n", strerror(errno));
-        give_up(&runner, RUN_TROUBLE, NULL);
+        give_up(&runner, RUN_ERROR, NULL);
     }
     follow_role(&runner);
     part(&runner);

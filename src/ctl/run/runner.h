@@ -11,7 +11,7 @@
 #include <stdint.h>
 
 struct run_settings {
-    enum role_kind kind;
+    enum role_type kind;
     const char *group;  // NULL: the agent's first group
     const char *lock;   // ROLE_LOCK: the path of the lock's stream
     int64_t gap_ns;     // ROLE_LOCK: the group's gap, which that stream does not report
@@ -22,14 +22,14 @@ struct run_settings {
 };
 
 enum {
-    RUN_HELD = 1,        // the lock was not granted, or was lost
+    RUN_NO_LOCK = 1,     // the lock was not granted, or was lost
     RUN_NO_AGENT = 3,    // the same status as in the other commands
     RUN_NOT_LEADER = 75, // EX_TEMPFAIL
-    RUN_TROUBLE = 125    // the same status as in env(1) and timeout(1)
+    RUN_ERROR = 125      // the same status as in env(1) and timeout(1)
 };
 
 // The error message for an agent that fails role_shares_clock().
-extern const char run_other_clock[];
+extern const char run_clock_error[];
 
 // Returns the exit status, which is the task's if the task has exited by itself. If the agent has
 // no endpoint yet, the runner searches until a socket appears.

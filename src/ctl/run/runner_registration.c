@@ -12,16 +12,17 @@
 #include <unistd.h>
 
 // The ID includes the time, because runners in different containers may have the same pid.
-void enrolment_init(struct enrolment *enrolment, int64_t grace_ns, bool is_once)
+void runner_registration_init(struct runner_registration *registration, int64_t grace_ns,
+                              bool is_once)
 {
     char grace[32] = "";
     if (grace_ns >= 0) {
         snprintf(grace, sizeof grace, "&grace=%" PRId64, (grace_ns + 999999) / 1000000);
     }
-    snprintf(enrolment->id, sizeof enrolment->id, "%d.%" PRIx64, (int)getpid(),
+    snprintf(registration->id, sizeof registration->id, "%d.%" PRIx64, (int)getpid(),
              (uint64_t)alarm_now_ns());
-    snprintf(enrolment->query, sizeof enrolment->query, "runner=%s%s%s", enrolment->id, grace,
-             is_once ? "&once=1" : "");
+    snprintf(registration->query, sizeof registration->query, "runner=%s%s%s", registration->id,
+             grace, is_once ? "&once=1" : "");
 }
 
 static bool has_text(const json_t *object, const char *key, const char *wanted)
@@ -31,56 +32,58 @@ static bool has_text(const json_t *object, const char *key, const char *wanted)
 }
 
 // An agent of release 0.2.0 ignores the query, and its `state` has no `registered`.
-void enrolment_event(struct enrolment *enrolment, const json_t *event)
+void runner_registration_event(struct runner_registration *registration, const json_t *event)
 {
     if (has_text(event, "event", "state")) {
         const char *group = json_string_value(json_object_get(event, "registered"));
-        snprintf(enrolment->group, sizeof enrolment->group, "%s", group != NULL ? group : "");
-    } else if (has_text(event, "event", "unsteady") && has_text(event, "group", enrolment->group)) {
-        enrolment->owes_stop = true;
+        snprintf(registration->group, sizeof registration->group, "%s", group != NULL ? group : "");
+    } else if (has_text(event, "event", "unsteady") &&
+               has_text(event, "group", registration->group)) {
+        registration->owes_stop = true;
     }
 }
 
-void enrolment_disconnect(struct enrolment *enrolment)
+void runner_registration_disconnect(struct runner_registration *registration)
 {
-    enrolment->group[0] = '\0';
-    enrolment->has_started = false;
+    registration->group[0] = '\0';
+    registration->has_started = false;
 }
 
 // Returns whether the agent has responded.
-static bool report(const struct enrolment *enrolment, const struct agent *agent, const char *state)
+static bool report(const struct runner_registration *registration, const struct agent *agent,
+                   const char *state)
 {
-    char path[256], body[96], why[WHY_MAX_BYTES];
+    char path[256], body[96], why[ERROR_MAX_BYTES];
     long status = 0;
     struct agent hurried = *agent;
-    char *group = curl_easy_escape(NULL, enrolment->group, 0);
-    hurried.patience_s = 1;
+    char *group = curl_easy_escape(NULL, registration->group, 0);
+    hurried.response_timeout_s = 1;
     snprintf(path, sizeof path, "/v1/groups/%s/runner", group != NULL ? group : "");
-    snprintf(body, sizeof body, "{\"id\": \"%s\", \"state\": \"%s\"}", enrolment->id, state);
+    snprintf(body, sizeof body, "{\"id\": \"%s\", \"state\": \"%s\"}", registration->id, state);
     curl_free(group);
-    free(request_send(&hurried, "PUT", path, body, &status, why));
+    free(http_request_send(&hurried, "PUT", path, body, &status, why));
     return status != 0;
 }
 
-void enrolment_update(struct enrolment *enrolment, const struct agent *agent, bool has_role,
-                      bool is_running)
+void runner_registration_update(struct runner_registration *registration, const struct agent *agent,
+                                bool has_role, bool is_running)
 {
-    enrolment->owes_stop |= has_role;
-    if (enrolment->group[0] == '\0') {
+    registration->owes_stop |= has_role;
+    if (registration->group[0] == '\0') {
         return;
     }
-    if (has_role && !enrolment->has_started) {
-        enrolment->has_started = report(enrolment, agent, "started");
-    } else if (!has_role && !is_running && enrolment->owes_stop) {
-        enrolment->has_started = false;
-        enrolment->owes_stop = !report(enrolment, agent, "stopped");
+    if (has_role && !registration->has_started) {
+        registration->has_started = report(registration, agent, "started");
+    } else if (!has_role && !is_running && registration->owes_stop) {
+        registration->has_started = false;
+        registration->owes_stop = !report(registration, agent, "stopped");
     }
 }
 
-void enrolment_end(const struct enrolment *enrolment, const struct agent *agent,
-                   const char *outcome)
+void runner_registration_end(const struct runner_registration *registration,
+                             const struct agent *agent, const char *outcome)
 {
-    if (enrolment->group[0] != '\0' && enrolment->owes_stop) {
-        report(enrolment, agent, outcome);
+    if (registration->group[0] != '\0' && registration->owes_stop) {
+        report(registration, agent, outcome);
     }
 }

@@ -22,7 +22,7 @@ enum { SURVIVAL_NS = 500000000 }; // a process that outlives SIGKILL this long i
 
 struct watch {
     const struct task *task;
-    const struct cage *cage;
+    const struct cgroup *cgroup;
     sigset_t signals;            // the mask that the command inherits
     int runner, children, alarm; // descriptors for orders, SIGCHLD and the timer
     int held;                    // a descriptor that stays open while the command runs, or -1
@@ -76,9 +76,9 @@ static _Noreturn void become_command(const struct watch *watch, pid_t supervisor
 {
     setsid();
     prctl(PR_SET_PDEATHSIG, SIGKILL);
-    cage_enter(watch->cage);
+    cgroup_enter(watch->cgroup);
     set_environment(watch);
-    if (getppid() != supervisor || alarm_now_ns() >= deadline_ask_ns(&watch->deadline)) {
+    if (getppid() != supervisor || alarm_now_ns() >= deadline_term_ns(&watch->deadline)) {
         _exit(TASK_NOT_STARTED);
     }
     send_report(watch, (struct report){.kind = REPORT_STARTED, .pid = getpid()});
@@ -107,24 +107,25 @@ static void start_command(struct watch *watch)
 static void ask_to_end(struct watch *watch)
 {
     watch->start.kind = ORDER_NONE;
-    if (watch->deadline.asked_ns != 0) {
+    if (watch->deadline.term_sent_ns != 0) {
         return;
     }
-    watch->deadline.asked_ns = alarm_now_ns();
-    watch->report.was_asked |= watch->pid != 0;
-    tree_signal(getpid(), watch->pid, SIGTERM);
-    tree_signal(getpid(), watch->pid, SIGCONT); // a stopped process must get the SIGTERM too
+    watch->deadline.term_sent_ns = alarm_now_ns();
+    watch->report.was_terminated |= watch->pid != 0;
+    process_tree_signal(getpid(), watch->pid, SIGTERM);
+    process_tree_signal(getpid(), watch->pid,
+                        SIGCONT); // a stopped process must get the SIGTERM too
 }
 
 static void kill_all(struct watch *watch, int64_t now_ns)
 {
-    watch->report.was_asked |= watch->pid != 0;
+    watch->report.was_terminated |= watch->pid != 0;
     watch->killed_ns = watch->killed_ns != 0 ? watch->killed_ns : now_ns;
-    cage_kill(watch->cage);
-    struct survivor survivor = tree_signal(getpid(), watch->pid, SIGKILL);
+    cgroup_kill(watch->cgroup);
+    struct survivor survivor = process_tree_signal(getpid(), watch->pid, SIGKILL);
     if (!watch->has_warned && now_ns - watch->killed_ns >= SURVIVAL_NS) {
         watch->has_warned = true;
-        tree_warn(survivor);
+        process_tree_warn(survivor);
     }
 }
 
@@ -220,7 +221,7 @@ static void take_orders(struct watch *watch)
         if (!watch->start.is_lock && latest_ns < watch->deadline.until_ns) {
             watch->deadline.until_ns = latest_ns;
         }
-        carry_out(watch, &(struct order){.kind = ORDER_END, .deadline = watch->deadline});
+        carry_out(watch, &(struct order){.kind = ORDER_STOP, .deadline = watch->deadline});
     }
     if (watch->start.kind == ORDER_START) {
         start_command(watch);
@@ -232,11 +233,11 @@ static void take_orders(struct watch *watch)
 static void keep_time(struct watch *watch)
 {
     int64_t now_ns = alarm_now_ns(), next_ns = 0;
-    enum deed deed = deadline_deed(&watch->deadline, now_ns, &next_ns);
-    watch->is_overdue |= deed != DEED_NONE && watch->deadline.asked_ns == 0;
-    if (deed == DEED_ASK) {
+    enum deadline_action deed = deadline_next_action(&watch->deadline, now_ns, &next_ns);
+    watch->is_overdue |= deed != DEADLINE_WAIT && watch->deadline.term_sent_ns == 0;
+    if (deed == DEADLINE_TERM) {
         ask_to_end(watch);
-    } else if (deed == DEED_KILL) {
+    } else if (deed == DEADLINE_KILL) {
         kill_all(watch, now_ns);
     }
     alarm_set(watch->alarm, next_ns);
@@ -265,11 +266,11 @@ static void keep_watch(struct watch *watch)
     }
 }
 
-static _Noreturn void supervise(int runner, const struct task *task, struct cage *cage)
+static _Noreturn void supervise(int runner, const struct task *task, struct cgroup *cgroup)
 {
     sigset_t all, child;
     struct watch watch = {
-        .task = task, .cage = cage, .runner = runner, .held = -1, .has_runner = true};
+        .task = task, .cgroup = cgroup, .runner = runner, .held = -1, .has_runner = true};
     setsid();
     prctl(PR_SET_NAME, "actorctl-watch");
     prctl(PR_SET_CHILD_SUBREAPER, 1);
@@ -283,13 +284,13 @@ static _Noreturn void supervise(int runner, const struct task *task, struct cage
     if (watch.children >= 0 && watch.alarm >= 0) {
         keep_watch(&watch);
     }
-    cage_remove(cage);
+    cgroup_remove(cgroup);
     _exit(0);
 }
 
 // --- The runner's side ---------------------------------------------------------------------------
 
-bool supervisor_start(struct supervisor *supervisor, const struct task *task, struct cage *cage)
+bool supervisor_start(struct supervisor *supervisor, const struct task *task, struct cgroup *cgroup)
 {
     int ends[2];
     if (socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, ends) != 0) {
@@ -299,7 +300,7 @@ bool supervisor_start(struct supervisor *supervisor, const struct task *task, st
     supervisor->pid = fork();
     if (supervisor->pid == 0) {
         close(ends[0]);
-        supervise(ends[1], task, cage);
+        supervise(ends[1], task, cgroup);
     }
     close(ends[1]);
     return supervisor->pid > 0;

@@ -12,32 +12,32 @@
 #include <stdint.h>
 #include <sys/types.h>
 
-enum order_kind {
+enum order_type {
     ORDER_NONE,
     ORDER_START, // start the command, which is not running
     ORDER_RENEW, // the deadline has moved, in either direction
-    ORDER_END,   // send SIGTERM, and SIGKILL after the grace period
+    ORDER_STOP,  // send SIGTERM, and SIGKILL after the grace period
     ORDER_KILL   // send SIGKILL now; the only order without a deadline
 };
 
 struct order {
-    enum order_kind kind;
+    enum order_type kind;
     struct deadline deadline;
     bool is_lock; // the role lasts for as long as the supervisor holds the connection
     int64_t slot, view, fence, epoch; // for the command's environment
 };
 
-enum report_kind {
+enum report_type {
     REPORT_STARTED, // omitted if the role had ended before the command could start
     REPORT_REAPED,  // the command's own process has ended, so its pid may be reused
     REPORT_ENDED    // all the command's processes have ended; follows every ORDER_START
 };
 
 struct report {
-    enum report_kind kind;
-    pid_t pid;      // STARTED: the command's pid and process group; 0: fork() failed
-    int status;     // ENDED: the command's wait() status
-    bool was_asked; // ENDED: the command did not end by itself
+    enum report_type kind;
+    pid_t pid;           // STARTED: the command's pid and process group; 0: fork() failed
+    int status;          // ENDED: the command's wait() status
+    bool was_terminated; // ENDED: the command did not end by itself
 };
 
 struct supervisor {
@@ -47,7 +47,8 @@ struct supervisor {
 
 // Forks the supervisor, which inherits all descriptors: call this before opening others. Returns
 // false, with errno, on failure.
-bool supervisor_start(struct supervisor *supervisor, const struct task *task, struct cage *cage);
+bool supervisor_start(struct supervisor *supervisor, const struct task *task,
+                      struct cgroup *cgroup);
 
 // Sends an order, and returns false on failure. `held_fd` is the connection to the agent, or -1;
 // the supervisor keeps a duplicate open until the command has ended.

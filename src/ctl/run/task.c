@@ -16,7 +16,7 @@ static int execute(const void *context)
     return error == ENOENT ? TASK_NOT_FOUND : TASK_NOT_STARTED;
 }
 
-struct task task_of_command(char *const *command)
+struct task task_from_command(char *const *command)
 {
     return (struct task){.run = execute, .context = command};
 }

@@ -12,7 +12,7 @@ struct task {
 };
 
 // Returns a task that executes `command`, a NULL-terminated argument vector.
-struct task task_of_command(char *const *command);
+struct task task_from_command(char *const *command);
 
 void task_clean_up(const struct task *task);
 

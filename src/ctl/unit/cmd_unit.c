@@ -13,24 +13,24 @@
 
 static const int64_t default_grace_ns = INT64_C(90000000000); // systemd's default TimeoutStopSec=
 
-int cmd_unit(const struct agent *agent, const struct wishes *wishes)
+int cmd_unit(const struct agent *agent, const struct args *args)
 {
-    const char *name = wishes->arguments[0];
+    const char *name = args->arguments[0];
     struct run_settings settings = {.kind = ROLE_STEADY,
-                                    .group = wishes->group,
+                                    .group = args->group,
                                     .grace_ns =
-                                        wishes->grace_ns >= 0 ? wishes->grace_ns : default_grace_ns,
-                                    .timeout_ns = (int64_t)(wishes->timeout_s * 1e9)};
+                                        args->grace_ns >= 0 ? args->grace_ns : default_grace_ns,
+                                    .timeout_ns = (int64_t)(args->timeout_s * 1e9)};
     // systemctl would expand a pattern to any number of units.
     if (name[0] == '\0' || strlen(name) >= UNIT_NAME_BYTES || strpbrk(name, "*?[") != NULL) {
         return (int)fail(STATUS_USAGE, "give the name of one unit, such as nginx.service");
     }
-    if (agent->place[0] != '\0' && !place_is_here(agent)) {
+    if (agent->endpoint[0] != '\0' && !agent_is_local(agent)) {
         return (int)fail(STATUS_USAGE, "this command needs an agent on this host");
     }
     if (!unit_task_create(&settings.task, name)) {
         fprintf(stderr, "actorctl: cannot allocate shared memory: %s\n", strerror(errno));
-        return RUN_TROUBLE;
+        return RUN_ERROR;
     }
     signal(SIGCHLD, SIG_DFL); // an inherited SIG_IGN would discard systemctl's status
     return run_task(agent, &settings);

@@ -110,19 +110,19 @@ static int follow_while_up(const struct agent *agent, const struct run_settings 
     return STATUS_OK;
 }
 
-int cmd_vip(const struct agent *agent, const struct wishes *wishes)
+int cmd_vip(const struct agent *agent, const struct args *args)
 {
     struct vip vip;
-    if (!parse_arguments(&vip, wishes->arguments)) {
+    if (!parse_arguments(&vip, args->arguments)) {
         return STATUS_USAGE;
     }
-    if (agent->place[0] != '\0' && !place_is_here(agent)) {
+    if (agent->endpoint[0] != '\0' && !agent_is_local(agent)) {
         return (int)fail(STATUS_USAGE, "this command needs an agent on this host");
     }
     const struct run_settings settings = {.kind = ROLE_STEADY,
-                                          .group = wishes->group,
+                                          .group = args->group,
                                           .grace_ns = -1,
-                                          .timeout_ns = (int64_t)(wishes->timeout_s * 1e9),
+                                          .timeout_ns = (int64_t)(args->timeout_s * 1e9),
                                           .task = vip_task(&vip)};
-    return prepare(&vip) ? follow_while_up(agent, &settings, &vip) : RUN_TROUBLE;
+    return prepare(&vip) ? follow_while_up(agent, &settings, &vip) : RUN_ERROR;
 }

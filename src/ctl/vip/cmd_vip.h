@@ -7,6 +7,6 @@
 #include "ctl/commands.h"
 
 // Returns the exit status.
-int cmd_vip(const struct agent *agent, const struct wishes *wishes);
+int cmd_vip(const struct agent *agent, const struct args *args);
 
 #endif

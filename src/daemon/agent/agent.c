@@ -4,81 +4,83 @@
 
 #include <string.h>
 
-struct seat *seat_next_of_all(struct agent *agent, const struct seat *seat)
+struct agent_group *agent_next_group_or_drained(struct agent *agent,
+                                                const struct agent_group *group)
 {
-    for (int i = seat != NULL ? seat->number + 1 : 0; i < GROUPS_MAX; i++) {
-        if (agent->seats[i].actor != NULL || agent->seats[i].rests) {
-            return &agent->seats[i];
+    for (int i = group != NULL ? group->number + 1 : 0; i < GROUPS_MAX; i++) {
+        if (agent->groups[i].actor != NULL || agent->groups[i].drained) {
+            return &agent->groups[i];
         }
     }
     return NULL;
 }
 
-struct seat *seat_next(struct agent *agent, const struct seat *seat)
+struct agent_group *agent_next_group(struct agent *agent, const struct agent_group *group)
 {
-    struct seat *next = seat_next_of_all(agent, seat);
-    while (next != NULL && next->rests) {
-        next = seat_next_of_all(agent, next);
+    struct agent_group *next = agent_next_group_or_drained(agent, group);
+    while (next != NULL && next->drained) {
+        next = agent_next_group_or_drained(agent, next);
     }
     return next;
 }
 
-struct seat *seat_of(struct agent *agent, const char *group)
+struct agent_group *agent_find_group(struct agent *agent, const char *group_name)
 {
-    struct seat *seat = seat_next_of_all(agent, NULL);
-    while (seat != NULL && strcmp(seat->settings->name, group) != 0) {
-        seat = seat_next_of_all(agent, seat);
+    struct agent_group *group = agent_next_group_or_drained(agent, NULL);
+    while (group != NULL && strcmp(group->settings->name, group_name) != 0) {
+        group = agent_next_group_or_drained(agent, group);
     }
-    return seat;
+    return group;
 }
 
-bool seat_is_enabled(const struct seat *seat)
+bool agent_group_is_enabled(const struct agent_group *group)
 {
-    return seat->held_back == 0;
+    return group->disable_reasons == 0;
 }
 
-enum participation seat_participation(const struct seat *seat)
+enum participation agent_group_participation(const struct agent_group *group)
 {
-    if (seat->rests || seat->wants_rest) {
+    if (group->drained || group->wants_drain) {
         return PARTICIPATION_DRAINED;
     }
-    return (seat->held_back & HELD_BY_PROGRAM) != 0 ? PARTICIPATION_DISABLED
-                                                    : PARTICIPATION_ENABLED;
+    return (group->disable_reasons & DISABLED_BY_OPERATOR) != 0 ? PARTICIPATION_DISABLED
+                                                                : PARTICIPATION_ENABLED;
 }
 
-void seat_hold_back(struct seat *seat, enum held_back by, bool is_held)
+void agent_group_set_disabled(struct agent_group *group, enum disable_reason by, bool is_held)
 {
-    bool was_held = seat->held_back != 0;
-    seat->held_back = is_held ? seat->held_back | by : seat->held_back & ~(unsigned)by;
-    if (seat->actor == NULL || seat->rests || was_held == (seat->held_back != 0)) {
+    bool was_held = group->disable_reasons != 0;
+    group->disable_reasons =
+        is_held ? group->disable_reasons | by : group->disable_reasons & ~(unsigned)by;
+    if (group->actor == NULL || group->drained || was_held == (group->disable_reasons != 0)) {
         return;
     }
     if (was_held) {
-        actor_enable(seat->actor);
+        actor_enable(group->actor);
     } else {
-        actor_disable(seat->actor);
+        actor_disable(group->actor);
     }
 }
 
-void seat_retain_lease(struct seat *seat)
+void agent_group_retain_lease(struct agent_group *group)
 {
-    if (!seat->retains_lease && seat->actor != NULL) {
-        actor_retain_lease(seat->actor, true);
+    if (!group->retains_lease && group->actor != NULL) {
+        actor_retain_lease(group->actor, true);
     }
-    seat->retains_lease = true;
+    group->retains_lease = true;
 }
 
-bool seat_must_stop_first(const struct seat *seat)
+bool agent_group_must_stop_first(const struct agent_group *group)
 {
-    return seat->is_stopping || (seat->retains_lease && seat->is_steady);
+    return group->is_stopping || (group->retains_lease && group->is_steady);
 }
 
-bool seat_has_turn(const struct seat *seat)
+bool agent_group_has_turn(const struct agent_group *group)
 {
-    return !seat->rests && actor_tagged_until(seat->actor) != 0;
+    return !group->drained && actor_tagged_until(group->actor) != 0;
 }
 
-bool seat_is_steady(const struct seat *seat)
+bool agent_group_is_steady(const struct agent_group *group)
 {
-    return !seat->rests && actor_steady_until(seat->actor) != 0;
+    return !group->drained && actor_steady_until(group->actor) != 0;
 }

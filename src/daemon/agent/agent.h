@@ -1,36 +1,37 @@
 // SPDX-License-Identifier: MIT
-// The agent's groups (struct seat), and whether this node may lead in each. The operator, a health
-// check or a pending departure can disable the node.
-#ifndef DAEMON_SEAT_H
-#define DAEMON_SEAT_H
+// The agent's groups (struct agent_group), and whether this node may lead in each. The operator, a
+// health check or a pending departure can disable the node.
+#ifndef DAEMON_AGENT_AGENT_H
+#define DAEMON_AGENT_AGENT_H
 
 #include "module.h"
 
 // Returns the next group after `seat` (NULL: the first) that is not drained, or NULL.
-struct seat *seat_next(struct agent *agent, const struct seat *seat);
+struct agent_group *agent_next_group(struct agent *agent, const struct agent_group *group);
 
-// Like seat_next(), but includes drained groups, which have no actor.
-struct seat *seat_next_of_all(struct agent *agent, const struct seat *seat);
+// Like agent_next_group(), but includes drained groups, which have no actor.
+struct agent_group *agent_next_group_or_drained(struct agent *agent,
+                                                const struct agent_group *group);
 
 // Finds a group by name, drained groups included. Returns NULL if there is none.
-struct seat *seat_of(struct agent *agent, const char *group);
+struct agent_group *agent_find_group(struct agent *agent, const char *group_name);
 
 // Sets or clears one reason to disable the node. While any reason is set, the node gives up the
 // turn and the steady role immediately and takes neither. May be called before the group is joined.
-void seat_hold_back(struct seat *seat, enum held_back by, bool is_held);
-bool seat_is_enabled(const struct seat *seat);
+void agent_group_set_disabled(struct agent_group *group, enum disable_reason by, bool is_held);
+bool agent_group_is_enabled(const struct agent_group *group);
 
 // Returns the operator's choice, regardless of health checks.
-enum participation seat_participation(const struct seat *seat);
+enum participation agent_group_participation(const struct agent_group *group);
 
 // Makes every later orderly end of the steady role wait until the modules' work has stopped. May be
 // called before the group is joined.
-void seat_retain_lease(struct seat *seat);
+void agent_group_retain_lease(struct agent_group *group);
 // Whether leaving the group now would let a successor start while that work still runs.
-bool seat_must_stop_first(const struct seat *seat);
+bool agent_group_must_stop_first(const struct agent_group *group);
 
 // Whether this node holds the turn, and whether this node is the steady leader.
-bool seat_has_turn(const struct seat *seat);
-bool seat_is_steady(const struct seat *seat);
+bool agent_group_has_turn(const struct agent_group *group);
+bool agent_group_is_steady(const struct agent_group *group);
 
 #endif

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: MIT
 // Hooks on membership events wait until --peers and --hosts-file are written, so that the hooks
 // read current files.
-#ifndef DAEMON_FILE_WAIT_H
-#define DAEMON_FILE_WAIT_H
+#ifndef DAEMON_AGENT_FILE_WAIT_H
+#define DAEMON_AGENT_FILE_WAIT_H
 
 #include "daemon/base/atomic_file.h"
 
@@ -19,7 +19,7 @@ static inline bool file_wait_applies(enum actor_event_type type)
 
 static inline bool file_wait_is_needed(enum actor_event_type type)
 {
-    return file_wait_applies(type) && saver_any_is_writing();
+    return file_wait_applies(type) && atomic_file_any_is_writing();
 }
 
 #endif

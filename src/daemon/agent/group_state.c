@@ -7,57 +7,57 @@
 
 // The length of another node's turn after its `ping`: the cycle less the pending gap and the slack
 // (D1).
-static int64_t turn_ns(const struct watch *watch)
+static int64_t turn_ns(const struct group_state *watch)
 {
     return watch->cycle_ns - watch->gap_ns - watch->gap_ns / 20 - watch->cycle_ns / 1000;
 }
 
 // A new turn begins within this time even if the holder and its successor both die.
-void watch_restart(struct watch *watch, int64_t now_ns)
+void group_state_restart_timeout(struct group_state *watch, int64_t now_ns)
 {
     watch->vacant_ns = now_ns + 2 * (watch->cycle_ns + watch->gap_ns);
 }
 
-void watch_found_vacant(struct watch *watch)
+void group_state_mark_vacant(struct group_state *watch)
 {
-    watch->vacant_ns = WATCH_NEVER;
-    watch->knows_group = true;
+    watch->vacant_ns = GROUP_STATE_NEVER;
+    watch->knows_members = true;
 }
 
-static void on_link(struct watch *watch, const struct actor_event *event)
+static void on_link(struct group_state *watch, const struct actor_event *event)
 {
-    watch->knows_group = false;
-    watch->vacant_ns = WATCH_NEVER;
+    watch->knows_members = false;
+    watch->vacant_ns = GROUP_STATE_NEVER;
     if (event->type == ACTOR_EVENT_LINK_UP && !watch->holds) {
-        watch_restart(watch, event->mono_ns);
+        group_state_restart_timeout(watch, event->mono_ns);
     }
 }
 
-static void on_own_turn(struct watch *watch, const struct actor_event *event)
+static void on_own_turn(struct group_state *watch, const struct actor_event *event)
 {
-    watch->holds = watch->knows_group = true;
-    watch->holds_until_ns = event->until_ns;
+    watch->holds = watch->knows_members = true;
+    watch->lease_until_ns = event->until_ns;
     watch->turn_ends_ns = event->ends_ns;
     watch->has_lost_leader = false;
-    watch->vacant_ns = WATCH_NEVER;
+    watch->vacant_ns = GROUP_STATE_NEVER;
 }
 
-static void on_own_end(struct watch *watch, const struct actor_event *event)
+static void on_own_end(struct group_state *watch, const struct actor_event *event)
 {
     watch->holds = false;
     watch->led_until_ns = 0;
-    watch_restart(watch, event->mono_ns);
+    group_state_restart_timeout(watch, event->mono_ns);
 }
 
-static void on_turn_of_another(struct watch *watch, const struct actor_event *event)
+static void on_turn_of_another(struct group_state *watch, const struct actor_event *event)
 {
     snprintf(watch->leader, sizeof watch->leader, "%s", event->leader);
     watch->led_until_ns = event->mono_ns + turn_ns(watch);
     watch->has_lost_leader = false;
-    watch_restart(watch, watch->led_until_ns);
+    group_state_restart_timeout(watch, watch->led_until_ns);
 }
 
-static void on_leave(struct watch *watch, const struct actor_event *event)
+static void on_leave(struct group_state *watch, const struct actor_event *event)
 {
     watch->others -= watch->others > 0;
     if (strcmp(watch->leader, event->member) == 0) {
@@ -66,7 +66,7 @@ static void on_leave(struct watch *watch, const struct actor_event *event)
     }
 }
 
-void watch_event(struct watch *watch, const struct actor_event *event)
+void group_state_event(struct group_state *watch, const struct actor_event *event)
 {
     if (event->type == ACTOR_EVENT_SETUP) {
         watch->cycle_ns = event->cycle_ns;
@@ -86,22 +86,22 @@ void watch_event(struct watch *watch, const struct actor_event *event)
     }
 }
 
-const char *watch_leader(const struct watch *watch, int64_t now_ns)
+const char *group_state_leader(const struct group_state *watch, int64_t now_ns)
 {
     bool leads = !watch->holds && watch->led_until_ns != 0 &&
                  now_ns < watch->led_until_ns + watch->gap_ns * 5 / 2;
     return leads ? watch->leader : NULL;
 }
 
-bool watch_is_alone(const struct watch *watch)
+bool group_state_is_alone(const struct group_state *watch)
 {
-    return watch->knows_group && watch->others == 0;
+    return watch->knows_members && watch->others == 0;
 }
 
 // After this node's turn has expired, as in a stall, another node may hold the turn and own the
 // topic.
-bool watch_ends_leader(const struct watch *watch, int64_t now_ns)
+bool group_state_must_clear_leader(const struct group_state *watch, int64_t now_ns)
 {
-    return watch->holds ? now_ns < watch->holds_until_ns
-                        : watch->has_lost_leader || watch_is_alone(watch);
+    return watch->holds ? now_ns < watch->lease_until_ns
+                        : watch->has_lost_leader || group_state_is_alone(watch);
 }

@@ -1,44 +1,44 @@
 // SPDX-License-Identifier: MIT
 // Tracks a group's turn holder and member count from this node's events. Reads no clock.
-#ifndef DAEMON_WATCH_H
-#define DAEMON_WATCH_H
+#ifndef DAEMON_AGENT_GROUP_STATE_H
+#define DAEMON_AGENT_GROUP_STATE_H
 
 #include "asyncactor/actor.h"
 
-#define WATCH_NEVER INT64_MAX
+#define GROUP_STATE_NEVER INT64_MAX
 
 // Times are readings of CLOCK_BOOTTIME.
-struct watch {
+struct group_state {
     int64_t cycle_ns, gap_ns;
     bool holds;             // this node holds the turn
-    int64_t holds_until_ns; // when the lease of that turn expires
+    int64_t lease_until_ns; // when the lease of that turn expires
     int64_t turn_ends_ns;   // the planned end of that turn
     char leader[65];        // the last other node that held the turn
     int64_t led_until_ns;   // the end of that node's turn; 0: ended or unknown
     bool has_lost_leader;   // that node has left, and no turn has begun since
     int others;             // the number of other members
-    bool knows_group;       // the link has been up long enough to know the members
+    bool knows_members;     // the link has been up long enough to know the members
     int64_t vacant_ns;      // without a new turn by then, the group is vacant
 };
 
 // Records an event. `watch` is all zero at first.
-void watch_event(struct watch *watch, const struct actor_event *event);
+void group_state_event(struct group_state *watch, const struct actor_event *event);
 
 // Restarts the vacancy timeout from `now_ns`, for example after a stall of this process.
-void watch_restart(struct watch *watch, int64_t now_ns);
+void group_state_restart_timeout(struct group_state *watch, int64_t now_ns);
 
 // Call when `vacant_ns` is reached. The timeout stays off until the next turn or reconnect.
-void watch_found_vacant(struct watch *watch);
+void group_state_mark_vacant(struct group_state *watch);
 
 // Whether the retained turn holder is this node or a departed node, and so must be cleared when
 // this node leaves.
-bool watch_ends_leader(const struct watch *watch, int64_t now_ns);
+bool group_state_must_clear_leader(const struct group_state *watch, int64_t now_ns);
 
 // Returns the other node that holds the turn, or NULL if the holder is unknown or is this node. A
 // holder counts for about a cycle plus 1.5 gaps after its `ping`.
-const char *watch_leader(const struct watch *watch, int64_t now_ns);
+const char *group_state_leader(const struct group_state *watch, int64_t now_ns);
 
 // Whether this node is known to be the only member.
-bool watch_is_alone(const struct watch *watch);
+bool group_state_is_alone(const struct group_state *watch);
 
 #endif

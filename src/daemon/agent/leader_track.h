@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Follows the steady leader of a group through its events. Pure.
-#ifndef DAEMON_LEADER_TRACK_H
-#define DAEMON_LEADER_TRACK_H
+#ifndef DAEMON_AGENT_LEADER_TRACK_H
+#define DAEMON_AGENT_LEADER_TRACK_H
 
 #include "asyncactor/actor.h"
 

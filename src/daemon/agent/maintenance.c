@@ -35,8 +35,8 @@ enum participation maintenance_load(const struct agent *agent, const char *group
     if (fd >= 0) {
         close(fd);
     }
-    log_say(ACTOR_LOG_NOTICE, "group %s: this node stays disabled until actorctl enable (%s)",
-            group, path);
+    log_printf(ACTOR_LOG_NOTICE, "group %s: this node stays disabled until actorctl enable (%s)",
+               group, path);
     return is_drained ? PARTICIPATION_DRAINED : PARTICIPATION_DISABLED;
 }
 
@@ -64,7 +64,7 @@ void maintenance_store(const struct agent *agent, const char *group, enum partic
         error = errno;
     }
     if (error != 0) {
-        log_say(ACTOR_LOG_WARNING, "cannot update %s: %s -> a restart undoes actorctl %s", path,
-                strerror(error), state == PARTICIPATION_ENABLED ? "enable" : "disable");
+        log_printf(ACTOR_LOG_WARNING, "cannot update %s: %s -> a restart undoes actorctl %s", path,
+                   strerror(error), state == PARTICIPATION_ENABLED ? "enable" : "disable");
     }
 }

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: MIT
 // Stores `actorctl disable` in $STATE_DIRECTORY, so that a node under maintenance stays disabled
 // when its agent restarts. Without that directory nothing is stored.
-#ifndef DAEMON_MAINTENANCE_H
-#define DAEMON_MAINTENANCE_H
+#ifndef DAEMON_AGENT_MAINTENANCE_H
+#define DAEMON_AGENT_MAINTENANCE_H
 
 #include "module.h"
 

@@ -1,60 +1,60 @@
 // SPDX-License-Identifier: MIT
-// The interface of the daemon's modules (struct sink), which consume events. Each module has one
+// The interface of the daemon's modules (struct module), which consume events. Each module has one
 // file and one entry in modules.c. All callbacks run in the loop's thread.
-#ifndef DAEMON_SINK_H
-#define DAEMON_SINK_H
+#ifndef DAEMON_AGENT_MODULE_H
+#define DAEMON_AGENT_MODULE_H
 
 #include "daemon/config/settings.h"
 
 // The agent's exit status.
-enum status { STATUS_OK = 0, STATUS_TROUBLE = 1, STATUS_USAGE = 2 };
+enum status { STATUS_OK = 0, STATUS_ERROR = 1, STATUS_USAGE = 2 };
 
 struct agent;
 
 // Reasons for which a node is disabled in a group; see seat.h.
-enum held_back { HELD_BY_PROGRAM = 1, HELD_BY_HEALTH = 2, HELD_BY_DEPARTURE = 4 };
+enum disable_reason { DISABLED_BY_OPERATOR = 1, DISABLED_BY_HEALTH = 2, DISABLED_BY_DEPARTURE = 4 };
 
 // A group of this agent.
-struct seat {
+struct agent_group {
     struct agent *agent;
     int number; // 0 to GROUPS_MAX - 1
     const struct group_settings *settings;
     struct actor *actor;         // NULL: not joined yet, or no longer
     struct actor_strict *strict; // NULL: the group elects by beacons
-    bool rests;                  // drained by the operator: left, but this entry remains
+    bool drained;                // drained by the operator: left, but this entry remains
     bool rejoins;                // a reload is leaving the group, and will join it again
-    unsigned held_back;          // a bit mask of enum held_back
+    unsigned disable_reasons;    // a bit mask of enum disable_reason
     struct directory *directory; // members and their addresses; NULL while not joined
     // Stop before start (PROTOCOL.md L7).
     bool retains_lease; // the group has runners or `unsteady` hooks
     bool is_steady;     // according to the last event
     bool is_stopping;   // the role has ended, and the lease is retained
-    bool wants_rest;    // the group is drained as soon as the lease is released
+    bool wants_drain;   // the group is drained as soon as the lease is released
 };
 
 // The result of a reload.
 struct reload_report {
     uint64_t serial;           // counts the readings of the file
-    struct faults errors;      // if not empty, the old settings are in force
+    struct diagnostics errors; // if not empty, the old settings are in force
     const char *restart_cause; // the changed setting; NULL: the agent does not restart
     int left_count;
     char left[GROUPS_MAX][65]; // groups that were left, for a rejoin or permanently
 };
 
-enum { SINKS_MAX = 20 };
+enum { MODULES_MAX = 20 };
 
 struct agent {
     void *owner; // the daemon
     void (*end)(struct agent *agent, enum status status);
     // Notifies all modules that the directory of a group has changed.
-    void (*listed)(struct seat *seat);
+    void (*directory_changed)(struct agent_group *group);
     // Drains a group, which leaves the group and gives up the index, or rejoins the group. Returns
     // false if the rejoin fails.
-    bool (*rest)(struct seat *seat, bool rests);
+    bool (*set_drained)(struct agent_group *group, bool drained);
     // Resets a strict member, or restores the member from `backup` unless that is NULL. Returns
     // false if out of memory.
-    bool (*begin_anew)(struct seat *seat, const char *backup, actor_answer_fn *on_over,
-                       void *context);
+    bool (*reset_member)(struct agent_group *group, const char *backup, actor_answer_fn *on_over,
+                         void *context);
     // Resumes a waiting shutdown, drain or reload. Called when the role of a group that retains its
     // lease has ended, or a strict member has closed.
     void (*await_stop)(struct agent *agent);
@@ -65,70 +65,72 @@ struct agent {
     int closing_members; // of strict groups that were left; each still locks its store
     bool joins_later;    // a reload waits for those members
     struct actor_link *link;
-    struct events_link *events_link; // of --events-to; NULL: none
-    struct seat seats[GROUPS_MAX];   // see seat.h
-    void *sinks[SINKS_MAX];          // the state of each module, in the order of modules.c
+    struct events_link *events_link;       // of --events-to; NULL: none
+    struct agent_group groups[GROUPS_MAX]; // see seat.h
+    void *modules[MODULES_MAX];            // the state of each module, in the order of modules.c
 };
 
 // A reload replaces the settings, so read them through the agent or the group at each use.
 //
 // `self` is the state that open() has created. While `self` is NULL, no other callback is called.
 // Every callback except open() may be NULL.
-struct sink {
+struct module {
     // Called once the link exists. Leaves `self` NULL if the settings do not need the module. Logs
     // its errors.
     enum status (*open)(struct agent *agent, void **self);
     // A group is about to be joined. Sets `has_memory` to false if an allocation fails.
-    void (*join)(void *self, struct seat *seat, bool *has_memory);
+    void (*join)(void *self, struct agent_group *group, bool *has_memory);
     // Delivers an event of a group; `json` is the encoded event.
-    void (*event)(void *self, struct seat *seat, const struct actor_event *event, const char *json);
+    void (*event)(void *self, struct agent_group *group, const struct actor_event *event,
+                  const char *json);
     // The steady role has ended, but no other node leads before `until_ns`.
-    void (*retained)(void *self, struct seat *seat, int64_t until_ns);
+    void (*retained)(void *self, struct agent_group *group, int64_t until_ns);
     // Whether work of that role is still stopping. The module enforces its own timeout.
-    bool (*is_stopping)(const void *self, const struct seat *seat);
+    bool (*is_stopping)(const void *self, const struct agent_group *group);
     // Opens the resources that `next` needs, and closes nothing. An error refuses the reload.
-    void (*prepare)(void *self, const struct settings *next, struct faults *errors);
+    void (*prepare)(void *self, const struct settings *next, struct diagnostics *errors);
     // New settings are in force, and the group stays joined. `old` is valid only during the call.
-    void (*reload)(void *self, struct seat *seat, const struct group_settings *old,
+    void (*reload)(void *self, struct agent_group *group, const struct group_settings *old,
                    bool *has_memory);
     // A reload has ended, with any result. Closes the resources that are no longer needed.
     void (*reloaded)(void *self, const struct reload_report *report);
     // Delivers a message from another node (actor_told_fn).
-    void (*told)(void *self, struct seat *seat, const char *who, const void *payload, size_t len);
+    void (*message)(void *self, struct agent_group *group, const char *who, const void *payload,
+                    size_t len);
     // This node's announcement has changed (actor_announced_fn).
     void (*announced)(void *self, const char *about);
     // The directory of a group has changed.
-    void (*listed)(void *self, struct seat *seat);
+    void (*directory_changed)(void *self, struct agent_group *group);
     // The agent is about to leave a group. The group's last events follow.
-    void (*leave)(void *self, struct seat *seat);
+    void (*leave)(void *self, struct agent_group *group);
     // Whether the loop must keep running after the link has closed. The module enforces its own
     // timeout.
     bool (*is_busy)(const void *self);
     // The group has been left.
-    void (*part)(void *self, struct seat *seat);
+    void (*part)(void *self, struct agent_group *group);
     // Closes the module's loop handles before the loop ends.
     void (*stop)(void *self);
     // Frees the state after the loop has been destroyed.
     void (*free)(void *self);
 };
 
-extern const struct sink keeper_sink;        // the directory of each group
-extern const struct sink scribe_sink;        // the directory in files
-extern const struct sink redis_sink;         // the directory in Redis
-extern const struct sink notifier_sink;      // URLs that receive this node's address
-extern const struct sink sync_sink;          // polling of nodes without actord
-extern const struct sink sync_port_sink;     // the listener for those nodes
-extern const struct sink print_sink;         // standard output
-extern const struct sink topics_sink;        // MQTT
-extern const struct sink homeassistant_sink; // Home Assistant's discovery topics
-extern const struct sink service_sink;       // the service manager
-extern const struct sink hooks_sink;         // hook programs and HTTP receivers
-extern const struct sink health_sink;        // health checks
-extern const struct sink runners_sink;       // commands that follow the steady role
-extern const struct sink api_sink;           // the local API
-extern const struct sink epoch_file_sink;    // the highest epoch, on disk
-extern const struct sink change_log_sink;    // changes of leader and members, in the log
-extern const struct sink reaper_sink;        // reaping of child processes
-extern const struct sink bloc_sink;          // endpoints for bloc clients
+extern const struct module tracker_module;         // the directory of each group
+extern const struct module export_files_module;    // the directory in files
+extern const struct module export_redis_module;    // the directory in Redis
+extern const struct module export_http_module;     // URLs that receive this node's address
+extern const struct module legacy_sync_module;     // polling of nodes without actord
+extern const struct module legacy_listener_module; // the listener for those nodes
+extern const struct module stdout_module;          // standard output
+extern const struct module topics_module;          // MQTT
+extern const struct module homeassistant_module;   // Home Assistant's discovery topics
+extern const struct module systemd_module;         // the service manager
+extern const struct module hooks_module;           // hook programs and HTTP receivers
+extern const struct module health_module;          // health checks
+extern const struct module runners_module;         // commands that follow the steady role
+extern const struct module api_module;             // the local API
+extern const struct module epoch_file_module;      // the highest epoch, on disk
+extern const struct module change_log_module;      // changes of leader and members, in the log
+extern const struct module reaper_module;          // reaping of child processes
+extern const struct module bloc_module;            // endpoints for bloc clients
 
 #endif

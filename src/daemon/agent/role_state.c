@@ -9,36 +9,36 @@
 
 static const struct {
     enum actor_event_type begin, end;
-} ends[ROLES] = {
-    [ABOUT_TURN] = {ACTOR_EVENT_TAG, ACTOR_EVENT_UNTAG},
-    [ABOUT_STEADY] = {ACTOR_EVENT_STEADY, ACTOR_EVENT_UNSTEADY},
-    [ABOUT_PLACE] = {ACTOR_EVENT_SETTLED, ACTOR_EVENT_SETTLING},
+} ends[ROLE_COUNT] = {
+    [SUBJECT_TURN] = {ACTOR_EVENT_TAG, ACTOR_EVENT_UNTAG},
+    [SUBJECT_STEADY] = {ACTOR_EVENT_STEADY, ACTOR_EVENT_UNSTEADY},
+    [SUBJECT_INDEX] = {ACTOR_EVENT_SETTLED, ACTOR_EVENT_SETTLING},
 };
 
-enum subject subject_of(enum actor_event_type type)
+enum event_subject event_subject_of(enum actor_event_type type)
 {
     switch (type) {
     case ACTOR_EVENT_TAG:
     case ACTOR_EVENT_RENEW:
     case ACTOR_EVENT_UNTAG:
     case ACTOR_EVENT_DETAG:
-        return ABOUT_TURN;
+        return SUBJECT_TURN;
     case ACTOR_EVENT_STEADY:
     case ACTOR_EVENT_UNSTEADY:
-        return ABOUT_STEADY;
+        return SUBJECT_STEADY;
     case ACTOR_EVENT_SETTLED:
     case ACTOR_EVENT_SETTLING:
-        return ABOUT_PLACE;
+        return SUBJECT_INDEX;
     case ACTOR_EVENT_LINK_UP:
     case ACTOR_EVENT_LINK_DOWN:
-        return ABOUT_LINK;
+        return SUBJECT_LINK;
     case ACTOR_EVENT_SETUP:
     case ACTOR_EVENT_PING:
     case ACTOR_EVENT_SLOT:
     case ACTOR_EVENT_GOOD_NODE:
     case ACTOR_EVENT_ROSTER:
     case ACTOR_EVENT_STEADY_PING:
-        return ABOUT_OTHERS;
+        return SUBJECT_OTHER;
     case ACTOR_EVENT_RECOVER:
     case ACTOR_EVENT_JOIN:
     case ACTOR_EVENT_LEAVE:
@@ -57,10 +57,10 @@ enum subject subject_of(enum actor_event_type type)
     case ACTOR_EVENT_STOPPING:
         break;
     }
-    return ABOUT_NOTHING;
+    return SUBJECT_NONE;
 }
 
-bool event_begins(enum actor_event_type type)
+bool event_begins_state(enum actor_event_type type)
 {
     return type != ACTOR_EVENT_UNTAG && type != ACTOR_EVENT_DETAG && type != ACTOR_EVENT_UNSTEADY &&
            type != ACTOR_EVENT_SETTLING && type != ACTOR_EVENT_LINK_DOWN;
@@ -72,26 +72,27 @@ bool event_is_renewal(const struct actor_event *event)
            (event->type == ACTOR_EVENT_RENEW && event->reason != NULL);
 }
 
-bool roles_init(struct roles *roles, const char *group, const char *node)
+bool role_state_init(struct role_state *roles, const char *group, const char *node)
 {
     bool has_memory = true;
-    *roles = (struct roles){0};
-    for (int role = 0; role < ROLES; role++) {
+    *roles = (struct role_state){0};
+    for (int role = 0; role < ROLE_COUNT; role++) {
         roles->last[role] = json_pack("{s:s, s:s, s:s}", "event", "", "group", group, "node", node);
         has_memory &= roles->last[role] != NULL;
     }
     return has_memory;
 }
 
-void roles_free(struct roles *roles)
+void role_state_free(struct role_state *roles)
 {
-    for (int role = 0; role < ROLES; role++) {
+    for (int role = 0; role < ROLE_COUNT; role++) {
         json_decref(roles->last[role]);
     }
 }
 
 // Fields that a renewal omits keep their values.
-static void remember(struct roles *roles, enum subject role, bool is_renewal, const char *json)
+static void remember(struct role_state *roles, enum event_subject role, bool is_renewal,
+                     const char *json)
 {
     json_t *event = json_loads(json, JSON_ALLOW_NUL, NULL);
     if (event != NULL && is_renewal) {
@@ -103,16 +104,16 @@ static void remember(struct roles *roles, enum subject role, bool is_renewal, co
     }
 }
 
-bool roles_event(struct roles *roles, const struct actor_event *event, const char *json)
+bool role_state_event(struct role_state *roles, const struct actor_event *event, const char *json)
 {
-    enum subject subject = subject_of(event->type);
+    enum event_subject subject = event_subject_of(event->type);
     roles->has_begun = true;
     roles->was_down = event->type == ACTOR_EVENT_LINK_DOWN ||
                       (roles->was_down && event->type != ACTOR_EVENT_LINK_UP);
-    if (subject >= ROLES) {
+    if (subject >= ROLE_COUNT) {
         return !event_is_renewal(event);
     }
-    bool has = event_begins(event->type), is_same = has == roles->has[subject];
+    bool has = event_begins_state(event->type), is_same = has == roles->has[subject];
     if (event->type == ACTOR_EVENT_STEADY) {
         is_same &= event->epoch == roles->epoch;
         roles->epoch = event->epoch;
@@ -122,14 +123,14 @@ bool roles_event(struct roles *roles, const struct actor_event *event, const cha
     return !is_same || (event->type == ACTOR_EVENT_RENEW && !event_is_renewal(event));
 }
 
-bool roles_must_reassert(const struct roles *roles, const struct actor_event *event)
+bool role_state_must_reassert(const struct role_state *roles, const struct actor_event *event)
 {
     return !roles->has_begun || event->type == ACTOR_EVENT_RECOVER ||
            (event->type == ACTOR_EVENT_LINK_UP && roles->was_down);
 }
 
-char *roles_reassert(const struct roles *roles, enum subject role, struct roles_now now,
-                     enum actor_event_type *type)
+char *role_state_reassert(const struct role_state *roles, enum event_subject role,
+                          struct role_state_now now, enum actor_event_type *type)
 {
     *type = roles->has[role] ? ends[role].begin : ends[role].end;
     json_t *event = json_copy(roles->last[role]);

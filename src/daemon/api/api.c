@@ -31,7 +31,7 @@ enum { LISTENERS_MAX = 2 * LISTEN_MAX }; // a reload holds both the old and the 
 enum { CONNECTIONS_MAX = 64, WAITING_MAX_BYTES = 65536, PACKET_MAX_BYTES = 4096 };
 
 struct listener {
-    struct guard guard;
+    struct auth auth;
     struct site site;
     struct server *server; // NULL: unused entry
     char place[256];
@@ -39,9 +39,9 @@ struct listener {
 
 struct api {
     struct agent *agent;
-    struct feed *feed;
-    char *link_fault; // cause of the outage; NULL: the link is up, or has not failed yet
-    struct state states[GROUPS_MAX];
+    struct event_stream *feed;
+    char *link_error; // cause of the outage; NULL: the link is up, or has not failed yet
+    struct api_state states[GROUPS_MAX];
     struct metrics metrics[GROUPS_MAX];
     struct listener listeners[LISTENERS_MAX];
     const struct listener *standard; // the listener at the default endpoint, or NULL
@@ -50,43 +50,44 @@ struct api {
 
 // --- Queries -------------------------------------------------------------------------------------
 
-static void send_json(struct answer *answer, json_t *json)
+static void send_json(struct response *response, json_t *json)
 {
-    answer->body = exact_json_dumps(json, 0);
+    response->body = exact_json_dumps(json, 0);
     json_decref(json);
 }
 
 // Returns the named group, or the first group if `group` is NULL. Sets an error response and
 // returns NULL if the agent has no such group.
-static struct seat *find_seat(struct api *api, const char *group, struct answer *answer)
+static struct agent_group *find_agent_group(struct api *api, const char *group,
+                                            struct response *response)
 {
-    struct seat *seat =
-        group != NULL ? seat_of(api->agent, group) : seat_next_of_all(api->agent, NULL);
-    if (seat != NULL) {
-        return seat;
+    struct agent_group *agent_group = group != NULL ? agent_find_group(api->agent, group)
+                                                    : agent_next_group_or_drained(api->agent, NULL);
+    if (agent_group != NULL) {
+        return agent_group;
     }
     if (group == NULL || settings_group(api->agent->settings, group) != NULL) {
-        answer_refuse(answer, 503, "this agent is stopping, or has not joined the group yet");
+        response_error(response, 503, "this agent is stopping, or has not joined the group yet");
     } else {
-        answer_refuse(answer, 404, "this agent takes no part in the group %s", group);
+        response_error(response, 404, "this agent takes no part in the group %s", group);
     }
     return NULL;
 }
 
-static json_t *seat_json(const struct api *api, const struct seat *seat)
+static json_t *agent_group_json(const struct api *api, const struct agent_group *agent_group)
 {
-    return state_json(&api->states[seat->number], seat);
+    return api_state_json(&api->states[agent_group->number], agent_group);
 }
 
 // Returns the agent's status. A non-NULL `only` limits the list to that group.
-static json_t *agent_json(const struct api *api, const struct seat *only)
+static json_t *agent_json(const struct api *api, const struct agent_group *only)
 {
     struct agent *agent = api->agent;
     json_t *groups = json_array();
-    for (struct seat *seat = seat_next_of_all(agent, NULL); seat != NULL;
-         seat = seat_next_of_all(agent, seat)) {
-        if (only == NULL || only == seat) {
-            json_array_append_new(groups, seat_json(api, seat));
+    for (struct agent_group *agent_group = agent_next_group_or_drained(agent, NULL);
+         agent_group != NULL; agent_group = agent_next_group_or_drained(agent, agent_group)) {
+        if (only == NULL || only == agent_group) {
+            json_array_append_new(groups, agent_group_json(api, agent_group));
         }
     }
     int64_t proven_ns = actor_link_proven(agent->link);
@@ -94,31 +95,32 @@ static json_t *agent_json(const struct api *api, const struct seat *only)
         "{s:s, s:s, s:s, s:f, s:{s:s, s:b, s:s?, s:o}, s:o}", "node", actor_link_name(agent->link),
         "version", actor_version(), "time", utc_text(now_utc_ms()).text, "mono",
         (double)now_ns() / 1e9, "link", "url", actor_link_url(agent->link), "up",
-        actor_link_is_up(agent->link), "reason", api->link_fault, "proven",
+        actor_link_is_up(agent->link), "reason", api->link_error, "proven",
         proven_ns != 0 ? json_real((double)proven_ns / 1e9) : json_null(), "groups", groups);
 }
 
-static void get_groups(void *context, const struct request *request, struct answer *answer)
+static void get_groups(void *context, const struct request *request, struct response *response)
 {
     (void)request;
-    send_json(answer, agent_json(context, NULL));
+    send_json(response, agent_json(context, NULL));
 }
 
-static void get_group(void *context, const struct request *request, struct answer *answer)
+static void get_group(void *context, const struct request *request, struct response *response)
 {
-    const struct seat *seat = find_seat(context, request->part, answer);
-    if (seat != NULL) {
-        send_json(answer, seat_json(context, seat));
+    const struct agent_group *agent_group = find_agent_group(context, request->part, response);
+    if (agent_group != NULL) {
+        send_json(response, agent_group_json(context, agent_group));
     }
 }
 
-static void get_peers(void *context, const struct request *request, struct answer *answer)
+static void get_peers(void *context, const struct request *request, struct response *response)
 {
-    const struct seat *seat = find_seat(context, request->part, answer);
-    if (seat != NULL && seat->directory != NULL) {
-        answer->body = sheet_of_peers(seat->directory, seat->settings->name, now_utc_ms());
-    } else if (seat != NULL) {
-        answer_refuse(answer, 409, "this node has left the group");
+    const struct agent_group *agent_group = find_agent_group(context, request->part, response);
+    if (agent_group != NULL && agent_group->directory != NULL) {
+        response->body =
+            render_peers(agent_group->directory, agent_group->settings->name, now_utc_ms());
+    } else if (agent_group != NULL) {
+        response_error(response, 409, "this node has left the group");
     }
 }
 
@@ -129,15 +131,15 @@ static void add_reason(void *list, const struct actor_reason *reason)
                                           reason->sentence));
 }
 
-static void get_why(void *context, const struct request *request, struct answer *answer)
+static void get_why(void *context, const struct request *request, struct response *response)
 {
-    const struct seat *seat = find_seat(context, request->part, answer);
-    if (seat == NULL) {
+    const struct agent_group *agent_group = find_agent_group(context, request->part, response);
+    if (agent_group == NULL) {
         return;
     }
-    json_t *group = seat_json(context, seat), *because = json_array();
-    actor_why(seat->actor, add_reason, because);
-    send_json(answer,
+    json_t *group = agent_group_json(context, agent_group), *because = json_array();
+    actor_why(agent_group->actor, add_reason, because);
+    send_json(response,
               json_pack("{s:O, s:O, s:O, s:O, s:o}", "group", json_object_get(group, "group"),
                         "node", json_object_get(group, "node"), "role",
                         json_object_get(group, "role"), "leader", json_object_get(group, "leader"),
@@ -150,58 +152,60 @@ static void write_text(void *file, const char *text, size_t len)
     fwrite(text, 1, len, file);
 }
 
-static void get_record(void *context, const struct request *request, struct answer *answer)
+static void get_record(void *context, const struct request *request, struct response *response)
 {
-    const struct seat *seat = find_seat(context, request->part, answer);
+    const struct agent_group *agent_group = find_agent_group(context, request->part, response);
     char *text = NULL;
     size_t len;
-    FILE *file = seat != NULL ? open_memstream(&text, &len) : NULL;
+    FILE *file = agent_group != NULL ? open_memstream(&text, &len) : NULL;
     if (file == NULL) {
         return;
     }
-    int error = actor_record(seat->actor, write_text, file);
+    int error = actor_record(agent_group->actor, write_text, file);
     if (fclose(file) == 0 && error == ACTOR_OK) {
-        answer->type = "application/x-ndjson";
-        answer->body = text;
+        response->type = "application/x-ndjson";
+        response->body = text;
         return;
     }
     free(text);
-    answer_refuse(answer, 503,
-                  "there is no record: the group has over 2,000 nodes, or the memory "
-                  "of this host is short");
+    response_error(response, 503,
+                   "there is no record: the group has over 2,000 nodes, or the memory "
+                   "of this host is short");
 }
 
-static void get_events(void *context, const struct request *request, struct answer *answer)
+static void get_events(void *context, const struct request *request, struct response *response)
 {
     struct api *api = context;
     const char *group = request_query(request, "group");
-    struct seat *seat = group != NULL ? find_seat(api, group, answer) : NULL;
+    struct agent_group *agent_group = group != NULL ? find_agent_group(api, group, response) : NULL;
     bool has_missed = false;
-    if (group != NULL && seat == NULL) {
+    if (group != NULL && agent_group == NULL) {
         return;
     }
-    struct stream *stream = feed_open(api->feed, group, request_header(request, "Last-Event-ID"),
-                                      request_query(request, "past") != NULL, &has_missed);
+    struct stream *stream =
+        event_stream_subscribe(api->feed, group, request_header(request, "Last-Event-ID"),
+                               request_query(request, "past") != NULL, &has_missed);
     if (stream == NULL) {
-        answer_refuse(answer, 503, "%d readers are there already", FEED_READERS_MAX);
+        response_error(response, 503, "%d readers are there already", EVENT_STREAM_READERS_MAX);
         return;
     }
-    struct seat *followed = seat != NULL ? seat : seat_next_of_all(api->agent, NULL);
+    struct agent_group *followed =
+        agent_group != NULL ? agent_group : agent_next_group_or_drained(api->agent, NULL);
     bool is_runner = registration_open(followed, request, stream);
     if (has_missed) {
-        json_t *state = agent_json(api, seat);
+        json_t *state = agent_json(api, agent_group);
         if (is_runner) {
             json_object_set_new(state, "registered", json_string(followed->settings->name));
         }
         json_object_set_new(state, "event", json_string("state"));
         char *text = exact_json_dumps(state, 0);
-        feed_tell(stream, text != NULL ? text : "{}");
+        event_stream_send_to(stream, text != NULL ? text : "{}");
         free(text);
         json_decref(state);
     }
-    stream_bound(stream, WAITING_MAX_BYTES);
-    answer->type = "text/event-stream";
-    answer->stream = stream;
+    stream_limit(stream, WAITING_MAX_BYTES);
+    response->type = "text/event-stream";
+    response->stream = stream;
 }
 
 // Decodes hexadecimal digits. Returns the byte count, or 0 for empty, invalid or oversized input.
@@ -218,7 +222,7 @@ static size_t read_hex(const char *text, uint8_t *bytes, size_t size)
     return len / 2;
 }
 
-static void decode(void *context, const struct request *request, struct answer *answer)
+static void decode(void *context, const struct request *request, struct response *response)
 {
     uint8_t packet[PACKET_MAX_BYTES];
     char text[ACTOR_EVENT_JSON_MAX];
@@ -227,99 +231,105 @@ static void decode(void *context, const struct request *request, struct answer *
     (void)context;
     json_decref(body);
     if (len == 0 || actor_message_json(packet, len, text, sizeof text) != ACTOR_OK) {
-        answer_refuse(answer, 400,
-                      "must be a message of up to 4096 bytes, as a string of hexadecimal digits; a "
-                      "sealed one cannot be read");
+        response_error(
+            response, 400,
+            "must be a message of up to 4096 bytes, as a string of hexadecimal digits; a "
+            "sealed one cannot be read");
         return;
     }
-    answer->body = strdup(text);
+    response->body = strdup(text);
 }
 
 // --- Health probes -------------------------------------------------------------------------------
 
-static void get_live(void *context, const struct request *request, struct answer *answer)
+static void get_live(void *context, const struct request *request, struct response *response)
 {
     (void)context;
     (void)request;
-    (void)answer;
+    (void)response;
 }
 
-static void get_ready(void *context, const struct request *request, struct answer *answer)
+static void get_ready(void *context, const struct request *request, struct response *response)
 {
     const struct api *api = context;
     (void)request;
     if (!actor_link_is_up(api->agent->link)) {
-        answer_refuse(answer, 503, "the link is down");
+        response_error(response, 503, "the link is down");
     }
 }
 
-static void say_leader(struct answer *answer, bool is_me, const char *leader)
+static void say_leader(struct response *response, bool is_me, const char *leader)
 {
-    answer->status = is_me ? 200 : 503;
-    send_json(answer, json_pack("{s:s?}", "leader", leader));
+    response->status = is_me ? 200 : 503;
+    send_json(response, json_pack("{s:s?}", "leader", leader));
 }
 
-static void get_leader(void *context, const struct request *request, struct answer *answer)
-{
-    const struct api *api = context;
-    const struct seat *seat = find_seat(context, request_query(request, "group"), answer);
-    if (seat != NULL) {
-        say_leader(answer, seat_has_turn(seat), state_leader(&api->states[seat->number], seat));
-    }
-}
-
-static void get_steady(void *context, const struct request *request, struct answer *answer)
+static void get_leader(void *context, const struct request *request, struct response *response)
 {
     const struct api *api = context;
-    const struct seat *seat = find_seat(context, request_query(request, "group"), answer);
-    if (seat != NULL) {
-        say_leader(answer, seat_is_steady(seat), state_steady(&api->states[seat->number]));
+    const struct agent_group *agent_group =
+        find_agent_group(context, request_query(request, "group"), response);
+    if (agent_group != NULL) {
+        say_leader(response, agent_group_has_turn(agent_group),
+                   api_state_leader(&api->states[agent_group->number], agent_group));
     }
 }
 
-static void get_metrics(void *context, const struct request *request, struct answer *answer)
+static void get_steady(void *context, const struct request *request, struct response *response)
+{
+    const struct api *api = context;
+    const struct agent_group *agent_group =
+        find_agent_group(context, request_query(request, "group"), response);
+    if (agent_group != NULL) {
+        say_leader(response, agent_group_is_steady(agent_group),
+                   api_state_steady(&api->states[agent_group->number]));
+    }
+}
+
+static void get_metrics(void *context, const struct request *request, struct response *response)
 {
     const struct api *api = context;
     (void)request;
-    answer->type = "text/plain; version=0.0.4; charset=utf-8";
-    answer->body = metrics_text(api->agent, api->metrics);
-    answer->status = answer->body != NULL ? 200 : 503;
+    response->type = "text/plain; version=0.0.4; charset=utf-8";
+    response->body = metrics_text(api->agent, api->metrics);
+    response->status = response->body != NULL ? 200 : 503;
 }
 
 // --- Control requests ----------------------------------------------------------------------------
 
 static void control(struct api *api, const struct request *request, control_fn *carry_out,
-                    struct answer *answer)
+                    struct response *response)
 {
     json_error_t error;
-    struct seat *seat = find_seat(api, request->part, answer);
-    if (seat == NULL) {
+    struct agent_group *agent_group = find_agent_group(api, request->part, response);
+    if (agent_group == NULL) {
         return;
     }
-    if (seat->rests && carry_out != control_enabled && carry_out != registration_report) {
-        answer_refuse(answer, 409, "this node has left the group: enable it first");
+    if (agent_group->drained && carry_out != control_enabled && carry_out != registration_report) {
+        response_error(response, 409, "this node has left the group: enable it first");
         return;
     }
     // Values may contain U+0000. The other bodies hold names, which are used as C strings.
     bool has_value =
-        carry_out == control_value || carry_out == control_tell || carry_out == shared_call;
+        carry_out == control_value || carry_out == control_tell || carry_out == strict_routes_call;
     json_t *body = json_loadb(request->body, request->body_len,
                               JSON_DECODE_ANY | (has_value ? JSON_ALLOW_NUL : 0), &error);
     if (body == NULL) {
-        answer_refuse(answer, 400, "the body must be JSON: %s", error.text);
+        response_error(response, 400, "the body must be JSON: %s", error.text);
         return;
     }
-    carry_out(seat, body, answer);
+    carry_out(agent_group, body, response);
     json_decref(body);
-    if (answer->body == NULL && answer->stream == NULL) {
-        send_json(answer, seat_json(api, seat));
+    if (response->body == NULL && response->stream == NULL) {
+        send_json(response, agent_group_json(api, agent_group));
     }
 }
 
-#define CONTROL(name)                                                                           \
-    static void put_##name(void *context, const struct request *request, struct answer *answer) \
-    {                                                                                           \
-        control(context, request, control_##name, answer);                                      \
+#define CONTROL(name)                                                    \
+    static void put_##name(void *context, const struct request *request, \
+                           struct response *response)                    \
+    {                                                                    \
+        control(context, request, control_##name, response);             \
     }
 
 CONTROL(value)
@@ -332,52 +342,52 @@ CONTROL(drained)
 CONTROL(parameters)
 CONTROL(tell)
 
-static void get_strict(void *context, const struct request *request, struct answer *answer)
+static void get_strict(void *context, const struct request *request, struct response *response)
 {
-    struct seat *seat = find_seat(context, request->part, answer);
-    if (seat != NULL) {
-        shared_status(seat, answer);
+    struct agent_group *agent_group = find_agent_group(context, request->part, response);
+    if (agent_group != NULL) {
+        strict_routes_status(agent_group, response);
     }
 }
 
-static void get_lock(void *context, const struct request *request, struct answer *answer)
+static void get_lock(void *context, const struct request *request, struct response *response)
 {
-    struct seat *seat = find_seat(context, request->part, answer);
-    if (seat != NULL) {
-        shared_lock(seat, request, answer);
+    struct agent_group *agent_group = find_agent_group(context, request->part, response);
+    if (agent_group != NULL) {
+        strict_routes_lock(agent_group, request, response);
     }
 }
 
-static void put_runner(void *context, const struct request *request, struct answer *answer)
+static void put_runner(void *context, const struct request *request, struct response *response)
 {
-    control(context, request, registration_report, answer);
+    control(context, request, registration_report, response);
 }
 
-static void post_call(void *context, const struct request *request, struct answer *answer)
+static void post_call(void *context, const struct request *request, struct response *response)
 {
-    control(context, request, shared_call, answer);
+    control(context, request, strict_routes_call, response);
 }
 
-static void post_strict(void *context, const struct request *request, struct answer *answer)
+static void post_strict(void *context, const struct request *request, struct response *response)
 {
-    control(context, request, shared_change, answer);
+    control(context, request, strict_routes_change, response);
 }
 
-static void post_reload(void *context, const struct request *request, struct answer *answer)
+static void post_reload(void *context, const struct request *request, struct response *response)
 {
     struct api *api = context;
     (void)request;
-    reload_route_post(&api->reload_waiters, api->agent, answer);
+    reload_route_post(&api->reload_waiters, api->agent, response);
 }
 
 // --- Web page ------------------------------------------------------------------------------------
 
-static void get_page(void *context, const struct request *request, struct answer *answer)
+static void get_page(void *context, const struct request *request, struct response *response)
 {
     const char *known = request_header(request, "If-None-Match");
     (void)context;
-    answer->page = &live_page;
-    answer->status = known != NULL && strstr(known, live_page.etag) != NULL ? 304 : 200;
+    response->page = &live_page;
+    response->status = known != NULL && strstr(known, live_page.etag) != NULL ? 304 : 200;
 }
 
 static const struct route routes[] = {
@@ -413,22 +423,22 @@ static const struct route routes[] = {
 
 // --- Module callbacks ----------------------------------------------------------------------------
 
-static void on_join(void *self, struct seat *seat, bool *has_memory)
+static void on_join(void *self, struct agent_group *agent_group, bool *has_memory)
 {
     struct api *api = self;
-    *has_memory &= state_init(&api->states[seat->number]);
+    *has_memory &= api_state_init(&api->states[agent_group->number]);
 }
 
 static void note_link(struct api *api, const struct actor_event *event)
 {
-    free(api->link_fault);
-    api->link_fault = event->type == ACTOR_EVENT_LINK_DOWN ? strdup(event->reason) : NULL;
+    free(api->link_error);
+    api->link_error = event->type == ACTOR_EVENT_LINK_DOWN ? strdup(event->reason) : NULL;
 }
 
 // Renewals are frequent, and would push all other events out of the history.
-static bool renews_lease(const struct state *state, const struct actor_event *event)
+static bool renews_lease(const struct api_state *state, const struct actor_event *event)
 {
-    const char *steady = state_steady(state);
+    const char *steady = api_state_steady(state);
     if (event->type == ACTOR_EVENT_STEADY) {
         return steady != NULL && strcmp(steady, event->node) == 0 &&
                event->epoch == state->own_epoch;
@@ -436,47 +446,49 @@ static bool renews_lease(const struct state *state, const struct actor_event *ev
     return event->type == ACTOR_EVENT_RENEW && event->term != 0;
 }
 
-static void on_event(void *self, struct seat *seat, const struct actor_event *event,
+static void on_event(void *self, struct agent_group *agent_group, const struct actor_event *event,
                      const char *json)
 {
     struct api *api = self;
     if (event->type == ACTOR_EVENT_LINK_UP || event->type == ACTOR_EVENT_LINK_DOWN) {
         note_link(api, event);
     }
-    bool is_renewal = renews_lease(&api->states[seat->number], event);
-    state_event(&api->states[seat->number], event, json);
-    metrics_event(&api->metrics[seat->number], event);
+    bool is_renewal = renews_lease(&api->states[agent_group->number], event);
+    api_state_event(&api->states[agent_group->number], event, json);
+    metrics_event(&api->metrics[agent_group->number], event);
     if (is_renewal) {
-        feed_pass(api->feed, event->group, json);
+        event_stream_publish_transient(api->feed, event->group, json);
     } else {
-        feed_event(api->feed, event->group, json);
+        event_stream_publish(api->feed, event->group, json);
     }
 }
 
-static void on_told(void *self, struct seat *seat, const char *who, const void *payload, size_t len)
+static void on_told(void *self, struct agent_group *agent_group, const char *who,
+                    const void *payload, size_t len)
 {
     const struct api *api = self;
-    json_t *told = control_told(payload, len);
-    if (told == NULL) {
+    json_t *message = control_parse_message(payload, len);
+    if (message == NULL) {
         return;
     }
-    json_t *event = json_pack("{s:s, s:s, s:s, s:s, s:f, s:s, s:o}", "event", "told", "group",
-                              seat->settings->name, "node", actor_link_name(api->agent->link),
-                              "time", utc_text(now_utc_ms()).text, "mono", (double)now_ns() / 1e9,
-                              "member", who, "data", told);
+    json_t *event =
+        json_pack("{s:s, s:s, s:s, s:s, s:f, s:s, s:o}", "event", "told", "group",
+                  agent_group->settings->name, "node", actor_link_name(api->agent->link), "time",
+                  utc_text(now_utc_ms()).text, "mono", (double)now_ns() / 1e9, "member", who,
+                  "data", message);
     char *text = exact_json_dumps(event, 0);
     if (text != NULL) {
-        feed_event(api->feed, seat->settings->name, text);
+        event_stream_publish(api->feed, agent_group->settings->name, text);
     }
     free(text);
     json_decref(event);
 }
 
-static void on_part(void *self, struct seat *seat)
+static void on_part(void *self, struct agent_group *agent_group)
 {
     struct api *api = self;
-    state_free(&api->states[seat->number]);
-    api->metrics[seat->number] = (struct metrics){0};
+    api_state_free(&api->states[agent_group->number]);
+    api->metrics[agent_group->number] = (struct metrics){0};
 }
 
 // --- Listeners and lifecycle ---------------------------------------------------------------------
@@ -498,11 +510,11 @@ static int listen_at(struct api *api, const char *place, char *why, size_t why_s
         listener++;
     }
     snprintf(listener->place, sizeof listener->place, "%s", place);
-    guard_init(&listener->guard, place, api->agent);
+    auth_init(&listener->auth, place, api->agent);
     listener->site = (struct site){.routes = routes,
                                    .route_count = sizeof routes / sizeof *routes,
-                                   .admit = guard_admit,
-                                   .admit_context = &listener->guard,
+                                   .admit = auth_admit,
+                                   .admit_context = &listener->auth,
                                    .context = api,
                                    .connections_max = CONNECTIONS_MAX};
     return server_open(&listener->server, actor_link_loop(api->agent->link), place, &listener->site,
@@ -515,18 +527,18 @@ static void listen_at_standard_place(struct api *api)
 {
     char place[256], why[256];
     const char *node = actor_link_name(api->agent->link);
-    guard_standard_place(place, sizeof place, node);
+    auth_default_endpoint(place, sizeof place, node);
     int error = find_listener(api, place) != NULL ? 0 : listen_at(api, place, why, sizeof why);
     if (error == -EADDRINUSE) {
         char name[160];
         snprintf(name, sizeof name, "%s@%s", node, api->agent->settings->groups[0].name);
-        guard_standard_place(place, sizeof place, name);
+        auth_default_endpoint(place, sizeof place, name);
         error = listen_at(api, place, why, sizeof why);
     }
     api->standard = find_listener(api, place);
     if (error != 0) {
-        log_say(ACTOR_LOG_INFO, "%s: %s -> actorctl cannot ask this agent (see --listen)", place,
-                why);
+        log_printf(ACTOR_LOG_INFO, "%s: %s -> actorctl cannot ask this agent (see --listen)", place,
+                   why);
     }
 }
 
@@ -538,8 +550,8 @@ static enum status listen_everywhere(struct api *api)
         const char *place = settings->listen[i];
         int error = strcmp(place, "none") == 0 ? 0 : listen_at(api, place, why, sizeof why);
         if (error != 0) {
-            log_say(ACTOR_LOG_ERROR, "--listen %s: %s", place, why);
-            return error == -EINVAL ? STATUS_USAGE : STATUS_TROUBLE;
+            log_printf(ACTOR_LOG_ERROR, "--listen %s: %s", place, why);
+            return error == -EINVAL ? STATUS_USAGE : STATUS_ERROR;
         }
     }
     if (settings->listen_count == 0) {
@@ -550,7 +562,7 @@ static enum status listen_everywhere(struct api *api)
 
 // Opens the new listeners of a reload. A port that this agent still holds under another address is
 // left to the restart.
-static void prepare(void *self, const struct settings *next, struct faults *errors)
+static void prepare(void *self, const struct settings *next, struct diagnostics *errors)
 {
     struct api *api = self;
     char why[256];
@@ -562,8 +574,8 @@ static void prepare(void *self, const struct settings *next, struct faults *erro
         int error = listen_at(api, place, why, sizeof why);
         if (error != 0 &&
             (error != -EADDRINUSE || !listener_is_moved(api->agent->settings, next, place))) {
-            faults_add(errors, givens_where(next->givens, "listen", place), "%s: %s",
-                       shown_word(place).text, why);
+            diagnostics_add(errors, raw_values_origin(next->raw_values, "listen", place), "%s: %s",
+                            printable_text(place).text, why);
         }
     }
     if (next->listen_count == 0 && api->agent->settings->listen_count > 0) {
@@ -609,19 +621,19 @@ static enum status open_api(struct agent *agent, void **self)
 {
     struct api *api = calloc(1, sizeof *api);
     if (api == NULL) {
-        return STATUS_TROUBLE;
+        return STATUS_ERROR;
     }
     api->agent = agent;
-    api->feed = feed_new(actor_link_loop(agent->link), on_reader_left, agent);
+    api->feed = event_stream_new(actor_link_loop(agent->link), on_reader_left, agent);
     *self = api;
-    return api->feed != NULL ? listen_everywhere(api) : STATUS_TROUBLE;
+    return api->feed != NULL ? listen_everywhere(api) : STATUS_ERROR;
 }
 
 static void stop(void *self)
 {
     struct api *api = self;
     if (api->feed != NULL) {
-        feed_close(api->feed);
+        event_stream_close(api->feed);
     }
     reload_route_cancel(&api->reload_waiters);
     for (int i = 0; i < LISTENERS_MAX; i++) {
@@ -632,16 +644,16 @@ static void stop(void *self)
 static void free_api(void *self)
 {
     struct api *api = self;
-    free(api->link_fault);
+    free(api->link_error);
     free(api);
 }
 
-const struct sink api_sink = {.open = open_api,
-                              .join = on_join,
-                              .event = on_event,
-                              .told = on_told,
-                              .prepare = prepare,
-                              .reloaded = on_reloaded,
-                              .part = on_part,
-                              .stop = stop,
-                              .free = free_api};
+const struct module api_module = {.open = open_api,
+                                  .join = on_join,
+                                  .event = on_event,
+                                  .message = on_told,
+                                  .prepare = prepare,
+                                  .reloaded = on_reloaded,
+                                  .part = on_part,
+                                  .stop = stop,
+                                  .free = free_api};

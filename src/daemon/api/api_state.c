@@ -12,19 +12,19 @@
 
 enum { ABOUT_MAX = 4200, VALUE_MAX = 2048, STATUS_MAX = 65536 };
 
-bool state_init(struct state *state)
+bool api_state_init(struct api_state *state)
 {
     state->members = json_object();
     return state->members != NULL;
 }
 
-void state_free(struct state *state)
+void api_state_free(struct api_state *state)
 {
     free(state->slot);
     free(state->setup);
     free(state->settled);
     json_decref(state->members);
-    *state = (struct state){0};
+    *state = (struct api_state){0};
 }
 
 static json_t *seconds(int64_t ns)
@@ -40,12 +40,12 @@ static void keep(char **text, const char *json)
     *text = json != NULL ? strdup(json) : NULL;
 }
 
-static void name_steady(struct state *state, const char *name)
+static void name_steady(struct api_state *state, const char *name)
 {
     snprintf(state->steady, sizeof state->steady, "%s", name);
 }
 
-static void member_left(struct state *state, const char *member)
+static void member_left(struct api_state *state, const char *member)
 {
     json_object_del(state->members, member);
     if (strcmp(state->steady, member) == 0) {
@@ -53,9 +53,9 @@ static void member_left(struct state *state, const char *member)
     }
 }
 
-void state_event(struct state *state, const struct actor_event *event, const char *json)
+void api_state_event(struct api_state *state, const struct actor_event *event, const char *json)
 {
-    watch_event(&state->watch, event);
+    group_state_event(&state->watch, event);
     switch (event->type) {
     case ACTOR_EVENT_SLOT:
         keep(&state->slot, json);
@@ -116,13 +116,13 @@ void state_event(struct state *state, const struct actor_event *event, const cha
 
 // --- Queries -------------------------------------------------------------------------------------
 
-const char *state_leader(const struct state *state, const struct seat *seat)
+const char *api_state_leader(const struct api_state *state, const struct agent_group *group)
 {
-    return seat_has_turn(seat) ? actor_link_name(seat->agent->link)
-                               : watch_leader(&state->watch, now_ns());
+    return agent_group_has_turn(group) ? actor_link_name(group->agent->link)
+                                       : group_state_leader(&state->watch, now_ns());
 }
 
-const char *state_steady(const struct state *state)
+const char *api_state_steady(const struct api_state *state)
 {
     return state->steady[0] != '\0' ? state->steady : NULL;
 }
@@ -146,17 +146,17 @@ static void add_facts(void *facts, const struct actor_other *other)
                                   seconds(other->back_by_ns), "ready", !other->is_unready));
 }
 
-static json_t *list_members(const struct state *state, const struct seat *seat)
+static json_t *list_members(const struct api_state *state, const struct agent_group *group)
 {
     json_t *list = json_array(), *facts = json_object(), *since;
     const char *name;
     char text[ABOUT_MAX];
-    if (seat->actor != NULL) {
-        actor_others(seat->actor, add_facts, facts);
+    if (group->actor != NULL) {
+        actor_others(group->actor, add_facts, facts);
     }
     json_object_foreach(state->members, name, since)
     {
-        bool is_told = actor_peer_about(seat->agent->link, name, text, sizeof text) > 0;
+        bool is_told = actor_peer_about(group->agent->link, name, text, sizeof text) > 0;
         json_t *about = is_told ? json_loads(text, 0, NULL) : NULL;
         json_t *member =
             json_pack("{s:s, s:O, s:o*}", "name", name, "since", since, "about", about);
@@ -188,7 +188,7 @@ static json_t *value_of(const struct actor *actor)
 }
 
 // Returns the member names in index order, or JSON null while the group settles.
-static json_t *list_places(const struct state *state)
+static json_t *list_places(const struct api_state *state)
 {
     json_t *settled = state->settled != NULL ? json_loads(state->settled, 0, NULL) : NULL;
     json_t *places = json_incref(json_object_get(settled, "members"));
@@ -197,48 +197,50 @@ static json_t *list_places(const struct state *state)
 }
 
 // Returns the status of a strict group, or JSON null for any other group.
-static json_t *strict_json(const struct seat *seat)
+static json_t *strict_json(const struct agent_group *group)
 {
-    char *text = seat->strict != NULL ? malloc(STATUS_MAX) : NULL;
-    bool is_told = text != NULL && actor_strict_status(seat->strict, text, STATUS_MAX) > 0;
+    char *text = group->strict != NULL ? malloc(STATUS_MAX) : NULL;
+    bool is_told = text != NULL && actor_strict_status(group->strict, text, STATUS_MAX) > 0;
     json_t *strict = is_told ? json_loads(text, 0, NULL) : NULL;
     free(text);
     return strict != NULL ? strict : json_null();
 }
 
-static const char *role_of(const struct state *state, const struct seat *seat)
+static const char *role_of(const struct api_state *state, const struct agent_group *group)
 {
-    return state->is_silent         ? "silent"
-           : seat_has_turn(seat)    ? "leader"
-           : !seat_is_enabled(seat) ? "disabled"
-                                    : "follower";
+    return state->is_silent                 ? "silent"
+           : agent_group_has_turn(group)    ? "leader"
+           : !agent_group_is_enabled(group) ? "disabled"
+                                            : "follower";
 }
 
-json_t *state_json(const struct state *state, const struct seat *seat)
+json_t *api_state_json(const struct api_state *state, const struct agent_group *group)
 {
     static const char *const of_slot[] = {"slot", "ring", NULL};
     static const char *const of_settled[] = {"index", "total", "view", NULL};
     static const char *const of_setup[] = {"version", "cycle",    "gap", "nodes", "splits",
                                            "n_hosts", "force_in", "by",  NULL};
-    const struct actor *actor = seat->actor;
+    const struct actor *actor = group->actor;
     json_t *parameters = json_object();
-    json_t *group = json_pack(
+    json_t *object = json_pack(
         "{s:s, s:s, s:o, s:s, s:s?, s:o, s:s?, s:o, s:b, s:o, s:o, s:o, s:o}", "group",
-        seat->settings->name, "node", actor_link_name(seat->agent->link), "mono", seconds(now_ns()),
-        "role", role_of(state, seat), "leader", state_leader(state, seat), "until",
-        seconds(actor != NULL ? actor_tagged_until(actor) : 0), "steady", state_steady(state),
-        "steady_until", seconds(actor != NULL ? actor_steady_until(actor) : 0), "enabled",
-        seat_is_enabled(seat), "value", value_of(actor), "members", list_members(state, seat),
-        "parameters", parameters, "drops", list_drops(actor));
-    json_object_set_new(group, "ends", seconds(state->watch.holds ? state->watch.turn_ends_ns : 0));
-    take_keys(group, state->slot, of_slot);
-    take_keys(group, state->settled, of_settled);
-    uint64_t epoch = seat_is_steady(seat) ? state->own_epoch : actor_epoch(actor);
-    json_object_set_new(group, "epoch", json_integer((json_int_t)epoch));
-    json_object_set_new(group, "runners", json_integer(runners_count(seat)));
-    json_object_set_new(group, "stopping", json_boolean(seat->is_stopping));
-    json_object_set_new(group, "places", list_places(state));
-    json_object_set_new(group, "strict", strict_json(seat));
+        group->settings->name, "node", actor_link_name(group->agent->link), "mono",
+        seconds(now_ns()), "role", role_of(state, group), "leader", api_state_leader(state, group),
+        "until", seconds(actor != NULL ? actor_tagged_until(actor) : 0), "steady",
+        api_state_steady(state), "steady_until",
+        seconds(actor != NULL ? actor_steady_until(actor) : 0), "enabled",
+        agent_group_is_enabled(group), "value", value_of(actor), "members",
+        list_members(state, group), "parameters", parameters, "drops", list_drops(actor));
+    json_object_set_new(object, "ends",
+                        seconds(state->watch.holds ? state->watch.turn_ends_ns : 0));
+    take_keys(object, state->slot, of_slot);
+    take_keys(object, state->settled, of_settled);
+    uint64_t epoch = agent_group_is_steady(group) ? state->own_epoch : actor_epoch(actor);
+    json_object_set_new(object, "epoch", json_integer((json_int_t)epoch));
+    json_object_set_new(object, "runners", json_integer(runners_count(group)));
+    json_object_set_new(object, "stopping", json_boolean(group->is_stopping));
+    json_object_set_new(object, "places", list_places(state));
+    json_object_set_new(object, "strict", strict_json(group));
     take_keys(parameters, state->setup, of_setup);
-    return group;
+    return object;
 }

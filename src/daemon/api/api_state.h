@@ -1,15 +1,15 @@
 // SPDX-License-Identifier: MIT
 // The state of a group, derived from its events and rendered as JSON for the API.
-#ifndef DAEMON_STATE_H
-#define DAEMON_STATE_H
+#ifndef DAEMON_API_API_STATE_H
+#define DAEMON_API_API_STATE_H
 
 #include "daemon/agent/group_state.h"
 #include "daemon/agent/module.h"
 
 struct json_t;
 
-struct state {
-    struct watch watch;
+struct api_state {
+    struct group_state watch;
     char steady[65];        // the steady leader; "": none
     uint64_t own_epoch;     // epoch of this node's last steady event
     char *slot;             // the last slot event as JSON, or NULL
@@ -20,16 +20,16 @@ struct state {
 };
 
 // `state` must be zeroed. Returns false if out of memory.
-bool state_init(struct state *state);
-void state_free(struct state *state);
+bool api_state_init(struct api_state *state);
+void api_state_free(struct api_state *state);
 
-void state_event(struct state *state, const struct actor_event *event, const char *json);
+void api_state_event(struct api_state *state, const struct actor_event *event, const char *json);
 
 // Returns the node that is known to have the turn, or NULL.
-const char *state_leader(const struct state *state, const struct seat *seat);
-const char *state_steady(const struct state *state);
+const char *api_state_leader(const struct api_state *state, const struct agent_group *group);
+const char *api_state_steady(const struct api_state *state);
 
 // Returns the group object of doc/api.md as a new reference.
-struct json_t *state_json(const struct state *state, const struct seat *seat);
+struct json_t *api_state_json(const struct api_state *state, const struct agent_group *group);
 
 #endif

@@ -10,15 +10,15 @@ static enum status open_api(struct agent *agent, void **self)
     if (agent->settings->listen_count == 0) {
         return STATUS_OK;
     }
-    log_say(ACTOR_LOG_ERROR, "--listen: this build has no HTTP (it was left out with "
-                             "--without-microhttpd)");
+    log_printf(ACTOR_LOG_ERROR, "--listen: this build has no HTTP (it was left out with "
+                                "--without-microhttpd)");
     return STATUS_USAGE;
 }
 
-static void prepare(void *self, const struct settings *next, struct faults *errors)
+static void prepare(void *self, const struct settings *next, struct diagnostics *errors)
 {
     (void)self;
     listener_check(next, errors);
 }
 
-const struct sink api_sink = {.open = open_api, .prepare = prepare};
+const struct module api_module = {.open = open_api, .prepare = prepare};

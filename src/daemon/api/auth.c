@@ -14,16 +14,15 @@
 
 enum { TOKEN_MAX = 4096 };
 
-void guard_init(struct guard *guard, const char *place, const struct agent *agent)
+void auth_init(struct auth *auth, const char *place, const struct agent *agent)
 {
-    *guard = (struct guard){.agent = agent};
+    *auth = (struct auth){.agent = agent};
     if (!place_is_path(place)) {
-        snprintf(guard->host, sizeof guard->host, "%.*s", (int)(strrchr(place, ':') - place),
-                 place);
+        snprintf(auth->host, sizeof auth->host, "%.*s", (int)(strrchr(place, ':') - place), place);
     }
 }
 
-void guard_standard_place(char *place, size_t size, const char *node)
+void auth_default_endpoint(char *place, size_t size, const char *node)
 {
     const char *user = getenv("XDG_RUNTIME_DIR");
     char directory[200];
@@ -43,10 +42,10 @@ static bool is_host(const char *header, const char *host)
 
 // Blocks DNS rebinding: a request from a foreign web page carries that site's name as its Host. A
 // missing header is allowed, because browsers always send the header.
-static bool is_host_allowed(const struct guard *guard, const char *header)
+static bool is_host_allowed(const struct auth *auth, const char *header)
 {
-    const struct settings *settings = guard->agent->settings;
-    bool is_allowed = header == NULL || is_host(header, guard->host) ||
+    const struct settings *settings = auth->agent->settings;
+    bool is_allowed = header == NULL || is_host(header, auth->host) ||
                       is_host(header, "localhost") || is_host(header, "127.0.0.1") ||
                       is_host(header, "[::1]");
     for (int i = 0; i < settings->allowed_host_count && !is_allowed; i++) {
@@ -114,34 +113,34 @@ static const struct sockaddr *peer_of(const struct request *request)
         ->client_addr;
 }
 
-bool guard_may_change(const struct agent *agent, const struct request *request)
+bool auth_may_change(const struct agent *agent, const struct request *request)
 {
     const struct sockaddr *peer = peer_of(request);
     return (peer != NULL && peer->sa_family == AF_UNIX) || has_token(agent, request);
 }
 
-bool guard_admit(const void *context, const struct request *request, struct answer *answer)
+bool auth_admit(const void *context, const struct request *request, struct response *response)
 {
-    const struct guard *guard = context;
-    if (guard->host[0] == '\0') {
+    const struct auth *auth = context;
+    if (auth->host[0] == '\0') {
         return true;
     }
     const char *host = request_header(request, "Host");
-    if (!is_host_allowed(guard, host)) {
-        answer_refuse(answer, 403,
-                      "the host %s is not allowed (allowed: %s, localhost and what "
-                      "--allow-host names)",
-                      host, guard->host);
+    if (!is_host_allowed(auth, host)) {
+        response_error(response, 403,
+                       "the host %s is not allowed (allowed: %s, localhost and what "
+                       "--allow-host names)",
+                       host, auth->host);
         return false;
     }
     const struct sockaddr *peer = peer_of(request);
     bool only_reads = strcmp(request->method, "GET") == 0;
     bool is_page = only_reads && strcmp(request->path, "/") == 0; // the page prompts for the token
-    if (is_page || (only_reads && is_loopback(peer)) || has_token(guard->agent, request)) {
+    if (is_page || (only_reads && is_loopback(peer)) || has_token(auth->agent, request)) {
         return true;
     }
-    answer_refuse(
-        answer, 401,
+    response_error(
+        response, 401,
         "%s over TCP needs the header \"Authorization: Bearer TOKEN\", with what stands in "
         "--token-file",
         only_reads ? "a question from another host" : "to change something");

@@ -2,27 +2,27 @@
 // Access control for the local API. A client that can open the Unix socket has full access. TCP
 // needs checks, because every local program can reach the port, and so can web pages in a local
 // browser.
-#ifndef DAEMON_GUARD_H
-#define DAEMON_GUARD_H
+#ifndef DAEMON_API_AUTH_H
+#define DAEMON_API_AUTH_H
 
 #include "daemon/agent/module.h"
 #include "daemon/http/server.h"
 
-struct guard {
+struct auth {
     char host[256]; // host part of the endpoint; "": a Unix socket
     const struct agent *agent;
 };
 
-void guard_init(struct guard *guard, const char *place, const struct agent *agent);
+void auth_init(struct auth *auth, const char *place, const struct agent *agent);
 
-// The admit() callback of a site. `guard` points to a struct guard.
-bool guard_admit(const void *guard, const struct request *request, struct answer *answer);
+// The admit() callback of a site. `guard` points to a struct auth.
+bool auth_admit(const void *auth, const struct request *request, struct response *response);
 
 // Whether an admitted GET request may also change state.
-bool guard_may_change(const struct agent *agent, const struct request *request);
+bool auth_may_change(const struct agent *agent, const struct request *request);
 
 // Writes the default socket path, NODE.sock in the runtime directory. Creates the directory if
 // necessary.
-void guard_standard_place(char *place, size_t size, const char *node);
+void auth_default_endpoint(char *place, size_t size, const char *node);
 
 #endif

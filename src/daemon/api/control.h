@@ -9,13 +9,14 @@
 struct json_t;
 
 // Applies the request body. Writes to `answer` only on an error.
-typedef void control_fn(struct seat *seat, const struct json_t *body, struct answer *answer);
+typedef void control_fn(struct agent_group *group, const struct json_t *body,
+                        struct response *response);
 
 control_fn control_value, control_enabled, control_away, control_handover, control_steady,
     control_epoch, control_drained, control_parameters, control_tell;
 
 // Parses a message that another agent's API sent. Returns a new reference, or NULL for any other
 // payload.
-struct json_t *control_told(const void *payload, size_t len);
+struct json_t *control_parse_message(const void *payload, size_t len);
 
 #endif

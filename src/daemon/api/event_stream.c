@@ -25,21 +25,21 @@ struct reader {
     char group[65];        // "": all groups
 };
 
-struct feed {
+struct event_stream {
     uint64_t begun; // start time in ms; makes event IDs unique across restarts
     uint64_t count; // events since the start
-    struct entry entries[FEED_EVENTS_MAX];
-    struct reader readers[FEED_READERS_MAX];
+    struct entry entries[EVENT_STREAM_EVENTS_MAX];
+    struct reader readers[EVENT_STREAM_READERS_MAX];
     uv_timer_t timer;
-    feed_left_fn *on_left;
+    event_stream_left_fn *on_left;
     void *context;
 };
 
 static void on_beat(uv_timer_t *timer)
 {
-    const struct feed *feed = timer->data;
+    const struct event_stream *feed = timer->data;
     bool has_readers = false;
-    for (int i = 0; i < FEED_READERS_MAX; i++) {
+    for (int i = 0; i < EVENT_STREAM_READERS_MAX; i++) {
         if (feed->readers[i].stream != NULL) {
             stream_write(feed->readers[i].stream, ":\n\n", 3);
             has_readers = true;
@@ -50,9 +50,9 @@ static void on_beat(uv_timer_t *timer)
     }
 }
 
-struct feed *feed_new(uv_loop_t *loop, feed_left_fn *on_left, void *context)
+struct event_stream *event_stream_new(uv_loop_t *loop, event_stream_left_fn *on_left, void *context)
 {
-    struct feed *feed = calloc(1, sizeof *feed);
+    struct event_stream *feed = calloc(1, sizeof *feed);
     if (feed != NULL) {
         feed->begun = (uint64_t)now_utc_ms();
         uv_timer_init(loop, &feed->timer);
@@ -65,16 +65,16 @@ struct feed *feed_new(uv_loop_t *loop, feed_left_fn *on_left, void *context)
 
 static void on_closed(uv_handle_t *handle)
 {
-    struct feed *feed = handle->data;
-    for (int i = 0; i < FEED_EVENTS_MAX; i++) {
+    struct event_stream *feed = handle->data;
+    for (int i = 0; i < EVENT_STREAM_EVENTS_MAX; i++) {
         free(feed->entries[i].json);
     }
     free(feed);
 }
 
-void feed_close(struct feed *feed)
+void event_stream_close(struct event_stream *feed)
 {
-    for (int i = 0; i < FEED_READERS_MAX; i++) {
+    for (int i = 0; i < EVENT_STREAM_READERS_MAX; i++) {
         if (feed->readers[i].stream != NULL) {
             stream_end(feed->readers[i].stream);
         }
@@ -90,7 +90,7 @@ static bool wants(const struct reader *reader, const char *group)
            (reader->group[0] == '\0' || strcmp(reader->group, group) == 0);
 }
 
-static void write_event(const struct feed *feed, struct stream *stream, uint64_t number,
+static void write_event(const struct event_stream *feed, struct stream *stream, uint64_t number,
                         const char *json)
 {
     char line[EVENT_MAX_BYTES];
@@ -101,13 +101,13 @@ static void write_event(const struct feed *feed, struct stream *stream, uint64_t
     }
 }
 
-void feed_event(struct feed *feed, const char *group, const char *json)
+void event_stream_publish(struct event_stream *feed, const char *group, const char *json)
 {
-    struct entry *entry = &feed->entries[feed->count % FEED_EVENTS_MAX];
+    struct entry *entry = &feed->entries[feed->count % EVENT_STREAM_EVENTS_MAX];
     free(entry->json);
     entry->json = strdup(json);
     snprintf(entry->group, sizeof entry->group, "%s", group);
-    for (int i = 0; i < FEED_READERS_MAX; i++) {
+    for (int i = 0; i < EVENT_STREAM_READERS_MAX; i++) {
         if (wants(&feed->readers[i], group)) {
             write_event(feed, feed->readers[i].stream, feed->count, json);
         }
@@ -115,18 +115,18 @@ void feed_event(struct feed *feed, const char *group, const char *json)
     feed->count++;
 }
 
-void feed_tell(struct stream *stream, const char *json)
+void event_stream_send_to(struct stream *stream, const char *json)
 {
     stream_write(stream, "data: ", 6);
     stream_write(stream, json, strlen(json));
     stream_write(stream, "\n\n", 2);
 }
 
-void feed_pass(struct feed *feed, const char *group, const char *json)
+void event_stream_publish_transient(struct event_stream *feed, const char *group, const char *json)
 {
-    for (int i = 0; i < FEED_READERS_MAX; i++) {
+    for (int i = 0; i < EVENT_STREAM_READERS_MAX; i++) {
         if (wants(&feed->readers[i], group)) {
-            feed_tell(feed->readers[i].stream, json);
+            event_stream_send_to(feed->readers[i].stream, json);
         }
     }
 }
@@ -135,8 +135,8 @@ void feed_pass(struct feed *feed, const char *group, const char *json)
 
 static void on_ended(void *context, const struct stream *stream)
 {
-    struct feed *feed = context;
-    for (int i = 0; i < FEED_READERS_MAX; i++) {
+    struct event_stream *feed = context;
+    for (int i = 0; i < EVENT_STREAM_READERS_MAX; i++) {
         if (feed->readers[i].stream == stream) {
             feed->readers[i].stream = NULL;
         }
@@ -146,7 +146,7 @@ static void on_ended(void *context, const struct stream *stream)
 
 // Sets `*next` to the number of the event after `last_id`. Returns false if the history cannot
 // resume from that ID.
-static bool find_next(const struct feed *feed, const char *last_id, uint64_t *next)
+static bool find_next(const struct event_stream *feed, const char *last_id, uint64_t *next)
 {
     char begun[24], *end = NULL;
     size_t len = (size_t)snprintf(begun, sizeof begun, "%" PRIu64 ".", feed->begun);
@@ -159,28 +159,28 @@ static bool find_next(const struct feed *feed, const char *last_id, uint64_t *ne
         return false;
     }
     *next = last + 1;
-    return feed->count - *next <= FEED_EVENTS_MAX;
+    return feed->count - *next <= EVENT_STREAM_EVENTS_MAX;
 }
 
-static void catch_up(const struct feed *feed, const struct reader *reader, uint64_t next)
+static void catch_up(const struct event_stream *feed, const struct reader *reader, uint64_t next)
 {
     for (; next < feed->count; next++) {
-        const struct entry *entry = &feed->entries[next % FEED_EVENTS_MAX];
+        const struct entry *entry = &feed->entries[next % EVENT_STREAM_EVENTS_MAX];
         if (entry->json != NULL && wants(reader, entry->group)) {
             write_event(feed, reader->stream, next, entry->json);
         }
     }
 }
 
-struct stream *feed_open(struct feed *feed, const char *group, const char *last_id, bool past,
-                         bool *has_missed)
+struct stream *event_stream_subscribe(struct event_stream *feed, const char *group,
+                                      const char *last_id, bool past, bool *has_missed)
 {
     int i = 0;
     uint64_t next = 0;
-    while (i < FEED_READERS_MAX && feed->readers[i].stream != NULL) {
+    while (i < EVENT_STREAM_READERS_MAX && feed->readers[i].stream != NULL) {
         i++;
     }
-    struct stream *stream = i < FEED_READERS_MAX ? stream_new(on_ended, feed) : NULL;
+    struct stream *stream = i < EVENT_STREAM_READERS_MAX ? stream_new(on_ended, feed) : NULL;
     if (stream == NULL) {
         return NULL;
     }
@@ -189,7 +189,8 @@ struct stream *feed_open(struct feed *feed, const char *group, const char *last_
     snprintf(reader->group, sizeof reader->group, "%s", group != NULL ? group : "");
     *has_missed = !find_next(feed, last_id, &next);
     if (*has_missed) {
-        next = past && feed->count > FEED_EVENTS_MAX ? feed->count - FEED_EVENTS_MAX : 0;
+        next = past && feed->count > EVENT_STREAM_EVENTS_MAX ? feed->count - EVENT_STREAM_EVENTS_MAX
+                                                             : 0;
     }
     if (!*has_missed || past) {
         catch_up(feed, reader, next);

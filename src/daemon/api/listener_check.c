@@ -9,15 +9,15 @@
 #include <string.h>
 #include <unistd.h>
 
-static void check_place(const char *name, const char *place, struct faults *errors)
+static void check_place(const char *name, const char *place, struct diagnostics *errors)
 {
     char why[256];
     if (!place_check(place, why, sizeof why)) {
-        faults_add(errors, name, "%s: %s", shown_word(place).text, why);
+        diagnostics_add(errors, name, "%s: %s", printable_text(place).text, why);
     }
 }
 
-void listener_check(const struct settings *settings, struct faults *errors)
+void listener_check(const struct settings *settings, struct diagnostics *errors)
 {
     for (int i = 0; i < settings->listen_count; i++) {
         if (strcmp(settings->listen[i], "none") != 0) {
@@ -118,23 +118,24 @@ bool listener_is_any_moved(const struct settings *old, const struct settings *ne
 }
 
 // Other errors than an address in use are found by listener_check() and preflight_group().
-static void check_free(const struct settings *next, const struct use *use, struct faults *errors)
+static void check_free(const struct settings *next, const struct use *use,
+                       struct diagnostics *errors)
 {
     char why[256], buffer[32];
     const char *place =
-        strncmp(use->place, "unix:", 5) == 0 ? use->place + 5 : bloc_place(use->place, buffer);
+        strncmp(use->place, "unix:", 5) == 0 ? use->place + 5 : bloc_endpoint(use->place, buffer);
     int fd = place_listen(place, why, sizeof why);
     if (fd >= 0) {
         close(fd);
         place_leave(place);
     } else if (fd == -EADDRINUSE) {
-        faults_add(errors, givens_where(next->givens, use->setting, use->place), "%s: %s",
-                   shown_word(use->place).text, why);
+        diagnostics_add(errors, raw_values_origin(next->raw_values, use->setting, use->place),
+                        "%s: %s", printable_text(use->place).text, why);
     }
 }
 
 void listener_check_free(const struct settings *old, const struct settings *next,
-                         struct faults *errors)
+                         struct diagnostics *errors)
 {
     struct listeners before, after;
     list_listeners(old, &before);

@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: MIT
 // Checks the settings of all HTTP listeners without opening them.
-#ifndef DAEMON_LISTENER_CHECK_H
-#define DAEMON_LISTENER_CHECK_H
+#ifndef DAEMON_API_LISTENER_CHECK_H
+#define DAEMON_API_LISTENER_CHECK_H
 
 #include "daemon/config/settings.h"
 
 // An address that is in use passes: the running agent may hold it.
-void listener_check(const struct settings *settings, struct faults *errors);
+void listener_check(const struct settings *settings, struct diagnostics *errors);
 
 // The functions below compare the settings of the running agent with those of a reload.
 
@@ -16,6 +16,6 @@ bool listener_is_any_moved(const struct settings *old, const struct settings *ne
 
 // Adds an error for each new address of bloc, sync-listen or strict-listen that is in use.
 void listener_check_free(const struct settings *old, const struct settings *next,
-                         struct faults *errors);
+                         struct diagnostics *errors);
 
 #endif

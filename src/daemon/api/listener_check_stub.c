@@ -2,12 +2,12 @@
 // A build without libmicrohttpd has no listeners.
 #include "listener_check.h"
 
-void listener_check(const struct settings *settings, struct faults *errors)
+void listener_check(const struct settings *settings, struct diagnostics *errors)
 {
     if (settings->listen_count > 0 || settings->sync_listen != NULL ||
         settings->bloc.place != NULL) {
-        faults_add(errors, "listen, sync-listen, bloc",
-                   "this build has no HTTP (it was left out with --without-microhttpd)");
+        diagnostics_add(errors, "listen, sync-listen, bloc",
+                        "this build has no HTTP (it was left out with --without-microhttpd)");
     }
 }
 
@@ -19,7 +19,7 @@ bool listener_is_any_moved(const struct settings *old, const struct settings *ne
 }
 
 void listener_check_free(const struct settings *old, const struct settings *next,
-                         struct faults *errors)
+                         struct diagnostics *errors)
 {
     (void)old;
     (void)next;

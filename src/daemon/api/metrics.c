@@ -72,62 +72,62 @@ static void head(FILE *out, const char *name, const char *type, const char *help
 }
 
 // Prints the metric's name and its escaped group label. The brace stays open.
-static void label(FILE *out, const char *name, const struct seat *seat)
+static void label(FILE *out, const char *name, const struct agent_group *group)
 {
     fprintf(out, "actord_%s{group=\"", name);
-    for (const char *c = seat->settings->name; *c != '\0'; c++) {
+    for (const char *c = group->settings->name; *c != '\0'; c++) {
         fprintf(out, "%s%c", *c == '"' || *c == '\\' ? "\\" : "", *c);
     }
     fputc('"', out);
 }
 
-typedef double measure_fn(const struct metrics *metrics, const struct seat *seat);
+typedef double measure_fn(const struct metrics *metrics, const struct agent_group *group);
 
-static double leads(const struct metrics *metrics, const struct seat *seat)
+static double leads(const struct metrics *metrics, const struct agent_group *group)
 {
     (void)metrics;
-    return actor_tagged_until(seat->actor) != 0;
+    return actor_tagged_until(group->actor) != 0;
 }
 
-static double is_steady(const struct metrics *metrics, const struct seat *seat)
+static double is_steady(const struct metrics *metrics, const struct agent_group *group)
 {
     (void)metrics;
-    return actor_steady_until(seat->actor) != 0;
+    return actor_steady_until(group->actor) != 0;
 }
 
-static double members(const struct metrics *metrics, const struct seat *seat)
+static double members(const struct metrics *metrics, const struct agent_group *group)
 {
-    (void)seat;
+    (void)group;
     return 1 + metrics->members;
 }
 
-static double place(const struct metrics *metrics, const struct seat *seat)
+static double place(const struct metrics *metrics, const struct agent_group *group)
 {
-    (void)seat;
+    (void)group;
     return metrics->index;
 }
 
-static double total(const struct metrics *metrics, const struct seat *seat)
+static double total(const struct metrics *metrics, const struct agent_group *group)
 {
-    (void)seat;
+    (void)group;
     return metrics->total;
 }
 
-static double beacons_sent(const struct metrics *metrics, const struct seat *seat)
+static double beacons_sent(const struct metrics *metrics, const struct agent_group *group)
 {
     (void)metrics;
-    return (double)actor_beacons_sent(seat->actor);
+    return (double)actor_beacons_sent(group->actor);
 }
 
-static double beacons_heard(const struct metrics *metrics, const struct seat *seat)
+static double beacons_heard(const struct metrics *metrics, const struct agent_group *group)
 {
     (void)metrics;
-    return (double)actor_beacons_heard(seat->actor);
+    return (double)actor_beacons_heard(group->actor);
 }
 
-static double collisions(const struct metrics *metrics, const struct seat *seat)
+static double collisions(const struct metrics *metrics, const struct agent_group *group)
 {
-    (void)seat;
+    (void)group;
     return (double)metrics->events[ACTOR_EVENT_DETAG];
 }
 
@@ -149,10 +149,10 @@ static void print_groups(FILE *out, struct agent *agent, const struct metrics *m
 {
     for (size_t i = 0; i < sizeof of_groups / sizeof *of_groups; i++) {
         head(out, of_groups[i].name, of_groups[i].type, of_groups[i].help);
-        for (struct seat *seat = seat_next(agent, NULL); seat != NULL;
-             seat = seat_next(agent, seat)) {
-            label(out, of_groups[i].name, seat);
-            fprintf(out, "} %.15g\n", of_groups[i].measure(&metrics[seat->number], seat));
+        for (struct agent_group *group = agent_next_group(agent, NULL); group != NULL;
+             group = agent_next_group(agent, group)) {
+            label(out, of_groups[i].name, group);
+            fprintf(out, "} %.15g\n", of_groups[i].measure(&metrics[group->number], group));
         }
     }
 }
@@ -160,12 +160,13 @@ static void print_groups(FILE *out, struct agent *agent, const struct metrics *m
 static void print_events(FILE *out, struct agent *agent, const struct metrics *metrics)
 {
     head(out, "events_total", "counter", "Events by their name, see actord(8).");
-    for (struct seat *seat = seat_next(agent, NULL); seat != NULL; seat = seat_next(agent, seat)) {
+    for (struct agent_group *group = agent_next_group(agent, NULL); group != NULL;
+         group = agent_next_group(agent, group)) {
         for (int type = 0; type < METRIC_EVENTS; type++) {
-            label(out, "events_total", seat);
+            label(out, "events_total", group);
             fprintf(out, ",event=\"%s\"} %" PRIu64 "\n",
                     actor_event_name((enum actor_event_type)type),
-                    metrics[seat->number].events[type]);
+                    metrics[group->number].events[type]);
         }
     }
 }
@@ -173,11 +174,12 @@ static void print_events(FILE *out, struct agent *agent, const struct metrics *m
 static void print_drops(FILE *out, struct agent *agent)
 {
     head(out, "dropped_messages_total", "counter", "Messages that were dropped, by reason.");
-    for (struct seat *seat = seat_next(agent, NULL); seat != NULL; seat = seat_next(agent, seat)) {
+    for (struct agent_group *group = agent_next_group(agent, NULL); group != NULL;
+         group = agent_next_group(agent, group)) {
         for (unsigned reason = 0; reason < actor_drop_reasons(); reason++) {
-            label(out, "dropped_messages_total", seat);
+            label(out, "dropped_messages_total", group);
             fprintf(out, ",reason=\"%s\"} %" PRIu64 "\n", actor_drop_reason(reason),
-                    actor_dropped(seat->actor, reason));
+                    actor_dropped(group->actor, reason));
         }
     }
 }
@@ -186,20 +188,21 @@ static void print_takeovers(FILE *out, struct agent *agent, const struct metrics
 {
     head(out, "takeover_seconds", "histogram",
          "How long nobody led after a leader was found to be gone.");
-    for (struct seat *seat = seat_next(agent, NULL); seat != NULL; seat = seat_next(agent, seat)) {
+    for (struct agent_group *group = agent_next_group(agent, NULL); group != NULL;
+         group = agent_next_group(agent, group)) {
         uint64_t count = 0;
         for (int i = 0; i <= TAKEOVER_BUCKETS; i++) {
-            count += metrics[seat->number].takeovers[i];
-            label(out, "takeover_seconds_bucket", seat);
+            count += metrics[group->number].takeovers[i];
+            label(out, "takeover_seconds_bucket", group);
             if (i < TAKEOVER_BUCKETS) {
                 fprintf(out, ",le=\"%g\"} %" PRIu64 "\n", bucket_s[i], count);
             } else {
                 fprintf(out, ",le=\"+Inf\"} %" PRIu64 "\n", count);
             }
         }
-        label(out, "takeover_seconds_sum", seat);
-        fprintf(out, "} %.9g\n", metrics[seat->number].takeover_sum_s);
-        label(out, "takeover_seconds_count", seat);
+        label(out, "takeover_seconds_sum", group);
+        fprintf(out, "} %.9g\n", metrics[group->number].takeover_sum_s);
+        label(out, "takeover_seconds_count", group);
         fprintf(out, "} %" PRIu64 "\n", count);
     }
 }

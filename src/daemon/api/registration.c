@@ -15,7 +15,7 @@ enum { GRACE_MAX_MS = 86400000 };
 
 static void send_event(void *stream, const char *json)
 {
-    feed_tell(stream, json);
+    event_stream_send_to(stream, json);
 }
 
 static bool is_id(const char *id)
@@ -25,7 +25,8 @@ static bool is_id(const char *id)
 }
 
 // Returns an error message, or NULL on success.
-static const char *add(struct seat *seat, const struct request *request, struct stream *stream)
+static const char *add(struct agent_group *group, const struct request *request,
+                       struct stream *stream)
 {
     const char *grace = request_query(request, "grace");
     char *end = NULL;
@@ -34,37 +35,39 @@ static const char *add(struct seat *seat, const struct request *request, struct 
         (end == grace || *end != '\0' || grace_ms < 0 || grace_ms > GRACE_MAX_MS)) {
         return "grace must be 0 to 86400000 ms";
     }
-    const struct runner_terms terms = {.id = request_query(request, "runner"),
-                                       .grace_ns = grace_ms * 1000000,
-                                       .is_once = request_query(request, "once") != NULL,
-                                       .connection = stream,
-                                       .send = send_event};
+    const struct runner_options terms = {.id = request_query(request, "runner"),
+                                         .grace_ns = grace_ms * 1000000,
+                                         .is_once = request_query(request, "once") != NULL,
+                                         .connection = stream,
+                                         .send = send_event};
     if (!is_id(terms.id)) {
         return "its id must be 1 to 32 letters, digits, dots or hyphens";
     }
-    if (!guard_may_change(seat->agent, request)) {
+    if (!auth_may_change(group->agent, request)) {
         return "over TCP it needs --token-file";
     }
-    return runners_add(seat, &terms) ? NULL : "there are too many";
+    return runners_add(group, &terms) ? NULL : "there are too many";
 }
 
 // A failed registration does not end the stream: the events suffice to keep a command within the
 // lease.
-bool registration_open(struct seat *seat, const struct request *request, struct stream *stream)
+bool registration_open(struct agent_group *group, const struct request *request,
+                       struct stream *stream)
 {
-    if (seat == NULL || request_query(request, "runner") == NULL) {
+    if (group == NULL || request_query(request, "runner") == NULL) {
         return false;
     }
-    const char *why = add(seat, request, stream);
+    const char *why = add(group, request, stream);
     if (why != NULL) {
-        log_say(ACTOR_LOG_WARNING,
-                "group %s: cannot register a runner: %s -> the role does not wait for its command",
-                seat->settings->name, why);
+        log_printf(
+            ACTOR_LOG_WARNING,
+            "group %s: cannot register a runner: %s -> the role does not wait for its command",
+            group->settings->name, why);
     }
     return why == NULL;
 }
 
-void registration_report(struct seat *seat, const json_t *body, struct answer *answer)
+void registration_report(struct agent_group *group, const json_t *body, struct response *response)
 {
     static const char *const states[] = {
         [RUNNER_STARTED] = "started",   [RUNNER_STOPPED] = "stopped", [RUNNER_LEFT] = "left",
@@ -76,14 +79,14 @@ void registration_report(struct seat *seat, const json_t *body, struct answer *a
         if (strcmp(states[i], state) != 0) {
             continue;
         }
-        if (runners_report(seat, id, (enum runner_report)i)) {
-            answer->body = strdup("{}");
+        if (runners_report(group, id, (enum runner_report)i)) {
+            response->body = strdup("{}");
         } else {
-            answer_refuse(answer, 404, "this group has no runner %.32s", id);
+            response_error(response, 404, "this group has no runner %.32s", id);
         }
         return;
     }
-    answer_refuse(answer, 400,
-                  "must be {\"id\": ID, \"state\": WORD} (allowed words: started, stopped, left, "
-                  "finished, failed)");
+    response_error(response, 400,
+                   "must be {\"id\": ID, \"state\": WORD} (allowed words: started, stopped, left, "
+                   "finished, failed)");
 }

@@ -11,9 +11,11 @@ struct stream;
 
 // Registers the reader of an event stream as a runner if the request asks for that and is
 // authorized. Returns true if the runner was registered. `seat` may be NULL.
-bool registration_open(struct seat *seat, const struct request *request, struct stream *stream);
+bool registration_open(struct agent_group *group, const struct request *request,
+                       struct stream *stream);
 
 // A control_fn for {"id": ID, "state": WORD}.
-void registration_report(struct seat *seat, const struct json_t *body, struct answer *answer);
+void registration_report(struct agent_group *group, const struct json_t *body,
+                         struct response *response);
 
 #endif

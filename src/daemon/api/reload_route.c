@@ -26,18 +26,19 @@ static void on_closed(void *context, const struct stream *stream)
     free(waiter);
 }
 
-void reload_route_post(struct reload_waiter **waiters, struct agent *agent, struct answer *answer)
+void reload_route_post(struct reload_waiter **waiters, struct agent *agent,
+                       struct response *response)
 {
     struct reload_waiter *waiter = calloc(1, sizeof *waiter);
-    answer->stream = waiter != NULL ? stream_new(on_closed, waiter) : NULL;
-    if (answer->stream == NULL) {
-        answer_refuse(answer, 503, "out of memory");
+    response->stream = waiter != NULL ? stream_new(on_closed, waiter) : NULL;
+    if (response->stream == NULL) {
+        response_error(response, 503, "out of memory");
         free(waiter);
         return;
     }
     *waiter = (struct reload_waiter){.next = *waiters,
                                      .list = waiters,
-                                     .stream = answer->stream,
+                                     .stream = response->stream,
                                      .serial = agent->request_reload(agent)};
     *waiters = waiter;
 }
@@ -64,13 +65,13 @@ static void respond(struct reload_waiter *first, uint64_t serial, json_t *body)
 static json_t *error_json(const char *line)
 {
     json_t *text = json_string(line != NULL ? line : "out of memory");
-    return text != NULL ? text : json_string(shown_word(line).text);
+    return text != NULL ? text : json_string(printable_text(line).text);
 }
 
 void reload_route_respond(struct reload_waiter **waiters, const struct reload_report *report)
 {
     json_t *errors = json_array(), *left = json_array();
-    for (int i = 0; i < report->errors.count && i < FAULTS_MAX; i++) {
+    for (int i = 0; i < report->errors.count && i < DIAGNOSTICS_MAX; i++) {
         json_array_append_new(errors, error_json(report->errors.lines[i]));
     }
     for (int i = 0; i < report->left_count; i++) {

@@ -9,7 +9,8 @@
 struct reload_waiter; // list node; NULL is the empty list
 
 // Requests a reload and adds the HTTP request to the list.
-void reload_route_post(struct reload_waiter **waiters, struct agent *agent, struct answer *answer);
+void reload_route_post(struct reload_waiter **waiters, struct agent *agent,
+                       struct response *response);
 
 // Responds to the requests that came before this reload read the file.
 void reload_route_respond(struct reload_waiter **waiters, const struct reload_report *report);

@@ -22,30 +22,30 @@ enum { BAD = 400, CONFLICT = 409, UNAVAILABLE = 503, STATUS_MAX = 65536 };
 #define TIMEOUT_S 10.0
 #define TTL_S 10.0
 
-static bool is_strict(const struct seat *seat, struct answer *answer)
+static bool is_strict(const struct agent_group *group, struct response *response)
 {
-    if (seat->strict == NULL) {
-        answer_refuse(answer, CONFLICT, "%s is no strict group (see actord --strict)",
-                      seat->settings->name);
+    if (group->strict == NULL) {
+        response_error(response, CONFLICT, "%s is no strict group (see actord --strict)",
+                       group->settings->name);
     }
-    return seat->strict != NULL;
+    return group->strict != NULL;
 }
 
-void shared_status(struct seat *seat, struct answer *answer)
+void strict_routes_status(struct agent_group *group, struct response *response)
 {
-    char *text = is_strict(seat, answer) ? malloc(STATUS_MAX) : NULL;
-    if (text != NULL && actor_strict_status(seat->strict, text, STATUS_MAX) < 0) {
+    char *text = is_strict(group, response) ? malloc(STATUS_MAX) : NULL;
+    if (text != NULL && actor_strict_status(group->strict, text, STATUS_MAX) < 0) {
         free(text);
         text = NULL;
     }
-    answer->body = text != NULL ? text : answer->body;
+    response->body = text != NULL ? text : response->body;
 }
 
 // Returns a new reference, or NULL.
-static json_t *load_status(const struct seat *seat)
+static json_t *load_status(const struct agent_group *group)
 {
     char *text = malloc(STATUS_MAX);
-    bool is_known = text != NULL && actor_strict_status(seat->strict, text, STATUS_MAX) > 0;
+    bool is_known = text != NULL && actor_strict_status(group->strict, text, STATUS_MAX) > 0;
     json_t *status = is_known ? json_loads(text, 0, NULL) : NULL;
     free(text);
     return status;
@@ -55,7 +55,7 @@ static json_t *load_status(const struct seat *seat)
 
 // A pending request. Freed once the result has arrived and the connection has closed.
 struct later {
-    const struct seat *seat;
+    const struct agent_group *group;
     struct stream *stream; // NULL: the connection has closed
     bool is_answered;
     char *export_path; // of an export's copy, or NULL
@@ -74,23 +74,23 @@ static void on_reader_gone(void *context, const struct stream *stream)
     later->stream = NULL;
     if (later->is_answered) {
         later_free(later);
-    } else if (later->seat->strict != NULL) {
-        actor_call_cancel(later->seat->strict, later); // or the call would consume an item
+    } else if (later->group->strict != NULL) {
+        actor_call_cancel(later->group->strict, later); // or the call would consume an item
     }
 }
 
-static struct later *answer_later(const struct seat *seat, struct answer *answer)
+static struct later *answer_later(const struct agent_group *group, struct response *response)
 {
     struct later *later = calloc(1, sizeof *later);
     struct stream *stream = later != NULL ? stream_new(on_reader_gone, later) : NULL;
     if (stream == NULL) {
-        answer_refuse(answer, UNAVAILABLE, "no memory");
+        response_error(response, UNAVAILABLE, "no memory");
         free(later);
         return NULL;
     }
-    later->seat = seat;
+    later->group = group;
     later->stream = stream;
-    answer->stream = stream;
+    response->stream = stream;
     return later;
 }
 
@@ -188,7 +188,7 @@ static bool read_level(const json_t *body, bool *reads, enum actor_read *level)
     return !*reads;
 }
 
-void shared_call(struct seat *seat, const json_t *body, struct answer *answer)
+void strict_routes_call(struct agent_group *group, const json_t *body, struct response *response)
 {
     uint8_t arguments[65536];
     const char *object = name_of(body, "object");
@@ -196,25 +196,25 @@ void shared_call(struct seat *seat, const json_t *body, struct answer *answer)
     int len = read_arguments(body, arguments, sizeof arguments), error;
     enum actor_read level = ACTOR_READ_SURE;
     bool reads;
-    if (!is_strict(seat, answer)) {
+    if (!is_strict(group, response)) {
         return;
     }
     if (object == NULL || operation == NULL || len < 0 || !read_level(body, &reads, &level)) {
-        answer_refuse(
-            answer, BAD,
+        response_error(
+            response, BAD,
             "must be {\"object\": \"KIND/NAME\", \"operation\": NAME, \"arguments\": [...]}, of at "
             "most 64 KiB; \"read\" is sure, lease or here");
         return;
     }
-    struct later *later = answer_later(seat, answer);
+    struct later *later = answer_later(group, response);
     if (later == NULL) {
         return;
     }
     int64_t timeout_ns = time_of(body, "timeout", TIMEOUT_S);
     const void *bytes = len > 0 ? arguments : NULL;
-    error = reads ? actor_read(seat->strict, level, object, operation, bytes, (size_t)len,
+    error = reads ? actor_read(group->strict, level, object, operation, bytes, (size_t)len,
                                timeout_ns, on_result, later)
-                  : actor_call(seat->strict, object, operation, bytes, (size_t)len, timeout_ns,
+                  : actor_call(group->strict, object, operation, bytes, (size_t)len, timeout_ns,
                                on_result, later);
     if (error != ACTOR_OK) {
         on_result(later, ACTOR_BAD, NULL, 0, 0);
@@ -267,7 +267,7 @@ static json_t *export_open(struct exported *copy, const char *path)
 
 static void respond_with_export(const struct later *later)
 {
-    json_t *response = export_open(&exports[later->seat->number], later->export_path);
+    json_t *response = export_open(&exports[later->group->number], later->export_path);
     char *text = json_dumps(response, 0);
     if (text != NULL) {
         stream_write(later->stream, text, strlen(text));
@@ -291,35 +291,36 @@ static void on_exported(void *context, int result, const void *value, size_t len
 
 // The copy is made beside the store, where the agent has write access, in a directory that is as
 // private as the store. Returns the copy's path, or NULL after setting an error response.
-static char *prepare_export(const struct seat *seat, struct answer *answer)
+static char *prepare_export(const struct agent_group *group, struct response *response)
 {
-    json_t *status = load_status(seat);
+    json_t *status = load_status(group);
     const char *store = json_string_value(json_object_get(status, "store"));
     char directory[PATH_MAX], *path = NULL;
     snprintf(directory, sizeof directory, "%s-export", store != NULL ? store : "");
     if (store == NULL || strcmp(store, "none") == 0) {
-        answer_refuse(answer, CONFLICT, "this member has no store to copy (see actord --strict)");
+        response_error(response, CONFLICT,
+                       "this member has no store to copy (see actord --strict)");
     } else if ((mkdir(directory, S_IRWXU) != 0 && errno != EEXIST) ||
                asprintf(&path, "%s/copy", directory) < 0) {
-        answer_refuse(answer, UNAVAILABLE, "cannot create %s: %s", directory, strerror(errno));
+        response_error(response, UNAVAILABLE, "cannot create %s: %s", directory, strerror(errno));
         path = NULL;
     }
     json_decref(status);
     return path;
 }
 
-static void export_store(struct seat *seat, struct answer *answer)
+static void export_store(struct agent_group *group, struct response *response)
 {
-    char *path = prepare_export(seat, answer);
-    struct later *later = path != NULL ? answer_later(seat, answer) : NULL;
+    char *path = prepare_export(group, response);
+    struct later *later = path != NULL ? answer_later(group, response) : NULL;
     if (later == NULL) {
         free(path);
         return;
     }
     later->export_path = path;
-    export_close(&exports[seat->number]);
+    export_close(&exports[group->number]);
     unlink(path); // a crash may have left it
-    if (actor_strict_backup(seat->strict, path, on_exported, later) != ACTOR_OK) {
+    if (actor_strict_backup(group->strict, path, on_exported, later) != ACTOR_OK) {
         on_result(later, ACTOR_BUSY, NULL, 0, 0);
     }
 }
@@ -330,121 +331,121 @@ static void on_part_sent(void *context, const struct stream *stream)
     (void)stream;
 }
 
-static void send_part(struct exported *copy, int64_t offset, struct answer *answer)
+static void send_part(struct exported *copy, int64_t offset, struct response *response)
 {
     char *part = malloc(PART_BYTES);
     ssize_t len = part != NULL ? pread(copy->fd, part, PART_BYTES, (off_t)offset) : -1;
-    answer->stream = len >= 0 ? stream_new(on_part_sent, NULL) : NULL;
-    if (answer->stream == NULL) {
-        answer_refuse(answer, UNAVAILABLE, "cannot read the export: %s", strerror(errno));
+    response->stream = len >= 0 ? stream_new(on_part_sent, NULL) : NULL;
+    if (response->stream == NULL) {
+        response_error(response, UNAVAILABLE, "cannot read the export: %s", strerror(errno));
     } else {
-        answer->type = "application/octet-stream";
-        stream_write(answer->stream, part, (size_t)len);
-        stream_end(answer->stream);
+        response->type = "application/octet-stream";
+        stream_write(response->stream, part, (size_t)len);
+        stream_end(response->stream);
     }
     free(part);
-    if (answer->stream == NULL || offset + len == copy->bytes) {
+    if (response->stream == NULL || offset + len == copy->bytes) {
         export_close(copy);
     }
 }
 
-static void download(const struct seat *seat, const json_t *body, struct answer *answer)
+static void download(const struct agent_group *group, const json_t *body, struct response *response)
 {
-    struct exported *copy = &exports[seat->number];
+    struct exported *copy = &exports[group->number];
     json_int_t offset = json_integer_value(json_object_get(body, "offset"));
     if (copy->id == 0 || copy->id != json_integer_value(json_object_get(body, "what"))) {
-        answer_refuse(answer, CONFLICT,
-                      "no such export: another backup or a restart has replaced it; try again");
+        response_error(response, CONFLICT,
+                       "no such export: another backup or a restart has replaced it; try again");
     } else if (offset < 0 || offset >= copy->bytes) {
-        answer_refuse(answer, BAD, "\"offset\" must be 0 to %" PRId64, copy->bytes - 1);
+        response_error(response, BAD, "\"offset\" must be 0 to %" PRId64, copy->bytes - 1);
     } else {
-        send_part(copy, offset, answer);
+        send_part(copy, offset, response);
     }
 }
 
 // --- Members -------------------------------------------------------------------------------------
 
-static void change_role(struct seat *seat, const char *node, enum actor_role role,
-                        int64_t timeout_ns, struct answer *answer)
+static void change_role(struct agent_group *group, const char *node, enum actor_role role,
+                        int64_t timeout_ns, struct response *response)
 {
-    struct later *later = answer_later(seat, answer);
+    struct later *later = answer_later(group, response);
     if (later != NULL &&
-        actor_strict_change(seat->strict, node, role, timeout_ns, on_result, later) != ACTOR_OK) {
+        actor_strict_change(group->strict, node, role, timeout_ns, on_result, later) != ACTOR_OK) {
         on_result(later, ACTOR_NONE, NULL, 0, 0);
     }
 }
 
-static void back_up(struct seat *seat, const char *file, struct answer *answer)
+static void back_up(struct agent_group *group, const char *file, struct response *response)
 {
-    struct later *later = file != NULL ? answer_later(seat, answer) : NULL;
+    struct later *later = file != NULL ? answer_later(group, response) : NULL;
     if (file == NULL) {
-        answer_refuse(answer, BAD, "the name of a file is missing");
+        response_error(response, BAD, "the name of a file is missing");
     } else if (later != NULL &&
-               actor_strict_backup(seat->strict, file, on_result, later) != ACTOR_OK) {
+               actor_strict_backup(group->strict, file, on_result, later) != ACTOR_OK) {
         on_result(later, ACTOR_NONE, NULL, 0, 0);
     }
 }
 
-static void begin_anew(struct seat *seat, const char *backup, struct answer *answer)
+static void reset_member(struct agent_group *group, const char *backup, struct response *response)
 {
-    struct later *later = answer_later(seat, answer);
-    if (later != NULL && !seat->agent->begin_anew(seat, backup, on_result, later)) {
+    struct later *later = answer_later(group, response);
+    if (later != NULL && !group->agent->reset_member(group, backup, on_result, later)) {
         on_result(later, ACTOR_BUSY, NULL, 0, 0);
     }
 }
 
-static void create(struct seat *seat, struct answer *answer)
+static void create(struct agent_group *group, struct response *response)
 {
-    struct later *later = answer_later(seat, answer);
-    if (later != NULL && actor_strict_create(seat->strict, on_result, later) != ACTOR_OK) {
+    struct later *later = answer_later(group, response);
+    if (later != NULL && actor_strict_create(group->strict, on_result, later) != ACTOR_OK) {
         on_result(later, ACTOR_BUSY, NULL, 0, 0);
     }
 }
 
 // Only a node outside any cluster may restore a backup. Otherwise two clusters would share a
 // history.
-static void restore(struct seat *seat, const char *file, struct answer *answer)
+static void restore(struct agent_group *group, const char *file, struct response *response)
 {
-    json_t *status = load_status(seat);
+    json_t *status = load_status(group);
     bool is_free = json_is_null(json_object_get(status, "cluster"));
     json_decref(status);
     if (file == NULL || file[0] != '/') {
-        answer_refuse(answer, BAD, "the path of a backup is wanted, from / on");
+        response_error(response, BAD, "the path of a backup is wanted, from / on");
     } else if (!is_free) {
-        answer_refuse(answer, CONFLICT, "this node is in a cluster: reset it first");
+        response_error(response, CONFLICT, "this node is in a cluster: reset it first");
     } else if (access(file, R_OK) != 0) {
-        answer_refuse(answer, BAD, "the agent cannot read %s: %s", file, strerror(errno));
+        response_error(response, BAD, "the agent cannot read %s: %s", file, strerror(errno));
     } else {
-        begin_anew(seat, file, answer);
+        reset_member(group, file, response);
     }
 }
 
-static void set_version(struct seat *seat, const json_t *body, struct answer *answer)
+static void set_version(struct agent_group *group, const json_t *body, struct response *response)
 {
     const json_t *version = json_object_get(body, "what");
     json_int_t number = json_integer_value(version);
     if (!json_is_integer(version) || number < 0 || number > INT32_MAX) {
-        answer_refuse(answer, BAD, "the number of a version is wanted");
+        response_error(response, BAD, "the number of a version is wanted");
         return;
     }
-    struct later *later = answer_later(seat, answer);
-    if (later != NULL && actor_strict_set_version(seat->strict, (unsigned)number,
+    struct later *later = answer_later(group, response);
+    if (later != NULL && actor_strict_set_version(group->strict, (unsigned)number,
                                                   time_of(body, "timeout", TIMEOUT_S), on_result,
                                                   later) != ACTOR_OK) {
         on_result(later, ACTOR_DENIED, NULL, 0, 0);
     }
 }
 
-static void say_done(int error, const char *why_not, struct answer *answer)
+static void say_done(int error, const char *why_not, struct response *response)
 {
     if (error != ACTOR_OK) {
-        answer_refuse(answer, CONFLICT, "%s", why_not);
+        response_error(response, CONFLICT, "%s", why_not);
         return;
     }
-    answer->body = strdup("{\"result\": \"done\"}");
+    response->body = strdup("{\"result\": \"done\"}");
 }
 
-void shared_change(struct seat *seat, const json_t *body, struct answer *answer)
+void strict_routes_change(struct agent_group *group, const json_t *body, struct response *response)
 {
     static const struct {
         const char *word;
@@ -456,44 +457,44 @@ void shared_change(struct seat *seat, const json_t *body, struct answer *answer)
                  {"leave", ACTOR_NO_MEMBER}};
     const char *word = json_string_value(json_object_get(body, "do"));
     const char *node = json_string_value(json_object_get(body, "node"));
-    if (!is_strict(seat, answer)) {
+    if (!is_strict(group, response)) {
         return;
     }
     word = word != NULL ? word : "";
-    node = node != NULL ? node : actor_link_name(seat->agent->link);
+    node = node != NULL ? node : actor_link_name(group->agent->link);
     for (size_t i = 0; i < sizeof roles / sizeof *roles; i++) {
         if (strcmp(word, roles[i].word) == 0) {
-            change_role(seat, node, roles[i].role, time_of(body, "timeout", TIMEOUT_S), answer);
+            change_role(group, node, roles[i].role, time_of(body, "timeout", TIMEOUT_S), response);
             return;
         }
     }
     if (strcmp(word, "create") == 0) {
-        create(seat, answer);
+        create(group, response);
     } else if (strcmp(word, "solo") == 0) {
-        say_done(actor_strict_solo(seat->strict), "this node is of no cluster, or busy: try again",
-                 answer);
+        say_done(actor_strict_solo(group->strict), "this node is of no cluster, or busy: try again",
+                 response);
     } else if (strcmp(word, "handover") == 0) {
         node = json_string_value(json_object_get(body, "what"));
-        say_done(actor_hand_over(seat->actor, node != NULL ? node : ""),
-                 "this node does not lead, or there is no such member", answer);
+        say_done(actor_hand_over(group->actor, node != NULL ? node : ""),
+                 "this node does not lead, or there is no such member", response);
     } else if (strcmp(word, "snapshot") == 0) {
-        actor_strict_snapshot(seat->strict);
-        say_done(ACTOR_OK, "", answer);
+        actor_strict_snapshot(group->strict);
+        say_done(ACTOR_OK, "", response);
     } else if (strcmp(word, "backup") == 0) {
-        back_up(seat, json_string_value(json_object_get(body, "what")), answer);
+        back_up(group, json_string_value(json_object_get(body, "what")), response);
     } else if (strcmp(word, "export") == 0) {
-        export_store(seat, answer);
+        export_store(group, response);
     } else if (strcmp(word, "download") == 0) {
-        download(seat, body, answer);
+        download(group, body, response);
     } else if (strcmp(word, "restore") == 0) {
-        restore(seat, json_string_value(json_object_get(body, "what")), answer);
+        restore(group, json_string_value(json_object_get(body, "what")), response);
     } else if (strcmp(word, "reset") == 0) {
-        begin_anew(seat, NULL, answer);
+        reset_member(group, NULL, response);
     } else if (strcmp(word, "version") == 0) {
-        set_version(seat, body, answer);
+        set_version(group, body, response);
     } else {
-        answer_refuse(
-            answer, BAD,
+        response_error(
+            response, BAD,
             "\"do\" is create, add, remove, promote, demote, leave, handover, solo, reset, "
             "version, snapshot, backup, export, download or restore");
     }
@@ -503,7 +504,7 @@ void shared_change(struct seat *seat, const json_t *body, struct answer *answer)
 
 // A lock held on behalf of a client, and released when the client disconnects.
 struct holding {
-    struct seat *seat;
+    struct agent_group *group;
     struct stream *stream; // NULL: the client has disconnected
     char name[264];
     bool is_over;
@@ -513,7 +514,7 @@ static void tell(const struct holding *holding, const char *event, int64_t until
                  const char *reason)
 {
     json_t *json = json_pack("{s:s, s:s, s:s, s:f, s:I, s:s?}", "event", event, "group",
-                             holding->seat->settings->name, "lock", holding->name, "until",
+                             holding->group->settings->name, "lock", holding->name, "until",
                              (double)until_ns / 1e9, "token", (json_int_t)token, "reason", reason);
     char *text = exact_json_dumps(json, 0);
     if (text != NULL && holding->stream != NULL) {
@@ -543,34 +544,36 @@ static void on_holder_gone(void *context, const struct stream *stream)
 {
     struct holding *holding = context;
     (void)stream;
-    if (!holding->is_over && holding->seat->strict != NULL) {
-        actor_unlock(holding->seat->strict, holding->name);
+    if (!holding->is_over && holding->group->strict != NULL) {
+        actor_unlock(holding->group->strict, holding->name);
     }
     free(holding);
 }
 
-void shared_lock(struct seat *seat, const struct request *request, struct answer *answer)
+void strict_routes_lock(struct agent_group *group, const struct request *request,
+                        struct response *response)
 {
     const char *name = request_query(request, "name"), *ttl = request_query(request, "ttl");
     double seconds = ttl != NULL ? strtod(ttl, NULL) : TTL_S;
-    struct holding *holding = is_strict(seat, answer) ? calloc(1, sizeof *holding) : NULL;
+    struct holding *holding = is_strict(group, response) ? calloc(1, sizeof *holding) : NULL;
     if (holding == NULL) {
         return;
     }
     if (name == NULL || strlen(name) >= sizeof holding->name ||
         !(seconds >= 1 && seconds <= 3600)) {
-        answer_refuse(answer, BAD, "name=NAME is wanted, and a ttl of 1 to 3600 s");
+        response_error(response, BAD, "name=NAME is wanted, and a ttl of 1 to 3600 s");
         free(holding);
         return;
     }
-    holding->seat = seat;
+    holding->group = group;
     snprintf(holding->name, sizeof holding->name, "%s", name);
     holding->stream = stream_new(on_holder_gone, holding);
     if (holding->stream == NULL ||
-        actor_lock(seat->strict, name, (int64_t)(seconds * 1e9),
+        actor_lock(group->strict, name, (int64_t)(seconds * 1e9),
                    request_query(request, "wait") != NULL, on_lock, holding) != ACTOR_OK) {
         holding->is_over = true;
-        answer_refuse(answer, CONFLICT, "this node has the lock %s, or waits for it already", name);
+        response_error(response, CONFLICT, "this node has the lock %s, or waits for it already",
+                       name);
         if (holding->stream != NULL) {
             stream_free(holding->stream);
         } else {
@@ -579,6 +582,6 @@ void shared_lock(struct seat *seat, const struct request *request, struct answer
         return;
     }
     tell(holding, "asked", 0, 0, NULL);
-    answer->type = "text/event-stream";
-    answer->stream = holding->stream;
+    response->type = "text/event-stream";
+    response->stream = holding->stream;
 }

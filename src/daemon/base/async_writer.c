@@ -37,18 +37,18 @@ static int write_all(int fd, const char *bytes, size_t len)
     return 0;
 }
 
-static size_t take_next(struct output *output, char *line)
+static size_t take_next(struct async_writer *output, char *line)
 {
     struct lost_lines lost;
-    if (lines_take_lost(&output->lines, &lost)) {
+    if (line_queue_pop_lost(&output->lines, &lost)) {
         output->is_full = false;
-        return output->ops->tell_lost(output->context, &lost, line);
+        return output->ops->format_lost(output->context, &lost, line);
     }
-    return lines_take(&output->lines, line);
+    return line_queue_pop(&output->lines, line);
 }
 
 // Returns false when there was nothing to write.
-static bool write_next(struct output *output)
+static bool write_next(struct async_writer *output)
 {
     char line[LINE_MAX_BYTES + 1];
     pthread_mutex_lock(&output->lock);
@@ -80,7 +80,7 @@ static void *write_waiting(void *context)
 // --- The thread ----------------------------------------------------------------------------------
 
 // If no thread can be created, the caller writes for as long as the descriptor is writable.
-static void start_writing(struct output *output)
+static void start_writing(struct async_writer *output)
 {
     if (!helper_start(write_waiting, output)) {
         while (is_writable(output->fd, 0) && write_next(output)) {
@@ -93,7 +93,8 @@ static void start_writing(struct output *output)
 
 // --- Interface -----------------------------------------------------------------------------------
 
-void output_open(struct output *output, int fd, const struct output_ops *ops, void *context)
+void async_writer_open(struct async_writer *output, int fd, const struct async_writer_ops *ops,
+                       void *context)
 {
     pthread_condattr_t monotonic;
     output->fd = fd;
@@ -106,11 +107,12 @@ void output_open(struct output *output, int fd, const struct output_ops *ops, vo
     pthread_condattr_destroy(&monotonic);
 }
 
-bool output_line(struct output *output, const struct line_stamp *stamp, const char *line)
+bool async_writer_write(struct async_writer *output, const struct line_stamp *stamp,
+                        const char *line)
 {
     pthread_mutex_lock(&output->lock);
     bool was_full = output->is_full, was_writing = output->is_writing;
-    output->is_full |= lines_put(&output->lines, stamp, line, strlen(line)) > 0;
+    output->is_full |= line_queue_push(&output->lines, stamp, line, strlen(line)) > 0;
     output->is_writing = true;
     bool is_full = output->is_full;
     pthread_mutex_unlock(&output->lock);
@@ -120,7 +122,7 @@ bool output_line(struct output *output, const struct line_stamp *stamp, const ch
     return was_full || !is_full;
 }
 
-bool output_finish(struct output *output)
+bool async_writer_flush(struct async_writer *output)
 {
     struct timespec until;
     int error = 0;

@@ -20,21 +20,21 @@ enum { SHARED_MAX_BYTES = 32 << 20 };
 
 #define PATIENCE_NS INT64_C(2000000000)
 
-struct saver {
-    struct saver *next; // in `savers`
-    char *text;         // the pending text, or NULL
-    bool is_writing;    // the writer thread is running
+struct atomic_file {
+    struct atomic_file *next; // in `savers`
+    char *text;               // the pending text, or NULL
+    bool is_writing;          // the writer thread is running
     int64_t writing_since_ns;
-    saver_merge_fn *merge;  // NULL: the text is the whole file
-    bool is_abandoned;      // saver_free() was called; the thread frees the saver
-    struct trouble trouble; // owned by the thread while it runs
-    char *unready;          // path of the temporary file
+    atomic_file_merge_fn *merge; // NULL: the text is the whole file
+    bool is_abandoned;           // atomic_file_free() was called; the thread frees the saver
+    struct log_failure trouble;  // owned by the thread while it runs
+    char *unready;               // path of the temporary file
     char path[];
 };
 
 // Protects the list, and all fields of each saver except the last three.
 static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
-static struct saver *savers;
+static struct atomic_file *savers;
 
 // --- Writing -------------------------------------------------------------------------------------
 
@@ -78,7 +78,7 @@ static bool is_file_or_free(const char *path)
 }
 
 // Replaces the file atomically. Returns 0 or an errno; a failure leaves the old file intact.
-static int replace(const struct saver *saver, const char *text, bool must_keep_owner)
+static int replace(const struct atomic_file *saver, const char *text, bool must_keep_owner)
 {
     int fd = open(saver->unready, O_WRONLY | O_CREAT | O_TRUNC | O_NOFOLLOW | O_CLOEXEC, 0600);
     if (fd < 0) {
@@ -141,7 +141,7 @@ static char *read_text(const char *path, struct stat *about)
     return text;
 }
 
-static int update_shared(const struct saver *saver, const char *text)
+static int update_shared(const struct atomic_file *saver, const char *text)
 {
     struct stat about = {0};
     char *old = read_text(saver->path, &about);
@@ -161,35 +161,36 @@ static int update_shared(const struct saver *saver, const char *text)
     return error;
 }
 
-static void save(struct saver *saver, const char *text)
+static void save(struct atomic_file *saver, const char *text)
 {
     bool is_file = is_file_or_free(saver->path);
     int error = !is_file               ? 0
                 : saver->merge != NULL ? update_shared(saver, text)
                                        : replace(saver, text, false);
     if (!is_file) {
-        trouble_say(&saver->trouble, "%s is no regular file -> it is not written", saver->path);
+        log_failure_warn(&saver->trouble, "%s is no regular file -> it is not written",
+                         saver->path);
     } else if (error != 0) {
-        trouble_say(&saver->trouble, "%s cannot be written: %s -> it stays as it was", saver->path,
-                    strerror(error));
+        log_failure_warn(&saver->trouble, "%s cannot be written: %s -> it stays as it was",
+                         saver->path, strerror(error));
     } else {
-        trouble_end(&saver->trouble, "%s is written again", saver->path);
+        log_failure_end(&saver->trouble, "%s is written again", saver->path);
     }
 }
 
 // --- The thread ----------------------------------------------------------------------------------
 
 // The caller holds the lock.
-static void take_off_list(const struct saver *saver)
+static void take_off_list(const struct atomic_file *saver)
 {
-    struct saver **at = &savers;
+    struct atomic_file **at = &savers;
     while (*at != saver) {
         at = &(*at)->next;
     }
     *at = saver->next;
 }
 
-static void free_memory(struct saver *saver)
+static void free_memory(struct atomic_file *saver)
 {
     free(saver->text);
     free(saver->unready);
@@ -198,7 +199,7 @@ static void free_memory(struct saver *saver)
 
 static void *write_waiting(void *context)
 {
-    struct saver *saver = context;
+    struct atomic_file *saver = context;
     char *text;
     do {
         pthread_mutex_lock(&lock);
@@ -222,12 +223,12 @@ static void *write_waiting(void *context)
 
 // --- Interface -----------------------------------------------------------------------------------
 
-static struct saver *make_saver(const char *path)
+static struct atomic_file *make_saver(const char *path)
 {
     size_t size = strlen(path) + 1;
     const char *slash = strrchr(path, '/');
     int directory = slash != NULL ? (int)(slash - path) + 1 : 0;
-    struct saver *saver = calloc(1, sizeof *saver + size);
+    struct atomic_file *saver = calloc(1, sizeof *saver + size);
     if (saver == NULL ||
         asprintf(&saver->unready, "%.*s.%s.new", directory, path, path + directory) < 0) {
         free(saver);
@@ -239,10 +240,10 @@ static struct saver *make_saver(const char *path)
 
 // Reuses an abandoned saver that is still writing the same path, as happens when a group is
 // rejoined. Two savers would overwrite each other.
-struct saver *saver_new_shared(const char *path, saver_merge_fn *merge)
+struct atomic_file *atomic_file_new_shared(const char *path, atomic_file_merge_fn *merge)
 {
     pthread_mutex_lock(&lock);
-    struct saver *saver = savers;
+    struct atomic_file *saver = savers;
     while (saver != NULL &&
            (!saver->is_abandoned || saver->merge != merge || strcmp(saver->path, path) != 0)) {
         saver = saver->next;
@@ -261,12 +262,12 @@ struct saver *saver_new_shared(const char *path, saver_merge_fn *merge)
     return saver;
 }
 
-struct saver *saver_new(const char *path)
+struct atomic_file *atomic_file_new(const char *path)
 {
-    return saver_new_shared(path, NULL);
+    return atomic_file_new_shared(path, NULL);
 }
 
-void saver_write(struct saver *saver, char *text)
+void atomic_file_write(struct atomic_file *saver, char *text)
 {
     pthread_mutex_lock(&lock);
     free(saver->text);
@@ -280,28 +281,28 @@ void saver_write(struct saver *saver, char *text)
     }
 }
 
-enum saver_state saver_state(const struct saver *saver)
+enum atomic_file_state atomic_file_state(const struct atomic_file *saver)
 {
     pthread_mutex_lock(&lock);
-    enum saver_state state = saver->is_writing         ? SAVER_IS_WRITING
-                             : saver->trouble.is_there ? SAVER_HAS_FAILED
-                                                       : SAVER_HAS_WRITTEN;
+    enum atomic_file_state state = saver->is_writing           ? ATOMIC_FILE_WRITING
+                                   : saver->trouble.is_failing ? ATOMIC_FILE_FAILED
+                                                               : ATOMIC_FILE_WRITTEN;
     pthread_mutex_unlock(&lock);
     return state;
 }
 
-bool saver_any_is_writing(void)
+bool atomic_file_any_is_writing(void)
 {
     bool is_writing = false;
     pthread_mutex_lock(&lock);
-    for (const struct saver *saver = savers; saver != NULL; saver = saver->next) {
+    for (const struct atomic_file *saver = savers; saver != NULL; saver = saver->next) {
         is_writing |= saver->is_writing && now_ns() - saver->writing_since_ns < PATIENCE_NS;
     }
     pthread_mutex_unlock(&lock);
     return is_writing;
 }
 
-void saver_free(struct saver *saver)
+void atomic_file_free(struct atomic_file *saver)
 {
     if (saver == NULL) {
         return;

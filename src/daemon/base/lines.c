@@ -5,7 +5,7 @@
 #include <string.h>
 
 // A full queue frees this much at once, so that a slow reader does not get a loss report per line.
-enum { ROOM_BYTES = LINES_BYTES / 8 };
+enum { ROOM_BYTES = LINE_QUEUE_BYTES / 8 };
 
 // Precedes each line in the buffer.
 struct heading {
@@ -20,24 +20,24 @@ static size_t least(size_t a, size_t b)
     return a < b ? a : b;
 }
 
-static void append(struct lines *lines, const void *from, size_t len)
+static void append(struct line_queue *lines, const void *from, size_t len)
 {
-    size_t end = (lines->start + lines->used) % LINES_BYTES;
-    size_t first = least(len, LINES_BYTES - end);
+    size_t end = (lines->start + lines->used) % LINE_QUEUE_BYTES;
+    size_t first = least(len, LINE_QUEUE_BYTES - end);
     memcpy(lines->bytes + end, from, first);
     memcpy(lines->bytes, (const char *)from + first, len - first);
     lines->used += len;
 }
 
-static void skip(struct lines *lines, size_t len)
+static void skip(struct line_queue *lines, size_t len)
 {
     lines->used -= len;
-    lines->start = lines->used == 0 ? 0 : (lines->start + len) % LINES_BYTES;
+    lines->start = lines->used == 0 ? 0 : (lines->start + len) % LINE_QUEUE_BYTES;
 }
 
-static void take(struct lines *lines, void *to, size_t len)
+static void take(struct line_queue *lines, void *to, size_t len)
 {
-    size_t first = least(len, LINES_BYTES - lines->start);
+    size_t first = least(len, LINE_QUEUE_BYTES - lines->start);
     memcpy(to, lines->bytes + lines->start, first);
     memcpy((char *)to + first, lines->bytes, len - first);
     skip(lines, len);
@@ -45,7 +45,7 @@ static void take(struct lines *lines, void *to, size_t len)
 
 // --- Lines ---------------------------------------------------------------------------------------
 
-static void drop_oldest(struct lines *lines)
+static void drop_oldest(struct line_queue *lines)
 {
     struct heading heading;
     take(lines, &heading, sizeof heading);
@@ -55,14 +55,14 @@ static void drop_oldest(struct lines *lines)
     lost->last = heading.stamp;
 }
 
-unsigned lines_put(struct lines *lines, const struct line_stamp *stamp, const char *line,
-                   size_t len)
+unsigned line_queue_push(struct line_queue *lines, const struct line_stamp *stamp, const char *line,
+                         size_t len)
 {
     struct heading heading = {.len = len, .stamp = *stamp};
     unsigned dropped = 0;
     assert(len > 0 && len <= LINE_MAX_BYTES);
-    if (LINES_BYTES - lines->used < sizeof heading + len) {
-        for (; LINES_BYTES - lines->used < len + ROOM_BYTES; dropped++) {
+    if (LINE_QUEUE_BYTES - lines->used < sizeof heading + len) {
+        for (; LINE_QUEUE_BYTES - lines->used < len + ROOM_BYTES; dropped++) {
             drop_oldest(lines);
         }
     }
@@ -71,7 +71,7 @@ unsigned lines_put(struct lines *lines, const struct line_stamp *stamp, const ch
     return dropped;
 }
 
-size_t lines_take(struct lines *lines, char *line)
+size_t line_queue_pop(struct line_queue *lines, char *line)
 {
     struct heading heading;
     if (lines->used == 0) {
@@ -82,9 +82,9 @@ size_t lines_take(struct lines *lines, char *line)
     return heading.len;
 }
 
-bool lines_take_lost(struct lines *lines, struct lost_lines *lost)
+bool line_queue_pop_lost(struct line_queue *lines, struct lost_lines *lost)
 {
-    for (int i = 0; i < SOURCES_MAX; i++) {
+    for (int i = 0; i < LINE_SOURCES_MAX; i++) {
         if (lines->lost[i].count > 0) {
             *lost = lines->lost[i];
             lines->lost[i].count = 0;

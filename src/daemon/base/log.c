@@ -17,7 +17,7 @@
 
 enum { LOG_LINE_MAX = 2048 };
 
-static struct output output;
+static struct async_writer output;
 
 static bool is_journal; // standard error is connected to the journal
 
@@ -60,7 +60,7 @@ static size_t print_line(char *out, enum actor_log_level level, const char *line
                             level_name(level), line);
 }
 
-static size_t tell_lost(void *context, const struct lost_lines *lost, char *line)
+static size_t format_lost(void *context, const struct lost_lines *lost, char *line)
 {
     char what[80];
     (void)context;
@@ -71,9 +71,9 @@ static size_t tell_lost(void *context, const struct lost_lines *lost, char *line
 
 void log_open(void)
 {
-    static const struct output_ops ops = {.tell_lost = tell_lost};
+    static const struct async_writer_ops ops = {.format_lost = format_lost};
     is_journal = find_journal();
-    output_open(&output, STDERR_FILENO, &ops, NULL);
+    async_writer_open(&output, STDERR_FILENO, &ops, NULL);
 }
 
 void log_line(void *context, enum actor_log_level level, const char *line)
@@ -81,7 +81,7 @@ void log_line(void *context, enum actor_log_level level, const char *line)
     char text[LOG_LINE_MAX];
     (void)context;
     print_line(text, level, line);
-    output_line(&output, &(struct line_stamp){0}, text);
+    async_writer_write(&output, &(struct line_stamp){0}, text);
 }
 
 // The library limits its own warnings, which come through log_line().
@@ -95,7 +95,7 @@ static bool admit_warning(char *line, size_t size)
     return is_admitted;
 }
 
-void log_say(enum actor_log_level level, const char *format, ...)
+void log_printf(enum actor_log_level level, const char *format, ...)
 {
     char line[LOG_LINE_MAX - 16];
     va_list args;
@@ -107,7 +107,7 @@ void log_say(enum actor_log_level level, const char *format, ...)
     }
 }
 
-void log_finish(void)
+void log_flush(void)
 {
-    output_finish(&output);
+    async_writer_flush(&output);
 }

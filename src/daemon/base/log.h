@@ -12,10 +12,10 @@ void log_open(void);
 void log_line(void *context, enum actor_log_level level, const char *line);
 
 // Waits up to a second for queued lines to be written.
-void log_finish(void);
+void log_flush(void);
 
 // Formats and logs a message. Repeated warnings are rate-limited.
-__attribute__((format(printf, 2, 3))) void log_say(enum actor_log_level level, const char *format,
-                                                   ...);
+__attribute__((format(printf, 2, 3))) void log_printf(enum actor_log_level level,
+                                                      const char *format, ...);
 
 #endif

@@ -11,31 +11,31 @@
 
 enum { LINE_BYTES = 1024 };
 
-void trouble_say(struct trouble *trouble, const char *format, ...)
+void log_failure_warn(struct log_failure *trouble, const char *format, ...)
 {
     char line[LINE_BYTES];
     va_list args;
     int64_t at_ns = now_ns();
-    bool is_known = trouble->said_ns != 0 && at_ns - trouble->said_ns < SAID_AGAIN_NS;
-    trouble->is_there = true;
+    bool is_known = trouble->logged_ns != 0 && at_ns - trouble->logged_ns < SAID_AGAIN_NS;
+    trouble->is_failing = true;
     if (is_known) {
         return;
     }
-    trouble->said_ns = at_ns;
+    trouble->logged_ns = at_ns;
     va_start(args, format);
     vsnprintf(line, sizeof line, format, args);
     va_end(args);
     log_line(NULL, ACTOR_LOG_WARNING, line);
 }
 
-void trouble_end(struct trouble *trouble, const char *format, ...)
+void log_failure_end(struct log_failure *trouble, const char *format, ...)
 {
     char line[LINE_BYTES];
     va_list args;
-    if (!trouble->is_there) {
+    if (!trouble->is_failing) {
         return;
     }
-    *trouble = (struct trouble){0};
+    *trouble = (struct log_failure){0};
     va_start(args, format);
     vsnprintf(line, sizeof line, format, args);
     va_end(args);

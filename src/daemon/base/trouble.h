@@ -7,17 +7,17 @@
 #include <stdint.h>
 
 // Zero-initialize before use. Not thread-safe.
-struct trouble {
-    bool is_there;
-    int64_t said_ns;
+struct log_failure {
+    bool is_failing;
+    int64_t logged_ns;
 };
 
 // Logs a warning, at most once a minute.
-__attribute__((format(printf, 2, 3))) void trouble_say(struct trouble *trouble, const char *format,
-                                                       ...);
+__attribute__((format(printf, 2, 3))) void log_failure_warn(struct log_failure *trouble,
+                                                            const char *format, ...);
 
 // Logs the recovery, if a failure was recorded.
-__attribute__((format(printf, 2, 3))) void trouble_end(struct trouble *trouble, const char *format,
-                                                       ...);
+__attribute__((format(printf, 2, 3))) void log_failure_end(struct log_failure *trouble,
+                                                           const char *format, ...);
 
 #endif

@@ -37,7 +37,7 @@ struct bloc {
     struct actor *actor; // NULL: not joined yet, or stopped
     bool is_away;        // a reload has left the group, and will join it again
     uv_timer_t timer;
-    struct trouble trouble; // the reason why no indexes are assigned
+    struct log_failure trouble; // the reason why no indexes are assigned
 };
 
 // --- Messages between agents ---------------------------------------------------------------------
@@ -58,7 +58,7 @@ static void step(struct bloc *bloc)
         sessions_step(bloc->sessions, now_ns(), room, on_tell, bloc);
         const char *leader = sessions_silent_leader(bloc->sessions, now_ns());
         if (leader != NULL) {
-            trouble_say(
+            log_failure_warn(
                 &bloc->trouble,
                 "bloc: %s has index 1 and tells of no sessions -> no places (allowed: groups "
                 "in which all have --bloc)",
@@ -82,33 +82,34 @@ static void arm(struct bloc *bloc)
                    (uint64_t)(wait_ms > STEP_MIN_MS ? wait_ms : STEP_MIN_MS), 0);
 }
 
-static bool is_its_group(const struct seat *seat)
+static bool is_its_group(const struct agent_group *group)
 {
-    return seat->settings == &seat->agent->settings->groups[0];
+    return group->settings == &group->agent->settings->groups[0];
 }
 
-static void on_told(void *self, struct seat *seat, const char *who, const void *payload, size_t len)
+static void on_told(void *self, struct agent_group *group, const char *who, const void *payload,
+                    size_t len)
 {
     struct bloc *bloc = self;
-    if (!is_its_group(seat) || bloc->server == NULL || bloc->is_away) {
+    if (!is_its_group(group) || bloc->server == NULL || bloc->is_away) {
         return;
     }
-    if (!sessions_heard(bloc->sessions, now_ns(), who, payload, len)) {
-        trouble_say(&bloc->trouble,
-                    "bloc: %s has another --bloc-timeout or --bloc-settle -> no places", who);
+    if (!sessions_receive(bloc->sessions, now_ns(), who, payload, len)) {
+        log_failure_warn(&bloc->trouble,
+                         "bloc: %s has another --bloc-timeout or --bloc-settle -> no places", who);
     }
     arm(bloc);
 }
 
 // --- Clients -------------------------------------------------------------------------------------
 
-__attribute__((format(printf, 2, 3))) static void print(struct answer *answer, const char *format,
-                                                        ...)
+__attribute__((format(printf, 2, 3))) static void print(struct response *response,
+                                                        const char *format, ...)
 {
     va_list args;
     va_start(args, format);
-    if (vasprintf(&answer->body, format, args) < 0) {
-        answer->body = NULL;
+    if (vasprintf(&response->body, format, args) < 0) {
+        response->body = NULL;
     }
     va_end(args);
 }
@@ -123,66 +124,67 @@ static bool is_id(const char *id)
 }
 
 // Returns the session ID, or NULL after setting an error response.
-static const char *id_of(const struct request *request, struct answer *answer)
+static const char *id_of(const struct request *request, struct response *response)
 {
     const char *id = request_header(request, "Bloc-Session-ID");
     if (id == NULL || !is_id(id)) {
-        answer_refuse(
-            answer, 400,
+        response_error(
+            response, 400,
             "the header Bloc-Session-ID must be 1 to 64 bytes of visible ASCII, without blanks");
         return NULL;
     }
     return id;
 }
 
-static void get_index(struct bloc *bloc, const struct request *request, struct answer *answer)
+static void get_index(struct bloc *bloc, const struct request *request, struct response *response)
 {
-    const char *id = id_of(request, answer);
+    const char *id = id_of(request, response);
     if (id == NULL) {
         return;
     }
-    struct sessions_answer place = sessions_ask(bloc->sessions, now_ns(), id);
+    struct sessions_response place = sessions_poll(bloc->sessions, now_ns(), id);
     switch (place.state) {
     case SESSIONS_SETTLED:
-        print(answer, "{\"status\": \"SETTLED\", \"index\": %u, \"total\": %u}", place.index,
+        print(response, "{\"status\": \"SETTLED\", \"index\": %u, \"total\": %u}", place.index,
               place.total);
         break;
     case SESSIONS_SETTLING:
-        print(answer, "{\"status\": \"SETTLING\"}");
+        print(response, "{\"status\": \"SETTLING\"}");
         break;
     case SESSIONS_FULL:
-        answer_refuse(answer, 503, "there are 4096 sessions already, and no more are allowed");
+        response_error(response, 503, "there are 4096 sessions already, and no more are allowed");
         break;
     }
 }
 
-static void delete_session(struct bloc *bloc, const struct request *request, struct answer *answer)
+static void delete_session(struct bloc *bloc, const struct request *request,
+                           struct response *response)
 {
-    const char *id = id_of(request, answer);
+    const char *id = id_of(request, response);
     if (id != NULL) {
         sessions_leave(bloc->sessions, now_ns(), id);
     }
 }
 
-static void serve_index(void *context, const struct request *request, struct answer *answer)
+static void serve_index(void *context, const struct request *request, struct response *response)
 {
-    get_index(context, request, answer);
+    get_index(context, request, response);
     arm(context);
 }
 
-static void serve_session(void *context, const struct request *request, struct answer *answer)
+static void serve_session(void *context, const struct request *request, struct response *response)
 {
-    delete_session(context, request, answer);
+    delete_session(context, request, response);
     arm(context);
 }
 
 // For load balancers. Creates no session.
-static void serve_health(void *context, const struct request *request, struct answer *answer)
+static void serve_health(void *context, const struct request *request, struct response *response)
 {
     const struct bloc *bloc = context;
     (void)request;
     if (!actor_link_is_up(bloc->agent->link)) {
-        answer_refuse(answer, 503, "the link is down");
+        response_error(response, 503, "the link is down");
     }
 }
 
@@ -197,23 +199,24 @@ static const struct route routes[] = {
 static void set_gap(struct bloc *bloc, int64_t gap_ns)
 {
     if (!sessions_set_gap(bloc->sessions, gap_ns)) {
-        trouble_say(&bloc->trouble,
-                    "bloc: --bloc-settle is too short for the group's gap, now %.2f s -> no places",
-                    (double)gap_ns / 1e9);
+        log_failure_warn(
+            &bloc->trouble,
+            "bloc: --bloc-settle is too short for the group's gap, now %.2f s -> no places",
+            (double)gap_ns / 1e9);
     }
 }
 
-static void on_event(void *self, struct seat *seat, const struct actor_event *event,
+static void on_event(void *self, struct agent_group *group, const struct actor_event *event,
                      const char *json)
 {
     struct bloc *bloc = self;
     int64_t at_ns = now_ns();
     (void)json;
-    if (!is_its_group(seat) || bloc->server == NULL || bloc->is_away) {
+    if (!is_its_group(group) || bloc->server == NULL || bloc->is_away) {
         return;
     }
     if (bloc->actor == NULL) {
-        bloc->actor = seat->actor;
+        bloc->actor = group->actor;
         arm(bloc);
     }
     if (event->type == ACTOR_EVENT_SETUP) {
@@ -223,7 +226,7 @@ static void on_event(void *self, struct seat *seat, const struct actor_event *ev
     } else if (event->type == ACTOR_EVENT_SETTLED) {
         struct sessions_roster roster = {event->view, event->index, event->roster.count,
                                          event->roster.names};
-        sessions_placed(bloc->sessions, at_ns, &roster);
+        sessions_settled(bloc->sessions, at_ns, &roster);
         arm(bloc);
     }
 }
@@ -275,8 +278,8 @@ static struct sessions *new_sessions(const struct bloc_settings *settings, int64
 
 static enum status refuse_start(int error, const char *why)
 {
-    log_say(ACTOR_LOG_ERROR, "%s", why);
-    return error == -EINVAL ? STATUS_USAGE : STATUS_TROUBLE;
+    log_printf(ACTOR_LOG_ERROR, "%s", why);
+    return error == -EINVAL ? STATUS_USAGE : STATUS_ERROR;
 }
 
 // Returns the connection limit: one connection per session, because clients keep connections open,
@@ -287,15 +290,15 @@ static unsigned count_connections(const struct agent *agent)
     int count = descriptors_raise(SESSIONS_MAX + others) - others;
     count = count > 1 ? count : 1;
     if (count < SESSIONS_MAX) {
-        log_say(ACTOR_LOG_WARNING,
-                "--bloc: %d clients can be connected at a time, and not 4096: only so many file "
-                "descriptors are allowed (see ulimit -Hn, LimitNOFILE= of a unit)",
-                count);
+        log_printf(ACTOR_LOG_WARNING,
+                   "--bloc: %d clients can be connected at a time, and not 4096: only so many file "
+                   "descriptors are allowed (see ulimit -Hn, LimitNOFILE= of a unit)",
+                   count);
     }
     return (unsigned)count;
 }
 
-const char *bloc_place(const char *place, char room[32])
+const char *bloc_endpoint(const char *place, char room[32])
 {
     size_t digits = strncmp(place, "tcp:", 4) == 0 ? strspn(place + 4, "0123456789") : 0;
     if (digits == 0 || digits > 5 || place[4 + digits] != '\0') {
@@ -305,15 +308,15 @@ const char *bloc_place(const char *place, char room[32])
     return room;
 }
 
-void bloc_check(const struct settings *settings, struct faults *errors)
+void bloc_check(const struct settings *settings, struct diagnostics *errors)
 {
     struct actor_times times;
     char why[512], place[32];
     actor_config_times(settings->groups[0].config, &times);
     struct sessions *sessions = new_sessions(&settings->bloc, times.gap_ns, why, sizeof why);
     if (sessions == NULL ||
-        !place_check(bloc_place(settings->bloc.place, place), why, sizeof why)) {
-        faults_add(errors, "bloc", "%s: %s", shown_word(settings->bloc.place).text, why);
+        !place_check(bloc_endpoint(settings->bloc.place, place), why, sizeof why)) {
+        diagnostics_add(errors, "bloc", "%s: %s", printable_text(settings->bloc.place).text, why);
     }
     sessions_free(sessions);
 }
@@ -324,7 +327,7 @@ static enum status open_bloc(struct agent *agent, void **self)
     const struct bloc_settings *settings = &agent->settings->bloc;
     uv_loop_t *loop = actor_link_loop(agent->link);
     struct actor_times times;
-    char why[512], fault[256], place[32];
+    char why[512], failure[256], place[32];
     if (settings->place == NULL) {
         return STATUS_OK;
     }
@@ -340,11 +343,11 @@ static enum status open_bloc(struct agent *agent, void **self)
                                .route_count = sizeof routes / sizeof *routes,
                                .context = bloc,
                                .connections_max = count_connections(agent),
-                               .makes_room = true};
-    int error = server_open(&bloc->server, loop, bloc_place(settings->place, place), &bloc->site,
-                            fault, sizeof fault);
+                               .evicts_idle = true};
+    int error = server_open(&bloc->server, loop, bloc_endpoint(settings->place, place), &bloc->site,
+                            failure, sizeof failure);
     if (error != 0) {
-        snprintf(why, sizeof why, "--bloc %s: %s", settings->place, fault);
+        snprintf(why, sizeof why, "--bloc %s: %s", settings->place, failure);
         sessions_free(sessions);
         free(bloc);
         return refuse_start(error, why);
@@ -369,11 +372,11 @@ static void stop(void *self)
 }
 
 // Forgets all indexes, as a restart does. False: out of memory.
-static bool reset_sessions(struct bloc *bloc, const struct seat *seat)
+static bool reset_sessions(struct bloc *bloc, const struct agent_group *group)
 {
     struct actor_times times;
     char why[512];
-    actor_config_times(seat->settings->config, &times);
+    actor_config_times(group->settings->config, &times);
     struct sessions *sessions =
         new_sessions(&bloc->agent->settings->bloc, times.gap_ns, why, sizeof why);
     if (sessions != NULL) {
@@ -384,33 +387,33 @@ static bool reset_sessions(struct bloc *bloc, const struct seat *seat)
 }
 
 // The port stays open during a rejoin, and clients get the status SETTLING.
-static void leave(void *self, struct seat *seat)
+static void leave(void *self, struct agent_group *group)
 {
     struct bloc *bloc = self;
-    if (!is_its_group(seat)) {
+    if (!is_its_group(group)) {
         return;
     }
     bloc->is_away = true;
     bloc->actor = NULL;
-    if (!seat->rejoins || !reset_sessions(bloc, seat)) {
+    if (!group->rejoins || !reset_sessions(bloc, group)) {
         stop(bloc);
     }
 }
 
-static void join(void *self, struct seat *seat, bool *has_memory)
+static void join(void *self, struct agent_group *group, bool *has_memory)
 {
     struct bloc *bloc = self;
-    if (is_its_group(seat) && bloc->is_away) {
-        *has_memory &= reset_sessions(bloc, seat);
+    if (is_its_group(group) && bloc->is_away) {
+        *has_memory &= reset_sessions(bloc, group);
         bloc->is_away = false;
     }
 }
 
 // A join that fails calls part() without leave().
-static void part(void *self, struct seat *seat)
+static void part(void *self, struct agent_group *group)
 {
     struct bloc *bloc = self;
-    if (is_its_group(seat)) {
+    if (is_its_group(group)) {
         bloc->is_away = true;
         bloc->actor = NULL;
     }
@@ -423,11 +426,11 @@ static void free_bloc(void *self)
     free(bloc);
 }
 
-const struct sink bloc_sink = {.open = open_bloc,
-                               .join = join,
-                               .event = on_event,
-                               .told = on_told,
-                               .leave = leave,
-                               .part = part,
-                               .stop = stop,
-                               .free = free_bloc};
+const struct module bloc_module = {.open = open_bloc,
+                                   .join = join,
+                                   .event = on_event,
+                                   .message = on_told,
+                                   .leave = leave,
+                                   .part = part,
+                                   .stop = stop,
+                                   .free = free_bloc};

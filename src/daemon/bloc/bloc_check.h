@@ -5,10 +5,10 @@
 
 #include "daemon/config/settings.h"
 
-void bloc_check(const struct settings *settings, struct faults *errors);
+void bloc_check(const struct settings *settings, struct diagnostics *errors);
 
 // Translates bloc's own notation, tcp:PORT for all addresses. Returns `place` for any other
 // notation.
-const char *bloc_place(const char *place, char room[32]);
+const char *bloc_endpoint(const char *place, char room[32]);
 
 #endif

@@ -9,9 +9,9 @@ static enum status open_bloc(struct agent *agent, void **self)
     if (agent->settings->bloc.place == NULL) {
         return STATUS_OK;
     }
-    log_say(ACTOR_LOG_ERROR, "--bloc: this build has no HTTP (it was left out with "
-                             "--without-microhttpd)");
+    log_printf(ACTOR_LOG_ERROR, "--bloc: this build has no HTTP (it was left out with "
+                                "--without-microhttpd)");
     return STATUS_USAGE;
 }
 
-const struct sink bloc_sink = {.open = open_bloc};
+const struct module bloc_module = {.open = open_bloc};

@@ -26,7 +26,7 @@ void session_sum_add(struct session_sum *sum, session_key key)
     sum->sum += mix(key);
 }
 
-void session_sum_take(struct session_sum *sum, session_key key)
+void session_sum_remove(struct session_sum *sum, session_key key)
 {
     sum->count--;
     sum->sum -= mix(key);
@@ -37,7 +37,7 @@ bool session_sum_equal(const struct session_sum *a, const struct session_sum *b)
     return a->count == b->count && a->sum == b->sum;
 }
 
-void session_table_seal(struct session_table *table)
+void session_table_rehash(struct session_table *table)
 {
     table->digest = table->count;
     table->sum = (struct session_sum){0};
@@ -47,7 +47,7 @@ void session_table_seal(struct session_table *table)
     }
 }
 
-uint32_t session_table_place(const struct session_table *table, session_key key)
+uint32_t session_table_index(const struct session_table *table, session_key key)
 {
     uint32_t i = 0;
     while (i < table->count && table->keys[i] != key) {
@@ -63,8 +63,8 @@ void session_table_begin(struct session_table *table, uint32_t count, uint64_t d
     memset(table->keys, 0, table->count * sizeof *table->keys);
 }
 
-bool session_table_take(struct session_table *table, uint32_t first, const session_key *keys,
-                        uint32_t count)
+bool session_table_add_piece(struct session_table *table, uint32_t first, const session_key *keys,
+                             uint32_t count)
 {
     uint64_t digest = table->digest;
     if (first > table->count || count > table->count - first) {
@@ -78,7 +78,7 @@ bool session_table_take(struct session_table *table, uint32_t first, const sessi
             return false;
         }
     }
-    session_table_seal(table);
+    session_table_rehash(table);
     if (table->digest == digest) {
         return true;
     }

@@ -25,19 +25,19 @@ struct session_table {
 session_key session_key_of(const char *id);
 
 void session_sum_add(struct session_sum *sum, session_key key);
-void session_sum_take(struct session_sum *sum, session_key key);
+void session_sum_remove(struct session_sum *sum, session_key key);
 bool session_sum_equal(const struct session_sum *a, const struct session_sum *b);
 
 // Recomputes the digest and the sum. Call after changing the keys.
-void session_table_seal(struct session_table *table);
+void session_table_rehash(struct session_table *table);
 
 // Returns the 1-based index of `key`, or 0 if the key is absent.
-uint32_t session_table_place(const struct session_table *table, session_key key);
+uint32_t session_table_index(const struct session_table *table, session_key key);
 
-// Reassemble a table from received pieces. session_table_take() adds a piece, and returns true once
-// the table is complete and matches the digest.
+// Reassemble a table from received pieces. session_table_add_piece() adds a piece, and returns true
+// once the table is complete and matches the digest.
 void session_table_begin(struct session_table *table, uint32_t count, uint64_t digest);
-bool session_table_take(struct session_table *table, uint32_t first, const session_key *keys,
-                        uint32_t count);
+bool session_table_add_piece(struct session_table *table, uint32_t first, const session_key *keys,
+                             uint32_t count);
 
 #endif

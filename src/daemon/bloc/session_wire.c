@@ -44,30 +44,30 @@ static uint64_t get(struct source *from, int bytes)
 
 // --- Packets -------------------------------------------------------------------------------------
 
-uint32_t wire_keys_max(size_t room)
+uint32_t session_wire_keys_max(size_t room)
 {
     size_t keys = room > PIECE_BYTES ? (room - PIECE_BYTES) / KEY_BYTES : 0;
-    return keys < WIRE_KEYS_MAX ? (uint32_t)keys : WIRE_KEYS_MAX;
+    return keys < SESSION_WIRE_KEYS_MAX ? (uint32_t)keys : SESSION_WIRE_KEYS_MAX;
 }
 
-static void put_keys(struct cursor *to, const struct wire *wire)
+static void put_keys(struct cursor *to, const struct session_packet *wire)
 {
     for (uint32_t i = 0; i < wire->key_count; i++) {
         put(to, wire->keys[i], KEY_BYTES);
     }
 }
 
-size_t wire_write(const struct wire *wire, uint8_t *bytes)
+size_t session_wire_encode(const struct session_packet *wire, uint8_t *bytes)
 {
     struct cursor to = {bytes + HEAD_BYTES};
     memcpy(bytes, magic, sizeof magic);
     bytes[sizeof magic] = (uint8_t)wire->kind;
     switch (wire->kind) {
-    case WIRE_ASKED:
-    case WIRE_LEFT:
+    case SESSION_WIRE_POLLED:
+    case SESSION_WIRE_LEFT:
         put_keys(&to, wire);
         break;
-    case WIRE_TABLE:
+    case SESSION_WIRE_TABLE:
         put(&to, (uint64_t)wire->view, 8);
         put(&to, wire->timeout_ms, 4);
         put(&to, wire->settle_ms, 4);
@@ -75,13 +75,13 @@ size_t wire_write(const struct wire *wire, uint8_t *bytes)
         put(&to, wire->count, 2);
         put(&to, wire->digest, 8);
         break;
-    case WIRE_PIECE:
+    case SESSION_WIRE_PIECE:
         put(&to, wire->digest, 8);
         put(&to, wire->count, 2);
         put(&to, wire->first, 2);
         put_keys(&to, wire);
         break;
-    case WIRE_WANT:
+    case SESSION_WIRE_REQUEST:
         put(&to, wire->digest, 8);
         break;
     }
@@ -89,10 +89,10 @@ size_t wire_write(const struct wire *wire, uint8_t *bytes)
 }
 
 // Reads keys up to the end of the packet. A key of 0 is invalid.
-static bool get_keys(struct source *from, struct wire *wire)
+static bool get_keys(struct source *from, struct session_packet *wire)
 {
     wire->key_count = 0;
-    while (from->at < from->end && wire->key_count < WIRE_KEYS_MAX) {
+    while (from->at < from->end && wire->key_count < SESSION_WIRE_KEYS_MAX) {
         session_key key = get(from, KEY_BYTES);
         if (key == 0) {
             return false;
@@ -102,7 +102,7 @@ static bool get_keys(struct source *from, struct wire *wire)
     return true;
 }
 
-static bool get_table(struct source *from, struct wire *wire)
+static bool get_table(struct source *from, struct session_packet *wire)
 {
     wire->view = (int64_t)get(from, 8);
     wire->timeout_ms = (uint32_t)get(from, 4);
@@ -113,7 +113,7 @@ static bool get_table(struct source *from, struct wire *wire)
     return true;
 }
 
-static bool get_piece(struct source *from, struct wire *wire)
+static bool get_piece(struct source *from, struct session_packet *wire)
 {
     wire->digest = get(from, 8);
     wire->count = (uint32_t)get(from, 2);
@@ -121,7 +121,7 @@ static bool get_piece(struct source *from, struct wire *wire)
     return get_keys(from, wire);
 }
 
-bool wire_read(struct wire *wire, const void *bytes, size_t len)
+bool session_wire_decode(struct session_packet *wire, const void *bytes, size_t len)
 {
     struct source from = {bytes, (const uint8_t *)bytes + len, false};
     bool is_one = false;
@@ -130,19 +130,19 @@ bool wire_read(struct wire *wire, const void *bytes, size_t len)
     }
     from.at += sizeof magic;
     wire->count = 0;
-    wire->kind = (enum wire_kind)get(&from, 1);
+    wire->kind = (enum session_packet_type)get(&from, 1);
     switch (wire->kind) {
-    case WIRE_ASKED:
-    case WIRE_LEFT:
+    case SESSION_WIRE_POLLED:
+    case SESSION_WIRE_LEFT:
         is_one = get_keys(&from, wire);
         break;
-    case WIRE_TABLE:
+    case SESSION_WIRE_TABLE:
         is_one = get_table(&from, wire);
         break;
-    case WIRE_PIECE:
+    case SESSION_WIRE_PIECE:
         is_one = get_piece(&from, wire);
         break;
-    case WIRE_WANT:
+    case SESSION_WIRE_REQUEST:
         wire->digest = get(&from, 8);
         is_one = true;
         break;

@@ -11,35 +11,40 @@
 
 #include "session_table.h"
 
-// A packet without keys is shorter than WIRE_BYTES_MIN. No packet has more than WIRE_KEYS_MAX keys.
-enum { WIRE_BYTES_MAX = 4096, WIRE_BYTES_MIN = 40, WIRE_KEYS_MAX = (WIRE_BYTES_MAX - 17) / 8 };
-
-enum wire_kind {
-    WIRE_ASKED = 'a',
-    WIRE_LEFT = 'l',
-    WIRE_TABLE = 't',
-    WIRE_PIECE = 'p',
-    WIRE_WANT = 'w',
+// A packet without keys is shorter than SESSION_WIRE_BYTES_MIN. No packet has more than
+// SESSION_WIRE_KEYS_MAX keys.
+enum {
+    SESSION_WIRE_BYTES_MAX = 4096,
+    SESSION_WIRE_BYTES_MIN = 40,
+    SESSION_WIRE_KEYS_MAX = (SESSION_WIRE_BYTES_MAX - 17) / 8
 };
 
-struct wire {
+enum session_packet_type {
+    SESSION_WIRE_POLLED = 'a',
+    SESSION_WIRE_LEFT = 'l',
+    SESSION_WIRE_TABLE = 't',
+    SESSION_WIRE_PIECE = 'p',
+    SESSION_WIRE_REQUEST = 'w',
+};
+
+struct session_packet {
     int64_t view;    // table
     uint64_t digest; // table, piece, want
-    enum wire_kind kind;
+    enum session_packet_type kind;
     uint32_t timeout_ms, settle_ms; // table
     uint32_t count, first;          // count: size of the table; first: 0-based offset of a piece
     uint32_t key_count;             // asked, left, piece
-    session_key keys[WIRE_KEYS_MAX];
+    session_key keys[SESSION_WIRE_KEYS_MAX];
     bool settled; // table
 };
 
 // Returns how many keys fit into a packet of `room` bytes.
-uint32_t wire_keys_max(size_t room);
+uint32_t session_wire_keys_max(size_t room);
 
-// Returns the length, at most WIRE_BYTES_MAX.
-size_t wire_write(const struct wire *wire, uint8_t *bytes);
+// Returns the length, at most SESSION_WIRE_BYTES_MAX.
+size_t session_wire_encode(const struct session_packet *wire, uint8_t *bytes);
 
 // Returns false for a malformed or foreign packet.
-bool wire_read(struct wire *wire, const void *bytes, size_t len);
+bool session_wire_decode(struct session_packet *wire, const void *bytes, size_t len);
 
 #endif

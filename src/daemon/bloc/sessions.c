@@ -107,7 +107,7 @@ struct sessions *sessions_new(int64_t timeout_ns, int64_t settle_ns)
     s->times.timeout_ns = timeout_ns;
     s->times.settle_ns = settle_ns;
     s->batch_due_ns = s->table_due_ns = s->pieces_due_ns = s->want_due_ns = NEVER;
-    session_table_seal(&s->table);
+    session_table_rehash(&s->table);
     return s;
 }
 
@@ -154,7 +154,7 @@ static struct session *add(struct sessions *s, session_key key)
     }
     memmove(&s->all[at + 1], &s->all[at], (s->count - at) * sizeof *s->all);
     s->count++;
-    s->all[at] = (struct session){.key = key, .place = session_table_place(&s->table, key)};
+    s->all[at] = (struct session){.key = key, .place = session_table_index(&s->table, key)};
     session_sum_add(&s->living, key);
     note_change(s);
     return &s->all[at];
@@ -164,7 +164,7 @@ static void drop(struct sessions *s, struct session *session)
 {
     uint32_t at = (uint32_t)(session - s->all);
     if (!session->left) {
-        session_sum_take(&s->living, session->key);
+        session_sum_remove(&s->living, session->key);
         note_change(s);
     }
     s->count--;
@@ -233,7 +233,7 @@ static bool take_members(struct sessions *s, const struct sessions_roster *roste
 
 // A new leader continues with the shared table if the only changes were departures of members.
 // Otherwise the leader waits for the settle time, because another partition may have had a leader.
-void sessions_placed(struct sessions *s, int64_t now_ns, const struct sessions_roster *roster)
+void sessions_settled(struct sessions *s, int64_t now_ns, const struct sessions_roster *roster)
 {
     bool goes_on = take_members(s, roster) && s->kept;
     note_time(s, now_ns);
@@ -266,9 +266,9 @@ static void tell_soon(struct sessions *s, int64_t now_ns, bool at_once)
     s->batch_due_ns = due_ns < s->batch_due_ns ? due_ns : s->batch_due_ns;
 }
 
-struct sessions_answer sessions_ask(struct sessions *s, int64_t now_ns, const char *id)
+struct sessions_response sessions_poll(struct sessions *s, int64_t now_ns, const char *id)
 {
-    struct sessions_answer answer = {SESSIONS_SETTLING, 0, 0};
+    struct sessions_response response = {SESSIONS_SETTLING, 0, 0};
     session_key key = session_key_of(id);
     note_time(s, now_ns);
     struct session *session = get(s, key);
@@ -281,17 +281,17 @@ struct sessions_answer sessions_ask(struct sessions *s, int64_t now_ns, const ch
         note_change(s);
     }
     if (session == NULL) {
-        answer.state = SESSIONS_FULL;
-        return answer;
+        response.state = SESSIONS_FULL;
+        return response;
     }
     session->heard_ns = now_ns;
     session->hearsay = false;
     session->owed = TELL_TIMES;
     tell_soon(s, now_ns, is_new);
     if (is_good(s, now_ns) && session->place > 0) {
-        answer = (struct sessions_answer){SESSIONS_SETTLED, session->place, s->table.count};
+        response = (struct sessions_response){SESSIONS_SETTLED, session->place, s->table.count};
     }
-    return answer;
+    return response;
 }
 
 void sessions_leave(struct sessions *s, int64_t now_ns, const char *id)
@@ -301,7 +301,7 @@ void sessions_leave(struct sessions *s, int64_t now_ns, const char *id)
     if (session != NULL && !session->left) {
         session->left = true;
         session->owed = TELL_TIMES;
-        session_sum_take(&s->living, session->key);
+        session_sum_remove(&s->living, session->key);
         note_change(s);
         tell_soon(s, now_ns, true);
     }
@@ -340,7 +340,7 @@ static void make_table(struct sessions *s)
         }
     }
     table->count = count;
-    session_table_seal(table);
+    session_table_rehash(table);
     set_places(s);
 }
 
@@ -368,7 +368,7 @@ static void adopt_table(struct sessions *s, int64_t now_ns)
 
 // --- Receiving -----------------------------------------------------------------------------------
 
-static void hear_asked(struct sessions *s, int64_t now_ns, const struct wire *wire)
+static void hear_asked(struct sessions *s, int64_t now_ns, const struct session_packet *wire)
 {
     for (uint32_t i = 0; i < wire->key_count; i++) {
         struct session *session = get(s, wire->keys[i]);
@@ -383,7 +383,7 @@ static void hear_asked(struct sessions *s, int64_t now_ns, const struct wire *wi
     }
 }
 
-static void hear_left(struct sessions *s, const struct wire *wire)
+static void hear_left(struct sessions *s, const struct session_packet *wire)
 {
     for (uint32_t i = 0; i < wire->key_count; i++) {
         struct session *session = get(s, wire->keys[i]);
@@ -393,12 +393,12 @@ static void hear_left(struct sessions *s, const struct wire *wire)
     }
 }
 
-static bool is_table(const struct session_table *table, const struct wire *wire)
+static bool is_table(const struct session_table *table, const struct session_packet *wire)
 {
     return table->count == wire->count && table->digest == wire->digest;
 }
 
-static void want_table(struct sessions *s, int64_t now_ns, const struct wire *wire)
+static void want_table(struct sessions *s, int64_t now_ns, const struct session_packet *wire)
 {
     int64_t again_ns = s->wanted_ns + s->times.period_ns;
     if (!is_table(&s->coming, wire)) {
@@ -415,7 +415,7 @@ static bool is_leader(const struct sessions *s, const char *who)
 }
 
 // Another node is or was a leader, and clients may still hold indexes from its table.
-static void hear_rival(struct sessions *s, int64_t now_ns, const struct wire *wire)
+static void hear_rival(struct sessions *s, int64_t now_ns, const struct session_packet *wire)
 {
     if (s->leads) {
         s->settled_from_ns = now_ns + s->times.settle_ns;
@@ -426,13 +426,14 @@ static void hear_rival(struct sessions *s, int64_t now_ns, const struct wire *wi
     }
 }
 
-static bool has_my_times(const struct sessions *s, const struct wire *wire)
+static bool has_my_times(const struct sessions *s, const struct session_packet *wire)
 {
     return wire->timeout_ms == (uint32_t)(s->times.timeout_ns / MS_NS) &&
            wire->settle_ms == (uint32_t)(s->times.settle_ns / MS_NS);
 }
 
-static bool hear_table(struct sessions *s, int64_t now_ns, const char *who, const struct wire *wire)
+static bool hear_table(struct sessions *s, int64_t now_ns, const char *who,
+                       const struct session_packet *wire)
 {
     if (!is_leader(s, who)) {
         hear_rival(s, now_ns, wire);
@@ -452,15 +453,16 @@ static bool hear_table(struct sessions *s, int64_t now_ns, const char *who, cons
     return has_my_times(s, wire);
 }
 
-static void hear_piece(struct sessions *s, int64_t now_ns, const char *who, const struct wire *wire)
+static void hear_piece(struct sessions *s, int64_t now_ns, const char *who,
+                       const struct session_packet *wire)
 {
     if (is_leader(s, who) && s->want_due_ns != NEVER && is_table(&s->coming, wire) &&
-        session_table_take(&s->coming, wire->first, wire->keys, wire->key_count)) {
+        session_table_add_piece(&s->coming, wire->first, wire->keys, wire->key_count)) {
         adopt_table(s, now_ns);
     }
 }
 
-static void hear_want(struct sessions *s, int64_t now_ns, const struct wire *wire)
+static void hear_want(struct sessions *s, int64_t now_ns, const struct session_packet *wire)
 {
     int64_t again_ns = s->pieces_told_ns + s->times.period_ns / 2;
     if (s->leads && wire->digest == s->table.digest && s->pieces_due_ns == NEVER) {
@@ -468,27 +470,27 @@ static void hear_want(struct sessions *s, int64_t now_ns, const struct wire *wir
     }
 }
 
-bool sessions_heard(struct sessions *s, int64_t now_ns, const char *who, const void *bytes,
-                    size_t len)
+bool sessions_receive(struct sessions *s, int64_t now_ns, const char *who, const void *bytes,
+                      size_t len)
 {
-    struct wire wire;
-    if (!wire_read(&wire, bytes, len)) {
+    struct session_packet wire;
+    if (!session_wire_decode(&wire, bytes, len)) {
         return true;
     }
     note_time(s, now_ns);
     switch (wire.kind) {
-    case WIRE_ASKED:
+    case SESSION_WIRE_POLLED:
         hear_asked(s, now_ns, &wire);
         break;
-    case WIRE_LEFT:
+    case SESSION_WIRE_LEFT:
         hear_left(s, &wire);
         break;
-    case WIRE_TABLE:
+    case SESSION_WIRE_TABLE:
         return hear_table(s, now_ns, who, &wire);
-    case WIRE_PIECE:
+    case SESSION_WIRE_PIECE:
         hear_piece(s, now_ns, who, &wire);
         break;
-    case WIRE_WANT:
+    case SESSION_WIRE_REQUEST:
         hear_want(s, now_ns, &wire);
         break;
     }
@@ -499,15 +501,15 @@ bool sessions_heard(struct sessions *s, int64_t now_ns, const char *who, const v
 
 struct teller {
     size_t room;
-    sessions_tell_fn *tell;
+    sessions_send_fn *tell;
     void *context;
-    struct wire wire; // the packet that is being filled
+    struct session_packet wire; // the packet that is being filled
 };
 
 static void tell_wire(struct teller *to)
 {
-    uint8_t bytes[WIRE_BYTES_MAX];
-    size_t len = wire_write(&to->wire, bytes);
+    uint8_t bytes[SESSION_WIRE_BYTES_MAX];
+    size_t len = session_wire_encode(&to->wire, bytes);
     to->tell(to->context, bytes, len);
     to->wire.key_count = 0;
 }
@@ -515,14 +517,14 @@ static void tell_wire(struct teller *to)
 static void tell_key(struct teller *to, session_key key)
 {
     to->wire.keys[to->wire.key_count++] = key;
-    if (to->wire.key_count == wire_keys_max(to->room)) {
+    if (to->wire.key_count == session_wire_keys_max(to->room)) {
         tell_wire(to);
     }
 }
 
 static void tell_owed(struct sessions *s, struct teller *to, bool left)
 {
-    to->wire.kind = left ? WIRE_LEFT : WIRE_ASKED;
+    to->wire.kind = left ? SESSION_WIRE_LEFT : SESSION_WIRE_POLLED;
     to->wire.key_count = 0;
     for (uint32_t i = 0; i < s->count; i++) {
         if (s->all[i].owed > 0 && s->all[i].left == left) {
@@ -553,7 +555,7 @@ static void tell_batch(struct sessions *s, int64_t now_ns, struct teller *to)
 
 static void tell_table(struct sessions *s, int64_t now_ns, struct teller *to)
 {
-    to->wire.kind = WIRE_TABLE;
+    to->wire.kind = SESSION_WIRE_TABLE;
     to->wire.view = s->view;
     to->wire.timeout_ms = (uint32_t)(s->times.timeout_ns / MS_NS);
     to->wire.settle_ms = (uint32_t)(s->times.settle_ns / MS_NS);
@@ -566,7 +568,7 @@ static void tell_table(struct sessions *s, int64_t now_ns, struct teller *to)
 
 static void tell_pieces(struct sessions *s, int64_t now_ns, struct teller *to)
 {
-    to->wire.kind = WIRE_PIECE;
+    to->wire.kind = SESSION_WIRE_PIECE;
     to->wire.digest = s->table.digest;
     to->wire.count = s->table.count;
     to->wire.key_count = 0;
@@ -586,7 +588,7 @@ static void tell_pieces(struct sessions *s, int64_t now_ns, struct teller *to)
 
 static void tell_want(struct sessions *s, int64_t now_ns, struct teller *to)
 {
-    to->wire.kind = WIRE_WANT;
+    to->wire.kind = SESSION_WIRE_REQUEST;
     to->wire.digest = s->coming.digest;
     tell_wire(to);
     s->wanted_ns = now_ns;
@@ -610,7 +612,7 @@ static void lead(struct sessions *s, int64_t now_ns)
     }
 }
 
-void sessions_step(struct sessions *s, int64_t now_ns, size_t room, sessions_tell_fn *tell,
+void sessions_step(struct sessions *s, int64_t now_ns, size_t room, sessions_send_fn *tell,
                    void *context)
 {
     struct teller to = {.room = room, .tell = tell, .context = context};
@@ -622,7 +624,7 @@ void sessions_step(struct sessions *s, int64_t now_ns, size_t room, sessions_tel
     if (s->leads && now_ns >= s->quiet_until_ns) {
         lead(s, now_ns);
     }
-    if (room < WIRE_BYTES_MIN) {
+    if (room < SESSION_WIRE_BYTES_MIN) {
         return;
     }
     if (now_ns >= s->batch_due_ns) {

@@ -35,35 +35,35 @@ struct sessions_roster {
     size_t count;
     const char *const *names;
 };
-void sessions_placed(struct sessions *sessions, int64_t now_ns,
-                     const struct sessions_roster *roster);
+void sessions_settled(struct sessions *sessions, int64_t now_ns,
+                      const struct sessions_roster *roster);
 // Reports that the roster is no longer settled.
 void sessions_settling(struct sessions *sessions, int64_t now_ns);
 
 enum sessions_state { SESSIONS_SETTLING, SESSIONS_SETTLED, SESSIONS_FULL };
 
-struct sessions_answer {
+struct sessions_response {
     enum sessions_state state;
     uint32_t index, total; // if settled: 1 <= index <= total
 };
 
-// sessions_ask() handles a client's poll and keeps the session alive. sessions_leave() ends the
+// sessions_poll() handles a client's poll and keeps the session alive. sessions_leave() ends the
 // session.
-struct sessions_answer sessions_ask(struct sessions *sessions, int64_t now_ns, const char *id);
+struct sessions_response sessions_poll(struct sessions *sessions, int64_t now_ns, const char *id);
 void sessions_leave(struct sessions *sessions, int64_t now_ns, const char *id);
 
 // Handles a message from another agent, and ignores foreign payloads. Returns false if the leader
 // has a different timeout or settle time; no indexes are assigned then.
-bool sessions_heard(struct sessions *sessions, int64_t now_ns, const char *who, const void *bytes,
-                    size_t len);
+bool sessions_receive(struct sessions *sessions, int64_t now_ns, const char *who, const void *bytes,
+                      size_t len);
 
 // Returns the leader's name if its table broadcasts are overdue, or NULL.
 const char *sessions_silent_leader(const struct sessions *sessions, int64_t now_ns);
 
 // sessions_step() runs the work that is due, and sends packets of at most `room` bytes.
 // sessions_due_ns() returns the time of the next step; any other call may bring that time forward.
-typedef void sessions_tell_fn(void *context, const uint8_t *bytes, size_t len);
-void sessions_step(struct sessions *sessions, int64_t now_ns, size_t room, sessions_tell_fn *tell,
+typedef void sessions_send_fn(void *context, const uint8_t *bytes, size_t len);
+void sessions_step(struct sessions *sessions, int64_t now_ns, size_t room, sessions_send_fn *tell,
                    void *context);
 int64_t sessions_due_ns(const struct sessions *sessions);
 

@@ -14,8 +14,8 @@ static void make_getopt(struct option *longs, char *shorts)
 {
     *shorts++ = '+';
     *shorts++ = ':';
-    for (int i = 0; i < settings_count; i++) {
-        const struct setting *setting = &settings_table[i];
+    for (int i = 0; i < options_count; i++) {
+        const struct option_def *setting = &options_table[i];
         longs[i] = (struct option){setting->name,
                                    setting->type != SWITCH ? required_argument : optional_argument,
                                    NULL, FIRST_LONG + i};
@@ -26,52 +26,55 @@ static void make_getopt(struct option *longs, char *shorts)
             }
         }
     }
-    longs[settings_count] = (struct option){0};
+    longs[options_count] = (struct option){0};
     *shorts = '\0';
 }
 
-static void refuse_unknown(const char *word, struct faults *faults)
+static void refuse_unknown(const char *word, struct diagnostics *diagnostics)
 {
-    char name[SHOWN_MAX_BYTES] = "";
+    char name[PRINTABLE_MAX_BYTES] = "";
     if (strncmp(word, "--", 2) == 0) {
         snprintf(name, sizeof name, "%.*s", (int)strcspn(word + 2, "="), word + 2);
     }
-    const struct setting *like = setting_like(name);
+    const struct option_def *like = option_most_similar(name);
     if (like != NULL) {
-        faults_add(faults, shown_word(word).text, "no such option; is --%s meant? (see --help)",
-                   like->name);
+        diagnostics_add(diagnostics, printable_text(word).text,
+                        "no such option; is --%s meant? (see --help)", like->name);
     } else {
-        faults_add(faults, shown_word(word).text, "no such option (see --help)");
+        diagnostics_add(diagnostics, printable_text(word).text, "no such option (see --help)");
     }
 }
 
 // Rejects the abbreviations that getopt_long(3) accepts: new options would change their meaning.
-static bool is_whole(const char *word, const struct setting *setting)
+static bool is_whole(const char *word, const struct option_def *setting)
 {
     size_t len = strlen(setting->name);
     return strncmp(word, "--", 2) != 0 ||
            (strncmp(word + 2, setting->name, len) == 0 && strchr("=", word[2 + len]) != NULL);
 }
 
-static void read_option(struct givens *givens, int option, const char *word, struct faults *faults)
+static void read_option(struct raw_values *raw_values, int option, const char *word,
+                        struct diagnostics *diagnostics)
 {
-    const struct setting *setting =
-        option >= FIRST_LONG ? &settings_table[option - FIRST_LONG] : setting_lettered(option);
+    const struct option_def *setting =
+        option >= FIRST_LONG ? &options_table[option - FIRST_LONG] : option_by_letter(option);
     char name[48];
     if (option == ':') {
-        faults_add(faults, shown_word(word).text, "an argument is missing (see --help)");
+        diagnostics_add(diagnostics, printable_text(word).text,
+                        "an argument is missing (see --help)");
     } else if (option == '?' || setting == NULL || !is_whole(word, setting)) {
-        refuse_unknown(word, faults);
+        refuse_unknown(word, diagnostics);
     } else {
         snprintf(name, sizeof name, "--%s", setting->name);
-        if (!givens_add(givens, setting, BY_COMMAND_LINE, NULL, name,
-                        optarg != NULL ? optarg : "true")) {
-            faults_add(faults, name, "no memory");
+        if (!raw_values_add(raw_values, setting, FROM_COMMAND_LINE, NULL, name,
+                            optarg != NULL ? optarg : "true")) {
+            diagnostics_add(diagnostics, name, "no memory");
         }
     }
 }
 
-void command_line_read(struct givens *givens, int argc, char **argv, struct faults *faults)
+void command_line_parse(struct raw_values *raw_values, int argc, char **argv,
+                        struct diagnostics *diagnostics)
 {
     struct option longs[LONGS_MAX + 1];
     char shorts[2 * LONGS_MAX + 3];
@@ -84,11 +87,12 @@ void command_line_read(struct givens *givens, int argc, char **argv, struct faul
         optarg = NULL;
         option = getopt_long(argc, argv, shorts, longs, NULL);
         if (option != -1) {
-            read_option(givens, option, argv[at], faults);
+            read_option(raw_values, option, argv[at], diagnostics);
         }
     }
-    if (optind < argc && faults->count == 0) { // else it may be a bad option's value
-        faults_add(faults, shown_word(argv[optind]).text, "only options are allowed (see --help)");
+    if (optind < argc && diagnostics->count == 0) { // else it may be a bad option's value
+        diagnostics_add(diagnostics, printable_text(argv[optind]).text,
+                        "only options are allowed (see --help)");
     }
 }
 
@@ -124,7 +128,7 @@ static void print_wrapped(const char *text)
     putchar('\n');
 }
 
-static void print_setting(const struct setting *setting)
+static void print_setting(const struct option_def *setting)
 {
     char left[64], letter[8] = "    ";
     if (setting->letter != '\0') {
@@ -137,7 +141,7 @@ static void print_setting(const struct setting *setting)
     if (strlen(left) > INDENT - 3) {
         printf("\n%*s", INDENT, "");
     }
-    print_wrapped(setting_sentence(setting).text);
+    print_wrapped(option_help(setting).text);
 }
 
 static const struct {
@@ -170,16 +174,16 @@ void command_line_print_help(void)
     for (size_t i = 0; i < sizeof headings / sizeof *headings; i++) {
         printf("\n%s:\n", headings[i].title);
         for (const char *at = headings[i].names; sscanf(at, "%47s%n", name, &len) == 1; at += len) {
-            const struct setting *setting = setting_named(name);
+            const struct option_def *setting = option_by_name(name);
             print_setting(setting);
-            is_printed[setting - settings_table] = true;
+            is_printed[setting - options_table] = true;
         }
     }
-    for (int i = 0; i < settings_count; i++) {
+    for (int i = 0; i < options_count; i++) {
         if (!is_printed[i]) {
             fputs(rest, stdout);
             rest = "";
-            print_setting(&settings_table[i]);
+            print_setting(&options_table[i]);
         }
     }
     printf("\nExit status: 0 after SIGTERM or SIGINT, 1 after a failure, 2 for an invalid "

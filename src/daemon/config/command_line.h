@@ -1,12 +1,13 @@
 // SPDX-License-Identifier: MIT
 // Command-line parsing and --help.
-#ifndef DAEMON_COMMAND_LINE_H
-#define DAEMON_COMMAND_LINE_H
+#ifndef DAEMON_CONFIG_COMMAND_LINE_H
+#define DAEMON_CONFIG_COMMAND_LINE_H
 
 #include "raw_values.h"
 
 // Adds the options to `givens`. Unknown options and other errors go to `faults`.
-void command_line_read(struct givens *givens, int argc, char **argv, struct faults *faults);
+void command_line_parse(struct raw_values *raw_values, int argc, char **argv,
+                        struct diagnostics *diagnostics);
 
 // Masks the passwords of URLs in argv, which every user can read (ps).
 void command_line_hide_passwords(int argc, char **argv);

@@ -27,9 +27,9 @@ enum {
 
 // The state of the file being parsed. A global, because libconfuse's callbacks have no user data.
 struct reading {
-    struct givens *givens;
+    struct raw_values *raw_values;
     const char *name;
-    struct faults *faults;
+    struct diagnostics *diagnostics;
     int first; // position of this file's first value in `givens`
     // The last list element seen. libconfuse reports that element again at the end of the list.
     const cfg_opt_t *list;
@@ -44,10 +44,10 @@ static struct reading *reading;
 
 static void refuse_line(int line, const char *format, const char *a, const char *b)
 {
-    char where[SHOWN_MAX_BYTES], sentence[FAULT_MAX_BYTES / 2];
+    char where[PRINTABLE_MAX_BYTES], sentence[DIAGNOSTIC_MAX_BYTES / 2];
     snprintf(where, sizeof where, "%s:%d", reading->name, line);
     snprintf(sentence, sizeof sentence, format, a, b); // NOLINT(clang-diagnostic-format-nonliteral)
-    faults_add(reading->faults, where, "%s", sentence);
+    diagnostics_add(reading->diagnostics, where, "%s", sentence);
 }
 
 static void refuse(const cfg_t *cfg, const char *format, const char *a, const char *b)
@@ -59,51 +59,51 @@ static void refuse(const cfg_t *cfg, const char *format, const char *a, const ch
 __attribute__((format(printf, 2, 0))) static void on_error(cfg_t *cfg, const char *format,
                                                            va_list args)
 {
-    char sentence[FAULT_MAX_BYTES / 2], name[64];
+    char sentence[DIAGNOSTIC_MAX_BYTES / 2], name[64];
     vsnprintf(sentence, sizeof sentence, format, args);
-    const struct setting *like =
-        sscanf(sentence, "no such option '%63[^']'", name) == 1 ? setting_like(name) : NULL;
-    const char *key = like != NULL ? setting_key(like) : NULL;
+    const struct option_def *like =
+        sscanf(sentence, "no such option '%63[^']'", name) == 1 ? option_most_similar(name) : NULL;
+    const char *key = like != NULL ? option_key(like) : NULL;
     if (key != NULL && strcmp(key, name) == 0) {
         refuse(cfg, "%s belongs %s", key,
                like->within != NULL ? "in a section tls { }, outside of groups"
-               : like->of_group     ? "in a group, or outside of all sections"
+               : like->is_per_group ? "in a group, or outside of all sections"
                                     : "outside of all sections");
     } else if (key != NULL) {
-        refuse(cfg, "there is no setting %s; is %s meant?", shown_word(name).text, key);
+        refuse(cfg, "there is no setting %s; is %s meant?", printable_text(name).text, key);
     } else {
-        refuse(cfg, "%s%s", shown_word(sentence).text, "");
+        refuse(cfg, "%s%s", printable_text(sentence).text, "");
     }
 }
 
 // --- Values --------------------------------------------------------------------------------------
 
-static const struct given *find_given(const struct setting *setting, const char *group)
+static const struct raw_value *find_raw_value(const struct option_def *setting, const char *group)
 {
-    const struct givens *givens = reading->givens;
-    for (int i = reading->first; i < givens->count; i++) {
-        const struct given *given = &givens->all[i];
-        bool same_group = group == NULL ? given->group == NULL
-                                        : given->group != NULL && strcmp(given->group, group) == 0;
-        if (given->setting == setting && same_group) {
-            return given;
+    const struct raw_values *raw_values = reading->raw_values;
+    for (int i = reading->first; i < raw_values->count; i++) {
+        const struct raw_value *raw = &raw_values->all[i];
+        bool same_group = group == NULL ? raw->group == NULL
+                                        : raw->group != NULL && strcmp(raw->group, group) == 0;
+        if (raw->setting == setting && same_group) {
+            return raw;
         }
     }
     return NULL;
 }
 
-static void add(const cfg_t *cfg, const struct setting *setting, const char *text)
+static void add(const cfg_t *cfg, const struct option_def *setting, const char *text)
 {
     const char *group = cfg_title((cfg_t *)cfg);
-    char where[SHOWN_MAX_BYTES + 64];
-    const struct given *before = setting->may_repeat ? NULL : find_given(setting, group);
+    char where[PRINTABLE_MAX_BYTES + 64];
+    const struct raw_value *before = setting->may_repeat ? NULL : find_raw_value(setting, group);
     if (before != NULL) {
-        refuse(cfg, "%s is set twice: there is %s", setting_key(setting), before->where);
+        refuse(cfg, "%s is set twice: there is %s", option_key(setting), before->where);
         return;
     }
-    snprintf(where, sizeof where, "%s:%d: %s", reading->name, cfg->line, setting_key(setting));
-    if (!givens_add(reading->givens, setting, group != NULL ? BY_SECTION : BY_FILE, group, where,
-                    text)) {
+    snprintf(where, sizeof where, "%s:%d: %s", reading->name, cfg->line, option_key(setting));
+    if (!raw_values_add(reading->raw_values, setting, group != NULL ? FROM_SECTION : FROM_FILE,
+                        group, where, text)) {
         refuse(cfg, "%s%s", "no memory", "");
     }
 }
@@ -111,15 +111,15 @@ static void add(const cfg_t *cfg, const struct setting *setting, const char *tex
 // Compares the text too, because a replacement value may be allocated at the same address.
 static bool is_told_again(const cfg_opt_t *opt, const char *text)
 {
-    const struct givens *givens = reading->givens;
+    const struct raw_values *raw_values = reading->raw_values;
     return (opt->flags & CFGF_LIST) != 0 && reading->list == opt && reading->element == text &&
-           givens->count > 0 && strcmp(givens->all[givens->count - 1].text, text) == 0;
+           raw_values->count > 0 && strcmp(raw_values->all[raw_values->count - 1].text, text) == 0;
 }
 
 static int on_value(cfg_t *cfg, cfg_opt_t *opt)
 {
     const char *text = cfg_opt_getnstr(opt, cfg_opt_size(opt) - 1);
-    const struct setting *setting = setting_keyed(opt->name);
+    const struct option_def *setting = option_by_key(opt->name);
     if (text != NULL && !is_told_again(opt, text)) {
         add(cfg, setting, text);
     }
@@ -156,7 +156,7 @@ static json_t *json_list(cfg_opt_t *opt)
 
 static int on_section_key(cfg_t *cfg, cfg_opt_t *opt)
 {
-    const char *const *keys = setting_keyed(cfg_name(cfg))->section;
+    const char *const *keys = option_by_key(cfg_name(cfg))->section;
     for (int i = 0; keys[i] != NULL; i++) {
         if (strcmp(keys[i], cfg_opt_name(opt)) == 0) {
             reading->key_lines[i] = cfg->line;
@@ -175,25 +175,25 @@ static const char *add_item(json_t *object, cfg_opt_t *item)
     if (json_object_set_new(object, key, value) < 0) {
         return strcmp(key, "exec") == 0 ? "exec must be UTF-8" : "the value must be UTF-8";
     }
-    return task_key_fault(object, key);
+    return hook_action_key_error(object, key);
 }
 
 static int on_section(cfg_t *cfg, cfg_opt_t *opt)
 {
     cfg_t *section = cfg_opt_getnsec(opt, cfg_opt_size(opt) - 1);
-    const struct setting *setting = setting_keyed(opt->name);
+    const struct option_def *setting = option_by_key(opt->name);
     json_t *object = json_object();
-    int before = reading->faults->count;
+    int before = reading->diagnostics->count;
     for (int i = 0; setting->section[i] != NULL; i++) {
         cfg_opt_t *item = cfg_getopt(section, setting->section[i]);
-        const char *fault = cfg_opt_size(item) > 0 ? add_item(object, item) : NULL;
-        if (fault != NULL) {
-            refuse_line(reading->key_lines[i], "%s: %s", opt->name, fault);
+        const char *error = cfg_opt_size(item) > 0 ? add_item(object, item) : NULL;
+        if (error != NULL) {
+            refuse_line(reading->key_lines[i], "%s: %s", opt->name, error);
         }
     }
     char *text = json_dumps(object, JSON_COMPACT);
     json_decref(object);
-    if (text != NULL && reading->faults->count == before) {
+    if (text != NULL && reading->diagnostics->count == before) {
         add(cfg, setting, text);
     }
     free(text);
@@ -203,7 +203,7 @@ static int on_section(cfg_t *cfg, cfg_opt_t *opt)
 // --- File schema ---------------------------------------------------------------------------------
 
 // `exec` is a command with its arguments, and `event` may name several events.
-static void make_section(const struct setting *setting, cfg_opt_t *opts)
+static void make_section(const struct option_def *setting, cfg_opt_t *opts)
 {
     int count = 0;
     for (const char *const *key = setting->section; *key != NULL; key++) {
@@ -214,22 +214,23 @@ static void make_section(const struct setting *setting, cfg_opt_t *opts)
     opts[count] = (cfg_opt_t)CFG_END();
 }
 
-static bool is_within(const struct setting *setting, const char *section)
+static bool is_within(const struct option_def *setting, const char *section)
 {
     return section == NULL ? setting->within == NULL
                            : setting->within != NULL && strcmp(setting->within, section) == 0;
 }
 
-// Adds the keys of `section` (NULL: the top level) to `opts`; with `of_group`, only the per-group
-// keys. Returns the count. libconfuse copies the options.
-static int add_keys(cfg_opt_t *opts, const char *section, bool of_group)
+// Adds the keys of `section` (NULL: the top level) to `opts`; with `is_per_group`, only the
+// per-group keys. Returns the count. libconfuse copies the options.
+static int add_keys(cfg_opt_t *opts, const char *section, bool is_per_group)
 {
     static cfg_opt_t sections[8][SECTION_KEYS_MAX];
     int count = 0, used = 0;
-    for (int i = 0; i < settings_count; i++) {
-        const struct setting *setting = &settings_table[i];
-        const char *key = setting_key(setting);
-        if (key == NULL || !is_within(setting, section) || (of_group && !setting->of_group)) {
+    for (int i = 0; i < options_count; i++) {
+        const struct option_def *setting = &options_table[i];
+        const char *key = option_key(setting);
+        if (key == NULL || !is_within(setting, section) ||
+            (is_per_group && !setting->is_per_group)) {
             continue;
         }
         if (setting->section != NULL) {
@@ -243,13 +244,13 @@ static int add_keys(cfg_opt_t *opts, const char *section, bool of_group)
     return count;
 }
 
-static void watch_keys(cfg_t *cfg, const char *before, bool of_group)
+static void watch_keys(cfg_t *cfg, const char *before, bool is_per_group)
 {
     char path[80];
-    for (int i = 0; i < settings_count; i++) {
-        const struct setting *setting = &settings_table[i];
-        const char *key = setting_key(setting);
-        if (key != NULL && (!of_group || setting->of_group)) {
+    for (int i = 0; i < options_count; i++) {
+        const struct option_def *setting = &options_table[i];
+        const char *key = option_key(setting);
+        if (key != NULL && (!is_per_group || setting->is_per_group)) {
             const char *within = setting->within;
             snprintf(path, sizeof path, "%s%s%s%s", before, within != NULL ? within : "",
                      within != NULL ? "|" : "", key);
@@ -288,7 +289,7 @@ static int on_group(cfg_t *cfg, cfg_opt_t *opt)
         refuse(cfg, "%s%s", "too many groups: an agent joins at most 64", "");
         return -1;
     }
-    if (!givens_add_group(reading->givens, name)) {
+    if (!raw_values_add_group(reading->raw_values, name)) {
         refuse(cfg, "%s%s", "no memory", "");
     }
     return 0;
@@ -296,13 +297,13 @@ static int on_group(cfg_t *cfg, cfg_opt_t *opt)
 
 static void parse(const char *text)
 {
-    cfg_opt_t of_group[KEYS_MAX], of_tls[KEYS_MAX], opts[KEYS_MAX];
-    of_group[add_keys(of_group, NULL, true)] = (cfg_opt_t)CFG_END();
+    cfg_opt_t is_per_group[KEYS_MAX], of_tls[KEYS_MAX], opts[KEYS_MAX];
+    is_per_group[add_keys(is_per_group, NULL, true)] = (cfg_opt_t)CFG_END();
     of_tls[add_keys(of_tls, "tls", false)] = (cfg_opt_t)CFG_END();
     int count = add_keys(opts, NULL, false);
     opts[count++] = (cfg_opt_t)CFG_SEC("tls", of_tls, CFGF_NONE);
     opts[count++] =
-        (cfg_opt_t)CFG_SEC("group", of_group, CFGF_MULTI | CFGF_TITLE | CFGF_NO_TITLE_DUPES);
+        (cfg_opt_t)CFG_SEC("group", is_per_group, CFGF_MULTI | CFGF_TITLE | CFGF_NO_TITLE_DUPES);
     opts[count++] = (cfg_opt_t)CFG_FUNC("include", on_include);
     opts[count] = (cfg_opt_t)CFG_END();
     cfg_t *cfg = cfg_init(opts, CFGF_NONE);
@@ -319,13 +320,15 @@ static void parse(const char *text)
 }
 
 // Returns the includes of the text (see struct reading), or NULL. The caller frees them.
-static char *read_text(struct givens *givens, const char *name, const char *text,
-                       struct faults *faults)
+static char *read_text(struct raw_values *raw_values, const char *name, const char *text,
+                       struct diagnostics *diagnostics)
 {
-    struct reading this = {
-        .givens = givens, .name = name, .faults = faults, .first = givens->count};
+    struct reading this = {.raw_values = raw_values,
+                           .name = name,
+                           .diagnostics = diagnostics,
+                           .first = raw_values->count};
     struct reading *before = reading;
-    char *plain = scan_text(name, text, faults);
+    char *plain = config_file_normalize(name, text, diagnostics);
     if (plain != NULL) {
         reading = &this;
         parse(plain);
@@ -335,10 +338,10 @@ static char *read_text(struct givens *givens, const char *name, const char *text
     return this.includes;
 }
 
-void file_read_text(struct givens *givens, const char *name, const char *text,
-                    struct faults *faults)
+void config_file_parse(struct raw_values *raw_values, const char *name, const char *text,
+                       struct diagnostics *diagnostics)
 {
-    free(read_text(givens, name, text, faults));
+    free(read_text(raw_values, name, text, diagnostics));
 }
 
 // --- Files ---------------------------------------------------------------------------------------
@@ -363,8 +366,8 @@ static char *load(int fd, const struct stat *about, const char **why)
 
 // State shared by all files of one configuration.
 struct files {
-    struct givens *givens;
-    struct faults *faults;
+    struct raw_values *raw_values;
+    struct diagnostics *diagnostics;
     int count;
     bool has_stopped; // a limit was reached
     int depth;
@@ -384,7 +387,7 @@ static int on_glob_error(const char *path, int error)
 // Reads the files of a pattern, which is relative to the including file.
 static void include(struct files *files, const char *from, const char *entry)
 {
-    char path[PATH_MAX], where[SHOWN_MAX_BYTES], *pattern;
+    char path[PATH_MAX], where[PRINTABLE_MAX_BYTES], *pattern;
     glob_t found = {0};
     long line = strtol(entry, &pattern, 10);
     pattern++;
@@ -395,8 +398,8 @@ static void include(struct files *files, const char *from, const char *entry)
     bool is_pattern = strpbrk(pattern, "*?[") != NULL;
     int error = glob(path, is_pattern ? 0 : GLOB_NOCHECK, on_glob_error, &found);
     if (error != 0 && error != GLOB_NOMATCH) {
-        faults_add(files->faults, where, "cannot list %s: %s", shown_word(path).text,
-                   strerror(errno));
+        diagnostics_add(files->diagnostics, where, "cannot list %s: %s", printable_text(path).text,
+                        strerror(errno));
     }
     for (size_t i = 0; error == 0 && i < found.gl_pathc && !files->has_stopped; i++) {
         read_file(files, found.gl_pathv[i], where);
@@ -405,7 +408,7 @@ static void include(struct files *files, const char *from, const char *entry)
 }
 
 // Returns why a file cannot be included here, or NULL.
-static const char *nesting_fault(const struct files *files, const struct stat *about)
+static const char *nesting_error(const struct files *files, const struct stat *about)
 {
     for (int i = 0; i < files->depth; i++) {
         if (files->open[i].st_dev == about->st_dev && files->open[i].st_ino == about->st_ino) {
@@ -424,7 +427,7 @@ static void read_file(struct files *files, const char *path, const char *where)
     char *text = NULL, *rest = NULL;
     int fd = open(path, O_RDONLY | O_NONBLOCK | O_NOCTTY | O_CLOEXEC); // a pipe must not block
     bool is_open = fd >= 0 && fstat(fd, &about) == 0;
-    const char *why = is_open ? nesting_fault(files, &about) : strerror(errno);
+    const char *why = is_open ? nesting_error(files, &about) : strerror(errno);
     files->has_stopped = is_open && why != NULL;
     files->count++;
     if (is_open && why == NULL) {
@@ -434,10 +437,11 @@ static void read_file(struct files *files, const char *path, const char *where)
         close(fd);
     }
     if (text == NULL) {
-        faults_add(files->faults, where, "cannot read %s: %s", shown_word(path).text, why);
+        diagnostics_add(files->diagnostics, where, "cannot read %s: %s", printable_text(path).text,
+                        why);
         return;
     }
-    char *includes = read_text(files->givens, path, text, files->faults);
+    char *includes = read_text(files->raw_values, path, text, files->diagnostics);
     files->open[files->depth++] = about;
     for (char *line = includes != NULL ? strtok_r(includes, "\n", &rest) : NULL;
          line != NULL && !files->has_stopped; line = strtok_r(NULL, "\n", &rest)) {
@@ -448,8 +452,9 @@ static void read_file(struct files *files, const char *path, const char *where)
     free(text);
 }
 
-void file_read(struct givens *givens, const char *path, struct faults *faults)
+void config_file_read(struct raw_values *raw_values, const char *path,
+                      struct diagnostics *diagnostics)
 {
-    struct files files = {.givens = givens, .faults = faults};
+    struct files files = {.raw_values = raw_values, .diagnostics = diagnostics};
     read_file(&files, path, "configuration");
 }

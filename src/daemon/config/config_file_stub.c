@@ -2,9 +2,11 @@
 // Stub of the configuration file parser for builds without libconfuse.
 #include "config_file.h"
 
-void file_read(struct givens *givens, const char *path, struct faults *faults)
+void config_file_read(struct raw_values *raw_values, const char *path,
+                      struct diagnostics *diagnostics)
 {
-    (void)givens;
-    faults_add(faults, path,
-               "this build reads no file of settings (it was left out with --without-confuse)");
+    (void)raw_values;
+    diagnostics_add(
+        diagnostics, path,
+        "this build reads no file of settings (it was left out with --without-confuse)");
 }

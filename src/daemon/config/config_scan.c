@@ -24,7 +24,7 @@ struct scan {
     const char *name, *at;
     const char *last_brace; // "${" after it starts no variable; NULL: the text has no }
     FILE *out;
-    struct faults *faults;
+    struct diagnostics *diagnostics;
     bool has_failed;
     enum position position;
     int line;
@@ -41,14 +41,14 @@ struct scan {
 __attribute__((format(printf, 3, 4))) static void refuse(struct scan *scan, int line,
                                                          const char *format, ...)
 {
-    char where[SHOWN_MAX_BYTES], message[FAULT_MAX_BYTES / 2];
+    char where[PRINTABLE_MAX_BYTES], message[DIAGNOSTIC_MAX_BYTES / 2];
     va_list args;
     va_start(args, format);
     vsnprintf(message, sizeof message, format, args);
     va_end(args);
     snprintf(where, sizeof where, "%s:%d", scan->name, line);
     if (!scan->has_failed) {
-        faults_add(scan->faults, where, "%s", message);
+        diagnostics_add(scan->diagnostics, where, "%s", message);
     }
     scan->has_failed = true;
 }
@@ -142,7 +142,7 @@ static void copy_variable(struct scan *scan)
     snprintf(name, sizeof name, "%.*s", (int)(end - scan->at - 2), scan->at + 2);
     if (!has_default && getenv(name) == NULL) {
         refuse(scan, scan->line, "the environment has no %s (allowed too: ${NAME:-TEXT})",
-               shown_word(name).text);
+               printable_text(name).text);
     }
     while (scan->at <= end) {
         step(scan, true);
@@ -195,7 +195,7 @@ static void copy_detached_unit(struct scan *scan, const char *number)
         end++;
     }
     int len = snprintf(joined, sizeof joined, "%.*s", (int)(end - number), number);
-    if (end > unit && len < (int)sizeof joined && spelling_duration(joined, &ns)) {
+    if (end > unit && len < (int)sizeof joined && spelling_parse_duration(joined, &ns)) {
         while (scan->at < end) {
             step(scan, true);
         }
@@ -268,7 +268,7 @@ static void copy_key(struct scan *scan)
         strcmp(key, "check") != 0 && strcmp(key, "tls") != 0) {
         refuse(scan, scan->line, "unexpected text after the value of %s; " QUOTE_ADVICE, scan->key);
     }
-    snprintf(scan->key, sizeof scan->key, "%.*s", WORD_MAX - 1, shown_word(key).text);
+    snprintf(scan->key, sizeof scan->key, "%.*s", WORD_MAX - 1, printable_text(key).text);
     fputs(key, scan->out);
 }
 
@@ -390,11 +390,11 @@ static void scan_all(struct scan *scan)
     }
 }
 
-char *scan_text(const char *name, const char *text, struct faults *faults)
+char *config_file_normalize(const char *name, const char *text, struct diagnostics *diagnostics)
 {
     char *input = with_unix_line_ends(text), *output = NULL;
     size_t len;
-    struct scan scan = {.name = name, .at = input, .line = 1, .faults = faults};
+    struct scan scan = {.name = name, .at = input, .line = 1, .diagnostics = diagnostics};
     scan.out = input != NULL ? open_memstream(&output, &len) : NULL;
     if (scan.out != NULL) {
         scan_all(&scan);

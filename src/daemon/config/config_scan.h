@@ -2,13 +2,13 @@
 // Rewrites a configuration file as people type it into the subset that libconfuse reads correctly.
 // libconfuse 3.3 counts a comment as several lines, refuses comments in lists, ends an unquoted
 // value at = + *, and silently accepts an unclosed section or an unset variable.
-#ifndef DAEMON_SCAN_H
-#define DAEMON_SCAN_H
+#ifndef DAEMON_CONFIG_CONFIG_SCAN_H
+#define DAEMON_CONFIG_CONFIG_SCAN_H
 
 #include "diagnostics.h"
 
 // Returns the text without comments, with lower-case keys and quoted values, each on its original
 // line. The caller frees it. NULL: there is a syntax error, which has been added to `faults`.
-char *scan_text(const char *name, const char *text, struct faults *faults);
+char *config_file_normalize(const char *name, const char *text, struct diagnostics *diagnostics);
 
 #endif

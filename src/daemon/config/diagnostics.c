@@ -7,17 +7,17 @@
 #include <stdlib.h>
 #include <string.h>
 
-void faults_add_line(struct faults *faults, const char *line)
+void diagnostics_add_line(struct diagnostics *diagnostics, const char *line)
 {
-    if (faults->count < FAULTS_MAX) {
-        faults->lines[faults->count] = strdup(line);
+    if (diagnostics->count < DIAGNOSTICS_MAX) {
+        diagnostics->lines[diagnostics->count] = strdup(line);
     }
-    faults->count++;
+    diagnostics->count++;
 }
 
-void faults_add(struct faults *faults, const char *where, const char *format, ...)
+void diagnostics_add(struct diagnostics *diagnostics, const char *where, const char *format, ...)
 {
-    char line[FAULT_MAX_BYTES];
+    char line[DIAGNOSTIC_MAX_BYTES];
     int used = snprintf(line, sizeof line, "%s: ", where);
     va_list args;
     va_start(args, format);
@@ -25,15 +25,15 @@ void faults_add(struct faults *faults, const char *where, const char *format, ..
         vsnprintf(line + used, sizeof line - (size_t)used, format, args);
     }
     va_end(args);
-    faults_add_line(faults, line);
+    diagnostics_add_line(diagnostics, line);
 }
 
-void faults_clear(struct faults *faults)
+void diagnostics_clear(struct diagnostics *diagnostics)
 {
-    for (int i = 0; i < faults->count && i < FAULTS_MAX; i++) {
-        free(faults->lines[i]);
+    for (int i = 0; i < diagnostics->count && i < DIAGNOSTICS_MAX; i++) {
+        free(diagnostics->lines[i]);
     }
-    *faults = (struct faults){0};
+    *diagnostics = (struct diagnostics){0};
 }
 
 // Returns the byte length of the first character, or 0 for a control character or invalid UTF-8.
@@ -48,9 +48,9 @@ static size_t plain_len(const char *text)
     return is_control || (first >= 0x80 && first < 0xc2) || first > 0xf4 || i < len ? 0 : len;
 }
 
-struct shown shown_word(const char *word)
+struct printable printable_text(const char *word)
 {
-    struct shown shown = {""};
+    struct printable shown = {""};
     size_t used = 0;
     while (*word != '\0') {
         size_t room = sizeof shown.text - used, len = plain_len(word);

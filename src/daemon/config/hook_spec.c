@@ -18,7 +18,7 @@
 
 _Static_assert(ACTOR_EVENT_CHANGE < 64, "a set of events has a bit for each");
 
-static char why[FAULT_MAX_BYTES];
+static char why[DIAGNOSTIC_MAX_BYTES];
 
 __attribute__((format(printf, 1, 2))) static const char *refuse(const char *format, ...)
 {
@@ -40,19 +40,20 @@ static const char *event_name(int type)
 static const char *refuse_event(const char *word)
 {
     const char *like = NULL;
-    int least = WORDS_UNLIKE;
+    int minimum = EDIT_DISTANCE_UNRELATED;
     char all[512] = "";
     for (int type = 0; event_name(type) != NULL; type++) {
-        int difference = words_difference(word, event_name(type));
-        if (difference < least) {
+        int difference = edit_distance(word, event_name(type));
+        if (difference < minimum) {
             like = event_name(type);
-            least = difference;
+            minimum = difference;
         }
         snprintf(all + strlen(all), sizeof all - strlen(all), "%s, ", event_name(type));
     }
-    return like != NULL ? refuse("there is no event %s; is %s meant?", shown_word(word).text, like)
-                        : refuse("there is no event %s; allowed are %sand * for all",
-                                 shown_word(word).text, all);
+    return like != NULL
+               ? refuse("there is no event %s; is %s meant?", printable_text(word).text, like)
+               : refuse("there is no event %s; allowed are %sand * for all",
+                        printable_text(word).text, all);
 }
 
 // Returns the mask for an event name or "*", or 0 for an unknown name.
@@ -69,25 +70,25 @@ static uint64_t events_named(const char *word)
 // Adds a comma-separated list of event names to the mask.
 static const char *add_events(const char *list, size_t len, uint64_t *events)
 {
-    const char *fault = NULL;
+    const char *failure = NULL;
     char *copy = strndup(list, len), *rest = copy;
     if (copy == NULL) {
         return "no memory";
     }
-    while (rest != NULL && fault == NULL) {
+    while (rest != NULL && failure == NULL) {
         const char *word = strsep(&rest, ",");
         word += strspn(word, " ");
         uint64_t named = events_named(word);
         *events |= named;
-        fault = named == 0 ? refuse_event(word) : NULL;
+        failure = named == 0 ? refuse_event(word) : NULL;
     }
     free(copy);
-    return fault;
+    return failure;
 }
 
 // --- Actions -------------------------------------------------------------------------------------
 
-void task_free(struct task *task)
+void hook_action_free(struct hook_action *task)
 {
     for (char **word = task->words; word != NULL && *word != NULL; word++) {
         free(*word);
@@ -103,7 +104,7 @@ static bool is_url(const char *text)
     return strncasecmp(text, "http://", 7) == 0 || strncasecmp(text, "https://", 8) == 0;
 }
 
-const char *url_fault(const char *url)
+const char *hook_url_error(const char *url)
 {
 #ifdef HAVE_CURL
     const char *host = is_url(url) ? strstr(url, "//") + 2 : "";
@@ -116,14 +117,14 @@ const char *url_fault(const char *url)
 #endif
 }
 
-static const char *set_url(struct task *task, const char *url)
+static const char *set_url(struct hook_action *task, const char *url)
 {
-    const char *fault = url_fault(url);
-    task->url = fault == NULL ? strdup(url) : NULL;
-    return fault != NULL ? fault : task->url != NULL ? NULL : "no memory";
+    const char *failure = hook_url_error(url);
+    task->url = failure == NULL ? strdup(url) : NULL;
+    return failure != NULL ? failure : task->url != NULL ? NULL : "no memory";
 }
 
-static const char *set_words(struct task *task, const char *const *words, size_t count)
+static const char *set_words(struct hook_action *task, const char *const *words, size_t count)
 {
     task->words = calloc(count + 1, sizeof *task->words);
     for (size_t i = 0; task->words != NULL && i < count; i++) {
@@ -135,10 +136,10 @@ static const char *set_words(struct task *task, const char *const *words, size_t
     return task->words != NULL ? NULL : "no memory";
 }
 
-bool task_copy(const struct task *from, struct task *to)
+bool hook_action_copy(const struct hook_action *from, struct hook_action *to)
 {
     size_t count = 0;
-    *to = (struct task){.timeout_ns = from->timeout_ns};
+    *to = (struct hook_action){.timeout_ns = from->timeout_ns};
     if (from->url != NULL) {
         to->url = strdup(from->url);
         return to->url != NULL;
@@ -149,7 +150,7 @@ bool task_copy(const struct task *from, struct task *to)
     return set_words(to, (const char *const *)from->words, count) == NULL;
 }
 
-bool task_is_same(const struct task *a, const struct task *b)
+bool hook_action_equal(const struct hook_action *a, const struct hook_action *b)
 {
     size_t i = 0;
     if (a->timeout_ns != b->timeout_ns || (a->url == NULL) != (b->url == NULL)) {
@@ -165,7 +166,7 @@ bool task_is_same(const struct task *a, const struct task *b)
 }
 
 // Parses the short form: a shell command or a URL.
-static const char *set_command(struct task *task, const char *command)
+static const char *set_command(struct hook_action *task, const char *command)
 {
     const char *const words[] = {"/bin/sh", "-c", command};
     if (command[strspn(command, " \t")] == '\0') {
@@ -174,25 +175,25 @@ static const char *set_command(struct task *task, const char *command)
     return is_url(command) ? set_url(task, command) : set_words(task, words, 3);
 }
 
-struct shown task_shown(const struct task *task)
+struct printable hook_action_name(const struct hook_action *task)
 {
-    char place[SHOWN_MAX_BYTES];
+    char place[PRINTABLE_MAX_BYTES];
     if (task->words != NULL) {
         bool is_shell = task->words[1] != NULL && strcmp(task->words[0], "/bin/sh") == 0 &&
                         strcmp(task->words[1], "-c") == 0 && task->words[2] != NULL;
-        return shown_word(task->words[is_shell ? 2 : 0]);
+        return printable_text(task->words[is_shell ? 2 : 0]);
     }
     const char *host = strstr(task->url, "//") + 2;
     const char *login_end = memchr(host, '@', strcspn(host, "/?#"));
     host = login_end != NULL ? login_end + 1 : host;
     snprintf(place, sizeof place, "%.*s%.*s", (int)(strstr(task->url, "//") + 2 - task->url),
              task->url, (int)strcspn(host, "?#"), host);
-    return shown_word(place);
+    return printable_text(place);
 }
 
 // --- JSON form -----------------------------------------------------------------------------------
 
-static const char *set_exec(struct task *task, const json_t *exec)
+static const char *set_exec(struct hook_action *task, const json_t *exec)
 {
     enum { WORDS_MAX = 64 };
     const char *words[WORDS_MAX];
@@ -213,16 +214,16 @@ static const char *set_exec(struct task *task, const json_t *exec)
     return set_words(task, words, count);
 }
 
-static const char *read_number(const json_t *object, const char *key, double least, double most,
-                               double *number)
+static const char *read_number(const json_t *object, const char *key, double minimum,
+                               double maximum, double *number)
 {
-    const json_t *given = json_object_get(object, key);
-    double value = json_number_value(given);
-    if (given == NULL) {
+    const json_t *raw = json_object_get(object, key);
+    double value = json_number_value(raw);
+    if (raw == NULL) {
         return NULL;
     }
-    if (!json_is_number(given) || value < least || value > most) {
-        return refuse("%s must be %g to %g", key, least, most);
+    if (!json_is_number(raw) || value < minimum || value > maximum) {
+        return refuse("%s must be %g to %g", key, minimum, maximum);
     }
     *number = value;
     return NULL;
@@ -231,23 +232,23 @@ static const char *read_number(const json_t *object, const char *key, double lea
 static const char *read_seconds(const json_t *object, const char *key, int64_t *ns)
 {
     const char *text = json_string_value(json_object_get(object, key));
-    if (text != NULL && spelling_duration(text, ns) && *ns >= 100000000 &&
+    if (text != NULL && spelling_parse_duration(text, ns) && *ns >= 100000000 &&
         *ns <= INT64_C(86400000000000)) {
         return NULL;
     }
     double seconds = (double)*ns / 1e9;
-    const char *fault = read_number(object, key, 0.1, 86400, &seconds);
+    const char *failure = read_number(object, key, 0.1, 86400, &seconds);
     *ns = llround(seconds * 1e9);
-    return fault;
+    return failure;
 }
 
 static const char *read_count(const json_t *object, const char *key, int *count)
 {
     double number = *count;
-    const char *fault = read_number(object, key, 1, 1000, &number);
+    const char *failure = read_number(object, key, 1, 1000, &number);
     *count = (int)number;
-    return fault != NULL || number == floor(number) ? fault
-                                                    : refuse("%s must be a whole number", key);
+    return failure != NULL || number == floor(number) ? failure
+                                                      : refuse("%s must be a whole number", key);
 }
 
 static const char *refuse_others(json_t *object, const char *const *allowed)
@@ -266,18 +267,18 @@ static const char *refuse_others(json_t *object, const char *const *allowed)
             i++;
         }
         if (allowed[i] == NULL) {
-            return refuse("there is no %s; allowed are %s", shown_word(key).text, all);
+            return refuse("there is no %s; allowed are %s", printable_text(key).text, all);
         }
     }
     return NULL;
 }
 
-static const char *read_task(const json_t *object, struct task *task)
+static const char *read_task(const json_t *object, struct hook_action *task)
 {
     const json_t *exec = json_object_get(object, "exec"), *http = json_object_get(object, "http");
-    const char *fault = read_seconds(object, "timeout", &task->timeout_ns);
-    if (fault != NULL) {
-        return fault;
+    const char *failure = read_seconds(object, "timeout", &task->timeout_ns);
+    if (failure != NULL) {
+        return failure;
     }
     if ((exec == NULL) == (http == NULL)) {
         return "either exec or http must be there";
@@ -290,37 +291,37 @@ static const char *read_task(const json_t *object, struct task *task)
 
 static const char *read_events(const json_t *object, uint64_t *events)
 {
-    const json_t *given = json_object_get(object, "event");
-    size_t count = json_is_array(given) ? json_array_size(given) : given != NULL;
-    const char *fault = count > 0 ? NULL : "event is missing";
-    for (size_t i = 0; i < count && fault == NULL; i++) {
-        const json_t *one = json_is_array(given) ? json_array_get(given, i) : given;
-        fault = json_is_string(one)
-                    ? add_events(json_string_value(one), json_string_length(one), events)
-                    : "event must be the name of one, or a list of names";
+    const json_t *raw = json_object_get(object, "event");
+    size_t count = json_is_array(raw) ? json_array_size(raw) : raw != NULL;
+    const char *failure = count > 0 ? NULL : "event is missing";
+    for (size_t i = 0; i < count && failure == NULL; i++) {
+        const json_t *one = json_is_array(raw) ? json_array_get(raw, i) : raw;
+        failure = json_is_string(one)
+                      ? add_events(json_string_value(one), json_string_length(one), events)
+                      : "event must be the name of one, or a list of names";
     }
-    return fault;
+    return failure;
 }
 
 static const char *read_hook(json_t *object, void *to)
 {
     static const char *const allowed[] = {"event", "exec", "http", "timeout", NULL};
     struct hook *hook = to;
-    const char *fault = refuse_others(object, allowed);
-    fault = fault != NULL ? fault : read_events(object, &hook->events);
-    return fault != NULL ? fault : read_task(object, &hook->task);
+    const char *failure = refuse_others(object, allowed);
+    failure = failure != NULL ? failure : read_events(object, &hook->events);
+    return failure != NULL ? failure : read_task(object, &hook->task);
 }
 
 static const char *read_check(json_t *object, void *to)
 {
     static const char *const allowed[] = {"exec", "http", "interval", "timeout",
                                           "rise", "fall", NULL};
-    struct check *check = to;
-    const char *fault = refuse_others(object, allowed);
-    fault = fault != NULL ? fault : read_seconds(object, "interval", &check->interval_ns);
-    fault = fault != NULL ? fault : read_count(object, "rise", &check->rise);
-    fault = fault != NULL ? fault : read_count(object, "fall", &check->fall);
-    return fault != NULL ? fault : read_task(object, &check->task);
+    struct health_check *check = to;
+    const char *failure = refuse_others(object, allowed);
+    failure = failure != NULL ? failure : read_seconds(object, "interval", &check->interval_ns);
+    failure = failure != NULL ? failure : read_count(object, "rise", &check->rise);
+    failure = failure != NULL ? failure : read_count(object, "fall", &check->fall);
+    return failure != NULL ? failure : read_task(object, &check->task);
 }
 
 static const char *read_object(const char *text, const char *(*read)(json_t *object, void *to),
@@ -328,33 +329,33 @@ static const char *read_object(const char *text, const char *(*read)(json_t *obj
 {
     json_error_t error;
     json_t *object = json_loads(text, JSON_REJECT_DUPLICATES, &error);
-    const char *fault = object != NULL ? read(object, to) : refuse("no JSON: %s", error.text);
+    const char *failure = object != NULL ? read(object, to) : refuse("no JSON: %s", error.text);
     json_decref(object);
-    return fault;
+    return failure;
 }
 
 // --- Interface -----------------------------------------------------------------------------------
 
-const char *task_key_fault(const json_t *object, const char *key)
+const char *hook_action_key_error(const json_t *object, const char *key)
 {
-    struct task task = {0};
+    struct hook_action task = {0};
     uint64_t events = 0;
     int count = 1;
     const json_t *value = json_object_get(object, key);
-    const char *fault = NULL;
+    const char *failure = NULL;
     if (strcmp(key, "event") == 0) {
-        fault = read_events(object, &events);
+        failure = read_events(object, &events);
     } else if (strcmp(key, "exec") == 0) {
-        fault = set_exec(&task, value);
+        failure = set_exec(&task, value);
     } else if (strcmp(key, "http") == 0) {
-        fault = url_fault(json_is_string(value) ? json_string_value(value) : "");
+        failure = hook_url_error(json_is_string(value) ? json_string_value(value) : "");
     } else if (strcmp(key, "rise") == 0 || strcmp(key, "fall") == 0) {
-        fault = read_count(object, key, &count);
+        failure = read_count(object, key, &count);
     } else {
-        fault = read_seconds(object, key, &task.timeout_ns);
+        failure = read_seconds(object, key, &task.timeout_ns);
     }
-    task_free(&task);
-    return fault;
+    hook_action_free(&task);
+    return failure;
 }
 
 static const char *read_short_hook(const char *text, struct hook *hook)
@@ -363,30 +364,30 @@ static const char *read_short_hook(const char *text, struct hook *hook)
     if (equals == NULL) {
         return "must be EVENT=COMMAND, or a JSON object";
     }
-    const char *fault = add_events(text, (size_t)(equals - text), &hook->events);
-    return fault != NULL ? fault : set_command(&hook->task, equals + 1);
+    const char *failure = add_events(text, (size_t)(equals - text), &hook->events);
+    return failure != NULL ? failure : set_command(&hook->task, equals + 1);
 }
 
-const char *hook_read(const char *text, struct hook *hook)
+const char *hook_spec_parse(const char *text, struct hook *hook)
 {
     *hook = (struct hook){.task.timeout_ns = 30000000000};
-    const char *fault =
+    const char *failure =
         text[0] == '{' ? read_object(text, read_hook, hook) : read_short_hook(text, hook);
-    if (fault != NULL) {
-        task_free(&hook->task);
+    if (failure != NULL) {
+        hook_action_free(&hook->task);
     }
-    return fault;
+    return failure;
 }
 
 // The defaults for interval, rise and fall are those of keepalived.
-const char *check_read(const char *text, struct check *check)
+const char *hook_spec_parse_check(const char *text, struct health_check *check)
 {
-    *check = (struct check){
+    *check = (struct health_check){
         .task.timeout_ns = 5000000000, .interval_ns = 1000000000, .rise = 1, .fall = 1};
-    const char *fault =
+    const char *failure =
         text[0] == '{' ? read_object(text, read_check, check) : set_command(&check->task, text);
-    if (fault != NULL) {
-        task_free(&check->task);
+    if (failure != NULL) {
+        hook_action_free(&check->task);
     }
-    return fault;
+    return failure;
 }

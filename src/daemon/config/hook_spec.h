@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Parses the definitions of event hooks and health checks.
-#ifndef DAEMON_TASKS_H
-#define DAEMON_TASKS_H
+#ifndef DAEMON_CONFIG_HOOK_SPEC_H
+#define DAEMON_CONFIG_HOOK_SPEC_H
 
 #include "diagnostics.h"
 
@@ -9,7 +9,7 @@
 #include <stdint.h>
 
 // A program to run, or an HTTP request.
-struct task {
+struct hook_action {
     char **words; // NULL-terminated argv; NULL for a request
     char *url;    // NULL for a program
     int64_t timeout_ns;
@@ -17,38 +17,38 @@ struct task {
 
 struct hook {
     uint64_t events; // a bit for each enum actor_event_type
-    struct task task;
+    struct hook_action task;
 };
 
-struct check {
-    struct task task;
+struct health_check {
+    struct hook_action task;
     int64_t interval_ns; // from start to start
     int rise, fall;      // consecutive results needed to become healthy and unhealthy
 };
 
 // Checks an http or https URL. Returns an error message, or NULL. A build without libcurl rejects
 // every URL.
-const char *url_fault(const char *url);
+const char *hook_url_error(const char *url);
 
 // Parse a setting: EVENT[,EVENT]...=COMMAND for a hook, COMMAND for a check, or a JSON object.
 // Return NULL, or an error message that is valid until the next call. A failure leaves nothing to
 // free.
-const char *hook_read(const char *text, struct hook *hook);
-const char *check_read(const char *text, struct check *check);
+const char *hook_spec_parse(const char *text, struct hook *hook);
+const char *hook_spec_parse_check(const char *text, struct health_check *check);
 
 // Checks one key of the JSON form. Returns an error message, or NULL.
 struct json_t;
-const char *task_key_fault(const struct json_t *object, const char *key);
+const char *hook_action_key_error(const struct json_t *object, const char *key);
 
-// Returns false if out of memory. Call task_free() in either case.
-bool task_copy(const struct task *from, struct task *to);
-void task_free(struct task *task);
+// Returns false if out of memory. Call hook_action_free() in either case.
+bool hook_action_copy(const struct hook_action *from, struct hook_action *to);
+void hook_action_free(struct hook_action *task);
 
 // Whether both run the same program or request the same URL, with the same timeout.
-bool task_is_same(const struct task *a, const struct task *b);
+bool hook_action_equal(const struct hook_action *a, const struct hook_action *b);
 
 // Returns a name for the log: the program, the shell command, or the URL without credentials, query
 // and fragment.
-struct shown task_shown(const struct task *task);
+struct printable hook_action_name(const struct hook_action *task);
 
 #endif

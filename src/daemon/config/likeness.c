@@ -27,13 +27,13 @@ static int distance(const char *a, const char *b)
     return row[b_len];
 }
 
-int words_difference(const char *written, const char *known)
+int edit_distance(const char *written, const char *known)
 {
     size_t len = strlen(written);
     if (len < 2 || len > WORD_MAX_LEN || strlen(known) > WORD_MAX_LEN) {
-        return WORDS_UNLIKE;
+        return EDIT_DISTANCE_UNRELATED;
     }
     bool is_begin = strncmp(known, written, len) == 0 && known[len] != '\0';
     int wrong = is_begin ? 1 : distance(written, known);
-    return wrong < WORDS_UNLIKE && wrong < (int)len ? wrong : WORDS_UNLIKE;
+    return wrong < EDIT_DISTANCE_UNRELATED && wrong < (int)len ? wrong : EDIT_DISTANCE_UNRELATED;
 }

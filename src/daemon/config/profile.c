@@ -14,22 +14,22 @@ static const struct {
     {"metered", "topics", "group", NULL},
 };
 
-static bool uses_tcp(const struct givens *givens)
+static bool uses_tcp(const struct raw_values *raw_values)
 {
-    const char *url = givens_text(givens, "transport");
+    const char *url = raw_values_text(raw_values, "transport");
     return url != NULL && strncmp(url, "udp:", 4) != 0 && strncmp(url, "local:", 6) != 0;
 }
 
-bool profile_expand(struct givens *givens)
+bool profile_expand(struct raw_values *raw_values)
 {
-    const char *profile = givens_text(givens, "profile");
-    bool is_tcp = uses_tcp(givens);
+    const char *profile = raw_values_text(raw_values, "profile");
+    bool is_tcp = uses_tcp(raw_values);
     for (size_t i = 0; profile != NULL && i < sizeof values / sizeof *values; i++) {
         const char *value =
             is_tcp && values[i].tcp_value != NULL ? values[i].tcp_value : values[i].value;
         if (strcmp(values[i].profile, profile) == 0 &&
-            !givens_add(givens, setting_named(values[i].setting), BY_PROFILE, NULL, "--profile",
-                        value)) {
+            !raw_values_add(raw_values, option_by_name(values[i].setting), FROM_PROFILE, NULL,
+                            "--profile", value)) {
             return false;
         }
     }

@@ -9,75 +9,77 @@
 
 // --- The list ------------------------------------------------------------------------------------
 
-bool givens_add_group(struct givens *givens, const char *group)
+bool raw_values_add_group(struct raw_values *raw_values, const char *group)
 {
-    for (int i = 0; i < givens->groups; i++) {
-        if (strcmp(givens->group[i], group) == 0) {
+    for (int i = 0; i < raw_values->groups; i++) {
+        if (strcmp(raw_values->group[i], group) == 0) {
             return true;
         }
     }
-    if (givens->groups > GROUPS_MAX) {
+    if (raw_values->groups > GROUPS_MAX) {
         return true; // make_groups() reports the excess
     }
-    givens->group[givens->groups] = strdup(group);
-    return givens->group[givens->groups++] != NULL;
+    raw_values->group[raw_values->groups] = strdup(group);
+    return raw_values->group[raw_values->groups++] != NULL;
 }
 
-static bool grow(struct givens *givens)
+static bool grow(struct raw_values *raw_values)
 {
     enum { STEP = 32 };
-    if (givens->count % STEP != 0) {
+    if (raw_values->count % STEP != 0) {
         return true;
     }
-    struct given *all = realloc(givens->all, (size_t)(givens->count + STEP) * sizeof *all);
+    struct raw_value *all =
+        realloc(raw_values->all, (size_t)(raw_values->count + STEP) * sizeof *all);
     if (all == NULL) {
         return false;
     }
-    givens->all = all;
+    raw_values->all = all;
     return true;
 }
 
 // Two settings may share a name: one takes a number, and the other the path of a file.
-static const struct setting *find_meant(const struct setting *setting, const char *text)
+static const struct option_def *find_meant(const struct option_def *setting, const char *text)
 {
     bool is_number = strchr("+-0123456789", text[0]) != NULL;
-    return setting->path_for == NULL || is_number ? setting : setting_named(setting->path_for);
+    return setting->path_option == NULL || is_number ? setting
+                                                     : option_by_name(setting->path_option);
 }
 
-bool givens_add(struct givens *givens, const struct setting *setting, enum rank rank,
-                const char *group, const char *where, const char *text)
+bool raw_values_add(struct raw_values *raw_values, const struct option_def *setting,
+                    enum precedence rank, const char *group, const char *where, const char *text)
 {
-    if (!grow(givens) || (group != NULL && !givens_add_group(givens, group))) {
+    if (!grow(raw_values) || (group != NULL && !raw_values_add_group(raw_values, group))) {
         return false;
     }
-    struct given *given = &givens->all[givens->count++];
-    *given = (struct given){
+    struct raw_value *raw = &raw_values->all[raw_values->count++];
+    *raw = (struct raw_value){
         .setting = find_meant(setting, text),
         .rank = rank,
         .group = group != NULL ? strdup(group) : NULL,
         .where = strdup(where),
         .text = spelling_canonical(setting, text),
     };
-    return (group == NULL || given->group != NULL) && given->where != NULL && given->text != NULL;
+    return (group == NULL || raw->group != NULL) && raw->where != NULL && raw->text != NULL;
 }
 
-void givens_free(struct givens *givens)
+void raw_values_free(struct raw_values *raw_values)
 {
-    if (givens == NULL) {
+    if (raw_values == NULL) {
         return;
     }
-    for (int i = 0; i < givens->count; i++) {
-        struct given *given = &givens->all[i];
-        explicit_bzero(given->text, strlen(given->text)); // may be a password
-        free(given->group);
-        free(given->where);
-        free(given->text);
+    for (int i = 0; i < raw_values->count; i++) {
+        struct raw_value *raw = &raw_values->all[i];
+        explicit_bzero(raw->text, strlen(raw->text)); // may be a password
+        free(raw->group);
+        free(raw->where);
+        free(raw->text);
     }
-    for (int i = 0; i < givens->groups; i++) {
-        free(givens->group[i]);
+    for (int i = 0; i < raw_values->groups; i++) {
+        free(raw_values->group[i]);
     }
-    free(givens->all);
-    free(givens);
+    free(raw_values->all);
+    free(raw_values);
 }
 
 // --- Saving -------------------------------------------------------------------------------------
@@ -85,35 +87,36 @@ void givens_free(struct givens *givens)
 // A record has these fields, each NUL-terminated. A record without a name declares a section.
 enum { FIELD_NAME, FIELD_RANK, FIELD_GROUP, FIELD_WHERE, FIELD_TEXT, FIELDS };
 
-static void save_record(FILE *file, const char *name, const struct given *given)
+static void save_record(FILE *file, const char *name, const struct raw_value *raw)
 {
-    fprintf(file, "%s%c%d%c%s%c%s%c%s%c", name, 0, (int)given->rank, 0,
-            given->group != NULL ? given->group : "", 0, given->where != NULL ? given->where : "",
-            0, given->text != NULL ? given->text : "", 0);
+    fprintf(file, "%s%c%d%c%s%c%s%c%s%c", name, 0, (int)raw->rank, 0,
+            raw->group != NULL ? raw->group : "", 0, raw->where != NULL ? raw->where : "", 0,
+            raw->text != NULL ? raw->text : "", 0);
 }
 
-void givens_save(const struct givens *givens, FILE *file)
+void raw_values_save(const struct raw_values *raw_values, FILE *file)
 {
-    for (int i = 0; i < givens->groups; i++) {
-        save_record(file, "", &(struct given){.group = givens->group[i]});
+    for (int i = 0; i < raw_values->groups; i++) {
+        save_record(file, "", &(struct raw_value){.group = raw_values->group[i]});
     }
-    for (int i = 0; i < givens->count; i++) {
-        save_record(file, givens->all[i].setting->name, &givens->all[i]);
+    for (int i = 0; i < raw_values->count; i++) {
+        save_record(file, raw_values->all[i].setting->name, &raw_values->all[i]);
     }
 }
 
-static bool load_record(struct givens *givens, char *const *fields)
+static bool load_record(struct raw_values *raw_values, char *const *fields)
 {
-    const struct setting *setting = setting_named(fields[FIELD_NAME]);
-    enum rank rank = (enum rank)strtol(fields[FIELD_RANK], NULL, 10);
+    const struct option_def *setting = option_by_name(fields[FIELD_NAME]);
+    enum precedence rank = (enum precedence)strtol(fields[FIELD_RANK], NULL, 10);
     if (setting == NULL) {
-        return givens_add_group(givens, fields[FIELD_GROUP]);
+        return raw_values_add_group(raw_values, fields[FIELD_GROUP]);
     }
-    return givens_add(givens, setting, rank, rank == BY_SECTION ? fields[FIELD_GROUP] : NULL,
-                      fields[FIELD_WHERE], fields[FIELD_TEXT]);
+    return raw_values_add(raw_values, setting, rank,
+                          rank == FROM_SECTION ? fields[FIELD_GROUP] : NULL, fields[FIELD_WHERE],
+                          fields[FIELD_TEXT]);
 }
 
-bool givens_load(struct givens *givens, FILE *file)
+bool raw_values_load(struct raw_values *raw_values, FILE *file)
 {
     char *fields[FIELDS] = {NULL};
     size_t sizes[FIELDS] = {0};
@@ -121,7 +124,7 @@ bool givens_load(struct givens *givens, FILE *file)
     bool is_valid = true;
     while (is_valid && getdelim(&fields[next], &sizes[next], '\0', file) > 0) {
         next = (next + 1) % FIELDS;
-        is_valid = next != 0 || load_record(givens, fields);
+        is_valid = next != 0 || load_record(raw_values, fields);
     }
     for (int i = 0; i < FIELDS; i++) {
         if (fields[i] != NULL) {
@@ -135,47 +138,48 @@ bool givens_load(struct givens *givens, FILE *file)
 // --- Applying the values -------------------------------------------------------------------------
 
 // Reports an invalid value only once, even if the value applies to every group.
-static void refuse(struct given *given, const char *fault, struct faults *faults)
+static void refuse(struct raw_value *raw, const char *error, struct diagnostics *diagnostics)
 {
-    const struct setting *setting = given->setting;
+    const struct option_def *setting = raw->setting;
     bool is_shown = !setting->is_secret && setting->type != SWITCH;
-    if (!given->is_refused) {
-        char where[2 * SHOWN_MAX_BYTES];
-        snprintf(where, sizeof where, "%s%s%s", given->where, is_shown ? " " : "",
-                 is_shown ? shown_word(given->text).text : "");
-        faults_add(faults, where, "%s", fault);
+    if (!raw->is_refused) {
+        char where[2 * PRINTABLE_MAX_BYTES];
+        snprintf(where, sizeof where, "%s%s%s", raw->where, is_shown ? " " : "",
+                 is_shown ? printable_text(raw->text).text : "");
+        diagnostics_add(diagnostics, where, "%s", error);
     }
-    given->is_refused = true;
+    raw->is_refused = true;
 }
 
 // Validates overridden values too.
-static void check_all(struct givens *givens, struct faults *faults)
+static void check_all(struct raw_values *raw_values, struct diagnostics *diagnostics)
 {
-    struct value value;
-    for (int i = 0; i < givens->count; i++) {
-        struct given *given = &givens->all[i];
-        const char *fault = setting_read(given->setting, given->text, &value);
-        if (fault != NULL) {
-            refuse(given, fault, faults);
+    struct option_value value;
+    for (int i = 0; i < raw_values->count; i++) {
+        struct raw_value *raw = &raw_values->all[i];
+        const char *error = option_parse(raw->setting, raw->text, &value);
+        if (error != NULL) {
+            refuse(raw, error, diagnostics);
         }
     }
 }
 
-static void take(struct given *given, struct settings *settings, struct group_settings *group,
-                 struct faults *faults)
+static void set_value(struct raw_value *raw, struct settings *settings,
+                      struct group_settings *group, struct diagnostics *diagnostics)
 {
-    const char *fault =
-        given->is_refused ? NULL : setting_take(given->setting, settings, group, given->text);
-    if (fault != NULL) {
-        refuse(given, fault, faults);
+    const char *error =
+        raw->is_refused ? NULL : option_apply(raw->setting, settings, group, raw->text);
+    if (error != NULL) {
+        refuse(raw, error, diagnostics);
     }
 }
 
 // `group` may be NULL.
-static bool concerns(const struct given *given, const struct setting *setting, const char *group)
+static bool concerns(const struct raw_value *raw, const struct option_def *setting,
+                     const char *group)
 {
-    return given->setting == setting &&
-           (given->group == NULL || (group != NULL && strcmp(given->group, group) == 0));
+    return raw->setting == setting &&
+           (raw->group == NULL || (group != NULL && strcmp(raw->group, group) == 0));
 }
 
 static bool is_same(const char *a, const char *b)
@@ -184,77 +188,80 @@ static bool is_same(const char *a, const char *b)
 }
 
 // Returns the effective value of a single-valued setting, the last of the highest rank, or NULL.
-static struct given *find_best(const struct givens *givens, const struct setting *setting,
-                               const char *group)
+static struct raw_value *find_best(const struct raw_values *raw_values,
+                                   const struct option_def *setting, const char *group)
 {
-    struct given *best = NULL;
-    for (int i = 0; i < givens->count; i++) {
-        struct given *given = &givens->all[i];
-        if (concerns(given, setting, group) && (best == NULL || given->rank >= best->rank)) {
-            best = given;
+    struct raw_value *best = NULL;
+    for (int i = 0; i < raw_values->count; i++) {
+        struct raw_value *raw = &raw_values->all[i];
+        if (concerns(raw, setting, group) && (best == NULL || raw->rank >= best->rank)) {
+            best = raw;
         }
     }
     return best;
 }
 
-const char *givens_text(const struct givens *givens, const char *name)
+const char *raw_values_text(const struct raw_values *raw_values, const char *name)
 {
-    const struct given *best = find_best(givens, setting_named(name), NULL);
+    const struct raw_value *best = find_best(raw_values, option_by_name(name), NULL);
     return best != NULL ? best->text : NULL;
 }
 
-const char *givens_where(const struct givens *givens, const char *name, const char *text)
+const char *raw_values_origin(const struct raw_values *raw_values, const char *name,
+                              const char *text)
 {
-    for (int i = 0; i < givens->count; i++) {
-        const struct given *given = &givens->all[i];
-        if (given->text == text) {
-            return given->where;
+    for (int i = 0; i < raw_values->count; i++) {
+        const struct raw_value *raw = &raw_values->all[i];
+        if (raw->text == text) {
+            return raw->where;
         }
     }
     return name;
 }
 
-bool givens_is_effective(const struct givens *givens, const struct given *given, const char *group)
+bool raw_values_is_effective(const struct raw_values *raw_values, const struct raw_value *raw,
+                             const char *group)
 {
-    const struct setting *setting = given->setting;
-    return setting->of_group == (group != NULL) && concerns(given, setting, group) &&
-           (setting->may_repeat || find_best(givens, setting, group) == given);
+    const struct option_def *setting = raw->setting;
+    return setting->is_per_group == (group != NULL) && concerns(raw, setting, group) &&
+           (setting->may_repeat || find_best(raw_values, setting, group) == raw);
 }
 
-static void apply(const struct givens *givens, const struct setting *setting,
-                  struct settings *settings, struct group_settings *group, struct faults *faults)
+static void apply(const struct raw_values *raw_values, const struct option_def *setting,
+                  struct settings *settings, struct group_settings *group,
+                  struct diagnostics *diagnostics)
 {
     const char *name = group != NULL ? group->name : NULL;
-    struct given *best = setting->may_repeat ? NULL : find_best(givens, setting, name);
-    for (int i = 0; i < givens->count && setting->may_repeat; i++) {
-        if (concerns(&givens->all[i], setting, name)) {
-            take(&givens->all[i], settings, group, faults);
+    struct raw_value *best = setting->may_repeat ? NULL : find_best(raw_values, setting, name);
+    for (int i = 0; i < raw_values->count && setting->may_repeat; i++) {
+        if (concerns(&raw_values->all[i], setting, name)) {
+            set_value(&raw_values->all[i], settings, group, diagnostics);
         }
     }
     if (best != NULL) {
-        take(best, settings, group, faults);
+        set_value(best, settings, group, diagnostics);
     }
 }
 
 // Creates the groups named on the command line, else those with a section in a file, else the group
 // "default".
-static void make_groups(const struct givens *givens, struct settings *settings,
-                        struct faults *faults)
+static void make_groups(const struct raw_values *raw_values, struct settings *settings,
+                        struct diagnostics *diagnostics)
 {
-    static const struct value standard = {.text = "default"};
-    const struct setting *setting = setting_named("group");
-    int found = faults->count;
-    apply(givens, setting, settings, NULL, faults);
+    static const struct option_value default_value = {.text = "default"};
+    const struct option_def *setting = option_by_name("group");
+    int found = diagnostics->count;
+    apply(raw_values, setting, settings, NULL, diagnostics);
     bool are_chosen = settings->group_count > 0;
-    for (int i = 0; i < givens->groups && !are_chosen; i++) {
-        const struct value value = {.text = givens->group[i]};
-        const char *fault = setting->take(settings, NULL, &value);
-        if (fault != NULL) {
-            faults_add(faults, "group", "%s: %s", shown_word(value.text).text, fault);
+    for (int i = 0; i < raw_values->groups && !are_chosen; i++) {
+        const struct option_value value = {.text = raw_values->group[i]};
+        const char *error = setting->set_value(settings, NULL, &value);
+        if (error != NULL) {
+            diagnostics_add(diagnostics, "group", "%s: %s", printable_text(value.text).text, error);
         }
     }
-    if (settings->group_count == 0 && faults->count == found) {
-        setting->take(settings, NULL, &standard);
+    if (settings->group_count == 0 && diagnostics->count == found) {
+        setting->set_value(settings, NULL, &default_value);
     }
 }
 
@@ -270,64 +277,66 @@ static bool has_file_of_another(const struct settings *settings, const struct gr
 }
 
 // Checks combinations of settings that are individually valid.
-static void check_groups(const struct settings *settings, struct faults *faults)
+static void check_groups(const struct settings *settings, struct diagnostics *diagnostics)
 {
     char where[80];
     for (int i = 0; i < settings->group_count; i++) {
         const struct group_settings *group = &settings->groups[i];
         snprintf(where, sizeof where, "group %s", group->name);
         if (actor_config_check(group->config) != ACTOR_OK) {
-            faults_add(faults, where, "%s", actor_config_why(group->config));
+            diagnostics_add(diagnostics, where, "%s", actor_config_why(group->config));
         }
         if (has_file_of_another(settings, group)) {
-            faults_add(faults, where,
-                       "--peers and --hosts must name another file for each group (see sections in "
-                       "actord.conf(5))");
+            diagnostics_add(
+                diagnostics, where,
+                "--peers and --hosts must name another file for each group (see sections in "
+                "actord.conf(5))");
         }
     }
 }
 
-void givens_apply(struct givens *givens, struct settings *settings, struct faults *faults)
+void raw_values_apply(struct raw_values *raw_values, struct settings *settings,
+                      struct diagnostics *diagnostics)
 {
-    check_all(givens, faults);
-    make_groups(givens, settings, faults);
-    for (int i = 0; i < settings_count; i++) {
-        const struct setting *setting = &settings_table[i];
-        if (!setting->of_group && setting != setting_named("group")) {
-            apply(givens, setting, settings, NULL, faults);
+    check_all(raw_values, diagnostics);
+    make_groups(raw_values, settings, diagnostics);
+    for (int i = 0; i < options_count; i++) {
+        const struct option_def *setting = &options_table[i];
+        if (!setting->is_per_group && setting != option_by_name("group")) {
+            apply(raw_values, setting, settings, NULL, diagnostics);
         }
-        for (int j = 0; setting->of_group && j < settings->group_count; j++) {
-            apply(givens, setting, settings, &settings->groups[j], faults);
+        for (int j = 0; setting->is_per_group && j < settings->group_count; j++) {
+            apply(raw_values, setting, settings, &settings->groups[j], diagnostics);
         }
     }
-    if (faults->count == 0) {
-        check_groups(settings, faults);
+    if (diagnostics->count == 0) {
+        check_groups(settings, diagnostics);
     }
 }
 
 // --- Comparing -----------------------------------------------------------------------------------
 
 // Returns the next value of a repeatable setting, from position `*at` on, or NULL.
-static const char *next_text(const struct givens *givens, const struct setting *setting,
+static const char *next_text(const struct raw_values *raw_values, const struct option_def *setting,
                              const char *group, int *at)
 {
-    while (*at < givens->count) {
-        const struct given *given = &givens->all[(*at)++];
-        if (concerns(given, setting, group)) {
-            return given->text;
+    while (*at < raw_values->count) {
+        const struct raw_value *raw = &raw_values->all[(*at)++];
+        if (concerns(raw, setting, group)) {
+            return raw->text;
         }
     }
     return NULL;
 }
 
-static bool is_same_in(const struct givens *a, const struct givens *b,
-                       const struct setting *setting, const char *group)
+static bool is_same_in(const struct raw_values *a, const struct raw_values *b,
+                       const struct option_def *setting, const char *group)
 {
     int in_a = 0, in_b = 0;
     const char *text_a, *text_b;
     if (!setting->may_repeat) {
-        const struct given *best_a = find_best(a, setting, group);
-        const struct given *best_b = find_best(b, setting, group);
+        const struct raw_value *best_a = find_best(a, setting, group);
+        const struct raw_value *best_b = find_best(b, setting, group);
         return is_same(best_a != NULL ? best_a->text : NULL, best_b != NULL ? best_b->text : NULL);
     }
     do {
@@ -337,13 +346,13 @@ static bool is_same_in(const struct givens *a, const struct givens *b,
     return text_a == text_b;
 }
 
-const struct setting *givens_differ(const struct givens *a, const struct givens *b,
-                                    const char *group)
+const struct option_def *raw_values_first_difference(const struct raw_values *a,
+                                                     const struct raw_values *b, const char *group)
 {
-    for (int i = 0; i < settings_count; i++) {
-        const struct setting *setting = &settings_table[i];
-        bool matters = setting->of_group == (group != NULL) && !setting->is_live &&
-                       setting != setting_named("group");
+    for (int i = 0; i < options_count; i++) {
+        const struct option_def *setting = &options_table[i];
+        bool matters = setting->is_per_group == (group != NULL) && !setting->is_live &&
+                       setting != option_by_name("group");
         if (matters && !is_same_in(a, b, setting, group)) {
             return setting;
         }

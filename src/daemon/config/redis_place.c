@@ -10,11 +10,11 @@
 enum { PORT = 6379, DB_MAX = 65535, UNIX_PATH_MAX = 107 };
 
 // Parses all of `text` as a number from 0 to `most`.
-static bool read_number(const char *text, int most, int *number)
+static bool read_number(const char *text, int maximum, int *number)
 {
     size_t len = strlen(text);
     *number = (int)strtol(text, NULL, 10);
-    return len > 0 && len <= 5 && strspn(text, "0123456789") == len && *number <= most;
+    return len > 0 && len <= 5 && strspn(text, "0123456789") == len && *number <= maximum;
 }
 
 // Copies a URL component and decodes %XX. Returns false if the component is too long or has an
@@ -81,10 +81,10 @@ static const char *read_rest(const char *text, struct redis_place *place)
 {
     size_t len = strcspn(text, "/");
     const char *at = memrchr(text, '@', len);
-    const char *fault = at != NULL ? read_login(text, (size_t)(at - text), place) : NULL;
+    const char *error = at != NULL ? read_login(text, (size_t)(at - text), place) : NULL;
     const char *host = at != NULL ? at + 1 : text;
-    if (fault != NULL) {
-        return fault;
+    if (error != NULL) {
+        return error;
     }
     if (text[len] == '/' && text[len + 1] != '\0' &&
         !read_number(text + len + 1, DB_MAX, &place->db)) {

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Parses a Redis URL: redis://[[USER]:PASSWORD@]HOST[:PORT][/DB] or unix:///PATH.
-#ifndef DAEMON_REDIS_PLACE_H
-#define DAEMON_REDIS_PLACE_H
+#ifndef DAEMON_CONFIG_REDIS_PLACE_H
+#define DAEMON_CONFIG_REDIS_PLACE_H
 
 enum { REDIS_PART_MAX = 255 };
 

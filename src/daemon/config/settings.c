@@ -12,19 +12,19 @@
 #include <unistd.h>
 
 // Returns the last file named on the command line, else the default file if that exists, else NULL.
-static const char *find_file(const struct givens *givens)
+static const char *find_file(const struct raw_values *raw_values)
 {
     const char *path = access(SETTINGS_FILE, F_OK) == 0 ? SETTINGS_FILE : NULL;
-    for (int i = 0; i < givens->count; i++) {
-        if (strcmp(givens->all[i].setting->name, "config") == 0) {
-            path = givens->all[i].text;
+    for (int i = 0; i < raw_values->count; i++) {
+        if (strcmp(raw_values->all[i].setting->name, "config") == 0) {
+            path = raw_values->all[i].text;
         }
     }
     return path;
 }
 
 // Adds the credential files that systemd provides (LoadCredential=).
-static void find_credentials(struct givens *givens)
+static void find_credentials(struct raw_values *raw_values)
 {
     static const struct {
         const char *setting, *file;
@@ -34,47 +34,49 @@ static void find_credentials(struct givens *givens)
     for (size_t i = 0; i < sizeof known / sizeof *known && directory != NULL; i++) {
         snprintf(path, sizeof path, "%s/%s", directory, known[i].file);
         if (access(path, R_OK) == 0) {
-            givens_add(givens, setting_named(known[i].setting), BY_CREDENTIALS, NULL, path, path);
+            raw_values_add(raw_values, option_by_name(known[i].setting), FROM_CREDENTIALS, NULL,
+                           path, path);
         }
     }
 }
 
-bool settings_init(struct settings *settings, struct faults *faults)
+bool settings_init(struct settings *settings, struct diagnostics *diagnostics)
 {
     *settings = (struct settings){
         .link = actor_link_config_new(),
-        .givens = calloc(1, sizeof *settings->givens),
+        .raw_values = calloc(1, sizeof *settings->raw_values),
         .log_level = ACTOR_LOG_NOTICE,
         .bloc = {.timeout_ns = 4000000000},
         .forget_ns = INT64_C(604800000000000),
         .redis = {.interval_ns = 10000000000},
     };
-    if (settings->link == NULL || settings->givens == NULL) {
-        faults_add(faults, "settings", "no memory");
+    if (settings->link == NULL || settings->raw_values == NULL) {
+        diagnostics_add(diagnostics, "settings", "no memory");
         return false;
     }
     return true;
 }
 
-bool settings_read(struct settings *settings, int argc, char **argv, struct faults *faults)
+bool settings_read(struct settings *settings, int argc, char **argv,
+                   struct diagnostics *diagnostics)
 {
-    if (!settings_init(settings, faults)) {
+    if (!settings_init(settings, diagnostics)) {
         return false;
     }
-    command_line_read(settings->givens, argc, argv, faults);
-    find_credentials(settings->givens);
-    const char *path = find_file(settings->givens);
+    command_line_parse(settings->raw_values, argc, argv, diagnostics);
+    find_credentials(settings->raw_values);
+    const char *path = find_file(settings->raw_values);
     if (path != NULL) {
-        file_read(settings->givens, path, faults);
+        config_file_read(settings->raw_values, path, diagnostics);
     }
-    if (!profile_expand(settings->givens)) {
-        faults_add(faults, "settings", "no memory");
+    if (!profile_expand(settings->raw_values)) {
+        diagnostics_add(diagnostics, "settings", "no memory");
     }
-    settings->is_unconfigured = settings->givens->groups == 0 &&
-                                givens_text(settings->givens, "group") == NULL &&
-                                givens_text(settings->givens, "transport") == NULL;
-    givens_apply(settings->givens, settings, faults);
-    return faults->count == 0;
+    settings->is_unconfigured = settings->raw_values->groups == 0 &&
+                                raw_values_text(settings->raw_values, "group") == NULL &&
+                                raw_values_text(settings->raw_values, "transport") == NULL;
+    raw_values_apply(settings->raw_values, settings, diagnostics);
+    return diagnostics->count == 0;
 }
 
 const struct group_settings *settings_group(const struct settings *settings, const char *name)
@@ -97,10 +99,10 @@ bool settings_is_disabled(const struct group_settings *group)
 static void free_group(struct group_settings *group)
 {
     for (int i = 0; i < group->hook_count; i++) {
-        task_free(&group->hooks[i].task);
+        hook_action_free(&group->hooks[i].task);
     }
     for (int i = 0; i < group->check_count; i++) {
-        task_free(&group->checks[i].task);
+        hook_action_free(&group->checks[i].task);
     }
     free(group->hooks);
     free(group->checks);
@@ -114,5 +116,5 @@ void settings_free(struct settings *settings)
         free_group(&settings->groups[i]);
     }
     actor_link_config_free(settings->link);
-    givens_free(settings->givens);
+    raw_values_free(settings->raw_values);
 }

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 // The agent's settings, from the command line and the configuration file.
-#ifndef DAEMON_SETTINGS_H
-#define DAEMON_SETTINGS_H
+#ifndef DAEMON_CONFIG_SETTINGS_H
+#define DAEMON_CONFIG_SETTINGS_H
 
 #include "hook_spec.h"
 
@@ -53,7 +53,7 @@ struct group_settings {
     int64_t away_ns;                  // absence announced at shutdown; 0: none
     struct hook *hooks;
     int hook_count;
-    struct check *checks; // all must pass
+    struct health_check *checks; // all must pass
     int check_count;
     const char *peers_file, *hosts_file; // output files of the directory; NULL: none
 };
@@ -77,24 +77,25 @@ struct settings {
     int64_t sync_ns;                // interval for calling nodes without an agent; 0: never
     const char *sync_listen;        // endpoint for calls from such nodes; NULL: none
     bool events;
-    bool is_sealed;     // packets are encrypted and authenticated
-    bool misses_deaths; // the transport does not report at once that a process has died
+    bool is_encrypted;          // packets are encrypted and authenticated
+    bool lacks_crash_detection; // the transport does not report at once that a process has died
     enum topics topics;
     bool homeassistant;    // publish Home Assistant discovery topics
     const char *events_to; // broker for events; NULL: the groups' transport
     enum actor_log_level log_level;
     bool is_unconfigured; // neither a group nor a transport was given
     bool check, help, version;
-    struct givens *givens; // owns all strings
+    struct raw_values *raw_values; // owns all strings
 };
 
 // Reads the command line and the configuration file. Returns false with the errors in `faults`.
 // Call settings_free() in either case.
-bool settings_read(struct settings *settings, int argc, char **argv, struct faults *faults);
+bool settings_read(struct settings *settings, int argc, char **argv,
+                   struct diagnostics *diagnostics);
 void settings_free(struct settings *settings);
 
 // Sets the defaults, for a caller that adds and applies the raw values itself. Returns as above.
-bool settings_init(struct settings *settings, struct faults *faults);
+bool settings_init(struct settings *settings, struct diagnostics *diagnostics);
 
 // The group of that name, or NULL.
 const struct group_settings *settings_group(const struct settings *settings, const char *name);

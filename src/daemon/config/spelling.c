@@ -45,7 +45,7 @@ static double seconds_of_unit(const char *unit, size_t len)
     return 0;
 }
 
-bool spelling_duration(const char *text, int64_t *ns)
+bool spelling_parse_duration(const char *text, int64_t *ns)
 {
     double seconds = 0;
     do {
@@ -70,7 +70,7 @@ bool spelling_duration(const char *text, int64_t *ns)
     return true;
 }
 
-bool spelling_switch(const char *text, bool *is_on)
+bool spelling_parse_switch(const char *text, bool *is_on)
 {
     *is_on = is_one_of(text, strlen(text), "true yes on 1");
     return *is_on || is_one_of(text, strlen(text), "false no off 0");
@@ -99,16 +99,16 @@ static char *canonical_url(const char *text, bool may_be_mqtt)
     return asprintf(&url, "%s%s", alias, text + len) < 0 ? NULL : url;
 }
 
-char *spelling_canonical(const struct setting *setting, const char *text)
+char *spelling_canonical(const struct option_def *setting, const char *text)
 {
     size_t len = strlen(text);
     bool is_on;
     int64_t ns;
-    if (setting->type == SWITCH && spelling_switch(text, &is_on)) {
+    if (setting->type == SWITCH && spelling_parse_switch(text, &is_on)) {
         return strdup(is_on ? "true" : "false");
     }
     const char *argument = setting->argument != NULL ? setting->argument : "";
-    if (strcmp(argument, "S") == 0 && spelling_duration(text, &ns)) {
+    if (strcmp(argument, "S") == 0 && spelling_parse_duration(text, &ns)) {
         char seconds[32];
         snprintf(seconds, sizeof seconds, "%.15g", (double)ns / 1e9);
         return strdup(seconds);

@@ -1,21 +1,21 @@
 // SPDX-License-Identifier: MIT
 // The usual spellings of a value: units of time, yes and no, letter case, aliases of URL schemes.
-#ifndef DAEMON_SPELLING_H
-#define DAEMON_SPELLING_H
+#ifndef DAEMON_CONFIG_SPELLING_H
+#define DAEMON_CONFIG_SPELLING_H
 
 #include <stdbool.h>
 #include <stdint.h>
 
-struct setting;
+struct option_def;
 
 // Reads a duration with units, such as "500ms", "20 s" or "1m30s". False for a bare number.
-bool spelling_duration(const char *text, int64_t *ns);
+bool spelling_parse_duration(const char *text, int64_t *ns);
 
 // Reads true, yes, on, 1 or false, no, off, 0, in any letter case.
-bool spelling_switch(const char *text, bool *is_on);
+bool spelling_parse_switch(const char *text, bool *is_on);
 
 // Returns the canonical spelling of a setting's value, or an unchanged copy if the value is
 // invalid. The caller frees it. NULL: out of memory.
-char *spelling_canonical(const struct setting *setting, const char *text);
+char *spelling_canonical(const struct option_def *setting, const char *text);
 
 #endif

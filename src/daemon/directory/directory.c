@@ -16,7 +16,7 @@ struct directory *directory_new(void)
     return calloc(1, sizeof(struct directory));
 }
 
-static void free_node(struct node *node)
+static void free_node(struct directory_node *node)
 {
     free(node->json);
     free(node);
@@ -31,7 +31,7 @@ void directory_free(struct directory *directory)
         free(directory->nodes);
         free(directory->self.json);
         json_decref(directory->receivers);
-        json_decref(directory->strangers);
+        json_decref(directory->legacy_nodes);
     }
     free(directory);
 }
@@ -53,7 +53,7 @@ static size_t find_place(const struct directory *directory, const char *name)
     return from;
 }
 
-static struct node *find(const struct directory *directory, const char *name)
+static struct directory_node *find(const struct directory *directory, const char *name)
 {
     size_t place = find_place(directory, name);
     bool is_there = place < directory->count && strcmp(directory->nodes[place]->name, name) == 0;
@@ -62,7 +62,7 @@ static struct node *find(const struct directory *directory, const char *name)
 
 static void drop(struct directory *directory, size_t place)
 {
-    struct node **at = &directory->nodes[place];
+    struct directory_node **at = &directory->nodes[place];
     free_node(*at);
     directory->count--;
     memmove(at, at + 1, (directory->count - place) * sizeof *at);
@@ -76,7 +76,7 @@ static bool make_room(struct directory *directory)
         return true;
     }
     for (size_t i = 0; i < directory->count; i++) {
-        const struct node *node = directory->nodes[i];
+        const struct directory_node *node = directory->nodes[i];
         bool is_older =
             oldest == DIRECTORY_MAX || node->since_ms < directory->nodes[oldest]->since_ms;
         oldest = !node->available && is_older ? i : oldest;
@@ -90,25 +90,27 @@ static bool make_room(struct directory *directory)
 
 static bool grow(struct directory *directory)
 {
-    size_t room = directory->room > 0 ? 2 * directory->room : 16;
-    if (directory->count < directory->room) {
+    size_t capacity = directory->capacity > 0 ? 2 * directory->capacity : 16;
+    if (directory->count < directory->capacity) {
         return true;
     }
-    struct node **nodes = realloc(directory->nodes, room * sizeof(struct node *));
+    struct directory_node **nodes =
+        realloc(directory->nodes, capacity * sizeof(struct directory_node *));
     if (nodes != NULL) {
         directory->nodes = nodes;
-        directory->room = room;
+        directory->capacity = capacity;
     }
     return nodes != NULL;
 }
 
 // NULL: the list is full, or out of memory.
-static struct node *add(struct directory *directory, const char *name)
+static struct directory_node *add(struct directory *directory, const char *name)
 {
-    struct node *node = make_room(directory) && grow(directory) ? calloc(1, sizeof *node) : NULL;
+    struct directory_node *node =
+        make_room(directory) && grow(directory) ? calloc(1, sizeof *node) : NULL;
     if (node != NULL) {
         size_t place = find_place(directory, name);
-        struct node **at = &directory->nodes[place];
+        struct directory_node **at = &directory->nodes[place];
         memmove(at + 1, at, (directory->count - place) * sizeof *at);
         *at = node;
         directory->count++;
@@ -117,7 +119,7 @@ static struct node *add(struct directory *directory, const char *name)
     return node;
 }
 
-const struct node *directory_find(const struct directory *directory, const char *uuid)
+const struct directory_node *directory_find(const struct directory *directory, const char *uuid)
 {
     for (size_t i = 0; i < directory->count; i++) {
         if (strcmp(directory->nodes[i]->uuid, uuid) == 0) {
@@ -131,7 +133,7 @@ const struct node *directory_find(const struct directory *directory, const char 
 
 // Rebuilds the node's JSON, and takes ownership of `addresses` and `tags`. Returns whether the JSON
 // has changed.
-static bool write_node(struct node *node, json_t *addresses, json_t *tags)
+static bool write_node(struct directory_node *node, json_t *addresses, json_t *tags)
 {
     json_t *object = json_pack("{s:s, s:s, s:s?, s:o, s:o, s:b, s:s}", "name", node->name, "uuid",
                                node->uuid, "ip", node->ip[0] != '\0' ? node->ip : NULL, "addresses",
@@ -150,7 +152,7 @@ static bool write_node(struct node *node, json_t *addresses, json_t *tags)
 }
 
 // Rebuilds the node's JSON with its previous addresses and tags.
-static bool rewrite_node(struct node *node)
+static bool rewrite_node(struct directory_node *node)
 {
     json_t *old = node->json != NULL ? json_loads(node->json, 0, NULL) : NULL;
     json_t *addresses = json_incref(json_object_get(old, "addresses"));
@@ -159,13 +161,13 @@ static bool rewrite_node(struct node *node)
     return write_node(node, addresses, tags);
 }
 
-static void set_available(struct node *node, bool available, int64_t now_ms)
+static void set_available(struct directory_node *node, bool available, int64_t now_ms)
 {
     if (node->available != available || node->since_ms == 0) {
         node->available = available;
         node->since_ms = now_ms;
     }
-    node->is_doubted = false;
+    node->is_unconfirmed = false;
 }
 
 static json_t *read_json(const char *text)
@@ -174,12 +176,12 @@ static json_t *read_json(const char *text)
 }
 
 // The UUID identifies a renamed node. Drops its other entries, except those of present members.
-static bool drop_earlier(struct directory *directory, const struct node *node)
+static bool drop_earlier(struct directory *directory, const struct directory_node *node)
 {
     bool has_dropped = false;
     for (size_t i = directory->count; i-- > 0;) {
-        const struct node *other = directory->nodes[i];
-        bool is_there = other->available && other->is_member && !other->is_doubted;
+        const struct directory_node *other = directory->nodes[i];
+        bool is_there = other->available && other->is_member && !other->is_unconfirmed;
         if (!is_there && other != node && strcmp(other->uuid, node->uuid) == 0) {
             drop(directory, i);
             has_dropped = true;
@@ -195,8 +197,8 @@ static bool drop_own(struct directory *directory)
 {
     size_t before = directory->count;
     for (size_t i = directory->count; i-- > 0;) {
-        const struct node *node = directory->nodes[i];
-        bool is_there = node->available && !node->is_doubted;
+        const struct directory_node *node = directory->nodes[i];
+        bool is_there = node->available && !node->is_unconfirmed;
         if (strcmp(node->name, directory->self.name) == 0 ||
             (strcmp(node->uuid, directory->self.uuid) == 0 && !is_there)) {
             drop(directory, i);
@@ -208,7 +210,7 @@ static bool drop_own(struct directory *directory)
 bool directory_set_self(struct directory *directory, const char *name, const char *about,
                         int64_t now_ms)
 {
-    struct node *self = &directory->self;
+    struct directory_node *self = &directory->self;
     json_t *object = read_json(about);
     const char *ip = json_string_value(json_object_get(object, "ip"));
     const char *uuid = json_string_value(json_object_get(object, "uuid"));
@@ -230,16 +232,16 @@ bool directory_set_link(struct directory *directory, bool is_up)
 }
 
 // Discards the unauthenticated data of a legacy entry when a member with that name appears.
-static void forget_word(struct node *node)
+static void forget_word(struct directory_node *node)
 {
     free(node->json);
     node->json = NULL;
     node->ip[0] = '\0';
 }
 
-bool directory_take_peer(struct directory *directory, const struct actor_event *peer)
+bool directory_update_peer(struct directory *directory, const struct actor_event *peer)
 {
-    struct node *node = find(directory, peer->member);
+    struct directory_node *node = find(directory, peer->member);
     json_t *addresses = read_json(peer->addresses), *tags = read_json(peer->tags);
     bool is_known =
         peer->ip != NULL || json_array_size(addresses) > 0 || json_object_size(tags) > 0;
@@ -267,30 +269,30 @@ bool directory_take_peer(struct directory *directory, const struct actor_event *
 
 // Any client can name legacy nodes, so they never evict a member. At their limit, only an absent
 // legacy node is evicted.
-static struct node *add_stranger(struct directory *directory, const char *uuid)
+static struct directory_node *add_stranger(struct directory *directory, const char *uuid)
 {
     size_t count = 0, oldest = DIRECTORY_MAX;
     for (size_t i = 0; i < directory->count; i++) {
-        const struct node *node = directory->nodes[i];
+        const struct directory_node *node = directory->nodes[i];
         bool is_older =
             oldest == DIRECTORY_MAX || node->since_ms < directory->nodes[oldest]->since_ms;
         oldest = !node->is_member && !node->available && is_older ? i : oldest;
         count += !node->is_member;
     }
-    if (count >= DIRECTORY_STRANGERS_MAX && oldest < DIRECTORY_MAX) {
+    if (count >= DIRECTORY_LEGACY_MAX && oldest < DIRECTORY_MAX) {
         drop(directory, oldest);
         count--;
     }
-    bool has_room = count < DIRECTORY_STRANGERS_MAX && directory->count < DIRECTORY_MAX;
+    bool has_room = count < DIRECTORY_LEGACY_MAX && directory->count < DIRECTORY_MAX;
     return has_room ? add(directory, uuid) : NULL;
 }
 
 // Finds or adds a legacy node. NULL: the UUID belongs to a member, whose own agent is
 // authoritative, or the list is full.
-static struct node *find_stranger(struct directory *directory, const char *uuid)
+static struct directory_node *find_stranger(struct directory *directory, const char *uuid)
 {
-    struct node *node = (struct node *)directory_find(directory, uuid);
-    bool is_member = (node != NULL && node->is_member && !node->is_doubted) ||
+    struct directory_node *node = (struct directory_node *)directory_find(directory, uuid);
+    bool is_member = (node != NULL && node->is_member && !node->is_unconfirmed) ||
                      strcmp(uuid, directory->self.uuid) == 0 ||
                      strcmp(uuid, directory->self.name) == 0;
     if (is_member) {
@@ -304,10 +306,10 @@ static struct node *find_stranger(struct directory *directory, const char *uuid)
     return node;
 }
 
-bool directory_know_stranger(struct directory *directory, const char *uuid, const char *ip,
-                             int64_t now_ms)
+bool directory_add_legacy(struct directory *directory, const char *uuid, const char *ip,
+                          int64_t now_ms)
 {
-    struct node *node = find_stranger(directory, uuid);
+    struct directory_node *node = find_stranger(directory, uuid);
     if (node == NULL) {
         return false;
     }
@@ -318,31 +320,31 @@ bool directory_know_stranger(struct directory *directory, const char *uuid, cons
     return rewrite_node(node);
 }
 
-bool directory_hear_stranger(struct directory *directory, const char *uuid, const char *ip,
-                             int64_t now_ms, int64_t clock_ms)
+bool directory_touch_legacy(struct directory *directory, const char *uuid, const char *ip,
+                            int64_t now_ms, int64_t clock_ms)
 {
-    bool is_new = directory_know_stranger(directory, uuid, ip, now_ms);
-    struct node *node = find_stranger(directory, uuid);
+    bool is_new = directory_add_legacy(directory, uuid, ip, now_ms);
+    struct directory_node *node = find_stranger(directory, uuid);
     if (node == NULL) {
         return false;
     }
-    node->word_ms = clock_ms;
+    node->contact_ms = clock_ms;
     set_available(node, true, now_ms);
     return rewrite_node(node) || is_new;
 }
 
-static bool is_heard_stranger(const struct node *node)
+static bool is_heard_stranger(const struct directory_node *node)
 {
-    return !node->is_member && node->available && !node->is_doubted;
+    return !node->is_member && node->available && !node->is_unconfirmed;
 }
 
-bool directory_miss_strangers(struct directory *directory, int64_t now_ms, int64_t clock_ms,
-                              int64_t after_ms)
+bool directory_expire_legacy(struct directory *directory, int64_t now_ms, int64_t clock_ms,
+                             int64_t after_ms)
 {
     bool has_changed = false;
     for (size_t i = 0; i < directory->count; i++) {
-        struct node *node = directory->nodes[i];
-        if (is_heard_stranger(node) && clock_ms - node->word_ms >= after_ms) {
+        struct directory_node *node = directory->nodes[i];
+        if (is_heard_stranger(node) && clock_ms - node->contact_ms >= after_ms) {
             set_available(node, false, now_ms);
             has_changed |= rewrite_node(node);
         }
@@ -350,13 +352,13 @@ bool directory_miss_strangers(struct directory *directory, int64_t now_ms, int64
     return has_changed;
 }
 
-int64_t directory_miss_due_ms(const struct directory *directory, int64_t after_ms)
+int64_t directory_legacy_due_ms(const struct directory *directory, int64_t after_ms)
 {
     int64_t due_ms = INT64_MAX;
     for (size_t i = 0; i < directory->count; i++) {
-        const struct node *node = directory->nodes[i];
-        if (is_heard_stranger(node) && node->word_ms + after_ms < due_ms) {
-            due_ms = node->word_ms + after_ms;
+        const struct directory_node *node = directory->nodes[i];
+        if (is_heard_stranger(node) && node->contact_ms + after_ms < due_ms) {
+            due_ms = node->contact_ms + after_ms;
         }
     }
     return due_ms;
@@ -380,7 +382,7 @@ static const char *read_text(const json_t *object, const char *key, size_t most)
     return text != NULL && strlen(text) <= most ? text : NULL;
 }
 
-bool directory_take_over(struct directory *directory, const json_t *object)
+bool directory_restore(struct directory *directory, const json_t *object)
 {
     const char *name = read_text(object, "name", sizeof directory->self.name - 1);
     const char *uuid = read_text(object, "uuid", sizeof directory->self.uuid - 1);
@@ -394,24 +396,24 @@ bool directory_take_over(struct directory *directory, const json_t *object)
         directory_find(directory, uuid) != NULL || find(directory, name) != NULL) {
         return false;
     }
-    struct node *node = directory->count < DIRECTORY_MAX ? add(directory, name) : NULL;
+    struct directory_node *node = directory->count < DIRECTORY_MAX ? add(directory, name) : NULL;
     if (node == NULL) {
         return false;
     }
     snprintf(node->uuid, sizeof node->uuid, "%s", uuid);
     snprintf(node->ip, sizeof node->ip, "%s", is_ip(ip) ? ip : "");
     node->is_member = true;
-    node->available = node->is_doubted = json_is_true(json_object_get(object, "available"));
+    node->available = node->is_unconfirmed = json_is_true(json_object_get(object, "available"));
     node->since_ms = since_ms;
     return write_node(node, json_incref(addresses), json_incref(tags));
 }
 
-bool directory_end_doubt(struct directory *directory, int64_t now_ms)
+bool directory_expire_unconfirmed(struct directory *directory, int64_t now_ms)
 {
     bool has_changed = false;
     for (size_t i = 0; i < directory->count; i++) {
-        struct node *node = directory->nodes[i];
-        if (node->is_doubted) {
+        struct directory_node *node = directory->nodes[i];
+        if (node->is_unconfirmed) {
             set_available(node, false, now_ms);
             has_changed |= rewrite_node(node);
         }
@@ -432,10 +434,10 @@ static bool take_object(json_t **place, json_t *object)
     return true;
 }
 
-bool directory_set_wishes(struct directory *directory, json_t *receivers, json_t *strangers)
+bool directory_set_external(struct directory *directory, json_t *receivers, json_t *legacy_nodes)
 {
     bool has_changed = take_object(&directory->receivers, receivers);
-    return take_object(&directory->strangers, strangers) || has_changed;
+    return take_object(&directory->legacy_nodes, legacy_nodes) || has_changed;
 }
 
 // --- Expiry --------------------------------------------------------------------------------------
@@ -444,7 +446,7 @@ bool directory_forget(struct directory *directory, int64_t now_ms, int64_t after
 {
     size_t before = directory->count;
     for (size_t i = directory->count; i-- > 0;) {
-        const struct node *node = directory->nodes[i];
+        const struct directory_node *node = directory->nodes[i];
         if (!node->available && now_ms - node->since_ms >= after_ms) {
             drop(directory, i);
         }
@@ -456,7 +458,7 @@ int64_t directory_forget_due_ms(const struct directory *directory, int64_t after
 {
     int64_t due_ms = INT64_MAX;
     for (size_t i = 0; i < directory->count; i++) {
-        const struct node *node = directory->nodes[i];
+        const struct directory_node *node = directory->nodes[i];
         if (!node->available && node->since_ms + after_ms < due_ms) {
             due_ms = node->since_ms + after_ms;
         }

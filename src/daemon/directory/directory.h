@@ -13,28 +13,28 @@
 struct json_t;
 
 // The maximum number of other nodes, and of legacy nodes among them.
-enum { DIRECTORY_MAX = 4096, DIRECTORY_STRANGERS_MAX = 1024 };
+enum { DIRECTORY_MAX = 4096, DIRECTORY_LEGACY_MAX = 1024 };
 
-struct node {
+struct directory_node {
     char name[65];
     char uuid[65];
-    char ip[46];     // "": not known
-    bool available;  // the node is believed to be present
-    bool is_member;  // the node runs actord; false: a legacy node
-    bool is_doubted; // restored as available from a previous run, and not yet confirmed
+    char ip[46];         // "": not known
+    bool available;      // the node is believed to be present
+    bool is_member;      // the node runs actord; false: a legacy node
+    bool is_unconfirmed; // restored as available from a previous run, and not yet confirmed
     int64_t since_ms;
-    int64_t word_ms; // the last contact with a legacy node, on a monotonic clock
-    char *json;      // the whole entry, as readers get it
+    int64_t contact_ms; // the last contact with a legacy node, on a monotonic clock
+    char *json;         // the whole entry, as readers get it
 };
 
 struct directory {
-    struct node self;    // `json` is NULL before this node has announced anything
-    struct node **nodes; // sorted by name
-    size_t count, room;
+    struct directory_node self;    // `json` is NULL before this node has announced anything
+    struct directory_node **nodes; // sorted by name
+    size_t count, capacity;
     bool link_is_up;
     // Written by programs to Redis and read by this node; NULL: none.
-    struct json_t *receivers; // the keys are URLs that receive this node's address
-    struct json_t *strangers; // legacy nodes: "IP[:PORT]" by UUID
+    struct json_t *receivers;    // the keys are URLs that receive this node's address
+    struct json_t *legacy_nodes; // legacy nodes: "IP[:PORT]" by UUID
 };
 
 // NULL: out of memory.
@@ -49,30 +49,30 @@ bool directory_set_self(struct directory *directory, const char *name, const cha
 bool directory_set_link(struct directory *directory, bool is_up);
 
 // Records a `peer` event. An event without addresses and tags keeps the stored values.
-bool directory_take_peer(struct directory *directory, const struct actor_event *peer);
+bool directory_update_peer(struct directory *directory, const struct actor_event *peer);
 
-// Both record a legacy node, unless the UUID belongs to a member. directory_hear_stranger() also
+// Both record a legacy node, unless the UUID belongs to a member. directory_touch_legacy() also
 // marks the node available, with a contact at `clock_ms`. `ip` may be NULL.
-bool directory_know_stranger(struct directory *directory, const char *uuid, const char *ip,
-                             int64_t now_ms);
-bool directory_hear_stranger(struct directory *directory, const char *uuid, const char *ip,
-                             int64_t now_ms, int64_t clock_ms);
+bool directory_add_legacy(struct directory *directory, const char *uuid, const char *ip,
+                          int64_t now_ms);
+bool directory_touch_legacy(struct directory *directory, const char *uuid, const char *ip,
+                            int64_t now_ms, int64_t clock_ms);
 // Marks the legacy nodes that have been silent for `after_ms` as absent.
-bool directory_miss_strangers(struct directory *directory, int64_t now_ms, int64_t clock_ms,
-                              int64_t after_ms);
+bool directory_expire_legacy(struct directory *directory, int64_t now_ms, int64_t clock_ms,
+                             int64_t after_ms);
 // Returns the next such timeout, on the clock of `clock_ms`. INT64_MAX: no timeout is pending.
-int64_t directory_miss_due_ms(const struct directory *directory, int64_t after_ms);
+int64_t directory_legacy_due_ms(const struct directory *directory, int64_t after_ms);
 
 // Restores another node's JSON entry from a previous run, unless the node is already known. An
-// entry that was available stays available until directory_end_doubt().
-bool directory_take_over(struct directory *directory, const struct json_t *node);
+// entry that was available stays available until directory_expire_unconfirmed().
+bool directory_restore(struct directory *directory, const struct json_t *node);
 
 // Takes ownership of the two JSON objects that programs have written. NULL keeps the old value.
-bool directory_set_wishes(struct directory *directory, struct json_t *receivers,
-                          struct json_t *strangers);
+bool directory_set_external(struct directory *directory, struct json_t *receivers,
+                            struct json_t *legacy_nodes);
 
 // Marks unconfirmed restored entries as absent. Call when all present nodes have been reported.
-bool directory_end_doubt(struct directory *directory, int64_t now_ms);
+bool directory_expire_unconfirmed(struct directory *directory, int64_t now_ms);
 
 // Removes the nodes that have been absent for `after_ms`.
 bool directory_forget(struct directory *directory, int64_t now_ms, int64_t after_ms);
@@ -80,6 +80,6 @@ bool directory_forget(struct directory *directory, int64_t now_ms, int64_t after
 int64_t directory_forget_due_ms(const struct directory *directory, int64_t after_ms);
 
 // Finds a node by UUID, then by name. Returns NULL if there is none.
-const struct node *directory_find(const struct directory *directory, const char *uuid);
+const struct directory_node *directory_find(const struct directory *directory, const char *uuid);
 
 #endif

@@ -22,12 +22,12 @@
 enum { PAUSE_MS = 500, RETRY_MS = 5000, LAST_MS = 1000, LOOK_MS = 10, READ_MAX_BYTES = 32 << 20 };
 
 struct sheet {
-    struct saver *saver; // NULL: the file is not configured
-    char *last;          // the text that was last written; NULL: none
+    struct atomic_file *saver; // NULL: the file is not configured
+    char *last;                // the text that was last written; NULL: none
 };
 
 struct group_sheets {
-    struct seat *seat;
+    struct agent_group *agent_group;
     struct sheet peers, hosts;
     uv_timer_t timer;
     bool is_stale;
@@ -36,7 +36,7 @@ struct group_sheets {
 
 struct sheets {
     uv_loop_t *loop;
-    struct group_sheets *of_seat[GROUPS_MAX];
+    struct group_sheets *per_group[GROUPS_MAX];
 };
 
 // --- Writing -------------------------------------------------------------------------------------
@@ -45,7 +45,7 @@ struct sheets {
 static void write_sheet(struct sheet *sheet, char *text)
 {
     char *copy = text != NULL ? strdup(text) : NULL;
-    bool is_known = sheet->last != NULL && text != NULL && sheets_are_equal(sheet->last, text);
+    bool is_known = sheet->last != NULL && text != NULL && render_is_equal(sheet->last, text);
     if (copy == NULL || is_known) {
         free(text);
         free(copy);
@@ -53,30 +53,31 @@ static void write_sheet(struct sheet *sheet, char *text)
     }
     free(sheet->last);
     sheet->last = copy;
-    saver_write(sheet->saver, text);
+    atomic_file_write(sheet->saver, text);
 }
 
 static void write_both(struct group_sheets *group)
 {
-    const struct seat *seat = group->seat;
+    const struct agent_group *agent_group = group->agent_group;
     group->is_stale = false;
     if (group->peers.saver != NULL) {
-        write_sheet(&group->peers,
-                    sheet_of_peers(seat->directory, seat->settings->name, now_utc_ms()));
+        write_sheet(&group->peers, render_peers(agent_group->directory, agent_group->settings->name,
+                                                now_utc_ms()));
     }
     if (group->hosts.saver != NULL) {
-        write_sheet(&group->hosts, hosts_block_update(seat->directory, seat->settings->name));
+        write_sheet(&group->hosts,
+                    hosts_block_update(agent_group->directory, agent_group->settings->name));
     }
 }
 
-static bool is(const struct sheet *sheet, enum saver_state state)
+static bool is(const struct sheet *sheet, enum atomic_file_state state)
 {
-    return sheet->saver != NULL && saver_state(sheet->saver) == state;
+    return sheet->saver != NULL && atomic_file_state(sheet->saver) == state;
 }
 
 static void forget_failed(struct sheet *sheet)
 {
-    if (is(sheet, SAVER_HAS_FAILED)) {
+    if (is(sheet, ATOMIC_FILE_FAILED)) {
         free(sheet->last);
         sheet->last = NULL;
     }
@@ -85,8 +86,10 @@ static void forget_failed(struct sheet *sheet)
 static void on_timer(uv_timer_t *timer)
 {
     struct group_sheets *group = timer->data;
-    bool has_failed = is(&group->peers, SAVER_HAS_FAILED) || is(&group->hosts, SAVER_HAS_FAILED);
-    bool is_writing = is(&group->peers, SAVER_IS_WRITING) || is(&group->hosts, SAVER_IS_WRITING);
+    bool has_failed =
+        is(&group->peers, ATOMIC_FILE_FAILED) || is(&group->hosts, ATOMIC_FILE_FAILED);
+    bool is_writing =
+        is(&group->peers, ATOMIC_FILE_WRITING) || is(&group->hosts, ATOMIC_FILE_WRITING);
     if (group->ends_ms != 0) {
         if (!is_writing || uv_now(timer->loop) >= group->ends_ms) {
             uv_timer_stop(timer);
@@ -113,14 +116,14 @@ static bool has_waiting_hook(const struct group_settings *settings)
     return has;
 }
 
-static void listed(void *self, struct seat *seat)
+static void directory_changed(void *self, struct agent_group *agent_group)
 {
     const struct sheets *sheets = self;
-    struct group_sheets *group = sheets->of_seat[seat->number];
-    if (group == NULL || seat->directory == NULL) {
+    struct group_sheets *group = sheets->per_group[agent_group->number];
+    if (group == NULL || agent_group->directory == NULL) {
         return;
     }
-    bool is_urgent = group->ends_ms == 0 && has_waiting_hook(seat->settings);
+    bool is_urgent = group->ends_ms == 0 && has_waiting_hook(agent_group->settings);
     if (uv_is_active((uv_handle_t *)&group->timer) && !is_urgent) {
         group->is_stale = true;
     } else {
@@ -145,16 +148,16 @@ static json_t *read_old(const char *path)
 }
 
 // A malformed file, or the file of another group, is ignored.
-static void take_over(const struct seat *seat)
+static void take_over(const struct agent_group *agent_group)
 {
-    json_t *old = read_old(seat->settings->peers_file);
+    json_t *old = read_old(agent_group->settings->peers_file);
     const char *group = json_string_value(json_object_get(old, "group"));
-    if (group != NULL && strcmp(group, seat->settings->name) == 0) {
+    if (group != NULL && strcmp(group, agent_group->settings->name) == 0) {
         size_t index;
         const json_t *node;
         json_array_foreach(json_object_get(old, "peers"), index, node)
         {
-            directory_take_over(seat->directory, node);
+            directory_restore(agent_group->directory, node);
         }
     }
     json_decref(old);
@@ -166,50 +169,50 @@ static enum status open_sheets(struct agent *agent, void **self)
 {
     struct sheets *sheets = calloc(1, sizeof *sheets);
     if (sheets == NULL) {
-        return STATUS_TROUBLE;
+        return STATUS_ERROR;
     }
     sheets->loop = actor_link_loop(agent->link);
     *self = sheets;
     return STATUS_OK;
 }
 
-static bool open_sheet(struct sheet *sheet, const char *path, saver_merge_fn *merge)
+static bool open_sheet(struct sheet *sheet, const char *path, atomic_file_merge_fn *merge)
 {
-    sheet->saver = path != NULL ? saver_new_shared(path, merge) : NULL;
+    sheet->saver = path != NULL ? atomic_file_new_shared(path, merge) : NULL;
     return path == NULL || sheet->saver != NULL;
 }
 
-static void open_group(struct sheets *sheets, struct seat *seat, bool *has_memory)
+static void open_group(struct sheets *sheets, struct agent_group *agent_group, bool *has_memory)
 {
-    const struct group_settings *settings = seat->settings;
+    const struct group_settings *settings = agent_group->settings;
     if ((settings->peers_file == NULL && settings->hosts_file == NULL) || !*has_memory) {
         return;
     }
     struct group_sheets *group = calloc(1, sizeof *group);
-    sheets->of_seat[seat->number] = group;
+    sheets->per_group[agent_group->number] = group;
     if (group == NULL) {
         *has_memory = false;
         return;
     }
-    group->seat = seat;
+    group->agent_group = agent_group;
     uv_timer_init(sheets->loop, &group->timer);
     group->timer.data = group;
     *has_memory = open_sheet(&group->peers, settings->peers_file, NULL) &&
                   open_sheet(&group->hosts, settings->hosts_file, hosts_block_apply);
 }
 
-static void join(void *self, struct seat *seat, bool *has_memory)
+static void join(void *self, struct agent_group *agent_group, bool *has_memory)
 {
-    open_group(self, seat, has_memory);
-    if (seat->settings->peers_file != NULL && *has_memory) {
-        take_over(seat);
+    open_group(self, agent_group, has_memory);
+    if (agent_group->settings->peers_file != NULL && *has_memory) {
+        take_over(agent_group);
     }
 }
 
-static void leave(void *self, struct seat *seat)
+static void leave(void *self, struct agent_group *agent_group)
 {
     const struct sheets *sheets = self;
-    struct group_sheets *group = sheets->of_seat[seat->number];
+    struct group_sheets *group = sheets->per_group[agent_group->number];
     if (group != NULL) {
         write_both(group);
         uv_update_time(sheets->loop);
@@ -223,7 +226,7 @@ static bool is_busy(const void *self)
     const struct sheets *sheets = self;
     bool is_busy = false;
     for (int i = 0; i < GROUPS_MAX; i++) {
-        const struct group_sheets *group = sheets->of_seat[i];
+        const struct group_sheets *group = sheets->per_group[i];
         is_busy |= group != NULL && group->ends_ms != 0 &&
                    uv_is_active((const uv_handle_t *)&group->timer);
     }
@@ -237,15 +240,15 @@ static void on_closed(uv_handle_t *handle)
 
 static void free_sheet(struct sheet *sheet)
 {
-    saver_free(sheet->saver);
+    atomic_file_free(sheet->saver);
     free(sheet->last);
 }
 
-static void part(void *self, struct seat *seat)
+static void part(void *self, struct agent_group *agent_group)
 {
     struct sheets *sheets = self;
-    struct group_sheets *group = sheets->of_seat[seat->number];
-    sheets->of_seat[seat->number] = NULL;
+    struct group_sheets *group = sheets->per_group[agent_group->number];
+    sheets->per_group[agent_group->number] = NULL;
     if (group != NULL) {
         free_sheet(&group->peers);
         free_sheet(&group->hosts);
@@ -259,22 +262,22 @@ static bool is_same_path(const char *a, const char *b)
 }
 
 // A file that the settings no longer name is left unchanged.
-static void on_reload(void *self, struct seat *seat, const struct group_settings *old,
+static void on_reload(void *self, struct agent_group *agent_group, const struct group_settings *old,
                       bool *has_memory)
 {
-    if (!is_same_path(old->peers_file, seat->settings->peers_file) ||
-        !is_same_path(old->hosts_file, seat->settings->hosts_file)) {
-        part(self, seat);
-        open_group(self, seat, has_memory);
-        listed(self, seat);
+    if (!is_same_path(old->peers_file, agent_group->settings->peers_file) ||
+        !is_same_path(old->hosts_file, agent_group->settings->hosts_file)) {
+        part(self, agent_group);
+        open_group(self, agent_group, has_memory);
+        directory_changed(self, agent_group);
     }
 }
 
-const struct sink scribe_sink = {.open = open_sheets,
-                                 .join = join,
-                                 .reload = on_reload,
-                                 .listed = listed,
-                                 .leave = leave,
-                                 .is_busy = is_busy,
-                                 .part = part,
-                                 .free = free};
+const struct module export_files_module = {.open = open_sheets,
+                                           .join = join,
+                                           .reload = on_reload,
+                                           .directory_changed = directory_changed,
+                                           .leave = leave,
+                                           .is_busy = is_busy,
+                                           .part = part,
+                                           .free = free};

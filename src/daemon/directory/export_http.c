@@ -22,18 +22,18 @@ struct notifier;
 struct notified {
     struct notified *next;
     struct notifier *owner;
-    struct task task; // owns the URL
-    struct caller *caller;
+    struct hook_action task; // owns the URL
+    struct http_target *caller;
     uv_timer_t again;
     uint64_t pause_ms;
-    struct trouble trouble;
+    struct log_failure trouble;
     char *told, *telling; // the last delivered body and the body in flight; NULL: none
     bool is_wanted;
 };
 
 struct notifier {
     struct agent *agent;
-    struct client *client; // NULL until the first URL is added
+    struct http_client *client; // NULL until the first URL is added
     struct notified *first;
     int count;
     char *text; // the body for all URLs; NULL: the address is not known yet
@@ -50,8 +50,9 @@ static void on_again(uv_timer_t *timer)
 
 static void try_again(struct notified *one, const char *why)
 {
-    trouble_say(&one->trouble, "%s is not told the address of this node: %s -> it is told again",
-                task_shown(&one->task).text, why);
+    log_failure_warn(&one->trouble,
+                     "%s is not told the address of this node: %s -> it is told again",
+                     hook_action_name(&one->task).text, why);
     uv_timer_start(&one->again, on_again, one->pause_ms, 0);
     one->pause_ms = 2 * one->pause_ms < PAUSE_MAX_MS ? 2 * one->pause_ms : PAUSE_MAX_MS;
 }
@@ -71,12 +72,12 @@ static void on_answered(void *context, int status, const char *why)
     char text[24];
     snprintf(text, sizeof text, "status %d", status);
     if (status >= 200 && status < 300) {
-        trouble_end(&one->trouble, "%s is told the address of this node again",
-                    task_shown(&one->task).text);
+        log_failure_end(&one->trouble, "%s is told the address of this node again",
+                        hook_action_name(&one->task).text);
         keep_told(one);
     } else if (status >= 300 && status < 500 && status != 408 && status != 429) {
-        log_say(ACTOR_LOG_WARNING, "%s refuses the address of this node: %s",
-                task_shown(&one->task).text, text);
+        log_printf(ACTOR_LOG_WARNING, "%s refuses the address of this node: %s",
+                   hook_action_name(&one->task).text, text);
         keep_told(one);
     } else {
         free(one->telling);
@@ -95,7 +96,7 @@ static void tell(struct notified *one)
         return;
     }
     one->telling = strdup(text);
-    if (one->telling == NULL || !caller_send(one->caller, text)) {
+    if (one->telling == NULL || !http_target_send(one->caller, text)) {
         free(one->telling);
         one->telling = NULL;
         try_again(one, "there is no memory");
@@ -111,8 +112,8 @@ static void on_closed(uv_handle_t *handle)
 
 static void drop(struct notified *one)
 {
-    caller_free(one->caller);
-    task_free(&one->task);
+    http_target_free(one->caller);
+    hook_action_free(&one->task);
     free(one->told);
     free(one->telling);
     uv_close((uv_handle_t *)&one->again, on_closed);
@@ -130,7 +131,7 @@ static struct notified *find(const struct notifier *notifier, const char *url)
 static void add(struct notifier *notifier, const char *url)
 {
     if (notifier->client == NULL) {
-        notifier->client = client_open(actor_link_loop(notifier->agent->link));
+        notifier->client = http_client_open(actor_link_loop(notifier->agent->link));
     }
     bool has_room = notifier->client != NULL && notifier->count < RECEIVERS_MAX;
     struct notified *one = has_room ? calloc(1, sizeof *one) : NULL;
@@ -142,7 +143,7 @@ static void add(struct notifier *notifier, const char *url)
     uv_timer_init(actor_link_loop(notifier->agent->link), &one->again);
     one->again.data = one;
     one->caller = one->task.url != NULL
-                      ? caller_new(notifier->client, url, TIMEOUT_MS, on_answered, one)
+                      ? http_target_new(notifier->client, url, TIMEOUT_MS, on_answered, one)
                       : NULL;
     if (one->caller == NULL) {
         drop(one);
@@ -171,12 +172,13 @@ static void want_all(struct notifier *notifier)
     for (int i = 0; i < agent->settings->notify_count; i++) {
         want(notifier, agent->settings->notify[i]);
     }
-    for (struct seat *seat = seat_next(agent, NULL); seat != NULL; seat = seat_next(agent, seat)) {
-        json_object_foreach(seat->directory != NULL ? seat->directory->receivers : NULL, url,
+    for (struct agent_group *group = agent_next_group(agent, NULL); group != NULL;
+         group = agent_next_group(agent, group)) {
+        json_object_foreach(group->directory != NULL ? group->directory->receivers : NULL, url,
                             unused)
         {
             (void)unused;
-            if (url_fault(url) == NULL) {
+            if (hook_url_error(url) == NULL) {
                 want(notifier, url);
             }
         }
@@ -198,7 +200,7 @@ static void drop_unwanted(struct notifier *notifier)
     }
 }
 
-static void write_text(struct notifier *notifier, const struct node *self)
+static void write_text(struct notifier *notifier, const struct directory_node *self)
 {
     json_t *object = json_pack("{s:s, s:s}", "uuid", self->uuid, "ip", self->ip);
     char *text = json_dumps(object, 0);
@@ -209,7 +211,7 @@ static void write_text(struct notifier *notifier, const struct node *self)
     }
 }
 
-static void listed(void *self, struct seat *seat)
+static void directory_changed(void *self, struct agent_group *group)
 {
     struct notifier *notifier = self;
     for (struct notified *one = notifier->first; one != NULL; one = one->next) {
@@ -217,8 +219,8 @@ static void listed(void *self, struct seat *seat)
     }
     want_all(notifier);
     drop_unwanted(notifier);
-    if (seat->directory->self.ip[0] != '\0') {
-        write_text(notifier, &seat->directory->self);
+    if (group->directory->self.ip[0] != '\0') {
+        write_text(notifier, &group->directory->self);
     }
     for (struct notified *one = notifier->first; one != NULL; one = one->next) {
         tell(one);
@@ -227,12 +229,12 @@ static void listed(void *self, struct seat *seat)
 
 // --- Life cycle ----------------------------------------------------------------------------------
 
-static void on_reload(void *self, struct seat *seat, const struct group_settings *old,
+static void on_reload(void *self, struct agent_group *group, const struct group_settings *old,
                       bool *has_memory)
 {
     (void)old;
     (void)has_memory;
-    listed(self, seat);
+    directory_changed(self, group);
 }
 
 // The module is always opened, because a reload or an entry in Redis may add URLs.
@@ -240,7 +242,7 @@ static enum status open_notifier(struct agent *agent, void **self)
 {
     struct notifier *notifier = calloc(1, sizeof *notifier);
     if (notifier == NULL) {
-        return STATUS_TROUBLE;
+        return STATUS_ERROR;
     }
     notifier->agent = agent;
     *self = notifier;
@@ -255,7 +257,7 @@ static void stop(void *self)
         notifier->first = one->next;
         drop(one);
     }
-    client_close(notifier->client);
+    http_client_close(notifier->client);
 }
 
 static void free_notifier(void *self)
@@ -265,8 +267,8 @@ static void free_notifier(void *self)
     free(notifier);
 }
 
-const struct sink notifier_sink = {.open = open_notifier,
-                                   .reload = on_reload,
-                                   .listed = listed,
-                                   .stop = stop,
-                                   .free = free_notifier};
+const struct module export_http_module = {.open = open_notifier,
+                                          .reload = on_reload,
+                                          .directory_changed = directory_changed,
+                                          .stop = stop,
+                                          .free = free_notifier};

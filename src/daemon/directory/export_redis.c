@@ -29,9 +29,9 @@ enum {
 
 enum job { TAKE_OVER, READ_RECEIVERS, READ_STRANGERS, REFRESH, WRITE };
 
-struct shelf {          // the state of one group
-    struct seat *seat;  // NULL: none
-    bool is_taken_over; // the entries of a previous run have been restored
+struct shelf {                 // the state of one group
+    struct agent_group *group; // NULL: none
+    bool is_taken_over;        // the entries of a previous run have been restored
     bool is_stale;
     bool is_due; // the keys that programs write must be polled
     bool has_left;
@@ -41,7 +41,7 @@ struct store {
     struct agent *agent;
     struct redis_place place;
     struct redis *redis;
-    struct trouble writing, reading;
+    struct log_failure writing, reading;
     uv_timer_t interval, pause, end;
     struct shelf shelves[GROUPS_MAX];
     // The current job and its results.
@@ -49,14 +49,14 @@ struct store {
     int at;
     char cursor[24]; // of HSCAN or SSCAN
     json_t *gathered;
-    char fault[256];
+    char failure[256];
     size_t written; // bytes
 };
 
-static void make_key(const struct store *store, const struct seat *seat, const char *what,
+static void make_key(const struct store *store, const struct agent_group *group, const char *what,
                      char key[KEY_MAX])
 {
-    snprintf(key, KEY_MAX, "%s:%s:%s", actor_link_prefix(store->agent->link), seat->settings->name,
+    snprintf(key, KEY_MAX, "%s:%s:%s", actor_link_prefix(store->agent->link), group->settings->name,
              what);
 }
 
@@ -66,7 +66,7 @@ static size_t add_nodes(const struct directory *directory, bool available, const
 {
     size_t count = 0;
     for (size_t i = 0; i < directory->count; i++) {
-        const struct node *node = directory->nodes[i];
+        const struct directory_node *node = directory->nodes[i];
         if (node->available == available && node->json != NULL) {
             words[count++] = node->uuid;
             words[count++] = node->json;
@@ -77,7 +77,8 @@ static size_t add_nodes(const struct directory *directory, bool available, const
 
 // Later fields overwrite earlier fields: for a duplicate UUID an available node wins over an absent
 // node, and this node wins over both.
-static void add_peers(struct commands *commands, const struct directory *directory, const char *key)
+static void add_peers(struct resp_commands *commands, const struct directory *directory,
+                      const char *key)
 {
     const char **words = calloc(2 * directory->count + 4, sizeof(const char *));
     if (words == NULL) {
@@ -91,52 +92,52 @@ static void add_peers(struct commands *commands, const struct directory *directo
     count += add_nodes(directory, true, words + count);
     words[count++] = directory->self.uuid;
     words[count++] = directory->self.json;
-    commands_add(commands, count, words);
+    resp_commands_add(commands, count, words);
     free(words);
 }
 
 static void add_fresh(const struct store *store, const struct shelf *shelf,
-                      struct commands *commands)
+                      struct resp_commands *commands)
 {
     char key[KEY_MAX], span[24];
     int64_t interval_ms = store->agent->settings->redis.interval_ns / 1000000;
-    make_key(store, shelf->seat, "fresh", key);
+    make_key(store, shelf->group, "fresh", key);
     snprintf(span, sizeof span, "%" PRId64, FRESH_INTERVALS * interval_ms);
     if (shelf->has_left) {
-        commands_add_words(commands, "DEL", key, NULL);
+        resp_commands_add_words(commands, "DEL", key, NULL);
     } else {
-        commands_add_words(commands, "SET", key, "1", "PX", span, NULL);
+        resp_commands_add_words(commands, "SET", key, "1", "PX", span, NULL);
     }
 }
 
 static void start_refreshing(struct store *store, const struct shelf *shelf)
 {
-    struct commands commands = {0};
+    struct resp_commands commands = {0};
     add_fresh(store, shelf, &commands);
     store->job = REFRESH;
-    redis_ask(store->redis, &commands);
+    redis_send(store->redis, &commands);
 }
 
 static void start_writing(struct store *store, struct shelf *shelf)
 {
-    const struct directory *directory = shelf->seat->directory;
+    const struct directory *directory = shelf->group->directory;
     char peers[KEY_MAX], self[KEY_MAX], link[KEY_MAX];
-    struct commands commands = {0};
-    make_key(store, shelf->seat, "peers", peers);
-    make_key(store, shelf->seat, "self", self);
-    make_key(store, shelf->seat, "link", link);
-    commands_add_words(&commands, "MULTI", NULL);
-    commands_add_words(&commands, "DEL", peers, NULL);
+    struct resp_commands commands = {0};
+    make_key(store, shelf->group, "peers", peers);
+    make_key(store, shelf->group, "self", self);
+    make_key(store, shelf->group, "link", link);
+    resp_commands_add_words(&commands, "MULTI", NULL);
+    resp_commands_add_words(&commands, "DEL", peers, NULL);
     add_peers(&commands, directory, peers);
-    commands_add_words(&commands, "SET", self, directory->self.uuid, NULL);
-    commands_add_words(&commands, "SET", link, directory->link_is_up ? "up" : "down", NULL);
+    resp_commands_add_words(&commands, "SET", self, directory->self.uuid, NULL);
+    resp_commands_add_words(&commands, "SET", link, directory->link_is_up ? "up" : "down", NULL);
     add_fresh(store, shelf, &commands);
-    commands_add_words(&commands, "PUBLISH", peers, directory->self.uuid, NULL);
-    commands_add_words(&commands, "EXEC", NULL);
+    resp_commands_add_words(&commands, "PUBLISH", peers, directory->self.uuid, NULL);
+    resp_commands_add_words(&commands, "EXEC", NULL);
     shelf->is_stale = false;
     store->job = WRITE;
     store->written = commands.len;
-    redis_ask(store->redis, &commands);
+    redis_send(store->redis, &commands);
 }
 
 // --- Reading -------------------------------------------------------------------------------------
@@ -146,11 +147,11 @@ static void ask_for_part(struct store *store)
 {
     static const char *const names[] = {"peers", "notify", "known"};
     char key[KEY_MAX];
-    struct commands commands = {0};
-    make_key(store, store->shelves[store->at].seat, names[store->job], key);
-    commands_add_words(&commands, store->job == READ_RECEIVERS ? "SSCAN" : "HSCAN", key,
-                       store->cursor, "COUNT", "8", NULL);
-    redis_ask(store->redis, &commands);
+    struct resp_commands commands = {0};
+    make_key(store, store->shelves[store->at].group, names[store->job], key);
+    resp_commands_add_words(&commands, store->job == READ_RECEIVERS ? "SSCAN" : "HSCAN", key,
+                            store->cursor, "COUNT", "8", NULL);
+    redis_send(store->redis, &commands);
 }
 
 static void start_reading(struct store *store, enum job job)
@@ -162,18 +163,18 @@ static void start_reading(struct store *store, enum job job)
     ask_for_part(store);
 }
 
-static const char *text_of(const struct reply *list, size_t place)
+static const char *text_of(const struct resp_reply *list, size_t place)
 {
-    const struct reply *item = place < list->count ? list->items[place] : NULL;
-    bool is_text = item != NULL && item->type == REPLY_TEXT && strlen(item->text) == item->len;
+    const struct resp_reply *item = place < list->count ? list->items[place] : NULL;
+    bool is_text = item != NULL && item->type == RESP_STRING && strlen(item->text) == item->len;
     return is_text ? item->text : NULL;
 }
 
 static void take_node(struct store *store, const char *json)
 {
     json_t *node = json != NULL ? json_loads(json, 0, NULL) : NULL;
-    struct seat *seat = store->shelves[store->at].seat;
-    if (node != NULL && directory_take_over(seat->directory, node)) {
+    struct agent_group *group = store->shelves[store->at].group;
+    if (node != NULL && directory_restore(group->directory, node)) {
         json_object_set_new(store->gathered, "has_changed", json_true());
     }
     json_decref(node);
@@ -188,7 +189,7 @@ static void gather(struct store *store, const char *key, const char *value, size
     }
 }
 
-static void take_part(struct store *store, const struct reply *list)
+static void take_part(struct store *store, const struct resp_reply *list)
 {
     size_t step = store->job == READ_RECEIVERS ? 1 : 2;
     for (size_t i = 0; i + step <= list->count; i += step) {
@@ -208,21 +209,21 @@ static void start_next(struct store *store);
 
 static void finish_reading(struct store *store, struct shelf *shelf)
 {
-    bool is_known = store->fault[0] == '\0';
-    struct directory *directory = shelf->seat->directory;
+    bool is_known = store->failure[0] == '\0';
+    struct directory *directory = shelf->group->directory;
     bool has_changed = json_object_get(store->gathered, "has_changed") != NULL;
     json_t *gathered = is_known ? json_incref(store->gathered) : NULL;
     if (store->job == TAKE_OVER) {
         shelf->is_taken_over = shelf->is_stale = true;
         json_decref(gathered);
     } else if (store->job == READ_RECEIVERS) {
-        has_changed = directory_set_wishes(directory, gathered, NULL);
+        has_changed = directory_set_external(directory, gathered, NULL);
         start_reading(store, READ_STRANGERS);
     } else {
-        has_changed = directory_set_wishes(directory, NULL, gathered);
+        has_changed = directory_set_external(directory, NULL, gathered);
     }
     if (has_changed) {
-        store->agent->listed(shelf->seat);
+        store->agent->directory_changed(shelf->group);
     }
 }
 
@@ -234,16 +235,16 @@ static void on_pause_over(uv_timer_t *timer)
 // A refused write is retried after a delay. Redis keeps the old content until then.
 static void finish_writing(struct store *store, struct shelf *shelf)
 {
-    if (store->fault[0] != '\0') {
+    if (store->failure[0] != '\0') {
         shelf->is_stale = true;
         uint64_t pause_ms = PAUSE_MS + PAUSE_PER_KB_MS * store->written / 1024;
         uv_timer_start(&store->pause, on_pause_over, pause_ms, 0);
     } else {
-        trouble_end(&store->writing, "the Redis takes the directory again");
+        log_failure_end(&store->writing, "the Redis takes the directory again");
     }
 }
 
-static bool is_list_over(struct store *store, const struct reply *reply)
+static bool is_list_over(struct store *store, const struct resp_reply *reply)
 {
     const char *cursor = reply->count == 2 ? text_of(reply, 0) : NULL;
     snprintf(store->cursor, sizeof store->cursor, "%s", cursor != NULL ? cursor : "0");
@@ -253,18 +254,19 @@ static bool is_list_over(struct store *store, const struct reply *reply)
     return strcmp(store->cursor, "0") == 0;
 }
 
-static void on_answered(void *context, const struct reply *reply, bool is_last)
+static void on_answered(void *context, const struct resp_reply *reply, bool is_last)
 {
     struct store *store = context;
     struct shelf *shelf = &store->shelves[store->at];
-    const char *error = reply_error(reply);
-    if (error != NULL && store->fault[0] == '\0') {
-        snprintf(store->fault, sizeof store->fault, "%s", error);
+    const char *error = resp_reply_error(reply);
+    if (error != NULL && store->failure[0] == '\0') {
+        snprintf(store->failure, sizeof store->failure, "%s", error);
         bool is_writing = store->job == WRITE;
-        trouble_say(is_writing ? &store->writing : &store->reading, "the Redis refuses to %s: %s",
-                    is_writing ? "take the directory" : "tell what is written beside it", error);
+        log_failure_warn(
+            is_writing ? &store->writing : &store->reading, "the Redis refuses to %s: %s",
+            is_writing ? "take the directory" : "tell what is written beside it", error);
     }
-    if (shelf->seat == NULL) { // the group was left during the job
+    if (shelf->group == NULL) { // the group was left during the job
         if (is_last) {
             start_next(store);
         }
@@ -290,11 +292,11 @@ static void on_answered(void *context, const struct reply *reply, bool is_last)
 static void start_job(struct store *store, int at)
 {
     struct shelf *shelf = &store->shelves[at];
-    bool may_write = shelf->seat != NULL && shelf->seat->directory != NULL &&
-                     shelf->seat->directory->self.json != NULL &&
+    bool may_write = shelf->group != NULL && shelf->group->directory != NULL &&
+                     shelf->group->directory->self.json != NULL &&
                      !uv_is_active((uv_handle_t *)&store->pause);
     store->at = at;
-    store->fault[0] = '\0';
+    store->failure[0] = '\0';
     if (!may_write) {
         return;
     }
@@ -310,7 +312,7 @@ static void start_job(struct store *store, int at)
 
 static void start_next(struct store *store)
 {
-    for (int i = 0; i < GROUPS_MAX && redis_is_free(store->redis); i++) {
+    for (int i = 0; i < GROUPS_MAX && redis_is_idle(store->redis); i++) {
         start_job(store, i);
     }
 }
@@ -331,8 +333,8 @@ static void on_failed(void *context, const char *why)
 {
     struct store *store = context;
     const struct redis_place *place = &store->place;
-    trouble_say(&store->writing, "the Redis at %s%s: %s -> it is tried again", place->host,
-                place->path, why);
+    log_failure_warn(&store->writing, "the Redis at %s%s: %s -> it is tried again", place->host,
+                     place->path, why);
 }
 
 static void on_interval(uv_timer_t *timer)
@@ -357,7 +359,7 @@ static enum status open_store(struct agent *agent, void **self)
     }
     struct store *store = calloc(1, sizeof *store);
     if (store == NULL) {
-        return STATUS_TROUBLE;
+        return STATUS_ERROR;
     }
     store->agent = agent;
     redis_place_read(settings->url, &store->place);
@@ -368,20 +370,21 @@ static enum status open_store(struct agent *agent, void **self)
     uv_timer_start(&store->interval, on_interval, interval_ms, interval_ms);
     store->redis = redis_open(loop, &store->place, settings->password_file, &ops, store);
     *self = store;
-    return store->redis != NULL ? STATUS_OK : STATUS_TROUBLE;
+    return store->redis != NULL ? STATUS_OK : STATUS_ERROR;
 }
 
-static void join(void *self, struct seat *seat, bool *has_memory)
+static void join(void *self, struct agent_group *group, bool *has_memory)
 {
     struct store *store = self;
     (void)has_memory;
-    store->shelves[seat->number] = (struct shelf){.seat = seat, .is_stale = true, .is_due = true};
+    store->shelves[group->number] =
+        (struct shelf){.group = group, .is_stale = true, .is_due = true};
 }
 
-static void listed(void *self, struct seat *seat)
+static void directory_changed(void *self, struct agent_group *group)
 {
     struct store *store = self;
-    store->shelves[seat->number].is_stale = true;
+    store->shelves[group->number].is_stale = true;
     start_next(store);
 }
 
@@ -390,10 +393,10 @@ static void on_end(uv_timer_t *timer)
     (void)timer; // the timer only wakes the loop
 }
 
-static void leave(void *self, struct seat *seat)
+static void leave(void *self, struct agent_group *group)
 {
     struct store *store = self;
-    struct shelf *shelf = &store->shelves[seat->number];
+    struct shelf *shelf = &store->shelves[group->number];
     shelf->has_left = shelf->is_stale = true;
     start_next(store);
     uv_update_time(store->end.loop);
@@ -404,13 +407,13 @@ static void leave(void *self, struct seat *seat)
 static bool is_busy(const void *self)
 {
     const struct store *store = self;
-    return uv_is_active((const uv_handle_t *)&store->end) && redis_is_asked(store->redis);
+    return uv_is_active((const uv_handle_t *)&store->end) && redis_is_pending(store->redis);
 }
 
-static void part(void *self, struct seat *seat)
+static void part(void *self, struct agent_group *group)
 {
     struct store *store = self;
-    store->shelves[seat->number] = (struct shelf){0};
+    store->shelves[group->number] = (struct shelf){0};
 }
 
 static void stop(void *self)
@@ -429,11 +432,11 @@ static void free_store(void *self)
     free(store);
 }
 
-const struct sink redis_sink = {.open = open_store,
-                                .join = join,
-                                .listed = listed,
-                                .leave = leave,
-                                .is_busy = is_busy,
-                                .part = part,
-                                .stop = stop,
-                                .free = free_store};
+const struct module export_redis_module = {.open = open_store,
+                                           .join = join,
+                                           .directory_changed = directory_changed,
+                                           .leave = leave,
+                                           .is_busy = is_busy,
+                                           .part = part,
+                                           .stop = stop,
+                                           .free = free_store};

@@ -9,4 +9,4 @@ static enum status open_nothing(struct agent *agent, void **self)
     return STATUS_OK;
 }
 
-const struct sink redis_sink = {.open = open_nothing};
+const struct module export_redis_module = {.open = open_nothing};

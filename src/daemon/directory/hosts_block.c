@@ -24,7 +24,7 @@ static char *finish(FILE *out, char **text)
 
 char *hosts_block_update(const struct directory *directory, const char *group)
 {
-    char *text = NULL, *entries = sheet_of_hosts(directory);
+    char *text = NULL, *entries = render_hosts(directory);
     size_t len;
     FILE *out = entries != NULL ? open_memstream(&text, &len) : NULL;
     if (out != NULL) {
@@ -68,7 +68,7 @@ static const char *entry_name(const char *line)
     }
     memcpy(entry, line, len);
     entry[ip_len] = entry[len] = '\0';
-    return sheets_is_host_address(entry) && sheets_is_host_name(entry + ip_len + 1)
+    return render_is_host_address(entry) && render_is_host_name(entry + ip_len + 1)
                ? line + ip_len + 1
                : NULL;
 }

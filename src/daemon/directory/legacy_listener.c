@@ -39,36 +39,36 @@ static bool is_loopback(const char *ip)
 }
 
 // A client on loopback, such as a proxy, may report any address.
-static const char *find_ip(const char *told, const char *caller, struct answer *answer)
+static const char *find_ip(const char *told, const char *caller, struct response *response)
 {
     if (told != NULL && !is_ip(told)) {
-        answer_refuse(answer, 400, "\"ip\" must be an IP address, or be left out");
+        response_error(response, 400, "\"ip\" must be an IP address, or be left out");
         return NULL;
     }
     if (is_loopback(caller) || told == NULL || strcmp(told, caller) == 0) {
         return told != NULL ? told : caller;
     }
-    answer_refuse(answer, 403, "this call comes from %s, and can tell no other address", caller);
+    response_error(response, 403, "this call comes from %s, and can tell no other address", caller);
     return NULL;
 }
 
-static void hear(void *context, const struct request *request, struct answer *answer)
+static void hear(void *context, const struct request *request, struct response *response)
 {
     const struct port *port = context;
-    struct seat *seat = seat_next(port->agent, NULL);
+    struct agent_group *group = agent_next_group(port->agent, NULL);
     char caller[INET6_ADDRSTRLEN];
     json_t *body = json_loadb(request->body, request->body_len, 0, NULL);
     const char *uuid = json_string_value(json_object_get(body, "uuid"));
-    request_caller(request, caller);
-    const char *ip = find_ip(json_string_value(json_object_get(body, "ip")), caller, answer);
+    request_client_ip(request, caller);
+    const char *ip = find_ip(json_string_value(json_object_get(body, "ip")), caller, response);
     if (!is_text(uuid, 64)) {
-        answer_refuse(
-            answer, 400,
+        response_error(
+            response, 400,
             "the body must be {\"uuid\": TEXT, \"ip\": ADDRESS}, with 1 to 64 bytes of text");
-    } else if (ip != NULL && seat != NULL &&
-               directory_hear_stranger(seat->directory, uuid, ip, now_utc_ms(),
-                                       now_ns() / 1000000)) {
-        port->agent->listed(seat);
+    } else if (ip != NULL && group != NULL &&
+               directory_touch_legacy(group->directory, uuid, ip, now_utc_ms(),
+                                      now_ns() / 1000000)) {
+        port->agent->directory_changed(group);
     }
     json_decref(body);
 }
@@ -81,7 +81,7 @@ static enum status open_port(struct agent *agent, void **self)
     char why[256];
     struct port *port = place != NULL ? calloc(1, sizeof *port) : NULL;
     if (port == NULL) {
-        return place != NULL ? STATUS_TROUBLE : STATUS_OK;
+        return place != NULL ? STATUS_ERROR : STATUS_OK;
     }
     port->agent = agent;
     port->site = (struct site){.routes = routes,
@@ -91,9 +91,9 @@ static enum status open_port(struct agent *agent, void **self)
     int error = server_open(&port->server, actor_link_loop(agent->link), place, &port->site, why,
                             sizeof why);
     if (error != 0) {
-        log_say(ACTOR_LOG_ERROR, "--sync-listen %s: %s", place, why);
+        log_printf(ACTOR_LOG_ERROR, "--sync-listen %s: %s", place, why);
         free(port);
-        return error == -EINVAL ? STATUS_USAGE : STATUS_TROUBLE;
+        return error == -EINVAL ? STATUS_USAGE : STATUS_ERROR;
     }
     *self = port;
     return STATUS_OK;
@@ -105,4 +105,4 @@ static void stop(void *self)
     server_close(port->server);
 }
 
-const struct sink sync_port_sink = {.open = open_port, .stop = stop, .free = free};
+const struct module legacy_listener_module = {.open = open_port, .stop = stop, .free = free};

@@ -9,9 +9,9 @@ static enum status open_nothing(struct agent *agent, void **self)
     if (agent->settings->sync_listen == NULL) {
         return STATUS_OK;
     }
-    log_say(ACTOR_LOG_ERROR, "--sync-listen: this build has no HTTP (it was left out with "
-                             "--without-microhttpd)");
+    log_printf(ACTOR_LOG_ERROR, "--sync-listen: this build has no HTTP (it was left out with "
+                                "--without-microhttpd)");
     return STATUS_USAGE;
 }
 
-const struct sink sync_port_sink = {.open = open_nothing};
+const struct module legacy_listener_module = {.open = open_nothing};

@@ -24,14 +24,14 @@ struct syncer;
 struct call {
     struct call *next;
     struct syncer *owner;
-    struct seat *seat;
-    struct caller *caller; // NULL: the request is queued
+    struct agent_group *group;
+    struct http_target *caller; // NULL: the request is queued
     char uuid[65], ip[INET6_ADDRSTRLEN], port[8];
 };
 
 struct syncer {
     struct agent *agent;
-    struct client *client; // NULL until the first request
+    struct http_client *client; // NULL until the first request
     uv_timer_t interval, silence;
     int64_t interval_ms;
     struct call *waiting, *calling;
@@ -50,11 +50,12 @@ static void look(uv_timer_t *timer)
     struct syncer *syncer = timer->data;
     struct agent *agent = syncer->agent;
     int64_t after_ms = syncer->interval_ms + ANSWER_MS, due_ms = INT64_MAX, at_ms = clock_ms();
-    for (struct seat *seat = seat_next(agent, NULL); seat != NULL; seat = seat_next(agent, seat)) {
-        if (directory_miss_strangers(seat->directory, now_utc_ms(), at_ms, after_ms)) {
-            agent->listed(seat);
+    for (struct agent_group *group = agent_next_group(agent, NULL); group != NULL;
+         group = agent_next_group(agent, group)) {
+        if (directory_expire_legacy(group->directory, now_utc_ms(), at_ms, after_ms)) {
+            agent->directory_changed(group);
         }
-        int64_t its_ms = directory_miss_due_ms(seat->directory, after_ms);
+        int64_t its_ms = directory_legacy_due_ms(group->directory, after_ms);
         due_ms = its_ms < due_ms ? its_ms : due_ms;
     }
     if (due_ms != INT64_MAX) {
@@ -68,7 +69,7 @@ static void start_calls(struct syncer *syncer);
 
 static void free_call(struct call *call)
 {
-    caller_free(call->caller);
+    http_target_free(call->caller);
     free(call);
 }
 
@@ -76,17 +77,17 @@ static void on_answered(void *context, int status, const char *why)
 {
     struct call *call = context, **at = &call->owner->calling;
     struct syncer *syncer = call->owner;
-    struct seat *seat = call->seat;
+    struct agent_group *group = call->group;
     (void)why;
     while (*at != call) {
         at = &(*at)->next;
     }
     *at = call->next;
     syncer->calls--;
-    bool is_there = status >= 200 && status < 300 && seat->directory != NULL;
+    bool is_there = status >= 200 && status < 300 && group->directory != NULL;
     if (is_there &&
-        directory_hear_stranger(seat->directory, call->uuid, call->ip, now_utc_ms(), clock_ms())) {
-        syncer->agent->listed(seat);
+        directory_touch_legacy(group->directory, call->uuid, call->ip, now_utc_ms(), clock_ms())) {
+        syncer->agent->directory_changed(group);
     }
     free_call(call);
     start_calls(syncer);
@@ -94,7 +95,7 @@ static void on_answered(void *context, int status, const char *why)
 
 static bool start_call(struct syncer *syncer, struct call *call)
 {
-    const struct node *self = &call->seat->directory->self;
+    const struct directory_node *self = &call->group->directory->self;
     char url[128];
     bool is_v6 = strchr(call->ip, ':') != NULL;
     snprintf(url, sizeof url, "http://%s%s%s%s/sync", is_v6 ? "[" : "", call->ip, is_v6 ? "]" : "",
@@ -103,8 +104,8 @@ static bool start_call(struct syncer *syncer, struct call *call)
         json_pack("{s:s, s:s*}", "uuid", self->uuid, "ip", self->ip[0] != '\0' ? self->ip : NULL);
     char *text = json_dumps(body, 0);
     json_decref(body);
-    call->caller = caller_new(syncer->client, url, ANSWER_MS, on_answered, call);
-    bool is_sent = call->caller != NULL && text != NULL && caller_send(call->caller, text);
+    call->caller = http_target_new(syncer->client, url, ANSWER_MS, on_answered, call);
+    bool is_sent = call->caller != NULL && text != NULL && http_target_send(call->caller, text);
     free(text);
     return is_sent;
 }
@@ -114,7 +115,7 @@ static void start_calls(struct syncer *syncer)
     while (syncer->waiting != NULL && syncer->calls < AT_ONCE_MAX) {
         struct call *call = syncer->waiting;
         syncer->waiting = call->next;
-        if (call->seat->directory != NULL && start_call(syncer, call)) {
+        if (call->group->directory != NULL && start_call(syncer, call)) {
             call->next = syncer->calling;
             syncer->calling = call;
             syncer->calls++;
@@ -147,22 +148,23 @@ static bool read_place(const char *text, struct call *call)
     return is_ip(call->ip);
 }
 
-static void add_call(struct syncer *syncer, struct seat *seat, const char *uuid, const char *place)
+static void add_call(struct syncer *syncer, struct agent_group *group, const char *uuid,
+                     const char *place)
 {
-    const struct node *known = directory_find(seat->directory, uuid);
+    const struct directory_node *known = directory_find(group->directory, uuid);
     struct call *call = strlen(uuid) < sizeof call->uuid ? calloc(1, sizeof *call) : NULL;
-    bool is_member = known != NULL && known->is_member && !known->is_doubted;
+    bool is_member = known != NULL && known->is_member && !known->is_unconfirmed;
     if (call == NULL || is_member || !read_place(place, call)) {
         free(call);
         return;
     }
     call->owner = syncer;
-    call->seat = seat;
+    call->group = group;
     snprintf(call->uuid, sizeof call->uuid, "%s", uuid);
     call->next = syncer->waiting;
     syncer->waiting = call;
-    if (directory_know_stranger(seat->directory, uuid, call->ip, now_utc_ms())) {
-        syncer->agent->listed(seat);
+    if (directory_add_legacy(group->directory, uuid, call->ip, now_utc_ms())) {
+        syncer->agent->directory_changed(group);
     }
 }
 
@@ -176,16 +178,17 @@ static void on_interval(uv_timer_t *timer)
     if (syncer->waiting != NULL) {
         return;
     }
-    for (struct seat *seat = seat_next(agent, NULL); seat != NULL; seat = seat_next(agent, seat)) {
-        json_t *strangers = json_incref(seat->directory->strangers);
-        json_object_foreach(strangers, uuid, place)
+    for (struct agent_group *group = agent_next_group(agent, NULL); group != NULL;
+         group = agent_next_group(agent, group)) {
+        json_t *legacy_nodes = json_incref(group->directory->legacy_nodes);
+        json_object_foreach(legacy_nodes, uuid, place)
         {
-            add_call(syncer, seat, uuid, json_string_value(place));
+            add_call(syncer, group, uuid, json_string_value(place));
         }
-        json_decref(strangers);
+        json_decref(legacy_nodes);
     }
     if (syncer->waiting != NULL && syncer->client == NULL) {
-        syncer->client = client_open(timer->loop);
+        syncer->client = http_client_open(timer->loop);
     }
     start_calls(syncer);
 }
@@ -201,7 +204,7 @@ static enum status open_syncer(struct agent *agent, void **self)
     }
     struct syncer *syncer = calloc(1, sizeof *syncer);
     if (syncer == NULL) {
-        return STATUS_TROUBLE;
+        return STATUS_ERROR;
     }
     syncer->agent = agent;
     syncer->interval_ms =
@@ -218,10 +221,10 @@ static enum status open_syncer(struct agent *agent, void **self)
 }
 
 // The change may have added a legacy node whose timeout must be scheduled.
-static void listed(void *self, struct seat *seat)
+static void directory_changed(void *self, struct agent_group *group)
 {
     struct syncer *syncer = self;
-    (void)seat;
+    (void)group;
     if (!uv_is_active((uv_handle_t *)&syncer->silence)) {
         uv_timer_start(&syncer->silence, look, 0, 0);
     }
@@ -241,9 +244,10 @@ static void stop(void *self)
     struct syncer *syncer = self;
     drop_calls(syncer->waiting);
     drop_calls(syncer->calling);
-    client_close(syncer->client);
+    http_client_close(syncer->client);
     uv_close((uv_handle_t *)&syncer->interval, NULL);
     uv_close((uv_handle_t *)&syncer->silence, NULL);
 }
 
-const struct sink sync_sink = {.open = open_syncer, .listed = listed, .stop = stop, .free = free};
+const struct module legacy_sync_module = {
+    .open = open_syncer, .directory_changed = directory_changed, .stop = stop, .free = free};

@@ -25,14 +25,14 @@ static void put_text(FILE *out, const char *key, const char *text)
     json_decref(string);
 }
 
-static void put_node(FILE *out, const struct node *node, int *count)
+static void put_node(FILE *out, const struct directory_node *node, int *count)
 {
     if (node->json != NULL) {
         fprintf(out, "%s%s", (*count)++ > 0 ? ",\n" : "\n", node->json);
     }
 }
 
-char *sheet_of_peers(const struct directory *directory, const char *group, int64_t now_ms)
+char *render_peers(const struct directory *directory, const char *group, int64_t now_ms)
 {
     char *text = NULL;
     size_t len = 0;
@@ -59,7 +59,7 @@ char *sheet_of_peers(const struct directory *directory, const char *group, int64
 }
 
 // The strings before the "written" key cannot contain WRITTEN, because their quotes are escaped.
-bool sheets_are_equal(const char *a, const char *b)
+bool render_is_equal(const char *a, const char *b)
 {
     const char *written_a = strstr(a, WRITTEN), *written_b = strstr(b, WRITTEN);
     if (written_a == NULL || written_b == NULL) {
@@ -74,7 +74,7 @@ bool sheets_are_equal(const char *a, const char *b)
 // --- For name servers ----------------------------------------------------------------------------
 
 // RFC 1123. Also rejects "localhost" and names that a name server could take for an address.
-bool sheets_is_host_name(const char *name)
+bool render_is_host_name(const char *name)
 {
     size_t label = 0;
     bool has_letter = false;
@@ -93,7 +93,7 @@ bool sheets_is_host_name(const char *name)
 }
 
 // Rejects unspecified, loopback, multicast, link-local and IPv4-mapped addresses.
-bool sheets_is_host_address(const char *ip)
+bool render_is_host_address(const char *ip)
 {
     struct in_addr v4;
     struct in6_addr v6;
@@ -106,14 +106,14 @@ bool sheets_is_host_address(const char *ip)
            !IN6_IS_ADDR_LINKLOCAL(&v6) && !IN6_IS_ADDR_V4MAPPED(&v6);
 }
 
-static void put_host(FILE *out, const struct node *node)
+static void put_host(FILE *out, const struct directory_node *node)
 {
-    if (node->available && sheets_is_host_name(node->name) && sheets_is_host_address(node->ip)) {
+    if (node->available && render_is_host_name(node->name) && render_is_host_address(node->ip)) {
         fprintf(out, "%s %s\n", node->ip, node->name);
     }
 }
 
-char *sheet_of_hosts(const struct directory *directory)
+char *render_hosts(const struct directory *directory)
 {
     char *text = NULL;
     size_t len = 0;

@@ -1,23 +1,23 @@
 // SPDX-License-Identifier: MIT
 // The directory of a group as text, for files and the API. Pure.
-#ifndef DAEMON_SHEETS_H
-#define DAEMON_SHEETS_H
+#ifndef DAEMON_DIRECTORY_RENDER_H
+#define DAEMON_DIRECTORY_RENDER_H
 
 #include "directory.h"
 
 // Returns the directory as a JSON object with one line per node, this node first. The caller frees
 // the text. NULL: out of memory.
-char *sheet_of_peers(const struct directory *directory, const char *group, int64_t now_ms);
+char *render_peers(const struct directory *directory, const char *group, int64_t now_ms);
 
 // Whether two texts are equal apart from their "written" time.
-bool sheets_are_equal(const char *a, const char *b);
+bool render_is_equal(const char *a, const char *b);
 
 // Returns a line "IP NAME" for each available node that has a valid host name and an address that
 // other hosts can use. The caller frees the text. NULL: out of memory.
-char *sheet_of_hosts(const struct directory *directory);
+char *render_hosts(const struct directory *directory);
 
-// Whether sheet_of_hosts() would write this name, or this address.
-bool sheets_is_host_name(const char *name);
-bool sheets_is_host_address(const char *ip);
+// Whether render_hosts() would write this name, or this address.
+bool render_is_host_name(const char *name);
+bool render_is_host_address(const char *ip);
 
 #endif

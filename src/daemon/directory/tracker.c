@@ -23,35 +23,35 @@ struct keeper {
     bool has_left[GROUPS_MAX];
 };
 
-static void tell(struct seat *seat, bool has_changed)
+static void tell(struct agent_group *group, bool has_changed)
 {
     if (has_changed) {
-        seat->agent->listed(seat);
+        group->agent->directory_changed(group);
     }
 }
 
 // --- Expiry --------------------------------------------------------------------------------------
 
-static void set_self(struct keeper *keeper, struct seat *seat)
+static void set_self(struct keeper *keeper, struct agent_group *group)
 {
     const char *name = actor_link_name(keeper->agent->link);
     if (keeper->about != NULL) {
-        tell(seat, directory_set_self(seat->directory, name, keeper->about, now_utc_ms()));
+        tell(group, directory_set_self(group->directory, name, keeper->about, now_utc_ms()));
     }
 }
 
 // Expires entries. Returns the milliseconds until the next expiry.
-static int64_t look_at(struct keeper *keeper, struct seat *seat)
+static int64_t look_at(struct keeper *keeper, struct agent_group *group)
 {
-    int64_t *until_ms = &keeper->doubted_until_ms[seat->number];
+    int64_t *until_ms = &keeper->doubted_until_ms[group->number];
     int64_t now_ms = now_utc_ms(), after_ms = keeper->agent->settings->forget_ns / 1000000;
     int64_t clock_ms = now_ns() / 1000000;
     if (*until_ms != 0 && clock_ms >= *until_ms) {
         *until_ms = 0;
-        tell(seat, directory_end_doubt(seat->directory, now_ms));
+        tell(group, directory_expire_unconfirmed(group->directory, now_ms));
     }
-    tell(seat, directory_forget(seat->directory, now_ms, after_ms));
-    int64_t due_ms = directory_forget_due_ms(seat->directory, after_ms);
+    tell(group, directory_forget(group->directory, now_ms, after_ms));
+    int64_t due_ms = directory_forget_due_ms(group->directory, after_ms);
     int64_t wait_ms = due_ms == INT64_MAX ? WAIT_MAX_MS : due_ms - now_ms;
     return *until_ms != 0 && *until_ms - clock_ms < wait_ms ? *until_ms - clock_ms : wait_ms;
 }
@@ -60,12 +60,12 @@ static void look(uv_timer_t *timer)
 {
     struct keeper *keeper = timer->data;
     int64_t wait_ms = WAIT_MAX_MS;
-    for (struct seat *seat = seat_next(keeper->agent, NULL); seat != NULL;
-         seat = seat_next(keeper->agent, seat)) {
+    for (struct agent_group *group = agent_next_group(keeper->agent, NULL); group != NULL;
+         group = agent_next_group(keeper->agent, group)) {
         if (keeper->is_about_new) {
-            set_self(keeper, seat);
+            set_self(keeper, group);
         }
-        int64_t its_ms = look_at(keeper, seat);
+        int64_t its_ms = look_at(keeper, group);
         wait_ms = its_ms < wait_ms ? its_ms : wait_ms;
     }
     keeper->is_about_new = false;
@@ -91,33 +91,33 @@ static void on_announced(void *self, const char *about)
     look_soon(keeper);
 }
 
-static void on_link(struct keeper *keeper, struct seat *seat, bool is_up)
+static void on_link(struct keeper *keeper, struct agent_group *group, bool is_up)
 {
     struct actor_times times;
-    int64_t *until_ms = &keeper->doubted_until_ms[seat->number];
-    actor_config_times(seat->settings->config, &times);
+    int64_t *until_ms = &keeper->doubted_until_ms[group->number];
+    actor_config_times(group->settings->config, &times);
     if (is_up && *until_ms != 0) {
         *until_ms = now_ns() / 1000000 + TOLD_WITHIN_MS + times.settle_ns / 1000000;
         look_soon(keeper);
     }
-    tell(seat, directory_set_link(seat->directory, is_up));
+    tell(group, directory_set_link(group->directory, is_up));
 }
 
-static void on_event(void *self, struct seat *seat, const struct actor_event *event,
+static void on_event(void *self, struct agent_group *group, const struct actor_event *event,
                      const char *json)
 {
     struct keeper *keeper = self;
     (void)json;
-    if (keeper->has_left[seat->number]) {
+    if (keeper->has_left[group->number]) {
         return;
     }
     if (event->type == ACTOR_EVENT_PEER) {
-        tell(seat, directory_take_peer(seat->directory, event));
+        tell(group, directory_update_peer(group->directory, event));
         if (!event->here) {
             look_soon(keeper);
         }
     } else if (event->type == ACTOR_EVENT_LINK_UP || event->type == ACTOR_EVENT_LINK_DOWN) {
-        on_link(keeper, seat, event->type == ACTOR_EVENT_LINK_UP);
+        on_link(keeper, group, event->type == ACTOR_EVENT_LINK_UP);
     }
 }
 
@@ -127,7 +127,7 @@ static enum status open_keeper(struct agent *agent, void **self)
 {
     struct keeper *keeper = calloc(1, sizeof *keeper);
     if (keeper == NULL) {
-        return STATUS_TROUBLE;
+        return STATUS_ERROR;
     }
     keeper->agent = agent;
     uv_timer_init(actor_link_loop(agent->link), &keeper->timer);
@@ -137,17 +137,17 @@ static enum status open_keeper(struct agent *agent, void **self)
 }
 
 // Restored entries cannot expire before the link is up, because absence is unknown until then.
-static void join(void *self, struct seat *seat, bool *has_memory)
+static void join(void *self, struct agent_group *group, bool *has_memory)
 {
     struct keeper *keeper = self;
-    seat->directory = directory_new();
-    keeper->doubted_until_ms[seat->number] = INT64_MAX;
-    keeper->has_left[seat->number] = false;
-    if (seat->directory == NULL) {
+    group->directory = directory_new();
+    keeper->doubted_until_ms[group->number] = INT64_MAX;
+    keeper->has_left[group->number] = false;
+    if (group->directory == NULL) {
         *has_memory = false;
         return;
     }
-    set_self(keeper, seat);
+    set_self(keeper, group);
 }
 
 // --forget may have changed.
@@ -158,18 +158,18 @@ static void on_reloaded(void *self, const struct reload_report *report)
 }
 
 // Later events are ignored: the entries keep their last state, and the link is shown as down.
-static void leave(void *self, struct seat *seat)
+static void leave(void *self, struct agent_group *group)
 {
     struct keeper *keeper = self;
-    keeper->has_left[seat->number] = true;
-    tell(seat, directory_set_link(seat->directory, false));
+    keeper->has_left[group->number] = true;
+    tell(group, directory_set_link(group->directory, false));
 }
 
-static void part(void *self, struct seat *seat)
+static void part(void *self, struct agent_group *group)
 {
     (void)self;
-    directory_free(seat->directory);
-    seat->directory = NULL;
+    directory_free(group->directory);
+    group->directory = NULL;
 }
 
 static void stop(void *self)
@@ -185,12 +185,12 @@ static void free_keeper(void *self)
     free(keeper);
 }
 
-const struct sink keeper_sink = {.open = open_keeper,
-                                 .join = join,
-                                 .event = on_event,
-                                 .announced = on_announced,
-                                 .reloaded = on_reloaded,
-                                 .leave = leave,
-                                 .part = part,
-                                 .stop = stop,
-                                 .free = free_keeper};
+const struct module tracker_module = {.open = open_keeper,
+                                      .join = join,
+                                      .event = on_event,
+                                      .announced = on_announced,
+                                      .reloaded = on_reloaded,
+                                      .leave = leave,
+                                      .part = part,
+                                      .stop = stop,
+                                      .free = free_keeper};

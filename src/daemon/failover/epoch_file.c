@@ -16,14 +16,14 @@
 #include <unistd.h>
 
 struct epoch_file {
-    struct saver *saver; // NULL: a strict group, which stores its term itself
+    struct atomic_file *saver; // NULL: a strict group, which stores its term itself
     uint64_t stored;
     bool is_restored; // the actor has been given the stored epoch
 };
 
 struct epoch_files {
     char directory[PATH_MAX];
-    struct epoch_file of_seat[GROUPS_MAX];
+    struct epoch_file per_group[GROUPS_MAX];
 };
 
 // Returns 0 if the file is missing or unusable.
@@ -34,20 +34,20 @@ static uint64_t read_epoch(const char *path)
     if (fd < 0 && errno == ENOENT) {
         return 0;
     }
-    const char *fault = fd < 0 || read(fd, text, sizeof text - 1) < 0 ? strerror(errno) : NULL;
+    const char *error = fd < 0 || read(fd, text, sizeof text - 1) < 0 ? strerror(errno) : NULL;
     if (fd >= 0) {
         close(fd);
     }
     uint64_t epoch = strtoull(text, &end, 10);
-    if (fault == NULL && (end == text || strcmp(end, "\n") != 0 || epoch >= UINT64_C(1) << 53)) {
-        fault = "not a line with a number below 2^53";
+    if (error == NULL && (end == text || strcmp(end, "\n") != 0 || epoch >= UINT64_C(1) << 53)) {
+        error = "not a line with a number below 2^53";
     }
-    if (fault != NULL) {
-        log_say(ACTOR_LOG_WARNING,
-                "%s: %s -> the stored epoch is ignored (actorctl epoch N raises the epoch)", path,
-                fault);
+    if (error != NULL) {
+        log_printf(ACTOR_LOG_WARNING,
+                   "%s: %s -> the stored epoch is ignored (actorctl epoch N raises the epoch)",
+                   path, error);
     }
-    return fault == NULL ? epoch : 0;
+    return error == NULL ? epoch : 0;
 }
 
 static enum status open_files(struct agent *agent, void **self)
@@ -59,7 +59,7 @@ static enum status open_files(struct agent *agent, void **self)
     }
     struct epoch_files *files = calloc(1, sizeof *files);
     if (files == NULL) {
-        return STATUS_TROUBLE;
+        return STATUS_ERROR;
     }
     snprintf(files->directory, sizeof files->directory, "%.*s", (int)strcspn(directories, ":"),
              directories);
@@ -68,29 +68,29 @@ static enum status open_files(struct agent *agent, void **self)
 }
 
 // Several agents may share the directory. A name cannot contain a plus sign.
-static void join(void *self, struct seat *seat, bool *has_memory)
+static void join(void *self, struct agent_group *group, bool *has_memory)
 {
     struct epoch_files *files = self;
-    struct epoch_file *file = &files->of_seat[seat->number];
+    struct epoch_file *file = &files->per_group[group->number];
     char *path;
-    if (seat->settings->is_strict) {
+    if (group->settings->is_strict) {
         return;
     }
-    if (asprintf(&path, "%s/%s+%s.epoch", files->directory, seat->settings->name,
-                 actor_link_name(seat->agent->link)) < 0) {
+    if (asprintf(&path, "%s/%s+%s.epoch", files->directory, group->settings->name,
+                 actor_link_name(group->agent->link)) < 0) {
         *has_memory = false;
         return;
     }
-    *file = (struct epoch_file){.saver = saver_new(path), .stored = read_epoch(path)};
+    *file = (struct epoch_file){.saver = atomic_file_new(path), .stored = read_epoch(path)};
     *has_memory &= file->saver != NULL;
     free(path);
 }
 
-static void on_event(void *self, struct seat *seat, const struct actor_event *event,
+static void on_event(void *self, struct agent_group *group, const struct actor_event *event,
                      const char *json)
 {
     struct epoch_files *files = self;
-    struct epoch_file *file = &files->of_seat[seat->number];
+    struct epoch_file *file = &files->per_group[group->number];
     char *text;
     (void)event;
     (void)json;
@@ -98,21 +98,21 @@ static void on_event(void *self, struct seat *seat, const struct actor_event *ev
         return;
     }
     if (!file->is_restored) { // the first event comes long before the first claim
-        file->is_restored = actor_raise_epoch(seat->actor, file->stored) == ACTOR_OK;
+        file->is_restored = actor_raise_epoch(group->actor, file->stored) == ACTOR_OK;
     }
-    uint64_t epoch = actor_epoch(seat->actor);
+    uint64_t epoch = actor_epoch(group->actor);
     if (epoch > file->stored && asprintf(&text, "%" PRIu64 "\n", epoch) >= 0) {
         file->stored = epoch;
-        saver_write(file->saver, text);
+        atomic_file_write(file->saver, text);
     }
 }
 
-static void part(void *self, struct seat *seat)
+static void part(void *self, struct agent_group *group)
 {
     struct epoch_files *files = self;
-    saver_free(files->of_seat[seat->number].saver);
-    files->of_seat[seat->number] = (struct epoch_file){0};
+    atomic_file_free(files->per_group[group->number].saver);
+    files->per_group[group->number] = (struct epoch_file){0};
 }
 
-const struct sink epoch_file_sink = {
+const struct module epoch_file_module = {
     .open = open_files, .join = join, .event = on_event, .part = part, .free = free};

@@ -64,7 +64,8 @@ void placement_forget(struct placement *placement, const char *node)
 }
 
 // A full table keeps the best members.
-void placement_hear(struct placement *placement, const struct standby *standby, int64_t now_ns)
+void placement_update_standby(struct placement *placement, const struct standby *standby,
+                              int64_t now_ns)
 {
     struct standby *worst = placement->standbys;
     const struct standby *before = find(placement, standby->node, now_ns);
@@ -133,14 +134,14 @@ static void update_times(struct placement *placement, int64_t now_ns)
 {
     note_success(placement, now_ns);
     if (!placement->is_leader) {
-        placement->serving_ns = placement->trouble_ns = 0;
+        placement->serving_ns = placement->degraded_ns = 0;
     } else if (is_serving(placement, now_ns)) {
         placement->serving_ns = placement->serving_ns != 0 ? placement->serving_ns : now_ns;
     } else {
         bool had_recovered =
             placement->serving_ns != 0 && now_ns - placement->serving_ns >= LAST_RESORT_NS;
-        if (placement->trouble_ns == 0 || had_recovered) {
-            placement->trouble_ns = now_ns;
+        if (placement->degraded_ns == 0 || had_recovered) {
+            placement->degraded_ns = now_ns;
         }
         placement->serving_ns = 0;
     }
@@ -204,7 +205,7 @@ static bool is_improvement(const struct placement *placement, const struct stand
     }
     if (placement->has_failed ||
         (lacks_runners(placement) && standby->runners > placement->runners)) {
-        return is_healthy || now_ns - placement->trouble_ns >= LAST_RESORT_NS;
+        return is_healthy || now_ns - placement->degraded_ns >= LAST_RESORT_NS;
     }
     return is_healthy && now_ns < placement->backoff_end_ns &&
            standby->runners >= placement->runners;

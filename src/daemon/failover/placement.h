@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: MIT
 // Decides when the steady leader hands over because another member can run the service
 // (PROTOCOL.md L10). Reads no clock; times are CLOCK_BOOTTIME.
-#ifndef DAEMON_PLACEMENT_H
-#define DAEMON_PLACEMENT_H
+#ifndef DAEMON_FAILOVER_PLACEMENT_H
+#define DAEMON_FAILOVER_PLACEMENT_H
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -16,8 +16,8 @@ struct standby {
     int prefer;
     int64_t backoff_end_ns; // after a failed command, other members come first until then
     int64_t expires_ns;     // when the announcement expires
-    int64_t known_ns;       // since when the member has had runners; set by placement_hear()
-    int64_t retry_ns;       // the earliest time for another hand-over to the member
+    int64_t known_ns; // since when the member has had runners; set by placement_update_standby()
+    int64_t retry_ns; // the earliest time for another hand-over to the member
 };
 
 // All zero at first.
@@ -32,11 +32,12 @@ struct placement {
     bool has_counted;       // `failures` includes this term
     int64_t backoff_end_ns; // of this node
     int64_t serving_ns;     // since when this node has led with all its runners, or 0
-    int64_t trouble_ns;     // since when runners have been missing, ignoring short recoveries
+    int64_t degraded_ns;    // since when runners have been missing, ignoring short recoveries
 };
 
 // Records an announcement. An announcement without runners removes the member.
-void placement_hear(struct placement *placement, const struct standby *standby, int64_t now_ns);
+void placement_update_standby(struct placement *placement, const struct standby *standby,
+                              int64_t now_ns);
 void placement_forget(struct placement *placement, const char *node);
 bool placement_has_standbys(const struct placement *placement, int64_t now_ns);
 

@@ -33,7 +33,7 @@ static const char mark[] = "runners:";
 // A runner refers to its group by name, because a reload may leave and rejoin the group.
 struct runner {
     char id[RUNNER_ID_MAX + 1]; // "": free
-    char group[65];
+    char group_runners[65];
     int64_t grace_ns;
     bool is_once;
     void *connection; // NULL: lost, but the command may live until `expires_ns`
@@ -65,24 +65,24 @@ struct runners {
     uv_timer_t timer;
 };
 
-static struct actor_params params_of(const struct seat *seat)
+static struct actor_params params_of(const struct agent_group *group)
 {
     struct actor_params params = {0};
-    actor_params(seat->actor, &params);
+    actor_params(group->actor, &params);
     return params;
 }
 
-static bool is_of(const struct runner *runner, const struct seat *seat)
+static bool is_of(const struct runner *runner, const struct agent_group *group)
 {
-    return runner->id[0] != '\0' && strcmp(runner->group, seat->settings->name) == 0;
+    return runner->id[0] != '\0' && strcmp(runner->group_runners, group->settings->name) == 0;
 }
 
 // The group's runner after `runner` (NULL: the first), or NULL.
-static struct runner *next_runner(const struct seat *seat, struct runner *runner)
+static struct runner *next_runner(const struct agent_group *group, struct runner *runner)
 {
-    struct runner *list = seat->agent->runners->list;
+    struct runner *list = group->agent->runners->list;
     for (runner = runner != NULL ? runner + 1 : list; runner < list + RUNNERS_MAX; runner++) {
-        if (is_of(runner, seat)) {
+        if (is_of(runner, group)) {
             return runner;
         }
     }
@@ -90,72 +90,77 @@ static struct runner *next_runner(const struct seat *seat, struct runner *runner
 }
 
 // A disconnected runner counts until it expires or a new runner replaces it.
-int runners_count(const struct seat *seat)
+int runners_count(const struct agent_group *group)
 {
-    const struct group_runners *group = seat->agent->runners->groups[seat->number];
+    const struct group_runners *group_runners = group->agent->runners->groups[group->number];
     int count = 0, connected = 0;
-    for (struct runner *one = next_runner(seat, NULL); one != NULL; one = next_runner(seat, one)) {
+    for (struct runner *one = next_runner(group, NULL); one != NULL;
+         one = next_runner(group, one)) {
         bool is_able = !one->is_once && !one->is_unresponsive;
         count += is_able;
         connected += is_able && one->connection != NULL;
     }
-    return MAX(connected, MIN(count, group != NULL ? group->placement.runners : 0));
+    return MAX(connected, MIN(count, group_runners != NULL ? group_runners->placement.runners : 0));
 }
 
-bool runners_would_strand(const struct seat *seat, const char *node)
+bool runners_would_strand(const struct agent_group *group, const char *node)
 {
-    const struct group_runners *group = seat->agent->runners->groups[seat->number];
-    return group != NULL && placement_would_strand(&group->placement, node, now_ns());
+    const struct group_runners *group_runners = group->agent->runners->groups[group->number];
+    return group_runners != NULL &&
+           placement_would_strand(&group_runners->placement, node, now_ns());
 }
 
 // --- Announcements -------------------------------------------------------------------------------
 
-static void announce_now(struct group_runners *group)
+static void announce_now(struct group_runners *group_runners)
 {
-    group->announce_ns = 0;
-    group->repeats = true;
+    group_runners->announce_ns = 0;
+    group_runners->repeats = true;
 }
 
-static bool leader_has_runners(const struct group_runners *group, const struct seat *seat,
-                               int64_t now)
+static bool leader_has_runners(const struct group_runners *group_runners,
+                               const struct agent_group *group, int64_t now)
 {
     char leader[65];
-    return seat->is_steady || (actor_steady_leader(seat->actor, leader, sizeof leader) > 0 &&
-                               placement_is_able(&group->placement, leader, now));
+    return group->is_steady || (actor_steady_leader(group->actor, leader, sizeof leader) > 0 &&
+                                placement_is_able(&group_runners->placement, leader, now));
 }
 
 // A node that cannot lead offers no runners. A group without runners sends nothing.
-static void announce(struct group_runners *group, const struct seat *seat, int64_t now)
+static void announce(struct group_runners *group_runners, const struct agent_group *group,
+                     int64_t now)
 {
-    int count = seat_is_enabled(seat) ? group->placement.runners : 0;
-    if (count != group->announced) {
-        announce_now(group);
+    int count = agent_group_is_enabled(group) ? group_runners->placement.runners : 0;
+    if (count != group_runners->announced) {
+        announce_now(group_runners);
     }
-    if (now < group->announce_ns) {
+    if (now < group_runners->announce_ns) {
         return;
     }
-    const struct actor_params params = params_of(seat);
+    const struct actor_params params = params_of(group);
     int64_t period_ns =
-        params.cycle_ns * (1 + actor_members(seat->actor, NULL, NULL) / MEMBERS_PER_CYCLE);
+        params.cycle_ns * (1 + actor_members(group->actor, NULL, NULL) / MEMBERS_PER_CYCLE);
     int64_t calm_ns = CALM_PERIODS * period_ns;
-    bool is_repetition = group->announce_ns >= group->sent_ns + period_ns; // nothing has changed
-    if (is_repetition && now < group->sent_ns + calm_ns && leader_has_runners(group, seat, now)) {
-        group->announce_ns = now + period_ns;
+    bool is_repetition =
+        group_runners->announce_ns >= group_runners->sent_ns + period_ns; // nothing has changed
+    if (is_repetition && now < group_runners->sent_ns + calm_ns &&
+        leader_has_runners(group_runners, group, now)) {
+        group_runners->announce_ns = now + period_ns;
         return;
     }
     char text[160];
     int len =
         snprintf(text, sizeof text, "%s{\"count\":%d,\"prefer\":%d,\"backoff\":%d,\"for\":%d}",
-                 mark, count, actor_config_prefer(seat->settings->config),
-                 (int)(MAX(group->placement.backoff_end_ns - now, 0) / MS_NS),
+                 mark, count, actor_config_prefer(group->settings->config),
+                 (int)(MAX(group_runners->placement.backoff_end_ns - now, 0) / MS_NS),
                  (int)MIN(4 * (calm_ns / MS_NS), NUMBER_MAX));
-    actor_tell(seat->actor, text, (size_t)len);
-    group->announced = count;
-    group->sent_ns = now;
-    group->announce_ns = group->repeats ? now + params.gap_ns / 2
-                         : count > 0    ? now + period_ns
-                                        : NEVER;
-    group->repeats = false;
+    actor_tell(group->actor, text, (size_t)len);
+    group_runners->announced = count;
+    group_runners->sent_ns = now;
+    group_runners->announce_ns = group_runners->repeats ? now + params.gap_ns / 2
+                                 : count > 0            ? now + period_ns
+                                                        : NEVER;
+    group_runners->repeats = false;
 }
 
 static int number_of(const json_t *object, const char *key)
@@ -167,7 +172,7 @@ static int number_of(const json_t *object, const char *key)
 // --- Reviewing a group ---------------------------------------------------------------------------
 
 // Returns the time of the runner's next review.
-static int64_t review_runner(struct runner *runner, const struct seat *seat, int64_t now)
+static int64_t review_runner(struct runner *runner, const struct agent_group *group, int64_t now)
 {
     if (runner->connection == NULL && now >= runner->expires_ns) {
         *runner = (struct runner){0};
@@ -176,69 +181,74 @@ static int64_t review_runner(struct runner *runner, const struct seat *seat, int
     if (runner->connection == NULL) {
         return runner->expires_ns;
     }
-    if (!seat->is_steady || runner->has_started || runner->is_unresponsive) {
+    if (!group->is_steady || runner->has_started || runner->is_unresponsive) {
         runner->answer_by_ns = 0;
         return NEVER;
     }
     if (runner->answer_by_ns == 0) {
-        runner->answer_by_ns = now + MAX(2 * params_of(seat).gap_ns, ANSWER_MIN_MS * MS_NS);
+        runner->answer_by_ns = now + MAX(2 * params_of(group).gap_ns, ANSWER_MIN_MS * MS_NS);
     } else if (now >= runner->answer_by_ns) {
-        log_say(ACTOR_LOG_WARNING, "group %s: runner %s has not started its command: is it frozen?",
-                runner->group, runner->id);
+        log_printf(ACTOR_LOG_WARNING,
+                   "group %s: runner %s has not started its command: is it frozen?",
+                   runner->group_runners, runner->id);
         runner->is_unresponsive = true;
     }
     return runner->answer_by_ns;
 }
 
 // A successor that does not answer is given up after 2 gap + gap/8 (L5).
-static void hand_over(struct group_runners *group, const struct seat *seat, int64_t now)
+static void hand_over(struct group_runners *group_runners, const struct agent_group *group,
+                      int64_t now)
 {
-    int64_t gap_ns = params_of(seat).gap_ns;
+    int64_t gap_ns = params_of(group).gap_ns;
     struct standby *successor = NULL;
-    while (now >= group->move_ns &&
-           (successor = placement_successor(&group->placement, now)) != NULL) {
+    while (now >= group_runners->move_ns &&
+           (successor = placement_successor(&group_runners->placement, now)) != NULL) {
         successor->retry_ns = now + gap_ns;
-        if (actor_hand_over_steady(seat->actor, successor->node) == ACTOR_OK) {
-            log_say(ACTOR_LOG_NOTICE, "group %s: %s -> handing the steady role to %s",
-                    seat->settings->name,
-                    now < group->placement.backoff_end_ns ? "a command has failed on this node"
-                                                          : "a runner is missing on this node",
-                    successor->node);
-            group->move_ns = now + 9 * gap_ns / 4;
+        if (actor_hand_over_steady(group->actor, successor->node) == ACTOR_OK) {
+            log_printf(ACTOR_LOG_NOTICE, "group %s: %s -> handing the steady role to %s",
+                       group->settings->name,
+                       now < group_runners->placement.backoff_end_ns
+                           ? "a command has failed on this node"
+                           : "a runner is missing on this node",
+                       successor->node);
+            group_runners->move_ns = now + 9 * gap_ns / 4;
             successor->retry_ns = now + 4 * gap_ns;
         }
     }
 }
 
 // Returns the time of the group's next review.
-static int64_t review_group(struct group_runners *group, const struct seat *seat, int64_t now)
+static int64_t review_group(struct group_runners *group_runners, const struct agent_group *group,
+                            int64_t now)
 {
     int64_t next_ns = NEVER;
-    for (struct runner *one = next_runner(seat, NULL); one != NULL; one = next_runner(seat, one)) {
-        int64_t its_ns = review_runner(one, seat, now);
+    for (struct runner *one = next_runner(group, NULL); one != NULL;
+         one = next_runner(group, one)) {
+        int64_t its_ns = review_runner(one, group, now);
         next_ns = MIN(next_ns, its_ns);
     }
-    placement_set_runners(&group->placement, runners_count(seat), now);
-    announce(group, seat, now);
-    hand_over(group, seat, now);
-    bool is_suspended = !placement_may_preempt(&group->placement, now);
-    if (is_suspended != group->is_suspended) {
-        group->is_suspended = is_suspended;
-        actor_suspend_preempt(seat->actor, is_suspended);
+    placement_set_runners(&group_runners->placement, runners_count(group), now);
+    announce(group_runners, group, now);
+    hand_over(group_runners, group, now);
+    bool is_suspended = !placement_may_preempt(&group_runners->placement, now);
+    if (is_suspended != group_runners->is_suspended) {
+        group_runners->is_suspended = is_suspended;
+        actor_suspend_preempt(group->actor, is_suspended);
     }
-    if (placement_is_unsettled(&group->placement, now)) {
+    if (placement_is_unsettled(&group_runners->placement, now)) {
         next_ns = MIN(next_ns, now + LOOK_MS * MS_NS);
     }
-    return MIN(next_ns, group->announce_ns);
+    return MIN(next_ns, group_runners->announce_ns);
 }
 
 static void review(uv_timer_t *timer)
 {
     struct runners *runners = timer->data;
     int64_t now = now_ns(), next_ns = NEVER;
-    for (struct seat *seat = seat_next(runners->agent, NULL); seat != NULL;
-         seat = seat_next(runners->agent, seat)) {
-        int64_t its_ns = review_group(runners->groups[seat->number], seat, now);
+    for (struct agent_group *group = agent_next_group(runners->agent, NULL); group != NULL;
+         group = agent_next_group(runners->agent, group)) {
+        int64_t its_ns = review_group(runners->groups[group->number], group, now);
         next_ns = MIN(next_ns, its_ns);
     }
     if (next_ns != NEVER && !uv_is_active((uv_handle_t *)timer)) {
@@ -256,11 +266,11 @@ static void review_soon(struct runners *runners)
 
 // --- Reports from runners ------------------------------------------------------------------------
 
-static struct runner *find(const struct seat *seat, const char *id)
+static struct runner *find(const struct agent_group *group, const char *id)
 {
-    struct runner *runner = next_runner(seat, NULL);
+    struct runner *runner = next_runner(group, NULL);
     while (runner != NULL && strcmp(runner->id, id) != 0) {
-        runner = next_runner(seat, runner);
+        runner = next_runner(group, runner);
     }
     return runner;
 }
@@ -276,23 +286,23 @@ static struct runner *find_free(struct runners *runners)
     return NULL;
 }
 
-bool runners_add(struct seat *seat, const struct runner_terms *terms)
+bool runners_add(struct agent_group *group, const struct runner_options *terms)
 {
-    struct runner *runner = find(seat, terms->id);
-    runner = runner != NULL ? runner : find_free(seat->agent->runners);
+    struct runner *runner = find(group, terms->id);
+    runner = runner != NULL ? runner : find_free(group->agent->runners);
     if (runner == NULL) {
         return false;
     }
     snprintf(runner->id, sizeof runner->id, "%s", terms->id);
-    snprintf(runner->group, sizeof runner->group, "%s", seat->settings->name);
+    snprintf(runner->group_runners, sizeof runner->group_runners, "%s", group->settings->name);
     runner->grace_ns = terms->grace_ns;
     runner->is_once = terms->is_once;
     runner->connection = terms->connection;
     runner->send = terms->send;
-    runner->is_engaged |= seat->is_steady;
+    runner->is_engaged |= group->is_steady;
     runner->is_unresponsive = false;
-    seat_retain_lease(seat);
-    review_soon(seat->agent->runners);
+    agent_group_retain_lease(group);
+    review_soon(group->agent->runners);
     return true;
 }
 
@@ -304,10 +314,10 @@ void runners_disconnect(struct agent *agent, const void *connection)
         if (one->connection != connection) {
             continue;
         }
-        const struct seat *seat = seat_of(agent, one->group);
-        if (one->is_engaged && seat != NULL) {
+        const struct agent_group *group = agent_find_group(agent, one->group_runners);
+        if (one->is_engaged && group != NULL) {
             one->connection = NULL;
-            one->expires_ns = now_ns() + params_of(seat).gap_ns;
+            one->expires_ns = now_ns() + params_of(group).gap_ns;
         } else {
             *one = (struct runner){0};
         }
@@ -315,20 +325,20 @@ void runners_disconnect(struct agent *agent, const void *connection)
     }
 }
 
-static void note_outcome(const struct seat *seat, bool has_failed)
+static void note_outcome(const struct agent_group *group, bool has_failed)
 {
-    struct group_runners *group = seat->agent->runners->groups[seat->number];
-    if (group == NULL) {
+    struct group_runners *group_runners = group->agent->runners->groups[group->number];
+    if (group_runners == NULL) {
         return;
     }
-    placement_command_ended(&group->placement, has_failed, now_ns());
-    placement_set_runners(&group->placement, runners_count(seat), now_ns());
-    announce_now(group);
+    placement_command_ended(&group_runners->placement, has_failed, now_ns());
+    placement_set_runners(&group_runners->placement, runners_count(group), now_ns());
+    announce_now(group_runners);
 }
 
-bool runners_report(struct seat *seat, const char *id, enum runner_report report)
+bool runners_report(struct agent_group *group, const char *id, enum runner_report report)
 {
-    struct runner *runner = find(seat, id);
+    struct runner *runner = find(group, id);
     if (runner == NULL) {
         return false;
     }
@@ -337,67 +347,70 @@ bool runners_report(struct seat *seat, const char *id, enum runner_report report
     runner->answer_by_ns = 0;
     runner->has_started = report == RUNNER_STARTED;
     if (report == RUNNER_STOPPED) {
-        runner->is_engaged = seat->is_steady; // the role may have come back meanwhile
+        runner->is_engaged = group->is_steady; // the role may have come back meanwhile
     } else if (report != RUNNER_STARTED) {
         *runner = (struct runner){0};
     }
     if (moves_role) {
-        note_outcome(seat, report == RUNNER_FAILED);
+        note_outcome(group, report == RUNNER_FAILED);
     }
-    review_soon(seat->agent->runners);
+    review_soon(group->agent->runners);
     return true;
 }
 
 // --- Module callbacks ----------------------------------------------------------------------------
 
 // A runner that is frozen reads no renewals, so its command may live until the last `until`.
-static void follow_role(struct group_runners *group, const struct seat *seat,
+static void follow_role(struct group_runners *group_runners, const struct agent_group *group,
                         const struct actor_event *event)
 {
-    int64_t gap_ns = params_of(seat).gap_ns;
-    group->until_ns = seat->is_steady ? event->until_ns : group->until_ns;
-    for (struct runner *one = next_runner(seat, NULL); one != NULL; one = next_runner(seat, one)) {
+    int64_t gap_ns = params_of(group).gap_ns;
+    group_runners->until_ns = group->is_steady ? event->until_ns : group_runners->until_ns;
+    for (struct runner *one = next_runner(group, NULL); one != NULL;
+         one = next_runner(group, one)) {
         int64_t grace_ns = one->grace_ns >= 0 ? one->grace_ns : gap_ns;
-        one->is_engaged |= seat->is_steady;
-        one->stop_by_ns =
-            MAX(group->until_ns, one->is_unresponsive ? 0 : event->mono_ns + grace_ns + gap_ns);
+        one->is_engaged |= group->is_steady;
+        one->stop_by_ns = MAX(group_runners->until_ns,
+                              one->is_unresponsive ? 0 : event->mono_ns + grace_ns + gap_ns);
     }
-    if (!seat->is_steady) {
-        group->move_ns = 0;
+    if (!group->is_steady) {
+        group_runners->move_ns = 0;
     }
-    placement_set_leader(&group->placement, seat->is_steady, event->mono_ns);
+    placement_set_leader(&group_runners->placement, group->is_steady, event->mono_ns);
 }
 
 // A new leader must learn of all runners, and the other members must learn if the leader has none.
-static void on_event(void *self, struct seat *seat, const struct actor_event *event,
+static void on_event(void *self, struct agent_group *group, const struct actor_event *event,
                      const char *json)
 {
     struct runners *runners = self;
-    struct group_runners *group = runners->groups[seat->number];
+    struct group_runners *group_runners = runners->groups[group->number];
     bool is_steady = event->type == ACTOR_EVENT_STEADY;
-    bool is_new_leader =
-        (is_steady || event->type == ACTOR_EVENT_STEADY_PING) && event->epoch != group->epoch;
-    bool has_standbys = placement_has_standbys(&group->placement, event->mono_ns);
+    bool is_new_leader = (is_steady || event->type == ACTOR_EVENT_STEADY_PING) &&
+                         event->epoch != group_runners->epoch;
+    bool has_standbys = placement_has_standbys(&group_runners->placement, event->mono_ns);
     (void)json;
     if (is_steady || event->type == ACTOR_EVENT_UNSTEADY) {
-        follow_role(group, seat, event);
+        follow_role(group_runners, group, event);
     } else if (event->type == ACTOR_EVENT_LEAVE) {
-        placement_forget(&group->placement, event->member);
+        placement_forget(&group_runners->placement, event->member);
     }
     if (is_new_leader) {
-        group->epoch = event->epoch;
+        group_runners->epoch = event->epoch;
     }
     bool has_audience = is_new_leader || event->type == ACTOR_EVENT_LINK_UP ||
-                        (event->type == ACTOR_EVENT_JOIN && seat->is_steady);
-    if ((has_audience && group->announced > 0) || (is_new_leader && is_steady && has_standbys)) {
-        announce_now(group);
+                        (event->type == ACTOR_EVENT_JOIN && group->is_steady);
+    if ((has_audience && group_runners->announced > 0) ||
+        (is_new_leader && is_steady && has_standbys)) {
+        announce_now(group_runners);
     }
-    if (has_standbys || next_runner(seat, NULL) != NULL || group->is_suspended) {
+    if (has_standbys || next_runner(group, NULL) != NULL || group_runners->is_suspended) {
         review_soon(runners);
     }
 }
 
-static void on_told(void *self, struct seat *seat, const char *who, const void *payload, size_t len)
+static void on_told(void *self, struct agent_group *group, const char *who, const void *payload,
+                    size_t len)
 {
     struct runners *runners = self;
     size_t skip = sizeof mark - 1;
@@ -412,25 +425,29 @@ static void on_told(void *self, struct seat *seat, const char *who, const void *
                               .expires_ns = now + number_of(json, "for") * MS_NS};
     json_decref(json);
     snprintf(standby.node, sizeof standby.node, "%s", who);
-    struct group_runners *group = runners->groups[seat->number];
-    bool had_runners = leader_has_runners(group, seat, now);
-    placement_hear(&group->placement, &standby, now);
-    if (had_runners && !leader_has_runners(group, seat, now) && group->announced > 0) {
-        announce_now(group); // the leader may have missed or forgotten the last announcement
+    struct group_runners *group_runners = runners->groups[group->number];
+    bool had_runners = leader_has_runners(group_runners, group, now);
+    placement_update_standby(&group_runners->placement, &standby, now);
+    if (had_runners && !leader_has_runners(group_runners, group, now) &&
+        group_runners->announced > 0) {
+        announce_now(
+            group_runners); // the leader may have missed or forgotten the last announcement
     }
     review_soon(runners);
 }
 
 // No runner is promised more than its own grace, because the agent does not wait longer.
-static void on_retained(void *self, struct seat *seat, int64_t until_ns)
+static void on_retained(void *self, struct agent_group *group, int64_t until_ns)
 {
     (void)self;
-    for (struct runner *one = next_runner(seat, NULL); one != NULL; one = next_runner(seat, one)) {
+    for (struct runner *one = next_runner(group, NULL); one != NULL;
+         one = next_runner(group, one)) {
         if (!one->is_engaged || one->connection == NULL) {
             continue;
         }
-        json_t *event = json_pack("{s:s, s:s, s:f}", "event", "stopping", "group", one->group,
-                                  "until", (double)MIN(until_ns, one->stop_by_ns) / 1e9);
+        json_t *event =
+            json_pack("{s:s, s:s, s:f}", "event", "stopping", "group", one->group_runners, "until",
+                      (double)MIN(until_ns, one->stop_by_ns) / 1e9);
         char *text = json_dumps(event, 0);
         if (text != NULL) {
             one->send(one->connection, text);
@@ -440,43 +457,44 @@ static void on_retained(void *self, struct seat *seat, int64_t until_ns)
     }
 }
 
-static bool is_stopping(const void *self, const struct seat *seat)
+static bool is_stopping(const void *self, const struct agent_group *group)
 {
     bool is_any = false;
     (void)self;
-    for (struct runner *one = next_runner(seat, NULL); one != NULL; one = next_runner(seat, one)) {
+    for (struct runner *one = next_runner(group, NULL); one != NULL;
+         one = next_runner(group, one)) {
         is_any |= one->is_engaged && now_ns() < one->stop_by_ns;
     }
     return is_any;
 }
 
-static void on_join(void *self, struct seat *seat, bool *has_memory)
+static void on_join(void *self, struct agent_group *group, bool *has_memory)
 {
     struct runners *runners = self;
-    struct group_runners *group = calloc(1, sizeof *group);
-    runners->groups[seat->number] = group;
-    if (group == NULL) {
+    struct group_runners *group_runners = calloc(1, sizeof *group_runners);
+    runners->groups[group->number] = group_runners;
+    if (group_runners == NULL) {
         *has_memory = false;
         return;
     }
-    group->announce_ns = NEVER;
-    if (next_runner(seat, NULL) != NULL) {
-        seat_retain_lease(seat);
+    group_runners->announce_ns = NEVER;
+    if (next_runner(group, NULL) != NULL) {
+        agent_group_retain_lease(group);
     }
 }
 
-static void on_part(void *self, struct seat *seat)
+static void on_part(void *self, struct agent_group *group)
 {
     struct runners *runners = self;
-    free(runners->groups[seat->number]);
-    runners->groups[seat->number] = NULL;
+    free(runners->groups[group->number]);
+    runners->groups[group->number] = NULL;
 }
 
 static enum status open_runners(struct agent *agent, void **self)
 {
     struct runners *runners = calloc(1, sizeof *runners);
     if (runners == NULL) {
-        return STATUS_TROUBLE;
+        return STATUS_ERROR;
     }
     runners->agent = agent;
     uv_timer_init(actor_link_loop(agent->link), &runners->timer);
@@ -491,12 +509,12 @@ static void stop(void *self)
     uv_close((uv_handle_t *)&runners->timer, NULL);
 }
 
-const struct sink runners_sink = {.open = open_runners,
-                                  .join = on_join,
-                                  .event = on_event,
-                                  .told = on_told,
-                                  .retained = on_retained,
-                                  .is_stopping = is_stopping,
-                                  .part = on_part,
-                                  .stop = stop,
-                                  .free = free};
+const struct module runners_module = {.open = open_runners,
+                                      .join = on_join,
+                                      .event = on_event,
+                                      .message = on_told,
+                                      .retained = on_retained,
+                                      .is_stopping = is_stopping,
+                                      .part = on_part,
+                                      .stop = stop,
+                                      .free = free};

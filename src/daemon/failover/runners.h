@@ -1,14 +1,14 @@
 // SPDX-License-Identifier: MIT
 // The runners (`actorctl run`) that have registered with this agent. The steady role waits for
 // their commands to stop, and moves to a member that can run them (PROTOCOL.md L7, L10).
-#ifndef DAEMON_RUNNERS_H
-#define DAEMON_RUNNERS_H
+#ifndef DAEMON_FAILOVER_RUNNERS_H
+#define DAEMON_FAILOVER_RUNNERS_H
 
 #include "daemon/agent/module.h"
 
 enum { RUNNER_ID_MAX = 32 };
 
-struct runner_terms {
+struct runner_options {
     const char *id;   // 1 to RUNNER_ID_MAX bytes; unchanged when the runner reconnects
     int64_t grace_ns; // negative: one gap
     bool is_once;     // the runner does not wait for the role, and never moves it
@@ -17,7 +17,7 @@ struct runner_terms {
 };
 
 // Registers a runner for the lifetime of its connection. Returns false if the table is full.
-bool runners_add(struct seat *seat, const struct runner_terms *terms);
+bool runners_add(struct agent_group *group, const struct runner_options *terms);
 
 // Reports a closed connection. A connection without a runner is ignored.
 void runners_disconnect(struct agent *agent, const void *connection);
@@ -32,12 +32,12 @@ enum runner_report {
 };
 
 // False: the group has no such runner.
-bool runners_report(struct seat *seat, const char *id, enum runner_report report);
+bool runners_report(struct agent_group *group, const char *id, enum runner_report report);
 
 // How many runners of the group are able to run their command.
-int runners_count(const struct seat *seat);
+int runners_count(const struct agent_group *group);
 
 // Whether a hand-over to `node` would stop a command that works here and cannot start there.
-bool runners_would_strand(const struct seat *seat, const char *node);
+bool runners_would_strand(const struct agent_group *group, const char *node);
 
 #endif

@@ -26,7 +26,7 @@ struct child {
     uv_timer_t timer;
     int open_handles;
     pid_t pid;    // also the ID of the process group
-    int fault_fd; // delivers the errno of a failed exec
+    int error_fd; // delivers the errno of a failed exec
     uint64_t kill_at_ms;
     int64_t grace_ms;
     bool is_late, is_killed, has_ended;
@@ -42,7 +42,7 @@ static LIST_HEAD(child_list, child) children = LIST_HEAD_INITIALIZER(children);
 // Signals stay blocked until their handlers are reset, because libuv's handlers would write to the
 // parent loop's pipe. Only the standard descriptors survive the exec: an inherited connection would
 // make a dead agent look alive to the broker.
-static _Noreturn void become(const struct child_plan *plan, int input_fd, int fault_fd,
+static _Noreturn void become(const struct child_options *plan, int input_fd, int error_fd,
                              pid_t parent)
 {
     sigset_t none;
@@ -64,7 +64,7 @@ static _Noreturn void become(const struct child_plan *plan, int input_fd, int fa
         execvpe(plan->words[0], plan->words, plan->environment);
     }
     int error = errno;
-    ssize_t written = write(fault_fd, &error, sizeof error);
+    ssize_t written = write(error_fd, &error, sizeof error);
     _exit(written > 0 ? 127 : 126);
 }
 
@@ -81,7 +81,7 @@ static void on_closed(uv_handle_t *handle)
 static void forget(struct child *child)
 {
     LIST_REMOVE(child, entry);
-    close(child->fault_fd);
+    close(child->error_fd);
     uv_close((uv_handle_t *)&child->signal, on_closed);
     uv_close((uv_handle_t *)&child->timer, on_closed);
 }
@@ -89,7 +89,7 @@ static void forget(struct child *child)
 static struct child_result result_of(const struct child *child)
 {
     int error;
-    if (read(child->fault_fd, &error, sizeof error) == sizeof error) {
+    if (read(child->error_fd, &error, sizeof error) == sizeof error) {
         return (struct child_result){CHILD_NOT_RUN, error};
     }
     if (child->is_late) {
@@ -189,11 +189,11 @@ static int make_input(const char *line)
     return fd;
 }
 
-static pid_t fork_program(const struct child_plan *plan, int input_fd, int fault_fd)
+static pid_t fork_program(const struct child_options *plan, int input_fd, int error_fd)
 {
     sigset_t all, before;
     pid_t parent = getpid();
-    struct child_plan completed = *plan;
+    struct child_options completed = *plan;
     char **environment = proxy_variables_add_to(plan->environment);
     if (environment == NULL) {
         return -1;
@@ -203,7 +203,7 @@ static pid_t fork_program(const struct child_plan *plan, int input_fd, int fault
     pthread_sigmask(SIG_SETMASK, &all, &before);
     pid_t pid = fork();
     if (pid == 0) {
-        become(&completed, input_fd, fault_fd, parent);
+        become(&completed, input_fd, error_fd, parent);
     }
     int error = errno;
     free(environment);
@@ -215,24 +215,24 @@ static pid_t fork_program(const struct child_plan *plan, int input_fd, int fault
     return pid;
 }
 
-static int start(struct child *child, const struct child_plan *plan)
+static int start(struct child *child, const struct child_options *plan)
 {
-    int fault[2] = {-1, -1}, input_fd = make_input(plan->input);
-    if (input_fd >= 0 && pipe2(fault, O_CLOEXEC | O_NONBLOCK) == 0) {
-        child->pid = fork_program(plan, input_fd, fault[1]);
+    int failure[2] = {-1, -1}, input_fd = make_input(plan->input);
+    if (input_fd >= 0 && pipe2(failure, O_CLOEXEC | O_NONBLOCK) == 0) {
+        child->pid = fork_program(plan, input_fd, failure[1]);
     }
     int error = errno;
     if (input_fd >= 0) {
         close(input_fd);
     }
-    if (fault[1] >= 0) {
-        close(fault[1]);
+    if (failure[1] >= 0) {
+        close(failure[1]);
     }
-    child->fault_fd = fault[0];
+    child->error_fd = failure[0];
     return child->pid > 0 ? 0 : -error;
 }
 
-int child_start(struct child **result, uv_loop_t *loop, const struct child_plan *plan,
+int child_start(struct child **result, uv_loop_t *loop, const struct child_options *plan,
                 child_ended_fn *ended, void *context)
 {
     struct child *child = malloc(sizeof *child);

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: MIT
 // Child processes, each with its own process group and a timeout. All functions run in the loop's
 // thread and never block.
-#ifndef DAEMON_CHILD_H
-#define DAEMON_CHILD_H
+#ifndef DAEMON_HOOKS_CHILD_H
+#define DAEMON_HOOKS_CHILD_H
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -10,7 +10,7 @@
 struct uv_loop_s;
 struct child;
 
-struct child_plan {
+struct child_options {
     char *const *words;       // NULL-terminated argv; the program is searched in PATH
     char *const *environment; // the complete environment, NULL-terminated
     const char *input;        // a line for standard input, or NULL
@@ -19,7 +19,7 @@ struct child_plan {
     int64_t grace_ms;         // time from SIGTERM to SIGKILL
 };
 
-enum child_end {
+enum child_outcome {
     CHILD_EXITED,    // number: the exit status
     CHILD_KILLED,    // number: the signal
     CHILD_TIMED_OUT, // number: 0
@@ -27,7 +27,7 @@ enum child_end {
 };
 
 struct child_result {
-    enum child_end end;
+    enum child_outcome end;
     int number;
 };
 
@@ -37,7 +37,7 @@ typedef void child_ended_fn(void *context, const struct child_result *result);
 // Starts a program. Unless `is_silent` is set, both its output streams go to the agent's standard
 // error. Returns 0, or a negative errno if a system resource is exhausted; no process has started
 // in that case.
-int child_start(struct child **child, struct uv_loop_s *loop, const struct child_plan *plan,
+int child_start(struct child **child, struct uv_loop_s *loop, const struct child_options *plan,
                 child_ended_fn *ended, void *context);
 
 // Shortens the remaining time to at most `timeout_ms`, and replaces the grace period.

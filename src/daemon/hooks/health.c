@@ -22,31 +22,31 @@ struct health;
 struct checker {
     struct checker *next; // of the same group
     struct health *health;
-    struct seat *seat;
-    const struct check *check;
-    struct fitness fitness;
+    struct agent_group *group;
+    const struct health_check *check;
+    struct health_state fitness;
     uv_timer_t timer; // the next check
     uint64_t begun_ms;
     char **environment;
     struct child *child;
-    struct caller *caller;
+    struct http_target *caller;
 };
 
 struct health {
     uv_loop_t *loop;
-    struct client *client; // NULL until an HTTP check needs the client
-    struct checker *of_seat[GROUPS_MAX];
+    struct http_client *client; // NULL until an HTTP check needs the client
+    struct checker *per_group[GROUPS_MAX];
 };
 
 // --- Results -------------------------------------------------------------------------------------
 
-static void judge_seat(struct seat *seat, const struct checker *checkers)
+static void update_group_health(struct agent_group *group, const struct checker *checkers)
 {
-    bool is_fit = true;
+    bool is_healthy = true;
     for (const struct checker *one = checkers; one != NULL; one = one->next) {
-        is_fit &= one->fitness.is_fit;
+        is_healthy &= one->fitness.is_healthy;
     }
-    seat_hold_back(seat, HELD_BY_HEALTH, !is_fit);
+    agent_group_set_disabled(group, DISABLED_BY_HEALTH, !is_healthy);
 }
 
 static void on_due(uv_timer_t *timer);
@@ -60,13 +60,14 @@ static void schedule(struct checker *checker)
 
 static void take_result(struct checker *checker, bool has_passed, const char *what)
 {
-    struct seat *seat = checker->seat;
-    if (fitness_result(&checker->fitness, has_passed)) {
-        bool is_fit = checker->fitness.is_fit;
-        log_say(is_fit ? ACTOR_LOG_NOTICE : ACTOR_LOG_WARNING, "group %s: health: %s %s -> %s",
-                seat->settings->name, task_shown(&checker->check->task).text, what,
-                is_fit ? "it allows this node to lead" : "this node does not lead");
-        judge_seat(seat, checker->health->of_seat[seat->number]);
+    struct agent_group *group = checker->group;
+    if (health_state_update(&checker->fitness, has_passed)) {
+        bool is_healthy = checker->fitness.is_healthy;
+        log_printf(is_healthy ? ACTOR_LOG_NOTICE : ACTOR_LOG_WARNING,
+                   "group %s: health: %s %s -> %s", group->settings->name,
+                   hook_action_name(&checker->check->task).text, what,
+                   is_healthy ? "it allows this node to lead" : "this node does not lead");
+        update_group_health(group, checker->health->per_group[group->number]);
     }
     schedule(checker);
 }
@@ -94,12 +95,12 @@ static void on_answered(void *context, int status, const char *why)
 
 static void run_program(struct checker *checker)
 {
-    const struct task *task = &checker->check->task;
-    const struct child_plan plan = {.words = task->words,
-                                    .environment = checker->environment,
-                                    .is_silent = true,
-                                    .timeout_ms = task->timeout_ns / 1000000,
-                                    .grace_ms = GRACE_MS};
+    const struct hook_action *task = &checker->check->task;
+    const struct child_options plan = {.words = task->words,
+                                       .environment = checker->environment,
+                                       .is_silent = true,
+                                       .timeout_ms = task->timeout_ns / 1000000,
+                                       .grace_ms = GRACE_MS};
     int error = child_start(&checker->child, checker->timer.loop, &plan, on_ended, checker);
     if (error != 0) {
         on_ended(checker, &(struct child_result){CHILD_NOT_RUN, -error});
@@ -112,7 +113,7 @@ static void on_due(uv_timer_t *timer)
     checker->begun_ms = uv_now(timer->loop);
     if (checker->check->task.words != NULL) {
         run_program(checker);
-    } else if (!caller_send(checker->caller, NULL)) {
+    } else if (!http_target_send(checker->caller, NULL)) {
         on_answered(checker, 0, "there is no memory");
     }
 }
@@ -127,62 +128,63 @@ static void on_closed(uv_handle_t *handle)
 static void free_checker(struct checker *checker)
 {
     child_kill(checker->child);
-    caller_free(checker->caller);
-    retell_free_environment(checker->environment);
+    http_target_free(checker->caller);
+    hook_event_free_environment(checker->environment);
     uv_close((uv_handle_t *)&checker->timer, on_closed);
 }
 
-static char **make_environment(const struct seat *seat)
+static char **make_environment(const struct agent_group *group)
 {
-    json_t *about = json_pack("{s:s, s:s}", "group", seat->settings->name, "node",
-                              actor_link_name(seat->agent->link));
+    json_t *about = json_pack("{s:s, s:s}", "group", group->settings->name, "node",
+                              actor_link_name(group->agent->link));
     char *json = json_dumps(about, 0);
-    char **environment = json != NULL ? retell_environment(json) : NULL;
+    char **environment = json != NULL ? hook_event_environment(json) : NULL;
     json_decref(about);
     free(json);
     return environment;
 }
 
-static bool add_checker(struct health *health, struct seat *seat, const struct check *check,
-                        bool is_fit)
+static bool add_checker(struct health *health, struct agent_group *group,
+                        const struct health_check *check, bool is_healthy)
 {
-    const struct task *task = &check->task;
+    const struct hook_action *task = &check->task;
     struct checker *checker = calloc(1, sizeof *checker);
     if (checker == NULL) {
         return false;
     }
-    *checker = (struct checker){
-        .next = health->of_seat[seat->number],
-        .health = health,
-        .seat = seat,
-        .check = check,
-        .fitness = {
-            .rise = check->rise, .fall = check->fall, .is_fit = is_fit, .has_result = is_fit}};
-    health->of_seat[seat->number] = checker;
+    *checker = (struct checker){.next = health->per_group[group->number],
+                                .health = health,
+                                .group = group,
+                                .check = check,
+                                .fitness = {.rise = check->rise,
+                                            .fall = check->fall,
+                                            .is_healthy = is_healthy,
+                                            .has_result = is_healthy}};
+    health->per_group[group->number] = checker;
     uv_timer_init(health->loop, &checker->timer);
     checker->timer.data = checker;
     uv_timer_start(&checker->timer, on_due, 0, 0);
     if (task->url != NULL) {
-        if (health->client == NULL && (health->client = client_open(health->loop)) == NULL) {
+        if (health->client == NULL && (health->client = http_client_open(health->loop)) == NULL) {
             return false;
         }
-        checker->caller =
-            caller_new(health->client, task->url, task->timeout_ns / 1000000, on_answered, checker);
+        checker->caller = http_target_new(health->client, task->url, task->timeout_ns / 1000000,
+                                          on_answered, checker);
         return checker->caller != NULL;
     }
-    checker->environment = make_environment(seat);
+    checker->environment = make_environment(group);
     return checker->environment != NULL;
 }
 
 // The node is disabled until each check has passed.
-static void join(void *self, struct seat *seat, bool *has_memory)
+static void join(void *self, struct agent_group *group, bool *has_memory)
 {
     struct health *health = self;
-    const struct group_settings *settings = seat->settings;
+    const struct group_settings *settings = group->settings;
     for (int i = 0; i < settings->check_count; i++) {
-        *has_memory &= add_checker(health, seat, &settings->checks[i], false);
+        *has_memory &= add_checker(health, group, &settings->checks[i], false);
     }
-    judge_seat(seat, health->of_seat[seat->number]);
+    update_group_health(group, health->per_group[group->number]);
 }
 
 static void free_checkers(struct checker **first)
@@ -194,23 +196,23 @@ static void free_checkers(struct checker **first)
     }
 }
 
-static void part(void *self, struct seat *seat)
+static void part(void *self, struct agent_group *group)
 {
     struct health *health = self;
-    free_checkers(&health->of_seat[seat->number]);
+    free_checkers(&health->per_group[group->number]);
 }
 
 // Moves the checker of the same task, with its verdict, from `old` to the group. False: none.
-static bool keep_checker(struct checker **old, const struct check *check)
+static bool keep_checker(struct checker **old, const struct health_check *check)
 {
-    while (*old != NULL && !task_is_same(&(*old)->check->task, &check->task)) {
+    while (*old != NULL && !hook_action_equal(&(*old)->check->task, &check->task)) {
         old = &(*old)->next;
     }
     struct checker *checker = *old;
     if (checker == NULL) {
         return false;
     }
-    struct checker **first = &checker->health->of_seat[checker->seat->number];
+    struct checker **first = &checker->health->per_group[checker->group->number];
     *old = checker->next;
     checker->next = *first;
     *first = checker;
@@ -224,22 +226,22 @@ static bool keep_checker(struct checker **old, const struct check *check)
 }
 
 // On a healthy node a new check counts as passing until it has failed `fall` times.
-static void on_reload(void *self, struct seat *seat, const struct group_settings *old,
+static void on_reload(void *self, struct agent_group *group, const struct group_settings *old,
                       bool *has_memory)
 {
     struct health *health = self;
-    struct checker **first = &health->of_seat[seat->number], *previous = *first;
-    bool is_healthy = (seat->held_back & HELD_BY_HEALTH) == 0;
+    struct checker **first = &health->per_group[group->number], *previous = *first;
+    bool is_healthy = (group->disable_reasons & DISABLED_BY_HEALTH) == 0;
     (void)old;
     *first = NULL;
-    for (int i = 0; i < seat->settings->check_count; i++) {
-        const struct check *check = &seat->settings->checks[i];
+    for (int i = 0; i < group->settings->check_count; i++) {
+        const struct health_check *check = &group->settings->checks[i];
         if (!keep_checker(&previous, check)) {
-            *has_memory &= add_checker(health, seat, check, is_healthy);
+            *has_memory &= add_checker(health, group, check, is_healthy);
         }
     }
     free_checkers(&previous);
-    judge_seat(seat, *first);
+    update_group_health(group, *first);
 }
 
 // The module is always opened, because a reload may add checks.
@@ -250,18 +252,18 @@ static enum status open_health(struct agent *agent, void **self)
     if (health != NULL) {
         health->loop = actor_link_loop(agent->link);
     }
-    return health != NULL ? STATUS_OK : STATUS_TROUBLE;
+    return health != NULL ? STATUS_OK : STATUS_ERROR;
 }
 
 static void stop(void *self)
 {
     const struct health *health = self;
-    client_close(health->client);
+    http_client_close(health->client);
 }
 
-const struct sink health_sink = {.open = open_health,
-                                 .join = join,
-                                 .reload = on_reload,
-                                 .part = part,
-                                 .stop = stop,
-                                 .free = free};
+const struct module health_module = {.open = open_health,
+                                     .join = join,
+                                     .reload = on_reload,
+                                     .part = part,
+                                     .stop = stop,
+                                     .free = free};

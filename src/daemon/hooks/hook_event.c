@@ -18,13 +18,13 @@ static bool has_event(uint64_t events, enum actor_event_type type)
     return (events >> type & 1) != 0;
 }
 
-bool retell_is_for(uint64_t events, enum actor_event_type type)
+bool hook_event_matches(uint64_t events, enum actor_event_type type)
 {
     return has_event(events, type) ||
            (type == ACTOR_EVENT_DETAG && has_event(events, ACTOR_EVENT_UNTAG));
 }
 
-char *retell_event(uint64_t events, enum actor_event_type type, const char *json)
+char *hook_event_json(uint64_t events, enum actor_event_type type, const char *json)
 {
     if (has_event(events, type)) {
         return strdup(json);
@@ -85,7 +85,7 @@ static void add_variables(char **environment, json_t *event)
     }
 }
 
-char **retell_environment(const char *json)
+char **hook_event_environment(const char *json)
 {
     json_t *event = json_loads(json, JSON_ALLOW_NUL, NULL);
     size_t most = count_inherited() + json_object_size(event) + 1;
@@ -97,7 +97,7 @@ char **retell_environment(const char *json)
     return environment;
 }
 
-void retell_free_environment(char **environment)
+void hook_event_free_environment(char **environment)
 {
     for (char **one = environment; one != NULL && *one != NULL; one++) {
         free(*one);

@@ -1,22 +1,22 @@
 // SPDX-License-Identifier: MIT
 // Converts JSON events to the form that hooks receive.
-#ifndef DAEMON_RETELL_H
-#define DAEMON_RETELL_H
+#ifndef DAEMON_HOOKS_HOOK_EVENT_H
+#define DAEMON_HOOKS_HOOK_EVENT_H
 
 #include "asyncactor/actor.h"
 
 // Whether a hook that subscribes to `events`, a bit mask of types, receives an event of `type`.
-bool retell_is_for(uint64_t events, enum actor_event_type type);
+bool hook_event_matches(uint64_t events, enum actor_event_type type);
 
 // Returns the JSON text for such a hook. A hook that subscribes to `untag` but not to `detag`
 // (another node's beacon took the turn) receives `untag` with the reason "detag". The caller frees
 // the text. NULL: out of memory.
-char *retell_event(uint64_t events, enum actor_event_type type, const char *json);
+char *hook_event_json(uint64_t events, enum actor_event_type type, const char *json);
 
 // Returns the environment of a hook program: the agent's variables except ACTOR_*, plus ACTOR_KEY
 // for each key of the event. Strings are passed unchanged, other values as JSON. Free the result
-// with retell_free_environment(). NULL: out of memory.
-char **retell_environment(const char *json);
-void retell_free_environment(char **environment);
+// with hook_event_free_environment(). NULL: out of memory.
+char **hook_event_environment(const char *json);
+void hook_event_free_environment(char **environment);
 
 #endif

@@ -18,14 +18,14 @@
 
 // GRACE_MS: from SIGTERM to SIGKILL. AGAIN_MS: the retry delay after a start has failed for lack of
 // resources. LAST_MS and LAST_GRACE_MS: a running program's timeout and grace period at shutdown.
-enum { GRACE_MS = PROGRAM_GRACE_MS, AGAIN_MS = 1000, LAST_MS = 500, LAST_GRACE_MS = 200 };
+enum { GRACE_MS = HOOK_EXEC_GRACE_MS, AGAIN_MS = 1000, LAST_MS = 500, LAST_GRACE_MS = 200 };
 
-struct programs {
+struct hook_exec {
     const struct group_settings *settings; // for the current event
     const struct group_settings *latest;   // for all later events
     struct hook_queue queue;
-    struct waiting *event; // the current event
-    int next;              // the index of the current hook
+    struct queued_event *event; // the current event
+    int next;                   // the index of the current hook
     struct child *child;
     uv_timer_t again;
     uint64_t ends_ms; // the deadline after leaving the group, in loop time; 0: not left
@@ -34,23 +34,23 @@ struct programs {
 
 // --- Execution -----------------------------------------------------------------------------------
 
-static const struct hook *present_hook(const struct programs *programs)
+static const struct hook *present_hook(const struct hook_exec *programs)
 {
     return &programs->settings->hooks[programs->next];
 }
 
-static void say(const struct programs *programs, enum actor_log_level level, const char *what)
+static void say(const struct hook_exec *programs, enum actor_log_level level, const char *what)
 {
-    log_say(level, "group %s: hook on %s: %s: %s", programs->settings->name,
-            actor_event_name(programs->event->type), task_shown(&present_hook(programs)->task).text,
-            what);
+    log_printf(level, "group %s: hook on %s: %s: %s", programs->settings->name,
+               actor_event_name(programs->event->type),
+               hook_action_name(&present_hook(programs)->task).text, what);
 }
 
-static void run_next(struct programs *programs);
+static void run_next(struct hook_exec *programs);
 
 static void on_ended(void *context, const struct child_result *result)
 {
-    struct programs *programs = context;
+    struct hook_exec *programs = context;
     programs->child = NULL;
     if (result->end != CHILD_EXITED || result->number != 0) {
         say(programs, ACTOR_LOG_WARNING, child_text(result).text);
@@ -69,10 +69,10 @@ static int64_t least(int64_t a, int64_t b)
     return a < b ? a : b;
 }
 
-static struct child_plan plan(const struct programs *programs)
+static struct child_options plan(const struct hook_exec *programs)
 {
-    const struct task *task = &present_hook(programs)->task;
-    struct child_plan plan = {
+    const struct hook_action *task = &present_hook(programs)->task;
+    struct child_options plan = {
         .words = task->words, .timeout_ms = task->timeout_ns / 1000000, .grace_ms = GRACE_MS};
     if (programs->ends_ms > 0) {
         int64_t left_ms =
@@ -84,12 +84,12 @@ static struct child_plan plan(const struct programs *programs)
 }
 
 // A start that fails for lack of resources is retried, so the event is not lost.
-static void start(struct programs *programs)
+static void start(struct hook_exec *programs)
 {
-    const struct waiting *event = programs->event;
-    struct child_plan to = plan(programs);
-    char *json = retell_event(present_hook(programs)->events, event->type, event->json);
-    char **environment = json != NULL ? retell_environment(json) : NULL;
+    const struct queued_event *event = programs->event;
+    struct child_options to = plan(programs);
+    char *json = hook_event_json(present_hook(programs)->events, event->type, event->json);
+    char **environment = json != NULL ? hook_event_environment(json) : NULL;
     int error = -ENOMEM;
     if (environment != NULL) {
         to.input = json;
@@ -102,30 +102,31 @@ static void start(struct programs *programs)
         say(programs, ACTOR_LOG_WARNING, why);
         uv_timer_start(&programs->again, on_again, AGAIN_MS, 0);
     }
-    retell_free_environment(environment);
+    hook_event_free_environment(environment);
     free(json);
 }
 
-static void tell_left_out(struct programs *programs)
+static void tell_left_out(struct hook_exec *programs)
 {
     if (programs->is_late) {
-        log_say(ACTOR_LOG_WARNING,
-                "group %s: %" PRIu64 " events were left out, since hooks were slow",
-                programs->settings->name, programs->queue.left_out);
-        programs->queue.left_out = 0;
+        log_printf(ACTOR_LOG_WARNING,
+                   "group %s: %" PRIu64 " events were left out, since hooks were slow",
+                   programs->settings->name, programs->queue.dropped);
+        programs->queue.dropped = 0;
         programs->is_late = false;
     }
 }
 
 // Advances to the next hook that subscribes to the current event or to a later event. Returns false
 // when the queue is empty.
-static bool find_next(struct programs *programs)
+static bool find_next(struct hook_exec *programs)
 {
     while (programs->event != NULL ||
-           (programs->event = hook_queue_take(&programs->queue)) != NULL) {
+           (programs->event = hook_queue_pop(&programs->queue)) != NULL) {
         for (; programs->next < programs->settings->hook_count; programs->next++) {
             const struct hook *hook = present_hook(programs);
-            if (hook->task.words != NULL && retell_is_for(hook->events, programs->event->type)) {
+            if (hook->task.words != NULL &&
+                hook_event_matches(hook->events, programs->event->type)) {
                 return true;
             }
         }
@@ -137,7 +138,7 @@ static bool find_next(struct programs *programs)
     return false;
 }
 
-static void run_next(struct programs *programs)
+static void run_next(struct hook_exec *programs)
 {
     if (!find_next(programs)) {
         tell_left_out(programs);
@@ -150,10 +151,10 @@ static void run_next(struct programs *programs)
 
 // --- Interface -----------------------------------------------------------------------------------
 
-struct programs *programs_new(uv_loop_t *loop, const struct group_settings *settings,
-                              int64_t wait_ms)
+struct hook_exec *hook_exec_new(uv_loop_t *loop, const struct group_settings *settings,
+                                int64_t wait_ms)
 {
-    struct programs *programs = calloc(1, sizeof *programs);
+    struct hook_exec *programs = calloc(1, sizeof *programs);
     if (programs != NULL) {
         programs->settings = programs->latest = settings;
         hook_queue_init(&programs->queue, false);
@@ -166,8 +167,8 @@ struct programs *programs_new(uv_loop_t *loop, const struct group_settings *sett
     return programs;
 }
 
-const struct group_settings *programs_update(struct programs *programs,
-                                             const struct group_settings *settings)
+const struct group_settings *hook_exec_update(struct hook_exec *programs,
+                                              const struct group_settings *settings)
 {
     programs->latest = settings;
     if (programs->event != NULL) {
@@ -177,32 +178,33 @@ const struct group_settings *programs_update(struct programs *programs,
     return NULL;
 }
 
-static bool is_wanted(const struct programs *programs, enum actor_event_type type)
+static bool is_wanted(const struct hook_exec *programs, enum actor_event_type type)
 {
     const struct group_settings *settings = programs->latest;
     for (int i = 0; i < settings->hook_count; i++) {
         const struct hook *hook = &settings->hooks[i];
-        if (hook->task.words != NULL && retell_is_for(hook->events, type)) {
+        if (hook->task.words != NULL && hook_event_matches(hook->events, type)) {
             return true;
         }
     }
     return false;
 }
 
-void programs_tell(struct programs *programs, enum actor_event_type type, const char *json,
-                   bool is_reassert)
+void hook_exec_enqueue(struct hook_exec *programs, enum actor_event_type type, const char *json,
+                       bool is_reassert)
 {
     if (!is_wanted(programs, type)) {
         return;
     }
-    if (!hook_queue_put(&programs->queue, type, json, is_reassert)) {
-        log_say(ACTOR_LOG_ERROR, "group %s: no hook is run on %s: there is no memory",
-                programs->settings->name, actor_event_name(type));
+    if (!hook_queue_push(&programs->queue, type, json, is_reassert)) {
+        log_printf(ACTOR_LOG_ERROR, "group %s: no hook is run on %s: there is no memory",
+                   programs->settings->name, actor_event_name(type));
     }
-    if (programs->queue.left_out > 0 && !programs->is_late) {
+    if (programs->queue.dropped > 0 && !programs->is_late) {
         programs->is_late = true;
-        log_say(ACTOR_LOG_WARNING, "group %s: %d events wait for hooks -> the oldest are left out",
-                programs->settings->name, EVENTS_WAITING_MAX);
+        log_printf(ACTOR_LOG_WARNING,
+                   "group %s: %d events wait for hooks -> the oldest are left out",
+                   programs->settings->name, HOOK_QUEUE_MAX);
     }
     if (programs->event == NULL && !uv_is_active((uv_handle_t *)&programs->again)) {
         if (file_wait_applies(type)) {
@@ -213,30 +215,30 @@ void programs_tell(struct programs *programs, enum actor_event_type type, const 
     }
 }
 
-void programs_end(struct programs *programs, int64_t left_ms)
+void hook_exec_begin_shutdown(struct hook_exec *programs, int64_t left_ms)
 {
     uv_update_time(programs->again.loop);
     programs->ends_ms = uv_now(programs->again.loop) + (uint64_t)left_ms;
-    hook_queue_end(&programs->queue);
+    hook_queue_begin_shutdown(&programs->queue);
     if (programs->child != NULL) {
         child_limit(programs->child, LAST_MS, LAST_GRACE_MS);
     }
 }
 
-void programs_hurry(struct programs *programs)
+void hook_exec_prepare_leave(struct hook_exec *programs)
 {
-    hook_queue_end(&programs->queue);
+    hook_queue_begin_shutdown(&programs->queue);
     if (programs->child != NULL && programs->event->type != ACTOR_EVENT_UNSTEADY) {
         child_limit(programs->child, LAST_MS, LAST_GRACE_MS);
     }
 }
 
-bool programs_are_stopping(const struct programs *programs)
+bool hook_exec_is_stopping(const struct hook_exec *programs)
 {
     return hook_queue_has_unsteady(&programs->queue, programs->event);
 }
 
-bool programs_are_busy(const struct programs *programs)
+bool hook_exec_is_busy(const struct hook_exec *programs)
 {
     return programs->event != NULL || programs->queue.count > 0;
 }
@@ -246,7 +248,7 @@ static void on_closed(uv_handle_t *handle)
     free(handle->data);
 }
 
-void programs_free(struct programs *programs)
+void hook_exec_free(struct hook_exec *programs)
 {
     if (programs == NULL) {
         return;

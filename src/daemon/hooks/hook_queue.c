@@ -5,13 +5,13 @@
 #include <stdlib.h>
 #include <string.h>
 
-void hook_queue_init(struct hook_queue *queue, bool keeps_newest)
+void hook_queue_init(struct hook_queue *queue, bool coalesces)
 {
-    *queue = (struct hook_queue){.keeps_newest = keeps_newest};
+    *queue = (struct hook_queue){.coalesces = coalesces};
     TAILQ_INIT(&queue->list);
 }
 
-static void drop(struct hook_queue *queue, struct waiting *event)
+static void drop(struct hook_queue *queue, struct queued_event *event)
 {
     TAILQ_REMOVE(&queue->list, event, entry);
     queue->count--;
@@ -27,13 +27,13 @@ void hook_queue_clear(struct hook_queue *queue)
 
 static bool is_same_subject(enum actor_event_type a, enum actor_event_type b)
 {
-    enum subject subject = subject_of(a);
-    return subject == subject_of(b) && subject != ABOUT_NOTHING &&
-           (subject != ABOUT_OTHERS || a == b);
+    enum event_subject subject = event_subject_of(a);
+    return subject == event_subject_of(b) && subject != SUBJECT_NONE &&
+           (subject != SUBJECT_OTHER || a == b);
 }
 
 // Returns the first event from `event` on with the same subject as `type`, or NULL.
-static struct waiting *find(struct waiting *event, enum actor_event_type type)
+static struct queued_event *find(struct queued_event *event, enum actor_event_type type)
 {
     while (event != NULL && !is_same_subject(event->type, type)) {
         event = TAILQ_NEXT(event, entry);
@@ -43,24 +43,24 @@ static struct waiting *find(struct waiting *event, enum actor_event_type type)
 
 // --- Overflow ------------------------------------------------------------------------------------
 
-static void leave_out(struct hook_queue *queue, struct waiting *event)
+static void leave_out(struct hook_queue *queue, struct queued_event *event)
 {
     drop(queue, event);
-    queue->left_out++;
+    queue->dropped++;
 }
 
 // Drops `event`, its successor on the same subject, or both, if possible. Returns whether an event
 // was dropped. The end of a role whose start was delivered is never dropped, nor is the last state
 // of a subject.
-static bool leave_out_from(struct hook_queue *queue, struct waiting *event)
+static bool leave_out_from(struct hook_queue *queue, struct queued_event *event)
 {
-    struct waiting *next = find(TAILQ_NEXT(event, entry), event->type);
+    struct queued_event *next = find(TAILQ_NEXT(event, entry), event->type);
     bool is_repeated = event->is_reassert || event->type == ACTOR_EVENT_RENEW;
-    if (subject_of(event->type) == ABOUT_NOTHING || (next != NULL && is_repeated)) {
+    if (event_subject_of(event->type) == SUBJECT_NONE || (next != NULL && is_repeated)) {
         leave_out(queue, event);
-    } else if (next != NULL && event_begins(event->type) == event_begins(next->type)) {
+    } else if (next != NULL && event_begins_state(event->type) == event_begins_state(next->type)) {
         leave_out(queue, next->type == ACTOR_EVENT_RENEW ? next : event);
-    } else if (next != NULL && event_begins(event->type)) {
+    } else if (next != NULL && event_begins_state(event->type)) {
         leave_out(queue, next);
         leave_out(queue, event);
     } else {
@@ -71,7 +71,7 @@ static bool leave_out_from(struct hook_queue *queue, struct waiting *event)
 
 static void make_room(struct hook_queue *queue)
 {
-    struct waiting *event = TAILQ_FIRST(&queue->list);
+    struct queued_event *event = TAILQ_FIRST(&queue->list);
     while (event != NULL && !leave_out_from(queue, event)) {
         event = TAILQ_NEXT(event, entry);
     }
@@ -81,31 +81,31 @@ static void make_room(struct hook_queue *queue)
 
 static void drop_older(struct hook_queue *queue, enum actor_event_type type)
 {
-    struct waiting *older = find(TAILQ_FIRST(&queue->list), type);
+    struct queued_event *older = find(TAILQ_FIRST(&queue->list), type);
     if (older != NULL) {
         drop(queue, older);
     }
 }
 
-bool hook_queue_put(struct hook_queue *queue, enum actor_event_type type, const char *json,
-                    bool is_reassert)
+bool hook_queue_push(struct hook_queue *queue, enum actor_event_type type, const char *json,
+                     bool is_reassert)
 {
     size_t size = strlen(json) + 1;
     bool is_told = is_reassert && find(TAILQ_FIRST(&queue->list), type) != NULL;
-    if (is_told || (queue->is_ending && subject_of(type) >= ROLES)) {
+    if (is_told || (queue->is_ending && event_subject_of(type) >= ROLE_COUNT)) {
         return true;
     }
-    struct waiting *event = malloc(sizeof *event + size);
+    struct queued_event *event = malloc(sizeof *event + size);
     if (event == NULL) {
         return false;
     }
     event->type = type;
     event->is_reassert = is_reassert;
     memcpy(event->json, json, size);
-    if (queue->keeps_newest) {
+    if (queue->coalesces) {
         drop_older(queue, type);
     }
-    if (queue->count == EVENTS_WAITING_MAX) {
+    if (queue->count == HOOK_QUEUE_MAX) {
         make_room(queue);
     }
     TAILQ_INSERT_TAIL(&queue->list, event, entry);
@@ -113,18 +113,18 @@ bool hook_queue_put(struct hook_queue *queue, enum actor_event_type type, const 
     return true;
 }
 
-bool hook_queue_has_unsteady(const struct hook_queue *queue, const struct waiting *taken)
+bool hook_queue_has_unsteady(const struct hook_queue *queue, const struct queued_event *taken)
 {
-    const struct waiting *event = TAILQ_FIRST(&queue->list);
+    const struct queued_event *event = TAILQ_FIRST(&queue->list);
     while (event != NULL && event->type != ACTOR_EVENT_UNSTEADY) {
         event = TAILQ_NEXT(event, entry);
     }
     return event != NULL || (taken != NULL && taken->type == ACTOR_EVENT_UNSTEADY);
 }
 
-struct waiting *hook_queue_take(struct hook_queue *queue)
+struct queued_event *hook_queue_pop(struct hook_queue *queue)
 {
-    struct waiting *event = TAILQ_FIRST(&queue->list);
+    struct queued_event *event = TAILQ_FIRST(&queue->list);
     if (event != NULL) {
         TAILQ_REMOVE(&queue->list, event, entry);
         queue->count--;
@@ -132,9 +132,9 @@ struct waiting *hook_queue_take(struct hook_queue *queue)
     return event;
 }
 
-void hook_queue_return(struct hook_queue *queue, struct waiting *event)
+void hook_queue_requeue(struct hook_queue *queue, struct queued_event *event)
 {
-    if (queue->keeps_newest && find(TAILQ_FIRST(&queue->list), event->type) != NULL) {
+    if (queue->coalesces && find(TAILQ_FIRST(&queue->list), event->type) != NULL) {
         free(event);
         return;
     }
@@ -142,13 +142,13 @@ void hook_queue_return(struct hook_queue *queue, struct waiting *event)
     queue->count++;
 }
 
-void hook_queue_end(struct hook_queue *queue)
+void hook_queue_begin_shutdown(struct hook_queue *queue)
 {
-    struct waiting *event = TAILQ_FIRST(&queue->list), *next;
-    queue->keeps_newest = queue->is_ending = true;
+    struct queued_event *event = TAILQ_FIRST(&queue->list), *next;
+    queue->coalesces = queue->is_ending = true;
     for (; event != NULL; event = next) {
         next = TAILQ_NEXT(event, entry);
-        if (subject_of(event->type) >= ROLES || find(next, event->type) != NULL) {
+        if (event_subject_of(event->type) >= ROLE_COUNT || find(next, event->type) != NULL) {
             drop(queue, event);
         }
     }

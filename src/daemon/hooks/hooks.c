@@ -24,38 +24,38 @@ struct group_hooks {
     struct group_hooks *next;        // in the list of groups that were left
     struct group_settings *settings; // a copy of the name and the hooks
     struct group_settings *previous; // a copy that a running program may still need; NULL: none
-    struct roles roles;
-    struct programs *programs;
-    struct receivers *receivers;
+    struct role_state roles;
+    struct hook_exec *programs;
+    struct webhooks *receivers;
     uv_timer_t end;     // the deadline of the last hooks
     int64_t stop_by_ns; // the deadline of the `unsteady` hooks
 };
 
 struct hooks {
     uv_loop_t *loop;
-    struct client *client; // NULL until an HTTP hook needs the client
+    struct http_client *client; // NULL until an HTTP hook needs the client
     struct group_hooks *groups[GROUPS_MAX];
     struct group_hooks *left; // groups that were left, and whose last hooks still run
 };
 
 // --- Events --------------------------------------------------------------------------------------
 
-static void tell(struct group_hooks *group, enum actor_event_type type, const char *json,
+static void tell(struct group_hooks *group_hooks, enum actor_event_type type, const char *json,
                  bool is_reassert)
 {
-    programs_tell(group->programs, type, json, is_reassert);
-    receivers_tell(group->receivers, type, json, is_reassert);
+    hook_exec_enqueue(group_hooks->programs, type, json, is_reassert);
+    webhooks_enqueue(group_hooks->receivers, type, json, is_reassert);
 }
 
-static void reassert(struct group_hooks *group, const struct actor_event *event)
+static void reassert(struct group_hooks *group_hooks, const struct actor_event *event)
 {
     const struct utc_text time = utc_text(event->time_ms);
-    const struct roles_now now = {time.text, event->mono_ns};
-    for (int role = 0; role < ROLES; role++) {
+    const struct role_state_now now = {time.text, event->mono_ns};
+    for (int role = 0; role < ROLE_COUNT; role++) {
         enum actor_event_type type;
-        char *json = roles_reassert(&group->roles, (enum subject)role, now, &type);
+        char *json = role_state_reassert(&group_hooks->roles, (enum event_subject)role, now, &type);
         if (json != NULL) {
-            tell(group, type, json, true);
+            tell(group_hooks, type, json, true);
         }
         free(json);
     }
@@ -68,41 +68,42 @@ static int64_t stop_time_ns(const struct group_settings *settings)
     int64_t sum_ns = 0, longest_ns = 0;
     for (int i = 0; i < settings->hook_count; i++) {
         const struct hook *hook = &settings->hooks[i];
-        int64_t its_ns = hook->task.timeout_ns + PROGRAM_GRACE_MS * INT64_C(1000000);
-        sum_ns += retell_is_for(hook->events, ACTOR_EVENT_UNSTEADY) ? its_ns : 0;
+        int64_t its_ns = hook->task.timeout_ns + HOOK_EXEC_GRACE_MS * INT64_C(1000000);
+        sum_ns += hook_event_matches(hook->events, ACTOR_EVENT_UNSTEADY) ? its_ns : 0;
         longest_ns = its_ns > longest_ns ? its_ns : longest_ns;
     }
     return sum_ns > 0 ? sum_ns + longest_ns : 0;
 }
 
-static bool is_stopping(const void *self, const struct seat *seat)
+static bool is_stopping(const void *self, const struct agent_group *group)
 {
     const struct hooks *hooks = self;
-    const struct group_hooks *group = hooks->groups[seat->number];
-    return group != NULL && now_ns() < group->stop_by_ns &&
-           (programs_are_stopping(group->programs) || receivers_are_stopping(group->receivers));
+    const struct group_hooks *group_hooks = hooks->groups[group->number];
+    return group_hooks != NULL && now_ns() < group_hooks->stop_by_ns &&
+           (hook_exec_is_stopping(group_hooks->programs) ||
+            webhooks_are_stopping(group_hooks->receivers));
 }
 
-static void on_event(void *self, struct seat *seat, const struct actor_event *event,
+static void on_event(void *self, struct agent_group *group, const struct actor_event *event,
                      const char *json)
 {
     const struct hooks *hooks = self;
-    struct group_hooks *group = hooks->groups[seat->number];
-    if (group == NULL) {
+    struct group_hooks *group_hooks = hooks->groups[group->number];
+    if (group_hooks == NULL) {
         return;
     }
     if (event->type == ACTOR_EVENT_UNSTEADY) {
-        group->stop_by_ns = event->mono_ns + stop_time_ns(group->settings);
-        if ((seat->held_back & HELD_BY_DEPARTURE) != 0) {
-            programs_hurry(group->programs);
+        group_hooks->stop_by_ns = event->mono_ns + stop_time_ns(group_hooks->settings);
+        if ((group->disable_reasons & DISABLED_BY_DEPARTURE) != 0) {
+            hook_exec_prepare_leave(group_hooks->programs);
         }
     }
-    bool must_reassert = roles_must_reassert(&group->roles, event);
-    if (roles_event(&group->roles, event, json)) {
-        tell(group, event->type, json, false);
+    bool must_reassert = role_state_must_reassert(&group_hooks->roles, event);
+    if (role_state_event(&group_hooks->roles, event, json)) {
+        tell(group_hooks, event->type, json, false);
     }
     if (must_reassert) {
-        reassert(group, event);
+        reassert(group_hooks, event);
     }
 }
 
@@ -113,7 +114,7 @@ static enum status open_hooks(struct agent *agent, void **self)
 {
     struct hooks *hooks = calloc(1, sizeof *hooks);
     if (hooks == NULL) {
-        return STATUS_TROUBLE;
+        return STATUS_ERROR;
     }
     hooks->loop = actor_link_loop(agent->link);
     *self = hooks;
@@ -126,7 +127,7 @@ static void free_copy(struct group_settings *copy)
         return;
     }
     for (int i = 0; i < copy->hook_count; i++) {
-        task_free(&copy->hooks[i].task);
+        hook_action_free(&copy->hooks[i].task);
     }
     free(copy->hooks);
     free((char *)copy->name);
@@ -145,7 +146,7 @@ static struct group_settings *copy_settings(const struct group_settings *from)
     bool has_memory = to->name != NULL && to->hooks != NULL;
     for (int i = 0; has_memory && i < from->hook_count; i++) {
         to->hooks[i].events = from->hooks[i].events;
-        has_memory = task_copy(&from->hooks[i].task, &to->hooks[i].task);
+        has_memory = hook_action_copy(&from->hooks[i].task, &to->hooks[i].task);
         to->hook_count++;
     }
     if (!has_memory) {
@@ -178,78 +179,79 @@ static int64_t wait_ms(const struct hooks *hooks, const char *name)
 }
 
 // NULL: out of memory.
-static struct receivers *open_receivers(struct hooks *hooks, const struct group_settings *settings)
+static struct webhooks *open_receivers(struct hooks *hooks, const struct group_settings *settings)
 {
     if (hooks->client == NULL && needs_client(settings)) {
-        hooks->client = client_open(hooks->loop);
+        hooks->client = http_client_open(hooks->loop);
         if (hooks->client == NULL) {
             return NULL;
         }
     }
-    return receivers_new(hooks->loop, hooks->client, settings);
+    return webhooks_new(hooks->loop, hooks->client, settings);
 }
 
 // The roles are tracked in a group without hooks too, because a reload may add some.
-static void join(void *self, struct seat *seat, bool *has_memory)
+static void join(void *self, struct agent_group *group, bool *has_memory)
 {
     struct hooks *hooks = self;
-    const char *name = seat->settings->name;
-    struct group_hooks *group = calloc(1, sizeof *group);
-    hooks->groups[seat->number] = group;
-    if (group == NULL) {
+    const char *name = group->settings->name;
+    struct group_hooks *group_hooks = calloc(1, sizeof *group_hooks);
+    hooks->groups[group->number] = group_hooks;
+    if (group_hooks == NULL) {
         *has_memory = false;
         return;
     }
-    if (stop_time_ns(seat->settings) > 0) {
-        seat_retain_lease(seat);
+    if (stop_time_ns(group->settings) > 0) {
+        agent_group_retain_lease(group);
     }
-    group->owner = hooks;
-    uv_timer_init(hooks->loop, &group->end);
-    group->end.data = group;
-    group->settings = copy_settings(seat->settings);
-    *has_memory &= group->settings != NULL &&
-                   roles_init(&group->roles, name, actor_link_name(seat->agent->link));
+    group_hooks->owner = hooks;
+    uv_timer_init(hooks->loop, &group_hooks->end);
+    group_hooks->end.data = group_hooks;
+    group_hooks->settings = copy_settings(group->settings);
+    *has_memory &= group_hooks->settings != NULL &&
+                   role_state_init(&group_hooks->roles, name, actor_link_name(group->agent->link));
     if (*has_memory) {
-        group->programs = programs_new(hooks->loop, group->settings, wait_ms(hooks, name));
-        group->receivers = open_receivers(hooks, group->settings);
-        *has_memory = group->programs != NULL && group->receivers != NULL;
+        group_hooks->programs =
+            hook_exec_new(hooks->loop, group_hooks->settings, wait_ms(hooks, name));
+        group_hooks->receivers = open_receivers(hooks, group_hooks->settings);
+        *has_memory = group_hooks->programs != NULL && group_hooks->receivers != NULL;
     }
 }
 
 // False: out of memory, and the old hooks stay.
-static bool replace_hooks(struct group_hooks *group, const struct group_settings *settings)
+static bool replace_hooks(struct group_hooks *group_hooks, const struct group_settings *settings)
 {
     struct group_settings *copy = copy_settings(settings);
-    struct receivers *receivers = copy != NULL ? open_receivers(group->owner, copy) : NULL;
+    struct webhooks *receivers = copy != NULL ? open_receivers(group_hooks->owner, copy) : NULL;
     if (receivers == NULL) {
         free_copy(copy);
         return false;
     }
-    receivers_inherit(receivers, group->receivers);
-    group->receivers = receivers;
-    if (programs_update(group->programs, copy) == group->settings) {
-        free_copy(group->previous);
-        group->previous = group->settings;
+    webhooks_inherit(receivers, group_hooks->receivers);
+    group_hooks->receivers = receivers;
+    if (hook_exec_update(group_hooks->programs, copy) == group_hooks->settings) {
+        free_copy(group_hooks->previous);
+        group_hooks->previous = group_hooks->settings;
     } else {
-        free_copy(group->settings);
+        free_copy(group_hooks->settings);
     }
-    group->settings = copy;
+    group_hooks->settings = copy;
     return true;
 }
 
 // The reassertion gives new hooks the current roles, and lets old hooks repair external changes.
-static void on_reload(void *self, struct seat *seat, const struct group_settings *old,
+static void on_reload(void *self, struct agent_group *group, const struct group_settings *old,
                       bool *has_memory)
 {
     const struct hooks *hooks = self;
-    struct group_hooks *group = hooks->groups[seat->number];
+    struct group_hooks *group_hooks = hooks->groups[group->number];
     const struct actor_event now = {.time_ms = now_utc_ms(), .mono_ns = now_ns()};
     (void)old;
-    *has_memory &= replace_hooks(group, seat->settings);
-    if (stop_time_ns(group->settings) > 0) {
-        seat_retain_lease(seat);
+    *has_memory &= replace_hooks(group_hooks, group->settings);
+    if (stop_time_ns(group_hooks->settings) > 0) {
+        agent_group_retain_lease(group);
     }
-    reassert(group, &now);
+    reassert(group_hooks, &now);
 }
 
 static void on_closed(uv_handle_t *handle)
@@ -257,46 +259,46 @@ static void on_closed(uv_handle_t *handle)
     free(handle->data);
 }
 
-static void free_group(struct group_hooks *group)
+static void free_group(struct group_hooks *group_hooks)
 {
-    programs_free(group->programs);
-    receivers_free(group->receivers);
-    roles_free(&group->roles);
-    free_copy(group->settings);
-    free_copy(group->previous);
-    uv_close((uv_handle_t *)&group->end, on_closed);
+    hook_exec_free(group_hooks->programs);
+    webhooks_free(group_hooks->receivers);
+    role_state_free(&group_hooks->roles);
+    free_copy(group_hooks->settings);
+    free_copy(group_hooks->previous);
+    uv_close((uv_handle_t *)&group_hooks->end, on_closed);
 }
 
 // Frees a group that was left. At shutdown the group is not in that list: the timer only wakes the
 // loop, and part() frees the group.
 static void on_end(uv_timer_t *timer)
 {
-    struct group_hooks *group = timer->data, **at = &group->owner->left;
-    while (*at != NULL && *at != group) {
+    struct group_hooks *group_hooks = timer->data, **at = &group_hooks->owner->left;
+    while (*at != NULL && *at != group_hooks) {
         at = &(*at)->next;
     }
     if (*at != NULL) {
-        *at = group->next;
-        free_group(group);
+        *at = group_hooks->next;
+        free_group(group_hooks);
     }
 }
 
-static void leave(void *self, struct seat *seat)
+static void leave(void *self, struct agent_group *group)
 {
     struct hooks *hooks = self;
-    struct group_hooks *group = hooks->groups[seat->number];
-    if (group != NULL) {
+    struct group_hooks *group_hooks = hooks->groups[group->number];
+    if (group_hooks != NULL) {
         uv_update_time(hooks->loop);
-        uv_timer_start(&group->end, on_end, LAST_MS, 0);
-        programs_end(group->programs, LAST_MS);
-        receivers_end(group->receivers);
+        uv_timer_start(&group_hooks->end, on_end, LAST_MS, 0);
+        hook_exec_begin_shutdown(group_hooks->programs, LAST_MS);
+        webhooks_begin_shutdown(group_hooks->receivers);
     }
 }
 
-static bool group_is_busy(const struct group_hooks *group)
+static bool group_is_busy(const struct group_hooks *group_hooks)
 {
-    return uv_is_active((const uv_handle_t *)&group->end) &&
-           (programs_are_busy(group->programs) || receivers_are_busy(group->receivers));
+    return uv_is_active((const uv_handle_t *)&group_hooks->end) &&
+           (hook_exec_is_busy(group_hooks->programs) || webhooks_are_busy(group_hooks->receivers));
 }
 
 static bool is_busy(const void *self)
@@ -313,16 +315,16 @@ static bool is_busy(const void *self)
 }
 
 // A group whose last hooks still run is freed later, by on_end() or stop().
-static void part(void *self, struct seat *seat)
+static void part(void *self, struct agent_group *group)
 {
     struct hooks *hooks = self;
-    struct group_hooks *group = hooks->groups[seat->number];
-    hooks->groups[seat->number] = NULL;
-    if (group != NULL && group_is_busy(group)) {
-        group->next = hooks->left;
-        hooks->left = group;
-    } else if (group != NULL) {
-        free_group(group);
+    struct group_hooks *group_hooks = hooks->groups[group->number];
+    hooks->groups[group->number] = NULL;
+    if (group_hooks != NULL && group_is_busy(group_hooks)) {
+        group_hooks->next = hooks->left;
+        hooks->left = group_hooks;
+    } else if (group_hooks != NULL) {
+        free_group(group_hooks);
     }
 }
 
@@ -334,16 +336,16 @@ static void stop(void *self)
         hooks->left = first->next;
         free_group(first);
     }
-    client_close(hooks->client);
+    http_client_close(hooks->client);
 }
 
-const struct sink hooks_sink = {.open = open_hooks,
-                                .join = join,
-                                .event = on_event,
-                                .is_stopping = is_stopping,
-                                .reload = on_reload,
-                                .leave = leave,
-                                .is_busy = is_busy,
-                                .part = part,
-                                .stop = stop,
-                                .free = free};
+const struct module hooks_module = {.open = open_hooks,
+                                    .join = join,
+                                    .event = on_event,
+                                    .is_stopping = is_stopping,
+                                    .reload = on_reload,
+                                    .leave = leave,
+                                    .is_busy = is_busy,
+                                    .part = part,
+                                    .stop = stop,
+                                    .free = free};

@@ -19,7 +19,7 @@ static enum status open_reaper(struct agent *agent, void **self)
 {
     uv_signal_t *handle = calloc(1, sizeof *handle);
     if (handle == NULL) {
-        return STATUS_TROUBLE;
+        return STATUS_ERROR;
     }
     uv_signal_init(actor_link_loop(agent->link), handle);
     uv_signal_start(handle, on_child, SIGCHLD);
@@ -38,4 +38,4 @@ static void stop(void *self)
     uv_close(self, on_closed);
 }
 
-const struct sink reaper_sink = {.open = open_reaper, .stop = stop};
+const struct module reaper_module = {.open = open_reaper, .stop = stop};

@@ -20,17 +20,17 @@ enum { PAUSE_MS = 500, PAUSE_MAX_MS = 30000 };
 struct receiver {
     struct receiver *next;
     const struct group_settings *settings;
-    const struct task *task;
+    const struct hook_action *task;
     uint64_t events; // the union over all hooks with this URL
     struct hook_queue queue;
-    struct waiting *event; // the event in flight
-    struct caller *caller;
+    struct queued_event *event; // the event in flight
+    struct http_target *caller;
     uv_timer_t again;
     uint64_t pause_ms; // the backoff; 0: the last request got a final response
     bool is_ending;
 };
 
-struct receivers {
+struct webhooks {
     struct receiver *first;
 };
 
@@ -38,8 +38,8 @@ struct receivers {
 
 static void say(const struct receiver *receiver, enum actor_log_level level, const char *what)
 {
-    log_say(level, "group %s: %s %s", receiver->settings->name, task_shown(receiver->task).text,
-            what);
+    log_printf(level, "group %s: %s %s", receiver->settings->name,
+               hook_action_name(receiver->task).text, what);
 }
 
 static void tell_next(struct receiver *receiver);
@@ -56,7 +56,7 @@ static void pause_telling(struct receiver *receiver, const char *why)
     }
     receiver->pause_ms = receiver->pause_ms == 0 ? PAUSE_MS : 2 * receiver->pause_ms;
     receiver->pause_ms = receiver->pause_ms < PAUSE_MAX_MS ? receiver->pause_ms : PAUSE_MAX_MS;
-    hook_queue_return(&receiver->queue, receiver->event);
+    hook_queue_requeue(&receiver->queue, receiver->event);
     receiver->event = NULL;
     uv_timer_start(&receiver->again, on_again, receiver->pause_ms, 0);
 }
@@ -91,17 +91,17 @@ static void on_answered(void *context, int status, const char *why)
 
 static void tell_next(struct receiver *receiver)
 {
-    const struct waiting *first = TAILQ_FIRST(&receiver->queue.list);
+    const struct queued_event *first = TAILQ_FIRST(&receiver->queue.list);
     if (first != NULL && !receiver->is_ending && file_wait_is_needed(first->type)) {
         uv_timer_start(&receiver->again, on_again, FILE_WAIT_POLL_MS, 0);
         return;
     }
-    receiver->event = hook_queue_take(&receiver->queue);
+    receiver->event = hook_queue_pop(&receiver->queue);
     if (receiver->event == NULL) {
         return;
     }
-    char *json = retell_event(receiver->events, receiver->event->type, receiver->event->json);
-    if (json == NULL || !caller_send(receiver->caller, json)) {
+    char *json = hook_event_json(receiver->events, receiver->event->type, receiver->event->json);
+    if (json == NULL || !http_target_send(receiver->caller, json)) {
         pause_telling(receiver, "is not told now: there is no memory");
     }
     free(json);
@@ -110,10 +110,10 @@ static void tell_next(struct receiver *receiver)
 static void tell(struct receiver *receiver, enum actor_event_type type, const char *json,
                  bool is_reassert)
 {
-    if (!retell_is_for(receiver->events, type)) {
+    if (!hook_event_matches(receiver->events, type)) {
         return;
     }
-    if (!hook_queue_put(&receiver->queue, type, json, is_reassert)) {
+    if (!hook_queue_push(&receiver->queue, type, json, is_reassert)) {
         say(receiver, ACTOR_LOG_ERROR, "is not told of an event: there is no memory");
     }
     if (receiver->event == NULL && !uv_is_active((uv_handle_t *)&receiver->again)) {
@@ -134,14 +134,15 @@ static void on_closed(uv_handle_t *handle)
 
 static void free_receiver(struct receiver *receiver)
 {
-    caller_free(receiver->caller);
+    http_target_free(receiver->caller);
     free(receiver->event);
     hook_queue_clear(&receiver->queue);
     uv_close((uv_handle_t *)&receiver->again, on_closed);
 }
 
-static struct receiver *new_receiver(uv_loop_t *loop, struct client *client,
-                                     const struct group_settings *settings, const struct task *task)
+static struct receiver *new_receiver(uv_loop_t *loop, struct http_client *client,
+                                     const struct group_settings *settings,
+                                     const struct hook_action *task)
 {
     struct receiver *receiver = calloc(1, sizeof *receiver);
     if (receiver == NULL) {
@@ -150,7 +151,7 @@ static struct receiver *new_receiver(uv_loop_t *loop, struct client *client,
     receiver->settings = settings;
     receiver->task = task;
     receiver->caller =
-        caller_new(client, task->url, task->timeout_ns / 1000000, on_answered, receiver);
+        http_target_new(client, task->url, task->timeout_ns / 1000000, on_answered, receiver);
     hook_queue_init(&receiver->queue, true);
     uv_timer_init(loop, &receiver->again);
     receiver->again.data = receiver;
@@ -162,7 +163,7 @@ static struct receiver *new_receiver(uv_loop_t *loop, struct client *client,
 }
 
 // Returns the list link that points to the URL's receiver, or the final NULL link.
-static struct receiver **find(struct receivers *receivers, const char *url)
+static struct receiver **find(struct webhooks *receivers, const char *url)
 {
     struct receiver **at = &receivers->first;
     while (*at != NULL && strcmp((*at)->task->url, url) != 0) {
@@ -171,10 +172,10 @@ static struct receiver **find(struct receivers *receivers, const char *url)
     return at;
 }
 
-struct receivers *receivers_new(uv_loop_t *loop, struct client *client,
-                                const struct group_settings *settings)
+struct webhooks *webhooks_new(uv_loop_t *loop, struct http_client *client,
+                              const struct group_settings *settings)
 {
-    struct receivers *receivers = calloc(1, sizeof *receivers);
+    struct webhooks *receivers = calloc(1, sizeof *receivers);
     for (int i = 0; receivers != NULL && i < settings->hook_count; i++) {
         const struct hook *hook = &settings->hooks[i];
         if (hook->task.url == NULL) {
@@ -183,7 +184,7 @@ struct receivers *receivers_new(uv_loop_t *loop, struct client *client,
         struct receiver **at = find(receivers, hook->task.url);
         *at = *at != NULL ? *at : new_receiver(loop, client, settings, &hook->task);
         if (*at == NULL) {
-            receivers_free(receivers);
+            webhooks_free(receivers);
             return NULL;
         }
         (*at)->events |= hook->events;
@@ -191,11 +192,11 @@ struct receivers *receivers_new(uv_loop_t *loop, struct client *client,
     return receivers;
 }
 
-void receivers_inherit(struct receivers *receivers, struct receivers *old)
+void webhooks_inherit(struct webhooks *receivers, struct webhooks *old)
 {
     for (struct receiver **at = &receivers->first; *at != NULL; at = &(*at)->next) {
         struct receiver *fresh = *at, **old_at = find(old, fresh->task->url), *kept = *old_at;
-        if (kept != NULL && task_is_same(kept->task, fresh->task)) {
+        if (kept != NULL && hook_action_equal(kept->task, fresh->task)) {
             *old_at = kept->next;
             *at = kept;
             kept->next = fresh->next;
@@ -205,29 +206,29 @@ void receivers_inherit(struct receivers *receivers, struct receivers *old)
             free_receiver(fresh);
         }
     }
-    receivers_free(old);
+    webhooks_free(old);
 }
 
-void receivers_tell(struct receivers *receivers, enum actor_event_type type, const char *json,
-                    bool is_reassert)
+void webhooks_enqueue(struct webhooks *receivers, enum actor_event_type type, const char *json,
+                      bool is_reassert)
 {
     for (struct receiver *one = receivers->first; one != NULL; one = one->next) {
         tell(one, type, json, is_reassert);
     }
 }
 
-void receivers_end(struct receivers *receivers)
+void webhooks_begin_shutdown(struct webhooks *receivers)
 {
     for (struct receiver *one = receivers->first; one != NULL; one = one->next) {
         one->is_ending = true;
-        hook_queue_end(&one->queue);
+        hook_queue_begin_shutdown(&one->queue);
         if (uv_is_active((uv_handle_t *)&one->again)) {
             uv_timer_start(&one->again, on_again, 0, 0);
         }
     }
 }
 
-bool receivers_are_busy(const struct receivers *receivers)
+bool webhooks_are_busy(const struct webhooks *receivers)
 {
     bool are_busy = false;
     for (const struct receiver *one = receivers->first; one != NULL; one = one->next) {
@@ -236,7 +237,7 @@ bool receivers_are_busy(const struct receivers *receivers)
     return are_busy;
 }
 
-bool receivers_are_stopping(const struct receivers *receivers)
+bool webhooks_are_stopping(const struct webhooks *receivers)
 {
     bool is_any = false;
     for (const struct receiver *one = receivers->first; one != NULL; one = one->next) {
@@ -245,7 +246,7 @@ bool receivers_are_stopping(const struct receivers *receivers)
     return is_any;
 }
 
-void receivers_free(struct receivers *receivers)
+void webhooks_free(struct webhooks *receivers)
 {
     while (receivers != NULL && receivers->first != NULL) {
         struct receiver *first = receivers->first;

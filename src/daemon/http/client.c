@@ -11,7 +11,7 @@
 
 enum { ANSWER_MAX_BYTES = 65536 }; // response bodies are discarded
 
-struct client {
+struct http_client {
     CURLM *multi;
     uv_loop_t *loop;
     uv_timer_t timer;
@@ -19,17 +19,17 @@ struct client {
 
 struct watch {
     uv_poll_t poll;
-    struct client *client;
+    struct http_client *client;
     curl_socket_t socket;
 };
 
-struct caller {
-    struct client *client;
+struct http_target {
+    struct http_client *client;
     CURL *easy;
     struct curl_slist *headers;
     size_t answer_bytes;
     char why[CURL_ERROR_SIZE];
-    caller_answered_fn *answered;
+    http_response_fn *answered;
     void *context;
 };
 
@@ -37,7 +37,7 @@ struct caller {
 
 static void finish(CURL *easy, CURLcode result)
 {
-    struct caller *caller;
+    struct http_target *caller;
     long status = 0;
     char why[CURL_ERROR_SIZE];
     curl_easy_getinfo(easy, CURLINFO_PRIVATE, &caller);
@@ -48,7 +48,7 @@ static void finish(CURL *easy, CURLcode result)
     caller->answered(caller->context, (int)status, why);
 }
 
-static void finish_all(struct client *client)
+static void finish_all(struct http_client *client)
 {
     CURLMsg *message;
     int left;
@@ -61,7 +61,7 @@ static void finish_all(struct client *client)
 
 static size_t on_bytes(const char *bytes, size_t size, size_t count, void *context)
 {
-    struct caller *caller = context;
+    struct http_target *caller = context;
     (void)bytes;
     caller->answer_bytes += size * count;
     return caller->answer_bytes > ANSWER_MAX_BYTES ? 0 : size * count;
@@ -71,7 +71,7 @@ static size_t on_bytes(const char *bytes, size_t size, size_t count, void *conte
 
 static void on_due(uv_timer_t *timer)
 {
-    struct client *client = timer->data;
+    struct http_client *client = timer->data;
     int running;
     curl_multi_socket_action(client->multi, CURL_SOCKET_TIMEOUT, 0, &running);
     finish_all(client);
@@ -79,7 +79,7 @@ static void on_due(uv_timer_t *timer)
 
 static int on_timer_wanted(CURLM *multi, long wait_ms, void *context)
 {
-    struct client *client = context;
+    struct http_client *client = context;
     (void)multi;
     if (wait_ms < 0) {
         return uv_timer_stop(&client->timer);
@@ -91,7 +91,7 @@ static int on_timer_wanted(CURLM *multi, long wait_ms, void *context)
 static void on_ready(uv_poll_t *poll, int status, int events)
 {
     const struct watch *watch = poll->data;
-    struct client *client = watch->client;
+    struct http_client *client = watch->client;
     int running, flags = status < 0 ? CURL_CSELECT_ERR : 0;
     flags |= (events & UV_READABLE) != 0 ? CURL_CSELECT_IN : 0;
     flags |= (events & UV_WRITABLE) != 0 ? CURL_CSELECT_OUT : 0;
@@ -104,7 +104,7 @@ static void on_watch_closed(uv_handle_t *handle)
     free(handle->data);
 }
 
-static struct watch *watch_socket(struct client *client, curl_socket_t socket)
+static struct watch *watch_socket(struct http_client *client, curl_socket_t socket)
 {
     struct watch *watch = calloc(1, sizeof *watch);
     if (watch == NULL || uv_poll_init(client->loop, &watch->poll, socket) != 0) {
@@ -120,7 +120,7 @@ static struct watch *watch_socket(struct client *client, curl_socket_t socket)
 
 static int on_socket_wanted(CURL *easy, curl_socket_t socket, int what, void *context, void *known)
 {
-    struct client *client = context;
+    struct http_client *client = context;
     struct watch *watch = known;
     (void)easy;
     if (what == CURL_POLL_REMOVE) {
@@ -139,9 +139,9 @@ static int on_socket_wanted(CURL *easy, curl_socket_t socket, int what, void *co
 
 // --- Opening and closing -------------------------------------------------------------------------
 
-struct client *client_open(uv_loop_t *loop)
+struct http_client *http_client_open(uv_loop_t *loop)
 {
-    struct client *client = calloc(1, sizeof *client);
+    struct http_client *client = calloc(1, sizeof *client);
     if (client == NULL || curl_global_init(CURL_GLOBAL_DEFAULT) != CURLE_OK ||
         (client->multi = curl_multi_init()) == NULL) {
         free(client);
@@ -162,7 +162,7 @@ static void on_closed(uv_handle_t *handle)
     free(handle->data);
 }
 
-void client_close(struct client *client)
+void http_client_close(struct http_client *client)
 {
     if (client != NULL) {
         curl_multi_cleanup(client->multi);
@@ -173,7 +173,7 @@ void client_close(struct client *client)
 // --- Requests ------------------------------------------------------------------------------------
 
 // With QUICK_EXIT, a timeout does not wait for libcurl's resolver thread.
-static void set_options(const struct caller *caller, const char *url, int64_t timeout_ms)
+static void set_options(const struct http_target *caller, const char *url, int64_t timeout_ms)
 {
     CURL *easy = caller->easy;
     curl_easy_setopt(easy, CURLOPT_URL, url);
@@ -189,11 +189,11 @@ static void set_options(const struct caller *caller, const char *url, int64_t ti
     curl_easy_setopt(easy, CURLOPT_PRIVATE, caller);
 }
 
-struct caller *caller_new(struct client *client, const char *url, int64_t timeout_ms,
-                          caller_answered_fn *answered, void *context)
+struct http_target *http_target_new(struct http_client *client, const char *url, int64_t timeout_ms,
+                                    http_response_fn *answered, void *context)
 {
     char agent[64];
-    struct caller *caller = calloc(1, sizeof *caller);
+    struct http_target *caller = calloc(1, sizeof *caller);
     if (caller == NULL || (caller->easy = curl_easy_init()) == NULL) {
         free(caller);
         return NULL;
@@ -208,7 +208,7 @@ struct caller *caller_new(struct client *client, const char *url, int64_t timeou
     return caller;
 }
 
-void caller_free(struct caller *caller)
+void http_target_free(struct http_target *caller)
 {
     if (caller != NULL) {
         curl_multi_remove_handle(caller->client->multi, caller->easy);
@@ -218,7 +218,7 @@ void caller_free(struct caller *caller)
     }
 }
 
-bool caller_send(struct caller *caller, const char *json)
+bool http_target_send(struct http_target *caller, const char *json)
 {
     caller->answer_bytes = 0;
     caller->why[0] = '\0';

@@ -8,30 +8,30 @@
 #include <stdint.h>
 
 struct uv_loop_s;
-struct client;
+struct http_client;
 
 // A single URL with at most one request in flight. An unresponsive server delays no other caller.
-struct caller;
+struct http_target;
 
 // `status` is the HTTP status, or 0 without a response, with the cause in `why`. The callback may
 // send the next request or free the caller.
-typedef void caller_answered_fn(void *context, int status, const char *why);
+typedef void http_response_fn(void *context, int status, const char *why);
 
 // Returns NULL if out of memory, or if the build has no HTTP client.
-struct client *client_open(struct uv_loop_s *loop);
+struct http_client *http_client_open(struct uv_loop_s *loop);
 
 // Closes the loop handles. All callers must have been freed. Accepts NULL.
-void client_close(struct client *client);
+void http_client_close(struct http_client *client);
 
 // Returns NULL if out of memory.
-struct caller *caller_new(struct client *client, const char *url, int64_t timeout_ms,
-                          caller_answered_fn *answered, void *context);
+struct http_target *http_target_new(struct http_client *client, const char *url, int64_t timeout_ms,
+                                    http_response_fn *answered, void *context);
 
 // Aborts a request in flight. Accepts NULL.
-void caller_free(struct caller *caller);
+void http_target_free(struct http_target *caller);
 
 // Sends a POST with `json`, or a GET if `json` is NULL. No request may be in flight. Returns false
 // if out of memory.
-bool caller_send(struct caller *caller, const char *json);
+bool http_target_send(struct http_target *caller, const char *json);
 
 #endif

@@ -4,19 +4,19 @@
 
 #include <stddef.h>
 
-struct client *client_open(struct uv_loop_s *loop)
+struct http_client *http_client_open(struct uv_loop_s *loop)
 {
     (void)loop;
     return NULL;
 }
 
-void client_close(struct client *client)
+void http_client_close(struct http_client *client)
 {
     (void)client;
 }
 
-struct caller *caller_new(struct client *client, const char *url, int64_t timeout_ms,
-                          caller_answered_fn *answered, void *context)
+struct http_target *http_target_new(struct http_client *client, const char *url, int64_t timeout_ms,
+                                    http_response_fn *answered, void *context)
 {
     (void)client;
     (void)url;
@@ -26,12 +26,12 @@ struct caller *caller_new(struct client *client, const char *url, int64_t timeou
     return NULL;
 }
 
-void caller_free(struct caller *caller)
+void http_target_free(struct http_target *caller)
 {
     (void)caller;
 }
 
-bool caller_send(struct caller *caller, const char *json)
+bool http_target_send(struct http_target *caller, const char *json)
 {
     (void)caller;
     (void)json;

@@ -74,12 +74,12 @@ static int open_port(const char *place, bool listens, char *why, size_t why_size
         return -EIO;
     }
     int fd = bind_port(found, listens);
-    int fault = errno == EADDRINUSE ? -EADDRINUSE : -EIO;
+    int failure = errno == EADDRINUSE ? -EADDRINUSE : -EIO;
     if (fd < 0) {
         snprintf(why, why_size, "cannot listen there: %s", strerror(errno));
     }
     freeaddrinfo(found);
-    return fd < 0 ? fault : fd;
+    return fd < 0 ? failure : fd;
 }
 
 // --- Unix sockets --------------------------------------------------------------------------------

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Listening endpoints: a host and port, or the path of a Unix socket.
-#ifndef DAEMON_PLACE_H
-#define DAEMON_PLACE_H
+#ifndef DAEMON_HTTP_HTTP_PLACE_H
+#define DAEMON_HTTP_HTTP_PLACE_H
 
 #include <stdbool.h>
 #include <stddef.h>

@@ -40,7 +40,7 @@ struct server {
     struct MHD_Daemon *daemon;
     uv_poll_t poll;
     uv_timer_t timer; // for libmicrohttpd's timeouts
-    uv_timer_t guard; // checks for slow clients while connections exist
+    uv_timer_t auth;  // checks for slow clients while connections exist
     int open_handles;
     struct connection *connections;
     unsigned connection_count;
@@ -61,7 +61,7 @@ const char *request_query(const struct request *request, const char *name)
     return MHD_lookup_connection_value(request->connection, MHD_GET_ARGUMENT_KIND, name);
 }
 
-void request_caller(const struct request *request, char *ip)
+void request_client_ip(const struct request *request, char *ip)
 {
     const struct sockaddr *from =
         MHD_get_connection_info(request->connection, MHD_CONNECTION_INFO_CLIENT_ADDRESS)
@@ -80,70 +80,70 @@ void request_caller(const struct request *request, char *ip)
     }
 }
 
-void answer_refuse(struct answer *answer, unsigned status, const char *format, ...)
+void response_error(struct response *response, unsigned status, const char *format, ...)
 {
     char sentence[512];
     va_list args;
     va_start(args, format);
     vsnprintf(sentence, sizeof sentence, format, args);
     va_end(args);
-    json_t *fault = json_pack("{s:s}", "error", sentence);
-    free(answer->body);
-    answer->status = status;
-    answer->body = json_dumps(fault, 0);
-    json_decref(fault);
+    json_t *error = json_pack("{s:s}", "error", sentence);
+    free(response->body);
+    response->status = status;
+    response->body = json_dumps(error, 0);
+    json_decref(error);
 }
 
 static void wake(void *context);
 
 static struct MHD_Response *make_response(struct server *server, struct MHD_Connection *connection,
-                                          struct answer *answer)
+                                          struct response *response)
 {
-    if (answer->stream != NULL) {
-        return stream_response(answer->stream, connection, server->timer.loop, wake, server);
+    if (response->stream != NULL) {
+        return stream_response(response->stream, connection, server->timer.loop, wake, server);
     }
-    if (answer->page != NULL) {
-        size_t len = answer->status == MHD_HTTP_OK ? answer->page->len : 0;
-        return MHD_create_response_from_buffer(len, (void *)answer->page->html,
+    if (response->page != NULL) {
+        size_t len = response->status == MHD_HTTP_OK ? response->page->len : 0;
+        return MHD_create_response_from_buffer(len, (void *)response->page->html,
                                                MHD_RESPMEM_PERSISTENT);
     }
-    if (answer->body == NULL) {
+    if (response->body == NULL) {
         return MHD_create_response_from_buffer(2, (void *)"{}", MHD_RESPMEM_PERSISTENT);
     }
-    return MHD_create_response_from_buffer(strlen(answer->body), answer->body,
+    return MHD_create_response_from_buffer(strlen(response->body), response->body,
                                            MHD_RESPMEM_MUST_FREE);
 }
 
-static void add_headers(struct MHD_Response *response, const struct answer *answer)
+static void add_headers(struct MHD_Response *mhd_response, const struct response *response)
 {
-    const struct page *page = answer->page;
-    const char *type = page != NULL           ? "text/html; charset=utf-8"
-                       : answer->type != NULL ? answer->type
-                                              : "application/json";
-    MHD_add_response_header(response, MHD_HTTP_HEADER_CONTENT_TYPE, type);
-    MHD_add_response_header(response, MHD_HTTP_HEADER_CACHE_CONTROL,
+    const struct page *page = response->page;
+    const char *type = page != NULL             ? "text/html; charset=utf-8"
+                       : response->type != NULL ? response->type
+                                                : "application/json";
+    MHD_add_response_header(mhd_response, MHD_HTTP_HEADER_CONTENT_TYPE, type);
+    MHD_add_response_header(mhd_response, MHD_HTTP_HEADER_CACHE_CONTROL,
                             page != NULL ? "no-cache" : "no-store");
     if (page != NULL) {
-        MHD_add_response_header(response, MHD_HTTP_HEADER_ETAG, page->etag);
-        MHD_add_response_header(response, "Content-Security-Policy", page->policy);
-        MHD_add_response_header(response, "Referrer-Policy", "no-referrer");
+        MHD_add_response_header(mhd_response, MHD_HTTP_HEADER_ETAG, page->etag);
+        MHD_add_response_header(mhd_response, "Content-Security-Policy", page->policy);
+        MHD_add_response_header(mhd_response, "Referrer-Policy", "no-referrer");
     }
 }
 
 static enum MHD_Result send_answer(struct server *server, struct MHD_Connection *connection,
-                                   struct answer *answer, const char *allow)
+                                   struct response *response, const char *allow)
 {
-    struct MHD_Response *response = make_response(server, connection, answer);
-    if (response == NULL) {
-        free(answer->body);
+    struct MHD_Response *mhd_response = make_response(server, connection, response);
+    if (mhd_response == NULL) {
+        free(response->body);
         return MHD_NO;
     }
-    add_headers(response, answer);
+    add_headers(mhd_response, response);
     if (allow != NULL) {
-        MHD_add_response_header(response, MHD_HTTP_HEADER_ALLOW, allow);
+        MHD_add_response_header(mhd_response, MHD_HTTP_HEADER_ALLOW, allow);
     }
-    enum MHD_Result queued = MHD_queue_response(connection, answer->status, response);
-    MHD_destroy_response(response);
+    enum MHD_Result queued = MHD_queue_response(connection, response->status, mhd_response);
+    MHD_destroy_response(mhd_response);
     return queued;
 }
 
@@ -183,7 +183,8 @@ static void name_paths(const struct site *site, char *text, size_t size)
 }
 
 // Dispatches a request. Returns the value of the Allow header for a 405 response, otherwise NULL.
-static const char *serve(const struct site *site, struct request *request, struct answer *answer)
+static const char *serve(const struct site *site, struct request *request,
+                         struct response *response)
 {
     const char *allow = NULL;
     for (size_t i = 0; i < site->route_count; i++) {
@@ -192,17 +193,17 @@ static const char *serve(const struct site *site, struct request *request, struc
             continue;
         }
         if (strcmp(route->method, request->method) == 0) {
-            route->serve(site->context, request, answer);
+            route->serve(site->context, request, response);
             return NULL;
         }
         allow = strcmp(route->method, "GET") == 0 ? "GET, HEAD" : route->method;
     }
     if (allow != NULL) {
-        answer_refuse(answer, MHD_HTTP_METHOD_NOT_ALLOWED, "this path takes %s", allow);
+        response_error(response, MHD_HTTP_METHOD_NOT_ALLOWED, "this path takes %s", allow);
     } else {
         char paths[400];
         name_paths(site, paths, sizeof paths);
-        answer_refuse(answer, MHD_HTTP_NOT_FOUND, "there is no such path, but %s", paths);
+        response_error(response, MHD_HTTP_NOT_FOUND, "there is no such path, but %s", paths);
     }
     return allow;
 }
@@ -240,7 +241,7 @@ static enum MHD_Result reply(struct server *server, struct MHD_Connection *conne
 {
     struct connection *ours = connection_of(connection);
     const struct site *site = server->site;
-    struct answer answer = {.status = MHD_HTTP_OK};
+    struct response response = {.status = MHD_HTTP_OK};
     struct request request = {
         .connection = connection,
         .method = strcmp(method, "HEAD") == 0 ? "GET" : method,
@@ -250,14 +251,14 @@ static enum MHD_Result reply(struct server *server, struct MHD_Connection *conne
     };
     const char *allow = NULL;
     if (ours->body_len > REQUEST_MAX_BYTES) {
-        answer_refuse(&answer, MHD_HTTP_CONTENT_TOO_LARGE, "a body has at most %d bytes",
-                      REQUEST_MAX_BYTES);
-    } else if (site->admit == NULL || site->admit(site->admit_context, &request, &answer)) {
-        allow = serve(site, &request, &answer);
+        response_error(&response, MHD_HTTP_CONTENT_TOO_LARGE, "a body has at most %d bytes",
+                       REQUEST_MAX_BYTES);
+    } else if (site->admit == NULL || site->admit(site->admit_context, &request, &response)) {
+        allow = serve(site, &request, &response);
     }
     forget_body(ours);
-    ours->stream = answer.stream;
-    return send_answer(server, connection, &answer, allow);
+    ours->stream = response.stream;
+    return send_answer(server, connection, &response, allow);
 }
 
 // Whether to reject an oversized request before its body arrives: the client is waiting for 100
@@ -313,17 +314,17 @@ static void on_answered(void *context, struct MHD_Connection *connection, void *
 
 // Closes connections that trickle bytes: such a client avoids the idle timeout, but never completes
 // a request.
-static void end_slow_ones(uv_timer_t *guard)
+static void end_slow_ones(uv_timer_t *auth)
 {
-    const struct server *server = guard->data;
-    uint64_t now_ms = uv_now(guard->loop);
+    const struct server *server = auth->data;
+    uint64_t now_ms = uv_now(auth->loop);
     for (struct connection *one = server->connections; one != NULL; one = one->next) {
         if (one->stream == NULL && now_ms - one->answered_ms > UNANSWERED_MAX_MS) {
             shutdown(one->fd, SHUT_RDWR);
         }
     }
     if (server->connections == NULL) {
-        uv_timer_stop(guard);
+        uv_timer_stop(auth);
     }
 }
 
@@ -357,8 +358,8 @@ static void remember(struct server *server, struct MHD_Connection *connection,
         if (++server->connection_count > server->site->connections_max) {
             make_room(server);
         }
-        if (!uv_is_active((uv_handle_t *)&server->guard)) {
-            uv_timer_start(&server->guard, end_slow_ones, LOOK_MS, LOOK_MS);
+        if (!uv_is_active((uv_handle_t *)&server->auth)) {
+            uv_timer_start(&server->auth, end_slow_ones, LOOK_MS, LOOK_MS);
         }
     }
     *socket_context = ours;
@@ -444,7 +445,7 @@ static struct MHD_Daemon *start_daemon(struct server *server, int fd)
         MHD_USE_EPOLL | MHD_USE_ERROR_LOG | MHD_ALLOW_SUSPEND_RESUME, 0, NULL, NULL, on_request,
         server, MHD_OPTION_EXTERNAL_LOGGER, ignore_line, NULL, MHD_OPTION_LISTEN_SOCKET, fd,
         MHD_OPTION_CONNECTION_LIMIT,
-        server->site->connections_max + (server->site->makes_room ? SPARE_CONNECTIONS : 0),
+        server->site->connections_max + (server->site->evicts_idle ? SPARE_CONNECTIONS : 0),
         MHD_OPTION_CONNECTION_MEMORY_LIMIT, (size_t)CONNECTION_BYTES, MHD_OPTION_CONNECTION_TIMEOUT,
         (unsigned)SILENCE_MAX_S, MHD_OPTION_NOTIFY_COMPLETED, on_answered, server,
         MHD_OPTION_NOTIFY_CONNECTION, on_connection, server, MHD_OPTION_END);
@@ -454,9 +455,9 @@ static void watch(struct server *server, uv_loop_t *loop)
 {
     int fd = MHD_get_daemon_info(server->daemon, MHD_DAEMON_INFO_EPOLL_FD)->epoll_fd;
     uv_timer_init(loop, &server->timer);
-    uv_timer_init(loop, &server->guard);
+    uv_timer_init(loop, &server->auth);
     uv_poll_init(loop, &server->poll, fd);
-    server->timer.data = server->guard.data = server->poll.data = server;
+    server->timer.data = server->auth.data = server->poll.data = server;
     server->open_handles = 3;
     uv_poll_start(&server->poll, UV_READABLE, on_readable);
 }
@@ -520,7 +521,7 @@ void server_close(struct server *server)
         place_leave(server->place);
         finish_streams(server);
         uv_close((uv_handle_t *)&server->timer, on_handle_closed);
-        uv_close((uv_handle_t *)&server->guard, on_handle_closed);
+        uv_close((uv_handle_t *)&server->auth, on_handle_closed);
         uv_close((uv_handle_t *)&server->poll, on_handle_closed);
         MHD_stop_daemon(server->daemon);
     }

@@ -24,7 +24,7 @@ struct request { // valid only during the handler call
     size_t body_len;
 };
 
-struct answer {
+struct response {
     unsigned status;         // default: 200
     const char *type;        // Content-Type; NULL: JSON
     char *body;              // from malloc(), freed by the server; NULL: "{}"
@@ -32,23 +32,24 @@ struct answer {
     const struct page *page; // a cacheable HTML page; status 304 omits the body
 };
 
-typedef void serve_fn(void *context, const struct request *request, struct answer *answer);
+typedef void route_handler_fn(void *context, const struct request *request,
+                              struct response *response);
 
 struct route {
     const char *method; // GET serves HEAD as well
     const char *path;   // * matches one path segment
-    serve_fn *serve;
+    route_handler_fn *serve;
 };
 
 struct site {
     const struct route *routes;
     size_t route_count;
     // Runs before routing. To reject a request, fills in `answer` and returns false. May be NULL.
-    bool (*admit)(const void *context, const struct request *request, struct answer *answer);
+    bool (*admit)(const void *context, const struct request *request, struct response *response);
     const void *admit_context;
     void *context;
     unsigned connections_max;
-    bool makes_room; // at the limit, a new connection evicts the longest-idle connection
+    bool evicts_idle; // at the limit, a new connection evicts the longest-idle connection
 };
 
 // Return a header or a query parameter, or NULL if absent.
@@ -56,11 +57,11 @@ const char *request_header(const struct request *request, const char *name);
 const char *request_query(const struct request *request, const char *name);
 
 // Writes the client's IP address to `ip`, a buffer of INET6_ADDRSTRLEN; "" for a Unix socket.
-void request_caller(const struct request *request, char *ip);
+void request_client_ip(const struct request *request, char *ip);
 
 // Sets an error response with the body {"error": MESSAGE}.
-__attribute__((format(printf, 3, 4))) void answer_refuse(struct answer *answer, unsigned status,
-                                                         const char *format, ...);
+__attribute__((format(printf, 3, 4))) void response_error(struct response *response,
+                                                          unsigned status, const char *format, ...);
 
 // Listens on an endpoint (http_place.h). Returns 0 or an error of place_listen(). `site` must
 // outlive the server.

@@ -112,7 +112,7 @@ void stream_write(struct stream *stream, const char *text, size_t len)
     go_on(stream);
 }
 
-void stream_bound(struct stream *stream, size_t bytes)
+void stream_limit(struct stream *stream, size_t bytes)
 {
     stream->most = stream->used + bytes;
 }

@@ -23,7 +23,7 @@ struct stream *stream_new(stream_ended_fn *ended, void *context);
 void stream_write(struct stream *stream, const char *text, size_t len);
 
 // Limits the buffer to its current length plus `bytes`. An overflow disconnects the reader.
-void stream_bound(struct stream *stream, size_t bytes);
+void stream_limit(struct stream *stream, size_t bytes);
 
 // Ends the response once the buffered data is sent.
 void stream_end(struct stream *stream);

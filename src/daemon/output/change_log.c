@@ -14,14 +14,14 @@ static enum status open_change_log(struct agent *agent, void **self)
 {
     (void)agent;
     *self = calloc(GROUPS_MAX, sizeof(struct leader_track));
-    return *self != NULL ? STATUS_OK : STATUS_TROUBLE;
+    return *self != NULL ? STATUS_OK : STATUS_ERROR;
 }
 
-static void join(void *self, struct seat *seat, bool *has_memory)
+static void join(void *self, struct agent_group *group, bool *has_memory)
 {
     struct leader_track *tracks = self;
     (void)has_memory;
-    tracks[seat->number] = (struct leader_track){0};
+    tracks[group->number] = (struct leader_track){0};
 }
 
 static const char *mark_own(const struct actor_event *event, const char *name)
@@ -33,38 +33,38 @@ static void log_leader(const struct leader_track *track, const struct actor_even
 {
     char history[160] = "the first since this node joined";
     if (track->leader[0] == '\0') {
-        log_say(ACTOR_LOG_NOTICE, "group %s: %s%s is no longer the steady leader: %s", event->group,
-                track->previous, mark_own(event, track->previous), track->cause);
+        log_printf(ACTOR_LOG_NOTICE, "group %s: %s%s is no longer the steady leader: %s",
+                   event->group, track->previous, mark_own(event, track->previous), track->cause);
         return;
     }
     if (track->previous[0] != '\0') {
         snprintf(history, sizeof history, "after %s (%s)", track->previous, track->cause);
     }
-    log_say(ACTOR_LOG_NOTICE, "group %s: %s%s is the steady leader, epoch %" PRIu64 ", %s",
-            event->group, track->leader, mark_own(event, track->leader), event->epoch, history);
+    log_printf(ACTOR_LOG_NOTICE, "group %s: %s%s is the steady leader, epoch %" PRIu64 ", %s",
+               event->group, track->leader, mark_own(event, track->leader), event->epoch, history);
 }
 
-static void on_event(void *self, struct seat *seat, const struct actor_event *event,
+static void on_event(void *self, struct agent_group *group, const struct actor_event *event,
                      const char *json)
 {
-    struct leader_track *track = (struct leader_track *)self + seat->number;
+    struct leader_track *track = (struct leader_track *)self + group->number;
     bool has_changed = leader_track_event(track, event);
     (void)json;
-    if (seat->agent->settings->log_level < ACTOR_LOG_NOTICE) {
+    if (group->agent->settings->log_level < ACTOR_LOG_NOTICE) {
         return;
     }
     if (event->type == ACTOR_EVENT_JOIN) {
         bool is_back = event->reason != NULL && strcmp(event->reason, "returned") == 0;
-        log_say(ACTOR_LOG_NOTICE, "group %s: member %s %s", event->group, event->member,
-                is_back ? "returned" : "joined");
+        log_printf(ACTOR_LOG_NOTICE, "group %s: member %s %s", event->group, event->member,
+                   is_back ? "returned" : "joined");
     } else if (event->type == ACTOR_EVENT_LEAVE) {
-        log_say(ACTOR_LOG_NOTICE, "group %s: member %s left: %s", event->group, event->member,
-                leader_track_reason(event->reason));
+        log_printf(ACTOR_LOG_NOTICE, "group %s: member %s left: %s", event->group, event->member,
+                   leader_track_reason(event->reason));
     }
     if (has_changed) {
         log_leader(track, event);
     }
 }
 
-const struct sink change_log_sink = {
+const struct module change_log_module = {
     .open = open_change_log, .join = join, .event = on_event, .free = free};

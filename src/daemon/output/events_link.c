@@ -78,8 +78,8 @@ enum status events_link_open(struct events_link **result, struct agent *agent)
         error = actor_link_new(&link->link, config);
     }
     if (error != ACTOR_OK) {
-        log_say(ACTOR_LOG_ERROR, "--events-to: %s",
-                config != NULL ? actor_link_config_why(config) : actor_strerror(error));
+        log_printf(ACTOR_LOG_ERROR, "--events-to: %s",
+                   config != NULL ? actor_link_config_why(config) : actor_strerror(error));
         free(link);
         link = NULL;
     } else {
@@ -87,7 +87,7 @@ enum status events_link_open(struct events_link **result, struct agent *agent)
     }
     actor_link_config_free(config);
     *result = agent->events_link = link;
-    return error == ACTOR_OK ? STATUS_OK : error == ACTOR_ENOMEM ? STATUS_TROUBLE : STATUS_USAGE;
+    return error == ACTOR_OK ? STATUS_OK : error == ACTOR_ENOMEM ? STATUS_ERROR : STATUS_USAGE;
 }
 
 struct actor_link *events_link_of(struct events_link *link, const struct agent *agent)

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 // A second link that only publishes events (--events-to), for groups whose transport has no topics.
-#ifndef DAEMON_EVENTS_LINK_H
-#define DAEMON_EVENTS_LINK_H
+#ifndef DAEMON_OUTPUT_EVENTS_LINK_H
+#define DAEMON_OUTPUT_EVENTS_LINK_H
 
 #include "daemon/agent/module.h"
 

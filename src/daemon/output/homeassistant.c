@@ -99,10 +99,10 @@ static void describe_all(void *self)
     struct agent *agent = discovery->agent;
     struct actor_link *link = events_link_of(agent->events_link, agent);
     describe_node(link);
-    for (const struct seat *seat = seat_next(agent, NULL); seat != NULL;
-         seat = seat_next(agent, seat)) {
-        if (discovery->expiry_s[seat->number] > 0) {
-            describe_group(link, seat->settings->name, discovery->expiry_s[seat->number]);
+    for (const struct agent_group *group = agent_next_group(agent, NULL); group != NULL;
+         group = agent_next_group(agent, group)) {
+        if (discovery->expiry_s[group->number] > 0) {
+            describe_group(link, group->settings->name, discovery->expiry_s[group->number]);
         }
     }
 }
@@ -114,7 +114,7 @@ static enum status open_discovery(struct agent *agent, void **self)
     }
     struct discovery *discovery = calloc(1, sizeof *discovery);
     if (discovery == NULL) {
-        return STATUS_TROUBLE;
+        return STATUS_ERROR;
     }
     discovery->agent = agent;
     if (agent->events_link != NULL) {
@@ -125,12 +125,12 @@ static enum status open_discovery(struct agent *agent, void **self)
 }
 
 // Both state topics of a group are published at least once a cycle.
-static void on_event(void *self, struct seat *seat, const struct actor_event *event,
+static void on_event(void *self, struct agent_group *group, const struct actor_event *event,
                      const char *json)
 {
     struct discovery *discovery = self;
-    struct actor_link *link = events_link_of(seat->agent->events_link, seat->agent);
-    json_int_t *expiry_s = &discovery->expiry_s[seat->number];
+    struct actor_link *link = events_link_of(group->agent->events_link, group->agent);
+    json_int_t *expiry_s = &discovery->expiry_s[group->number];
     (void)json;
     if (event->type == ACTOR_EVENT_SETUP) {
         *expiry_s = 2 * (event->cycle_ns + event->gap_ns) / 1000000000 + 1;
@@ -142,4 +142,5 @@ static void on_event(void *self, struct seat *seat, const struct actor_event *ev
     }
 }
 
-const struct sink homeassistant_sink = {.open = open_discovery, .event = on_event, .free = free};
+const struct module homeassistant_module = {
+    .open = open_discovery, .event = on_event, .free = free};

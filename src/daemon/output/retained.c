@@ -17,22 +17,23 @@ enum {
 
 static const int64_t ms_ns = 1000000;
 
-void kept_init(struct kept *kept, struct actor_link *link, const char *group, int64_t drain_ns)
+void retained_init(struct retained_topics *kept, struct actor_link *link, const char *group,
+                   int64_t drain_ns)
 {
     const char *prefix = actor_link_prefix(link);
-    *kept = (struct kept){.link = link, .drain_ns = drain_ns, .renew_ns = INT64_MAX};
+    *kept = (struct retained_topics){.link = link, .drain_ns = drain_ns, .renew_ns = INT64_MAX};
     snprintf(kept->leader_topic, TOPIC_MAX, "%s/%s/leader", prefix, group);
     snprintf(kept->roster_topic, TOPIC_MAX, "%s/%s/roster", prefix, group);
     snprintf(kept->steady_topic, TOPIC_MAX, "%s/%s/steady", prefix, group);
 }
 
-static void forget_roster(struct kept *kept)
+static void forget_roster(struct retained_topics *kept)
 {
     json_decref(kept->roster);
     kept->roster = NULL;
 }
 
-void kept_free(struct kept *kept)
+void retained_free(struct retained_topics *kept)
 {
     forget_roster(kept);
 }
@@ -48,8 +49,8 @@ static int64_t seconds_within(int64_t time_ms, int64_t life_ms)
 }
 
 // Adds `until` and `for` to the object, publishes it with an expiry of `keep_s`, and frees it.
-static void publish(struct kept *kept, const char *topic, json_t *object, struct kept_now now,
-                    int64_t for_ns, int64_t keep_s)
+static void publish(struct retained_topics *kept, const char *topic, json_t *object,
+                    struct retained_now now, int64_t for_ns, int64_t keep_s)
 {
     int64_t for_ms = for_ns / ms_ns;
     json_object_set_new(object, "until", json_string(utc_text(now.time_ms + for_ms).text));
@@ -62,12 +63,12 @@ static void publish(struct kept *kept, const char *topic, json_t *object, struct
     json_decref(object);
 }
 
-static struct kept_now time_of(const struct actor_event *event)
+static struct retained_now time_of(const struct actor_event *event)
 {
-    return (struct kept_now){.time_ms = event->time_ms, .mono_ns = event->mono_ns};
+    return (struct retained_now){.time_ms = event->time_ms, .mono_ns = event->mono_ns};
 }
 
-static void clear(struct kept *kept, const char *topic)
+static void clear(struct retained_topics *kept, const char *topic)
 {
     actor_link_publish(kept->link, topic, "", 0, true);
 }
@@ -76,7 +77,7 @@ static void clear(struct kept *kept, const char *topic)
 
 // The message expires within a cycle and a gap. If the broker's whole seconds make the message
 // expire before the turn ends, another renewal is scheduled.
-void kept_renew(struct kept *kept, struct kept_now now)
+void retained_renew(struct retained_topics *kept, struct retained_now now)
 {
     int64_t life_ms = (kept->cycle_ns + kept->gap_ns) / ms_ns;
     life_ms = life_ms > LIFE_MIN_MS ? life_ms : LIFE_MIN_MS;
@@ -94,19 +95,19 @@ void kept_renew(struct kept *kept, struct kept_now now)
     }
 }
 
-static void note_turn(struct kept *kept, const struct actor_event *event)
+static void note_turn(struct retained_topics *kept, const struct actor_event *event)
 {
     if (kept->leads_since_ms == 0) {
         kept->leads_since_ms = event->time_ms;
     }
     kept->slot = event->slot;
     kept->leads_until_ns = event->until_ns;
-    kept_renew(kept, time_of(event));
+    retained_renew(kept, time_of(event));
 }
 
 // Published with every heartbeat: `until` is at most a lease ahead, and must neither pass while the
 // leader lives nor promise more than the lease does.
-static void publish_steady(struct kept *kept, const struct actor_event *event)
+static void publish_steady(struct retained_topics *kept, const struct actor_event *event)
 {
     if (kept->steady_since_ms == 0) {
         kept->steady_since_ms = event->time_ms;
@@ -118,7 +119,7 @@ static void publish_steady(struct kept *kept, const struct actor_event *event)
             time_of(event), for_ns, seconds_within(event->time_ms, for_ns / ms_ns + 1000));
 }
 
-static void end_steady(struct kept *kept, const struct actor_event *event)
+static void end_steady(struct retained_topics *kept, const struct actor_event *event)
 {
     kept->steady_since_ms = 0;
     if (strcmp(event->reason, "disabled") == 0) {
@@ -140,8 +141,8 @@ static json_t *roster_of(const struct actor_event *event, bool settled)
 }
 
 // Each turn renews the roster. The lifetime allows for a missed turn followed by a late turn.
-static void publish_roster(struct kept *kept, const struct actor_event *event, json_t *roster,
-                           int64_t more_ns)
+static void publish_roster(struct retained_topics *kept, const struct actor_event *event,
+                           json_t *roster, int64_t more_ns)
 {
     int64_t life_ns = 3 * kept->cycle_ns + more_ns;
     publish(kept, kept->roster_topic, roster, time_of(event), life_ns - kept->gap_ns,
@@ -149,14 +150,14 @@ static void publish_roster(struct kept *kept, const struct actor_event *event, j
 }
 
 // The last turn holder republishes the roster, because its view is the most recent.
-static void renew_roster(struct kept *kept, const struct actor_event *event)
+static void renew_roster(struct retained_topics *kept, const struct actor_event *event)
 {
     if (kept->roster != NULL) {
         publish_roster(kept, event, json_copy(kept->roster), 0);
     }
 }
 
-static void note_settled(struct kept *kept, const struct actor_event *event)
+static void note_settled(struct retained_topics *kept, const struct actor_event *event)
 {
     forget_roster(kept);
     if (event->type == ACTOR_EVENT_SETTLED) {
@@ -166,7 +167,7 @@ static void note_settled(struct kept *kept, const struct actor_event *event)
 
 // --- Events --------------------------------------------------------------------------------------
 
-static void on_own_end(struct kept *kept, const struct actor_event *event)
+static void on_own_end(struct retained_topics *kept, const struct actor_event *event)
 {
     kept->leads_since_ms = 0;
     kept->renew_ns = INT64_MAX;
@@ -176,15 +177,15 @@ static void on_own_end(struct kept *kept, const struct actor_event *event)
 }
 
 // A restarted broker may have lost the retained messages.
-static void on_link_up(struct kept *kept, const struct actor_event *event)
+static void on_link_up(struct retained_topics *kept, const struct actor_event *event)
 {
     if (kept->leads_since_ms != 0 && event->mono_ns < kept->leads_until_ns) {
-        kept_renew(kept, time_of(event));
+        retained_renew(kept, time_of(event));
         renew_roster(kept, event);
     }
 }
 
-void kept_event(struct kept *kept, const struct actor_event *event)
+void retained_event(struct retained_topics *kept, const struct actor_event *event)
 {
     if (event->type == ACTOR_EVENT_SETUP) {
         kept->cycle_ns = event->cycle_ns;
@@ -212,19 +213,19 @@ void kept_event(struct kept *kept, const struct actor_event *event)
     }
 }
 
-void kept_clear_leader(struct kept *kept)
+void retained_clear_leader(struct retained_topics *kept)
 {
     clear(kept, kept->leader_topic);
 }
 
-void kept_clear(struct kept *kept)
+void retained_clear(struct retained_topics *kept)
 {
     clear(kept, kept->leader_topic);
     clear(kept, kept->roster_topic);
     clear(kept, kept->steady_topic);
 }
 
-void kept_leave(struct kept *kept)
+void retained_leave(struct retained_topics *kept)
 {
     kept->renew_ns = INT64_MAX;
     if (kept->steady_since_ms != 0) {

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: MIT
 // The retained topics of a group, for late subscribers: the turn holder, the steady leader and the
 // roster. Each message states its expiry, because the publisher may die.
-#ifndef DAEMON_KEPT_H
-#define DAEMON_KEPT_H
+#ifndef DAEMON_OUTPUT_RETAINED_H
+#define DAEMON_OUTPUT_RETAINED_H
 
 #include "asyncactor/actor.h"
 
@@ -10,18 +10,18 @@ enum { TOPIC_MAX = 320 };
 
 struct json_t;
 
-struct kept_now {
+struct retained_now {
     int64_t time_ms; // CLOCK_REALTIME
     int64_t mono_ns; // CLOCK_BOOTTIME
 };
 
-struct kept {
+struct retained_topics {
     struct actor_link *link;
     int64_t cycle_ns, gap_ns; // of the group
     int64_t drain_ns;         // extra lifetime of an unsettled roster
     int64_t leads_since_ms;   // when this node got the turn; 0: not the holder
     int64_t leads_until_ns;
-    int64_t renew_ns; // when kept_renew() is due; INT64_MAX: never
+    int64_t renew_ns; // when retained_renew() is due; INT64_MAX: never
     uint64_t slot;
     int64_t steady_since_ms; // when this node became the steady leader; 0: not the leader
     struct json_t *roster;   // the settled roster; NULL: not settled
@@ -30,21 +30,22 @@ struct kept {
     char steady_topic[TOPIC_MAX];
 };
 
-void kept_init(struct kept *kept, struct actor_link *link, const char *group, int64_t drain_ns);
-void kept_free(struct kept *kept);
+void retained_init(struct retained_topics *kept, struct actor_link *link, const char *group,
+                   int64_t drain_ns);
+void retained_free(struct retained_topics *kept);
 
 // Publishes the state that an event changes, and renews state that would expire.
-void kept_event(struct kept *kept, const struct actor_event *event);
+void retained_event(struct retained_topics *kept, const struct actor_event *event);
 
 // Republishes this node as the turn holder before the broker expires the message.
-void kept_renew(struct kept *kept, struct kept_now now);
+void retained_renew(struct retained_topics *kept, struct retained_now now);
 
-// kept_clear_leader() clears the turn holder's topic. kept_clear() clears all three topics, for an
-// empty group.
-void kept_clear_leader(struct kept *kept);
-void kept_clear(struct kept *kept);
+// retained_clear_leader() clears the turn holder's topic. retained_clear() clears all three topics,
+// for an empty group.
+void retained_clear_leader(struct retained_topics *kept);
+void retained_clear(struct retained_topics *kept);
 
 // Stops the renewals when this node leaves, and clears the steady topic if this node is the leader.
-void kept_leave(struct kept *kept);
+void retained_leave(struct retained_topics *kept);
 
 #endif

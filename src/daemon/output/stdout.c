@@ -15,7 +15,7 @@
 #include <unistd.h>
 
 struct printer {
-    struct output output;
+    struct async_writer output;
     char node[65];
     char groups[GROUPS_MAX][65];
 };
@@ -33,7 +33,7 @@ static size_t print_head(const struct printer *printer, const struct line_stamp 
 }
 
 // The `lost` event has the timestamps of the last dropped event.
-static size_t tell_lost(void *context, const struct lost_lines *lost, char *line)
+static size_t format_lost(void *context, const struct lost_lines *lost, char *line)
 {
     size_t len = print_head(context, &lost->last, line);
     if (len == 0) {
@@ -54,28 +54,29 @@ static void refused(void *context, int error)
 
 static enum status open_printer(struct agent *agent, void **self)
 {
-    static const struct output_ops ops = {.tell_lost = tell_lost, .refused = refused};
+    static const struct async_writer_ops ops = {.format_lost = format_lost, .refused = refused};
     struct printer *printer = agent->settings->events ? calloc(1, sizeof *printer) : NULL;
     if (printer != NULL) {
         snprintf(printer->node, sizeof printer->node, "%s", actor_link_name(agent->link));
-        output_open(&printer->output, STDOUT_FILENO, &ops, printer);
+        async_writer_open(&printer->output, STDOUT_FILENO, &ops, printer);
     }
     *self = printer;
     return STATUS_OK;
 }
 
-static void name_group(void *self, struct seat *seat, bool *has_memory)
+static void name_group(void *self, struct agent_group *group, bool *has_memory)
 {
     struct printer *printer = self;
     (void)has_memory;
-    snprintf(printer->groups[seat->number], sizeof *printer->groups, "%s", seat->settings->name);
+    snprintf(printer->groups[group->number], sizeof *printer->groups, "%s", group->settings->name);
 }
 
-static void print(void *self, struct seat *seat, const struct actor_event *event, const char *json)
+static void print(void *self, struct agent_group *group, const struct actor_event *event,
+                  const char *json)
 {
     struct printer *printer = self;
-    struct line_stamp stamp = {seat->number, event->time_ms, event->mono_ns};
-    if (!output_line(&printer->output, &stamp, json)) {
+    struct line_stamp stamp = {group->number, event->time_ms, event->mono_ns};
+    if (!async_writer_write(&printer->output, &stamp, json)) {
         log_line(NULL, ACTOR_LOG_WARNING,
                  "standard output is not read -> the oldest events are dropped");
     }
@@ -85,10 +86,10 @@ static void print(void *self, struct seat *seat, const struct actor_event *event
 static void finish(void *self)
 {
     struct printer *printer = self;
-    if (output_finish(&printer->output)) {
+    if (async_writer_flush(&printer->output)) {
         free(printer);
     }
 }
 
-const struct sink print_sink = {
+const struct module stdout_module = {
     .open = open_printer, .join = name_group, .event = print, .free = finish};

@@ -28,27 +28,27 @@ static void say_ready(uv_timer_t *timer)
 {
     if (uv_is_active((uv_handle_t *)timer)) {
         uv_timer_stop(timer);
-        notify("READY=1");
+        systemd_notify("READY=1");
     }
 }
 
 static void on_late(uv_timer_t *timer)
 {
     (void)timer;
-    notify("READY=1");
+    systemd_notify("READY=1");
 }
 
 // Only the event loop sends keepalives, so a hung loop triggers the watchdog.
 static void feed(uv_timer_t *timer)
 {
     (void)timer;
-    notify("WATCHDOG=1");
+    systemd_notify("WATCHDOG=1");
 }
 
 static enum status open_service(struct agent *agent, void **self)
 {
-    uint64_t watchdog_ms = notify_watchdog_ms();
-    struct service *service = notify_is_wanted() ? calloc(1, sizeof *service) : NULL;
+    uint64_t watchdog_ms = systemd_watchdog_ms();
+    struct service *service = systemd_notify_is_enabled() ? calloc(1, sizeof *service) : NULL;
     if (service == NULL) {
         return STATUS_OK;
     }
@@ -70,14 +70,14 @@ static const char *verdict(struct service *service)
 {
     const char *verdict = "ok";
     struct agent *agent = service->agent;
-    for (const struct seat *seat = seat_next(agent, NULL); seat != NULL;
-         seat = seat_next(agent, seat)) {
-        if (service->tracks[seat->number].leader[0] == '\0') {
+    for (const struct agent_group *group = agent_next_group(agent, NULL); group != NULL;
+         group = agent_next_group(agent, group)) {
+        if (service->tracks[group->number].leader[0] == '\0') {
             verdict = "a group has no steady leader";
         }
-        if (!seat_is_enabled(seat)) {
-            return (seat->held_back & HELD_BY_HEALTH) != 0 ? "a health check fails"
-                                                           : "this node is disabled";
+        if (!agent_group_is_enabled(group)) {
+            return (group->disable_reasons & DISABLED_BY_HEALTH) != 0 ? "a health check fails"
+                                                                      : "this node is disabled";
         }
     }
     return verdict;
@@ -88,27 +88,27 @@ static void say_status(struct service *service)
 {
     char status[STATUS_MAX];
     const struct actor_link *link = service->agent->link;
-    const struct seat *seat = seat_next(service->agent, NULL);
-    if (seat == NULL) {
+    const struct agent_group *group = agent_next_group(service->agent, NULL);
+    if (group == NULL) {
         return;
     }
-    const char *group = seat->settings->name, *leader = service->tracks[seat->number].leader;
-    int members = service->others[seat->number] + 1;
+    const char *group_name = group->settings->name, *leader = service->tracks[group->number].leader;
+    int members = service->others[group->number] + 1;
     if (!actor_link_is_up(link)) {
-        snprintf(status, sizeof status, "%s: steady leader unknown; link down", group);
+        snprintf(status, sizeof status, "%s: steady leader unknown; link down", group_name);
     } else {
-        snprintf(status, sizeof status, "%s: %s%s%s; link up; %d member%s; %s", group,
+        snprintf(status, sizeof status, "%s: %s%s%s; link up; %d member%s; %s", group_name,
                  leader[0] != '\0' ? "steady leader " : "no steady leader", leader,
                  strcmp(leader, actor_link_name(link)) == 0 ? " (this node)" : "", members,
                  members == 1 ? "" : "s", verdict(service));
     }
     if (strcmp(status, service->status) != 0) {
         memcpy(service->status, status, sizeof status);
-        notify("STATUS=%s", status);
+        systemd_notify("STATUS=%s", status);
     }
 }
 
-static void on_event(void *self, struct seat *seat, const struct actor_event *event,
+static void on_event(void *self, struct agent_group *group, const struct actor_event *event,
                      const char *json)
 {
     struct service *service = self;
@@ -116,18 +116,18 @@ static void on_event(void *self, struct seat *seat, const struct actor_event *ev
     if (event->type == ACTOR_EVENT_LINK_UP) {
         say_ready(&service->ready);
     }
-    leader_track_event(&service->tracks[seat->number], event);
-    service->others[seat->number] +=
+    leader_track_event(&service->tracks[group->number], event);
+    service->others[group->number] +=
         (event->type == ACTOR_EVENT_JOIN) - (event->type == ACTOR_EVENT_LEAVE);
     say_status(service);
 }
 
-static void join(void *self, struct seat *seat, bool *has_memory)
+static void join(void *self, struct agent_group *group, bool *has_memory)
 {
     struct service *service = self;
     (void)has_memory;
-    service->tracks[seat->number] = (struct leader_track){0};
-    service->others[seat->number] = 0;
+    service->tracks[group->number] = (struct leader_track){0};
+    service->others[group->number] = 0;
 }
 
 static void on_closed(uv_handle_t *handle)
@@ -145,5 +145,5 @@ static void stop(void *self)
     uv_close((uv_handle_t *)&service->watchdog, on_closed);
 }
 
-const struct sink service_sink = {
+const struct module systemd_module = {
     .open = open_service, .join = join, .event = on_event, .stop = stop};

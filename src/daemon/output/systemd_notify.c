@@ -10,13 +10,13 @@
 #include <sys/un.h>
 #include <unistd.h>
 
-bool notify_is_wanted(void)
+bool systemd_notify_is_enabled(void)
 {
     return getenv("NOTIFY_SOCKET") != NULL;
 }
 
 // A leading @ denotes an abstract socket.
-void notify(const char *format, ...)
+void systemd_notify(const char *format, ...)
 {
     const char *path = getenv("NOTIFY_SOCKET");
     struct sockaddr_un address = {.sun_family = AF_UNIX};
@@ -40,7 +40,7 @@ void notify(const char *format, ...)
     }
 }
 
-uint64_t notify_watchdog_ms(void)
+uint64_t systemd_watchdog_ms(void)
 {
     const char *time = getenv("WATCHDOG_USEC"), *pid = getenv("WATCHDOG_PID");
     bool is_mine = pid == NULL || strtol(pid, NULL, 10) == (long)getpid();

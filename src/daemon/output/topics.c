@@ -20,8 +20,8 @@ struct publisher {
     struct actor_link *link;
     enum topics topics; // also TOPICS_NONE if the transport has no topics
     bool has_left;      // the retained state is no longer updated
-    struct watch watch;
-    struct kept kept;
+    struct group_state watch;
+    struct retained_topics kept;
     uv_timer_t timer;           // for `watch` and `kept`
     char *pending[PENDING_MAX]; // membership events from a time without a turn holder
     int pending_count;
@@ -33,7 +33,7 @@ struct publisher {
 
 struct publishers {
     struct events_link *events_link; // NULL: events use the agent's link
-    struct publisher *of_seat[GROUPS_MAX];
+    struct publisher *per_group[GROUPS_MAX];
 };
 
 static void publish(struct publisher *publisher, const char *topic, const char *json)
@@ -50,10 +50,10 @@ static void on_timer(uv_timer_t *timer);
 
 static void set_timer(struct publisher *publisher)
 {
-    int64_t vacant_ns = publisher->has_left ? WATCH_NEVER : publisher->watch.vacant_ns;
+    int64_t vacant_ns = publisher->has_left ? GROUP_STATE_NEVER : publisher->watch.vacant_ns;
     int64_t renew_ns = publisher->kept.renew_ns;
     int64_t due_ns = vacant_ns < renew_ns ? vacant_ns : renew_ns;
-    if (publisher->topics == TOPICS_NONE || due_ns == WATCH_NEVER) {
+    if (publisher->topics == TOPICS_NONE || due_ns == GROUP_STATE_NEVER) {
         uv_timer_stop(&publisher->timer);
     } else {
         int64_t left_ns = due_ns - now_ns();
@@ -67,19 +67,19 @@ static void set_timer(struct publisher *publisher)
 static void on_vacant(struct publisher *publisher, int64_t late_ns)
 {
     if (late_ns > publisher->watch.gap_ns) {
-        watch_restart(&publisher->watch, now_ns());
+        group_state_restart_timeout(&publisher->watch, now_ns());
     } else {
-        watch_found_vacant(&publisher->watch);
-        kept_clear(&publisher->kept);
+        group_state_mark_vacant(&publisher->watch);
+        retained_clear(&publisher->kept);
     }
 }
 
 static void on_timer(uv_timer_t *timer)
 {
     struct publisher *publisher = timer->data;
-    const struct kept_now now = {.time_ms = now_utc_ms(), .mono_ns = now_ns()};
+    const struct retained_now now = {.time_ms = now_utc_ms(), .mono_ns = now_ns()};
     if (now.mono_ns >= publisher->kept.renew_ns) {
-        kept_renew(&publisher->kept, now);
+        retained_renew(&publisher->kept, now);
     }
     if (now.mono_ns >= publisher->watch.vacant_ns) {
         on_vacant(publisher, now.mono_ns - publisher->watch.vacant_ns);
@@ -162,14 +162,14 @@ static void publish_event(struct publisher *publisher, const struct actor_event 
     }
 }
 
-static void on_event(void *self, struct seat *seat, const struct actor_event *event,
+static void on_event(void *self, struct agent_group *group, const struct actor_event *event,
                      const char *json)
 {
     const struct publishers *publishers = self;
-    struct publisher *publisher = publishers->of_seat[seat->number];
-    watch_event(&publisher->watch, event);
+    struct publisher *publisher = publishers->per_group[group->number];
+    group_state_event(&publisher->watch, event);
     if (publisher->topics != TOPICS_NONE && !publisher->has_left) {
-        kept_event(&publisher->kept, event);
+        retained_event(&publisher->kept, event);
     }
     if (!skips_repeat(publisher, event)) {
         publish_event(publisher, event, json);
@@ -188,48 +188,48 @@ static enum status open_topics(struct agent *agent, void **self)
 {
     struct publishers *publishers = calloc(1, sizeof *publishers);
     *self = publishers;
-    return publishers != NULL ? events_link_open(&publishers->events_link, agent) : STATUS_TROUBLE;
+    return publishers != NULL ? events_link_open(&publishers->events_link, agent) : STATUS_ERROR;
 }
 
-static void join(void *self, struct seat *seat, bool *has_memory)
+static void join(void *self, struct agent_group *group, bool *has_memory)
 {
     struct publishers *publishers = self;
-    struct actor_link *link = events_link_of(publishers->events_link, seat->agent);
-    const char *prefix = actor_link_prefix(link), *group = seat->settings->name;
+    struct actor_link *link = events_link_of(publishers->events_link, group->agent);
+    const char *prefix = actor_link_prefix(link), *group_name = group->settings->name;
     struct actor_times times;
     struct publisher *publisher = calloc(1, sizeof *publisher);
-    publishers->of_seat[seat->number] = publisher;
+    publishers->per_group[group->number] = publisher;
     if (publisher == NULL) {
         *has_memory = false;
         return;
     }
-    actor_config_times(seat->settings->config, &times);
+    actor_config_times(group->settings->config, &times);
     publisher->link = link;
-    publisher->topics = seat->agent->settings->topics;
-    publisher->watch.vacant_ns = WATCH_NEVER;
-    snprintf(publisher->group_topic, TOPIC_MAX, "%s/%s/event", prefix, group);
-    snprintf(publisher->node_topic, TOPIC_MAX, "%s/%s/event/%s", prefix, group,
+    publisher->topics = group->agent->settings->topics;
+    publisher->watch.vacant_ns = GROUP_STATE_NEVER;
+    snprintf(publisher->group_topic, TOPIC_MAX, "%s/%s/event", prefix, group_name);
+    snprintf(publisher->node_topic, TOPIC_MAX, "%s/%s/event/%s", prefix, group_name,
              actor_link_name(link));
-    kept_init(&publisher->kept, link, group, times.drain_ns);
-    uv_timer_init(actor_link_loop(seat->agent->link), &publisher->timer);
+    retained_init(&publisher->kept, link, group_name, times.drain_ns);
+    uv_timer_init(actor_link_loop(group->agent->link), &publisher->timer);
     publisher->timer.data = publisher;
 }
 
 // Clears the retained state that names this node or a departed node.
-static void leave(void *self, struct seat *seat)
+static void leave(void *self, struct agent_group *group)
 {
     const struct publishers *publishers = self;
-    struct publisher *publisher = publishers->of_seat[seat->number];
+    struct publisher *publisher = publishers->per_group[group->number];
     if (publisher->has_left) {
         return;
     }
     publisher->has_left = true;
-    if (watch_is_alone(&publisher->watch)) {
-        kept_clear(&publisher->kept);
-    } else if (watch_ends_leader(&publisher->watch, now_ns())) {
-        kept_clear_leader(&publisher->kept);
+    if (group_state_is_alone(&publisher->watch)) {
+        retained_clear(&publisher->kept);
+    } else if (group_state_must_clear_leader(&publisher->watch, now_ns())) {
+        retained_clear_leader(&publisher->kept);
     }
-    kept_leave(&publisher->kept);
+    retained_leave(&publisher->kept);
     set_timer(publisher);
 }
 
@@ -238,13 +238,13 @@ static void on_closed(uv_handle_t *handle)
     free(handle->data);
 }
 
-static void part(void *self, struct seat *seat)
+static void part(void *self, struct agent_group *group)
 {
     struct publishers *publishers = self;
-    struct publisher *publisher = publishers->of_seat[seat->number];
-    publishers->of_seat[seat->number] = NULL;
+    struct publisher *publisher = publishers->per_group[group->number];
+    publishers->per_group[group->number] = NULL;
     forget_pending(publisher);
-    kept_free(&publisher->kept);
+    retained_free(&publisher->kept);
     uv_close((uv_handle_t *)&publisher->timer, on_closed);
 }
 
@@ -261,10 +261,10 @@ static void free_topics(void *self)
     free(publishers);
 }
 
-const struct sink topics_sink = {.open = open_topics,
-                                 .join = join,
-                                 .event = on_event,
-                                 .leave = leave,
-                                 .part = part,
-                                 .stop = stop,
-                                 .free = free_topics};
+const struct module topics_module = {.open = open_topics,
+                                     .join = join,
+                                     .event = on_event,
+                                     .leave = leave,
+                                     .part = part,
+                                     .stop = stop,
+                                     .free = free_topics};

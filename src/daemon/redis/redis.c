@@ -55,7 +55,7 @@ struct redis {
     struct lookup_result found;
     unsigned next;     // the index of the next address to try
     struct wire *wire; // NULL: none
-    struct replies *replies;
+    struct resp_parser *replies;
     unsigned unanswered;
     uint64_t pause_ms;
     uv_timer_t timer; // the reply timeout or the backoff
@@ -75,7 +75,7 @@ static void hang_up(struct redis *redis)
         uv_close(&redis->wire->handle, on_wire_closed);
         redis->wire = NULL;
     }
-    replies_free(redis->replies);
+    resp_parser_free(redis->replies);
     redis->replies = NULL;
     redis->unanswered = 0;
 }
@@ -128,11 +128,11 @@ static void on_written(uv_write_t *write, int status)
 }
 
 // Takes ownership of the commands. Returns false if they cannot be sent.
-static bool send_commands(struct redis *redis, struct commands *commands)
+static bool send_commands(struct redis *redis, struct resp_commands *commands)
 {
     struct sending *sending = commands->has_failed ? NULL : malloc(sizeof *sending);
     if (sending == NULL) {
-        commands_free(commands);
+        resp_commands_free(commands);
         return false;
     }
     const uv_buf_t buffer = {.base = commands->bytes, .len = commands->len};
@@ -141,7 +141,7 @@ static bool send_commands(struct redis *redis, struct commands *commands)
     redis->unanswered = commands->count;
     await_answer(redis);
     int error = uv_write(&sending->write, &redis->wire->stream, &buffer, 1, on_written);
-    *commands = (struct commands){0};
+    *commands = (struct resp_commands){0};
     if (error != 0) {
         free(sending->bytes);
         free(sending);
@@ -149,17 +149,17 @@ static bool send_commands(struct redis *redis, struct commands *commands)
     return error == 0;
 }
 
-bool redis_is_free(const struct redis *redis)
+bool redis_is_idle(const struct redis *redis)
 {
     return redis->state == FREE;
 }
 
-bool redis_is_asked(const struct redis *redis)
+bool redis_is_pending(const struct redis *redis)
 {
     return redis->state == ASKING;
 }
 
-void redis_ask(struct redis *redis, struct commands *commands)
+void redis_send(struct redis *redis, struct resp_commands *commands)
 {
     redis->state = ASKING;
     if (!send_commands(redis, commands)) {
@@ -176,9 +176,9 @@ static void set_free(struct redis *redis)
 
 // --- Replies -------------------------------------------------------------------------------------
 
-static void take_greeting(struct redis *redis, const struct reply *reply)
+static void take_greeting(struct redis *redis, const struct resp_reply *reply)
 {
-    const char *error = reply_error(reply);
+    const char *error = resp_reply_error(reply);
     if (error != NULL) {
         char why[256]; // a copy that stays valid while the connection closes
         snprintf(why, sizeof why, "%s", error);
@@ -189,7 +189,7 @@ static void take_greeting(struct redis *redis, const struct reply *reply)
     }
 }
 
-static void take_answer(struct redis *redis, const struct reply *reply)
+static void take_answer(struct redis *redis, const struct resp_reply *reply)
 {
     bool is_last = --redis->unanswered == 0;
     if (is_last) {
@@ -200,7 +200,7 @@ static void take_answer(struct redis *redis, const struct reply *reply)
     redis->ops->answered(redis->context, reply, is_last);
 }
 
-static void take(struct redis *redis, const struct reply *reply)
+static void take(struct redis *redis, const struct resp_reply *reply)
 {
     if (redis->state == GREETING) {
         take_greeting(redis, reply);
@@ -217,7 +217,7 @@ static void take_all(struct redis *redis)
     const struct wire *wire = redis->wire;
     while (redis->wire == wire && redis->replies != NULL) {
         const char *why;
-        struct reply *reply = replies_take(redis->replies, &why);
+        struct resp_reply *reply = resp_parser_next(redis->replies, &why);
         if (reply == NULL && why == NULL) {
             return;
         }
@@ -228,7 +228,7 @@ static void take_all(struct redis *redis)
             return;
         }
         take(redis, reply);
-        reply_free(reply);
+        resp_reply_free(reply);
     }
 }
 
@@ -247,7 +247,7 @@ static void on_read(uv_stream_t *stream, ssize_t len, const uv_buf_t *buffer)
     } else if (len < 0) {
         fail(redis, len == UV_EOF ? "it has closed the connection" : uv_strerror((int)len));
     } else {
-        replies_feed(redis->replies, wire->bytes, (size_t)len);
+        resp_parser_feed(redis->replies, wire->bytes, (size_t)len);
         take_all(redis);
     }
 }
@@ -265,11 +265,11 @@ static void on_room_wanted(uv_handle_t *handle, size_t size, uv_buf_t *buffer)
 static const char *read_password(const char *path, char password[REDIS_PART_MAX + 1])
 {
     static char why[320];
-    const char *fault = secret_file_read(path, password, REDIS_PART_MAX + 1);
-    if (fault == NULL) {
+    const char *error = secret_file_read(path, password, REDIS_PART_MAX + 1);
+    if (error == NULL) {
         return NULL;
     }
-    snprintf(why, sizeof why, "cannot read the password in %s: %s", path, fault);
+    snprintf(why, sizeof why, "cannot read the password in %s: %s", path, error);
     return why;
 }
 
@@ -278,27 +278,27 @@ static void greet(struct redis *redis)
 {
     const struct redis_place *place = redis->place;
     char password[REDIS_PART_MAX + 1];
-    const char *fault = NULL;
-    struct commands commands = {0};
+    const char *error = NULL;
+    struct resp_commands commands = {0};
     snprintf(password, sizeof password, "%s", place->password);
     if (redis->password_file != NULL) {
-        fault = read_password(redis->password_file, password);
+        error = read_password(redis->password_file, password);
     }
     if (password[0] != '\0' && place->user[0] != '\0') {
-        commands_add_words(&commands, "AUTH", place->user, password, NULL);
+        resp_commands_add_words(&commands, "AUTH", place->user, password, NULL);
     } else if (password[0] != '\0') {
-        commands_add_words(&commands, "AUTH", password, NULL);
+        resp_commands_add_words(&commands, "AUTH", password, NULL);
     }
     explicit_bzero(password, sizeof password);
     if (place->db != 0) {
         char db[12];
         snprintf(db, sizeof db, "%d", place->db);
-        commands_add_words(&commands, "SELECT", db, NULL);
+        resp_commands_add_words(&commands, "SELECT", db, NULL);
     }
     redis->state = GREETING;
-    if (fault != NULL) {
-        commands_free(&commands);
-        fail(redis, fault);
+    if (error != NULL) {
+        resp_commands_free(&commands);
+        fail(redis, error);
     } else if (commands.count == 0 && !commands.has_failed) {
         set_free(redis);
         redis->ops->up(redis->context);
@@ -331,7 +331,7 @@ static void start_connecting(struct redis *redis)
 {
     const struct redis_place *place = redis->place;
     struct wire *wire = calloc(1, sizeof *wire);
-    redis->replies = replies_new();
+    redis->replies = resp_parser_new();
     if (wire == NULL || redis->replies == NULL) {
         free(wire);
         fail(redis, "there is no memory");

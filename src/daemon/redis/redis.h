@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: MIT
 // An asynchronous Redis connection that reconnects automatically. Whatever the server does, the
 // loop never blocks and memory stays bounded.
-#ifndef DAEMON_CONNECTION_H
-#define DAEMON_CONNECTION_H
+#ifndef DAEMON_REDIS_REDIS_H
+#define DAEMON_REDIS_REDIS_H
 
 #include "resp.h"
 #include "resp_commands.h"
@@ -15,9 +15,9 @@ struct redis;
 struct redis_ops {
     // The connection is ready, and no request is pending.
     void (*up)(void *context);
-    // Delivers the replies to redis_ask(), in order. If `is_last`, the callback may send the next
+    // Delivers the replies to redis_send(), in order. If `is_last`, the callback may send the next
     // request. `reply` is valid only during the call.
-    void (*answered)(void *context, const struct reply *reply, bool is_last);
+    void (*answered)(void *context, const struct resp_reply *reply, bool is_last);
     // The connection has failed or could not be made. Pending commands are dropped, and a reconnect
     // follows.
     void (*failed)(void *context, const char *why);
@@ -28,14 +28,14 @@ struct redis_ops {
 struct redis *redis_open(struct uv_loop_s *loop, const struct redis_place *place,
                          const char *password_file, const struct redis_ops *ops, void *context);
 
-// Whether redis_ask() may be called: the connection is ready, and no reply is pending.
-bool redis_is_free(const struct redis *redis);
+// Whether redis_send() may be called: the connection is ready, and no reply is pending.
+bool redis_is_idle(const struct redis *redis);
 
 // Whether replies are pending.
-bool redis_is_asked(const struct redis *redis);
+bool redis_is_pending(const struct redis *redis);
 
 // Sends at least one command, and takes ownership of `commands`.
-void redis_ask(struct redis *redis, struct commands *commands);
+void redis_send(struct redis *redis, struct resp_commands *commands);
 
 // Closes the loop handles; the loop then frees the connection. NULL is allowed.
 void redis_close(struct redis *redis);

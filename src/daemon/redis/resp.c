@@ -14,7 +14,7 @@ typedef int item_count;
 
 enum { DEPTH_MAX = 7 }; // of nested lists: the limit of hiredis 0.14, which 1.x does not have
 
-struct replies {
+struct resp_parser {
     redisReader *reader;
     const char *refusal; // why a callback returned NULL, which hiredis reports as "Out of memory"
     size_t unanswered;   // bytes since the last complete reply
@@ -24,7 +24,7 @@ struct replies {
 
 static void *refuse(const redisReadTask *task, const char *why)
 {
-    ((struct replies *)task->privdata)->refusal = why;
+    ((struct resp_parser *)task->privdata)->refusal = why;
     return NULL;
 }
 
@@ -60,13 +60,13 @@ static int depth_of(const redisReadTask *task)
     return depth;
 }
 
-static void *add_reply(const redisReadTask *task, enum reply_type type)
+static void *add_reply(const redisReadTask *task, enum resp_type type)
 {
-    struct reply *reply = calloc(1, sizeof *reply);
+    struct resp_reply *reply = calloc(1, sizeof *reply);
     if (reply != NULL) {
         reply->type = type;
         if (task->parent != NULL) {
-            struct reply *list = task->parent->obj;
+            struct resp_reply *list = task->parent->obj;
             list->items[task->idx] = reply;
         }
     }
@@ -80,8 +80,8 @@ static void *make_text(const redisReadTask *task, char *text, size_t len)
         return refuse_resp3(task);
     }
     char *copy = malloc(len + 1);
-    struct reply *reply =
-        copy != NULL ? add_reply(task, task->type == REDIS_REPLY_ERROR ? REPLY_ERROR : REPLY_TEXT)
+    struct resp_reply *reply =
+        copy != NULL ? add_reply(task, task->type == REDIS_REPLY_ERROR ? RESP_ERROR : RESP_STRING)
                      : NULL;
     if (reply == NULL) {
         free(copy);
@@ -102,12 +102,12 @@ static void *make_list(const redisReadTask *task, item_count count)
     if (depth_of(task) > DEPTH_MAX) {
         return refuse(task, "an answer is nested deeper than 7 lists");
     }
-    if (count > (item_count)REPLY_MAX_ITEMS) {
+    if (count > (item_count)RESP_MAX_ITEMS) {
         return refuse(task, "a list has more than 8192 items");
     }
-    struct reply *reply = add_reply(task, REPLY_LIST);
+    struct resp_reply *reply = add_reply(task, RESP_ARRAY);
     if (reply != NULL && count > 0) {
-        reply->items = calloc((size_t)count, sizeof(struct reply *));
+        reply->items = calloc((size_t)count, sizeof(struct resp_reply *));
         reply->count = reply->items != NULL ? (size_t)count : 0;
     }
     return reply != NULL && (count <= 0 || reply->items != NULL) ? reply : NULL;
@@ -115,7 +115,7 @@ static void *make_list(const redisReadTask *task, item_count count)
 
 static void *make_number(const redisReadTask *task, long long number)
 {
-    struct reply *reply = add_reply(task, REPLY_NUMBER);
+    struct resp_reply *reply = add_reply(task, RESP_INTEGER);
     if (reply != NULL) {
         reply->number = number;
     }
@@ -124,14 +124,14 @@ static void *make_number(const redisReadTask *task, long long number)
 
 static void *make_nothing(const redisReadTask *task)
 {
-    return add_reply(task, REPLY_NOTHING);
+    return add_reply(task, RESP_NIL);
 }
 
-void reply_free(struct reply *reply)
+void resp_reply_free(struct resp_reply *reply)
 {
     if (reply != NULL) {
         for (size_t i = 0; i < reply->count; i++) {
-            reply_free(reply->items[i]);
+            resp_reply_free(reply->items[i]);
         }
         free(reply->items);
         free(reply->text);
@@ -141,12 +141,12 @@ void reply_free(struct reply *reply)
 
 static void free_object(void *reply)
 {
-    reply_free(reply);
+    resp_reply_free(reply);
 }
 
 // --- Reading -------------------------------------------------------------------------------------
 
-struct replies *replies_new(void)
+struct resp_parser *resp_parser_new(void)
 {
     static redisReplyObjectFunctions functions = {
         .createString = make_text,
@@ -159,7 +159,7 @@ struct replies *replies_new(void)
 #endif
         .freeObject = free_object
     };
-    struct replies *replies = calloc(1, sizeof *replies);
+    struct resp_parser *replies = calloc(1, sizeof *replies);
     if (replies == NULL) {
         return NULL;
     }
@@ -172,7 +172,7 @@ struct replies *replies_new(void)
     return replies;
 }
 
-void replies_free(struct replies *replies)
+void resp_parser_free(struct resp_parser *replies)
 {
     if (replies != NULL) {
         redisReaderFree(replies->reader);
@@ -180,13 +180,13 @@ void replies_free(struct replies *replies)
     free(replies);
 }
 
-void replies_feed(struct replies *replies, const char *bytes, size_t len)
+void resp_parser_feed(struct resp_parser *replies, const char *bytes, size_t len)
 {
     replies->unanswered += len;
     redisReaderFeed(replies->reader, bytes, len);
 }
 
-struct reply *replies_take(struct replies *replies, const char **why)
+struct resp_reply *resp_parser_next(struct resp_parser *replies, const char **why)
 {
     void *reply = NULL;
     *why = NULL;
@@ -194,17 +194,17 @@ struct reply *replies_take(struct replies *replies, const char **why)
         *why = replies->refusal != NULL ? replies->refusal : replies->reader->errstr;
     } else if (reply != NULL) {
         replies->unanswered = replies->reader->len - replies->reader->pos;
-    } else if (replies->unanswered > REPLY_MAX_BYTES) {
+    } else if (replies->unanswered > RESP_MAX_BYTES) {
         *why = "an answer has more than 65536 bytes";
     }
     return reply;
 }
 
-const char *reply_error(const struct reply *reply)
+const char *resp_reply_error(const struct resp_reply *reply)
 {
-    const char *error = reply->type == REPLY_ERROR ? reply->text : NULL;
+    const char *error = reply->type == RESP_ERROR ? reply->text : NULL;
     for (size_t i = 0; i < reply->count && error == NULL; i++) {
-        error = reply_error(reply->items[i]);
+        error = resp_reply_error(reply->items[i]);
     }
     return error;
 }

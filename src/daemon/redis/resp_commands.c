@@ -10,7 +10,7 @@
 
 enum { WORDS_MAX = 16 };
 
-void commands_add(struct commands *commands, size_t count, const char *const *words)
+void resp_commands_add(struct resp_commands *commands, size_t count, const char *const *words)
 {
     char *one = NULL;
     // The return type differs between hiredis versions.
@@ -28,7 +28,7 @@ void commands_add(struct commands *commands, size_t count, const char *const *wo
     free(one);
 }
 
-void commands_add_words(struct commands *commands, const char *word, ...)
+void resp_commands_add_words(struct resp_commands *commands, const char *word, ...)
 {
     const char *words[WORDS_MAX];
     size_t count = 0;
@@ -38,11 +38,11 @@ void commands_add_words(struct commands *commands, const char *word, ...)
         words[count++] = word;
     }
     va_end(more);
-    commands_add(commands, count, words);
+    resp_commands_add(commands, count, words);
 }
 
-void commands_free(struct commands *commands)
+void resp_commands_free(struct resp_commands *commands)
 {
     free(commands->bytes);
-    *commands = (struct commands){0};
+    *commands = (struct resp_commands){0};
 }

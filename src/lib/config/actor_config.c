@@ -34,21 +34,21 @@ void actor_config_free(struct actor_config *config)
 
 const char *actor_config_why(const struct actor_config *config)
 {
-    return config != NULL ? config->refusals.why : actor_strerror(ACTOR_ENOMEM);
+    return config != NULL ? config->errors.why : actor_strerror(ACTOR_ENOMEM);
 }
 
 int actor_config_set_group(struct actor_config *config, const char *group)
 {
     if (config == NULL || group == NULL) {
-        return refuse_null(REFUSALS_OF(config), __func__);
+        return config_error_null(CONFIG_ERRORS_OF(config), __func__);
     }
     if (!name_is_valid(name_of(group)) || strcmp(group, "@") == 0) {
-        return refuse(&config->refusals, __func__,
-                      "a group's name must be 1 to 64 bytes of UTF-8, without control "
-                      "characters and without any of / + #, and not @");
+        return config_error(&config->errors, __func__,
+                            "a group's name must be 1 to 64 bytes of UTF-8, without control "
+                            "characters and without any of / + #, and not @");
     }
     memcpy(config->group, group, strlen(group) + 1);
-    return accept_setting(&config->refusals, __func__);
+    return config_error_clear(&config->errors, __func__);
 }
 
 // Accepts a parameter that is within its own bounds. Cycle and gap may be set in any order, so
@@ -61,18 +61,18 @@ static int set_params(struct actor_config *config, const char *setter, const str
     } else {
         alone.cycle_ns = 86400 * NS_PER_S;
     }
-    const char *fault = params_fault(&alone);
+    const char *fault = params_validate(&alone);
     if (fault != NULL) {
-        return refuse(&config->refusals, setter, "%s", fault);
+        return config_error(&config->errors, setter, "%s", fault);
     }
     config->params = *changed;
-    return accept_setting(&config->refusals, setter);
+    return config_error_clear(&config->errors, setter);
 }
 
 int actor_config_set_version(struct actor_config *config, int64_t version)
 {
     if (config == NULL) {
-        return refuse_null(REFUSALS_OF(config), __func__);
+        return config_error_null(CONFIG_ERRORS_OF(config), __func__);
     }
     struct params params = config->params;
     params.version = version;
@@ -82,7 +82,7 @@ int actor_config_set_version(struct actor_config *config, int64_t version)
 int actor_config_set_cycle(struct actor_config *config, int64_t cycle_ns)
 {
     if (config == NULL) {
-        return refuse_null(REFUSALS_OF(config), __func__);
+        return config_error_null(CONFIG_ERRORS_OF(config), __func__);
     }
     struct params params = config->params;
     params.cycle_ns = cycle_ns;
@@ -92,7 +92,7 @@ int actor_config_set_cycle(struct actor_config *config, int64_t cycle_ns)
 int actor_config_set_gap(struct actor_config *config, int64_t gap_ns)
 {
     if (config == NULL) {
-        return refuse_null(REFUSALS_OF(config), __func__);
+        return config_error_null(CONFIG_ERRORS_OF(config), __func__);
     }
     struct params params = config->params;
     params.gap_ns = gap_ns;
@@ -102,7 +102,7 @@ int actor_config_set_gap(struct actor_config *config, int64_t gap_ns)
 int actor_config_set_nodes(struct actor_config *config, int nodes)
 {
     if (config == NULL) {
-        return refuse_null(REFUSALS_OF(config), __func__);
+        return config_error_null(CONFIG_ERRORS_OF(config), __func__);
     }
     struct params params = config->params;
     params.nodes = nodes;
@@ -112,7 +112,7 @@ int actor_config_set_nodes(struct actor_config *config, int nodes)
 int actor_config_set_splits(struct actor_config *config, int splits)
 {
     if (config == NULL) {
-        return refuse_null(REFUSALS_OF(config), __func__);
+        return config_error_null(CONFIG_ERRORS_OF(config), __func__);
     }
     struct params params = config->params;
     params.splits = splits;
@@ -122,7 +122,7 @@ int actor_config_set_splits(struct actor_config *config, int splits)
 int actor_config_set_n_hosts(struct actor_config *config, int n_hosts)
 {
     if (config == NULL) {
-        return refuse_null(REFUSALS_OF(config), __func__);
+        return config_error_null(CONFIG_ERRORS_OF(config), __func__);
     }
     struct params params = config->params;
     params.n_hosts = n_hosts;
@@ -132,58 +132,59 @@ int actor_config_set_n_hosts(struct actor_config *config, int n_hosts)
 int actor_config_set_force_in(struct actor_config *config, bool force_in)
 {
     if (config == NULL) {
-        return refuse_null(REFUSALS_OF(config), __func__);
+        return config_error_null(CONFIG_ERRORS_OF(config), __func__);
     }
     config->params.force_in = force_in;
-    return accept_setting(&config->refusals, __func__);
+    return config_error_clear(&config->errors, __func__);
 }
 
 int actor_config_set_settle(struct actor_config *config, int64_t settle_ns)
 {
     if (config == NULL) {
-        return refuse_null(REFUSALS_OF(config), __func__);
+        return config_error_null(CONFIG_ERRORS_OF(config), __func__);
     }
     if (settle_ns <= 0 || settle_ns > SETTLE_MAX_NS) {
-        return refuse(&config->refusals, __func__, "settle must be above 0 and at most 604800 s");
+        return config_error(&config->errors, __func__,
+                            "settle must be above 0 and at most 604800 s");
     }
     config->settle_ns = settle_ns;
-    return accept_setting(&config->refusals, __func__);
+    return config_error_clear(&config->errors, __func__);
 }
 
 int actor_config_set_drain(struct actor_config *config, int64_t drain_ns)
 {
     if (config == NULL) {
-        return refuse_null(REFUSALS_OF(config), __func__);
+        return config_error_null(CONFIG_ERRORS_OF(config), __func__);
     }
     if (drain_ns < 0 || drain_ns > DRAIN_MAX_NS) {
-        return refuse(&config->refusals, __func__, "drain must be 0 to 86400 s");
+        return config_error(&config->errors, __func__, "drain must be 0 to 86400 s");
     }
     config->drain_ns = drain_ns;
-    return accept_setting(&config->refusals, __func__);
+    return config_error_clear(&config->errors, __func__);
 }
 
 int actor_config_set_lease(struct actor_config *config, int64_t lease_ns)
 {
     if (config == NULL) {
-        return refuse_null(REFUSALS_OF(config), __func__);
+        return config_error_null(CONFIG_ERRORS_OF(config), __func__);
     }
     if (lease_ns < ACTOR_LEASE_SHORTEST) {
-        return refuse(&config->refusals, __func__, LEASE_BOUNDS);
+        return config_error(&config->errors, __func__, LEASE_BOUNDS);
     }
     config->lease_ns = lease_ns;
-    return accept_setting(&config->refusals, __func__);
+    return config_error_clear(&config->errors, __func__);
 }
 
 int actor_config_set_prefer(struct actor_config *config, int prefer)
 {
     if (config == NULL) {
-        return refuse_null(REFUSALS_OF(config), __func__);
+        return config_error_null(CONFIG_ERRORS_OF(config), __func__);
     }
     if (prefer < 0 || prefer > PREFER_MAX) {
-        return refuse(&config->refusals, __func__, "prefer must be 0 to 100");
+        return config_error(&config->errors, __func__, "prefer must be 0 to 100");
     }
     config->wish.prefer = (uint8_t)prefer;
-    return accept_setting(&config->refusals, __func__);
+    return config_error_clear(&config->errors, __func__);
 }
 
 int actor_config_prefer(const struct actor_config *config)
@@ -194,62 +195,62 @@ int actor_config_prefer(const struct actor_config *config)
 int actor_config_set_never(struct actor_config *config, bool never)
 {
     if (config == NULL) {
-        return refuse_null(REFUSALS_OF(config), __func__);
+        return config_error_null(CONFIG_ERRORS_OF(config), __func__);
     }
     config->wish.never = never;
-    return accept_setting(&config->refusals, __func__);
+    return config_error_clear(&config->errors, __func__);
 }
 
 int actor_config_set_preempt(struct actor_config *config, bool preempt)
 {
     if (config == NULL) {
-        return refuse_null(REFUSALS_OF(config), __func__);
+        return config_error_null(CONFIG_ERRORS_OF(config), __func__);
     }
     config->wish.preempt = preempt;
-    return accept_setting(&config->refusals, __func__);
+    return config_error_clear(&config->errors, __func__);
 }
 
 int actor_config_set_locked(struct actor_config *config, bool locked)
 {
     if (config == NULL) {
-        return refuse_null(REFUSALS_OF(config), __func__);
+        return config_error_null(CONFIG_ERRORS_OF(config), __func__);
     }
     config->locked = locked;
-    return accept_setting(&config->refusals, __func__);
+    return config_error_clear(&config->errors, __func__);
 }
 
 int actor_config_set_value(struct actor_config *config, const char *json)
 {
     if (config == NULL || json == NULL) {
-        return refuse_null(REFUSALS_OF(config), __func__);
+        return config_error_null(CONFIG_ERRORS_OF(config), __func__);
     }
-    char why[WHY_MAX];
+    char why[ERROR_MESSAGE_MAX];
     uint8_t value[VALUE_MAX_BYTES];
     size_t len = 0;
     if (json_value_to_cbor(json, value, sizeof value, &len, why, sizeof why) != 0) {
-        return refuse(&config->refusals, __func__, "%s", why);
+        return config_error(&config->errors, __func__, "%s", why);
     }
     memcpy(config->value, value, len);
     config->value_len = len;
-    return accept_setting(&config->refusals, __func__);
+    return config_error_clear(&config->errors, __func__);
 }
 
 int actor_config_set_enabled(struct actor_config *config, bool enabled)
 {
     if (config == NULL) {
-        return refuse_null(REFUSALS_OF(config), __func__);
+        return config_error_null(CONFIG_ERRORS_OF(config), __func__);
     }
     config->enabled = enabled;
-    return accept_setting(&config->refusals, __func__);
+    return config_error_clear(&config->errors, __func__);
 }
 
 int actor_config_set_raw(struct actor_config *config, bool raw)
 {
     if (config == NULL) {
-        return refuse_null(REFUSALS_OF(config), __func__);
+        return config_error_null(CONFIG_ERRORS_OF(config), __func__);
     }
     config->raw = raw;
-    return accept_setting(&config->refusals, __func__);
+    return config_error_clear(&config->errors, __func__);
 }
 
 void actor_config_set_recorded(struct actor_config *config, bool recorded)
@@ -263,21 +264,21 @@ void actor_config_set_recorded(struct actor_config *config, bool recorded)
 int actor_config_set_takeover(struct actor_config *config, enum actor_takeover takeover)
 {
     if (config == NULL) {
-        return refuse_null(REFUSALS_OF(config), __func__);
+        return config_error_null(CONFIG_ERRORS_OF(config), __func__);
     }
     switch (takeover) {
     case ACTOR_TAKEOVER_AT_ONCE:
         config->takeover = TAKEOVER_AT_ONCE;
-        return accept_setting(&config->refusals, __func__);
+        return config_error_clear(&config->errors, __func__);
     case ACTOR_TAKEOVER_AFTER_LEASE:
         config->takeover = TAKEOVER_AFTER_LEASE;
-        return accept_setting(&config->refusals, __func__);
+        return config_error_clear(&config->errors, __func__);
     case ACTOR_TAKEOVER_SLOT:
         config->takeover = TAKEOVER_SLOT;
-        return accept_setting(&config->refusals, __func__);
+        return config_error_clear(&config->errors, __func__);
     }
-    return refuse(&config->refusals, __func__,
-                  "takeover must be at once, after the lease, or by slots");
+    return config_error(&config->errors, __func__,
+                        "takeover must be at once, after the lease, or by slots");
 }
 
 void actor_config_set_told(struct actor_config *config, actor_told_fn *on_told, void *context)
@@ -304,10 +305,10 @@ void actor_config_times(const struct actor_config *config, struct actor_times *t
                          ? config->settle_ns
                          : params->cycle_ns + params->gap_ns * 9 / 2 + 2 * slack_ns,
         .drain_ns = config->drain_ns,
-        .told_turn_ns = promise_told_turn_ns(params),
-        .turn_ns = promise_turn_ns(params, params->gap_ns),
-        .told_steady_ns = promise_killed_ns(params, params->gap_ns),
-        .steady_ns = promise_silent_ns(params, lease_ns, params->gap_ns),
+        .told_turn_ns = failover_bound_notified_turn_ns(params),
+        .turn_ns = failover_bound_turn_ns(params, params->gap_ns),
+        .told_steady_ns = failover_bound_killed_ns(params, params->gap_ns),
+        .steady_ns = failover_bound_silent_ns(params, lease_ns, params->gap_ns),
         .turns_a_day = 86400e9 / (double)(params->cycle_ns - params->gap_ns),
     };
 }
@@ -323,11 +324,11 @@ int64_t actor_config_steady_time(const struct actor_config *config, enum actor_s
     case ACTOR_TIME_LEASE:
         return lease_ns;
     case ACTOR_TIME_HEARTBEAT:
-        return params_beat_ns(params, lease_ns);
+        return params_heartbeat_ns(params, lease_ns);
     case ACTOR_TIME_FAILOVER_PROMPT:
-        return promise_killed_ns(params, params->gap_ns / 4);
+        return failover_bound_killed_ns(params, params->gap_ns / 4);
     case ACTOR_TIME_FAILOVER_SILENT:
-        return promise_silent_ns(params, lease_ns, params->gap_ns / 4);
+        return failover_bound_silent_ns(params, lease_ns, params->gap_ns / 4);
     }
     return 0;
 }
@@ -350,7 +351,7 @@ static const char *settle_fault(const struct actor_config *config)
 // Checks the constraints between settings, which may have been set in any order.
 static const char *config_fault(const struct actor_config *config)
 {
-    const char *fault = params_fault(&config->params);
+    const char *fault = params_validate(&config->params);
     fault = fault != NULL ? fault : lease_fault(config);
     return fault != NULL ? fault : settle_fault(config);
 }
@@ -358,9 +359,9 @@ static const char *config_fault(const struct actor_config *config)
 int actor_config_check(struct actor_config *config)
 {
     if (config == NULL) {
-        return refuse_null(NULL, __func__);
+        return config_error_null(NULL, __func__);
     }
-    int error = refusals_check(&config->refusals);
+    int error = config_error_check(&config->errors);
     const char *fault = error == ACTOR_OK ? config_fault(config) : NULL;
-    return fault != NULL ? refuse(&config->refusals, NULL, "%s", fault) : error;
+    return fault != NULL ? config_error(&config->errors, NULL, "%s", fault) : error;
 }

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 // The configuration of an actor, filled by the public setters.
-#ifndef LIB_ACTOR_CONFIG_H
-#define LIB_ACTOR_CONFIG_H
+#ifndef LIB_CONFIG_ACTOR_CONFIG_H
+#define LIB_CONFIG_ACTOR_CONFIG_H
 
 #include "asyncactor/actor.h"
 #include "core/engine.h"
@@ -14,14 +14,14 @@ struct actor_config {
     bool locked, enabled, raw, recorded;
     int64_t settle_ns; // 0: derived from the parameters
     int64_t lease_ns;  // or ACTOR_LEASE_LONGEST, ACTOR_LEASE_SHORTEST
-    struct wish wish;
+    struct preference wish;
     int64_t drain_ns;
     enum takeover takeover;
     actor_told_fn *on_told;
     void *told_context;
     size_t value_len;
     uint8_t value[VALUE_MAX_BYTES];
-    struct refusals refusals;
+    struct config_errors errors;
 };
 
 #endif

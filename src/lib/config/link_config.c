@@ -55,56 +55,56 @@ void actor_link_config_free(struct actor_link_config *config)
 
 const char *actor_link_config_why(const struct actor_link_config *config)
 {
-    return config != NULL ? config->refusals.why : actor_strerror(ACTOR_ENOMEM);
+    return config != NULL ? config->errors.why : actor_strerror(ACTOR_ENOMEM);
 }
 
 int actor_link_config_set_name(struct actor_link_config *config, const char *name)
 {
     if (config == NULL || name == NULL) {
-        return refuse_null(REFUSALS_OF(config), __func__);
+        return config_error_null(CONFIG_ERRORS_OF(config), __func__);
     }
     if (!name_is_valid(name_of(name))) {
-        return refuse(&config->refusals, __func__,
-                      "a node's name must be 1 to 64 bytes of UTF-8, without control "
-                      "characters and without any of / + #");
+        return config_error(&config->errors, __func__,
+                            "a node's name must be 1 to 64 bytes of UTF-8, without control "
+                            "characters and without any of / + #");
     }
     memcpy(config->name, name, strlen(name) + 1);
-    return accept_setting(&config->refusals, __func__);
+    return config_error_clear(&config->errors, __func__);
 }
 
 // actor_link_config_check() looks up the scheme, because a custom transport may be set later.
 int actor_link_config_set_url(struct actor_link_config *config, const char *text)
 {
-    char why[WHY_MAX];
+    char why[ERROR_MESSAGE_MAX];
     struct url url;
     if (config == NULL || text == NULL) {
-        return refuse_null(REFUSALS_OF(config), __func__);
+        return config_error_null(CONFIG_ERRORS_OF(config), __func__);
     }
     if (url_parse(text, &url, why, sizeof why) != 0) {
         explicit_bzero(url.password, sizeof url.password);
-        return refuse(&config->refusals, __func__, "%s", why);
+        return config_error(&config->errors, __func__, "%s", why);
     }
     config->url = url;
     explicit_bzero(url.password, sizeof url.password);
-    return accept_setting(&config->refusals, __func__);
+    return config_error_clear(&config->errors, __func__);
 }
 
 int actor_link_config_set_prefix(struct actor_link_config *config, const char *prefix)
 {
     if (config == NULL || prefix == NULL) {
-        return refuse_null(REFUSALS_OF(config), __func__);
+        return config_error_null(CONFIG_ERRORS_OF(config), __func__);
     }
     size_t len = strlen(prefix);
     bool bad = len == 0 || len > PREFIX_MAX || strpbrk(prefix, "+#") != NULL || prefix[0] == '/' ||
                prefix[0] == '$' || prefix[len - 1] == '/' || !text_is_plain(prefix, len);
     if (bad) {
-        return refuse(&config->refusals, __func__,
-                      "a prefix must be 1 to %d bytes of UTF-8, without control characters "
-                      "and + #, not begin with / or $ and not end with /",
-                      PREFIX_MAX);
+        return config_error(&config->errors, __func__,
+                            "a prefix must be 1 to %d bytes of UTF-8, without control characters "
+                            "and + #, not begin with / or $ and not end with /",
+                            PREFIX_MAX);
     }
     memcpy(config->prefix, prefix, len + 1);
-    return accept_setting(&config->refusals, __func__);
+    return config_error_clear(&config->errors, __func__);
 }
 
 int actor_link_config_set_login(struct actor_link_config *config, const char *user,
@@ -113,17 +113,17 @@ int actor_link_config_set_login(struct actor_link_config *config, const char *us
     user = user != NULL ? user : "";
     password = password != NULL ? password : "";
     if (config == NULL) {
-        return refuse_null(NULL, __func__);
+        return config_error_null(NULL, __func__);
     }
     if (strlen(user) >= sizeof config->user || strlen(password) >= sizeof config->password) {
-        return refuse(&config->refusals, __func__, "user and password must be under %zu bytes each",
-                      sizeof config->user);
+        return config_error(&config->errors, __func__,
+                            "user and password must be under %zu bytes each", sizeof config->user);
     }
     explicit_bzero(config->password, sizeof config->password); // erases a longer old password
     memcpy(config->user, user, strlen(user) + 1);
     memcpy(config->password, password, strlen(password) + 1);
     config->has_login = true;
-    return accept_setting(&config->refusals, __func__);
+    return config_error_clear(&config->errors, __func__);
 }
 
 // Sets the path member at `offset` in the configuration.
@@ -131,16 +131,16 @@ static int set_file(struct actor_link_config *config, const char *setter, size_t
                     const char *path)
 {
     if (config == NULL) {
-        return refuse_null(NULL, setter);
+        return config_error_null(NULL, setter);
     }
     char *file = (char *)config + offset;
     size_t len = path != NULL ? strlen(path) : 0;
     if (len > FILE_MAX) {
-        return refuse(&config->refusals, setter, "the path of a file has at most %d bytes here",
-                      FILE_MAX);
+        return config_error(&config->errors, setter, "the path of a file has at most %d bytes here",
+                            FILE_MAX);
     }
     memcpy(file, path != NULL ? path : "", len + 1);
-    return accept_setting(&config->refusals, setter);
+    return config_error_clear(&config->errors, setter);
 }
 
 int actor_link_config_set_password_file(struct actor_link_config *config, const char *path)
@@ -171,50 +171,50 @@ int actor_link_config_set_key(struct actor_link_config *config, const char *path
 int actor_link_config_set_client_id(struct actor_link_config *config, const char *text)
 {
     if (config == NULL || text == NULL) {
-        return refuse_null(REFUSALS_OF(config), __func__);
+        return config_error_null(CONFIG_ERRORS_OF(config), __func__);
     }
     size_t len = strlen(text);
     if (len == 0 || len > CLIENT_ID_MAX || !text_is_plain(text, len)) {
-        return refuse(&config->refusals, __func__,
-                      "a client identifier must be 1 to %d bytes of UTF-8, without control "
-                      "characters",
-                      CLIENT_ID_MAX);
+        return config_error(&config->errors, __func__,
+                            "a client identifier must be 1 to %d bytes of UTF-8, without control "
+                            "characters",
+                            CLIENT_ID_MAX);
     }
     memcpy(config->client_id, text, len + 1);
-    return accept_setting(&config->refusals, __func__);
+    return config_error_clear(&config->errors, __func__);
 }
 
 int actor_link_config_set_keepalive(struct actor_link_config *config, int64_t keepalive_ns)
 {
     if (config == NULL) {
-        return refuse_null(REFUSALS_OF(config), __func__);
+        return config_error_null(CONFIG_ERRORS_OF(config), __func__);
     }
     if (keepalive_ns < KEEPALIVE_MIN_NS || keepalive_ns > KEEPALIVE_MAX_NS) {
-        return refuse(&config->refusals, __func__, "keepalive must be 1 to 3600 s");
+        return config_error(&config->errors, __func__, "keepalive must be 1 to 3600 s");
     }
     config->keepalive_ns = keepalive_ns;
-    return accept_setting(&config->refusals, __func__);
+    return config_error_clear(&config->errors, __func__);
 }
 
 int actor_link_config_set_tag(struct actor_link_config *config, const char *key, const char *text)
 {
     if (config == NULL || key == NULL || text == NULL) {
-        return refuse_null(REFUSALS_OF(config), __func__);
+        return config_error_null(CONFIG_ERRORS_OF(config), __func__);
     }
     size_t key_len = strlen(key), text_len = strlen(text);
     int i = 0;
     if (key_len == 0 || key_len > TAG_KEY_MAX || !text_is_plain(key, key_len) ||
         text_len > TAG_TEXT_MAX || !text_is_plain(text, text_len)) {
-        return refuse(&config->refusals, __func__,
-                      "a tag's key must be 1 to %d bytes and its text at most %d, of UTF-8 "
-                      "without control characters",
-                      TAG_KEY_MAX, TAG_TEXT_MAX);
+        return config_error(&config->errors, __func__,
+                            "a tag's key must be 1 to %d bytes and its text at most %d, of UTF-8 "
+                            "without control characters",
+                            TAG_KEY_MAX, TAG_TEXT_MAX);
     }
     while (i < config->tag_count && strcmp(config->tags[i].key, key) != 0) {
         i++;
     }
     if (i == TAGS_MAX) {
-        return refuse(&config->refusals, __func__, "a node has at most %d tags", TAGS_MAX);
+        return config_error(&config->errors, __func__, "a node has at most %d tags", TAGS_MAX);
     }
     memcpy(config->tags[i].key, key, key_len + 1);
     memcpy(config->tags[i].text, text, text_len + 1);
@@ -238,29 +238,29 @@ static bool is_address(const char *text)
 int actor_link_config_set_address(struct actor_link_config *config, const char *text)
 {
     if (config == NULL || text == NULL) {
-        return refuse_null(REFUSALS_OF(config), __func__);
+        return config_error_null(CONFIG_ERRORS_OF(config), __func__);
     }
     if (!is_address(text)) {
-        return refuse(&config->refusals, __func__,
-                      "address must be an IP address, or the name of an interface");
+        return config_error(&config->errors, __func__,
+                            "address must be an IP address, or the name of an interface");
     }
     memcpy(config->address, text, strlen(text) + 1);
-    return accept_setting(&config->refusals, __func__);
+    return config_error_clear(&config->errors, __func__);
 }
 
 int actor_link_config_set_uuid(struct actor_link_config *config, const char *text)
 {
     if (config == NULL || text == NULL) {
-        return refuse_null(REFUSALS_OF(config), __func__);
+        return config_error_null(CONFIG_ERRORS_OF(config), __func__);
     }
     size_t len = strlen(text);
     if (len == 0 || len > NAME_MAX_BYTES || !text_is_plain(text, len)) {
-        return refuse(&config->refusals, __func__,
-                      "uuid must be 1 to %d bytes of UTF-8, without control characters",
-                      NAME_MAX_BYTES);
+        return config_error(&config->errors, __func__,
+                            "uuid must be 1 to %d bytes of UTF-8, without control characters",
+                            NAME_MAX_BYTES);
     }
     memcpy(config->uuid, text, len + 1);
-    return accept_setting(&config->refusals, __func__);
+    return config_error_clear(&config->errors, __func__);
 }
 
 void actor_link_config_set_announced(struct actor_link_config *config,
@@ -276,15 +276,15 @@ int actor_link_config_set_transport(struct actor_link_config *config,
                                     const struct actor_transport_ops *ops)
 {
     if (config == NULL || ops == NULL) {
-        return refuse_null(REFUSALS_OF(config), __func__);
+        return config_error_null(CONFIG_ERRORS_OF(config), __func__);
     }
     if (ops->open == NULL || ops->join == NULL || ops->leave == NULL || ops->send == NULL ||
         ops->close == NULL) {
-        return refuse(&config->refusals, __func__,
-                      "a transport needs open, join, leave, send and close");
+        return config_error(&config->errors, __func__,
+                            "a transport needs open, join, leave, send and close");
     }
     config->ops = ops;
-    return accept_setting(&config->refusals, __func__);
+    return config_error_clear(&config->errors, __func__);
 }
 
 void actor_link_config_set_log(struct actor_link_config *config, enum actor_log_level level,
@@ -317,12 +317,12 @@ const struct actor_transport_ops *link_config_transport(const struct actor_link_
 int actor_link_config_check(struct actor_link_config *config)
 {
     if (config == NULL) {
-        return refuse_null(NULL, __func__);
+        return config_error_null(NULL, __func__);
     }
-    int error = refusals_check(&config->refusals);
+    int error = config_error_check(&config->errors);
     if (error == ACTOR_OK && link_config_transport(config) == NULL) {
-        error = refuse(&config->refusals, NULL, "URL %s: this build has no such transport",
-                       config->url.scheme);
+        error = config_error(&config->errors, NULL, "URL %s: this build has no such transport",
+                             config->url.scheme);
     }
     return error;
 }

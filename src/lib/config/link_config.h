@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 // The configuration of a link, filled by the public setters.
-#ifndef LIB_LINK_CONFIG_H
-#define LIB_LINK_CONFIG_H
+#ifndef LIB_CONFIG_LINK_CONFIG_H
+#define LIB_CONFIG_LINK_CONFIG_H
 
 #include "asyncactor/actor.h"
 #include "asyncactor/transport.h"
@@ -48,11 +48,11 @@ struct actor_link_config {
     void *log_context;
     actor_announced_fn *announced; // NULL: no callback
     void *announced_context;
-    struct refusals refusals;
+    struct config_errors errors;
 };
 
 // The refusals of a configuration, or NULL if the configuration is NULL.
-#define REFUSALS_OF(config) ((config) != NULL ? &(config)->refusals : NULL)
+#define CONFIG_ERRORS_OF(config) ((config) != NULL ? &(config)->errors : NULL)
 
 // Returns the transport for the URL's scheme, or NULL if none exists.
 const struct actor_transport_ops *link_config_transport(const struct actor_link_config *config);

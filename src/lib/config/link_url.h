@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Parses the URL that selects a link's transport and endpoint.
-#ifndef LIB_URL_H
-#define LIB_URL_H
+#ifndef LIB_CONFIG_LINK_URL_H
+#define LIB_CONFIG_LINK_URL_H
 
 #include <stddef.h>
 

@@ -9,56 +9,56 @@
 #include <stdio.h>
 #include <string.h>
 
-static int find(const struct refusals *refusals, const char *setter)
+static int find(const struct config_errors *errors, const char *setter)
 {
     int i = 0;
-    while (i < refusals->count && strcmp(refusals->setters[i], setter) != 0) {
+    while (i < errors->count && strcmp(errors->setters[i], setter) != 0) {
         i++;
     }
     return i;
 }
 
-int refuse(struct refusals *refusals, const char *setter, const char *format, ...)
+int config_error(struct config_errors *errors, const char *setter, const char *format, ...)
 {
     va_list args;
     va_start(args, format);
-    vsnprintf(refusals->why, sizeof refusals->why, format, args);
+    vsnprintf(errors->why, sizeof errors->why, format, args);
     va_end(args);
-    int at = setter != NULL ? find(refusals, setter) : REFUSALS_MAX;
-    if (at == refusals->count && at < REFUSALS_MAX) {
-        refusals->setters[refusals->count++] = setter;
+    int at = setter != NULL ? find(errors, setter) : CONFIG_ERRORS_MAX;
+    if (at == errors->count && at < CONFIG_ERRORS_MAX) {
+        errors->setters[errors->count++] = setter;
     }
     if (at == 0) {
-        memcpy(refusals->first_why, refusals->why, sizeof refusals->why);
+        memcpy(errors->first_message, errors->why, sizeof errors->why);
     }
     return ACTOR_EINVAL;
 }
 
-int refuse_null(struct refusals *refusals, const char *setter)
+int config_error_null(struct config_errors *errors, const char *setter)
 {
-    return refusals != NULL ? refuse(refusals, setter, "it was given NULL") : ACTOR_EINVAL;
+    return errors != NULL ? config_error(errors, setter, "it was given NULL") : ACTOR_EINVAL;
 }
 
-int accept_setting(struct refusals *refusals, const char *setter)
+int config_error_clear(struct config_errors *errors, const char *setter)
 {
-    int at = find(refusals, setter);
-    if (at < refusals->count) {
-        refusals->count--;
-        memmove(refusals->setters + at, refusals->setters + at + 1,
-                (size_t)(refusals->count - at) * sizeof *refusals->setters);
+    int at = find(errors, setter);
+    if (at < errors->count) {
+        errors->count--;
+        memmove(errors->setters + at, errors->setters + at + 1,
+                (size_t)(errors->count - at) * sizeof *errors->setters);
         if (at == 0) {
-            refusals->first_why[0] = '\0';
+            errors->first_message[0] = '\0';
         }
     }
     return ACTOR_OK;
 }
 
-int refusals_check(struct refusals *refusals)
+int config_error_check(struct config_errors *errors)
 {
-    if (refusals->count == 0) {
+    if (errors->count == 0) {
         return ACTOR_OK;
     }
-    const char *because = refusals->first_why[0] != '\0' ? ": " : "";
-    return refuse(refusals, NULL, "%s() was refused%s%.400s", refusals->setters[0], because,
-                  refusals->first_why);
+    const char *because = errors->first_message[0] != '\0' ? ": " : "";
+    return config_error(errors, NULL, "%s() was refused%s%.400s", errors->setters[0], because,
+                        errors->first_message);
 }

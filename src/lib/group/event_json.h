@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Values and events as JSON.
-#ifndef LIB_JSON_H
-#define LIB_JSON_H
+#ifndef LIB_GROUP_EVENT_JSON_H
+#define LIB_GROUP_EVENT_JSON_H
 
 #include <stddef.h>
 #include <stdint.h>

@@ -66,7 +66,7 @@ int64_t events_time_ms(void)
     return now.tv_sec * INT64_C(1000) + now.tv_nsec / 1000000;
 }
 
-static struct actor_event new_event(const struct listener *to, enum actor_event_type type)
+static struct actor_event new_event(const struct event_listener *to, enum actor_event_type type)
 {
     return (struct actor_event){
         .type = type,
@@ -78,7 +78,7 @@ static struct actor_event new_event(const struct listener *to, enum actor_event_
     };
 }
 
-static void deliver_event(const struct listener *to, const struct actor_event *event)
+static void deliver_event(const struct event_listener *to, const struct actor_event *event)
 {
     if (to->on_event != NULL) {
         to->on_event(to->context, to->actor, event);
@@ -121,7 +121,7 @@ static enum actor_event_type public_type(enum event_type type)
         return ACTOR_EVENT_JOIN;
     case EVENT_LEAVE:
         return ACTOR_EVENT_LEAVE;
-    case EVENT_DEAF:
+    case EVENT_SEND_ONLY:
         return ACTOR_EVENT_DEAF;
     case EVENT_SETTLING:
         return ACTOR_EVENT_SETTLING;
@@ -154,13 +154,13 @@ static void set_roster_of(struct actor_event *event, const struct event *from)
     }
 }
 
-int64_t events_turn_until_ns(const struct listener *to, int64_t ends_ns)
+int64_t events_turn_until_ns(const struct event_listener *to, int64_t ends_ns)
 {
     int64_t until_ns = atomic_load_explicit(&to->until_ns[0], memory_order_relaxed);
     return until_ns != 0 && until_ns < ends_ns ? until_ns : ends_ns;
 }
 
-void events_tell(const struct listener *to, const struct event *from, uint32_t members,
+void events_emit(const struct event_listener *to, const struct event *from, uint32_t members,
                  bool was_steady)
 {
     struct strings strings;
@@ -201,7 +201,7 @@ void events_tell(const struct listener *to, const struct event *from, uint32_t m
     deliver_event(to, &event);
 }
 
-void events_tell_other(const struct listener *to, struct actor_event *event)
+void events_emit_other(const struct event_listener *to, struct actor_event *event)
 {
     struct actor_event whole = new_event(to, event->type);
     event->group = whole.group;
@@ -213,7 +213,7 @@ void events_tell_other(const struct listener *to, struct actor_event *event)
 
 // --- Events of the link --------------------------------------------------------------------------
 
-void events_tell_raw(const struct listener *to, const uint8_t *cbor, size_t len)
+void events_emit_raw(const struct event_listener *to, const uint8_t *cbor, size_t len)
 {
     char json[ACTOR_EVENT_JSON_MAX - 1024];
     struct actor_event event = new_event(to, ACTOR_EVENT_RAW);
@@ -223,7 +223,7 @@ void events_tell_raw(const struct listener *to, const uint8_t *cbor, size_t len)
     }
 }
 
-void events_tell_peer(const struct listener *to, const struct events_peer *peer)
+void events_emit_peer(const struct event_listener *to, const struct events_peer *peer)
 {
     struct actor_event event = new_event(to, ACTOR_EVENT_PEER);
     event.member = peer->node;
@@ -236,7 +236,7 @@ void events_tell_peer(const struct listener *to, const struct events_peer *peer)
     deliver_event(to, &event);
 }
 
-void events_tell_link(const struct listener *to, bool up, const char *url, const char *reason)
+void events_emit_link(const struct event_listener *to, bool up, const char *url, const char *reason)
 {
     struct actor_event event = new_event(to, up ? ACTOR_EVENT_LINK_UP : ACTOR_EVENT_LINK_DOWN);
     event.url = url;
@@ -250,12 +250,12 @@ enum actor_log_level events_level(enum note note)
 {
     switch (note) {
     case NOTE_SUSPENDED:
-    case NOTE_NO_PROOF:
+    case NOTE_NO_ACK:
     case NOTE_VIEW_TOO_LONG:
-    case NOTE_VIEW_HEADLESS:
-    case NOTE_DEAF:
+    case NOTE_VIEW_NO_CANDIDATE:
+    case NOTE_SEND_ONLY:
     case NOTE_VIEW_MISSED:
-    case NOTE_OLDER_RULES:
+    case NOTE_LEGACY_RULES:
     case NOTE_PARAMS_LOCKED:
     case NOTE_NO_SUCCESSOR:
         return ACTOR_LOG_WARNING;
@@ -263,25 +263,25 @@ enum actor_log_level events_level(enum note note)
     case NOTE_OTHER_LEADER:
     case NOTE_FORCED_OUT:
         return ACTOR_LOG_NOTICE;
-    case NOTE_MET:
+    case NOTE_MERGE:
         return ACTOR_LOG_INFO;
-    case NOTE_OWN_NAME: // the dropped packet is logged instead
+    case NOTE_DUPLICATE_NAME: // the dropped packet is logged instead
     case NOTE_JOIN_LISTEN:
     case NOTE_JOIN_FIRST:
     case NOTE_JOIN_RING:
-    case NOTE_COPY:
-    case NOTE_AGAIN:
-    case NOTE_NEXT:
-    case NOTE_WILLING:
-    case NOTE_CROSSED_WON:
-    case NOTE_CROSSED_LOST:
+    case NOTE_DUPLICATE:
+    case NOTE_REPEAT_TURN:
+    case NOTE_NEXT_TURN:
+    case NOTE_ON_SCHEDULE:
+    case NOTE_COLLISION_WON:
+    case NOTE_COLLISION_LOST:
     case NOTE_NO_VALUE:
-    case NOTE_STILL_DEAF:
-    case NOTE_OBEY:
+    case NOTE_STILL_SEND_ONLY:
+    case NOTE_HIST_ADOPTED:
     case NOTE_PARAMS_OLD:
-    case NOTE_VIEW_DEAF:
+    case NOTE_VIEW_SEND_ONLY:
     case NOTE_VIEW_NEW:
-    case NOTE_VIEW_OTHER:
+    case NOTE_VIEW_LOWER:
     case NOTE_CLAIM:
     case NOTE_INHERIT:
         break;

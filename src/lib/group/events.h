@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: MIT
 // Delivers the events of the engine and the link to the application's callback, with names and
 // values as text.
-#ifndef LIB_EVENTS_H
-#define LIB_EVENTS_H
+#ifndef LIB_GROUP_EVENTS_H
+#define LIB_GROUP_EVENTS_H
 
 #include "asyncactor/actor.h"
 #include "core/engine.h"
@@ -10,7 +10,7 @@
 #include <stdatomic.h>
 
 // The destination of an actor's events, and the fields common to all of them. Set once.
-struct listener {
+struct event_listener {
     struct actor *actor; // passed to the callback
     const char *group, *node;
     actor_event_fn *on_event; // NULL: events are discarded
@@ -23,14 +23,14 @@ int64_t events_time_ms(void);
 
 // Delivers an event from the effects of an engine step. `members` is the current number of members,
 // including this node. `was_steady` shows whether this node was the steady leader before the event.
-void events_tell(const struct listener *to, const struct event *event, uint32_t members,
+void events_emit(const struct event_listener *to, const struct event *event, uint32_t members,
                  bool was_steady);
 
 // The `until` of a turn that is planned to last until `ends_ns` (J3).
-int64_t events_turn_until_ns(const struct listener *to, int64_t ends_ns);
+int64_t events_turn_until_ns(const struct event_listener *to, int64_t ends_ns);
 
 // Fills in the event's group, node and times, and delivers the event.
-void events_tell_other(const struct listener *to, struct actor_event *event);
+void events_emit_other(const struct event_listener *to, struct actor_event *event);
 
 // The metadata of another node. Only `ip` may be NULL.
 struct events_peer {
@@ -42,14 +42,15 @@ struct events_peer {
 };
 
 // Delivers a `peer` event.
-void events_tell_peer(const struct listener *to, const struct events_peer *peer);
+void events_emit_peer(const struct event_listener *to, const struct events_peer *peer);
 
 // Delivers `link-up`, or `link-down` with the reason. Must not be called while the effects of a
 // step are being applied.
-void events_tell_link(const struct listener *to, bool up, const char *url, const char *reason);
+void events_emit_link(const struct event_listener *to, bool up, const char *url,
+                      const char *reason);
 
 // Delivers a received CBOR message as a `raw` event, unless its JSON form is too long.
-void events_tell_raw(const struct listener *to, const uint8_t *cbor, size_t len);
+void events_emit_raw(const struct event_listener *to, const uint8_t *cbor, size_t len);
 
 // The level at which a note of the engine is logged.
 enum actor_log_level events_level(enum note note);

@@ -13,33 +13,34 @@
 
 // The history and the timestamp for the current call.
 struct story {
-    struct why *why;
-    struct why_time at;
+    struct explain_log *why;
+    struct explain_time at;
 };
 
-void why_free(struct why *why)
+void explain_free(struct explain_log *why)
 {
-    for (int i = 0; i < WHY_TOPICS * WHY_KEPT; i++) {
-        free(why->kept[i / WHY_KEPT][i % WHY_KEPT]);
+    for (int i = 0; i < EXPLAIN_TOPIC_COUNT * EXPLAIN_ENTRIES_PER_TOPIC; i++) {
+        free(why->entries[i / EXPLAIN_ENTRIES_PER_TOPIC][i % EXPLAIN_ENTRIES_PER_TOPIC]);
     }
 }
 
-__attribute__((format(printf, 3, 4))) static void say(const struct story *story,
-                                                      enum why_topic topic, const char *format, ...)
+__attribute__((format(printf, 3, 4))) static void
+say(const struct story *story, enum explain_topic topic, const char *format, ...)
 {
-    struct why *why = story->why;
-    struct why_reason **kept = &why->kept[topic][why->counts[topic]++ % WHY_KEPT];
-    char sentence[WHY_SENTENCE_MAX];
+    struct explain_log *why = story->why;
+    struct explain_entry **entries =
+        &why->entries[topic][why->counts[topic]++ % EXPLAIN_ENTRIES_PER_TOPIC];
+    char sentence[EXPLAIN_TEXT_MAX];
     va_list args;
     va_start(args, format);
     vsnprintf(sentence, sizeof sentence, format, args);
     va_end(args);
     size_t size = strlen(sentence) + 1;
-    free(*kept);
-    *kept = malloc(sizeof **kept + size);
-    if (*kept != NULL) {
-        **kept = (struct why_reason){++why->count, story->at.time_ms, story->at.mono_ns};
-        memcpy((*kept)->sentence, sentence, size);
+    free(*entries);
+    *entries = malloc(sizeof **entries + size);
+    if (*entries != NULL) {
+        **entries = (struct explain_entry){++why->count, story->at.time_ms, story->at.mono_ns};
+        memcpy((*entries)->sentence, sentence, size);
     }
 }
 
@@ -80,7 +81,7 @@ static const char *why_gone(enum member_reason reason)
         return "was lost (its connection)";
     case MEMBER_EXPIRED:
         return "was not heard for too long";
-    case MEMBER_DEAF:
+    case MEMBER_SEND_ONLY:
         return "does not hear this node";
     case MEMBER_NEW:
     case MEMBER_RETURNED:
@@ -105,10 +106,10 @@ static const char *free_turn(enum takeover takeover)
 
 static void say_gone(const struct story *story, const struct event *event)
 {
-    struct why *why = story->why;
+    struct explain_log *why = story->why;
     enum takeover takeover = event->member_reason == MEMBER_LOST ? why->takeover : TAKEOVER_AT_ONCE;
     bool had_turn = name_equal(event->who, name_of(why->leader));
-    say(story, WHY_MEMBERS, "%.*s %s -> %s", NAME(event->who), why_gone(event->member_reason),
+    say(story, EXPLAIN_MEMBERS, "%.*s %s -> %s", NAME(event->who), why_gone(event->member_reason),
         had_turn ? free_turn(takeover) : "it is no member any longer");
 }
 
@@ -120,7 +121,7 @@ static void say_steady(const struct story *story, struct name who, bool is_me)
     if (!name_equal(present, name_of(steady))) {
         keep_name(steady, present);
         who = is_me ? name_of("this node") : who;
-        say(story, WHY_STEADY, "%.*s holds the lease -> it is the steady leader", NAME(who));
+        say(story, EXPLAIN_STEADY, "%.*s holds the lease -> it is the steady leader", NAME(who));
     }
 }
 
@@ -133,37 +134,38 @@ static void take_event(const struct story *story, const struct event *event)
 {
     switch (event->type) {
     case EVENT_TAG:
-        say(story, WHY_TURN, "the turn is this node's -> it leads for the next %s s",
+        say(story, EXPLAIN_TURN, "the turn is this node's -> it leads for the next %s s",
             seconds_until(story, event->until_ns).text);
         break;
     case EVENT_RENEW:
-        say(story, WHY_TURN, "the next turn is this node's too -> it leads for another %s s",
+        say(story, EXPLAIN_TURN, "the next turn is this node's too -> it leads for another %s s",
             seconds_until(story, event->until_ns).text);
         break;
     case EVENT_UNTAG:
-        say(story, WHY_TURN, "%s -> this node leads no longer", why_given_up(event->reason));
+        say(story, EXPLAIN_TURN, "%s -> this node leads no longer", why_given_up(event->reason));
         break;
     case EVENT_DETAG:
-        say(story, WHY_TURN,
+        say(story, EXPLAIN_TURN,
             "%.*s spoke at the same time, and comes first -> this node leads no longer",
             NAME(event->who));
         break;
     case EVENT_PING:
-        say(story, WHY_TURN, "the turn is that of %.*s -> this node follows", NAME(event->who));
+        say(story, EXPLAIN_TURN, "the turn is that of %.*s -> this node follows", NAME(event->who));
         break;
     case EVENT_JOIN:
-        say(story, WHY_MEMBERS, "%.*s %s -> it is a member", NAME(event->who),
+        say(story, EXPLAIN_MEMBERS, "%.*s %s -> it is a member", NAME(event->who),
             event->member_reason == MEMBER_NEW ? "has come" : "is back");
         break;
     case EVENT_LEAVE:
         say_gone(story, event);
         break;
     case EVENT_SETTLING:
-        say(story, WHY_INDEX, "it is not sure who the members are -> this node has no index");
+        say(story, EXPLAIN_INDEX, "it is not sure who the members are -> this node has no index");
         break;
     case EVENT_SETTLED:
-        say(story, WHY_INDEX, "the members have not changed for a while -> this node is %u of %zu",
-            event->index, event->roster.count);
+        say(story, EXPLAIN_INDEX,
+            "the members have not changed for a while -> this node is %u of %zu", event->index,
+            event->roster.count);
         break;
     case EVENT_STEADY:
         say_steady(story, NAME_NONE, true);
@@ -173,17 +175,18 @@ static void take_event(const struct story *story, const struct event *event)
         break;
     case EVENT_UNSTEADY:
         story->why->steady[0] = '\0';
-        say(story, WHY_STEADY, "%s -> this node is the steady leader no longer",
+        say(story, EXPLAIN_STEADY, "%s -> this node is the steady leader no longer",
             why_given_up(event->reason));
         break;
     case EVENT_NAME_TAKEN:
-        say(story, WHY_LINK, "another process has this node's name -> this one is silent for good");
+        say(story, EXPLAIN_LINK,
+            "another process has this node's name -> this one is silent for good");
         break;
     case EVENT_SETUP:
     case EVENT_SLOT:
     case EVENT_GOOD_NODE:
     case EVENT_RECOVER:
-    case EVENT_DEAF: // NOTE_DEAF has more detail
+    case EVENT_SEND_ONLY: // NOTE_SEND_ONLY has more detail
     case EVENT_ROSTER:
     case EVENT_STOPPING:
         break;
@@ -195,58 +198,62 @@ static void take_event(const struct story *story, const struct event *event)
 // Sentences for the notes that explain a departure from the election order, or a missing leader.
 // The other notes are not recorded.
 static const struct {
-    enum why_topic topic;
+    enum explain_topic topic;
     bool has_name; // the node's name precedes the words
     const char *words;
 } of_notes[] = {
-    [NOTE_JOIN_LISTEN] = {WHY_LINK, false, "the link is up -> this node listens before it speaks"},
-    [NOTE_JOIN_FIRST] = {WHY_LINK, false, "nobody spoke -> this node begins"},
-    [NOTE_JOIN_RING] = {WHY_LINK, true, "leads already -> this node gets in line"},
-    [NOTE_MET] =
-        {WHY_TURN, true,
+    [NOTE_JOIN_LISTEN] = {EXPLAIN_LINK, false,
+                          "the link is up -> this node listens before it speaks"},
+    [NOTE_JOIN_FIRST] = {EXPLAIN_LINK, false, "nobody spoke -> this node begins"},
+    [NOTE_JOIN_RING] = {EXPLAIN_LINK, true, "leads already -> this node gets in line"},
+    [NOTE_MERGE] =
+        {EXPLAIN_TURN, true,
          "led a part of the group that this node did not hear, and now does -> it follows"},
-    [NOTE_CROSSED_WON] = {WHY_TURN, true,
-                          "spoke at the same time as the leader, which comes first -> the leader "
-                          "stays"},
-    [NOTE_CROSSED_LOST] = {WHY_TURN, true,
-                           "spoke at the same time as the leader, and comes first -> the turn is "
-                           "its own"},
-    [NOTE_OBEY] = {WHY_TURN, false,
-                   "this node was told of a turn that it had not heard -> it follows"},
-    [NOTE_SUSPENDED] = {WHY_TURN, false,
+    [NOTE_COLLISION_WON] = {EXPLAIN_TURN, true,
+                            "spoke at the same time as the leader, which comes first -> the leader "
+                            "stays"},
+    [NOTE_COLLISION_LOST] = {EXPLAIN_TURN, true,
+                             "spoke at the same time as the leader, and comes first -> the turn is "
+                             "its own"},
+    [NOTE_HIST_ADOPTED] = {EXPLAIN_TURN, false,
+                           "this node was told of a turn that it had not heard -> it follows"},
+    [NOTE_SUSPENDED] = {EXPLAIN_TURN, false,
                         "this node slept, or was held up -> it says nothing for one gap"},
-    [NOTE_NO_PROOF] = {WHY_TURN, false,
-                       "the other end of the link does not answer -> this node cannot lead"},
-    [NOTE_DEAF] = {WHY_MEMBERS, true,
-                   "goes on as if this node had said nothing -> it is deaf to it"},
-    [NOTE_PARAMS_LOCKED] = {WHY_TURN, false,
+    [NOTE_NO_ACK] = {EXPLAIN_TURN, false,
+                     "the other end of the link does not answer -> this node cannot lead"},
+    [NOTE_SEND_ONLY] = {EXPLAIN_MEMBERS, true,
+                        "goes on as if this node had said nothing -> it is deaf to it"},
+    [NOTE_PARAMS_LOCKED] = {EXPLAIN_TURN, false,
                             "the group uses other parameters, and this node keeps its own (locked) "
                             "-> two may lead"},
-    [NOTE_OLDER_RULES] = {WHY_MEMBERS, true, "is of an older version -> two may lead for a moment"},
-    [NOTE_VIEW_MISSED] = {WHY_INDEX, true,
+    [NOTE_LEGACY_RULES] = {EXPLAIN_MEMBERS, true,
+                           "is of an older version -> two may lead for a moment"},
+    [NOTE_VIEW_MISSED] = {EXPLAIN_INDEX, true,
                           "leads, and its list of members is not heard -> no index"},
-    [NOTE_VIEW_TOO_LONG] = {WHY_INDEX, false,
+    [NOTE_VIEW_TOO_LONG] = {EXPLAIN_INDEX, false,
                             "there are more members than a message can name -> no index"},
-    [NOTE_VIEW_HEADLESS] = {WHY_INDEX, false,
-                            "nobody may be index 1 -> no index, and no steady leader"},
-    [NOTE_CLAIM] = {WHY_STEADY, false,
+    [NOTE_VIEW_NO_CANDIDATE] = {EXPLAIN_INDEX, false,
+                                "nobody may be index 1 -> no index, and no steady leader"},
+    [NOTE_CLAIM] = {EXPLAIN_STEADY, false,
                     "no heartbeat from a steady leader -> this node claims the role"},
-    [NOTE_INHERIT] = {WHY_STEADY, false,
+    [NOTE_INHERIT] = {EXPLAIN_STEADY, false,
                       "the steady leader hands over -> this node takes the role"},
-    [NOTE_LEASE_EXPIRED] = {WHY_STEADY, true, "sent no heartbeat for a whole lease -> it is gone"},
-    [NOTE_OTHER_LEADER] = {WHY_STEADY, true, "leads too, with a higher epoch -> this node yields"},
-    [NOTE_FORCED_OUT] = {WHY_STEADY, true,
+    [NOTE_LEASE_EXPIRED] = {EXPLAIN_STEADY, true,
+                            "sent no heartbeat for a whole lease -> it is gone"},
+    [NOTE_OTHER_LEADER] = {EXPLAIN_STEADY, true,
+                           "leads too, with a higher epoch -> this node yields"},
+    [NOTE_FORCED_OUT] = {EXPLAIN_STEADY, true,
                          "was notified that this node is gone -> this node yields"},
-    [NOTE_NO_SUCCESSOR] = {WHY_STEADY, true,
+    [NOTE_NO_SUCCESSOR] = {EXPLAIN_STEADY, true,
                            "did not answer the hand-over -> this node keeps the role"},
 };
 
 // Whether the note gives the turn to the node that it names. The event follows one gap later.
 static bool begins_turn(enum note note)
 {
-    return note == NOTE_JOIN_RING || note == NOTE_NEXT || note == NOTE_AGAIN ||
-           note == NOTE_WILLING || note == NOTE_MET || note == NOTE_CROSSED_LOST ||
-           note == NOTE_OBEY;
+    return note == NOTE_JOIN_RING || note == NOTE_NEXT_TURN || note == NOTE_REPEAT_TURN ||
+           note == NOTE_ON_SCHEDULE || note == NOTE_MERGE || note == NOTE_COLLISION_LOST ||
+           note == NOTE_HIST_ADOPTED;
 }
 
 static void take_note(const struct story *story, enum note note, struct name who)
@@ -264,7 +271,8 @@ static void take_note(const struct story *story, enum note note, struct name who
 
 // --- Recording and reading -----------------------------------------------------------------------
 
-void why_take(struct why *why, struct why_time at, const struct effect *effect, int64_t gap_ns)
+void explain_record(struct explain_log *why, struct explain_time at, const struct effect *effect,
+                    int64_t gap_ns)
 {
     const struct story story = {why, at};
     if (effect->type == EFFECT_EVENT) {
@@ -273,26 +281,27 @@ void why_take(struct why *why, struct why_time at, const struct effect *effect, 
         take_note(&story, effect->noted.note, effect->noted.who);
     } else if (effect->type == EFFECT_SEND && effect->send.type == MESSAGE_PING) {
         why->leader[0] = '\0';
-        say(&story, WHY_TURN,
+        say(&story, EXPLAIN_TURN,
             "it is for this node to lead next -> it says so, and leads unless another that comes "
             "first speaks within %s s",
             decimal_short((double)gap_ns / 1e9, 3).text);
     }
 }
 
-void why_take_link_down(struct why *why, struct why_time at, const char *reason)
+void explain_record_link_down(struct explain_log *why, struct explain_time at, const char *reason)
 {
     const struct story story = {why, at};
-    say(&story, WHY_LINK, "the link is down (%.180s) -> this node leads nothing", reason);
+    say(&story, EXPLAIN_LINK, "the link is down (%.180s) -> this node leads nothing", reason);
     why->steady[0] = '\0';
 }
 
 // Returns the first entry after `number`, or NULL.
-static const struct why_reason *next_reason(const struct why *why, uint64_t number)
+static const struct explain_entry *next_reason(const struct explain_log *why, uint64_t number)
 {
-    const struct why_reason *next = NULL;
-    for (int i = 0; i < WHY_TOPICS * WHY_KEPT; i++) {
-        const struct why_reason *reason = why->kept[i / WHY_KEPT][i % WHY_KEPT];
+    const struct explain_entry *next = NULL;
+    for (int i = 0; i < EXPLAIN_TOPIC_COUNT * EXPLAIN_ENTRIES_PER_TOPIC; i++) {
+        const struct explain_entry *reason =
+            why->entries[i / EXPLAIN_ENTRIES_PER_TOPIC][i % EXPLAIN_ENTRIES_PER_TOPIC];
         bool is_later = reason != NULL && reason->number > number;
         if (is_later && (next == NULL || reason->number < next->number)) {
             next = reason;
@@ -301,9 +310,9 @@ static const struct why_reason *next_reason(const struct why *why, uint64_t numb
     return next;
 }
 
-void why_tell(const struct why *why, actor_reason_fn *tell, void *context)
+void explain_each(const struct explain_log *why, actor_reason_fn *tell, void *context)
 {
-    const struct why_reason *reason = next_reason(why, 0);
+    const struct explain_entry *reason = next_reason(why, 0);
     for (; reason != NULL; reason = next_reason(why, reason->number)) {
         tell(context, &(struct actor_reason){reason->time_ms, reason->mono_ns, reason->sentence});
     }

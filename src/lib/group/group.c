@@ -10,9 +10,9 @@
 // M2: a reason is logged at most this often.
 #define DROP_LOG_NS (60 * NS_PER_S)
 
-static struct actor *actor_of(struct link_seat *seat)
+static struct actor *actor_of(struct link_group *handle)
 {
-    return (struct actor *)seat;
+    return (struct actor *)handle;
 }
 
 // --- Effects -----------------------------------------------------------------------------------
@@ -39,8 +39,8 @@ static void count_drop(struct actor *actor, enum drop reason, uint64_t count)
 // Logs a missing acknowledgement once per outage, not once per turn.
 static enum actor_log_level level_of(struct actor *actor, enum note note)
 {
-    bool is_known = note == NOTE_NO_PROOF && actor->is_unproven;
-    actor->is_unproven |= note == NOTE_NO_PROOF;
+    bool is_known = note == NOTE_NO_ACK && actor->is_unacked;
+    actor->is_unacked |= note == NOTE_NO_ACK;
     return is_known ? ACTOR_LOG_DEBUG : events_level(note);
 }
 
@@ -54,9 +54,9 @@ static void carry_note(struct actor *actor, enum note note, struct name who)
 // V1: warns the operator that the group's parameters override the configured values.
 static void log_takeover(const struct actor *actor, const struct event *setup)
 {
-    char wanted[PARAMS_TEXT_MAX], given[PARAMS_TEXT_MAX];
-    params_text(&actor->wanted, setup->params, wanted);
-    params_text(setup->params, &actor->wanted, given);
+    char wanted[EXPLAIN_PARAMS_MAX], given[EXPLAIN_PARAMS_MAX];
+    explain_params(&actor->wanted, setup->params, wanted);
+    explain_params(setup->params, &actor->wanted, given);
     if (wanted[0] != '\0') {
         link_log(actor->link, ACTOR_LOG_WARNING,
                  "%s: this node was to use %s; the group uses %s, says %.*s -> that is in force "
@@ -123,7 +123,7 @@ static void note_event(struct actor *actor, const struct event *event)
     case EVENT_SLOT:
     case EVENT_GOOD_NODE:
     case EVENT_RECOVER:
-    case EVENT_DEAF:
+    case EVENT_SEND_ONLY:
     case EVENT_ROSTER:
     case EVENT_STOPPING:
         break;
@@ -133,15 +133,15 @@ static void note_event(struct actor *actor, const struct event *event)
 static void carry_event(struct actor *actor, const struct event *event)
 {
     bool was_steady = strcmp(actor->steady_leader, actor->link->config.name) == 0;
-    actor->is_unproven &= event->type != EVENT_TAG;
+    actor->is_unacked &= event->type != EVENT_TAG;
     note_event(actor, event);
     turn_report_event(&actor->turn, &actor->listener, event);
-    events_tell(&actor->listener, event, 1 + actor->others, was_steady);
-    roll_event(&actor->roll, &actor->listener, &actor->link->peers, event);
+    events_emit(&actor->listener, event, 1 + actor->others, was_steady);
+    peer_events_on_event(&actor->peer_events, &actor->listener, &actor->link->peers, event);
     if (event->type == EVENT_JOIN) {
-        link_meet(actor->link);
+        link_announce_to_newcomer(actor->link);
     } else if (event->type == EVENT_LEAVE) {
-        peers_leave(&actor->link->peers, event->who);
+        peers_remove_metadata(&actor->link->peers, event->who);
     }
 }
 
@@ -157,8 +157,8 @@ static void carry_send(struct actor *actor, const struct message *message, int64
         link_log(link, ACTOR_LOG_ERROR, "%s: a message is too long to send", actor->group);
         return;
     }
-    const char *channel = message_is_beside(message->type) ? actor->views : actor->group;
-    len = packet_seal(link, channel, packet, len);
+    const char *channel = message_uses_view_channel(message->type) ? actor->views : actor->group;
+    len = packet_encrypt(link, channel, packet, len);
     actor->beacons_sent += message->type == MESSAGE_PING;
     if (message->type == MESSAGE_PING) {
         actor->beacon = (struct send_window){now_ns, link_now_ns()};
@@ -171,15 +171,15 @@ static void carry_send(struct actor *actor, const struct message *message, int64
     }
 }
 
-static struct why_time present_time(void)
+static struct explain_time present_time(void)
 {
-    return (struct why_time){events_time_ms(), link_now_ns()};
+    return (struct explain_time){events_time_ms(), link_now_ns()};
 }
 
 static void carry_effect(struct actor *actor, const struct effect *effect, int64_t now_ns)
 {
     struct actor_link *link = actor->link;
-    why_take(&actor->why, present_time(), effect, engine_params(actor->engine)->gap_ns);
+    explain_record(&actor->why, present_time(), effect, engine_params(actor->engine)->gap_ns);
     switch (effect->type) {
     case EFFECT_SEND:
         carry_send(actor, &effect->send, now_ns);
@@ -193,7 +193,7 @@ static void carry_effect(struct actor *actor, const struct effect *effect, int64
     case EFFECT_DROP:
         count_drop(actor, effect->drop, 1);
         break;
-    case EFFECT_PROVE:
+    case EFFECT_REQUEST_ACK:
         if (link->ops->prove != NULL) {
             link->ops->prove(link->transport);
         }
@@ -206,10 +206,11 @@ static void carry_effect(struct actor *actor, const struct effect *effect, int64
 // the groups send in 8 batches.
 static uint32_t draw_in_step(struct actor_link *link)
 {
-    enum { SEATS_IN_STEP = 100 };
-    const uint32_t own_bits = link->seats.count < SEATS_IN_STEP ? UINT32_MAX : UINT32_C(7) << 29;
+    enum { GROUPS_IN_STEP = 100 };
+    const uint32_t own_bits =
+        link->group_table.count < GROUPS_IN_STEP ? UINT32_MAX : UINT32_C(7) << 29;
     uint64_t shared = hash_mix(link->nonce + (uint64_t)(link_now_ns() / NS_PER_S));
-    return (link_draw(link) & own_bits) | ((uint32_t)shared & ~own_bits);
+    return (link_random(link) & own_bits) | ((uint32_t)shared & ~own_bits);
 }
 
 // The engine's random source.
@@ -218,7 +219,7 @@ static uint32_t draw(void *context)
     const struct actor *actor = context;
     uint32_t number = draw_in_step(actor->link);
     if (actor->recorder != NULL) {
-        recorder_draw(actor->recorder, number);
+        recorder_add_random(actor->recorder, number);
     }
     return number;
 }
@@ -229,12 +230,12 @@ static uint32_t draw(void *context)
 // query the roles.
 static void publish_roles(struct actor *actor)
 {
-    const int64_t until_ns[ROLES] = {
+    const int64_t until_ns[ROLE_COUNT] = {
         engine_tagged_until_ns(actor->engine),
         engine_steady_until_ns(actor->engine),
         engine_settled_until_ns(actor->engine),
     };
-    for (unsigned i = 0; i < ROLES; i++) {
+    for (unsigned i = 0; i < ROLE_COUNT; i++) {
         bool is_over = (actor->given_up & 1U << i) != 0;
         atomic_store_explicit(&actor->until_ns[i], is_over ? 0 : until_ns[i], memory_order_relaxed);
     }
@@ -245,7 +246,7 @@ enum { ROOM_FIRST = 4 };
 // H4: the table of known nodes grows on demand. Returns false if out of memory.
 static bool make_room(struct actor *actor, uint32_t needed)
 {
-    uint32_t room = engine_room(actor->engine);
+    uint32_t room = engine_entries_allocated(actor->engine);
     while (room < needed) {
         room = room < ENGINE_NODES_MAX / 3 * 2 ? room + room / 2 : ENGINE_NODES_MAX;
     }
@@ -254,7 +255,7 @@ static bool make_room(struct actor *actor, uint32_t needed)
         return false;
     }
     struct engine *old = actor->engine;
-    actor->engine = engine_move(old, memory, room);
+    actor->engine = engine_relocate(old, memory, room);
     free(old);
     return true;
 }
@@ -263,26 +264,27 @@ static void carry_effects(struct actor *actor, int64_t now_ns)
 {
     struct actor_link *link = actor->link;
     bool needs_proof = false;
-    bool was_busy = link_begin_call(link);
+    bool was_busy = link_begin_callback(link);
     for (uint32_t i = 0; i < link->effects.count; i++) {
         enum effect_type type = link->effects.items[i].type;
-        needs_proof |= type == EFFECT_SEND || type == EFFECT_PROVE;
+        needs_proof |= type == EFFECT_SEND || type == EFFECT_REQUEST_ACK;
         carry_effect(actor, &link->effects.items[i], now_ns);
     }
     turn_report_update(&actor->turn, &actor->listener);
-    link_end_call(link, was_busy);
+    link_end_callback(link, was_busy);
     if (needs_proof && link->ops->proves) {
-        actor->said_ns = now_ns;
-        link_await_proof(link, &actor->seat, now_ns);
+        actor->last_send_ns = now_ns;
+        link_await_ack(link, &actor->handle, now_ns);
     }
 }
 
 // `heard` is the packet of a message input, otherwise NULL.
-static void step_with(struct actor *actor, const struct input *input, const struct heard *heard)
+static void step_with(struct actor *actor, const struct input *input,
+                      const struct received_packet *heard)
 {
     struct actor_link *link = actor->link;
-    uint32_t needed = engine_room_for(actor->engine, input);
-    if (needed > engine_room(actor->engine) && !make_room(actor, needed)) {
+    uint32_t needed = engine_entries_needed(actor->engine, input);
+    if (needed > engine_entries_allocated(actor->engine) && !make_room(actor, needed)) {
         count_drop(actor, DROP_OVERRUN, 1);
         return;
     }
@@ -302,17 +304,17 @@ static void step_with(struct actor *actor, const struct input *input, const stru
 static void tell_proof(struct actor *actor, int64_t now_ns)
 {
     struct actor_link *link = actor->link;
-    if (link->proven_ns > actor->acknowledged_ns) {
-        struct input proof = {.type = INPUT_PROOF};
-        actor->acknowledged_ns = link->proven_ns;
-        proof.sent_ns = send_window_correct(actor->beacon, link->proven_ns);
+    if (link->acked_ns > actor->acknowledged_ns) {
+        struct input proof = {.type = INPUT_ACK};
+        actor->acknowledged_ns = link->acked_ns;
+        proof.sent_ns = send_window_correct(actor->beacon, link->acked_ns);
         proof.sent_ns = send_window_correct(actor->renewal, proof.sent_ns);
-        proof.now_ns = link->proof_came_ns < now_ns ? link->proof_came_ns : now_ns;
-        actor->proof_ns = proof.sent_ns;
+        proof.now_ns = link->ack_received_ns < now_ns ? link->ack_received_ns : now_ns;
+        actor->engine_acked_ns = proof.sent_ns;
         step_with(actor, &proof, NULL);
     }
-    if (actor->said_ns > actor->proof_ns) {
-        link_await_proof(link, &actor->seat, actor->said_ns);
+    if (actor->last_send_ns > actor->engine_acked_ns) {
+        link_await_ack(link, &actor->handle, actor->last_send_ns);
     }
 }
 
@@ -341,9 +343,9 @@ static void step_engine(struct actor *actor, const struct input *input)
 // S6: the prefix of a node's announcement, where the transport has no announcements of its own.
 #define ABOUT_MARK "about"
 
-static void announce(struct link_seat *seat, const char *about)
+static void announce(struct link_group *handle, const char *about)
 {
-    struct actor *actor = actor_of(seat);
+    struct actor *actor = actor_of(handle);
     char text[sizeof ABOUT_MARK + MESSAGE_MAX_BYTES];
     int len = snprintf(text, sizeof text, ABOUT_MARK "%s", about);
     const struct message tell = {.type = MESSAGE_TELL,
@@ -367,7 +369,7 @@ static bool take_about(struct actor_link *link, const char *who, const struct me
     snprintf(about, sizeof about, "%.*s", (int)(tell->data_len - mark),
              (const char *)tell->data + mark);
     if (link->ops->announce == NULL) {
-        peers_take(&link->peers, who, about);
+        peers_store_metadata(&link->peers, who, about);
     }
     return true;
 }
@@ -384,18 +386,18 @@ static void hear_tell(struct actor *actor, const struct message *tell)
         return;
     }
     memcpy(who, tell->node.text, tell->node.len);
-    if (link->peers.has_unheard) {
-        peers_heard(&link->peers, tell->node);
+    if (link->peers.has_unconfirmed) {
+        peers_confirm(&link->peers, tell->node);
     }
     if (take_about(link, who, tell) ||
-        (actor->rule != NULL &&
-         actor->rule->told(actor->rule_context, who, tell->data, tell->data_len))) {
+        (actor->election_ops != NULL &&
+         actor->election_ops->told(actor->election_context, who, tell->data, tell->data_len))) {
         return;
     }
     if (actor->on_told != NULL) {
-        bool was_busy = link_begin_call(link);
+        bool was_busy = link_begin_callback(link);
         actor->on_told(actor->told_context, actor, who, tell->data, tell->data_len);
-        link_end_call(link, was_busy);
+        link_end_callback(link, was_busy);
     }
 }
 
@@ -407,38 +409,38 @@ static void meet_those(struct peers *peers, const struct message *m)
                       m->type == MESSAGE_BEAT ||
                       (m->type == MESSAGE_VERS && m->nonce != 0 && !m->left);
     if (is_its_own) {
-        peers_heard(peers, m->node);
+        peers_confirm(peers, m->node);
     }
     for (size_t i = 0; m->type == MESSAGE_VIEW && i < m->members.count; i++) {
-        peers_heard(peers, m->members.names[i]);
+        peers_confirm(peers, m->members.names[i]);
     }
 }
 
-static void on_packet(struct link_seat *seat, const char *channel, const void *bytes, size_t len)
+static void on_packet(struct link_group *handle, const char *channel, const void *bytes, size_t len)
 {
-    struct actor *actor = actor_of(seat);
+    struct actor *actor = actor_of(handle);
     struct actor_link *link = actor->link;
     bool is_view = strcmp(actor->views, channel) == 0;
     if (!is_view && strcmp(actor->group, channel) != 0) {
         return;
     }
-    struct heard heard = {.packet = bytes, .len = len, .is_view = is_view};
+    struct received_packet heard = {.packet = bytes, .len = len, .is_view = is_view};
     enum drop drop = packet_decode(link, channel, &heard, &link->message);
     if (drop != DROP_NONE) {
         count_drop(actor, drop, 1);
         return;
     }
-    if (actor->tells_raw) {
-        bool was_busy = link_begin_call(link);
-        events_tell_raw(&actor->listener, heard.packet, heard.len);
-        link_end_call(link, was_busy);
+    if (actor->emits_raw) {
+        bool was_busy = link_begin_callback(link);
+        events_emit_raw(&actor->listener, heard.packet, heard.len);
+        link_end_callback(link, was_busy);
     }
     if (link->message.type == MESSAGE_TELL) {
         hear_tell(actor, &link->message);
         return;
     }
-    actor->beacons_heard += link->message.type == MESSAGE_PING;
-    if (link->peers.has_unheard) {
+    actor->beacons_received += link->message.type == MESSAGE_PING;
+    if (link->peers.has_unconfirmed) {
         meet_those(&link->peers, &link->message);
     }
     int64_t now_ns = link_now_ns();
@@ -448,21 +450,22 @@ static void on_packet(struct link_seat *seat, const char *channel, const void *b
               &heard);
 }
 
-static size_t on_greeting(const struct link_seat *seat, const char *channel, uint8_t *packet)
+static size_t on_greeting(const struct link_group *handle, const char *channel, uint8_t *packet)
 {
-    const struct actor *actor = (const struct actor *)seat;
+    const struct actor *actor = (const struct actor *)handle;
     struct actor_link *link = actor->link;
     bool is_view = strcmp(actor->views, channel) == 0;
     if ((!is_view && strcmp(actor->group, channel) != 0) || !engine_is_enabled(actor->engine)) {
         return 0;
     }
-    uint64_t number = (uint64_t)link_draw(link) << 21 | link_draw(link) >> 11;
-    return packet_seal(link, channel, packet, packet_greeting(link, is_view, number | 1, packet));
+    uint64_t number = (uint64_t)link_random(link) << 21 | link_random(link) >> 11;
+    return packet_encrypt(link, channel, packet,
+                          packet_encode_probe(link, is_view, number | 1, packet));
 }
 
-static void on_overrun(struct link_seat *seat, uint64_t count)
+static void on_overrun(struct link_group *handle, uint64_t count)
 {
-    count_drop(actor_of(seat), DROP_OVERRUN, count);
+    count_drop(actor_of(handle), DROP_OVERRUN, count);
 }
 
 // The limits may change with each connection, since servers differ.
@@ -477,40 +480,40 @@ static struct link_limits limits_of(const struct actor *actor)
     };
 }
 
-static void on_link_change(struct link_seat *seat, bool up)
+static void on_link_change(struct link_group *handle, bool up)
 {
-    struct actor *actor = actor_of(seat);
+    struct actor *actor = actor_of(handle);
     struct actor_link *link = actor->link;
     struct input input = {.type = up ? INPUT_LINK_UP : INPUT_LINK_DOWN, .now_ns = link_now_ns()};
     if (up) {
         input.limits = limits_of(actor);
     }
-    if (actor->asked_count > 0 && actor->asked[0] == REQUEST_BEGIN) {
+    if (actor->pending_count > 0 && actor->pending[0] == REQUEST_BEGIN) {
         return; // step_first() reads the link's state
     }
     if (!up) {
         actor->leader[0] = actor->steady_leader[0] = '\0';
-        why_take_link_down(&actor->why, present_time(), link->down_reason);
+        explain_record_link_down(&actor->why, present_time(), link->down_reason);
         step_engine(actor, &input);
     }
-    bool was_busy = link_begin_call(link);
-    events_tell_link(&actor->listener, up, link->url_text, link->down_reason);
-    link_end_call(link, was_busy);
-    if (actor->rule != NULL) {
-        actor->rule->link_changed(actor->rule_context, up);
+    bool was_busy = link_begin_callback(link);
+    events_emit_link(&actor->listener, up, link->url_text, link->down_reason);
+    link_end_callback(link, was_busy);
+    if (actor->election_ops != NULL) {
+        actor->election_ops->link_changed(actor->election_context, up);
     }
     if (up) {
         step_engine(actor, &input);
     }
 }
 
-static void on_peer_changed(struct link_seat *seat, const char *node)
+static void on_peer_changed(struct link_group *handle, const char *node)
 {
-    const struct actor *actor = actor_of(seat);
+    const struct actor *actor = actor_of(handle);
     struct actor_link *link = actor->link;
-    bool was_busy = link_begin_call(link);
-    roll_changed(&actor->roll, &actor->listener, &link->peers, node);
-    link_end_call(link, was_busy);
+    bool was_busy = link_begin_callback(link);
+    peer_events_on_change(&actor->peer_events, &actor->listener, &link->peers, node);
+    link_end_callback(link, was_busy);
 }
 
 // Deferred from actor_new(), which may be called while the effects of another step are carried out.
@@ -518,60 +521,60 @@ static void step_first(struct actor *actor)
 {
     struct actor_link *link = actor->link;
     step_engine(actor, &(struct input){.type = INPUT_TIMER, .now_ns = link_now_ns()});
-    link_introduce(link, &actor->seat);
+    link_replay_presence(link, &actor->handle);
     if (link->state == LINK_UP) {
-        on_link_change(&actor->seat, true);
+        on_link_change(&actor->handle, true);
     }
 }
 
 // --- Application requests ------------------------------------------------------------------------
 
-struct orders *seat_orders(struct actor *actor)
+struct request_args *group_request_args(struct actor *actor)
 {
-    if (actor->orders == NULL) {
-        actor->orders = calloc(1, sizeof *actor->orders);
+    if (actor->args == NULL) {
+        actor->args = calloc(1, sizeof *actor->args);
     }
-    return actor->orders;
+    return actor->args;
 }
 
 // Returns the roles that the request ends.
-static unsigned ended_by(const struct actor *actor, enum request request)
+static unsigned ended_by(const struct actor *actor, enum request_type request)
 {
-    const struct orders *orders = actor->orders;
+    const struct request_args *args = actor->args;
     bool is_unready = request == REQUEST_DISABLE ||
                       (request == REQUEST_VALUE &&
-                       value_is_null((struct value){orders->value_cbor, orders->value_len}));
-    return request == REQUEST_LEAVE  ? (unsigned)~0
-           : is_unready              ? ACTOR_ROLE_TURN | ACTOR_ROLE_STEADY
-           : request == REQUEST_GIVE ? ACTOR_ROLE_TURN
-                                     : 0;
+                       value_is_null((struct value){args->value_cbor, args->value_len}));
+    return request == REQUEST_LEAVE       ? (unsigned)~0
+           : is_unready                   ? ACTOR_ROLE_TURN | ACTOR_ROLE_STEADY
+           : request == REQUEST_HAND_OVER ? ACTOR_ROLE_TURN
+                                          : 0;
 }
 
-void seat_ask(struct actor *actor, enum request request)
+void group_request(struct actor *actor, enum request_type request)
 {
     uint8_t count = 0;
-    for (uint8_t i = 0; i < actor->asked_count; i++) {
-        if (actor->asked[i] != request) {
-            actor->asked[count++] = actor->asked[i];
+    for (uint8_t i = 0; i < actor->pending_count; i++) {
+        if (actor->pending[i] != request) {
+            actor->pending[count++] = actor->pending[i];
         }
     }
-    actor->asked[count] = (uint8_t)request;
-    actor->asked_count = count + 1;
+    actor->pending[count] = (uint8_t)request;
+    actor->pending_count = count + 1;
     actor->given_up |= ended_by(actor, request);
     publish_roles(actor);
-    link_ask(actor->link, &actor->seat);
+    link_schedule_requests(actor->link, &actor->handle);
 }
 
-static enum request take_request(struct actor *actor)
+static enum request_type take_request(struct actor *actor)
 {
-    enum request request = (enum request)actor->asked[0];
-    memmove(actor->asked, actor->asked + 1, --actor->asked_count);
+    enum request_type request = (enum request_type)actor->pending[0];
+    memmove(actor->pending, actor->pending + 1, --actor->pending_count);
     return request;
 }
 
-static void run_request(struct actor *actor, enum request request)
+static void run_request(struct actor *actor, enum request_type request)
 {
-    const struct orders *orders = actor->orders;
+    const struct request_args *args = actor->args;
     struct input input = {.now_ns = link_now_ns()};
     switch (request) {
     case REQUEST_BEGIN:
@@ -579,7 +582,7 @@ static void run_request(struct actor *actor, enum request request)
         return;
     case REQUEST_VALUE:
         input.type = INPUT_VALUE;
-        input.value = (struct value){orders->value_cbor, orders->value_len};
+        input.value = (struct value){args->value_cbor, args->value_len};
         break;
     case REQUEST_ENABLE:
         input.type = INPUT_ENABLE;
@@ -589,27 +592,27 @@ static void run_request(struct actor *actor, enum request request)
         break;
     case REQUEST_PARAMS:
         input.type = INPUT_PARAMS;
-        input.params = &orders->params;
-        actor->wanted = orders->params;
+        input.params = &args->params;
+        actor->wanted = args->params;
         break;
-    case REQUEST_GIVE:
-        input.type = INPUT_GIVE;
-        input.name = name_of(orders->heir);
+    case REQUEST_HAND_OVER:
+        input.type = INPUT_HAND_OVER_TURN;
+        input.name = name_of(args->hand_over_to);
         break;
     case REQUEST_AWAY:
         input.type = INPUT_AWAY;
-        input.span_ns = orders->away_ns;
+        input.span_ns = args->away_ns;
         break;
     case REQUEST_DRAINED:
         input.type = INPUT_DRAINED;
         break;
     case REQUEST_MOVE:
-        input.type = INPUT_MOVE;
-        input.name = name_of(orders->successor);
+        input.type = INPUT_HAND_OVER_STEADY;
+        input.name = name_of(args->move_to);
         break;
     case REQUEST_EPOCH:
         input.type = INPUT_EPOCH;
-        input.number = orders->epoch;
+        input.number = args->epoch;
         break;
     case REQUEST_RETAIN:
     case REQUEST_RELEASE:
@@ -620,48 +623,48 @@ static void run_request(struct actor *actor, enum request request)
         input.number = actor->retains_lease;
         break;
     case REQUEST_LEAVE:
-    case REQUESTS:
+    case REQUEST_COUNT:
         return;
     }
     step_engine(actor, &input);
 }
 
-static bool run_requests(struct link_seat *seat)
+static bool run_requests(struct link_group *handle)
 {
-    struct actor *actor = actor_of(seat);
-    while (actor->asked_count > 0) {
-        enum request request = take_request(actor);
+    struct actor *actor = actor_of(handle);
+    while (actor->pending_count > 0) {
+        enum request_type request = take_request(actor);
         if (request == REQUEST_LEAVE) {
-            seat_leave(actor);
+            group_close(actor);
             return false;
         }
         run_request(actor, request);
     }
-    free(actor->orders);
-    actor->orders = NULL;
+    free(actor->args);
+    actor->args = NULL;
     actor->given_up = 0;
     publish_roles(actor);
     return true;
 }
 
-static void on_input(struct link_seat *seat, const struct input *input)
+static void on_input(struct link_group *handle, const struct input *input)
 {
-    if (input->type == INPUT_PROOF) {
-        tell_proof(actor_of(seat), input->now_ns);
+    if (input->type == INPUT_ACK) {
+        tell_proof(actor_of(handle), input->now_ns);
     } else {
-        step_engine(actor_of(seat), input);
+        step_engine(actor_of(handle), input);
     }
 }
 
-enum { MANY_SEATS = 16 };
+enum { MANY_GROUPS = 16 };
 
 // A timer may be late by the slack. With many groups, deadlines are rounded up by at most a quarter
 // of the slack, so that this process and its receivers wake once for several groups.
-static int64_t deadline_ns(const struct link_seat *seat)
+static int64_t deadline_ns(const struct link_group *handle)
 {
-    const struct actor *actor = (const struct actor *)seat;
+    const struct actor *actor = (const struct actor *)handle;
     int64_t at_ns = engine_deadline_ns(actor->engine);
-    if (actor->link->seats.count < MANY_SEATS || at_ns == NEVER || at_ns <= 0) {
+    if (actor->link->group_table.count < MANY_GROUPS || at_ns == NEVER || at_ns <= 0) {
         return at_ns;
     }
     int64_t step_ns = 1, most_ns = params_slack_ns(engine_params(actor->engine)) / 4;
@@ -671,12 +674,12 @@ static int64_t deadline_ns(const struct link_seat *seat)
     return (at_ns + step_ns - 1) & -step_ns;
 }
 
-static int64_t gap_ns(const struct link_seat *seat)
+static int64_t gap_ns(const struct link_group *handle)
 {
-    return engine_params(((const struct actor *)seat)->engine)->gap_ns;
+    return engine_params(((const struct actor *)handle)->engine)->gap_ns;
 }
 
-static const struct link_seat_ops seat_ops = {
+static const struct link_group_ops link_group_callbacks = {
     .deadline_ns = deadline_ns,
     .gap_ns = gap_ns,
     .step = on_input,
@@ -753,10 +756,10 @@ static void free_memory(struct actor *actor)
 {
     free(actor->engine);
     recorder_free(actor->recorder);
-    why_free(&actor->why);
-    free(actor->orders);
+    explain_free(&actor->why);
+    free(actor->args);
     free(actor->drops);
-    roll_free(&actor->roll);
+    peer_events_free(&actor->peer_events);
 }
 
 // A failure undoes everything.
@@ -765,8 +768,8 @@ static int take_part(struct actor *actor, struct actor_config *config)
     struct actor_link *link = actor->link;
     int joined = link->ops->join(link->transport, actor->group);
     if (joined != 0) {
-        return refuse(&config->refusals, NULL, "the transport cannot take part in group %s: %s",
-                      actor->group, strerror(-joined));
+        return config_error(&config->errors, NULL, "the transport cannot take part in group %s: %s",
+                            actor->group, strerror(-joined));
     }
     join_views(actor);
     actor->engine = new_engine(actor, config);
@@ -779,22 +782,22 @@ static int take_part(struct actor *actor, struct actor_config *config)
     return ACTOR_OK;
 }
 
-int seat_take(struct actor *actor, struct actor_link *link, struct actor_config *config)
+int group_open(struct actor *actor, struct actor_link *link, struct actor_config *config)
 {
     memcpy(actor->group, config->group, sizeof actor->group);
     actor->link = link;
     actor->wanted = config->params;
     actor->why.takeover = config->takeover;
-    actor->seat = (struct link_seat){.ops = &seat_ops, .group = actor->group};
+    actor->handle = (struct link_group){.ops = &link_group_callbacks, .group = actor->group};
     int error = take_part(actor, config);
-    if (error == ACTOR_OK && !link_add_seat(link, &actor->seat)) {
+    if (error == ACTOR_OK && !link_add_group(link, &actor->handle)) {
         leave_channels(actor);
         free_memory(actor);
         error = ACTOR_ENOMEM;
     }
     if (error == ACTOR_OK) {
-        actor->proof_ns = actor->acknowledged_ns = link->proven_ns;
-        actor->asked[actor->asked_count++] = REQUEST_BEGIN;
+        actor->engine_acked_ns = actor->acknowledged_ns = link->acked_ns;
+        actor->pending[actor->pending_count++] = REQUEST_BEGIN;
     }
     return error;
 }
@@ -804,7 +807,7 @@ static void keep_text(char to[NAME_MAX_BYTES + 1], const char *name)
     keep_name(to, name != NULL ? name_of(name) : NAME_NONE);
 }
 
-void seat_tell(struct actor *actor, struct actor_event *event)
+void group_emit(struct actor *actor, struct actor_event *event)
 {
     const char *mine = actor->link->config.name;
     actor->term = event->term > actor->term ? event->term : actor->term;
@@ -819,20 +822,20 @@ void seat_tell(struct actor *actor, struct actor_event *event)
     } else if (event->type == ACTOR_EVENT_UNTAG || event->type == ACTOR_EVENT_UNSTEADY) {
         keep_text(event->type == ACTOR_EVENT_UNTAG ? actor->leader : actor->steady_leader, NULL);
     }
-    bool was_busy = link_begin_call(actor->link);
-    events_tell_other(&actor->listener, event);
-    link_end_call(actor->link, was_busy);
-    link_settle(actor->link);
+    bool was_busy = link_begin_callback(actor->link);
+    events_emit_other(&actor->listener, event);
+    link_end_callback(actor->link, was_busy);
+    link_run_deferred(actor->link);
 }
 
-void seat_leave(struct actor *actor)
+void group_close(struct actor *actor)
 {
     struct actor_link *link = actor->link;
     step_engine(actor, &(struct input){.type = INPUT_STOP, .now_ns = link_now_ns()});
     if (link_is_open(link)) {
         leave_channels(actor);
     }
-    link_remove_seat(link, &actor->seat);
+    link_remove_group(link, &actor->handle);
     free_memory(actor);
     free(actor);
 }

@@ -15,7 +15,7 @@ __attribute__((format(printf, 2, 3))) static void add(struct words *words, const
 {
     va_list args;
     va_start(args, format);
-    int len = vsnprintf(words->text + words->len, PARAMS_TEXT_MAX - words->len, format, args);
+    int len = vsnprintf(words->text + words->len, EXPLAIN_PARAMS_MAX - words->len, format, args);
     va_end(args);
     words->len += (size_t)len;
 }
@@ -35,7 +35,8 @@ static void add_number(struct words *words, const char *name, int number, int ot
     }
 }
 
-void params_text(const struct params *p, const struct params *other, char text[PARAMS_TEXT_MAX])
+void explain_params(const struct params *p, const struct params *other,
+                    char text[EXPLAIN_PARAMS_MAX])
 {
     struct words words = {text, 0};
     text[0] = '\0';

@@ -60,10 +60,10 @@ static char *write_tags(json_t *all)
 
 // --- The event -----------------------------------------------------------------------------------
 
-static void tell(const struct listener *to, const struct peers *peers, const char *node, bool here,
-                 int64_t since_ms)
+static void tell(const struct event_listener *to, const struct peers *peers, const char *node,
+                 bool here, int64_t since_ms)
 {
-    json_t *about = peers_read(peers, node);
+    json_t *about = peers_get_metadata(peers, node);
     char *addresses = write_addresses(json_object_get(about, "addresses"));
     char *tags = write_tags(json_object_get(about, "tags"));
     const struct events_peer peer = {
@@ -75,14 +75,14 @@ static void tell(const struct listener *to, const struct peers *peers, const cha
         .tags = tags != NULL ? tags : "{}",
         .since_ms = since_ms,
     };
-    events_tell_peer(to, &peer);
+    events_emit_peer(to, &peer);
     free(addresses);
     free(tags);
     json_decref(about);
 }
 
-void roll_event(struct roll *roll, const struct listener *to, const struct peers *peers,
-                const struct event *event)
+void peer_events_on_event(struct peer_events *peer_events, const struct event_listener *to,
+                          const struct peers *peers, const struct event *event)
 {
     char node[NAME_MAX_BYTES + 1] = "";
     bool is_here = event->type == EVENT_JOIN;
@@ -91,28 +91,28 @@ void roll_event(struct roll *roll, const struct listener *to, const struct peers
     }
     int64_t now_ms = events_time_ms();
     memcpy(node, event->who.text, event->who.len);
-    if (roll->since == NULL) {
-        roll->since = json_object();
+    if (peer_events->since == NULL) {
+        peer_events->since = json_object();
     }
     if (is_here) {
-        json_object_set_new(roll->since, node, json_integer(now_ms));
+        json_object_set_new(peer_events->since, node, json_integer(now_ms));
     } else {
-        json_object_del(roll->since, node);
+        json_object_del(peer_events->since, node);
     }
     tell(to, peers, node, is_here, now_ms);
 }
 
-void roll_changed(const struct roll *roll, const struct listener *to, const struct peers *peers,
-                  const char *node)
+void peer_events_on_change(const struct peer_events *peer_events, const struct event_listener *to,
+                           const struct peers *peers, const char *node)
 {
-    const json_t *since = json_object_get(roll->since, node);
+    const json_t *since = json_object_get(peer_events->since, node);
     if (since != NULL) {
         tell(to, peers, node, true, json_integer_value(since));
     }
 }
 
-void roll_free(struct roll *roll)
+void peer_events_free(struct peer_events *peer_events)
 {
-    json_decref(roll->since);
-    roll->since = NULL;
+    json_decref(peer_events->since);
+    peer_events->since = NULL;
 }

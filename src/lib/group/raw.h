@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Converts any packet to JSON without interpreting it, for debugging and for the `raw` event.
-#ifndef LIB_RAW_H
-#define LIB_RAW_H
+#ifndef LIB_GROUP_RAW_H
+#define LIB_GROUP_RAW_H
 
 #include <stdbool.h>
 #include <stddef.h>

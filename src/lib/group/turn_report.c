@@ -2,7 +2,7 @@
 // Emits a `renew` event when the safe end of this node's turn moves.
 #include "turn_report.h"
 
-void turn_report_event(struct turn_report *report, const struct listener *to,
+void turn_report_event(struct turn_report *report, const struct event_listener *to,
                        const struct event *event)
 {
     if (event->type == EVENT_TAG || event->type == EVENT_RENEW) {
@@ -13,7 +13,7 @@ void turn_report_event(struct turn_report *report, const struct listener *to,
     }
 }
 
-void turn_report_update(struct turn_report *report, const struct listener *to)
+void turn_report_update(struct turn_report *report, const struct event_listener *to)
 {
     if (report->ends_ns == 0) {
         return;
@@ -26,7 +26,7 @@ void turn_report_update(struct turn_report *report, const struct listener *to)
         report->ends_ns = until_ns; // only a shorter cycle moves `until` back
     }
     report->until_ns = until_ns;
-    events_tell_other(to, &(struct actor_event){.type = ACTOR_EVENT_RENEW,
+    events_emit_other(to, &(struct actor_event){.type = ACTOR_EVENT_RENEW,
                                                 .slot = report->slot,
                                                 .until_ns = until_ns,
                                                 .ends_ns = report->ends_ns,

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: MIT
 // Reports each change of the turn's `until`. The core reports only the planned end of a turn, but
 // the turn is safe for no longer than a keepalive after the last acknowledgement (PROTOCOL.md J3).
-#ifndef LIB_TURN_REPORT_H
-#define LIB_TURN_REPORT_H
+#ifndef LIB_GROUP_TURN_REPORT_H
+#define LIB_GROUP_TURN_REPORT_H
 
 #include "events.h"
 
@@ -13,10 +13,10 @@ struct turn_report {
 };
 
 // Records an event of the core that is about to be delivered.
-void turn_report_event(struct turn_report *report, const struct listener *to,
+void turn_report_event(struct turn_report *report, const struct event_listener *to,
                        const struct event *event);
 
 // Delivers a `renew` with the reason "until" if `until` has moved. Must follow each step.
-void turn_report_update(struct turn_report *report, const struct listener *to);
+void turn_report_update(struct turn_report *report, const struct event_listener *to);
 
 #endif

@@ -6,35 +6,36 @@ enum { TIMES = 3, PAUSE_MS = 700, SPREAD_MS = 1000 };
 
 static void on_due(uv_timer_t *timer)
 {
-    struct herald *herald = timer->data;
-    if (--herald->left > 0) {
+    struct announcer *announcer = timer->data;
+    if (--announcer->left > 0) {
         uv_timer_start(timer, on_due, PAUSE_MS, 0);
     }
-    herald->tell(herald->context);
+    announcer->send_announcement(announcer->context);
 }
 
-void herald_open(struct herald *herald, uv_loop_t *loop, void (*tell)(void *context), void *context)
+void announce_open(struct announcer *announcer, uv_loop_t *loop,
+                   void (*send_announcement)(void *context), void *context)
 {
-    *herald = (struct herald){.tell = tell, .context = context};
-    uv_timer_init(loop, &herald->timer);
-    herald->timer.data = herald;
+    *announcer = (struct announcer){.send_announcement = send_announcement, .context = context};
+    uv_timer_init(loop, &announcer->timer);
+    announcer->timer.data = announcer;
 }
 
-void herald_close(struct herald *herald)
+void announce_close(struct announcer *announcer)
 {
-    uv_close((uv_handle_t *)&herald->timer, NULL);
+    uv_close((uv_handle_t *)&announcer->timer, NULL);
 }
 
-void herald_announce(struct herald *herald)
+void announce_schedule(struct announcer *announcer)
 {
-    herald->left = TIMES;
-    uv_timer_start(&herald->timer, on_due, 0, 0);
+    announcer->left = TIMES;
+    uv_timer_start(&announcer->timer, on_due, 0, 0);
 }
 
-void herald_meet(struct herald *herald, uint32_t random)
+void announce_schedule_for_newcomer(struct announcer *announcer, uint32_t random)
 {
-    if (!uv_is_active((uv_handle_t *)&herald->timer)) {
-        herald->left = 1;
-        uv_timer_start(&herald->timer, on_due, random % SPREAD_MS, 0);
+    if (!uv_is_active((uv_handle_t *)&announcer->timer)) {
+        announcer->left = 1;
+        uv_timer_start(&announcer->timer, on_due, random % SPREAD_MS, 0);
     }
 }

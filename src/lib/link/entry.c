@@ -7,40 +7,40 @@
 // The address of this variable identifies the thread.
 static _Thread_local char self;
 
-void entry_share(struct entry *entry)
+void link_lock_enable(struct link_lock *lock)
 {
-    pthread_mutex_init(&entry->queue, NULL);
-    pthread_mutex_init(&entry->inside, NULL);
-    entry->is_shared = true;
+    pthread_mutex_init(&lock->queue, NULL);
+    pthread_mutex_init(&lock->mutex, NULL);
+    lock->is_shared = true;
 }
 
-void entry_close(struct entry *entry)
+void link_lock_destroy(struct link_lock *lock)
 {
-    if (entry->is_shared) {
-        pthread_mutex_destroy(&entry->queue);
-        pthread_mutex_destroy(&entry->inside);
+    if (lock->is_shared) {
+        pthread_mutex_destroy(&lock->queue);
+        pthread_mutex_destroy(&lock->mutex);
     }
-    entry->is_shared = false;
+    lock->is_shared = false;
 }
 
-void entry_in(struct entry *entry)
+void link_lock_acquire(struct link_lock *lock)
 {
-    if (!entry->is_shared) {
+    if (!lock->is_shared) {
         return;
     }
-    if (atomic_load_explicit(&entry->who, memory_order_relaxed) != &self) {
-        pthread_mutex_lock(&entry->queue);
-        pthread_mutex_lock(&entry->inside);
-        pthread_mutex_unlock(&entry->queue);
-        atomic_store_explicit(&entry->who, &self, memory_order_relaxed);
+    if (atomic_load_explicit(&lock->owner, memory_order_relaxed) != &self) {
+        pthread_mutex_lock(&lock->queue);
+        pthread_mutex_lock(&lock->mutex);
+        pthread_mutex_unlock(&lock->queue);
+        atomic_store_explicit(&lock->owner, &self, memory_order_relaxed);
     }
-    entry->depth++;
+    lock->depth++;
 }
 
-void entry_out(struct entry *entry)
+void link_lock_release(struct link_lock *lock)
 {
-    if (entry->is_shared && --entry->depth == 0) {
-        atomic_store_explicit(&entry->who, NULL, memory_order_relaxed);
-        pthread_mutex_unlock(&entry->inside);
+    if (lock->is_shared && --lock->depth == 0) {
+        atomic_store_explicit(&lock->owner, NULL, memory_order_relaxed);
+        pthread_mutex_unlock(&lock->mutex);
     }
 }

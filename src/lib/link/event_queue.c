@@ -7,8 +7,8 @@
 #include <sys/eventfd.h>
 #include <unistd.h>
 
-struct letter {
-    TAILQ_ENTRY(letter) entry, plain;
+struct queued_event {
+    TAILQ_ENTRY(queued_event) entry, plain;
     struct actor_event event;
     const char *names[]; // the entries of the event's lists, followed by all strings
 };
@@ -56,7 +56,7 @@ static void keep_all(struct room *room, struct actor_names *names)
     room->names += names->count;
 }
 
-static struct letter *copy_event(const struct actor_event *event)
+static struct queued_event *copy_event(const struct actor_event *event)
 {
     size_t count =
         event->ring.count + event->remote.count + event->roster.count + event->voters.count;
@@ -66,13 +66,14 @@ static struct letter *copy_event(const struct actor_event *event)
                   size_of(event->key) + size_of(event->ip) + size_of(event->uuid) +
                   size_of(event->addresses) + size_of(event->tags) + sizes_of(&event->voters) +
                   sizes_of(&event->ring) + sizes_of(&event->remote) + sizes_of(&event->roster);
-    struct letter *letter = malloc(sizeof *letter + count * sizeof *letter->names + text);
-    if (letter == NULL) {
+    struct queued_event *queued_event =
+        malloc(sizeof *queued_event + count * sizeof *queued_event->names + text);
+    if (queued_event == NULL) {
         return NULL;
     }
-    letter->event = *event;
-    struct actor_event *copy = &letter->event;
-    struct room room = {letter->names, (char *)(letter->names + count)};
+    queued_event->event = *event;
+    struct actor_event *copy = &queued_event->event;
+    struct room room = {queued_event->names, (char *)(queued_event->names + count)};
     keep_all(&room, &copy->ring);
     keep_all(&room, &copy->remote);
     keep_all(&room, &copy->roster);
@@ -84,7 +85,7 @@ static struct letter *copy_event(const struct actor_event *event)
     for (size_t i = 0; i < sizeof texts / sizeof *texts; i++) {
         keep(&room, texts[i]);
     }
-    return letter;
+    return queued_event;
 }
 
 // --- Overflow ------------------------------------------------------------------------------------
@@ -98,9 +99,9 @@ struct news {
     enum word word;
 };
 
-static struct news news_of(const struct letter *letter)
+static struct news news_of(const struct queued_event *queued_event)
 {
-    switch (letter->event.type) {
+    switch (queued_event->event.type) {
     case ACTOR_EVENT_LINK_UP:
         return (struct news){THE_LINK, BEGINS};
     case ACTOR_EVENT_LINK_DOWN:
@@ -113,7 +114,7 @@ static struct news news_of(const struct letter *letter)
     case ACTOR_EVENT_DETAG:
         return (struct news){THE_TURN, ENDS};
     case ACTOR_EVENT_STEADY:
-        return (struct news){THE_STEADY_ROLE, letter->event.again ? GOES_ON : BEGINS};
+        return (struct news){THE_STEADY_ROLE, queued_event->event.again ? GOES_ON : BEGINS};
     case ACTOR_EVENT_UNSTEADY:
         return (struct news){THE_STEADY_ROLE, ENDS};
     case ACTOR_EVENT_SETTLED:
@@ -150,20 +151,20 @@ static struct news news_of(const struct letter *letter)
     return (struct news){NO_ROLE, GOES_ON};
 }
 
-static void take_out(struct mailbox *mailbox, struct letter *letter)
+static void take_out(struct event_queue *event_queue, struct queued_event *queued_event)
 {
-    TAILQ_REMOVE(&mailbox->letters, letter, entry);
-    if (news_of(letter).role == NO_ROLE) {
-        TAILQ_REMOVE(&mailbox->plain, letter, plain);
+    TAILQ_REMOVE(&event_queue->queued_events, queued_event, entry);
+    if (news_of(queued_event).role == NO_ROLE) {
+        TAILQ_REMOVE(&event_queue->plain, queued_event, plain);
     }
-    mailbox->count--;
+    event_queue->count--;
 }
 
-static void drop(struct mailbox *mailbox, struct letter *letter)
+static void drop(struct event_queue *event_queue, struct queued_event *queued_event)
 {
-    take_out(mailbox, letter);
-    mailbox->skipped++;
-    free(letter);
+    take_out(event_queue, queued_event);
+    event_queue->skipped++;
+    free(queued_event);
 }
 
 static bool is_same(const char *a, const char *b)
@@ -172,19 +173,21 @@ static bool is_same(const char *a, const char *b)
 }
 
 // Whether the event concerns `role` in the same group as `other` and, for a lock, the same lock.
-static bool is_about(const struct letter *letter, enum role role, const struct letter *other)
+static bool is_about(const struct queued_event *queued_event, enum role role,
+                     const struct queued_event *other)
 {
-    return news_of(letter).role == role && is_same(letter->event.group, other->event.group) &&
-           (role != A_LOCK || is_same(letter->event.object, other->event.object));
+    return news_of(queued_event).role == role &&
+           is_same(queued_event->event.group, other->event.group) &&
+           (role != A_LOCK || is_same(queued_event->event.object, other->event.object));
 }
 
 // Merges an event with the next event of its role, or drops the events that have become obsolete.
 // Returns whether an event was dropped.
-static bool shorten(struct mailbox *mailbox, struct letter *letter)
+static bool shorten(struct event_queue *event_queue, struct queued_event *queued_event)
 {
-    struct news news = news_of(letter);
-    struct letter *next = TAILQ_NEXT(letter, entry);
-    while (next != NULL && !is_about(next, news.role, letter)) {
+    struct news news = news_of(queued_event);
+    struct queued_event *next = TAILQ_NEXT(queued_event, entry);
+    while (next != NULL && !is_about(next, news.role, queued_event)) {
         next = TAILQ_NEXT(next, entry);
     }
     enum word then = next != NULL ? news_of(next).word : BEGINS;
@@ -192,31 +195,32 @@ static bool shorten(struct mailbox *mailbox, struct letter *letter)
         return false;
     }
     if (news.word == BEGINS && then == GOES_ON) {
-        letter->event.until_ns = next->event.until_ns;
-        letter->event.epoch = next->event.epoch;
-        drop(mailbox, next);
+        queued_event->event.until_ns = next->event.until_ns;
+        queued_event->event.epoch = next->event.epoch;
+        drop(event_queue, next);
         return true;
     }
     if (news.word == BEGINS && then == ENDS) {
-        drop(mailbox, next);
+        drop(event_queue, next);
     }
-    drop(mailbox, letter);
+    drop(event_queue, queued_event);
     return true;
 }
 
 // Drops the oldest event that concerns no role. Without such an event, compacts the events of the
 // newest event's role, so that few events remain for each group.
-static void keep_bounded(struct mailbox *mailbox, const struct letter *last)
+static void keep_bounded(struct event_queue *event_queue, const struct queued_event *last)
 {
-    struct letter *plain = TAILQ_FIRST(&mailbox->plain), *letter;
+    struct queued_event *plain = TAILQ_FIRST(&event_queue->plain), *queued_event;
     if (plain != NULL) {
-        drop(mailbox, plain);
+        drop(event_queue, plain);
         return;
     }
     enum role role = news_of(last).role;
-    TAILQ_FOREACH(letter, &mailbox->letters, entry)
+    TAILQ_FOREACH(queued_event, &event_queue->queued_events, entry)
     {
-        if (letter != last && is_about(letter, role, last) && shorten(mailbox, letter)) {
+        if (queued_event != last && is_about(queued_event, role, last) &&
+            shorten(event_queue, queued_event)) {
             return;
         }
     }
@@ -224,70 +228,70 @@ static void keep_bounded(struct mailbox *mailbox, const struct letter *last)
 
 // --- Queue operations ----------------------------------------------------------------------------
 
-void mailbox_open(struct mailbox *mailbox)
+void event_queue_open(struct event_queue *event_queue)
 {
-    *mailbox = (struct mailbox){.fd = -1};
-    TAILQ_INIT(&mailbox->letters);
-    TAILQ_INIT(&mailbox->plain);
+    *event_queue = (struct event_queue){.fd = -1};
+    TAILQ_INIT(&event_queue->queued_events);
+    TAILQ_INIT(&event_queue->plain);
 }
 
-void mailbox_close(struct mailbox *mailbox)
+void event_queue_close(struct event_queue *event_queue)
 {
-    while (mailbox_take(mailbox) != NULL) {
+    while (event_queue_pop(event_queue) != NULL) {
     }
-    if (mailbox->fd >= 0) {
-        close(mailbox->fd);
-    }
-}
-
-int mailbox_fd(struct mailbox *mailbox)
-{
-    if (mailbox->fd < 0) {
-        mailbox->fd = eventfd(mailbox->count > 0, EFD_CLOEXEC | EFD_NONBLOCK);
-    }
-    return mailbox->fd;
-}
-
-void mailbox_end(struct mailbox *mailbox)
-{
-    if (mailbox->fd >= 0) {
-        eventfd_write(mailbox->fd, 1);
+    if (event_queue->fd >= 0) {
+        close(event_queue->fd);
     }
 }
 
-void mailbox_put(struct mailbox *mailbox, const struct actor_event *event)
+int event_queue_fd(struct event_queue *event_queue)
 {
-    struct letter *letter = copy_event(event);
-    if (letter == NULL) {
-        mailbox->skipped++;
+    if (event_queue->fd < 0) {
+        event_queue->fd = eventfd(event_queue->count > 0, EFD_CLOEXEC | EFD_NONBLOCK);
+    }
+    return event_queue->fd;
+}
+
+void event_queue_end(struct event_queue *event_queue)
+{
+    if (event_queue->fd >= 0) {
+        eventfd_write(event_queue->fd, 1);
+    }
+}
+
+void event_queue_push(struct event_queue *event_queue, const struct actor_event *event)
+{
+    struct queued_event *queued_event = copy_event(event);
+    if (queued_event == NULL) {
+        event_queue->skipped++;
         return;
     }
-    letter->event.skipped = mailbox->skipped;
-    mailbox->skipped = 0;
-    TAILQ_INSERT_TAIL(&mailbox->letters, letter, entry);
-    if (news_of(letter).role == NO_ROLE) {
-        TAILQ_INSERT_TAIL(&mailbox->plain, letter, plain);
+    queued_event->event.skipped = event_queue->skipped;
+    event_queue->skipped = 0;
+    TAILQ_INSERT_TAIL(&event_queue->queued_events, queued_event, entry);
+    if (news_of(queued_event).role == NO_ROLE) {
+        TAILQ_INSERT_TAIL(&event_queue->plain, queued_event, plain);
     }
-    if (mailbox->count++ == 0 && mailbox->fd >= 0) {
-        eventfd_write(mailbox->fd, 1);
+    if (event_queue->count++ == 0 && event_queue->fd >= 0) {
+        eventfd_write(event_queue->fd, 1);
     }
-    if (mailbox->count > MAILBOX_MAX) {
-        keep_bounded(mailbox, letter);
+    if (event_queue->count > EVENT_QUEUE_MAX) {
+        keep_bounded(event_queue, queued_event);
     }
 }
 
-const struct actor_event *mailbox_take(struct mailbox *mailbox)
+const struct actor_event *event_queue_pop(struct event_queue *event_queue)
 {
-    struct letter *letter = TAILQ_FIRST(&mailbox->letters);
-    free(mailbox->taken);
-    mailbox->taken = letter;
-    if (letter == NULL) {
+    struct queued_event *queued_event = TAILQ_FIRST(&event_queue->queued_events);
+    free(event_queue->current);
+    event_queue->current = queued_event;
+    if (queued_event == NULL) {
         return NULL;
     }
-    take_out(mailbox, letter);
-    if (mailbox->count == 0 && mailbox->fd >= 0) {
+    take_out(event_queue, queued_event);
+    if (event_queue->count == 0 && event_queue->fd >= 0) {
         eventfd_t count;
-        eventfd_read(mailbox->fd, &count);
+        eventfd_read(event_queue->fd, &count);
     }
-    return &letter->event;
+    return &queued_event->event;
 }

@@ -13,7 +13,7 @@
 // not report lifetimes, so this file reads them from rtnetlink.
 enum { LIFETIME_MAX_S = 1, REPLY_BYTES = 8192 };
 
-static void note_address(struct floating *floating, const char *payload, size_t size)
+static void note_address(struct floating_addresses *floating, const char *payload, size_t size)
 {
     struct ifaddrmsg header;
     struct rtattr attribute;
@@ -33,13 +33,13 @@ static void note_address(struct floating *floating, const char *payload, size_t 
             memcpy(&lifetimes, payload + at + sizeof attribute, len);
         }
     }
-    if (lifetimes.ifa_valid <= LIFETIME_MAX_S && floating->count < FLOATING_MAX) {
+    if (lifetimes.ifa_valid <= LIFETIME_MAX_S && floating->count < FLOATING_ADDRESSES_MAX) {
         floating->addresses[floating->count++] = found;
     }
 }
 
 // Returns false at the end of the dump.
-static bool read_reply(struct floating *floating, int fd)
+static bool read_reply(struct floating_addresses *floating, int fd)
 {
     char reply[REPLY_BYTES];
     struct nlmsghdr header;
@@ -56,7 +56,7 @@ static bool read_reply(struct floating *floating, int fd)
     return size > 0;
 }
 
-void floating_read(struct floating *floating)
+void floating_address_read_all(struct floating_addresses *floating)
 {
     const struct {
         struct nlmsghdr header;
@@ -76,7 +76,8 @@ void floating_read(struct floating *floating)
     close(fd);
 }
 
-unsigned floating_interface(const struct floating *floating, const struct sockaddr *address)
+unsigned floating_address_interface(const struct floating_addresses *floating,
+                                    const struct sockaddr *address)
 {
     bool is_v4 = address->sa_family == AF_INET;
     const void *bytes = is_v4 ? (const void *)&((const struct sockaddr_in *)address)->sin_addr

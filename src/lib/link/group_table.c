@@ -17,144 +17,150 @@ static struct name group_of(const char *channel)
     return (struct name){channel, strcspn(channel, "/")};
 }
 
-static struct link_seat **list_of(const struct seats *seats, struct name group)
+static struct link_group **list_of(const struct group_table *group_table, struct name group)
 {
-    return &seats->by_group[name_hash(group) & (seats->room - 1)];
+    return &group_table->by_group[name_hash(group) & (group_table->capacity - 1)];
 }
 
-static void list_by_group(const struct seats *seats, struct link_seat *seat)
+static void list_by_group(const struct group_table *group_table, struct link_group *handle)
 {
-    struct link_seat **list = list_of(seats, name_of(seat->group));
-    seat->next_alike = *list;
-    *list = seat;
+    struct link_group **list = list_of(group_table, name_of(handle->group));
+    handle->next_in_bucket = *list;
+    *list = handle;
 }
 
-static void unlist(const struct seats *seats, const struct link_seat *seat)
+static void unlist(const struct group_table *group_table, const struct link_group *handle)
 {
-    struct link_seat **at = list_of(seats, name_of(seat->group));
-    while (*at != seat) {
-        at = &(*at)->next_alike;
+    struct link_group **at = list_of(group_table, name_of(handle->group));
+    while (*at != handle) {
+        at = &(*at)->next_in_bucket;
     }
-    *at = seat->next_alike;
+    *at = handle->next_in_bucket;
 }
 
-struct link_seat *seats_find(const struct seats *seats, const char *channel)
+struct link_group *group_table_find(const struct group_table *group_table, const char *channel)
 {
     struct name group = group_of(channel);
-    struct link_seat *seat = seats->room > 0 ? *list_of(seats, group) : NULL;
-    while (seat != NULL && !name_equal(name_of(seat->group), group)) {
-        seat = seat->next_alike;
+    struct link_group *handle = group_table->capacity > 0 ? *list_of(group_table, group) : NULL;
+    while (handle != NULL && !name_equal(name_of(handle->group), group)) {
+        handle = handle->next_in_bucket;
     }
-    return seat;
+    return handle;
 }
 
 // --- Heap by deadline ----------------------------------------------------------------------------
 
-static bool is_before(struct seat_due a, struct seat_due b)
+static bool is_before(struct group_deadline a, struct group_deadline b)
 {
     return a.at_ns != b.at_ns ? a.at_ns < b.at_ns : a.number < b.number;
 }
 
-static void put(const struct seats *seats, uint32_t place, struct seat_due due)
+static void put(const struct group_table *group_table, uint32_t place, struct group_deadline due)
 {
-    seats->due[place] = due;
-    due.seat->due_place = place;
+    group_table->due[place] = due;
+    due.handle->heap_position = place;
 }
 
-static uint32_t rise(const struct seats *seats, uint32_t place, struct seat_due due)
+static uint32_t rise(const struct group_table *group_table, uint32_t place,
+                     struct group_deadline due)
 {
-    while (place > 0 && is_before(due, seats->due[(place - 1) / 2])) {
-        put(seats, place, seats->due[(place - 1) / 2]);
+    while (place > 0 && is_before(due, group_table->due[(place - 1) / 2])) {
+        put(group_table, place, group_table->due[(place - 1) / 2]);
         place = (place - 1) / 2;
     }
     return place;
 }
 
-static uint32_t sink(const struct seats *seats, uint32_t place, struct seat_due due)
+static uint32_t sink(const struct group_table *group_table, uint32_t place,
+                     struct group_deadline due)
 {
-    for (uint32_t below = 2 * place + 1; below < seats->count; below = 2 * place + 1) {
-        if (below + 1 < seats->count && is_before(seats->due[below + 1], seats->due[below])) {
+    for (uint32_t below = 2 * place + 1; below < group_table->count; below = 2 * place + 1) {
+        if (below + 1 < group_table->count &&
+            is_before(group_table->due[below + 1], group_table->due[below])) {
             below++;
         }
-        if (!is_before(seats->due[below], due)) {
+        if (!is_before(group_table->due[below], due)) {
             break;
         }
-        put(seats, place, seats->due[below]);
+        put(group_table, place, group_table->due[below]);
         place = below;
     }
     return place;
 }
 
-static void put_in_order(const struct seats *seats, uint32_t place, struct link_seat *seat)
+static void put_in_order(const struct group_table *group_table, uint32_t place,
+                         struct link_group *handle)
 {
-    const struct seat_due due = {seat->due_ns, seat->number, seat};
-    put(seats, sink(seats, rise(seats, place, due), due), due);
+    const struct group_deadline due = {handle->due_ns, handle->number, handle};
+    put(group_table, sink(group_table, rise(group_table, place, due), due), due);
 }
 
-void seats_set_due(struct seats *seats, struct link_seat *seat, int64_t at_ns)
+void group_table_set_deadline(struct group_table *group_table, struct link_group *handle,
+                              int64_t at_ns)
 {
-    if (seat->due_ns != at_ns) {
-        seat->due_ns = at_ns;
-        put_in_order(seats, seat->due_place, seat);
+    if (handle->due_ns != at_ns) {
+        handle->due_ns = at_ns;
+        put_in_order(group_table, handle->heap_position, handle);
     }
 }
 
-struct link_seat *seats_next_due(const struct seats *seats)
+struct link_group *group_table_earliest(const struct group_table *group_table)
 {
-    return seats->count > 0 ? seats->due[0].seat : NULL;
+    return group_table->count > 0 ? group_table->due[0].handle : NULL;
 }
 
 // --- Adding and removing -------------------------------------------------------------------------
 
 // The hash table and the heap share one allocation.
-static bool make_room(struct seats *seats)
+static bool make_room(struct group_table *group_table)
 {
-    uint32_t room = seats->room > 0 ? 2 * seats->room : ROOM_FIRST;
-    struct link_seat **tables = calloc(room, sizeof(struct link_seat *) + sizeof *seats->due);
+    uint32_t capacity = group_table->capacity > 0 ? 2 * group_table->capacity : ROOM_FIRST;
+    struct link_group **tables =
+        calloc(capacity, sizeof(struct link_group *) + sizeof *group_table->due);
     if (tables == NULL) {
         return false;
     }
-    if (seats->count > 0) {
-        memcpy(tables + room, seats->due, seats->count * sizeof *seats->due);
+    if (group_table->count > 0) {
+        memcpy(tables + capacity, group_table->due, group_table->count * sizeof *group_table->due);
     }
-    free(seats->by_group);
-    seats->by_group = tables;
-    seats->due = (void *)(tables + room);
-    seats->room = room;
-    for (struct link_seat *seat = seats->first; seat != NULL; seat = seat->next) {
-        list_by_group(seats, seat);
+    free(group_table->by_group);
+    group_table->by_group = tables;
+    group_table->due = (void *)(tables + capacity);
+    group_table->capacity = capacity;
+    for (struct link_group *handle = group_table->first; handle != NULL; handle = handle->next) {
+        list_by_group(group_table, handle);
     }
     return true;
 }
 
-bool seats_add(struct seats *seats, struct link_seat *seat)
+bool group_table_add(struct group_table *group_table, struct link_group *handle)
 {
-    if (seats->count == seats->room && !make_room(seats)) {
+    if (group_table->count == group_table->capacity && !make_room(group_table)) {
         return false;
     }
-    seat->next = NULL;
-    seat->at = seats->last;
-    *seats->last = seat;
-    seats->last = &seat->next;
-    list_by_group(seats, seat);
-    seat->number = seats->taken++;
-    seat->due_ns = INT64_MAX;
-    put_in_order(seats, seats->count++, seat);
+    handle->next = NULL;
+    handle->at = group_table->last;
+    *group_table->last = handle;
+    group_table->last = &handle->next;
+    list_by_group(group_table, handle);
+    handle->number = group_table->added++;
+    handle->due_ns = INT64_MAX;
+    put_in_order(group_table, group_table->count++, handle);
     return true;
 }
 
-void seats_remove(struct seats *seats, struct link_seat *seat)
+void group_table_remove(struct group_table *group_table, struct link_group *handle)
 {
-    *seat->at = seat->next;
-    *(seat->next != NULL ? &seat->next->at : &seats->last) = seat->at;
-    unlist(seats, seat);
-    struct link_seat *last = seats->due[--seats->count].seat;
-    if (last != seat) {
-        put_in_order(seats, seat->due_place, last);
+    *handle->at = handle->next;
+    *(handle->next != NULL ? &handle->next->at : &group_table->last) = handle->at;
+    unlist(group_table, handle);
+    struct link_group *last = group_table->due[--group_table->count].handle;
+    if (last != handle) {
+        put_in_order(group_table, handle->heap_position, last);
     }
 }
 
-void seats_free(struct seats *seats)
+void group_table_free(struct group_table *group_table)
 {
-    free(seats->by_group);
+    free(group_table->by_group);
 }

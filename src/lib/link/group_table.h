@@ -1,57 +1,59 @@
 // SPDX-License-Identifier: MIT
 // The groups of a link, indexed by insertion order, by name and by deadline. A packet or a timer
 // therefore finds its group without scanning the others.
-#ifndef LIB_SEATS_H
-#define LIB_SEATS_H
+#ifndef LIB_LINK_GROUP_TABLE_H
+#define LIB_LINK_GROUP_TABLE_H
 
 #include <stdbool.h>
 #include <stdint.h>
 #include <sys/queue.h>
 
-struct link_seat_ops; // defined in link.h
+struct link_group_ops; // defined in link.h
 
 // The link's view of an actor, and the first member of struct actor. The actor sets `ops` and
 // `group`; the link owns the other members.
-struct link_seat {
-    const struct link_seat_ops *ops;
+struct link_group {
+    const struct link_group_ops *ops;
     const char *group;
-    struct link_seat *next;       // in insertion order
-    struct link_seat **at;        // the list pointer that points to this entry
-    struct link_seat *next_alike; // the next entry in the hash bucket
-    uint64_t number;              // breaks ties between deadlines: the lower runs first
+    struct link_group *next;           // in insertion order
+    struct link_group **at;            // the list pointer that points to this entry
+    struct link_group *next_in_bucket; // the next entry in the hash bucket
+    uint64_t number;                   // breaks ties between deadlines: the lower runs first
     int64_t due_ns;
-    uint32_t due_place;
-    bool is_asking, is_awaiting;
+    uint32_t heap_position;
+    bool has_requests, is_awaiting;
     int64_t awaits_ns; // the send time for which an acknowledgement is awaited
-    TAILQ_ENTRY(link_seat) asking, awaiting;
+    TAILQ_ENTRY(link_group) requesting, awaiting;
 };
-TAILQ_HEAD(link_seat_list, link_seat);
+TAILQ_HEAD(link_group_list, link_group);
 
 // A heap entry. Copying the group's keys here avoids a cache miss for each comparison.
-struct seat_due {
+struct group_deadline {
     int64_t at_ns;
     uint64_t number;
-    struct link_seat *seat;
+    struct link_group *handle;
 };
 
 // Zero-initialize, then point `last` at `first`.
-struct seats {
-    struct link_seat *first, **last;
-    struct link_seat **by_group; // a hash table with `room` buckets
-    struct seat_due *due;        // a min-heap of deadlines
-    uint32_t count, room;        // `room` is a power of two, or 0
-    uint64_t taken;              // the number of groups ever added
+struct group_table {
+    struct link_group *first, **last;
+    struct link_group **by_group; // a hash table with `room` buckets
+    struct group_deadline *due;   // a min-heap of deadlines
+    uint32_t count, capacity;     // `room` is a power of two, or 0
+    uint64_t added;               // the number of groups ever added
 };
 
 // Adds a group without a deadline. Returns false, and changes nothing, if memory runs out.
-bool seats_add(struct seats *seats, struct link_seat *seat);
-void seats_remove(struct seats *seats, struct link_seat *seat);
-void seats_free(struct seats *seats); // frees the tables; the caller owns the groups
+bool group_table_add(struct group_table *group_table, struct link_group *handle);
+void group_table_remove(struct group_table *group_table, struct link_group *handle);
+void group_table_free(
+    struct group_table *group_table); // frees the tables; the caller owns the groups
 
 // Finds a group by its name or by a channel "GROUP/...". Returns NULL if the group is unknown.
-struct link_seat *seats_find(const struct seats *seats, const char *channel);
+struct link_group *group_table_find(const struct group_table *group_table, const char *channel);
 
-void seats_set_due(struct seats *seats, struct link_seat *seat, int64_t at_ns);
-struct link_seat *seats_next_due(const struct seats *seats); // NULL: no groups
+void group_table_set_deadline(struct group_table *group_table, struct link_group *handle,
+                              int64_t at_ns);
+struct link_group *group_table_earliest(const struct group_table *group_table); // NULL: no groups
 
 #endif

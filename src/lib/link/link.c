@@ -36,11 +36,12 @@ void link_log(const struct actor_link *link, enum actor_log_level level, const c
     va_start(args, format);
     vsnprintf(line, sizeof line, format, args);
     va_end(args);
-    bool was_busy = link_begin_call(called);
+    bool was_busy = link_begin_callback(called);
     link->config.log(link->config.log_context, level, line);
-    link_end_call(called, was_busy);
-    if (!was_busy && !TAILQ_EMPTY(&link->asking)) { // else the outer call runs link_settle()
-        uv_async_send(&called->nudge);
+    link_end_callback(called, was_busy);
+    if (!was_busy &&
+        !TAILQ_EMPTY(&link->requesting)) { // else the outer call runs link_run_deferred()
+        uv_async_send(&called->wakeup);
     }
 }
 
@@ -49,37 +50,37 @@ void link_log(const struct actor_link *link, enum actor_log_level level, const c
 struct actor_link *link_enter(const struct actor_link *link)
 {
     struct actor_link *held = (struct actor_link *)link;
-    entry_in(&held->entry);
+    link_lock_acquire(&held->lock);
     return held;
 }
 
 void link_leave(struct actor_link **link)
 {
-    entry_out(&(*link)->entry);
+    link_lock_release(&(*link)->lock);
 }
 
-bool link_begin_call(struct actor_link *link)
+bool link_begin_callback(struct actor_link *link)
 {
     bool was_busy = link->busy;
     link->busy = true;
     return was_busy;
 }
 
-void link_end_call(struct actor_link *link, bool was_busy)
+void link_end_callback(struct actor_link *link, bool was_busy)
 {
     link->busy = was_busy;
 }
 
-void link_misused(const char *sentence)
+void link_abort_misuse(const char *sentence)
 {
     fprintf(stderr, "libasyncactor: %s\n", sentence);
     abort();
 }
 
-void link_nudge(struct actor_link *link)
+void link_wake(struct actor_link *link)
 {
-    if (link->entry.is_shared && !link->runs) {
-        uv_async_send(&link->nudge);
+    if (link->lock.is_shared && !link->runs) {
+        uv_async_send(&link->wakeup);
     }
 }
 
@@ -91,7 +92,7 @@ int64_t link_lease_ns(const struct actor_link *link)
     return wanted_ns < lease_ns ? wanted_ns : lease_ns;
 }
 
-uint32_t link_draw(void *context)
+uint32_t link_random(void *context)
 {
     struct actor_link *link = context;
     link->random += UINT64_C(0x9e3779b97f4a7c15);
@@ -116,7 +117,7 @@ static void set_timer(struct actor_link *link, int64_t at_ns)
 // An expired timer is re-armed only after it has been handled.
 static void arm_timer(struct actor_link *link)
 {
-    const struct link_seat *next = seats_next_due(&link->seats);
+    const struct link_group *next = group_table_earliest(&link->group_table);
     int64_t at_ns = next != NULL ? next->due_ns : NEVER;
     if (link->stage == LINK_TIMER_SET && at_ns != link->timer_ns) {
         set_timer(link, at_ns);
@@ -124,15 +125,15 @@ static void arm_timer(struct actor_link *link)
 }
 
 // Must follow each call into a group that may have changed the group's deadline.
-static void note_deadline(struct actor_link *link, struct link_seat *seat)
+static void note_deadline(struct actor_link *link, struct link_group *handle)
 {
-    seats_set_due(&link->seats, seat, seat->ops->deadline_ns(seat));
+    group_table_set_deadline(&link->group_table, handle, handle->ops->deadline_ns(handle));
 }
 
-static void step(struct actor_link *link, struct link_seat *seat, const struct input *input)
+static void step(struct actor_link *link, struct link_group *handle, const struct input *input)
 {
-    seat->ops->step(seat, input);
-    note_deadline(link, seat);
+    handle->ops->step(handle, input);
+    note_deadline(link, handle);
 }
 
 // --- Reading before a timer fires ----------------------------------------------------------------
@@ -162,20 +163,22 @@ static bool is_anything_ready(const struct actor_link *link)
 
 static void act_on_timers(struct actor_link *link, int64_t now_ns)
 {
-    struct link_seat *seat;
-    while ((seat = seats_next_due(&link->seats)) != NULL && seat->due_ns <= now_ns) {
-        if (seat->ops->deadline_ns(seat) <= now_ns) {
-            seat->ops->step(seat, &(struct input){.type = INPUT_TIMER, .now_ns = now_ns});
+    struct link_group *handle;
+    while ((handle = group_table_earliest(&link->group_table)) != NULL &&
+           handle->due_ns <= now_ns) {
+        if (handle->ops->deadline_ns(handle) <= now_ns) {
+            handle->ops->step(handle, &(struct input){.type = INPUT_TIMER, .now_ns = now_ns});
         }
-        int64_t next_ns = seat->ops->deadline_ns(seat);
+        int64_t next_ns = handle->ops->deadline_ns(handle);
         // A group that is due again at once waits until the other groups have run.
-        seats_set_due(&link->seats, seat, next_ns > now_ns ? next_ns : now_ns + 1);
+        group_table_set_deadline(&link->group_table, handle,
+                                 next_ns > now_ns ? next_ns : now_ns + 1);
     }
-    if (link->all_told) {
-        link->all_told = false;
-        peers_forget_untold(&link->peers);
+    if (link->presence_complete) {
+        link->presence_complete = false;
+        peers_remove_unreported(&link->peers);
     }
-    link_settle(link);
+    link_run_deferred(link);
 }
 
 static void on_awake(uv_idle_t *idle)
@@ -189,9 +192,9 @@ static void on_round_over(uv_check_t *check);
 static void act_or_read(struct actor_link *link)
 {
     int64_t now_ns = link_now_ns();
-    if (link->rounds < ROUNDS_MAX && is_anything_ready(link)) {
+    if (link->iterations < ROUNDS_MAX && is_anything_ready(link)) {
         link->stage = LINK_TIMER_READING;
-        link->rounds++;
+        link->iterations++;
         uv_check_start(&link->after_reading, on_round_over);
         uv_idle_start(&link->stay_awake, on_awake);
     } else {
@@ -209,7 +212,7 @@ static void on_round_over(uv_check_t *check)
 
 static void start_reading(struct actor_link *link)
 {
-    link->rounds = 0;
+    link->iterations = 0;
     act_or_read(link);
 }
 
@@ -251,8 +254,9 @@ static void close_transport(struct actor_link *link, bool orderly)
 static void shut_down(struct actor_link *link)
 {
     int64_t now_ns = link_now_ns();
-    for (struct link_seat *seat = link->seats.first; seat != NULL; seat = seat->next) {
-        step(link, seat, &(struct input){.type = INPUT_STOP, .now_ns = now_ns});
+    for (struct link_group *handle = link->group_table.first; handle != NULL;
+         handle = handle->next) {
+        step(link, handle, &(struct input){.type = INPUT_STOP, .now_ns = now_ns});
     }
     close_transport(link, true);
 }
@@ -260,29 +264,30 @@ static void shut_down(struct actor_link *link)
 // Reports a change of the link's state to all groups. Their callbacks may cause another change.
 static void spread_news(struct actor_link *link)
 {
-    while (link->news && link_is_open(link)) {
-        link->news = false;
+    while (link->has_state_change && link_is_open(link)) {
+        link->has_state_change = false;
         link->state = link->is_up ? LINK_UP : LINK_DOWN;
-        for (struct link_seat *seat = link->seats.first; seat != NULL; seat = seat->next) {
-            seat->ops->changed(seat, link->is_up);
-            note_deadline(link, seat);
+        for (struct link_group *handle = link->group_table.first; handle != NULL;
+             handle = handle->next) {
+            handle->ops->changed(handle, link->is_up);
+            note_deadline(link, handle);
         }
     }
 }
 
 static void run_requests(struct actor_link *link)
 {
-    struct link_seat *seat = TAILQ_FIRST(&link->asking);
-    if (seat != NULL) {
-        TAILQ_REMOVE(&link->asking, seat, asking);
-        seat->is_asking = false;
-        if (seat->ops->run_requests(seat)) { // false: the group was freed
-            note_deadline(link, seat);
+    struct link_group *handle = TAILQ_FIRST(&link->requesting);
+    if (handle != NULL) {
+        TAILQ_REMOVE(&link->requesting, handle, requesting);
+        handle->has_requests = false;
+        if (handle->ops->run_requests(handle)) { // false: the group was freed
+            note_deadline(link, handle);
         }
     }
 }
 
-void link_settle(struct actor_link *link)
+void link_run_deferred(struct actor_link *link)
 {
     if (link->busy) {
         return;
@@ -293,26 +298,26 @@ void link_settle(struct actor_link *link)
     do {
         spread_news(link);
         run_requests(link);
-    } while ((link->news && link_is_open(link)) || !TAILQ_EMPTY(&link->asking));
+    } while ((link->has_state_change && link_is_open(link)) || !TAILQ_EMPTY(&link->requesting));
     arm_timer(link);
-    link_nudge(link);
+    link_wake(link);
 }
 
-void link_ask(struct actor_link *link, struct link_seat *seat)
+void link_schedule_requests(struct actor_link *link, struct link_group *handle)
 {
-    if (!seat->is_asking) {
-        seat->is_asking = true;
-        TAILQ_INSERT_TAIL(&link->asking, seat, asking);
+    if (!handle->has_requests) {
+        handle->has_requests = true;
+        TAILQ_INSERT_TAIL(&link->requesting, handle, requesting);
     }
-    link_settle(link);
+    link_run_deferred(link);
 }
 
-void link_await_proof(struct actor_link *link, struct link_seat *seat, int64_t sent_ns)
+void link_await_ack(struct actor_link *link, struct link_group *handle, int64_t sent_ns)
 {
-    if (!seat->is_awaiting) {
-        seat->is_awaiting = true;
-        seat->awaits_ns = sent_ns;
-        TAILQ_INSERT_TAIL(&link->awaiting, seat, awaiting);
+    if (!handle->is_awaiting) {
+        handle->is_awaiting = true;
+        handle->awaits_ns = sent_ns;
+        TAILQ_INSERT_TAIL(&link->awaiting, handle, awaiting);
     }
 }
 
@@ -321,37 +326,37 @@ static void announce_node(struct actor_link *link);
 static void on_up(void *host)
 {
     struct actor_link *link = host;
-    link->is_up = link->news = true;
-    link->all_told = false;
+    link->is_up = link->has_state_change = true;
+    link->presence_complete = false;
     peers_link_up(&link->peers);
     link_log(link, ACTOR_LOG_NOTICE, "link is up: %s", link->url_text);
     announce_node(link); // the route to the other end may select another local address
     if (link->ops->announce == NULL) {
-        herald_announce(&link->herald);
+        announce_schedule(&link->announcer);
     }
-    link_settle(link);
+    link_run_deferred(link);
 }
 
 static void on_down(void *host, const char *reason)
 {
     struct actor_link *link = host;
-    link->is_up = link->all_told = false;
-    link->news = true;
+    link->is_up = link->presence_complete = false;
+    link->has_state_change = true;
     peers_link_down(&link->peers);
     snprintf(link->down_reason, sizeof link->down_reason, "%s", reason);
     link_log(link, ACTOR_LOG_WARNING, "link is down: %s: %s", link->url_text, reason);
-    link_settle(link);
+    link_run_deferred(link);
 }
 
 static void on_message(void *host, const char *group, const void *bytes, size_t len)
 {
     struct actor_link *link = host;
-    struct link_seat *seat = seats_find(&link->seats, group);
-    if (seat != NULL) {
-        seat->ops->packet(seat, group, bytes, len);
-        note_deadline(link, seat);
+    struct link_group *handle = group_table_find(&link->group_table, group);
+    if (handle != NULL) {
+        handle->ops->packet(handle, group, bytes, len);
+        note_deadline(link, handle);
     }
-    link_settle(link);
+    link_run_deferred(link);
 }
 
 // Only the groups that wait for this acknowledgement are woken; the others learn of it at their
@@ -359,30 +364,31 @@ static void on_message(void *host, const char *group, const void *bytes, size_t 
 static void on_proof(void *host, int64_t sent_ns)
 {
     struct actor_link *link = host;
-    const struct link_seat *last = TAILQ_LAST(&link->awaiting, link_seat_list);
-    struct link_seat *seat = TAILQ_FIRST(&link->awaiting);
-    link->proven_ns = sent_ns;
-    link->proof_came_ns = link_now_ns();
-    for (bool goes_on = seat != NULL; goes_on && seat->awaits_ns <= sent_ns;) {
-        goes_on = seat != last;
-        TAILQ_REMOVE(&link->awaiting, seat, awaiting);
-        seat->is_awaiting = false;
-        step(link, seat,
+    const struct link_group *last = TAILQ_LAST(&link->awaiting, link_group_list);
+    struct link_group *handle = TAILQ_FIRST(&link->awaiting);
+    link->acked_ns = sent_ns;
+    link->ack_received_ns = link_now_ns();
+    for (bool goes_on = handle != NULL; goes_on && handle->awaits_ns <= sent_ns;) {
+        goes_on = handle != last;
+        TAILQ_REMOVE(&link->awaiting, handle, awaiting);
+        handle->is_awaiting = false;
+        step(link, handle,
              &(struct input){
-                 .type = INPUT_PROOF, .now_ns = link->proof_came_ns, .sent_ns = sent_ns});
-        seat = TAILQ_FIRST(&link->awaiting);
+                 .type = INPUT_ACK, .now_ns = link->ack_received_ns, .sent_ns = sent_ns});
+        handle = TAILQ_FIRST(&link->awaiting);
     }
-    link_settle(link);
+    link_run_deferred(link);
 }
 
 static void on_overrun(void *host, uint64_t count)
 {
     struct actor_link *link = host;
-    for (struct link_seat *seat = link->seats.first; seat != NULL; seat = seat->next) {
-        seat->ops->overrun(seat, count);
-        step(link, seat, &(struct input){.type = INPUT_OVERRUN, .now_ns = link_now_ns()});
+    for (struct link_group *handle = link->group_table.first; handle != NULL;
+         handle = handle->next) {
+        handle->ops->overrun(handle, count);
+        step(link, handle, &(struct input){.type = INPUT_OVERRUN, .now_ns = link_now_ns()});
     }
-    link_settle(link);
+    link_run_deferred(link);
 }
 
 static void on_closed(void *host)
@@ -404,15 +410,15 @@ static void on_log(void *host, int level, const char *line)
 static void on_peer(void *host, const char *group, const struct actor_transport_peer *peer)
 {
     struct actor_link *link = host;
-    peers_told(&link->peers, group, peer);
-    link_settle(link);
+    peers_on_report(&link->peers, group, peer);
+    link_run_deferred(link);
 }
 
 static size_t on_greeting(void *host, const char *group, void *packet)
 {
     const struct actor_link *link = host;
-    const struct link_seat *seat = seats_find(&link->seats, group);
-    return seat != NULL ? seat->ops->greeting(seat, group, packet) : 0;
+    const struct link_group *handle = group_table_find(&link->group_table, group);
+    return handle != NULL ? handle->ops->greeting(handle, group, packet) : 0;
 }
 
 // M5: a tenth of the shortest gap. A gap above the default counts as the default, because leases
@@ -421,8 +427,9 @@ static int64_t on_batch(void *host)
 {
     const struct actor_link *link = host;
     int64_t least_ns = params_default.gap_ns;
-    for (const struct link_seat *seat = link->seats.first; seat != NULL; seat = seat->next) {
-        int64_t gap_ns = seat->ops->gap_ns(seat);
+    for (const struct link_group *handle = link->group_table.first; handle != NULL;
+         handle = handle->next) {
+        int64_t gap_ns = handle->ops->gap_ns(handle);
         least_ns = gap_ns < least_ns ? gap_ns : least_ns;
     }
     return least_ns / 10;
@@ -446,8 +453,9 @@ static const struct actor_transport_host_ops host_ops = {
 static json_t *groups_of(const struct actor_link *link)
 {
     json_t *list = json_array();
-    for (const struct link_seat *seat = link->seats.first; seat != NULL; seat = seat->next) {
-        json_array_append_new(list, json_string(seat->group));
+    for (const struct link_group *handle = link->group_table.first; handle != NULL;
+         handle = handle->next) {
+        json_array_append_new(list, json_string(handle->group));
     }
     return list;
 }
@@ -481,7 +489,7 @@ static void announce_node(struct actor_link *link)
 static void announce_soon(struct actor_link *link)
 {
     link->is_unannounced = true;
-    uv_async_send(&link->nudge);
+    uv_async_send(&link->wakeup);
 }
 
 static void announce_what_is_new(struct actor_link *link)
@@ -491,11 +499,11 @@ static void announce_what_is_new(struct actor_link *link)
     }
 }
 
-static void on_nudge(uv_async_t *nudge)
+static void on_nudge(uv_async_t *wakeup)
 {
-    struct actor_link *link = nudge->data;
+    struct actor_link *link = wakeup->data;
     announce_what_is_new(link);
-    link_settle(link);
+    link_run_deferred(link);
 }
 
 static int on_announce(void *context, const char *about)
@@ -507,23 +515,23 @@ static int on_announce(void *context, const char *about)
     if (link->ops->announce != NULL) {
         return link->ops->announce(link->transport, about);
     }
-    herald_announce(&link->herald);
+    announce_schedule(&link->announcer);
     return 0;
 }
 
 static void tell_about(void *context)
 {
     struct actor_link *link = context;
-    for (struct link_seat *seat = link->seats.first; seat != NULL && link->state == LINK_UP;
-         seat = seat->next) {
-        seat->ops->announce(seat, link->peers.announced);
+    for (struct link_group *handle = link->group_table.first;
+         handle != NULL && link->state == LINK_UP; handle = handle->next) {
+        handle->ops->announce(handle, link->peers.announced);
     }
 }
 
-void link_meet(struct actor_link *link)
+void link_announce_to_newcomer(struct actor_link *link)
 {
     if (link->ops->announce == NULL) {
-        herald_meet(&link->herald, link_draw(link));
+        announce_schedule_for_newcomer(&link->announcer, link_random(link));
     }
 }
 
@@ -537,8 +545,9 @@ static const char *on_other_end(void *context)
 static void on_peer_changed(void *context, const char *node)
 {
     struct actor_link *link = context;
-    for (struct link_seat *seat = link->seats.first; seat != NULL; seat = seat->next) {
-        seat->ops->peer_changed(seat, node);
+    for (struct link_group *handle = link->group_table.first; handle != NULL;
+         handle = handle->next) {
+        handle->ops->peer_changed(handle, node);
     }
 }
 
@@ -547,35 +556,37 @@ static void on_addresses_changed(void *context)
     announce_node(context);
 }
 
-static void pass_on(struct actor_link *link, struct link_seat *seat, const struct peers_hint *hint)
+static void pass_on(struct actor_link *link, struct link_group *handle,
+                    const struct peers_presence *hint)
 {
-    if (peers_hint_concerns(hint, seat->group)) {
-        step(link, seat,
-             &(struct input){.type = hint->here ? INPUT_HERE : INPUT_GONE,
+    if (peers_presence_concerns(hint, handle->group)) {
+        step(link, handle,
+             &(struct input){.type = hint->here ? INPUT_PEER_PRESENT : INPUT_PEER_GONE,
                              .now_ns = link_now_ns(),
                              .peer = {name_of(hint->name), hint->incarnation}});
     }
 }
 
-static void on_hint(void *context, const struct peers_hint *hint)
+static void on_hint(void *context, const struct peers_presence *hint)
 {
     struct actor_link *link = context;
-    struct link_seat *one = hint->group != NULL ? seats_find(&link->seats, hint->group) : NULL;
+    struct link_group *one =
+        hint->group != NULL ? group_table_find(&link->group_table, hint->group) : NULL;
     if (one != NULL) {
         pass_on(link, one, hint);
     }
-    for (struct link_seat *seat = link->seats.first; seat != NULL && hint->group == NULL;
-         seat = seat->next) {
-        pass_on(link, seat, hint);
+    for (struct link_group *handle = link->group_table.first; handle != NULL && hint->group == NULL;
+         handle = handle->next) {
+        pass_on(link, handle, hint);
     }
 }
 
 static void on_all_told(void *context)
 {
     struct actor_link *link = context;
-    link->all_told = true;
+    link->presence_complete = true;
     if (link->stage == LINK_TIMER_SET) {
-        start_reading(link); // else the timer that is already due handles `all_told`
+        start_reading(link); // else the timer that is already due handles `presence_complete`
     }
 }
 
@@ -583,14 +594,14 @@ static const struct peers_ops peers_ops = {
     .announce = on_announce,
     .addresses_changed = on_addresses_changed,
     .hint = on_hint,
-    .all_told = on_all_told,
+    .presence_complete = on_all_told,
     .other_end = on_other_end,
     .changed = on_peer_changed,
 };
 
-void link_introduce(struct actor_link *link, const struct link_seat *seat)
+void link_replay_presence(struct actor_link *link, const struct link_group *handle)
 {
-    peers_introduce(&link->peers, seat->group);
+    peers_replay_presence(&link->peers, handle->group);
 }
 
 int actor_peer_about(const struct actor_link *link, const char *node, char *json, size_t size)
@@ -598,37 +609,37 @@ int actor_peer_about(const struct actor_link *link, const char *node, char *json
     if (link == NULL || node == NULL || json == NULL) {
         return ACTOR_EINVAL;
     }
-    LINK_HELD(link);
-    return peers_about(&link->peers, node, json, size);
+    LINK_LOCK_SCOPE(link);
+    return peers_format_metadata(&link->peers, node, json, size);
 }
 
 // --- Groups --------------------------------------------------------------------------------------
 
-bool link_add_seat(struct actor_link *link, struct link_seat *seat)
+bool link_add_group(struct actor_link *link, struct link_group *handle)
 {
-    bool is_added = seats_add(&link->seats, seat);
+    bool is_added = group_table_add(&link->group_table, handle);
     if (is_added) {
         announce_soon(link);
     }
     return is_added;
 }
 
-void link_remove_seat(struct actor_link *link, struct link_seat *seat)
+void link_remove_group(struct actor_link *link, struct link_group *handle)
 {
-    if (seat->is_asking) {
-        TAILQ_REMOVE(&link->asking, seat, asking);
+    if (handle->has_requests) {
+        TAILQ_REMOVE(&link->requesting, handle, requesting);
     }
-    if (seat->is_awaiting) {
-        TAILQ_REMOVE(&link->awaiting, seat, awaiting);
+    if (handle->is_awaiting) {
+        TAILQ_REMOVE(&link->awaiting, handle, awaiting);
     }
-    seats_remove(&link->seats, seat);
+    group_table_remove(&link->group_table, handle);
     announce_soon(link);
     arm_timer(link);
 }
 
-bool link_has_seat(const struct actor_link *link, const char *group)
+bool link_has_group(const struct actor_link *link, const char *group)
 {
-    return seats_find(&link->seats, group) != NULL;
+    return group_table_find(&link->group_table, group) != NULL;
 }
 
 // --- Opening and closing -----------------------------------------------------------------------
@@ -705,7 +716,7 @@ static int open_transport(struct actor_link *link, char *why, size_t why_size)
         .keepalive_ns = config->keepalive_ns,
     };
     link->ops = link_config_transport(config);
-    if (link->ops->encoding == ACTOR_TRANSPORT_MSGPACK && !translate_is_there()) {
+    if (link->ops->encoding == ACTOR_TRANSPORT_MSGPACK && !transcode_is_available()) {
         snprintf(why, why_size,
                  "URL %s: this build has no MessagePack (it was left out with "
                  "--without-serf)",
@@ -741,8 +752,8 @@ static int open_timer(struct actor_link *link)
 
 static void open_reading(struct actor_link *link)
 {
-    uv_async_init(&link->loop, &link->nudge, on_nudge);
-    link->nudge.data = link;
+    uv_async_init(&link->loop, &link->wakeup, on_nudge);
+    link->wakeup.data = link;
     uv_check_init(&link->loop, &link->after_reading);
     uv_idle_init(&link->loop, &link->stay_awake);
     link->after_reading.data = link;
@@ -750,11 +761,11 @@ static void open_reading(struct actor_link *link)
 
 static void close_loop(struct actor_link *link)
 {
-    uv_close((uv_handle_t *)&link->nudge, NULL);
+    uv_close((uv_handle_t *)&link->wakeup, NULL);
     uv_close((uv_handle_t *)&link->after_reading, NULL);
     uv_close((uv_handle_t *)&link->stay_awake, NULL);
     peers_close(&link->peers);
-    herald_close(&link->herald);
+    announce_close(&link->announcer);
     if (link->timer_fd >= 0) {
         uv_close((uv_handle_t *)&link->timer, NULL);
     }
@@ -772,7 +783,7 @@ static int read_keys(struct actor_link *link, char *why, size_t why_size)
 {
     char fault[200];
     const char *path = link->config.keys_file;
-    if (path[0] == '\0' || seal_read(&link->seal, path, fault, sizeof fault) == 0) {
+    if (path[0] == '\0' || seal_load_keys(&link->seal, path, fault, sizeof fault) == 0) {
         return ACTOR_OK;
     }
     snprintf(why, why_size, "the keys in %s: %s", path, fault);
@@ -783,7 +794,7 @@ static int open_all(struct actor_link *link, char *why, size_t why_size)
 {
     uint64_t seed[2];
     open_reading(link);
-    herald_open(&link->herald, &link->loop, tell_about, link);
+    announce_open(&link->announcer, &link->loop, tell_about, link);
     peers_open(&link->peers, &link->loop, &link->config, &peers_ops, link);
     if (getrandom(seed, sizeof seed, 0) != sizeof seed) {
         snprintf(why, why_size, "no random numbers: %s", strerror(errno));
@@ -805,11 +816,11 @@ static int open_all(struct actor_link *link, char *why, size_t why_size)
 
 int actor_link_read_keys(struct actor_link *link)
 {
-    char why[WHY_MAX];
+    char why[ERROR_MESSAGE_MAX];
     if (link == NULL) {
         return ACTOR_EINVAL;
     }
-    LINK_HELD(link);
+    LINK_LOCK_SCOPE(link);
     int error = read_keys(link, why, sizeof why);
     if (error != ACTOR_OK) {
         link_log(link, ACTOR_LOG_ERROR, "%s -> the old ones stay", why);
@@ -822,7 +833,7 @@ int actor_link_set_tags(struct actor_link *link, const struct actor_link_config 
     if (link == NULL || config == NULL) {
         return ACTOR_EINVAL;
     }
-    LINK_HELD(link);
+    LINK_LOCK_SCOPE(link);
     link->config.tag_count = config->tag_count;
     memcpy(link->config.tags, config->tags, sizeof config->tags);
     if (link_is_open(link)) {
@@ -833,9 +844,9 @@ int actor_link_set_tags(struct actor_link *link, const struct actor_link_config 
 
 static void free_link(struct actor_link *link)
 {
-    seats_free(&link->seats);
-    mailbox_close(&link->mailbox);
-    entry_close(&link->entry);
+    group_table_free(&link->group_table);
+    event_queue_close(&link->event_queue);
+    link_lock_destroy(&link->lock);
     seal_free(link->seal);
     link_config_wipe(&link->config);
     free(link);
@@ -849,10 +860,10 @@ static struct actor_link *make_link(const struct actor_link_config *config)
         link->timer_fd = -1;
         strcpy(link->down_reason, "not connected yet");
         snprintf(link->url_text, sizeof link->url_text, "%s", config->url.text);
-        link->seats.last = &link->seats.first;
-        TAILQ_INIT(&link->asking);
+        link->group_table.last = &link->group_table.first;
+        TAILQ_INIT(&link->requesting);
         TAILQ_INIT(&link->awaiting);
-        mailbox_open(&link->mailbox);
+        event_queue_open(&link->event_queue);
     }
     return link;
 }
@@ -860,25 +871,25 @@ static struct actor_link *make_link(const struct actor_link_config *config)
 int actor_link_new(struct actor_link **result, struct actor_link_config *config)
 {
     if (result == NULL || config == NULL) {
-        return refuse_null(REFUSALS_OF(config), NULL);
+        return config_error_null(CONFIG_ERRORS_OF(config), NULL);
     }
     *result = NULL;
     int error = actor_link_config_check(config);
     if (error != ACTOR_OK) {
         return error;
     }
-    char *why = config->refusals.why;
+    char *why = config->errors.why;
     struct actor_link *link = make_link(config);
-    snprintf(why, WHY_MAX, "%s", actor_strerror(ACTOR_ENOMEM));
+    snprintf(why, ERROR_MESSAGE_MAX, "%s", actor_strerror(ACTOR_ENOMEM));
     error = link != NULL ? uv_loop_init(&link->loop) : -ENOMEM;
     if (link != NULL && error != 0) {
-        snprintf(why, WHY_MAX, "no loop of events: %s", strerror(-error));
+        snprintf(why, ERROR_MESSAGE_MAX, "no loop of events: %s", strerror(-error));
         free_link(link);
     }
     if (error != 0) {
         return error_of(error);
     }
-    error = open_all(link, why, WHY_MAX);
+    error = open_all(link, why, ERROR_MESSAGE_MAX);
     if (error != ACTOR_OK) {
         close_loop(link);
         free_link(link);
@@ -921,7 +932,7 @@ const char *actor_link_prefix(const struct actor_link *link)
 void actor_link_set_log_level(struct actor_link *link, enum actor_log_level level)
 {
     if (link != NULL) {
-        LINK_HELD(link);
+        LINK_LOCK_SCOPE(link);
         link->config.log_level = level;
     }
 }
@@ -931,8 +942,8 @@ int64_t actor_link_proven(const struct actor_link *link)
     if (link == NULL) {
         return 0;
     }
-    LINK_HELD(link);
-    return link->proven_ns;
+    LINK_LOCK_SCOPE(link);
+    return link->acked_ns;
 }
 
 bool actor_link_is_up(const struct actor_link *link)
@@ -940,7 +951,7 @@ bool actor_link_is_up(const struct actor_link *link)
     if (link == NULL) {
         return false;
     }
-    LINK_HELD(link);
+    LINK_LOCK_SCOPE(link);
     return link->state == LINK_UP;
 }
 
@@ -957,13 +968,13 @@ int actor_link_publish(struct actor_link *link, const char *topic, const void *p
     if (link == NULL || topic == NULL || (payload == NULL && len > 0)) {
         return ACTOR_EINVAL;
     }
-    LINK_HELD(link);
+    LINK_LOCK_SCOPE(link);
     int error = may_publish(link);
     if (error == ACTOR_OK &&
         link->ops->publish(link->transport, topic, payload, len, retain) != 0) {
         error = ACTOR_ESTATE;
     }
-    link_nudge(link);
+    link_wake(link);
     return error;
 }
 
@@ -975,7 +986,7 @@ int actor_link_keep(struct actor_link *link, const char *topic, const void *payl
         for_s > UINT32_MAX) {
         return ACTOR_EINVAL;
     }
-    LINK_HELD(link);
+    LINK_LOCK_SCOPE(link);
     if (link->ops->keep == NULL) {
         return actor_link_publish(link, topic, payload, len, true);
     }
@@ -984,6 +995,6 @@ int actor_link_keep(struct actor_link *link, const char *topic, const void *payl
         link->ops->keep(link->transport, topic, payload, len, (unsigned)for_s) != 0) {
         error = ACTOR_ESTATE;
     }
-    link_nudge(link);
+    link_wake(link);
     return error;
 }

@@ -17,12 +17,13 @@ enum { ADDRESSES_MAX = 16, SETTLE_MS = 200, ROUNDS_MAX = 5 };
 
 // --- Listing -----------------------------------------------------------------------------------
 
-static json_t *address_of(const struct ifaddrs *interface, const struct floating *floating)
+static json_t *address_of(const struct ifaddrs *interface,
+                          const struct floating_addresses *floating)
 {
     char text[INET6_ADDRSTRLEN];
     const struct sockaddr *address = interface->ifa_addr;
     if (address == NULL || (interface->ifa_flags & (IFF_LOOPBACK | IFF_UP)) != IFF_UP ||
-        floating_interface(floating, address) != 0) {
+        floating_address_interface(floating, address) != 0) {
         return NULL;
     }
     if (address->sa_family == AF_INET) {
@@ -37,12 +38,12 @@ static json_t *address_of(const struct ifaddrs *interface, const struct floating
     return NULL;
 }
 
-json_t *addresses_list(void)
+json_t *local_address_list(void)
 {
     json_t *list = json_array();
     struct ifaddrs *interfaces = NULL;
-    struct floating floating;
-    floating_read(&floating);
+    struct floating_addresses floating;
+    floating_address_read_all(&floating);
     if (getifaddrs(&interfaces) == 0) {
         for (const struct ifaddrs *i = interfaces; i != NULL; i = i->ifa_next) {
             json_t *address =
@@ -62,7 +63,7 @@ static void on_news(uv_poll_t *poll, int status, int events);
 
 // Discards pending notifications, and returns whether there were any. Their content is irrelevant,
 // because all addresses are read again.
-static bool drop_news(const struct addresses *addresses)
+static bool drop_news(const struct local_address_watcher *addresses)
 {
     char news[8192];
     bool had_some = false;
@@ -75,8 +76,8 @@ static bool drop_news(const struct addresses *addresses)
 // Waits until the changes stop, but at most a second: some hosts change their routes constantly.
 static void on_settled(uv_timer_t *timer)
 {
-    struct addresses *addresses = timer->data;
-    if (drop_news(addresses) && ++addresses->rounds < ROUNDS_MAX) {
+    struct local_address_watcher *addresses = timer->data;
+    if (drop_news(addresses) && ++addresses->extensions < ROUNDS_MAX) {
         return;
     }
     uv_timer_stop(timer);
@@ -87,12 +88,12 @@ static void on_settled(uv_timer_t *timer)
 // The socket is not polled during the wait, so a burst of changes causes few wake-ups.
 static void on_news(uv_poll_t *poll, int status, int events)
 {
-    struct addresses *addresses = poll->data;
+    struct local_address_watcher *addresses = poll->data;
     (void)status;
     (void)events;
     uv_poll_stop(poll);
     drop_news(addresses);
-    addresses->rounds = 0;
+    addresses->extensions = 0;
     uv_timer_start(&addresses->settle, on_settled, SETTLE_MS, SETTLE_MS);
 }
 
@@ -119,8 +120,8 @@ static int open_netlink(void)
     return fd;
 }
 
-void addresses_watch(struct addresses *addresses, uv_loop_t *loop, void (*changed)(void *context),
-                     void *context)
+void local_address_watch(struct local_address_watcher *addresses, uv_loop_t *loop,
+                         void (*changed)(void *context), void *context)
 {
     addresses->changed = changed;
     addresses->context = context;
@@ -133,7 +134,7 @@ void addresses_watch(struct addresses *addresses, uv_loop_t *loop, void (*change
     }
 }
 
-void addresses_unwatch(struct addresses *addresses)
+void local_address_unwatch(struct local_address_watcher *addresses)
 {
     uv_close((uv_handle_t *)&addresses->settle, NULL);
     if (addresses->fd >= 0) {

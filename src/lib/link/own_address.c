@@ -31,18 +31,18 @@ static bool print_address(const union address *address, char text[INET6_ADDRSTRL
 
 // --- By interface --------------------------------------------------------------------------------
 
-static bool is_of(const struct floating *floating, const struct ifaddrs *one, const char *interface,
-                  int family)
+static bool is_of(const struct floating_addresses *floating, const struct ifaddrs *one,
+                  const char *interface, int family)
 {
     const union address *address = (const union address *)one->ifa_addr;
     return address != NULL && address->any.sa_family == family &&
            strcmp(one->ifa_name, interface) == 0 &&
-           floating_interface(floating, &address->any) == 0 &&
+           floating_address_interface(floating, &address->any) == 0 &&
            (family == AF_INET || !IN6_IS_ADDR_LINKLOCAL(&address->v6.sin6_addr));
 }
 
 // Finds the interface's first IPv4 address, or else its first IPv6 address.
-static bool find_on_interface(const struct floating *floating, const char *interface,
+static bool find_on_interface(const struct floating_addresses *floating, const char *interface,
                               char text[INET6_ADDRSTRLEN])
 {
     static const int families[] = {AF_INET, AF_INET6};
@@ -101,7 +101,7 @@ static bool find_source(const union address *to, union address *from)
     return is_found;
 }
 
-static bool find_by_route(const struct floating *floating, const char *other_end,
+static bool find_by_route(const struct floating_addresses *floating, const char *other_end,
                           char text[INET6_ADDRSTRLEN])
 {
     union address to = {0}, from = {0};
@@ -110,7 +110,7 @@ static bool find_by_route(const struct floating *floating, const char *other_end
         return false;
     }
     // The kernel selects a floating address if that is the oldest address of its subnet.
-    unsigned index = floating_interface(floating, &from.any);
+    unsigned index = floating_address_interface(floating, &from.any);
     if (index != 0) {
         char interface[IF_NAMESIZE];
         return if_indextoname(index, interface) != NULL &&
@@ -123,7 +123,8 @@ static bool find_by_route(const struct floating *floating, const char *other_end
 
 // The fallback for a host without a default route. Gives no result if several interfaces have
 // addresses, as on a host with containers.
-static void take_only_interface(const struct floating *floating, char text[INET6_ADDRSTRLEN])
+static void take_only_interface(const struct floating_addresses *floating,
+                                char text[INET6_ADDRSTRLEN])
 {
     char name[IF_NAMESIZE] = "";
     struct ifaddrs *all = NULL;
@@ -143,13 +144,13 @@ static void take_only_interface(const struct floating *floating, char text[INET6
     }
 }
 
-void own_address_find(const struct own_address_hints *hints, char text[INET6_ADDRSTRLEN])
+void local_address_select(const struct local_address_hints *hints, char text[INET6_ADDRSTRLEN])
 {
     // No host has these documentation addresses, so they select the default routes.
     static const char *const world[] = {"198.51.100.1", "2001:db8::1"};
     union address chosen;
-    struct floating floating;
-    floating_read(&floating);
+    struct floating_addresses floating;
+    floating_address_read_all(&floating);
     text[0] = '\0';
     if (read_address(hints->chosen, &chosen)) {
         print_address(&chosen, text);

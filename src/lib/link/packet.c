@@ -14,7 +14,7 @@ enum { NAMES_MIN = 4 };
 
 size_t packet_max(const struct actor_link *link, const char *group)
 {
-    size_t seal = link->seal != NULL ? SEAL_BYTES : 0, max = MESSAGE_MAX_BYTES;
+    size_t seal = link->seal != NULL ? SEAL_OVERHEAD_BYTES : 0, max = MESSAGE_MAX_BYTES;
     if (link->ops->packet_max != NULL) {
         size_t passes = link->ops->packet_max(link->transport, group);
         max = passes < max ? passes : max;
@@ -22,44 +22,45 @@ size_t packet_max(const struct actor_link *link, const char *group)
     return max > seal ? max - seal : 0;
 }
 
-static struct seal_mark mark_of(const struct actor_link *link, const char *channel)
+static struct seal_context mark_of(const struct actor_link *link, const char *channel)
 {
     struct timespec now;
     clock_gettime(CLOCK_REALTIME, &now);
-    return (struct seal_mark){link->nonce, link->config.prefix, channel, now.tv_sec,
-                              link->ops->echoes};
+    return (struct seal_context){link->nonce, link->config.prefix, channel, now.tv_sec,
+                                 link->ops->echoes};
 }
 
-size_t packet_seal(const struct actor_link *link, const char *channel, uint8_t *packet, size_t len)
+size_t packet_encrypt(const struct actor_link *link, const char *channel, uint8_t *packet,
+                      size_t len)
 {
-    if (link->seal == NULL || len == 0 || len + SEAL_BYTES > MESSAGE_MAX_BYTES) {
+    if (link->seal == NULL || len == 0 || len + SEAL_OVERHEAD_BYTES > MESSAGE_MAX_BYTES) {
         return link->seal == NULL ? len : 0;
     }
-    struct seal_mark mark = mark_of(link, channel);
-    return seal_packet(link->seal, &mark, packet, len);
+    struct seal_context mark = mark_of(link, channel);
+    return seal_encrypt(link->seal, &mark, packet, len);
 }
 
-enum drop packet_decode(struct actor_link *link, const char *channel, struct heard *heard,
+enum drop packet_decode(struct actor_link *link, const char *channel, struct received_packet *heard,
                         struct message *message)
 {
     if (link->seal != NULL) {
-        struct seal_mark mark = mark_of(link, channel);
+        struct seal_context mark = mark_of(link, channel);
         enum drop drop =
-            seal_open(link->seal, &mark, heard->packet, heard->len, link->opened, &heard->len);
+            seal_decrypt(link->seal, &mark, heard->packet, heard->len, link->opened, &heard->len);
         if (drop != DROP_NONE) {
             return drop;
         }
         heard->packet = link->opened;
-    } else if (seal_is_on(heard->packet, heard->len)) {
-        return DROP_SEALED;
+    } else if (seal_is_encrypted(heard->packet, heard->len)) {
+        return DROP_ENCRYPTED;
     }
     if (link->ops->encoding == ACTOR_TRANSPORT_MSGPACK) {
         enum drop drop =
-            translate_to_cbor(heard->packet, heard->len, link->translated, &heard->len);
+            transcode_to_cbor(heard->packet, heard->len, link->transcoded, &heard->len);
         if (drop != DROP_NONE) {
             return drop;
         }
-        heard->packet = link->translated;
+        heard->packet = link->transcoded;
     }
     return heard->is_view ? codec_decode_view(heard->packet, heard->len, &link->room, message)
                           : codec_decode(heard->packet, heard->len, message);
@@ -71,15 +72,15 @@ size_t packet_encode(const struct actor_link *link, const struct message *messag
     if (link->ops->encoding == ACTOR_TRANSPORT_MSGPACK) {
         uint8_t cbor[MESSAGE_MAX_BYTES];
         memcpy(cbor, packet, len);
-        len = translate_from_cbor(cbor, len, packet, MESSAGE_MAX_BYTES);
+        len = transcode_from_cbor(cbor, len, packet, MESSAGE_MAX_BYTES);
     }
     return len;
 }
 
 // No node has the probe's name, so reporting that the node has left or drained changes nothing. The
 // default parameters are older than any configured version.
-size_t packet_greeting(const struct actor_link *link, bool is_view, uint64_t number,
-                       uint8_t *packet)
+size_t packet_encode_probe(const struct actor_link *link, bool is_view, uint64_t number,
+                           uint8_t *packet)
 {
     struct message greeting = {.type = MESSAGE_VERS, .params = params_default, .nonce = number};
     char nobody[NAME_MAX_BYTES + 1];
@@ -113,7 +114,7 @@ static size_t longest_vers(const struct actor_link *link, uint8_t *packet)
     struct message vers = {.type = MESSAGE_VERS, .nonce = NONCE_MAX, .unready = true};
     vers.node = name_of(link->config.name);
     vers.heir = vers.follows = vers.node;
-    vers.wish = (struct wish){.prefer = PREFER_MAX, .preempt = true};
+    vers.wish = (struct preference){.prefer = PREFER_MAX, .preempt = true};
     vers.away_s = AWAY_MAX_S;
     vers.rules = RULES_MAX;
     vers.use = USE_NONE;

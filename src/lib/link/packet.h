@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Encodes and decodes a link's packets, in the transport's encoding and within its size limit.
-#ifndef LIB_PACKET_H
-#define LIB_PACKET_H
+#ifndef LIB_LINK_PACKET_H
+#define LIB_LINK_PACKET_H
 
 #include "link.h"
 #include "record/record_input.h"
@@ -11,20 +11,21 @@ size_t packet_max(const struct actor_link *link, const char *group);
 
 // Decrypts and decodes a packet from the view channel or the group's channel. Afterwards `heard`
 // holds plain CBOR. `heard` and `message` borrow from the packet and the link until the next call.
-enum drop packet_decode(struct actor_link *link, const char *channel, struct heard *heard,
+enum drop packet_decode(struct actor_link *link, const char *channel, struct received_packet *heard,
                         struct message *message);
 
 // Encrypts a packet in place for a channel, if the link has keys. Returns the new length, or 0 if
 // the result would be too long.
-size_t packet_seal(const struct actor_link *link, const char *channel, uint8_t *packet, size_t len);
+size_t packet_encrypt(const struct actor_link *link, const char *channel, uint8_t *packet,
+                      size_t len);
 
 // Encodes a message into MESSAGE_MAX_BYTES. Returns the length, or 0 if the message does not fit.
 size_t packet_encode(const struct actor_link *link, const struct message *message, uint8_t *packet);
 
 // Encodes a probe (M4) for the view channel or the group's channel into MESSAGE_MAX_BYTES.
 // `number`, from 1 to NONCE_MAX, makes the probe unique. Returns the length.
-size_t packet_greeting(const struct actor_link *link, bool is_view, uint64_t number,
-                       uint8_t *packet);
+size_t packet_encode_probe(const struct actor_link *link, bool is_view, uint64_t number,
+                           uint8_t *packet);
 
 // Returns the maximum payload of actor_tell() in this group.
 size_t packet_tell_max(const struct actor_link *link, const char *group);

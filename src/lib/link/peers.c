@@ -55,12 +55,12 @@ static const char *option_of(const struct url *url, const char *key)
 // Returns NULL if the host has no suitable address.
 static const char *find_own_address(const struct peers *peers, char text[INET6_ADDRSTRLEN])
 {
-    const struct own_address_hints hints = {
+    const struct local_address_hints hints = {
         .chosen = peers->config->address,
         .interface = option_of(&peers->config->url, "iface"),
         .other_end = peers->ops->other_end(peers->context),
     };
-    own_address_find(&hints, text);
+    local_address_select(&hints, text);
     return text[0] != '\0' ? text : NULL;
 }
 
@@ -72,7 +72,7 @@ int peers_announce(struct peers *peers, uint64_t incarnation, json_t *groups)
     json_t *about = json_pack(
         "{s:I, s:o, s:s*, s:s*, s:o, s:o, s:s}", "incarnation", (json_int_t)incarnation, "groups",
         groups, "ip", find_own_address(peers, ip), "uuid", uuid, "tags", tags_of(peers->config),
-        "addresses", addresses_list(), "version", PACKAGE_VERSION);
+        "addresses", local_address_list(), "version", PACKAGE_VERSION);
     char *text = about != NULL ? json_dumps(about, JSON_COMPACT) : NULL;
     json_decref(about);
     bool same = text != NULL && peers->announced != NULL && strcmp(text, peers->announced) == 0;
@@ -128,7 +128,7 @@ static bool takes_part(const json_t *about, const char *group)
     return false;
 }
 
-bool peers_hint_concerns(const struct peers_hint *hint, const char *group)
+bool peers_presence_concerns(const struct peers_presence *hint, const char *group)
 {
     if (hint->group != NULL) {
         return strcmp(hint->group, group) == 0;
@@ -136,7 +136,7 @@ bool peers_hint_concerns(const struct peers_hint *hint, const char *group)
     return hint->about == NULL || takes_part(hint->about, group);
 }
 
-static void give_hint(const struct peers *peers, struct peers_hint hint)
+static void give_hint(const struct peers *peers, struct peers_presence hint)
 {
     peers->ops->hint(peers->context, &hint);
 }
@@ -145,26 +145,26 @@ static void give_hint(const struct peers *peers, struct peers_hint hint)
 static void hint_here(const struct peers *peers, const char *name, const json_t *about)
 {
     if (!peers->ghosts) {
-        give_hint(peers, (struct peers_hint){.name = name,
-                                             .incarnation = incarnation_of(about),
-                                             .here = true,
-                                             .about = about});
+        give_hint(peers, (struct peers_presence){.name = name,
+                                                 .incarnation = incarnation_of(about),
+                                                 .here = true,
+                                                 .about = about});
     }
 }
 
 static void hint_one(const struct peers *peers, const char *group,
                      const struct actor_transport_peer *peer)
 {
-    give_hint(peers, (struct peers_hint){.name = peer->name,
-                                         .incarnation = peer->incarnation,
-                                         .here = peer->here,
-                                         .group = group});
+    give_hint(peers, (struct peers_presence){.name = peer->name,
+                                             .incarnation = peer->incarnation,
+                                             .here = peer->here,
+                                             .group = group});
 }
 
 static void forget(struct peers *peers, const char *name)
 {
     uint64_t incarnation = incarnation_of(json_object_get(peers->known, name));
-    give_hint(peers, (struct peers_hint){.name = name, .incarnation = incarnation});
+    give_hint(peers, (struct peers_presence){.name = name, .incarnation = incarnation});
     json_object_del(peers->known, name); // last: the notified groups may read the entry
 }
 
@@ -187,7 +187,7 @@ static const char *find_untold(const struct peers *peers)
     return NULL;
 }
 
-void peers_forget_untold(struct peers *peers)
+void peers_remove_unreported(struct peers *peers)
 {
     char name[NAME_MAX_BYTES + 1];
     const char *untold;
@@ -200,7 +200,7 @@ void peers_forget_untold(struct peers *peers)
 static void on_all_told(uv_timer_t *timer)
 {
     const struct peers *peers = timer->data;
-    peers->ops->all_told(peers->context);
+    peers->ops->presence_complete(peers->context);
 }
 
 // H1: a "gone" notification may not identify the process. If two processes had this name, the entry
@@ -262,7 +262,7 @@ static json_t *keep(struct peers *peers, const char *name, const char *text)
         return NULL;
     }
     bool heard = is_heard(peers, old, about), is_new = differs(old, about);
-    peers->has_unheard |= !heard;
+    peers->has_unconfirmed |= !heard;
     json_object_set_new(peers->known, name,
                         json_pack("{s:s, s:I, s:I, s:b, s:b}", TEXT_KEY, text, INCARNATION_KEY,
                                   (json_int_t)incarnation_of(about), LINK_KEY,
@@ -284,7 +284,7 @@ static void remember(struct peers *peers, const char *name, const char *text)
     json_decref(about);
 }
 
-void peers_heard(struct peers *peers, struct name name)
+void peers_confirm(struct peers *peers, struct name name)
 {
     char key[NAME_MAX_BYTES + 1] = "";
     memcpy(key, name.text, name.len);
@@ -330,7 +330,7 @@ static bool is_another(struct peers *peers, const char *name)
 }
 
 // A full table evicts its oldest entry, because no transport reports these nodes as gone.
-void peers_take(struct peers *peers, const char *name, const char *text)
+void peers_store_metadata(struct peers *peers, const char *name, const char *text)
 {
     if (!is_another(peers, name)) {
         return;
@@ -348,7 +348,7 @@ void peers_take(struct peers *peers, const char *name, const char *text)
     json_decref(about);
 }
 
-void peers_leave(struct peers *peers, struct name name)
+void peers_remove_metadata(struct peers *peers, struct name name)
 {
     char key[NAME_MAX_BYTES + 1] = "";
     memcpy(key, name.text, name.len);
@@ -358,7 +358,8 @@ void peers_leave(struct peers *peers, struct name name)
     }
 }
 
-void peers_told(struct peers *peers, const char *group, const struct actor_transport_peer *peer)
+void peers_on_report(struct peers *peers, const char *group,
+                     const struct actor_transport_peer *peer)
 {
     if (!is_another(peers, peer->name)) {
         return;
@@ -372,7 +373,7 @@ void peers_told(struct peers *peers, const char *group, const struct actor_trans
     }
 }
 
-void peers_introduce(struct peers *peers, const char *group)
+void peers_replay_presence(struct peers *peers, const char *group)
 {
     const char *name;
     json_t *known;
@@ -383,10 +384,10 @@ void peers_introduce(struct peers *peers, const char *group)
     {
         json_t *about = about_of(known);
         if (takes_part(about, group) && json_is_true(json_object_get(known, HEARD_KEY))) {
-            give_hint(peers, (struct peers_hint){.name = name,
-                                                 .incarnation = incarnation_of(about),
-                                                 .here = true,
-                                                 .group = group});
+            give_hint(peers, (struct peers_presence){.name = name,
+                                                     .incarnation = incarnation_of(about),
+                                                     .here = true,
+                                                     .group = group});
         }
         json_decref(about);
     }
@@ -417,14 +418,14 @@ uint32_t peers_count(const struct peers *peers, const char *group)
     return count;
 }
 
-json_t *peers_read(const struct peers *peers, const char *node)
+json_t *peers_get_metadata(const struct peers *peers, const char *node)
 {
     return about_of(json_object_get(peers->known, node));
 }
 
-int peers_about(const struct peers *peers, const char *node, char *json, size_t size)
+int peers_format_metadata(const struct peers *peers, const char *node, char *json, size_t size)
 {
-    json_t *about = peers_read(peers, node);
+    json_t *about = peers_get_metadata(peers, node);
     char *text = about != NULL ? json_dumps(about, JSON_COMPACT) : NULL;
     size_t len = text != NULL ? strlen(text) : size;
     if (len < size) {
@@ -456,13 +457,13 @@ void peers_open(struct peers *peers, uv_loop_t *loop, const struct actor_link_co
     peers->config = config;
     uv_timer_init(loop, &peers->timer);
     peers->timer.data = peers;
-    addresses_watch(&peers->addresses, loop, on_addresses_changed, peers);
+    local_address_watch(&peers->addresses, loop, on_addresses_changed, peers);
 }
 
 void peers_close(struct peers *peers)
 {
     uv_close((uv_handle_t *)&peers->timer, NULL);
-    addresses_unwatch(&peers->addresses);
+    local_address_unwatch(&peers->addresses);
     json_decref(peers->known);
     free(peers->announced);
 }

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 // The other nodes on a link, as reported by the transport (H1), and this node's own metadata.
-#ifndef LIB_PEERS_H
-#define LIB_PEERS_H
+#ifndef LIB_LINK_PEERS_H
+#define LIB_LINK_PEERS_H
 
 #include "asyncactor/transport.h"
 #include "core/base/name.h"
@@ -13,7 +13,7 @@
 struct json_t;
 
 // A presence notification: another node is present or gone.
-struct peers_hint {
+struct peers_presence {
     const char *name;
     uint64_t incarnation; // 0: unknown
     bool here;
@@ -28,9 +28,9 @@ struct peers_ops {
     // An address of this host has changed, so this node must be announced again.
     void (*addresses_changed)(void *context);
     // Passes a presence notification to the engines.
-    void (*hint)(void *context, const struct peers_hint *hint);
-    // The transport has had time to report all present nodes: peers_forget_untold() is due.
-    void (*all_told)(void *context);
+    void (*hint)(void *context, const struct peers_presence *hint);
+    // The transport has had time to report all present nodes: peers_remove_unreported() is due.
+    void (*presence_complete)(void *context);
     // Returns the numeric address of the link's other end, or "" if unknown.
     const char *(*other_end)(void *context);
     // A node's metadata has changed. Any presence notification follows this call.
@@ -42,12 +42,12 @@ struct peers {
     void *context;
     const struct actor_link_config *config;
     bool ghosts, lingers; // as in actor_transport_ops; set before the transport opens
-    bool has_unheard;     // a reported node may still await its first packet
+    bool has_unconfirmed; // a reported node may still await its first packet
     struct json_t *known; // one entry for each node, by name
     uint64_t downs;
     uv_timer_t timer;
     char *announced; // this node's last announcement
-    struct addresses addresses;
+    struct local_address_watcher addresses;
 };
 
 // Starts watching this host's addresses. The pointers must stay valid until peers_close().
@@ -62,42 +62,44 @@ int peers_announce(struct peers *peers, uint64_t incarnation, struct json_t *gro
 
 // Handles a transport's presence report for one group, or for all groups if `group` is NULL, and
 // emits the resulting notifications.
-void peers_told(struct peers *peers, const char *group, const struct actor_transport_peer *peer);
+void peers_on_report(struct peers *peers, const char *group,
+                     const struct actor_transport_peer *peer);
 
 // Stores metadata that a node has sent in a packet (S6). Emits no presence notification.
-void peers_take(struct peers *peers, const char *name, const char *about);
+void peers_store_metadata(struct peers *peers, const char *name, const char *about);
 
-// Removes an entry stored by peers_take(), which the transport will never report as gone.
-void peers_leave(struct peers *peers, struct name name);
+// Removes an entry stored by peers_store_metadata(), which the transport will never report as gone.
+void peers_remove_metadata(struct peers *peers, struct name name);
 
 // Records that a node's packet has arrived or a view lists the node, and emits the notification
-// that was held back. Needed only while `has_unheard` is set.
-void peers_heard(struct peers *peers, struct name name);
+// that was held back. Needed only while `has_unconfirmed` is set.
+void peers_confirm(struct peers *peers, struct name name);
 
 // Emits a notification for each known member of a group that this node has just joined.
-void peers_introduce(struct peers *peers, const char *group);
+void peers_replay_presence(struct peers *peers, const char *group);
 
 // Estimates how many members of a group the transport has reported since the link was last down,
 // including those that have sent no packet yet (M5).
 uint32_t peers_count(const struct peers *peers, const char *group);
 
-// The link is up: the transport reports all present nodes, and all_told() follows after a delay.
+// The link is up: the transport reports all present nodes, and presence_complete() follows after a
+// delay.
 void peers_link_up(struct peers *peers);
 // The link is down: each known node must be reported again after the next link-up.
 void peers_link_down(struct peers *peers);
 
 // Removes the nodes that were not reported since the link came up, or are in doubt, and emits
 // "gone" notifications.
-void peers_forget_untold(struct peers *peers);
+void peers_remove_unreported(struct peers *peers);
 
 // Whether a notification concerns the group.
-bool peers_hint_concerns(const struct peers_hint *hint, const char *group);
+bool peers_presence_concerns(const struct peers_presence *hint, const char *group);
 
 // Returns a new reference to a node's metadata, a JSON object, or NULL if the node is unknown.
-struct json_t *peers_read(const struct peers *peers, const char *node);
+struct json_t *peers_get_metadata(const struct peers *peers, const char *node);
 
 // Writes a node's metadata as a JSON object. Returns the length, or ACTOR_EINVAL if the node is
 // unknown or `size` is too small.
-int peers_about(const struct peers *peers, const char *node, char *json, size_t size);
+int peers_format_metadata(const struct peers *peers, const char *node, char *json, size_t size);
 
 #endif

@@ -21,7 +21,7 @@ enum {
     LINE_MAX_BYTES = 256,
     ABOUT_MAX = 320,
 };
-_Static_assert(SEAL_BYTES == 1 + NONCE_BYTES + TAG_BYTES, "what a seal takes");
+_Static_assert(SEAL_OVERHEAD_BYTES == 1 + NONCE_BYTES + TAG_BYTES, "what a seal takes");
 
 // Replay protection tracks up to 2,048 pairs of sender and channel. A bitmap accepts packets that
 // arrive up to 63 sequence numbers late.
@@ -87,7 +87,7 @@ static int read_keys(FILE *file, uint8_t keys[KEYS_MAX][KEY_BYTES], char *why, s
     return count > 0 ? count : -1;
 }
 
-int seal_read(struct seal **seal, const char *path, char *why, size_t why_size)
+int seal_load_keys(struct seal **seal, const char *path, char *why, size_t why_size)
 {
     uint8_t keys[KEYS_MAX][KEY_BYTES];
     FILE *file = sodium_init() < 0 ? NULL : fopen(path, "re");
@@ -137,13 +137,13 @@ static uint64_t get(const uint8_t *from, int bytes)
 }
 
 // Writes the associated data, which binds a packet to its channel.
-static size_t print_about(const struct seal_mark *mark, char about[ABOUT_MAX])
+static size_t print_about(const struct seal_context *mark, char about[ABOUT_MAX])
 {
     int len = snprintf(about, ABOUT_MAX, "%s/%s", mark->prefix, mark->channel);
     return len < ABOUT_MAX ? (size_t)len : ABOUT_MAX - 1;
 }
 
-size_t seal_packet(struct seal *seal, const struct seal_mark *mark, uint8_t *packet, size_t len)
+size_t seal_encrypt(struct seal *seal, const struct seal_context *mark, uint8_t *packet, size_t len)
 {
     uint8_t nonce[NONCE_BYTES], sealed[MESSAGE_MAX_BYTES];
     char about[ABOUT_MAX];
@@ -163,12 +163,12 @@ size_t seal_packet(struct seal *seal, const struct seal_mark *mark, uint8_t *pac
 
 // --- Decryption ----------------------------------------------------------------------------------
 
-bool seal_is_on(const uint8_t *bytes, size_t len)
+bool seal_is_encrypted(const uint8_t *bytes, size_t len)
 {
-    return len > SEAL_BYTES && bytes[0] == SEALED;
+    return len > SEAL_OVERHEAD_BYTES && bytes[0] == SEALED;
 }
 
-static bool decrypt(const struct seal *seal, const struct seal_mark *mark, const uint8_t *bytes,
+static bool decrypt(const struct seal *seal, const struct seal_context *mark, const uint8_t *bytes,
                     size_t len, uint8_t *packet, size_t *packet_len)
 {
     char about[ABOUT_MAX];
@@ -222,7 +222,7 @@ static bool is_new(struct seal *seal, uint64_t who, uint64_t number)
 }
 
 // Hashes the sender with the channel, so each channel has its own replay window.
-static uint64_t name_speaker(const struct seal_mark *mark, uint64_t incarnation)
+static uint64_t name_speaker(const struct seal_context *mark, uint64_t incarnation)
 {
     uint64_t hash = incarnation;
     for (const char *c = mark->channel; *c != '\0'; c++) {
@@ -231,23 +231,23 @@ static uint64_t name_speaker(const struct seal_mark *mark, uint64_t incarnation)
     return hash != 0 ? hash : 1;
 }
 
-enum drop seal_open(struct seal *seal, const struct seal_mark *mark, const uint8_t *bytes,
-                    size_t len, uint8_t *packet, size_t *packet_len)
+enum drop seal_decrypt(struct seal *seal, const struct seal_context *mark, const uint8_t *bytes,
+                       size_t len, uint8_t *packet, size_t *packet_len)
 {
-    if (!seal_is_on(bytes, len)) {
-        return DROP_UNSEALED;
+    if (!seal_is_encrypted(bytes, len)) {
+        return DROP_UNENCRYPTED;
     }
     if (len > MESSAGE_MAX_BYTES || !decrypt(seal, mark, bytes, len, packet, packet_len)) {
-        return DROP_SEAL;
+        return DROP_AUTHENTICATION;
     }
     uint64_t incarnation = get(bytes + 1, 8);
     int64_t age_s = mark->time_s - (int64_t)get(bytes + 17, 4);
     if (incarnation == mark->incarnation && !mark->hears_itself) {
-        return DROP_AGAIN;
+        return DROP_REPLAY;
     }
     if (age_s > AGE_MAX_S || age_s < -AGE_MAX_S) {
-        return DROP_OLD;
+        return DROP_TIMESTAMP;
     }
     return is_new(seal, name_speaker(mark, incarnation), get(bytes + 9, 8)) ? DROP_NONE
-                                                                            : DROP_AGAIN;
+                                                                            : DROP_REPLAY;
 }

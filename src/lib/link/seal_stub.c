@@ -4,7 +4,7 @@
 
 #include <stdio.h>
 
-int seal_read(struct seal **seal, const char *path, char *why, size_t why_size)
+int seal_load_keys(struct seal **seal, const char *path, char *why, size_t why_size)
 {
     (void)seal;
     (void)path;
@@ -17,7 +17,7 @@ void seal_free(struct seal *seal)
     (void)seal;
 }
 
-size_t seal_packet(struct seal *seal, const struct seal_mark *mark, uint8_t *packet, size_t len)
+size_t seal_encrypt(struct seal *seal, const struct seal_context *mark, uint8_t *packet, size_t len)
 {
     (void)seal;
     (void)mark;
@@ -25,15 +25,15 @@ size_t seal_packet(struct seal *seal, const struct seal_mark *mark, uint8_t *pac
     return len;
 }
 
-bool seal_is_on(const uint8_t *bytes, size_t len)
+bool seal_is_encrypted(const uint8_t *bytes, size_t len)
 {
     (void)bytes;
     (void)len;
     return false;
 }
 
-enum drop seal_open(struct seal *seal, const struct seal_mark *mark, const uint8_t *bytes,
-                    size_t len, uint8_t *packet, size_t *packet_len)
+enum drop seal_decrypt(struct seal *seal, const struct seal_context *mark, const uint8_t *bytes,
+                       size_t len, uint8_t *packet, size_t *packet_len)
 {
     (void)seal;
     (void)mark;
@@ -41,5 +41,5 @@ enum drop seal_open(struct seal *seal, const struct seal_mark *mark, const uint8
     (void)len;
     (void)packet;
     (void)packet_len;
-    return DROP_UNSEALED;
+    return DROP_UNENCRYPTED;
 }

@@ -4,8 +4,8 @@
 // The engine gives all packets of a step the time of that step, but the transport gets them one
 // after the other, and reports each with its own, later time. The acknowledgement of a packet sent
 // just before a beacon would thus pass for that of the beacon, which may never arrive.
-#ifndef LIB_SEND_WINDOW_H
-#define LIB_SEND_WINDOW_H
+#ifndef LIB_LINK_SEND_WINDOW_H
+#define LIB_LINK_SEND_WINDOW_H
 
 #include <stdint.h>
 

@@ -5,27 +5,27 @@
 
 // --- Memory ------------------------------------------------------------------------------------
 
-void *memory_new(const struct memory *memory, size_t len)
+void *allocator_new(const struct allocator *allocator, size_t len)
 {
-    return memset(memory->resize(memory->context, NULL, len), 0, len);
+    return memset(allocator->resize(allocator->context, NULL, len), 0, len);
 }
 
-void memory_free(const struct memory *memory, void *block)
+void allocator_free(const struct allocator *allocator, void *block)
 {
     if (block != NULL) {
-        memory->resize(memory->context, block, 0);
+        allocator->resize(allocator->context, block, 0);
     }
 }
 
-void *memory_room(const struct memory *memory, void *array, uint32_t *room, uint32_t least,
-                  size_t size)
+void *allocator_reserve(const struct allocator *allocator, void *array, uint32_t *capacity,
+                        uint32_t least, size_t size)
 {
-    if (least <= *room) {
+    if (least <= *capacity) {
         return array;
     }
-    uint32_t twice = *room < 4 ? 4 : 2 * *room;
-    *room = twice < least ? least : twice;
-    return memory->resize(memory->context, array, *room * size);
+    uint32_t twice = *capacity < 4 ? 4 : 2 * *capacity;
+    *capacity = twice < least ? least : twice;
+    return allocator->resize(allocator->context, array, *capacity * size);
 }
 
 // --- Spans -------------------------------------------------------------------------------------
@@ -94,7 +94,7 @@ bool span_take(struct span *from, size_t len, struct span *taken)
     return true;
 }
 
-bool span_take_number(struct span *from, uint64_t *number)
+bool span_take_varint(struct span *from, uint64_t *number)
 {
     const uint8_t *at = from->at, *end = at + from->len;
     uint64_t read = 0;
@@ -114,19 +114,19 @@ bool span_take_number(struct span *from, uint64_t *number)
 bool span_take_span(struct span *from, struct span *taken)
 {
     uint64_t len;
-    return span_take_number(from, &len) && len <= from->len && span_take(from, (size_t)len, taken);
+    return span_take_varint(from, &len) && len <= from->len && span_take(from, (size_t)len, taken);
 }
 
 // --- Growable buffers --------------------------------------------------------------------------
 
-uint8_t *bytes_more(struct buffer *buffer, size_t len)
+uint8_t *bytes_extend(struct buffer *buffer, size_t len)
 {
     size_t needed = buffer->len + len;
-    if (needed > buffer->room) {
-        size_t twice = 2 * buffer->room;
-        buffer->room = twice < needed ? needed + 64 : twice;
-        const struct memory *memory = buffer->memory;
-        buffer->bytes = memory->resize(memory->context, buffer->bytes, buffer->room);
+    if (needed > buffer->capacity) {
+        size_t twice = 2 * buffer->capacity;
+        buffer->capacity = twice < needed ? needed + 64 : twice;
+        const struct allocator *allocator = buffer->allocator;
+        buffer->bytes = allocator->resize(allocator->context, buffer->bytes, buffer->capacity);
     }
     buffer->len = needed;
     return buffer->bytes + needed - len;
@@ -135,11 +135,11 @@ uint8_t *bytes_more(struct buffer *buffer, size_t len)
 void bytes_add(struct buffer *buffer, struct span bytes)
 {
     if (bytes.len > 0) {
-        memcpy(bytes_more(buffer, bytes.len), bytes.at, bytes.len);
+        memcpy(bytes_extend(buffer, bytes.len), bytes.at, bytes.len);
     }
 }
 
-size_t number_write(uint8_t *to, uint64_t number)
+size_t varint_write(uint8_t *to, uint64_t number)
 {
     size_t len = 0;
     for (; number >= 0x80; number >>= 7) {
@@ -149,20 +149,20 @@ size_t number_write(uint8_t *to, uint64_t number)
     return len;
 }
 
-void bytes_add_number(struct buffer *buffer, uint64_t number)
+void bytes_add_varint(struct buffer *buffer, uint64_t number)
 {
-    uint8_t bytes[NUMBER_BYTES_MAX];
-    bytes_add(buffer, (struct span){bytes, number_write(bytes, number)});
+    uint8_t bytes[VARINT_BYTES_MAX];
+    bytes_add(buffer, (struct span){bytes, varint_write(bytes, number)});
 }
 
 void bytes_add_span(struct buffer *buffer, struct span bytes)
 {
-    bytes_add_number(buffer, bytes.len);
+    bytes_add_varint(buffer, bytes.len);
     bytes_add(buffer, bytes);
 }
 
 void bytes_free(struct buffer *buffer)
 {
-    memory_free(buffer->memory, buffer->bytes);
-    *buffer = (struct buffer){.memory = buffer->memory};
+    allocator_free(buffer->allocator, buffer->bytes);
+    *buffer = (struct buffer){.allocator = buffer->allocator};
 }

@@ -1,24 +1,24 @@
 // SPDX-License-Identifier: MIT
 // Allocation through the injected allocator, byte spans and growable buffers. Numbers are encoded
 // as varints (7 bits per byte, least significant first); only the shortest encoding is valid.
-#ifndef OBJECTS_BYTES_H
-#define OBJECTS_BYTES_H
+#ifndef OBJECTS_BASE_BYTES_H
+#define OBJECTS_BASE_BYTES_H
 
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
-struct memory {
+struct allocator {
     void *(*resize)(void *context, void *old, size_t len); // never fails; see objects.h
     void *context;
 };
 
-void *memory_new(const struct memory *memory, size_t len); // zero-initialized
-void memory_free(const struct memory *memory, void *block);
+void *allocator_new(const struct allocator *allocator, size_t len); // zero-initialized
+void allocator_free(const struct allocator *allocator, void *block);
 // Grows an array with capacity *room to hold `least` elements of `size` bytes. The capacity at
 // least doubles when the array grows.
-void *memory_room(const struct memory *memory, void *array, uint32_t *room, uint32_t least,
-                  size_t size);
+void *allocator_reserve(const struct allocator *allocator, void *array, uint32_t *capacity,
+                        uint32_t least, size_t size);
 
 // A borrowed range of bytes.
 struct span {
@@ -35,23 +35,23 @@ uint64_t span_hash(struct span bytes);          // identical on every platform
 // Each function consumes data from the start of `from`, and returns false if the data is truncated
 // or malformed.
 bool span_take(struct span *from, size_t len, struct span *taken);
-bool span_take_number(struct span *from, uint64_t *number);
+bool span_take_varint(struct span *from, uint64_t *number);
 bool span_take_span(struct span *from, struct span *taken); // prefixed by a varint length
 
 struct buffer {
-    const struct memory *memory;
+    const struct allocator *allocator;
     uint8_t *bytes;
-    size_t len, room;
+    size_t len, capacity;
 };
 
 // Extends the buffer by `len` uninitialized bytes and returns a pointer to them.
-uint8_t *bytes_more(struct buffer *buffer, size_t len);
+uint8_t *bytes_extend(struct buffer *buffer, size_t len);
 void bytes_add(struct buffer *buffer, struct span bytes);
-void bytes_add_number(struct buffer *buffer, uint64_t number);
+void bytes_add_varint(struct buffer *buffer, uint64_t number);
 void bytes_add_span(struct buffer *buffer, struct span bytes);
 void bytes_free(struct buffer *buffer);
 
-enum { NUMBER_BYTES_MAX = 10 };
-size_t number_write(uint8_t *to, uint64_t number); // returns the encoded length
+enum { VARINT_BYTES_MAX = 10 };
+size_t varint_write(uint8_t *to, uint64_t number); // returns the encoded length
 
 #endif

@@ -31,13 +31,13 @@ static bool take_item(struct span *from, int depth)
     if (!item_read(from, &item) || !item.is_shortest) {
         return false;
     }
-    if (item.kind != ITEM_ARRAY && item.kind != ITEM_MAP) {
+    if (item.type != ITEM_ARRAY && item.type != ITEM_MAP) {
         return true;
     }
-    if (depth == VALUE_DEPTH_MAX) {
+    if (depth == CANONICAL_DEPTH_MAX) {
         return false;
     }
-    if (item.kind == ITEM_MAP) {
+    if (item.type == ITEM_MAP) {
         return take_pairs(from, item.number, depth + 1);
     }
     for (uint64_t left = item.number; left > 0; left--) {
@@ -48,7 +48,7 @@ static bool take_item(struct span *from, int depth)
     return true;
 }
 
-bool value_take(struct span *from, struct span *value)
+bool canonical_take(struct span *from, struct span *value)
 {
     *value = *from;
     bool taken = take_item(from, 0);
@@ -56,12 +56,12 @@ bool value_take(struct span *from, struct span *value)
     return taken;
 }
 
-struct span value_next(struct span *from)
+struct span canonical_next(struct span *from)
 {
     struct span value = *from;
     struct item item;
     for (uint64_t left = 1; left > 0 && item_read(from, &item); left--) {
-        left += item.kind == ITEM_ARRAY ? item.number : item.kind == ITEM_MAP ? 2 * item.number : 0;
+        left += item.type == ITEM_ARRAY ? item.number : item.type == ITEM_MAP ? 2 * item.number : 0;
     }
     value.len = (size_t)(from->at - value.at);
     return value;
@@ -72,8 +72,8 @@ struct span value_next(struct span *from)
 static void skip_pairs(struct span *from, uint64_t count)
 {
     for (; count > 0 && from->len > 0; count--) {
-        value_next(from);
-        value_next(from);
+        canonical_next(from);
+        canonical_next(from);
     }
 }
 
@@ -82,8 +82,8 @@ static bool is_ascending(struct span pairs)
 {
     struct span last = {0};
     while (pairs.len > 0) {
-        struct span key = value_next(&pairs);
-        value_next(&pairs);
+        struct span key = canonical_next(&pairs);
+        canonical_next(&pairs);
         if (last.at != NULL && span_compare(last, key) >= 0) {
             return false;
         }
@@ -96,8 +96,8 @@ static bool is_ascending(struct span pairs)
 static uint8_t *merge_pair(struct span *a, struct span *b, uint8_t *to)
 {
     struct span first = *a, second = *b;
-    bool is_first =
-        b->len == 0 || (a->len > 0 && span_compare(value_next(&first), value_next(&second)) <= 0);
+    bool is_first = b->len == 0 || (a->len > 0 && span_compare(canonical_next(&first),
+                                                               canonical_next(&second)) <= 0);
     struct span *from = is_first ? a : b;
     const uint8_t *start = from->at;
     skip_pairs(from, 1);
@@ -142,29 +142,29 @@ __attribute__((noinline)) static bool sort_pairs(uint8_t *pairs, size_t len, uin
 
 // Encodes an item without its string contents or nested items. Returns the length, or 0 if `room`
 // is too small.
-static size_t write_head(const struct item *item, uint8_t *to, size_t room)
+static size_t write_head(const struct item *item, uint8_t *to, size_t capacity)
 {
     uint8_t real[FLOAT_BYTES_MAX];
     size_t len;
-    switch (item->kind) {
+    switch (item->type) {
     case ITEM_NULL:
-        return cbor_encode_null(to, room);
+        return cbor_encode_null(to, capacity);
     case ITEM_TRUTH:
-        return cbor_encode_bool(item->number != 0, to, room);
+        return cbor_encode_bool(item->number != 0, to, capacity);
     case ITEM_NUMBER:
-        return item->is_negative ? cbor_encode_negint(item->number, to, room)
-                                 : cbor_encode_uint(item->number, to, room);
+        return item->is_negative ? cbor_encode_negint(item->number, to, capacity)
+                                 : cbor_encode_uint(item->number, to, capacity);
     case ITEM_FLOAT:
         len = float_write(real, item->real);
-        return len > room ? 0 : (memcpy(to, real, len), len);
+        return len > capacity ? 0 : (memcpy(to, real, len), len);
     case ITEM_TEXT:
-        return cbor_encode_string_start(item->content.len, to, room);
+        return cbor_encode_string_start(item->content.len, to, capacity);
     case ITEM_BYTES:
-        return cbor_encode_bytestring_start(item->content.len, to, room);
+        return cbor_encode_bytestring_start(item->content.len, to, capacity);
     case ITEM_ARRAY:
-        return cbor_encode_array_start((size_t)item->number, to, room);
+        return cbor_encode_array_start((size_t)item->number, to, capacity);
     case ITEM_MAP:
-        return cbor_encode_map_start((size_t)item->number, to, room);
+        return cbor_encode_map_start((size_t)item->number, to, capacity);
     case ITEM_REFUSED:
         break;
     }
@@ -201,24 +201,24 @@ static uint8_t *write_item(struct span *from, uint8_t *to, const uint8_t *end, i
         return NULL;
     }
     uint8_t *inside = to + len;
-    if (item.kind == ITEM_TEXT || item.kind == ITEM_BYTES) {
+    if (item.type == ITEM_TEXT || item.type == ITEM_BYTES) {
         return write_content(item.content, inside, end);
     }
-    if (item.kind != ITEM_ARRAY && item.kind != ITEM_MAP) {
+    if (item.type != ITEM_ARRAY && item.type != ITEM_MAP) {
         return inside;
     }
     // Each item takes at least one byte, so the count cannot exceed the remaining input.
-    if (depth == VALUE_DEPTH_MAX || item.number > from->len) {
+    if (depth == CANONICAL_DEPTH_MAX || item.number > from->len) {
         return NULL;
     }
-    bool is_map = item.kind == ITEM_MAP;
+    bool is_map = item.type == ITEM_MAP;
     to = write_items(from, item.number << is_map, inside, end, depth + 1);
     bool is_written =
         to != NULL && (!is_map || sort_pairs(inside, (size_t)(to - inside), item.number));
     return is_written ? to : NULL;
 }
 
-uint8_t *value_write(struct span *from, uint8_t *to, const uint8_t *end)
+uint8_t *canonical_write(struct span *from, uint8_t *to, const uint8_t *end)
 {
     return write_item(from, to, end, 0);
 }
@@ -227,7 +227,7 @@ uint8_t *value_write(struct span *from, uint8_t *to, const uint8_t *end)
 
 static double real_of(const struct item *item)
 {
-    return item->kind == ITEM_FLOAT ? item->real
+    return item->type == ITEM_FLOAT ? item->real
            : item->is_negative      ? -1.0 - (double)item->number
                                     : (double)item->number;
 }
@@ -240,16 +240,16 @@ static int compare_numbers(const struct item *a, const struct item *b)
     if (first < second || first > second) {
         return first < second ? -1 : 1;
     }
-    if (a->kind != b->kind || a->kind == ITEM_FLOAT) {
-        return (int)a->kind - (int)b->kind;
+    if (a->type != b->type || a->type == ITEM_FLOAT) {
+        return (int)a->type - (int)b->type;
     }
     int order = (a->number > b->number) - (a->number < b->number);
     return a->is_negative ? -order : order;
 }
 
-static enum item_kind rank(enum item_kind kind)
+static enum item_kind rank(enum item_kind type)
 {
-    return kind == ITEM_FLOAT ? ITEM_NUMBER : kind;
+    return type == ITEM_FLOAT ? ITEM_NUMBER : type;
 }
 
 // Fast path that avoids decoding the most common values. Non-negative integers sort by their
@@ -262,7 +262,7 @@ static bool are_simple(struct span a, struct span b, size_t *head)
     return are_texts || (first < 0x20 && second < 0x20);
 }
 
-int value_compare_order(struct span a, struct span b)
+int canonical_compare(struct span a, struct span b)
 {
     size_t head;
     if (are_simple(a, b, &head)) {
@@ -275,12 +275,12 @@ int value_compare_order(struct span a, struct span b)
     if (!item_read(&first, &one) || !item_read(&second, &other)) {
         return span_compare(a, b); // unreachable: stored values were validated
     }
-    if (rank(one.kind) != rank(other.kind)) {
-        return (int)one.kind - (int)other.kind;
+    if (rank(one.type) != rank(other.type)) {
+        return (int)one.type - (int)other.type;
     }
-    if (rank(one.kind) == ITEM_NUMBER) {
+    if (rank(one.type) == ITEM_NUMBER) {
         order = compare_numbers(&one, &other);
-    } else if (one.kind == ITEM_TEXT || one.kind == ITEM_BYTES) {
+    } else if (one.type == ITEM_TEXT || one.type == ITEM_BYTES) {
         order = span_compare(one.content, other.content);
     }
     return order != 0 ? order : span_compare(a, b);

@@ -3,12 +3,12 @@
 
 #include <string.h>
 
-union cell cell_new(const struct memory *memory, struct span value)
+union cell cell_new(const struct allocator *allocator, struct span value)
 {
     union cell cell = {.len = (uint32_t)value.len};
-    uint8_t *to = cell.near;
-    if (value.len > CELL_NEAR) {
-        to = cell.far = memory->resize(memory->context, NULL, value.len);
+    uint8_t *to = cell.inline_bytes;
+    if (value.len > CELL_INLINE_MAX) {
+        to = cell.heap_bytes = allocator->resize(allocator->context, NULL, value.len);
     }
     if (value.len > 0) {
         memcpy(to, value.at, value.len);
@@ -16,10 +16,10 @@ union cell cell_new(const struct memory *memory, struct span value)
     return cell;
 }
 
-void cell_free(const struct memory *memory, union cell *cell)
+void cell_free(const struct allocator *allocator, union cell *cell)
 {
-    if (cell->len > CELL_NEAR) {
-        memory_free(memory, cell->far);
+    if (cell->len > CELL_INLINE_MAX) {
+        allocator_free(allocator, cell->heap_bytes);
     }
     cell->len = 0;
 }

@@ -1,30 +1,31 @@
 // SPDX-License-Identifier: MIT
 // A stored value: up to 12 bytes are held inline ("near"), longer values in a heap block ("far").
-#ifndef OBJECTS_CELL_H
-#define OBJECTS_CELL_H
+#ifndef OBJECTS_BASE_CELL_H
+#define OBJECTS_BASE_CELL_H
 
 #include "bytes.h"
 
-enum { CELL_NEAR = 12 };
+enum { CELL_INLINE_MAX = 12 };
 
 union cell {
     uint32_t len; // 0: no value
     struct {
-        uint32_t near_len;
-        uint8_t near[CELL_NEAR];
+        uint32_t inline_len;
+        uint8_t inline_bytes[CELL_INLINE_MAX];
     };
     struct {
-        uint32_t far_len, unused;
-        uint8_t *far;
+        uint32_t heap_len, unused;
+        uint8_t *heap_bytes;
     };
 };
 
-union cell cell_new(const struct memory *memory, struct span value);
-void cell_free(const struct memory *memory, union cell *cell); // leaves the cell empty
+union cell cell_new(const struct allocator *allocator, struct span value);
+void cell_free(const struct allocator *allocator, union cell *cell); // leaves the cell empty
 
 static inline struct span cell_value(const union cell *cell)
 {
-    return (struct span){cell->len <= CELL_NEAR ? cell->near : cell->far, cell->len};
+    return (struct span){cell->len <= CELL_INLINE_MAX ? cell->inline_bytes : cell->heap_bytes,
+                         cell->len};
 }
 
 #endif

@@ -7,67 +7,68 @@
 
 enum { ROOM_MIN = 4 };
 
-union cell *row_at(const struct row *row, uint32_t place)
+union cell *deque_at(const struct deque *deque, uint32_t position)
 {
-    return &row->cells[(row->first + place) & (row->room - 1)];
+    return &deque->cells[(deque->first + position) & (deque->capacity - 1)];
 }
 
 // Reallocates the ring buffer with capacity `room`, moving the first value to index 0.
-static void change_room(const struct memory *memory, struct row *row, uint32_t room)
+static void change_room(const struct allocator *allocator, struct deque *deque, uint32_t capacity)
 {
-    union cell *cells = memory->resize(memory->context, NULL, room * sizeof *cells);
-    for (uint32_t i = 0; i < row->count; i++) {
-        cells[i] = *row_at(row, i);
+    union cell *cells = allocator->resize(allocator->context, NULL, capacity * sizeof *cells);
+    for (uint32_t i = 0; i < deque->count; i++) {
+        cells[i] = *deque_at(deque, i);
     }
-    memory_free(memory, row->cells);
-    *row = (struct row){.cells = cells, .count = row->count, .room = room};
+    allocator_free(allocator, deque->cells);
+    *deque = (struct deque){.cells = cells, .count = deque->count, .capacity = capacity};
 }
 
-void row_insert(const struct memory *memory, struct row *row, uint32_t place, struct span value)
+void deque_insert(const struct allocator *allocator, struct deque *deque, uint32_t position,
+                  struct span value)
 {
-    if (row->count == row->room) {
-        change_room(memory, row, row->room == 0 ? ROOM_MIN : 2 * row->room);
+    if (deque->count == deque->capacity) {
+        change_room(allocator, deque, deque->capacity == 0 ? ROOM_MIN : 2 * deque->capacity);
     }
-    row->count++;
-    if (place < row->count / 2) {
-        row->first--;
-        for (uint32_t i = 0; i < place; i++) {
-            *row_at(row, i) = *row_at(row, i + 1);
+    deque->count++;
+    if (position < deque->count / 2) {
+        deque->first--;
+        for (uint32_t i = 0; i < position; i++) {
+            *deque_at(deque, i) = *deque_at(deque, i + 1);
         }
     } else {
-        for (uint32_t i = row->count - 1; i > place; i--) {
-            *row_at(row, i) = *row_at(row, i - 1);
+        for (uint32_t i = deque->count - 1; i > position; i--) {
+            *deque_at(deque, i) = *deque_at(deque, i - 1);
         }
     }
-    *row_at(row, place) = cell_new(memory, value);
+    *deque_at(deque, position) = cell_new(allocator, value);
 }
 
-void row_remove(const struct memory *memory, struct row *row, uint32_t place)
+void deque_remove(const struct allocator *allocator, struct deque *deque, uint32_t position)
 {
-    cell_free(memory, row_at(row, place));
-    if (place < row->count / 2) {
-        for (uint32_t i = place; i > 0; i--) {
-            *row_at(row, i) = *row_at(row, i - 1);
+    cell_free(allocator, deque_at(deque, position));
+    if (position < deque->count / 2) {
+        for (uint32_t i = position; i > 0; i--) {
+            *deque_at(deque, i) = *deque_at(deque, i - 1);
         }
-        row->first++;
+        deque->first++;
     } else {
-        for (uint32_t i = place; i + 1 < row->count; i++) {
-            *row_at(row, i) = *row_at(row, i + 1);
+        for (uint32_t i = position; i + 1 < deque->count; i++) {
+            *deque_at(deque, i) = *deque_at(deque, i + 1);
         }
     }
-    row->count--;
-    if (row->room > ROOM_MIN && row->count < row->room / 4) {
-        change_room(memory, row, row->room / 2);
+    deque->count--;
+    if (deque->capacity > ROOM_MIN && deque->count < deque->capacity / 4) {
+        change_room(allocator, deque, deque->capacity / 2);
     }
 }
 
-void row_clear(const struct memory *memory, struct row *row)
+void deque_clear(const struct allocator *allocator, struct deque *deque)
 {
-    for (uint32_t i = 0; i < row->count; i++) {
-        cell_free(memory, row_at(row, i));
+    for (uint32_t i = 0; i < deque->count; i++) {
+        cell_free(allocator, deque_at(deque, i));
     }
-    memory_free(memory, row->cells);
-    *row = (struct row){0};
+    allocator_free(allocator, deque->cells);
+    *deque = (struct deque){0};
 }
 
 // Merges from[start, middle) and from[middle, end) into `to`.
@@ -79,7 +80,7 @@ static void merge(const union cell *from, union cell *to, uint32_t start, uint32
         bool is_first =
             b == end ||
             (a < middle &&
-             direction * value_compare_order(cell_value(&from[a]), cell_value(&from[b])) <= 0);
+             direction * canonical_compare(cell_value(&from[a]), cell_value(&from[b])) <= 0);
         to[i] = is_first ? from[a++] : from[b++];
     }
 }
@@ -89,22 +90,23 @@ static uint32_t smaller(uint64_t a, uint32_t b)
     return a < b ? (uint32_t)a : b;
 }
 
-void row_sort(const struct memory *memory, struct row *row, bool is_descending)
+void deque_sort(const struct allocator *allocator, struct deque *deque, bool is_descending)
 {
-    uint32_t count = row->count;
+    uint32_t count = deque->count;
     if (count < 2) {
         return;
     }
-    change_room(memory, row, row->room);
-    union cell *other = memory->resize(memory->context, NULL, row->room * sizeof *other);
+    change_room(allocator, deque, deque->capacity);
+    union cell *other =
+        allocator->resize(allocator->context, NULL, deque->capacity * sizeof *other);
     for (uint64_t width = 1; width < count; width *= 2) {
         for (uint64_t start = 0; start < count; start += 2 * width) {
-            merge(row->cells, other, (uint32_t)start, smaller(start + width, count),
+            merge(deque->cells, other, (uint32_t)start, smaller(start + width, count),
                   smaller(start + 2 * width, count), is_descending ? -1 : 1);
         }
         union cell *merged = other;
-        other = row->cells;
-        row->cells = merged;
+        other = deque->cells;
+        deque->cells = merged;
     }
-    memory_free(memory, other);
+    allocator_free(allocator, other);
 }

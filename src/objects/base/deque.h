@@ -1,21 +1,22 @@
 // SPDX-License-Identifier: MIT
 // A double-ended queue of values ("row"), which backs lists and queues.
-#ifndef OBJECTS_ROW_H
-#define OBJECTS_ROW_H
+#ifndef OBJECTS_BASE_DEQUE_H
+#define OBJECTS_BASE_DEQUE_H
 
 #include "cell.h"
 
-struct row {
+struct deque {
     union cell *cells; // ring buffer; its capacity `room` is a power of two
-    uint32_t first, count, room;
+    uint32_t first, count, capacity;
 };
 
-union cell *row_at(const struct row *row, uint32_t place);
+union cell *deque_at(const struct deque *deque, uint32_t position);
 // Insertion and removal shift the values between `place` and the nearer end.
-void row_insert(const struct memory *memory, struct row *row, uint32_t place, struct span value);
-void row_remove(const struct memory *memory, struct row *row, uint32_t place);
-void row_clear(const struct memory *memory, struct row *row);
-// Sorts by value_compare_order(), with a stable merge sort.
-void row_sort(const struct memory *memory, struct row *row, bool is_descending);
+void deque_insert(const struct allocator *allocator, struct deque *deque, uint32_t position,
+                  struct span value);
+void deque_remove(const struct allocator *allocator, struct deque *deque, uint32_t position);
+void deque_clear(const struct allocator *allocator, struct deque *deque);
+// Sorts by canonical_compare(), with a stable merge sort.
+void deque_sort(const struct allocator *allocator, struct deque *deque, bool is_descending);
 
 #endif

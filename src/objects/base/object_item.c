@@ -104,9 +104,9 @@ typedef uint64_t decoded_length;
 typedef size_t decoded_length;
 #endif
 
-static void on_number(struct item *item, enum item_kind kind, uint64_t number)
+static void on_number(struct item *item, enum item_kind type, uint64_t number)
 {
-    item->kind = kind;
+    item->type = type;
     item->number = number;
 }
 
@@ -156,9 +156,9 @@ static void on_nint64(void *item, uint64_t number)
     on_negative(item, number);
 }
 
-static void on_content(struct item *item, enum item_kind kind, const uint8_t *bytes, size_t len)
+static void on_content(struct item *item, enum item_kind type, const uint8_t *bytes, size_t len)
 {
-    on_number(item, kind, len);
+    on_number(item, type, len);
     item->content = (struct span){bytes, len};
 }
 
@@ -184,7 +184,7 @@ static void on_map(void *item, decoded_length count)
 
 static void on_double(void *item, double real)
 {
-    ((struct item *)item)->kind = ITEM_FLOAT;
+    ((struct item *)item)->type = ITEM_FLOAT;
     ((struct item *)item)->real = real;
 }
 
@@ -256,7 +256,7 @@ static size_t head_length(uint64_t number)
 static size_t shortest_length(const struct item *item)
 {
     uint8_t bytes[FLOAT_BYTES_MAX];
-    switch (item->kind) {
+    switch (item->type) {
     case ITEM_FLOAT:
         return float_write(bytes, item->real);
     case ITEM_TEXT:
@@ -278,9 +278,9 @@ bool item_read(struct span *from, struct item *item)
 {
     item->is_negative = false;
     struct cbor_decoder_result result = cbor_stream_decode(from->at, from->len, &callbacks, item);
-    if (result.status != CBOR_DECODER_FINISHED || item->kind == ITEM_REFUSED ||
-        (item->kind == ITEM_TEXT && !is_text(item->content)) ||
-        (item->kind == ITEM_FLOAT && !is_finite(item->real))) {
+    if (result.status != CBOR_DECODER_FINISHED || item->type == ITEM_REFUSED ||
+        (item->type == ITEM_TEXT && !is_text(item->content)) ||
+        (item->type == ITEM_FLOAT && !is_finite(item->real))) {
         return false;
     }
     item->is_shortest = result.read == shortest_length(item);

@@ -2,8 +2,8 @@
 // Reads CBOR one item at a time with libcbor's streaming decoder, without allocating. Rejects
 // everything that a stored value must not contain: indefinite-length items, tags, undefined, NaN,
 // infinities and invalid UTF-8.
-#ifndef OBJECTS_ITEM_H
-#define OBJECTS_ITEM_H
+#ifndef OBJECTS_BASE_OBJECT_ITEM_H
+#define OBJECTS_BASE_OBJECT_ITEM_H
 
 #include "bytes.h"
 
@@ -21,7 +21,7 @@ enum item_kind {
 };
 
 struct item {
-    enum item_kind kind;
+    enum item_kind type;
     bool is_negative;    // ITEM_NUMBER: the value is -1 - number
     bool is_shortest;    // the item uses its shortest encoding
     uint64_t number;     // also the element count of an array or map, and 0 or 1 for ITEM_TRUTH

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 // The data structures of the state machine. Each part is managed by the source file of that name.
-#ifndef OBJECTS_STATE_H
-#define OBJECTS_STATE_H
+#ifndef OBJECTS_BASE_OBJECTS_STATE_H
+#define OBJECTS_BASE_OBJECTS_STATE_H
 
 #include "deque.h"
 #include "objects/objects.h"
@@ -11,39 +11,40 @@
 
 // --- Sessions ----------------------------------------------------------------------------------
 
-struct kept {
+struct cached_response {
     union cell value;
     uint64_t index;
-    int result; // an enum objects_result, or KEPT_READ
+    int result; // an enum objects_result, or CACHED_READ
 };
 
 // Marks a read-only call. Its response is not cached; a retry executes the read again.
-enum { KEPT_READ = -1 };
+enum { CACHED_READ = -1 };
 
 // The final response of a blocked call that completed after `confirmed` had passed its number.
-struct late {
+struct late_response {
     uint64_t number;
-    struct kept kept;
+    struct cached_response cached;
 };
 
 struct session {
-    struct part part;
-    uint64_t id, mark;
+    struct snapshot_part part;
+    uint64_t id, nonce;
     uint64_t last, confirmed; // numbers of the last executed and the last acknowledged call
-    struct kept *kept;        // cached responses after `confirmed`, indexed by number modulo `room`
-    uint32_t room;
+    struct cached_response
+        *cached; // cached responses after `confirmed`, indexed by number modulo `room`
+    uint32_t capacity;
     size_t bytes; // total size of the cached response values
-    struct late *late;
-    uint32_t late_count, late_room;
+    struct late_response *late;
+    uint32_t late_count, late_capacity;
     uint32_t waiting; // number of blocked calls
-    struct signs signs;
-    struct lease lease, lines; // `lines`: TTL of the blocked calls; active only if there are any
-    char node[];               // NUL-terminated
+    struct keepalive keepalive;
+    struct ttl ttl, wait_ttl; // `lines`: TTL of the blocked calls; active only if there are any
+    char node[];              // NUL-terminated
 };
 
 struct sessions {
     struct session **list; // sorted by id
-    uint32_t count, room;
+    uint32_t count, capacity;
 };
 
 // --- Objects -----------------------------------------------------------------------------------
@@ -54,23 +55,23 @@ struct waiter {
 };
 
 struct object {
-    struct part part;
-    const struct kind *kind;
+    struct snapshot_part part;
+    const struct object_type *type;
     struct object *next;          // hash chain
     struct object *older, *newer; // list in creation order
     size_t bytes;                 // this object's share of objects.bytes
     struct waiter *waiters;       // wait queue, oldest first
-    uint32_t waiting, waiters_room;
+    uint32_t waiting, waiters_capacity;
     uint32_t limit; // maximum length of a queue; 0: unlimited
     union {
         int64_t number;         // counter
-        struct row row;         // list, queue
-        struct catalog catalog; // dict, set
-        struct lease lease;     // lock: the holder's lease; token 0 means free
+        struct deque deque;     // list, queue
+        struct ordered_map map; // dict, set
+        struct ttl ttl;         // lock: the holder's lease; token 0 means free
         struct {
-            const struct objects_own_ops *ops;
-            void *own;
-            size_t own_bytes; // last result of ops->bytes()
+            const struct objects_custom_ops *ops;
+            void *custom;
+            size_t custom_bytes; // last result of ops->bytes()
         };
     };
     uint32_t len;
@@ -79,19 +80,19 @@ struct object {
 
 struct registry {
     struct object **buckets;
-    uint32_t room, count;
+    uint32_t capacity, count;
     struct object *oldest, *newest;
 };
 
 struct objects {
     struct objects_config config;
-    struct memory memory;
+    struct allocator allocator;
     size_t bytes; // memory accounted to all objects and cached responses
     uint64_t index;
     uint32_t version;
     struct sessions sessions;
     struct registry registry;
-    struct leases leases;
+    struct ttl_heap ttls;
     struct snapshot snapshot;
     struct buffer reply;   // the response to the current call
     struct buffer request; // scratch buffer, mainly for the request of objects_peek()

@@ -7,140 +7,143 @@ enum { ROOM_MIN = 4 };
 
 // --- Hash index: open addressing with linear probing -------------------------------------------
 
-static uint32_t mask_of(const struct catalog *catalog)
+static uint32_t mask_of(const struct ordered_map *map)
 {
-    return 2 * catalog->room - 1;
+    return 2 * map->capacity - 1;
 }
 
-static void fill_slot(struct catalog *catalog, uint32_t place)
+static void fill_slot(struct ordered_map *map, uint32_t position)
 {
-    uint32_t mask = mask_of(catalog), slot = catalog->entries[place].hash & mask;
-    while (catalog->slots[slot] != 0) {
+    uint32_t mask = mask_of(map), slot = map->entries[position].hash & mask;
+    while (map->slots[slot] != 0) {
         slot = (slot + 1) & mask;
     }
-    catalog->slots[slot] = place + 1;
+    map->slots[slot] = position + 1;
 }
 
 // Returns the slot that refers to the entry at position `place`, which must exist.
-static uint32_t slot_of(const struct catalog *catalog, uint32_t place)
+static uint32_t slot_of(const struct ordered_map *map, uint32_t position)
 {
-    uint32_t mask = mask_of(catalog), slot = catalog->entries[place].hash & mask;
-    while (catalog->slots[slot] != place + 1) {
+    uint32_t mask = mask_of(map), slot = map->entries[position].hash & mask;
+    while (map->slots[slot] != position + 1) {
         slot = (slot + 1) & mask;
     }
     return slot;
 }
 
 // Backward-shift deletion: moves up later slots that the hole would make unreachable.
-static void empty_slot(struct catalog *catalog, uint32_t slot)
+static void empty_slot(struct ordered_map *map, uint32_t slot)
 {
-    uint32_t mask = mask_of(catalog);
-    for (uint32_t next = (slot + 1) & mask; catalog->slots[next] != 0; next = (next + 1) & mask) {
-        uint32_t home = catalog->entries[catalog->slots[next] - 1].hash & mask;
+    uint32_t mask = mask_of(map);
+    for (uint32_t next = (slot + 1) & mask; map->slots[next] != 0; next = (next + 1) & mask) {
+        uint32_t home = map->entries[map->slots[next] - 1].hash & mask;
         if (((next - home) & mask) >= ((next - slot) & mask)) {
-            catalog->slots[slot] = catalog->slots[next];
+            map->slots[slot] = map->slots[next];
             slot = next;
         }
     }
-    catalog->slots[slot] = 0;
+    map->slots[slot] = 0;
 }
 
 // --- Entries -----------------------------------------------------------------------------------
 
 // Rebuilds the map with capacity `room`, closing the gaps left by removed entries.
-static void change_room(const struct memory *memory, struct catalog *catalog, uint32_t room)
+static void change_room(const struct allocator *allocator, struct ordered_map *map,
+                        uint32_t capacity)
 {
-    struct catalog to = {.room = room, .count = catalog->count};
-    to.entries = memory->resize(memory->context, NULL, room * sizeof *to.entries);
-    to.slots = memory_new(memory, 2 * room * sizeof *to.slots);
-    for (uint32_t i = catalog_next(catalog, 0); i != CATALOG_END;
-         i = catalog_next(catalog, i + 1)) {
-        struct entry *entry = &to.entries[to.end];
-        *entry = catalog->entries[i];
-        if (entry->lease != NULL) {
-            entry->lease->place = to.end;
+    struct ordered_map to = {.capacity = capacity, .count = map->count};
+    to.entries = allocator->resize(allocator->context, NULL, capacity * sizeof *to.entries);
+    to.slots = allocator_new(allocator, 2 * capacity * sizeof *to.slots);
+    for (uint32_t i = ordered_map_next(map, 0); i != ORDERED_MAP_END;
+         i = ordered_map_next(map, i + 1)) {
+        struct map_entry *entry = &to.entries[to.end];
+        *entry = map->entries[i];
+        if (entry->ttl != NULL) {
+            entry->ttl->position = to.end;
         }
         fill_slot(&to, to.end++);
     }
-    memory_free(memory, catalog->entries);
-    memory_free(memory, catalog->slots);
-    *catalog = to;
+    allocator_free(allocator, map->entries);
+    allocator_free(allocator, map->slots);
+    *map = to;
 }
 
-uint32_t catalog_find(const struct catalog *catalog, struct span key)
+uint32_t ordered_map_find(const struct ordered_map *map, struct span key)
 {
-    if (catalog->count == 0) {
-        return CATALOG_END;
+    if (map->count == 0) {
+        return ORDERED_MAP_END;
     }
-    uint32_t mask = mask_of(catalog), hash = (uint32_t)span_hash(key), place;
-    for (uint32_t slot = hash & mask; (place = catalog->slots[slot]) != 0;
+    uint32_t mask = mask_of(map), hash = (uint32_t)span_hash(key), position;
+    for (uint32_t slot = hash & mask; (position = map->slots[slot]) != 0;
          slot = (slot + 1) & mask) {
-        const struct entry *entry = &catalog->entries[place - 1];
+        const struct map_entry *entry = &map->entries[position - 1];
         if (entry->hash == hash && span_equal(cell_value(&entry->key), key)) {
-            return place - 1;
+            return position - 1;
         }
     }
-    return CATALOG_END;
+    return ORDERED_MAP_END;
 }
 
-struct entry *catalog_add(const struct memory *memory, struct catalog *catalog, struct span key)
+struct map_entry *ordered_map_add(const struct allocator *allocator, struct ordered_map *map,
+                                  struct span key)
 {
-    if (catalog->end == catalog->room) {
-        bool is_dense = catalog->count >= catalog->room - catalog->room / 4;
-        uint32_t room = is_dense ? 2 * catalog->room : catalog->room;
-        change_room(memory, catalog, room == 0 ? ROOM_MIN : room);
+    if (map->end == map->capacity) {
+        bool is_dense = map->count >= map->capacity - map->capacity / 4;
+        uint32_t capacity = is_dense ? 2 * map->capacity : map->capacity;
+        change_room(allocator, map, capacity == 0 ? ROOM_MIN : capacity);
     }
-    struct entry *entry = &catalog->entries[catalog->end];
-    *entry = (struct entry){.key = cell_new(memory, key), .hash = (uint32_t)span_hash(key)};
-    fill_slot(catalog, catalog->end++);
-    catalog->count++;
+    struct map_entry *entry = &map->entries[map->end];
+    *entry = (struct map_entry){.key = cell_new(allocator, key), .hash = (uint32_t)span_hash(key)};
+    fill_slot(map, map->end++);
+    map->count++;
     return entry;
 }
 
-void catalog_remove(const struct memory *memory, struct catalog *catalog, uint32_t place)
+void ordered_map_remove(const struct allocator *allocator, struct ordered_map *map,
+                        uint32_t position)
 {
-    struct entry *entry = &catalog->entries[place];
-    empty_slot(catalog, slot_of(catalog, place));
-    cell_free(memory, &entry->key);
-    cell_free(memory, &entry->value);
-    catalog->count--;
-    if (place == catalog->first) {
-        uint32_t next = catalog_next(catalog, place);
-        catalog->first = next == CATALOG_END ? catalog->end : next;
+    struct map_entry *entry = &map->entries[position];
+    empty_slot(map, slot_of(map, position));
+    cell_free(allocator, &entry->key);
+    cell_free(allocator, &entry->value);
+    map->count--;
+    if (position == map->first) {
+        uint32_t next = ordered_map_next(map, position);
+        map->first = next == ORDERED_MAP_END ? map->end : next;
     }
-    if (catalog->room > ROOM_MIN && catalog->count < catalog->room / 4) {
-        change_room(memory, catalog, catalog->room / 2);
+    if (map->capacity > ROOM_MIN && map->count < map->capacity / 4) {
+        change_room(allocator, map, map->capacity / 2);
     }
 }
 
-void catalog_clear(const struct memory *memory, struct catalog *catalog)
+void ordered_map_clear(const struct allocator *allocator, struct ordered_map *map)
 {
-    for (uint32_t i = 0; i < catalog->end; i++) {
-        cell_free(memory, &catalog->entries[i].key);
-        cell_free(memory, &catalog->entries[i].value);
+    for (uint32_t i = 0; i < map->end; i++) {
+        cell_free(allocator, &map->entries[i].key);
+        cell_free(allocator, &map->entries[i].value);
     }
-    memory_free(memory, catalog->entries);
-    memory_free(memory, catalog->slots);
-    *catalog = (struct catalog){0};
+    allocator_free(allocator, map->entries);
+    allocator_free(allocator, map->slots);
+    *map = (struct ordered_map){0};
 }
 
-uint32_t catalog_next(const struct catalog *catalog, uint32_t place)
+uint32_t ordered_map_next(const struct ordered_map *map, uint32_t position)
 {
-    place = place < catalog->first ? catalog->first : place;
-    while (place < catalog->end && catalog->entries[place].key.len == 0) {
-        place++;
+    position = position < map->first ? map->first : position;
+    while (position < map->end && map->entries[position].key.len == 0) {
+        position++;
     }
-    return place < catalog->end ? place : CATALOG_END;
+    return position < map->end ? position : ORDERED_MAP_END;
 }
 
-uint32_t catalog_skip(const struct catalog *catalog, uint32_t count)
+uint32_t ordered_map_skip(const struct ordered_map *map, uint32_t count)
 {
-    uint32_t place = catalog_next(catalog, 0);
-    if (catalog->end - catalog->first == catalog->count && place != CATALOG_END) {
-        return catalog_next(catalog, place + count); // no gaps, so the position can be computed
+    uint32_t position = ordered_map_next(map, 0);
+    if (map->end - map->first == map->count && position != ORDERED_MAP_END) {
+        return ordered_map_next(map, position + count); // no gaps, so the position can be computed
     }
-    for (; count > 0 && place != CATALOG_END; count--) {
-        place = catalog_next(catalog, place + 1);
+    for (; count > 0 && position != ORDERED_MAP_END; count--) {
+        position = ordered_map_next(map, position + 1);
     }
-    return place;
+    return position;
 }

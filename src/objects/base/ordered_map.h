@@ -1,40 +1,42 @@
 // SPDX-License-Identifier: MIT
 // An insertion-ordered hash map ("catalog"), which backs dicts and sets. Insertion order gives all
 // members the same iteration order, including a member restored from a snapshot.
-#ifndef OBJECTS_CATALOG_H
-#define OBJECTS_CATALOG_H
+#ifndef OBJECTS_BASE_ORDERED_MAP_H
+#define OBJECTS_BASE_ORDERED_MAP_H
 
 #include "cell.h"
 #include "ttl.h"
 
-#define CATALOG_END UINT32_MAX
+#define ORDERED_MAP_END UINT32_MAX
 
-struct entry {
+struct map_entry {
     union cell key;   // empty: the entry was removed
     union cell value; // empty in a set
-    struct lease *lease;
+    struct ttl *ttl;
     uint32_t hash;
 };
 
-struct catalog {
-    struct entry *entries;
-    uint32_t *slots;           // hash index of 2 * room slots: entry position + 1, or 0 if free
-    uint32_t count;            // number of live entries
-    uint32_t first, end, room; // live entries lie in [first, end); `room` is the capacity
+struct ordered_map {
+    struct map_entry *entries;
+    uint32_t *slots;               // hash index of 2 * room slots: entry position + 1, or 0 if free
+    uint32_t count;                // number of live entries
+    uint32_t first, end, capacity; // live entries lie in [first, end); `room` is the capacity
 };
 
-// Returns the position of a key, or CATALOG_END if the key is absent.
-uint32_t catalog_find(const struct catalog *catalog, struct span key);
+// Returns the position of a key, or ORDERED_MAP_END if the key is absent.
+uint32_t ordered_map_find(const struct ordered_map *map, struct span key);
 // The key must not be present already.
-struct entry *catalog_add(const struct memory *memory, struct catalog *catalog, struct span key);
+struct map_entry *ordered_map_add(const struct allocator *allocator, struct ordered_map *map,
+                                  struct span key);
 // Removes an entry, whose lease must have been ended. Other entries may move; the positions stored
 // in their leases are updated.
-void catalog_remove(const struct memory *memory, struct catalog *catalog, uint32_t place);
+void ordered_map_remove(const struct allocator *allocator, struct ordered_map *map,
+                        uint32_t position);
 // Removes all entries. Their leases must have been ended.
-void catalog_clear(const struct memory *memory, struct catalog *catalog);
-// Returns the position of the first live entry at or after `place`, or CATALOG_END.
-uint32_t catalog_next(const struct catalog *catalog, uint32_t place);
-// Returns the position reached by skipping the first `count` live entries, or CATALOG_END.
-uint32_t catalog_skip(const struct catalog *catalog, uint32_t count);
+void ordered_map_clear(const struct allocator *allocator, struct ordered_map *map);
+// Returns the position of the first live entry at or after `place`, or ORDERED_MAP_END.
+uint32_t ordered_map_next(const struct ordered_map *map, uint32_t position);
+// Returns the position reached by skipping the first `count` live entries, or ORDERED_MAP_END.
+uint32_t ordered_map_skip(const struct ordered_map *map, uint32_t count);
 
 #endif

@@ -11,7 +11,7 @@ enum { OBJECT_COST = 256, ROOM_MIN = 64 };
 
 static struct object **bucket_of(const struct registry *registry, struct span name)
 {
-    return &registry->buckets[span_hash(name) & (registry->room - 1)];
+    return &registry->buckets[span_hash(name) & (registry->capacity - 1)];
 }
 
 static struct span name_of_object(const struct object *object)
@@ -35,28 +35,28 @@ struct object *registry_find(const struct objects *objects, struct span name)
 
 // The cursor *at holds the phase in its upper 32 bits and the position within that phase in its
 // lower 32 bits.
-static bool write_object(const struct part *part, uint64_t *at, struct buffer *record)
+static bool write_object(const struct snapshot_part *part, uint64_t *at, struct buffer *record)
 {
     enum { NAME, ELEMENTS, WAITERS };
     const struct object *object = (const struct object *)part;
-    uint32_t step = (uint32_t)(*at >> 32), place = (uint32_t)*at;
+    uint32_t step = (uint32_t)(*at >> 32), position = (uint32_t)*at;
     if (step == NAME) {
-        *bytes_more(record, 1) = RECORD_OBJECT;
+        *bytes_extend(record, 1) = RECORD_OBJECT;
         bytes_add(record, name_of_object(object));
         *at = (uint64_t)ELEMENTS << 32;
         return true;
     }
     if (step == ELEMENTS) {
-        *bytes_more(record, 1) = RECORD_ELEMENT;
-        if (object->kind->write(object, &place, record)) {
-            *at = (uint64_t)ELEMENTS << 32 | place;
+        *bytes_extend(record, 1) = RECORD_ELEMENT;
+        if (object->type->write(object, &position, record)) {
+            *at = (uint64_t)ELEMENTS << 32 | position;
             return true;
         }
         record->len = 0;
-        place = 0;
+        position = 0;
     }
-    *at = (uint64_t)WAITERS << 32 | (place + 1);
-    return waiters_write(object, place, record);
+    *at = (uint64_t)WAITERS << 32 | (position + 1);
+    return waiters_write(object, position, record);
 }
 
 // --- Adding and removing -----------------------------------------------------------------------
@@ -71,9 +71,10 @@ static void put_into_bucket(struct registry *registry, struct object *object)
 static void make_room(struct objects *objects)
 {
     struct registry *registry = &objects->registry;
-    memory_free(&objects->memory, registry->buckets);
-    registry->room = registry->room == 0 ? ROOM_MIN : 2 * registry->room;
-    registry->buckets = memory_new(&objects->memory, registry->room * sizeof(struct object *));
+    allocator_free(&objects->allocator, registry->buckets);
+    registry->capacity = registry->capacity == 0 ? ROOM_MIN : 2 * registry->capacity;
+    registry->buckets =
+        allocator_new(&objects->allocator, registry->capacity * sizeof(struct object *));
     for (struct object *object = registry->oldest; object != NULL; object = object->newer) {
         put_into_bucket(registry, object);
     }
@@ -84,22 +85,23 @@ size_t registry_cost(struct span name)
     return OBJECT_COST + name.len;
 }
 
-struct object *registry_add(struct objects *objects, const struct kind *kind, struct span name)
+struct object *registry_add(struct objects *objects, const struct object_type *type,
+                            struct span name)
 {
     struct registry *registry = &objects->registry;
-    if (registry->count++ == registry->room) {
+    if (registry->count++ == registry->capacity) {
         make_room(objects);
     }
-    struct object *object = memory_new(&objects->memory, sizeof *object + name.len + 1);
+    struct object *object = allocator_new(&objects->allocator, sizeof *object + name.len + 1);
     object->part.write = write_object;
-    object->kind = kind;
+    object->type = type;
     object->len = (uint32_t)name.len;
     memcpy(object->name, name.at, name.len);
     object->older = registry->newest;
     *(object->older != NULL ? &object->older->newer : &registry->oldest) = object;
     registry->newest = object;
     put_into_bucket(registry, object);
-    count_bytes(objects, object, registry_cost(name), 0);
+    account_bytes(objects, object, registry_cost(name), 0);
     return object;
 }
 
@@ -114,13 +116,13 @@ void registry_remove(struct objects *objects, struct object *object)
     *(object->older != NULL ? &object->older->newer : &registry->oldest) = object->newer;
     *(object->newer != NULL ? &object->newer->older : &registry->newest) = object->older;
     registry->count--;
-    object->kind->clear(objects, object);
+    object->type->clear(objects, object);
     waiters_free(objects, object);
     objects->bytes -= object->bytes;
-    memory_free(&objects->memory, object);
+    allocator_free(&objects->allocator, object);
 }
 
-bool registry_is_needless(const struct object *object)
+bool registry_is_unused(const struct object *object)
 {
-    return object->waiting == 0 && object->kind->is_empty(object);
+    return object->waiting == 0 && object->type->is_empty(object);
 }

@@ -1,19 +1,20 @@
 // SPDX-License-Identifier: MIT
 // The registry of all objects: a hash table by name and a list in creation order.
-#ifndef OBJECTS_REGISTRY_H
-#define OBJECTS_REGISTRY_H
+#ifndef OBJECTS_BASE_REGISTRY_H
+#define OBJECTS_BASE_REGISTRY_H
 
 #include "type.h"
 
 // Returns NULL if the object does not exist, which is equivalent to being empty.
 struct object *registry_find(const struct objects *objects, struct span name);
 // Creates an empty object and accounts registry_cost() bytes. The name must not be in use.
-struct object *registry_add(struct objects *objects, const struct kind *kind, struct span name);
+struct object *registry_add(struct objects *objects, const struct object_type *type,
+                            struct span name);
 size_t registry_cost(struct span name);
 void registry_remove(struct objects *objects, struct object *object); // also frees the contents
 // Returns whether the object is empty and has no waiters, in which case the caller removes the
 // object.
-bool registry_is_needless(const struct object *object);
+bool registry_is_unused(const struct object *object);
 
 // An object's records in a snapshot: its name, its elements, then its waiters (RECORD_WAITER).
 #define RECORD_OBJECT 'O'

@@ -10,23 +10,23 @@ typedef size_t encode_fn(size_t number, unsigned char *to, size_t size);
 static void add_head(struct call *call, encode_fn *encode, size_t number)
 {
     struct buffer *reply = &call->objects->reply;
-    size_t len = encode(number, bytes_more(reply, HEAD_MAX), HEAD_MAX);
+    size_t len = encode(number, bytes_extend(reply, HEAD_MAX), HEAD_MAX);
     reply->len -= HEAD_MAX - len;
 }
 
 void reply_number(struct call *call, int64_t number)
 {
     struct buffer *reply = &call->objects->reply;
-    uint8_t *to = bytes_more(reply, HEAD_MAX);
+    uint8_t *to = bytes_extend(reply, HEAD_MAX);
     size_t len = number < 0 ? cbor_encode_negint((uint64_t)(-1 - number), to, HEAD_MAX)
                             : cbor_encode_uint((uint64_t)number, to, HEAD_MAX);
     reply->len -= HEAD_MAX - len;
 }
 
-void reply_truth(struct call *call, bool truth)
+void reply_bool(struct call *call, bool truth)
 {
     enum { CBOR_FALSE_BYTE = 0xf4, CBOR_TRUE_BYTE = 0xf5 };
-    *bytes_more(&call->objects->reply, 1) = truth ? CBOR_TRUE_BYTE : CBOR_FALSE_BYTE;
+    *bytes_extend(&call->objects->reply, 1) = truth ? CBOR_TRUE_BYTE : CBOR_FALSE_BYTE;
 }
 
 void reply_text(struct call *call, struct span text)
@@ -47,7 +47,7 @@ void reply_map(struct call *call, uint32_t count)
 
 bool reply_value(struct call *call, struct span value)
 {
-    if (call->objects->reply.len + value.len > OBJECTS_ANSWER_MAX) {
+    if (call->objects->reply.len + value.len > OBJECTS_RESPONSE_MAX) {
         return false;
     }
     bytes_add(&call->objects->reply, value);
@@ -62,7 +62,7 @@ struct page reply_page(const struct call *call, uint32_t size)
     return (struct page){start, count < left ? (uint32_t)count : left};
 }
 
-int reply_fits(struct call *call, uint32_t count)
+int reply_too_large(struct call *call, uint32_t count)
 {
     call->objects->reply.len = 0;
     reply_number(call, count);

@@ -1,42 +1,44 @@
 // SPDX-License-Identifier: MIT
 // Client sessions give calls exactly-once semantics. A session tracks the last executed call number
 // and caches the responses that the caller has not acknowledged.
-#ifndef OBJECTS_SESSION_H
-#define OBJECTS_SESSION_H
+#ifndef OBJECTS_BASE_SESSION_H
+#define OBJECTS_BASE_SESSION_H
 
 #include "objects_state.h"
 
 // Returns NULL if the session is unknown or has ended.
 struct session *session_find(const struct objects *objects, uint64_t id);
 // `mark` and `node` are as in objects_command_open(). `id` must exceed all existing session ids.
-struct session *session_open(struct objects *objects, uint64_t id, uint64_t mark, struct span node);
+struct session *session_open(struct objects *objects, uint64_t id, uint64_t nonce,
+                             struct span node);
 void session_close(struct objects *objects, struct session *session);
 
 // Drops the cached responses that the caller has acknowledged; see struct objects_call.
-void session_confirm(struct objects *objects, struct session *session, uint64_t confirmed,
-                     uint64_t heard);
+void session_acknowledge(struct objects *objects, struct session *session, uint64_t confirmed,
+                         uint64_t late_ack);
 bool session_is_full(const struct session *session); // no further response can be cached
 // Returns the cached response to an executed call. Returns NULL if the caller has acknowledged the
 // call's latest response, which may have been OBJECTS_WAITING.
-const struct kept *session_kept(const struct session *session, uint64_t number);
+const struct cached_response *session_cached_response(const struct session *session,
+                                                      uint64_t number);
 // Records the next call as executed and caches its response.
-void session_keep(struct objects *objects, struct session *session, const struct kept *kept,
-                  struct span value);
+void session_cache_response(struct objects *objects, struct session *session,
+                            const struct cached_response *cached, struct span value);
 // Counts a newly blocked call. The first blocked call starts the `lines` lease.
 void session_wait(struct objects *objects, struct session *session);
 // Restarts the expired `lines` lease if the session still has blocked calls.
-void session_wait_anew(struct objects *objects, struct session *session);
+void session_restart_wait_ttl(struct objects *objects, struct session *session);
 // Completes a blocked call: caches the final response and reports the response to `on_answer`.
-void session_answer(struct objects *objects, uint64_t id, uint64_t number, int result,
-                    struct span value);
+void session_complete_blocked(struct objects *objects, uint64_t id, uint64_t number, int result,
+                              struct span value);
 
 // Snapshot loading. A session record is followed by its response records, which apply to the
 // session loaded last. Each function returns false for an invalid record.
 #define RECORD_SESSION 'S'
-#define RECORD_ANSWER 'A'
+#define RECORD_RESPONSE 'A'
 #define RECORD_LATE 'L'
 bool session_load(struct objects *objects, struct span record, uint64_t *answers);
-bool session_load_answer(struct objects *objects, struct span record);
+bool session_load_response(struct objects *objects, struct span record);
 bool session_load_late(struct objects *objects, struct span record);
 
 #endif

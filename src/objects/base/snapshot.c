@@ -14,7 +14,7 @@ static void add_record(struct snapshot *snapshot, struct buffer *to)
 {
     struct span record = {snapshot->record.bytes, snapshot->record.len};
     bytes_add_span(to, record);
-    snapshot->sum += span_hash(record);
+    snapshot->checksum += span_hash(record);
     snapshot->record.len = 0;
 }
 
@@ -26,47 +26,48 @@ void snapshot_begin(struct snapshot *snapshot, struct span head)
     snapshot->is_running = true;
 }
 
-void snapshot_add(struct snapshot *snapshot, struct part *part)
+void snapshot_add(struct snapshot *snapshot, struct snapshot_part *part)
 {
-    snapshot->slots = memory_room(snapshot->memory, snapshot->slots, &snapshot->room,
-                                  snapshot->count + 1, sizeof *snapshot->slots);
-    snapshot->slots[snapshot->count++] = (struct slot){part, {.memory = snapshot->memory}};
-    part->place = snapshot->count;
+    snapshot->slots = allocator_reserve(snapshot->allocator, snapshot->slots, &snapshot->capacity,
+                                        snapshot->count + 1, sizeof *snapshot->slots);
+    snapshot->slots[snapshot->count++] =
+        (struct snapshot_slot){part, {.allocator = snapshot->allocator}};
+    part->position = snapshot->count;
 }
 
-void snapshot_set_aside(struct snapshot *snapshot, struct part *part)
+void snapshot_copy_part(struct snapshot *snapshot, struct snapshot_part *part)
 {
-    uint32_t place = part->place - 1;
-    struct slot *slot = &snapshot->slots[place];
-    uint64_t at = place == snapshot->next ? snapshot->at : 0;
+    uint32_t position = part->position - 1;
+    struct snapshot_slot *slot = &snapshot->slots[position];
+    uint64_t at = position == snapshot->next ? snapshot->at : 0;
     while (part->write(part, &at, &snapshot->record)) {
-        add_record(snapshot, &slot->aside);
+        add_record(snapshot, &slot->copied);
     }
-    if (place == snapshot->next) {
+    if (position == snapshot->next) {
         snapshot->at = 0;
     }
-    part->place = 0;
+    part->position = 0;
     slot->part = NULL;
 }
 
 // Writes the next piece of the current part. Returns false when the part is finished.
-static bool write_part(struct snapshot *snapshot, struct slot *slot)
+static bool write_part(struct snapshot *snapshot, struct snapshot_slot *slot)
 {
     if (slot->part != NULL) {
         if (slot->part->write(slot->part, &snapshot->at, &snapshot->record)) {
             add_record(snapshot, &snapshot->out);
             return true;
         }
-        slot->part->place = 0;
+        slot->part->position = 0;
         return false;
     }
-    size_t left = slot->aside.len - (size_t)snapshot->at, piece = smaller(left, PIECE);
+    size_t left = slot->copied.len - (size_t)snapshot->at, piece = smaller(left, PIECE);
     if (piece > 0) { // 0 if the part was touched after its last record was written
-        bytes_add(&snapshot->out, (struct span){slot->aside.bytes + snapshot->at, piece});
+        bytes_add(&snapshot->out, (struct span){slot->copied.bytes + snapshot->at, piece});
     }
     snapshot->at += piece;
     if (piece == left) {
-        bytes_free(&slot->aside);
+        bytes_free(&slot->copied);
     }
     return piece < left;
 }
@@ -80,9 +81,9 @@ static void write_some(struct snapshot *snapshot)
         }
         return;
     }
-    uint64_t sum = snapshot->sum;
-    *bytes_more(&snapshot->record, 1) = SNAPSHOT_END;
-    bytes_add_number(&snapshot->record, sum);
+    uint64_t checksum = snapshot->checksum;
+    *bytes_extend(&snapshot->record, 1) = SNAPSHOT_END;
+    bytes_add_varint(&snapshot->record, checksum);
     add_record(snapshot, &snapshot->out);
     snapshot->is_running = false;
 }
@@ -121,16 +122,16 @@ void snapshot_end(struct snapshot *snapshot)
 {
     for (uint32_t i = snapshot->next; i < snapshot->count; i++) {
         if (snapshot->slots[i].part != NULL) {
-            snapshot->slots[i].part->place = 0;
+            snapshot->slots[i].part->position = 0;
         }
-        bytes_free(&snapshot->slots[i].aside);
+        bytes_free(&snapshot->slots[i].copied);
     }
-    memory_free(snapshot->memory, snapshot->slots);
+    allocator_free(snapshot->allocator, snapshot->slots);
     bytes_free(&snapshot->record);
     bytes_free(&snapshot->out);
     *snapshot = (struct snapshot){
-        .memory = snapshot->memory,
-        .record.memory = snapshot->memory,
-        .out.memory = snapshot->memory,
+        .allocator = snapshot->allocator,
+        .record.allocator = snapshot->allocator,
+        .out.allocator = snapshot->allocator,
     };
 }

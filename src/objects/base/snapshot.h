@@ -3,47 +3,47 @@
 // call snapshot_touch() before modifying a part, which serializes the part's unwritten records to
 // memory (copy-on-write). A snapshot is a sequence of length-prefixed records; the last record
 // holds a checksum of all the others.
-#ifndef OBJECTS_SNAPSHOT_H
-#define OBJECTS_SNAPSHOT_H
+#ifndef OBJECTS_BASE_SNAPSHOT_H
+#define OBJECTS_BASE_SNAPSHOT_H
 
 #include "bytes.h"
 
 // Embedded as the first member of struct session and struct object.
-struct part {
+struct snapshot_part {
     // Encodes the part's next record, or returns false if none remains. *at is the function's own
     // cursor, initially 0.
-    bool (*write)(const struct part *part, uint64_t *at, struct buffer *record);
-    uint32_t place; // slot index + 1; 0: the part is not waiting to be written
+    bool (*write)(const struct snapshot_part *part, uint64_t *at, struct buffer *record);
+    uint32_t position; // slot index + 1; 0: the part is not waiting to be written
 };
 
-struct slot {
-    struct part *part; // NULL: the part's remaining records are in `aside`
-    struct buffer aside;
+struct snapshot_slot {
+    struct snapshot_part *part; // NULL: the part's remaining records are in `aside`
+    struct buffer copied;
 };
 
 struct snapshot {
-    const struct memory *memory;
-    struct slot *slots;
-    uint32_t count, room, next; // `next`: the slot being written
-    uint64_t at;                // cursor in that slot's part, or offset in its `aside` buffer
-    struct buffer record, out;  // the bytes of `out` from `given` on have not been consumed yet
+    const struct allocator *allocator;
+    struct snapshot_slot *slots;
+    uint32_t count, capacity, next; // `next`: the slot being written
+    uint64_t at;                    // cursor in that slot's part, or offset in its `aside` buffer
+    struct buffer record, out;      // the bytes of `out` from `given` on have not been consumed yet
     size_t given;
-    uint64_t sum;
+    uint64_t checksum;
     bool is_running; // more records remain to be added to `out`
 };
 
 #define SNAPSHOT_END '.' // type byte of the last record, which holds the checksum
 
 void snapshot_begin(struct snapshot *snapshot, struct span head);
-void snapshot_add(struct snapshot *snapshot, struct part *part);
+void snapshot_add(struct snapshot *snapshot, struct snapshot_part *part);
 size_t snapshot_next(struct snapshot *snapshot, uint8_t *buffer, size_t size);
 void snapshot_end(struct snapshot *snapshot); // frees the buffers; aborts an unfinished snapshot
 
-void snapshot_set_aside(struct snapshot *snapshot, struct part *part);
-static inline void snapshot_touch(struct snapshot *snapshot, struct part *part)
+void snapshot_copy_part(struct snapshot *snapshot, struct snapshot_part *part);
+static inline void snapshot_touch(struct snapshot *snapshot, struct snapshot_part *part)
 {
-    if (part->place != 0) {
-        snapshot_set_aside(snapshot, part);
+    if (part->position != 0) {
+        snapshot_copy_part(snapshot, part);
     }
 }
 

@@ -3,14 +3,14 @@
 
 #include <string.h>
 
-void tell_answer(const struct objects *objects, const struct objects_answer *answer)
+void reply_emit_response(const struct objects *objects, const struct objects_response *answer)
 {
     if (objects->config.on_answer != NULL) {
         objects->config.on_answer(objects->config.context, answer);
     }
 }
 
-void tell_change(const struct objects *objects, const struct object *object, struct span key)
+void reply_emit_change(const struct objects *objects, const struct object *object, struct span key)
 {
     char text[OBJECTS_KEY_MAX + 1];
     if (objects->config.on_change == NULL) {

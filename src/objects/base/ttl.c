@@ -7,160 +7,159 @@
 
 // --- Min-heap ordered by due_ns ----------------------------------------------------------------
 
-static void set_place(struct leases *leases, uint32_t place, struct lease *lease)
+static void set_place(struct ttl_heap *ttls, uint32_t position, struct ttl *ttl)
 {
-    leases->heap[place] = lease;
-    lease->at = place + 1;
+    ttls->heap[position] = ttl;
+    ttl->at = position + 1;
 }
 
-static void move_up(struct leases *leases, uint32_t place, struct lease *lease)
+static void move_up(struct ttl_heap *ttls, uint32_t position, struct ttl *ttl)
 {
-    while (place > 0 && leases->heap[(place - 1) / 2]->due_ns > lease->due_ns) {
-        set_place(leases, place, leases->heap[(place - 1) / 2]);
-        place = (place - 1) / 2;
+    while (position > 0 && ttls->heap[(position - 1) / 2]->due_ns > ttl->due_ns) {
+        set_place(ttls, position, ttls->heap[(position - 1) / 2]);
+        position = (position - 1) / 2;
     }
-    set_place(leases, place, lease);
+    set_place(ttls, position, ttl);
 }
 
-static void move_down(struct leases *leases, uint32_t place, struct lease *lease)
+static void move_down(struct ttl_heap *ttls, uint32_t position, struct ttl *ttl)
 {
-    for (uint32_t next; (next = 2 * place + 1) < leases->count; place = next) {
-        if (next + 1 < leases->count &&
-            leases->heap[next + 1]->due_ns < leases->heap[next]->due_ns) {
+    for (uint32_t next; (next = 2 * position + 1) < ttls->count; position = next) {
+        if (next + 1 < ttls->count && ttls->heap[next + 1]->due_ns < ttls->heap[next]->due_ns) {
             next++;
         }
-        if (leases->heap[next]->due_ns >= lease->due_ns) {
+        if (ttls->heap[next]->due_ns >= ttl->due_ns) {
             break;
         }
-        set_place(leases, place, leases->heap[next]);
+        set_place(ttls, position, ttls->heap[next]);
     }
-    set_place(leases, place, lease);
+    set_place(ttls, position, ttl);
 }
 
 // --- Expiry times ------------------------------------------------------------------------------
 
-static int64_t due_of(const struct lease *lease)
+static int64_t due_of(const struct ttl *ttl)
 {
-    if (lease->is_ending) {
-        return lease->due_ns;
+    if (ttl->is_expiring) {
+        return ttl->due_ns;
     }
-    const struct signs *signs = lease->signs;
+    const struct keepalive *keepalive = ttl->keepalive;
     int64_t since_ns =
-        signs != NULL && signs->at_ns > lease->since_ns ? signs->at_ns : lease->since_ns;
-    return since_ns + lease->ttl_ms * NS_PER_MS;
+        keepalive != NULL && keepalive->at_ns > ttl->since_ns ? keepalive->at_ns : ttl->since_ns;
+    return since_ns + ttl->ttl_ms * NS_PER_MS;
 }
 
-static void start(struct leases *leases, struct lease *lease)
+static void start(struct ttl_heap *ttls, struct ttl *ttl)
 {
-    lease->is_ending = false;
-    lease->since_ns = leases->now_ns;
-    lease->due_ns = leases->now_ns + lease->ttl_ms * NS_PER_MS;
+    ttl->is_expiring = false;
+    ttl->since_ns = ttls->now_ns;
+    ttl->due_ns = ttls->now_ns + ttl->ttl_ms * NS_PER_MS;
 }
 
 // --- Starting and ending leases ----------------------------------------------------------------
 
-static void link_to_session(struct lease *lease)
+static void link_to_session(struct ttl *ttl)
 {
-    struct signs *signs = lease->signs;
-    if (signs == NULL || lease->object == NULL) {
-        lease->link = NULL;
+    struct keepalive *keepalive = ttl->keepalive;
+    if (keepalive == NULL || ttl->object == NULL) {
+        ttl->link = NULL;
         return;
     }
-    lease->next = signs->first;
-    lease->link = &signs->first;
-    if (lease->next != NULL) {
-        lease->next->link = &lease->next;
+    ttl->next = keepalive->first;
+    ttl->link = &keepalive->first;
+    if (ttl->next != NULL) {
+        ttl->next->link = &ttl->next;
     }
-    signs->first = lease;
+    keepalive->first = ttl;
 }
 
-void lease_begin(struct leases *leases, struct lease *lease)
+void ttl_begin(struct ttl_heap *ttls, struct ttl *ttl)
 {
-    link_to_session(lease);
-    start(leases, lease);
-    lease->at = 0;
-    if (lease->ttl_ms > 0) {
-        leases->heap = memory_room(leases->memory, leases->heap, &leases->room, leases->count + 1,
-                                   sizeof(struct lease *));
-        move_up(leases, leases->count++, lease);
-    }
-}
-
-static void leave_heap(struct leases *leases, const struct lease *lease)
-{
-    uint32_t place = lease->at - 1;
-    struct lease *last = leases->heap[--leases->count];
-    if (last != lease) {
-        move_up(leases, place, last);
-        move_down(leases, last->at - 1, last);
+    link_to_session(ttl);
+    start(ttls, ttl);
+    ttl->at = 0;
+    if (ttl->ttl_ms > 0) {
+        ttls->heap = allocator_reserve(ttls->allocator, ttls->heap, &ttls->capacity,
+                                       ttls->count + 1, sizeof(struct ttl *));
+        move_up(ttls, ttls->count++, ttl);
     }
 }
 
-void lease_end(struct leases *leases, struct lease *lease)
+static void leave_heap(struct ttl_heap *ttls, const struct ttl *ttl)
 {
-    if (lease->link != NULL) {
-        *lease->link = lease->next;
-        if (lease->next != NULL) {
-            lease->next->link = lease->link;
+    uint32_t position = ttl->at - 1;
+    struct ttl *last = ttls->heap[--ttls->count];
+    if (last != ttl) {
+        move_up(ttls, position, last);
+        move_down(ttls, last->at - 1, last);
+    }
+}
+
+void ttl_end(struct ttl_heap *ttls, struct ttl *ttl)
+{
+    if (ttl->link != NULL) {
+        *ttl->link = ttl->next;
+        if (ttl->next != NULL) {
+            ttl->next->link = ttl->link;
         }
     }
-    if (lease->at != 0) {
-        leave_heap(leases, lease);
+    if (ttl->at != 0) {
+        leave_heap(ttls, ttl);
     }
-    if (lease->is_ending && lease->signs != NULL) {
-        lease->signs->ending--;
+    if (ttl->is_expiring && ttl->keepalive != NULL) {
+        ttl->keepalive->expiring_count--;
     }
-    *lease = (struct lease){0};
+    *ttl = (struct ttl){0};
 }
 
 // --- Timekeeping on the leader -----------------------------------------------------------------
 
-void lease_set_time(struct leases *leases, int64_t now_ns)
+void ttl_set_time(struct ttl_heap *ttls, int64_t now_ns)
 {
-    if (now_ns > leases->now_ns) {
-        leases->now_ns = now_ns;
+    if (now_ns > ttls->now_ns) {
+        ttls->now_ns = now_ns;
     }
 }
 
-void lease_begin_all(struct leases *leases, uint64_t term)
+void ttl_restart_all(struct ttl_heap *ttls, uint64_t term)
 {
-    bool is_same_term = term == leases->term;
-    leases->term = term;
-    for (uint32_t i = 0; i < leases->count; i++) {
-        struct lease *lease = leases->heap[i];
-        if (lease->is_ending && is_same_term) {
+    bool is_same_term = term == ttls->term;
+    ttls->term = term;
+    for (uint32_t i = 0; i < ttls->count; i++) {
+        struct ttl *ttl = ttls->heap[i];
+        if (ttl->is_expiring && is_same_term) {
             continue;
         }
-        if (lease->is_ending && lease->signs != NULL) {
-            lease->signs->ending--;
+        if (ttl->is_expiring && ttl->keepalive != NULL) {
+            ttl->keepalive->expiring_count--;
         }
-        start(leases, lease);
+        start(ttls, ttl);
     }
-    for (uint32_t place = leases->count / 2; place > 0; place--) {
-        move_down(leases, place - 1, leases->heap[place - 1]);
+    for (uint32_t position = ttls->count / 2; position > 0; position--) {
+        move_down(ttls, position - 1, ttls->heap[position - 1]);
     }
 }
 
-struct lease *lease_first(struct leases *leases)
+struct ttl *ttl_first(struct ttl_heap *ttls)
 {
-    while (leases->count > 0) {
-        struct lease *lease = leases->heap[0];
-        int64_t due_ns = due_of(lease);
-        if (due_ns == lease->due_ns) {
-            return lease;
+    while (ttls->count > 0) {
+        struct ttl *ttl = ttls->heap[0];
+        int64_t due_ns = due_of(ttl);
+        if (due_ns == ttl->due_ns) {
+            return ttl;
         }
-        lease->due_ns = due_ns; // keepalives have extended the lease
-        move_down(leases, 0, lease);
+        ttl->due_ns = due_ns; // keepalives have extended the lease
+        move_down(ttls, 0, ttl);
     }
     return NULL;
 }
 
-void lease_propose_end(struct leases *leases, struct lease *lease, int64_t again_ns)
+void ttl_mark_expiring(struct ttl_heap *ttls, struct ttl *ttl, int64_t again_ns)
 {
-    if (!lease->is_ending && lease->signs != NULL) {
-        lease->signs->ending++;
+    if (!ttl->is_expiring && ttl->keepalive != NULL) {
+        ttl->keepalive->expiring_count++;
     }
-    lease->is_ending = true;
-    lease->due_ns = again_ns;
-    move_down(leases, lease->at - 1, lease);
+    ttl->is_expiring = true;
+    ttl->due_ns = again_ns;
+    move_down(ttls, ttl->at - 1, ttl);
 }

@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: MIT
 // The interface that each object type ("kind") implements, and the call context that its operations
 // receive.
-#ifndef OBJECTS_KIND_H
-#define OBJECTS_KIND_H
+#ifndef OBJECTS_BASE_TYPE_H
+#define OBJECTS_BASE_TYPE_H
 
 #include "objects_state.h"
 
-struct options {
+struct call_options {
     uint32_t ttl_ms; // 0: not specified
     bool is_for_session, waits;
 };
@@ -15,7 +15,7 @@ struct argument {
     struct span item;
     struct span content; // the contents of a string, array or map
     int64_t number;      // an integer, a boolean, or the element count of an array or map
-    struct options options;
+    struct call_options options;
 };
 
 struct call {
@@ -23,11 +23,11 @@ struct call {
     struct object *object;   // a read of a missing object gets a temporary empty object
     struct session *session; // NULL: a read without a session
     uint64_t number;
-    bool is_too_many; // the object is new and exceeds a limit, so the object must stay empty
-    uint32_t count;   // number of arguments given
+    bool is_over_limit; // the object is new and exceeds a limit, so the object must stay empty
+    uint32_t count;     // number of arguments given
     // OBJECTS_ARGUMENTS_MAX slots. The slot of a repeated argument holds its last occurrence.
     struct argument *arguments;
-    struct span rest; // with is_many: the encoded items of all occurrences of the last argument
+    struct span rest; // with is_variadic: the encoded items of all occurrences of the last argument
     uint32_t rest_count;
 };
 
@@ -35,11 +35,11 @@ struct call {
 typedef int call_fn(struct call *call);
 
 struct operation {
-    struct objects_operation row;
+    struct objects_operation spec;
     call_fn *run;
 };
 
-struct kind {
+struct object_type {
     const char *name;
     const struct operation *operations;
     uint32_t count;
@@ -52,11 +52,11 @@ struct kind {
     // false means an invalid record.
     bool (*write)(const struct object *object, uint32_t *at, struct buffer *record);
     bool (*load)(struct objects *objects, struct object *object, uint32_t nth, struct span record);
-    bool (*may_be_waited_for)(const struct object *object); // NULL: calls never block on this type
-    // find_lease() returns the lease of a key or of the whole object, or NULL. on_lease_over()
+    bool (*can_block)(const struct object *object); // NULL: calls never block on this type
+    // find_ttl() returns the lease of a key or of the whole object, or NULL. on_ttl_expired()
     // handles the expiry of that lease.
-    struct lease *(*find_lease)(struct object *object, struct span key);
-    void (*on_lease_over)(struct objects *objects, struct lease *lease);
+    struct ttl *(*find_ttl)(struct object *object, struct span key);
+    void (*on_ttl_expired)(struct objects *objects, struct ttl *ttl);
 };
 
 // Returns whether `more` additional bytes fit within the memory limit.
@@ -66,14 +66,14 @@ static inline bool has_memory(const struct objects *objects, size_t more)
 }
 
 // Returns whether the call may add `more` bytes to its object.
-static inline bool has_room(const struct call *call, size_t more)
+static inline bool call_may_grow(const struct call *call, size_t more)
 {
-    return !call->is_too_many && (more == 0 || has_memory(call->objects, more));
+    return !call->is_over_limit && (more == 0 || has_memory(call->objects, more));
 }
 
 // Updates the memory accounting: `came` bytes were added to the object and `went` bytes removed.
-static inline void count_bytes(struct objects *objects, struct object *object, size_t came,
-                               size_t went)
+static inline void account_bytes(struct objects *objects, struct object *object, size_t came,
+                                 size_t went)
 {
     object->bytes += came - went;
     objects->bytes += came - went;

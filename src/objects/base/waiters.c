@@ -11,20 +11,21 @@ bool waiters_add(struct objects *objects, struct object *object, struct session 
     if (session->waiting + session->late_count >= OBJECTS_WAITING_MAX) {
         return false;
     }
-    object->waiters = memory_room(&objects->memory, object->waiters, &object->waiters_room,
-                                  object->waiting + 1, sizeof *waiter);
+    object->waiters =
+        allocator_reserve(&objects->allocator, object->waiters, &object->waiters_capacity,
+                          object->waiting + 1, sizeof *waiter);
     object->waiters[object->waiting++] = *waiter;
     session_wait(objects, session);
     return true;
 }
 
-static void leave(struct object *object, uint32_t place)
+static void leave(struct object *object, uint32_t position)
 {
-    struct waiter *waiter = &object->waiters[place];
-    memmove(waiter, waiter + 1, (--object->waiting - place) * sizeof *waiter);
+    struct waiter *waiter = &object->waiters[position];
+    memmove(waiter, waiter + 1, (--object->waiting - position) * sizeof *waiter);
 }
 
-bool waiters_take(struct object *object, struct waiter *first)
+bool waiters_dequeue(struct object *object, struct waiter *first)
 {
     if (object->waiting == 0) {
         return false;
@@ -40,14 +41,15 @@ int waiters_withdraw(struct objects *objects, struct object *object, uint64_t se
     for (uint32_t i = 0; i < object->waiting; i++) {
         if (object->waiters[i].session == session && object->waiters[i].number == number) {
             leave(object, i);
-            session_answer(objects, session, number, OBJECTS_NONE, (struct span){0});
+            session_complete_blocked(objects, session, number, OBJECTS_NONE, (struct span){0});
             return OBJECTS_DONE;
         }
     }
     return OBJECTS_NONE;
 }
 
-void waiters_end(struct objects *objects, struct object *object, uint64_t session, uint64_t last)
+void waiters_cancel_session(struct objects *objects, struct object *object, uint64_t session,
+                            uint64_t last)
 {
     for (uint32_t i = 0; i < object->waiting;) {
         struct waiter waiter = object->waiters[i];
@@ -73,19 +75,19 @@ bool waiters_forget(struct object *object, uint64_t session)
 
 void waiters_free(struct objects *objects, struct object *object)
 {
-    memory_free(&objects->memory, object->waiters);
+    allocator_free(&objects->allocator, object->waiters);
 }
 
-bool waiters_write(const struct object *object, uint32_t place, struct buffer *record)
+bool waiters_write(const struct object *object, uint32_t position, struct buffer *record)
 {
-    if (place >= object->waiting) {
+    if (position >= object->waiting) {
         return false;
     }
-    const struct waiter *waiter = &object->waiters[place];
-    *bytes_more(record, 1) = RECORD_WAITER;
-    bytes_add_number(record, waiter->session);
-    bytes_add_number(record, waiter->number);
-    bytes_add_number(record, waiter->ttl_ms);
+    const struct waiter *waiter = &object->waiters[position];
+    *bytes_extend(record, 1) = RECORD_WAITER;
+    bytes_add_varint(record, waiter->session);
+    bytes_add_varint(record, waiter->number);
+    bytes_add_varint(record, waiter->ttl_ms);
     return true;
 }
 
@@ -93,8 +95,8 @@ bool waiters_load(struct objects *objects, struct object *object, struct span re
 {
     struct waiter waiter;
     uint64_t ttl_ms;
-    if (!span_take_number(&record, &waiter.session) || !span_take_number(&record, &waiter.number) ||
-        !span_take_number(&record, &ttl_ms) || ttl_ms > UINT32_MAX || record.len > 0) {
+    if (!span_take_varint(&record, &waiter.session) || !span_take_varint(&record, &waiter.number) ||
+        !span_take_varint(&record, &ttl_ms) || ttl_ms > UINT32_MAX || record.len > 0) {
         return false;
     }
     waiter.ttl_ms = (uint32_t)ttl_ms;

@@ -11,7 +11,7 @@ static int get(struct call *call)
 
 static int set(struct call *call)
 {
-    if (!has_room(call, 0)) {
+    if (!call_may_grow(call, 0)) {
         return OBJECTS_FULL;
     }
     call->object->number = call->arguments[0].number;
@@ -21,7 +21,7 @@ static int set(struct call *call)
 static int add(struct call *call)
 {
     int64_t *number = &call->object->number, more = call->arguments[0].number;
-    if (!has_room(call, 0)) {
+    if (!call_may_grow(call, 0)) {
         return OBJECTS_FULL;
     }
     if (more < 0 ? *number < INT64_MIN - more : *number > INT64_MAX - more) {
@@ -58,7 +58,7 @@ static bool write(const struct object *object, uint32_t *at, struct buffer *reco
     if ((*at)++ > 0) {
         return false;
     }
-    bytes_add_number(record, (uint64_t)object->number);
+    bytes_add_varint(record, (uint64_t)object->number);
     return true;
 }
 
@@ -66,14 +66,14 @@ static bool load(struct objects *objects, struct object *object, uint32_t nth, s
 {
     (void)objects;
     uint64_t number;
-    if (nth > 0 || !span_take_number(&record, &number) || record.len > 0) {
+    if (nth > 0 || !span_take_varint(&record, &number) || record.len > 0) {
         return false;
     }
     object->number = (int64_t)number;
     return true;
 }
 
-const struct kind kind_counter = {
+const struct object_type type_counter = {
     .name = "counter",
     .operations = operations,
     .count = sizeof operations / sizeof *operations,

@@ -10,10 +10,10 @@
 
 static void count_own_bytes(struct objects *objects, struct object *object)
 {
-    int64_t now = object->ops->bytes != NULL ? object->ops->bytes(object->own) : 0;
+    int64_t now = object->ops->bytes != NULL ? object->ops->bytes(object->custom) : 0;
     size_t bytes = now > 0 ? (size_t)now : 0;
-    count_bytes(objects, object, bytes, object->own_bytes);
-    object->own_bytes = bytes;
+    account_bytes(objects, object, bytes, object->custom_bytes);
+    object->custom_bytes = bytes;
 }
 
 // Copies the application's response to objects->reply in canonical encoding. A response that is not
@@ -22,9 +22,9 @@ static int take_answer(struct objects *objects, int result, size_t len)
 {
     struct span answer = {objects->request.bytes, len};
     struct buffer *reply = &objects->reply;
-    uint8_t *to = bytes_more(reply, OBJECTS_ANSWER_MAX);
-    const uint8_t *end = len <= OBJECTS_ANSWER_MAX && len > 0
-                             ? value_write(&answer, to, to + OBJECTS_ANSWER_MAX)
+    uint8_t *to = bytes_extend(reply, OBJECTS_RESPONSE_MAX);
+    const uint8_t *end = len <= OBJECTS_RESPONSE_MAX && len > 0
+                             ? canonical_write(&answer, to, to + OBJECTS_RESPONSE_MAX)
                              : NULL;
     reply->len = end != NULL && answer.len == 0 ? (size_t)(end - reply->bytes) : 0;
     return result >= OBJECTS_DONE && result <= OBJECTS_BAD ? result : OBJECTS_BAD;
@@ -33,38 +33,38 @@ static int take_answer(struct objects *objects, int result, size_t len)
 static uint8_t *room_for_answer(struct objects *objects)
 {
     objects->request.len = 0;
-    return bytes_more(&objects->request, OBJECTS_ANSWER_MAX);
+    return bytes_extend(&objects->request, OBJECTS_RESPONSE_MAX);
 }
 
 static bool is_value(struct span command)
 {
     struct span value;
-    return value_take(&command, &value) && command.len == 0;
+    return canonical_take(&command, &value) && command.len == 0;
 }
 
-int own_apply(struct objects *objects, struct object *object, struct span command)
+int custom_apply(struct objects *objects, struct object *object, struct span command)
 {
-    size_t len = OBJECTS_ANSWER_MAX;
+    size_t len = OBJECTS_RESPONSE_MAX;
     if (!is_value(command)) {
         return OBJECTS_BAD;
     }
-    int result = object->ops->apply(object->own, (int)objects->version, command.at, command.len,
+    int result = object->ops->apply(object->custom, (int)objects->version, command.at, command.len,
                                     room_for_answer(objects), &len);
     count_own_bytes(objects, object);
     return take_answer(objects, result, len);
 }
 
-int own_peek(struct objects *objects, struct object *object, struct span command)
+int custom_peek(struct objects *objects, struct object *object, struct span command)
 {
-    size_t len = OBJECTS_ANSWER_MAX;
+    size_t len = OBJECTS_RESPONSE_MAX;
     if (object->ops->peek == NULL || !is_value(command)) {
         return OBJECTS_BAD;
     }
     // `command` is copied because it may lie in the buffer that receives the response.
-    struct buffer query = {.memory = &objects->memory};
+    struct buffer query = {.allocator = &objects->allocator};
     bytes_add(&query, command);
     int result =
-        object->ops->peek(object->own, query.bytes, query.len, room_for_answer(objects), &len);
+        object->ops->peek(object->custom, query.bytes, query.len, room_for_answer(objects), &len);
     bytes_free(&query);
     return take_answer(objects, result, len);
 }
@@ -96,7 +96,7 @@ static bool write(const struct object *object, uint32_t *at, struct buffer *reco
         return false;
     }
     if (object->ops->save != NULL) {
-        object->ops->save(object->own, write_bytes, record);
+        object->ops->save(object->custom, write_bytes, record);
     }
     return true;
 }
@@ -113,15 +113,15 @@ static int read_bytes(void *from, void *bytes, size_t len)
 
 static bool load(struct objects *objects, struct object *object, uint32_t nth, struct span record)
 {
-    if (nth > 0 ||
-        (object->ops->load != NULL && object->ops->load(object->own, read_bytes, &record) != 0)) {
+    if (nth > 0 || (object->ops->load != NULL &&
+                    object->ops->load(object->custom, read_bytes, &record) != 0)) {
         return false;
     }
     count_own_bytes(objects, object);
     return record.len == 0;
 }
 
-const struct kind kind_own = {
+const struct object_type type_custom = {
     .name = "",
     .is_empty = is_empty,
     .clear = clear,
@@ -129,16 +129,16 @@ const struct kind kind_own = {
     .load = load,
 };
 
-bool objects_add_kind(struct objects *objects, const char *name, const struct objects_own_ops *ops,
-                      void *object)
+bool objects_add_custom(struct objects *objects, const char *name,
+                        const struct objects_custom_ops *ops, void *object)
 {
     struct span text = span_of(name);
     if (!text_is_name(text) || strchr(name, '/') != NULL || registry_find(objects, text) != NULL) {
         return false;
     }
-    struct object *added = registry_add(objects, &kind_own, text);
+    struct object *added = registry_add(objects, &type_custom, text);
     added->ops = ops;
-    added->own = object;
+    added->custom = object;
     count_own_bytes(objects, added);
     return true;
 }

@@ -15,106 +15,106 @@ static size_t cost_of(struct span pairs, uint32_t count)
     return pairs.len + (size_t)count * ENTRY_COST;
 }
 
-static size_t cost_of_entry(const struct entry *entry)
+static size_t cost_of_entry(const struct map_entry *entry)
 {
-    return entry->key.len + entry->value.len + ENTRY_COST + (entry->lease != NULL ? LEASE_COST : 0);
+    return entry->key.len + entry->value.len + ENTRY_COST + (entry->ttl != NULL ? LEASE_COST : 0);
 }
 
 // --- Entries and their leases ------------------------------------------------------------------
 
-static void end_lease(struct objects *objects, struct entry *entry)
+static void end_lease(struct objects *objects, struct map_entry *entry)
 {
-    if (entry->lease != NULL) {
-        lease_end(&objects->leases, entry->lease);
-        memory_free(&objects->memory, entry->lease);
-        entry->lease = NULL;
+    if (entry->ttl != NULL) {
+        ttl_end(&objects->ttls, entry->ttl);
+        allocator_free(&objects->allocator, entry->ttl);
+        entry->ttl = NULL;
     }
 }
 
-static void take_out(struct objects *objects, struct object *dict, uint32_t place)
+static void take_out(struct objects *objects, struct object *dict, uint32_t position)
 {
-    struct entry *entry = &dict->catalog.entries[place];
-    count_bytes(objects, dict, 0, cost_of_entry(entry));
+    struct map_entry *entry = &dict->map.entries[position];
+    account_bytes(objects, dict, 0, cost_of_entry(entry));
     end_lease(objects, entry);
-    catalog_remove(&objects->memory, &dict->catalog, place);
+    ordered_map_remove(&objects->allocator, &dict->map, position);
 }
 
 // `lease` is a template for the entry's lease; token 0 means no lease.
 static void put(struct objects *objects, struct object *dict, struct span key, struct span value,
-                const struct lease *lease)
+                const struct ttl *ttl)
 {
-    uint32_t place = catalog_find(&dict->catalog, key);
-    struct entry *entry;
-    if (place == CATALOG_END) {
-        entry = catalog_add(&objects->memory, &dict->catalog, key);
+    uint32_t position = ordered_map_find(&dict->map, key);
+    struct map_entry *entry;
+    if (position == ORDERED_MAP_END) {
+        entry = ordered_map_add(&objects->allocator, &dict->map, key);
     } else {
-        entry = &dict->catalog.entries[place];
-        count_bytes(objects, dict, 0, cost_of_entry(entry));
+        entry = &dict->map.entries[position];
+        account_bytes(objects, dict, 0, cost_of_entry(entry));
         end_lease(objects, entry);
-        cell_free(&objects->memory, &entry->value);
+        cell_free(&objects->allocator, &entry->value);
     }
-    entry->value = cell_new(&objects->memory, value);
-    if (lease->token != 0) {
-        entry->lease = memory_new(&objects->memory, sizeof *lease);
-        *entry->lease = *lease;
-        entry->lease->object = dict;
-        entry->lease->place = (uint32_t)(entry - dict->catalog.entries);
-        lease_begin(&objects->leases, entry->lease);
+    entry->value = cell_new(&objects->allocator, value);
+    if (ttl->token != 0) {
+        entry->ttl = allocator_new(&objects->allocator, sizeof *ttl);
+        *entry->ttl = *ttl;
+        entry->ttl->object = dict;
+        entry->ttl->position = (uint32_t)(entry - dict->map.entries);
+        ttl_begin(&objects->ttls, entry->ttl);
     }
-    count_bytes(objects, dict, cost_of_entry(entry), 0);
+    account_bytes(objects, dict, cost_of_entry(entry), 0);
 }
 
 static void clear(struct objects *objects, struct object *dict)
 {
-    const struct catalog *catalog = &dict->catalog;
-    for (uint32_t i = catalog_next(catalog, 0); i != CATALOG_END;
-         i = catalog_next(catalog, i + 1)) {
-        count_bytes(objects, dict, 0, cost_of_entry(&catalog->entries[i]));
-        end_lease(objects, &catalog->entries[i]);
+    const struct ordered_map *map = &dict->map;
+    for (uint32_t i = ordered_map_next(map, 0); i != ORDERED_MAP_END;
+         i = ordered_map_next(map, i + 1)) {
+        account_bytes(objects, dict, 0, cost_of_entry(&map->entries[i]));
+        end_lease(objects, &map->entries[i]);
     }
-    catalog_clear(&objects->memory, &dict->catalog);
+    ordered_map_clear(&objects->allocator, &dict->map);
 }
 
 // --- Read operations ---------------------------------------------------------------------------
 
 static uint32_t find_key(const struct call *call)
 {
-    return catalog_find(&call->object->catalog, call->arguments[0].item);
+    return ordered_map_find(&call->object->map, call->arguments[0].item);
 }
 
-static int reply_entry(struct call *call, uint32_t place)
+static int reply_entry(struct call *call, uint32_t position)
 {
-    reply_value(call, cell_value(&call->object->catalog.entries[place].value));
+    reply_value(call, cell_value(&call->object->map.entries[position].value));
     return OBJECTS_DONE;
 }
 
 static int get(struct call *call)
 {
-    uint32_t place = find_key(call);
-    return place == CATALOG_END ? OBJECTS_NONE : reply_entry(call, place);
+    uint32_t position = find_key(call);
+    return position == ORDERED_MAP_END ? OBJECTS_NONE : reply_entry(call, position);
 }
 
 static int has(struct call *call)
 {
-    reply_truth(call, find_key(call) != CATALOG_END);
+    reply_bool(call, find_key(call) != ORDERED_MAP_END);
     return OBJECTS_DONE;
 }
 
 static int size(struct call *call)
 {
-    reply_number(call, call->object->catalog.count);
+    reply_number(call, call->object->map.count);
     return OBJECTS_DONE;
 }
 
 static int reply_entries(struct call *call, struct page page, bool has_values)
 {
-    const struct catalog *catalog = &call->object->catalog;
-    uint32_t place = catalog_skip(catalog, page.from);
-    for (uint32_t i = 0; i < page.count; i++, place = catalog_next(catalog, place + 1)) {
-        const struct entry *entry = &catalog->entries[place];
+    const struct ordered_map *map = &call->object->map;
+    uint32_t position = ordered_map_skip(map, page.from);
+    for (uint32_t i = 0; i < page.count; i++, position = ordered_map_next(map, position + 1)) {
+        const struct map_entry *entry = &map->entries[position];
         if (!reply_value(call, cell_value(&entry->key)) ||
             (has_values && !reply_value(call, cell_value(&entry->value)))) {
-            return reply_fits(call, i);
+            return reply_too_large(call, i);
         }
     }
     return OBJECTS_DONE;
@@ -122,14 +122,14 @@ static int reply_entries(struct call *call, struct page page, bool has_values)
 
 static int keys(struct call *call)
 {
-    struct page page = reply_page(call, call->object->catalog.count);
+    struct page page = reply_page(call, call->object->map.count);
     reply_array(call, page.count);
     return reply_entries(call, page, false);
 }
 
 static int all(struct call *call)
 {
-    struct page page = reply_page(call, call->object->catalog.count);
+    struct page page = reply_page(call, call->object->map.count);
     reply_map(call, page.count);
     return reply_entries(call, page, true);
 }
@@ -137,43 +137,43 @@ static int all(struct call *call)
 // --- Write operations --------------------------------------------------------------------------
 
 // Builds a lease template from the options in argument number `place`, if that argument was given.
-static struct lease lease_of(const struct call *call, uint32_t place)
+static struct ttl lease_of(const struct call *call, uint32_t position)
 {
-    struct lease lease = {0};
-    if (call->count <= place) {
-        return lease;
+    struct ttl ttl = {0};
+    if (call->count <= position) {
+        return ttl;
     }
-    const struct options *options = &call->arguments[place].options;
-    lease.ttl_ms = options->ttl_ms;
+    const struct call_options *options = &call->arguments[position].options;
+    ttl.ttl_ms = options->ttl_ms;
     if (options->is_for_session) {
-        lease.session = call->session->id;
-        lease.signs = &call->session->signs;
+        ttl.session = call->session->id;
+        ttl.keepalive = &call->session->keepalive;
     }
-    lease.token = options->ttl_ms != 0 || options->is_for_session ? call->objects->index : 0;
-    return lease;
+    ttl.token = options->ttl_ms != 0 || options->is_for_session ? call->objects->index : 0;
+    return ttl;
 }
 
-static int put_one(struct call *call, struct span value, const struct lease *lease)
+static int put_one(struct call *call, struct span value, const struct ttl *ttl)
 {
     struct span key = call->arguments[0].item;
-    if (!has_room(call, cost_of(key, 1) + value.len + LEASE_COST)) {
+    if (!call_may_grow(call, cost_of(key, 1) + value.len + LEASE_COST)) {
         return OBJECTS_FULL;
     }
-    put(call->objects, call->object, key, value, lease);
+    put(call->objects, call->object, key, value, ttl);
     return OBJECTS_DONE;
 }
 
 static int set(struct call *call)
 {
-    struct lease lease = lease_of(call, 2);
-    return put_one(call, call->arguments[1].item, &lease);
+    struct ttl ttl = lease_of(call, 2);
+    return put_one(call, call->arguments[1].item, &ttl);
 }
 
 static int set_new(struct call *call)
 {
-    uint32_t place = find_key(call);
-    if (place != CATALOG_END) {
-        reply_entry(call, place);
+    uint32_t position = find_key(call);
+    if (position != ORDERED_MAP_END) {
+        reply_entry(call, position);
         return OBJECTS_EXISTS;
     }
     return set(call);
@@ -181,32 +181,32 @@ static int set_new(struct call *call)
 
 static int set_if(struct call *call)
 {
-    uint32_t place = find_key(call);
-    if (place == CATALOG_END) {
+    uint32_t position = find_key(call);
+    if (position == ORDERED_MAP_END) {
         return OBJECTS_NONE;
     }
-    const struct entry *entry = &call->object->catalog.entries[place];
+    const struct map_entry *entry = &call->object->map.entries[position];
     if (!span_equal(cell_value(&entry->value), call->arguments[1].item)) {
-        reply_entry(call, place);
+        reply_entry(call, position);
         return OBJECTS_EXISTS;
     }
-    struct lease lease = lease_of(call, 3);
-    return put_one(call, call->arguments[2].item, &lease);
+    struct ttl ttl = lease_of(call, 3);
+    return put_one(call, call->arguments[2].item, &ttl);
 }
 
 static int put_many(struct call *call, bool is_all)
 {
     const struct argument *map = &call->arguments[0];
     struct span pairs = map->content;
-    if (!has_room(call, cost_of(pairs, (uint32_t)map->number))) {
+    if (!call_may_grow(call, cost_of(pairs, (uint32_t)map->number))) {
         return OBJECTS_FULL;
     }
     if (is_all) {
         clear(call->objects, call->object);
     }
     for (int64_t i = 0; i < map->number; i++) {
-        struct span key = value_next(&pairs), value = value_next(&pairs);
-        put(call->objects, call->object, key, value, &(struct lease){0});
+        struct span key = canonical_next(&pairs), value = canonical_next(&pairs);
+        put(call->objects, call->object, key, value, &(struct ttl){0});
     }
     return OBJECTS_DONE;
 }
@@ -223,12 +223,12 @@ static int put_all(struct call *call)
 
 static int take(struct call *call)
 {
-    uint32_t place = find_key(call);
-    if (place == CATALOG_END) {
+    uint32_t position = find_key(call);
+    if (position == ORDERED_MAP_END) {
         return OBJECTS_NONE;
     }
-    reply_entry(call, place);
-    take_out(call->objects, call->object, place);
+    reply_entry(call, position);
+    take_out(call->objects, call->object, position);
     return OBJECTS_DONE;
 }
 
@@ -281,81 +281,81 @@ static const struct operation operations[] = {
 
 static bool is_empty(const struct object *dict)
 {
-    return dict->catalog.count == 0;
+    return dict->map.count == 0;
 }
 
 // A record holds the key, the value and, if the entry has a lease, the TTL, session and token.
 static bool write(const struct object *dict, uint32_t *at, struct buffer *record)
 {
-    uint32_t place = catalog_next(&dict->catalog, *at);
-    if (place == CATALOG_END) {
+    uint32_t position = ordered_map_next(&dict->map, *at);
+    if (position == ORDERED_MAP_END) {
         return false;
     }
-    const struct entry *entry = &dict->catalog.entries[place];
+    const struct map_entry *entry = &dict->map.entries[position];
     bytes_add(record, cell_value(&entry->key));
     bytes_add(record, cell_value(&entry->value));
-    if (entry->lease != NULL) {
-        bytes_add_number(record, entry->lease->ttl_ms);
-        bytes_add_number(record, entry->lease->session);
-        bytes_add_number(record, entry->lease->token);
+    if (entry->ttl != NULL) {
+        bytes_add_varint(record, entry->ttl->ttl_ms);
+        bytes_add_varint(record, entry->ttl->session);
+        bytes_add_varint(record, entry->ttl->token);
     }
-    *at = place + 1;
+    *at = position + 1;
     return true;
 }
 
-static bool load_lease(const struct objects *objects, struct span *record, struct lease *lease)
+static bool load_lease(const struct objects *objects, struct span *record, struct ttl *ttl)
 {
     uint64_t ttl_ms;
     if (record->len == 0) {
         return true;
     }
-    if (!span_take_number(record, &ttl_ms) || !span_take_number(record, &lease->session) ||
-        !span_take_number(record, &lease->token) || ttl_ms > UINT32_MAX || lease->token == 0 ||
-        lease->token > objects->index || (ttl_ms == 0 && lease->session == 0)) {
+    if (!span_take_varint(record, &ttl_ms) || !span_take_varint(record, &ttl->session) ||
+        !span_take_varint(record, &ttl->token) || ttl_ms > UINT32_MAX || ttl->token == 0 ||
+        ttl->token > objects->index || (ttl_ms == 0 && ttl->session == 0)) {
         return false;
     }
-    lease->ttl_ms = (uint32_t)ttl_ms;
-    struct session *session = session_find(objects, lease->session);
-    lease->signs = session != NULL ? &session->signs : NULL;
-    return lease->session == 0 || session != NULL;
+    ttl->ttl_ms = (uint32_t)ttl_ms;
+    struct session *session = session_find(objects, ttl->session);
+    ttl->keepalive = session != NULL ? &session->keepalive : NULL;
+    return ttl->session == 0 || session != NULL;
 }
 
 static bool load(struct objects *objects, struct object *dict, uint32_t nth, struct span record)
 {
     struct span key, value, name;
     struct item item;
-    struct lease lease = {0};
+    struct ttl ttl = {0};
     (void)nth;
-    if (!value_take(&record, &key) || !value_take(&record, &value) ||
-        !load_lease(objects, &record, &lease) || record.len > 0) {
+    if (!canonical_take(&record, &key) || !canonical_take(&record, &value) ||
+        !load_lease(objects, &record, &ttl) || record.len > 0) {
         return false;
     }
     name = key;
-    if (!item_read(&name, &item) || item.kind != ITEM_TEXT || !text_is_name(item.content) ||
-        catalog_find(&dict->catalog, key) != CATALOG_END) {
+    if (!item_read(&name, &item) || item.type != ITEM_TEXT || !text_is_name(item.content) ||
+        ordered_map_find(&dict->map, key) != ORDERED_MAP_END) {
         return false;
     }
-    put(objects, dict, key, value, &lease);
+    put(objects, dict, key, value, &ttl);
     return true;
 }
 
-static struct lease *find_lease(struct object *dict, struct span key)
+static struct ttl *find_ttl(struct object *dict, struct span key)
 {
-    uint32_t place = catalog_find(&dict->catalog, key);
-    return place == CATALOG_END ? NULL : dict->catalog.entries[place].lease;
+    uint32_t position = ordered_map_find(&dict->map, key);
+    return position == ORDERED_MAP_END ? NULL : dict->map.entries[position].ttl;
 }
 
-static void on_lease_over(struct objects *objects, struct lease *lease)
+static void on_ttl_expired(struct objects *objects, struct ttl *ttl)
 {
-    struct object *dict = lease->object;
-    struct span key = cell_value(&dict->catalog.entries[lease->place].key);
+    struct object *dict = ttl->object;
+    struct span key = cell_value(&dict->map.entries[ttl->position].key);
     struct item item;
     item_read(&key, &item);
-    tell_change(objects, dict, item.content);
-    take_out(objects, dict, lease->place);
+    reply_emit_change(objects, dict, item.content);
+    take_out(objects, dict, ttl->position);
 }
 
-const struct kind kind_dict = {
+const struct object_type type_dict = {
     .name = "dict",
     .operations = operations,
     .count = sizeof operations / sizeof *operations,
@@ -363,6 +363,6 @@ const struct kind kind_dict = {
     .clear = clear,
     .write = write,
     .load = load,
-    .find_lease = find_lease,
-    .on_lease_over = on_lease_over,
+    .find_ttl = find_ttl,
+    .on_ttl_expired = on_ttl_expired,
 };

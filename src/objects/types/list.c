@@ -15,21 +15,21 @@ static size_t cost_of(struct span values, uint32_t count)
 
 static void insert(struct objects *objects, struct object *list, uint32_t place, struct span value)
 {
-    row_insert(&objects->memory, &list->row, place, value);
-    count_bytes(objects, list, cost_of(value, 1), 0);
+    deque_insert(&objects->allocator, &list->deque, place, value);
+    account_bytes(objects, list, cost_of(value, 1), 0);
 }
 
 static void take_out(struct objects *objects, struct object *list, uint32_t place)
 {
-    count_bytes(objects, list, 0, cost_of(cell_value(row_at(&list->row, place)), 1));
-    row_remove(&objects->memory, &list->row, place);
+    account_bytes(objects, list, 0, cost_of(cell_value(deque_at(&list->deque, place)), 1));
+    deque_remove(&objects->allocator, &list->deque, place);
 }
 
 // Converts the position argument, which may be negative, to an index. Returns false if out of
 // range.
 static bool find_place(const struct call *call, uint32_t *place)
 {
-    int64_t position = call->arguments[0].number, end = call->object->row.count;
+    int64_t position = call->arguments[0].number, end = call->object->deque.count;
     position += position < 0 ? end : 0;
     *place = (uint32_t)position;
     return position >= 0 && position < end;
@@ -37,7 +37,7 @@ static bool find_place(const struct call *call, uint32_t *place)
 
 static void reply_at(struct call *call, uint32_t place)
 {
-    reply_value(call, cell_value(row_at(&call->object->row, place)));
+    reply_value(call, cell_value(deque_at(&call->object->deque, place)));
 }
 
 // --- Read operations ---------------------------------------------------------------------------
@@ -54,17 +54,17 @@ static int get(struct call *call)
 
 static int size(struct call *call)
 {
-    reply_number(call, call->object->row.count);
+    reply_number(call, call->object->deque.count);
     return OBJECTS_DONE;
 }
 
 static int all(struct call *call)
 {
-    struct page page = reply_page(call, call->object->row.count);
+    struct page page = reply_page(call, call->object->deque.count);
     reply_array(call, page.count);
     for (uint32_t i = 0; i < page.count; i++) {
-        if (!reply_value(call, cell_value(row_at(&call->object->row, page.from + i)))) {
-            return reply_fits(call, i);
+        if (!reply_value(call, cell_value(deque_at(&call->object->deque, page.from + i)))) {
+            return reply_too_large(call, i);
         }
     }
     return OBJECTS_DONE;
@@ -74,9 +74,9 @@ static int all(struct call *call)
 // list's length if no value matches.
 static uint32_t find_value(const struct call *call, uint32_t place)
 {
-    const struct row *row = &call->object->row;
-    while (place < row->count &&
-           !span_equal(cell_value(row_at(row, place)), call->arguments[0].item)) {
+    const struct deque *deque = &call->object->deque;
+    while (place < deque->count &&
+           !span_equal(cell_value(deque_at(deque, place)), call->arguments[0].item)) {
         place++;
     }
     return place;
@@ -85,7 +85,7 @@ static uint32_t find_value(const struct call *call, uint32_t place)
 static int find(struct call *call)
 {
     uint32_t place = find_value(call, 0);
-    if (place == call->object->row.count) {
+    if (place == call->object->deque.count) {
         return OBJECTS_NONE;
     }
     reply_number(call, place);
@@ -95,7 +95,7 @@ static int find(struct call *call)
 static int count(struct call *call)
 {
     int64_t found = 0;
-    for (uint32_t i = find_value(call, 0); i < call->object->row.count;
+    for (uint32_t i = find_value(call, 0); i < call->object->deque.count;
          i = find_value(call, i + 1)) {
         found++;
     }
@@ -107,21 +107,21 @@ static int count(struct call *call)
 
 static int push(struct call *call)
 {
-    if (!has_room(call, cost_of(call->rest, call->rest_count))) {
+    if (!call_may_grow(call, cost_of(call->rest, call->rest_count))) {
         return OBJECTS_FULL;
     }
     for (uint32_t i = 0; i < call->rest_count; i++) {
-        insert(call->objects, call->object, call->object->row.count, value_next(&call->rest));
+        insert(call->objects, call->object, call->object->deque.count, canonical_next(&call->rest));
     }
     return size(call);
 }
 
 static void clear(struct objects *objects, struct object *list)
 {
-    for (uint32_t i = 0; i < list->row.count; i++) {
-        count_bytes(objects, list, 0, cost_of(cell_value(row_at(&list->row, i)), 1));
+    for (uint32_t i = 0; i < list->deque.count; i++) {
+        account_bytes(objects, list, 0, cost_of(cell_value(deque_at(&list->deque, i)), 1));
     }
-    row_clear(&objects->memory, &list->row);
+    deque_clear(&objects->allocator, &list->deque);
 }
 
 static int put_all(struct call *call)
@@ -129,7 +129,7 @@ static int put_all(struct call *call)
     const struct argument *given = &call->arguments[0];
     call->rest = given->content;
     call->rest_count = (uint32_t)given->number;
-    if (!has_room(call, cost_of(call->rest, call->rest_count))) {
+    if (!call_may_grow(call, cost_of(call->rest, call->rest_count))) {
         return OBJECTS_FULL;
     }
     clear(call->objects, call->object);
@@ -143,25 +143,25 @@ static int set(struct call *call)
     if (!find_place(call, &place)) {
         return OBJECTS_NONE;
     }
-    if (!has_room(call, cost_of(value, 1))) {
+    if (!call_may_grow(call, cost_of(value, 1))) {
         return OBJECTS_FULL;
     }
-    union cell *cell = row_at(&call->object->row, place);
-    count_bytes(call->objects, call->object, value.len, cell->len);
-    cell_free(&call->objects->memory, cell);
-    *cell = cell_new(&call->objects->memory, value);
+    union cell *cell = deque_at(&call->object->deque, place);
+    account_bytes(call->objects, call->object, value.len, cell->len);
+    cell_free(&call->objects->allocator, cell);
+    *cell = cell_new(&call->objects->allocator, value);
     return OBJECTS_DONE;
 }
 
 static int insert_at(struct call *call)
 {
-    uint32_t place, end = call->object->row.count;
+    uint32_t place, end = call->object->deque.count;
     if (call->arguments[0].number == end) {
         place = end;
     } else if (!find_place(call, &place)) {
         return OBJECTS_NONE;
     }
-    if (!has_room(call, cost_of(call->arguments[1].item, 1))) {
+    if (!call_may_grow(call, cost_of(call->arguments[1].item, 1))) {
         return OBJECTS_FULL;
     }
     insert(call->objects, call->object, place, call->arguments[1].item);
@@ -171,7 +171,7 @@ static int insert_at(struct call *call)
 static int remove_value(struct call *call)
 {
     uint32_t place = find_value(call, 0);
-    if (place == call->object->row.count) {
+    if (place == call->object->deque.count) {
         return OBJECTS_NONE;
     }
     take_out(call->objects, call->object, place);
@@ -194,11 +194,11 @@ static int pop(struct call *call)
 
 static int sort(struct call *call)
 {
-    if (call->object->row.count > SORT_MAX) {
+    if (call->object->deque.count > SORT_MAX) {
         return OBJECTS_FULL;
     }
-    row_sort(&call->objects->memory, &call->object->row,
-             call->count > 0 && call->arguments[0].number != 0);
+    deque_sort(&call->objects->allocator, &call->object->deque,
+               call->count > 0 && call->arguments[0].number != 0);
     return OBJECTS_DONE;
 }
 
@@ -223,7 +223,7 @@ static const struct operation operations[] = {
     {{"list", "set", .least = 2, .count = 2, .arguments = {OBJECTS_POSITION, OBJECTS_VALUE},
       .what = "Replaces the value at a position."},
      set},
-    {{"list", "push", .is_many = true, .least = 1, .count = 1, .arguments = {OBJECTS_VALUE},
+    {{"list", "push", .is_variadic = true, .least = 1, .count = 1, .arguments = {OBJECTS_VALUE},
       .what = "Appends values and returns the new size."},
      push},
     {{"list", "insert", .least = 2, .count = 2, .arguments = {OBJECTS_POSITION, OBJECTS_VALUE},
@@ -235,7 +235,7 @@ static const struct operation operations[] = {
     {{"list", "pop", .count = 1, .arguments = {OBJECTS_POSITION},
       .what = "Removes and returns the value at a position, by default the last."},
      pop},
-    {{"list", "sort", .count = 1, .arguments = {OBJECTS_TRUTH},
+    {{"list", "sort", .count = 1, .arguments = {OBJECTS_BOOL},
       .what = "Sorts in the order null, false, true, numbers, strings, others, or in reverse with "
               "`true`; `full` above 65,536 values."},
      sort},
@@ -245,29 +245,29 @@ static const struct operation operations[] = {
 
 static bool is_empty(const struct object *list)
 {
-    return list->row.count == 0;
+    return list->deque.count == 0;
 }
 
 static bool write(const struct object *list, uint32_t *at, struct buffer *record)
 {
-    if (*at == list->row.count) {
+    if (*at == list->deque.count) {
         return false;
     }
-    bytes_add(record, cell_value(row_at(&list->row, (*at)++)));
+    bytes_add(record, cell_value(deque_at(&list->deque, (*at)++)));
     return true;
 }
 
 static bool load(struct objects *objects, struct object *list, uint32_t nth, struct span record)
 {
     struct span value;
-    if (!value_take(&record, &value) || record.len > 0) {
+    if (!canonical_take(&record, &value) || record.len > 0) {
         return false;
     }
     insert(objects, list, nth, value);
     return true;
 }
 
-const struct kind kind_list = {
+const struct object_type type_list = {
     .name = "list",
     .operations = operations,
     .count = sizeof operations / sizeof *operations,

@@ -13,30 +13,31 @@ enum { TTL_DEFAULT_MS = 10000 };
 static void give(struct objects *objects, struct object *lock, struct session *session,
                  uint32_t ttl_ms)
 {
-    lock->lease = (struct lease){
+    lock->ttl = (struct ttl){
         .object = lock,
         .ttl_ms = ttl_ms,
         .session = session->id,
         .token = objects->index,
-        .signs = &session->signs,
+        .keepalive = &session->keepalive,
     };
-    lease_begin(&objects->leases, &lock->lease);
+    ttl_begin(&objects->ttls, &lock->ttl);
 }
 
 // Releases the lock. The first waiter, if any, acquires the lock and gets its response.
 static void pass_on(struct objects *objects, struct object *lock)
 {
     struct waiter next;
-    lease_end(&objects->leases, &lock->lease);
-    if (waiters_take(lock, &next)) {
+    ttl_end(&objects->ttls, &lock->ttl);
+    if (waiters_dequeue(lock, &next)) {
         give(objects, lock, session_find(objects, next.session), next.ttl_ms);
-        session_answer(objects, next.session, next.number, OBJECTS_DONE, (struct span){0});
+        session_complete_blocked(objects, next.session, next.number, OBJECTS_DONE,
+                                 (struct span){0});
     }
 }
 
 static struct span holder_of(const struct call *call)
 {
-    return span_of(session_find(call->objects, call->object->lease.session)->node);
+    return span_of(session_find(call->objects, call->object->ttl.session)->node);
 }
 
 // --- Operations --------------------------------------------------------------------------------
@@ -44,14 +45,14 @@ static struct span holder_of(const struct call *call)
 static int held(struct call *call)
 {
     const struct object *lock = call->object;
-    if (lock->lease.token == 0) {
+    if (lock->ttl.token == 0) {
         return OBJECTS_NONE;
     }
     reply_map(call, 3);
     reply_text(call, span_of("node"));
     reply_text(call, holder_of(call));
     reply_text(call, span_of("token"));
-    reply_number(call, (int64_t)lock->lease.token);
+    reply_number(call, (int64_t)lock->ttl.token);
     reply_text(call, span_of("waiting"));
     reply_number(call, lock->waiting);
     return OBJECTS_DONE;
@@ -66,20 +67,20 @@ static int held_by_another(struct call *call)
 static int take(struct call *call)
 {
     struct object *lock = call->object;
-    struct options options = {0};
+    struct call_options options = {0};
     if (call->count > 0) {
         options = call->arguments[0].options;
     }
     uint32_t ttl_ms = options.ttl_ms != 0 ? options.ttl_ms : TTL_DEFAULT_MS;
-    if (!has_room(call, 0)) {
+    if (!call_may_grow(call, 0)) {
         return OBJECTS_FULL;
     }
-    if (lock->lease.token == 0) {
+    if (lock->ttl.token == 0) {
         give(call->objects, lock, call->session, ttl_ms);
         return OBJECTS_DONE;
     }
-    if (lock->lease.session == call->session->id) {
-        reply_number(call, (int64_t)lock->lease.token);
+    if (lock->ttl.session == call->session->id) {
+        reply_number(call, (int64_t)lock->ttl.token);
         return OBJECTS_EXISTS;
     }
     if (!options.waits) {
@@ -92,11 +93,11 @@ static int take(struct call *call)
 
 static int release(struct call *call)
 {
-    const struct lease *lease = &call->object->lease;
-    if (lease->token == 0) {
+    const struct ttl *ttl = &call->object->ttl;
+    if (ttl->token == 0) {
         return OBJECTS_NONE;
     }
-    if (lease->session != call->session->id) {
+    if (ttl->session != call->session->id) {
         return held_by_another(call);
     }
     pass_on(call->objects, call->object);
@@ -129,18 +130,18 @@ static const struct operation operations[] = {
 
 static bool is_empty(const struct object *lock)
 {
-    return lock->lease.token == 0;
+    return lock->ttl.token == 0;
 }
 
-static bool may_be_waited_for(const struct object *lock)
+static bool can_block(const struct object *lock)
 {
-    return lock->lease.token != 0;
+    return lock->ttl.token != 0;
 }
 
 static void clear(struct objects *objects, struct object *lock)
 {
-    if (lock->lease.token != 0) {
-        lease_end(&objects->leases, &lock->lease);
+    if (lock->ttl.token != 0) {
+        ttl_end(&objects->ttls, &lock->ttl);
     }
 }
 
@@ -149,17 +150,17 @@ static bool write(const struct object *lock, uint32_t *at, struct buffer *record
     if ((*at)++ > 0) {
         return false;
     }
-    bytes_add_number(record, lock->lease.session);
-    bytes_add_number(record, lock->lease.token);
-    bytes_add_number(record, lock->lease.ttl_ms);
+    bytes_add_varint(record, lock->ttl.session);
+    bytes_add_varint(record, lock->ttl.token);
+    bytes_add_varint(record, lock->ttl.ttl_ms);
     return true;
 }
 
 static bool load(struct objects *objects, struct object *lock, uint32_t nth, struct span record)
 {
     uint64_t id, token, ttl_ms;
-    if (nth > 0 || !span_take_number(&record, &id) || !span_take_number(&record, &token) ||
-        !span_take_number(&record, &ttl_ms) || record.len > 0) {
+    if (nth > 0 || !span_take_varint(&record, &id) || !span_take_varint(&record, &token) ||
+        !span_take_varint(&record, &ttl_ms) || record.len > 0) {
         return false;
     }
     struct session *session = session_find(objects, id);
@@ -168,23 +169,23 @@ static bool load(struct objects *objects, struct object *lock, uint32_t nth, str
         return false;
     }
     give(objects, lock, session, (uint32_t)ttl_ms);
-    lock->lease.token = token;
+    lock->ttl.token = token;
     return true;
 }
 
-static struct lease *find_lease(struct object *lock, struct span key)
+static struct ttl *find_ttl(struct object *lock, struct span key)
 {
-    return key.len == 0 ? &lock->lease : NULL;
+    return key.len == 0 ? &lock->ttl : NULL;
 }
 
-static void on_lease_over(struct objects *objects, struct lease *lease)
+static void on_ttl_expired(struct objects *objects, struct ttl *ttl)
 {
-    struct object *lock = lease->object;
+    struct object *lock = ttl->object;
     pass_on(objects, lock);
-    tell_change(objects, lock, (struct span){0});
+    reply_emit_change(objects, lock, (struct span){0});
 }
 
-const struct kind kind_lock = {
+const struct object_type type_lock = {
     .name = "lock",
     .operations = operations,
     .count = sizeof operations / sizeof *operations,
@@ -192,7 +193,7 @@ const struct kind kind_lock = {
     .clear = clear,
     .write = write,
     .load = load,
-    .may_be_waited_for = may_be_waited_for,
-    .find_lease = find_lease,
-    .on_lease_over = on_lease_over,
+    .can_block = can_block,
+    .find_ttl = find_ttl,
+    .on_ttl_expired = on_ttl_expired,
 };

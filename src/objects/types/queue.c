@@ -18,31 +18,33 @@ static size_t cost_of(struct span values, uint32_t count)
     return values.len + (size_t)count * VALUE_COST;
 }
 
-static struct span value_at(const struct object *queue, uint32_t place)
+static struct span value_at(const struct object *queue, uint32_t position)
 {
-    struct span value = cell_value(row_at(&queue->row, place));
-    size_t before = queue->kind == &kind_pqueue ? PRIORITY_BYTES : 0;
+    struct span value = cell_value(deque_at(&queue->deque, position));
+    size_t before = queue->type == &type_pqueue ? PRIORITY_BYTES : 0;
     return (struct span){value.at + before, value.len - before};
 }
 
-static void insert(struct objects *objects, struct object *queue, uint32_t place, struct span value)
+static void insert(struct objects *objects, struct object *queue, uint32_t position,
+                   struct span value)
 {
-    row_insert(&objects->memory, &queue->row, place, value);
-    count_bytes(objects, queue, cost_of(value, 1), 0);
+    deque_insert(&objects->allocator, &queue->deque, position, value);
+    account_bytes(objects, queue, cost_of(value, 1), 0);
 }
 
 static void take_first(struct objects *objects, struct object *queue)
 {
-    count_bytes(objects, queue, 0, cost_of(cell_value(row_at(&queue->row, 0)), 1));
-    row_remove(&objects->memory, &queue->row, 0);
+    account_bytes(objects, queue, 0, cost_of(cell_value(deque_at(&queue->deque, 0)), 1));
+    deque_remove(&objects->allocator, &queue->deque, 0);
 }
 
 // Delivers queued values to blocked `take` calls.
 static void serve(struct objects *objects, struct object *queue)
 {
     struct waiter next;
-    while (queue->row.count > 0 && waiters_take(queue, &next)) {
-        session_answer(objects, next.session, next.number, OBJECTS_DONE, value_at(queue, 0));
+    while (queue->deque.count > 0 && waiters_dequeue(queue, &next)) {
+        session_complete_blocked(objects, next.session, next.number, OBJECTS_DONE,
+                                 value_at(queue, 0));
         take_first(objects, queue);
     }
 }
@@ -51,7 +53,7 @@ static void serve(struct objects *objects, struct object *queue)
 
 static int size(struct call *call)
 {
-    reply_number(call, call->object->row.count);
+    reply_number(call, call->object->deque.count);
     return OBJECTS_DONE;
 }
 
@@ -63,7 +65,7 @@ static int waiting(struct call *call)
 
 static int first(struct call *call)
 {
-    if (call->object->row.count == 0) {
+    if (call->object->deque.count == 0) {
         return OBJECTS_NONE;
     }
     reply_value(call, value_at(call->object, 0));
@@ -72,11 +74,11 @@ static int first(struct call *call)
 
 static int all(struct call *call)
 {
-    struct page page = reply_page(call, call->object->row.count);
+    struct page page = reply_page(call, call->object->deque.count);
     reply_array(call, page.count);
     for (uint32_t i = 0; i < page.count; i++) {
         if (!reply_value(call, value_at(call->object, page.from + i))) {
-            return reply_fits(call, i);
+            return reply_too_large(call, i);
         }
     }
     return OBJECTS_DONE;
@@ -85,8 +87,8 @@ static int all(struct call *call)
 static bool takes_more(const struct call *call, struct span values, uint32_t count)
 {
     const struct object *queue = call->object;
-    return (queue->limit == 0 || (uint64_t)queue->row.count + count <= queue->limit) &&
-           has_room(call, cost_of(values, count) + count * (size_t)PRIORITY_BYTES);
+    return (queue->limit == 0 || (uint64_t)queue->deque.count + count <= queue->limit) &&
+           call_may_grow(call, cost_of(values, count) + count * (size_t)PRIORITY_BYTES);
 }
 
 static int put(struct call *call)
@@ -95,19 +97,19 @@ static int put(struct call *call)
         return OBJECTS_FULL;
     }
     for (uint32_t i = 0; i < call->rest_count; i++) {
-        insert(call->objects, call->object, call->object->row.count, value_next(&call->rest));
+        insert(call->objects, call->object, call->object->deque.count, canonical_next(&call->rest));
     }
     serve(call->objects, call->object);
     return OBJECTS_DONE;
 }
 
 // Returns the position after all values whose priority number is at most `priority`.
-static uint32_t place_for(const struct row *row, const uint8_t priority[PRIORITY_BYTES])
+static uint32_t place_for(const struct deque *deque, const uint8_t priority[PRIORITY_BYTES])
 {
-    uint32_t low = 0, high = row->count;
+    uint32_t low = 0, high = deque->count;
     while (low < high) {
         uint32_t middle = low + (high - low) / 2;
-        if (memcmp(cell_value(row_at(row, middle)).at, priority, PRIORITY_BYTES) <= 0) {
+        if (memcmp(cell_value(deque_at(deque, middle)).at, priority, PRIORITY_BYTES) <= 0) {
             low = middle + 1;
         } else {
             high = middle;
@@ -127,12 +129,12 @@ static int put_by_priority(struct call *call)
     }
     struct buffer *request = &call->objects->request;
     request->len = 0;
-    uint8_t *bytes = bytes_more(request, PRIORITY_BYTES + value.len);
+    uint8_t *bytes = bytes_extend(request, PRIORITY_BYTES + value.len);
     for (int i = 0; i < PRIORITY_BYTES; i++) {
         bytes[i] = (uint8_t)(priority >> 8 * (PRIORITY_BYTES - 1 - i));
     }
     memcpy(bytes + PRIORITY_BYTES, value.at, value.len);
-    insert(call->objects, call->object, place_for(&call->object->row, bytes),
+    insert(call->objects, call->object, place_for(&call->object->deque, bytes),
            (struct span){bytes, request->len});
     serve(call->objects, call->object);
     return OBJECTS_DONE;
@@ -148,7 +150,8 @@ static int take(struct call *call)
         return OBJECTS_NONE;
     }
     const struct waiter waiter = {.session = call->session->id, .number = call->number};
-    return has_room(call, 0) && waiters_add(call->objects, call->object, call->session, &waiter)
+    return call_may_grow(call, 0) &&
+                   waiters_add(call->objects, call->object, call->session, &waiter)
                ? OBJECTS_WAITING
                : OBJECTS_FULL;
 }
@@ -164,7 +167,7 @@ static int limit(struct call *call)
     if (call->arguments[0].number > UINT32_MAX) {
         return OBJECTS_BAD;
     }
-    if (!has_room(call, 0)) {
+    if (!call_may_grow(call, 0)) {
         return OBJECTS_FULL;
     }
     call->object->limit = (uint32_t)call->arguments[0].number;
@@ -173,10 +176,10 @@ static int limit(struct call *call)
 
 static void clear(struct objects *objects, struct object *queue)
 {
-    while (queue->row.count > 0) {
+    while (queue->deque.count > 0) {
         take_first(objects, queue);
     }
-    row_clear(&objects->memory, &queue->row);
+    deque_clear(&objects->allocator, &queue->deque);
 }
 
 static int clear_all(struct call *call)
@@ -185,31 +188,31 @@ static int clear_all(struct call *call)
     return OBJECTS_DONE;
 }
 
-#define ROWS(kind)                                                                                \
-    {{kind, "size", .reads = true, .what = "Returns the number of values."}, size},               \
-        {{kind, "waiting", .reads = true, .what = "Returns the number of waiting `take` calls."}, \
+#define ROWS(type)                                                                                \
+    {{type, "size", .reads = true, .what = "Returns the number of values."}, size},               \
+        {{type, "waiting", .reads = true, .what = "Returns the number of waiting `take` calls."}, \
          waiting},                                                                                \
-        {{kind, "first", .reads = true, .what = "Returns the first value without removing it."},  \
+        {{type, "first", .reads = true, .what = "Returns the first value without removing it."},  \
          first},                                                                                  \
-        {{kind, "all", .reads = true, .count = 2, .arguments = {OBJECTS_FROM, OBJECTS_COUNT},     \
+        {{type, "all", .reads = true, .count = 2, .arguments = {OBJECTS_FROM, OBJECTS_COUNT},     \
           .what = "Returns values in queue order; `full` as for a list's `all`."},                \
          all},                                                                                    \
-        {{kind, "take", .count = 1, .arguments = {OBJECTS_TAKE_WAIT},                             \
+        {{type, "take", .count = 1, .arguments = {OBJECTS_TAKE_WAIT},                             \
           .what =                                                                                 \
               "Removes and returns the first value. If empty: `none`, or blocks with `wait`."},   \
          take},                                                                                   \
-        {{kind, "withdraw", .least = 1, .count = 1, .arguments = {OBJECTS_NUMBER},                \
+        {{type, "withdraw", .least = 1, .count = 1, .arguments = {OBJECTS_NUMBER},                \
           .what = "Cancels this session's waiting call NUMBER, which then returns `none`."},      \
          withdraw},                                                                               \
-        {{kind, "limit", .least = 1, .count = 1, .arguments = {OBJECTS_COUNT},                    \
+        {{type, "limit", .least = 1, .count = 1, .arguments = {OBJECTS_COUNT},                    \
           .what = "Limits the number of values; 0 removes the limit."},                           \
          limit},                                                                                  \
     {                                                                                             \
-        {kind, "clear", .what = "Removes all values."}, clear_all                                 \
+        {type, "clear", .what = "Removes all values."}, clear_all                                 \
     }
 
 static const struct operation queue_operations[] = {
-    {{"queue", "put", .is_many = true, .least = 1, .count = 1, .arguments = {OBJECTS_VALUE},
+    {{"queue", "put", .is_variadic = true, .least = 1, .count = 1, .arguments = {OBJECTS_VALUE},
       .what = "Appends values; `full` unless all of them fit."},
      put},
     ROWS("queue"),
@@ -227,24 +230,24 @@ static const struct operation pqueue_operations[] = {
 
 static bool is_empty(const struct object *queue)
 {
-    return queue->row.count == 0 && queue->limit == 0;
+    return queue->deque.count == 0 && queue->limit == 0;
 }
 
-static bool may_be_waited_for(const struct object *queue)
+static bool can_block(const struct object *queue)
 {
-    return queue->row.count == 0;
+    return queue->deque.count == 0;
 }
 
 // The first record holds the length limit, and each further record holds one value.
 static bool write(const struct object *queue, uint32_t *at, struct buffer *record)
 {
-    if (*at > queue->row.count) {
+    if (*at > queue->deque.count) {
         return false;
     }
     if (*at == 0) {
-        bytes_add_number(record, queue->limit);
+        bytes_add_varint(record, queue->limit);
     } else {
-        bytes_add(record, cell_value(row_at(&queue->row, *at - 1)));
+        bytes_add(record, cell_value(deque_at(&queue->deque, *at - 1)));
     }
     (*at)++;
     return true;
@@ -253,7 +256,7 @@ static bool write(const struct object *queue, uint32_t *at, struct buffer *recor
 static bool load_limit(struct object *queue, struct span record)
 {
     uint64_t number;
-    if (!span_take_number(&record, &number) || number > UINT32_MAX || record.len > 0) {
+    if (!span_take_varint(&record, &number) || number > UINT32_MAX || record.len > 0) {
         return false;
     }
     queue->limit = (uint32_t)number;
@@ -263,20 +266,20 @@ static bool load_limit(struct object *queue, struct span record)
 static bool load(struct objects *objects, struct object *queue, uint32_t nth, struct span record)
 {
     struct span value = record, priority;
-    bool has_priority = queue->kind == &kind_pqueue;
+    bool has_priority = queue->type == &type_pqueue;
     if (nth == 0) {
         return load_limit(queue, record);
     }
     if ((has_priority && !span_take(&value, PRIORITY_BYTES, &priority)) ||
-        !value_take(&value, &(struct span){0}) || value.len > 0 ||
-        (has_priority && place_for(&queue->row, priority.at) != nth - 1)) {
+        !canonical_take(&value, &(struct span){0}) || value.len > 0 ||
+        (has_priority && place_for(&queue->deque, priority.at) != nth - 1)) {
         return false;
     }
     insert(objects, queue, nth - 1, record);
     return true;
 }
 
-const struct kind kind_queue = {
+const struct object_type type_queue = {
     .name = "queue",
     .operations = queue_operations,
     .count = sizeof queue_operations / sizeof *queue_operations,
@@ -284,10 +287,10 @@ const struct kind kind_queue = {
     .clear = clear,
     .write = write,
     .load = load,
-    .may_be_waited_for = may_be_waited_for,
+    .can_block = can_block,
 };
 
-const struct kind kind_pqueue = {
+const struct object_type type_pqueue = {
     .name = "pqueue",
     .operations = pqueue_operations,
     .count = sizeof pqueue_operations / sizeof *pqueue_operations,
@@ -295,5 +298,5 @@ const struct kind kind_pqueue = {
     .clear = clear,
     .write = write,
     .load = load,
-    .may_be_waited_for = may_be_waited_for,
+    .can_block = can_block,
 };

@@ -14,43 +14,44 @@ static size_t cost_of(struct span values, uint32_t count)
 // Returns false if the value was already present.
 static bool add_value(struct objects *objects, struct object *set, struct span value)
 {
-    if (catalog_find(&set->catalog, value) != CATALOG_END) {
+    if (ordered_map_find(&set->map, value) != ORDERED_MAP_END) {
         return false;
     }
-    catalog_add(&objects->memory, &set->catalog, value);
-    count_bytes(objects, set, cost_of(value, 1), 0);
+    ordered_map_add(&objects->allocator, &set->map, value);
+    account_bytes(objects, set, cost_of(value, 1), 0);
     return true;
 }
 
-static void take_out(struct objects *objects, struct object *set, uint32_t place)
+static void take_out(struct objects *objects, struct object *set, uint32_t position)
 {
-    count_bytes(objects, set, 0, cost_of(cell_value(&set->catalog.entries[place].key), 1));
-    catalog_remove(&objects->memory, &set->catalog, place);
+    account_bytes(objects, set, 0, cost_of(cell_value(&set->map.entries[position].key), 1));
+    ordered_map_remove(&objects->allocator, &set->map, position);
 }
 
 // --- Operations --------------------------------------------------------------------------------
 
 static int has(struct call *call)
 {
-    reply_truth(call, catalog_find(&call->object->catalog, call->arguments[0].item) != CATALOG_END);
+    reply_bool(call,
+               ordered_map_find(&call->object->map, call->arguments[0].item) != ORDERED_MAP_END);
     return OBJECTS_DONE;
 }
 
 static int size(struct call *call)
 {
-    reply_number(call, call->object->catalog.count);
+    reply_number(call, call->object->map.count);
     return OBJECTS_DONE;
 }
 
 static int all(struct call *call)
 {
-    const struct catalog *catalog = &call->object->catalog;
-    struct page page = reply_page(call, catalog->count);
-    uint32_t place = catalog_skip(catalog, page.from);
+    const struct ordered_map *map = &call->object->map;
+    struct page page = reply_page(call, map->count);
+    uint32_t position = ordered_map_skip(map, page.from);
     reply_array(call, page.count);
-    for (uint32_t i = 0; i < page.count; i++, place = catalog_next(catalog, place + 1)) {
-        if (!reply_value(call, cell_value(&catalog->entries[place].key))) {
-            return reply_fits(call, i);
+    for (uint32_t i = 0; i < page.count; i++, position = ordered_map_next(map, position + 1)) {
+        if (!reply_value(call, cell_value(&map->entries[position].key))) {
+            return reply_too_large(call, i);
         }
     }
     return OBJECTS_DONE;
@@ -59,11 +60,11 @@ static int all(struct call *call)
 static int add(struct call *call)
 {
     int64_t added = 0;
-    if (!has_room(call, cost_of(call->rest, call->rest_count))) {
+    if (!call_may_grow(call, cost_of(call->rest, call->rest_count))) {
         return OBJECTS_FULL;
     }
     for (uint32_t i = 0; i < call->rest_count; i++) {
-        added += add_value(call->objects, call->object, value_next(&call->rest));
+        added += add_value(call->objects, call->object, canonical_next(&call->rest));
     }
     reply_number(call, added);
     return added > 0 || call->rest_count == 0 ? OBJECTS_DONE : OBJECTS_EXISTS;
@@ -71,12 +72,12 @@ static int add(struct call *call)
 
 static void clear(struct objects *objects, struct object *set)
 {
-    const struct catalog *catalog = &set->catalog;
-    for (uint32_t i = catalog_next(catalog, 0); i != CATALOG_END;
-         i = catalog_next(catalog, i + 1)) {
-        count_bytes(objects, set, 0, cost_of(cell_value(&catalog->entries[i].key), 1));
+    const struct ordered_map *map = &set->map;
+    for (uint32_t i = ordered_map_next(map, 0); i != ORDERED_MAP_END;
+         i = ordered_map_next(map, i + 1)) {
+        account_bytes(objects, set, 0, cost_of(cell_value(&map->entries[i].key), 1));
     }
-    catalog_clear(&objects->memory, &set->catalog);
+    ordered_map_clear(&objects->allocator, &set->map);
 }
 
 static int clear_all(struct call *call)
@@ -90,7 +91,7 @@ static int put_all(struct call *call)
     const struct argument *given = &call->arguments[0];
     call->rest = given->content;
     call->rest_count = (uint32_t)given->number;
-    if (!has_room(call, cost_of(call->rest, call->rest_count))) {
+    if (!call_may_grow(call, cost_of(call->rest, call->rest_count))) {
         return OBJECTS_FULL;
     }
     clear(call->objects, call->object);
@@ -99,22 +100,22 @@ static int put_all(struct call *call)
 
 static int remove_value(struct call *call)
 {
-    uint32_t place = catalog_find(&call->object->catalog, call->arguments[0].item);
-    if (place == CATALOG_END) {
+    uint32_t position = ordered_map_find(&call->object->map, call->arguments[0].item);
+    if (position == ORDERED_MAP_END) {
         return OBJECTS_NONE;
     }
-    take_out(call->objects, call->object, place);
+    take_out(call->objects, call->object, position);
     return OBJECTS_DONE;
 }
 
 static int take(struct call *call)
 {
-    uint32_t place = catalog_next(&call->object->catalog, 0);
-    if (place == CATALOG_END) {
+    uint32_t position = ordered_map_next(&call->object->map, 0);
+    if (position == ORDERED_MAP_END) {
         return OBJECTS_NONE;
     }
-    reply_value(call, cell_value(&call->object->catalog.entries[place].key));
-    take_out(call->objects, call->object, place);
+    reply_value(call, cell_value(&call->object->map.entries[position].key));
+    take_out(call->objects, call->object, position);
     return OBJECTS_DONE;
 }
 
@@ -129,7 +130,7 @@ static const struct operation operations[] = {
     {{"set", "put-all", .least = 1, .count = 1, .arguments = {OBJECTS_LIST},
       .what = "Replaces all values and returns the new size."},
      put_all},
-    {{"set", "add", .is_many = true, .least = 1, .count = 1, .arguments = {OBJECTS_VALUE},
+    {{"set", "add", .is_variadic = true, .least = 1, .count = 1, .arguments = {OBJECTS_VALUE},
       .what = "Adds values and returns how many were new; `exists` if none was."},
      add},
     {{"set", "remove", .least = 1, .count = 1, .arguments = {OBJECTS_VALUE},
@@ -143,17 +144,17 @@ static const struct operation operations[] = {
 
 static bool is_empty(const struct object *set)
 {
-    return set->catalog.count == 0;
+    return set->map.count == 0;
 }
 
 static bool write(const struct object *set, uint32_t *at, struct buffer *record)
 {
-    uint32_t place = catalog_next(&set->catalog, *at);
-    if (place == CATALOG_END) {
+    uint32_t position = ordered_map_next(&set->map, *at);
+    if (position == ORDERED_MAP_END) {
         return false;
     }
-    bytes_add(record, cell_value(&set->catalog.entries[place].key));
-    *at = place + 1;
+    bytes_add(record, cell_value(&set->map.entries[position].key));
+    *at = position + 1;
     return true;
 }
 
@@ -161,10 +162,10 @@ static bool load(struct objects *objects, struct object *set, uint32_t nth, stru
 {
     (void)nth;
     struct span value;
-    return value_take(&record, &value) && record.len == 0 && add_value(objects, set, value);
+    return canonical_take(&record, &value) && record.len == 0 && add_value(objects, set, value);
 }
 
-const struct kind kind_set = {
+const struct object_type type_set = {
     .name = "set",
     .operations = operations,
     .count = sizeof operations / sizeof *operations,

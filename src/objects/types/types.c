@@ -5,13 +5,13 @@
 
 #include <string.h>
 
-static const struct kind *const kinds[] = {
-    &kind_counter, &kind_dict, &kind_list, &kind_lock, &kind_pqueue, &kind_queue, &kind_set,
+static const struct object_type *const kinds[] = {
+    &type_counter, &type_dict, &type_list, &type_lock, &type_pqueue, &type_queue, &type_set,
 };
 
 enum { KINDS = sizeof kinds / sizeof *kinds };
 
-const struct kind *kinds_find(struct span name)
+const struct object_type *types_find(struct span name)
 {
     const uint8_t *slash = text_is_name(name) ? memchr(name.at, '/', name.len) : NULL;
     size_t len = slash != NULL ? (size_t)(slash - name.at) : 0;
@@ -27,23 +27,23 @@ const struct kind *kinds_find(struct span name)
     return NULL;
 }
 
-const struct operation *kinds_operation(const struct kind *kind, struct span name)
+const struct operation *types_find_operation(const struct object_type *type, struct span name)
 {
-    for (uint32_t i = 0; i < kind->count; i++) {
-        if (span_is(name, kind->operations[i].row.name)) {
-            return &kind->operations[i];
+    for (uint32_t i = 0; i < type->count; i++) {
+        if (span_is(name, type->operations[i].spec.name)) {
+            return &type->operations[i];
         }
     }
     return NULL;
 }
 
-const struct objects_operation *objects_operation_at(size_t place)
+const struct objects_operation *objects_operation_at(size_t position)
 {
     for (size_t i = 0; i < KINDS; i++) {
-        if (place < kinds[i]->count) {
-            return &kinds[i]->operations[place].row;
+        if (position < kinds[i]->count) {
+            return &kinds[i]->operations[position].spec;
         }
-        place -= kinds[i]->count;
+        position -= kinds[i]->count;
     }
     return NULL;
 }
@@ -59,7 +59,7 @@ static const char *const argument_names[] = {
     [OBJECTS_VALUE] = "VALUE",
     [OBJECTS_OLD] = "OLD",
     [OBJECTS_KEY] = "KEY",
-    [OBJECTS_TRUTH] = "true/false",
+    [OBJECTS_BOOL] = "true/false",
     [OBJECTS_LIST] = "[VALUE, ...]",
     [OBJECTS_MAP] = "{KEY: VALUE, ...}",
     [OBJECTS_ENTRY] = "{\"ttl\": SECONDS, \"session\": true}",
@@ -89,7 +89,7 @@ size_t objects_usage(const struct objects_operation *operation, char *text, size
         add(text, size, &len, i >= operation->least ? "[" : "");
         add(text, size, &len, argument_names[operation->arguments[i]]);
     }
-    add(text, size, &len, operation->is_many ? "..." : "");
+    add(text, size, &len, operation->is_variadic ? "..." : "");
     for (int i = operation->least; i < operation->count; i++) {
         add(text, size, &len, "]");
     }

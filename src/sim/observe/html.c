@@ -22,7 +22,7 @@ struct html {
 
 struct html *html_new(void)
 {
-    struct html *html = make(1, sizeof *html);
+    struct html *html = xcalloc(1, sizeof *html);
     html->notes = json_object();
     return html;
 }
@@ -42,7 +42,7 @@ void html_free(struct html *html)
         forget_events(html);
         json_decref(html->notes);
     }
-    release(html);
+    xfree(html);
 }
 
 void html_begin(struct html *html, const struct world *world)
@@ -65,7 +65,8 @@ static json_t *name_json(struct name name)
 }
 
 // Stores an event with its name, node, time and `details`. Takes ownership of `details`.
-static void keep(struct html *html, const struct news *news, const char *name, json_t *details)
+static void keep(struct html *html, const struct world_event *news, const char *name,
+                 json_t *details)
 {
     json_t *event = json_pack("{s:s, s:s, s:f}", "event", name, "node",
                               world_name(html->world, news->node), "mono", seconds(news->now_ns));
@@ -77,7 +78,7 @@ static void keep(struct html *html, const struct news *news, const char *name, j
     json_decref(details);
 }
 
-static void note(struct html *html, const struct news *news)
+static void note(struct html *html, const struct world_event *news)
 {
     const char *node = world_name(html->world, news->node);
     const struct name who = news->effect->noted.who;
@@ -97,7 +98,7 @@ static void note(struct html *html, const struct news *news)
 }
 
 // Returns the event's details for the page, or NULL if the page omits this type of event.
-static json_t *details_of(const struct html *html, const struct news *news)
+static json_t *details_of(const struct html *html, const struct world_event *news)
 {
     const struct event *event = &news->effect->event;
     switch (event->type) {
@@ -125,7 +126,7 @@ static json_t *details_of(const struct html *html, const struct news *news)
     case EVENT_GOOD_NODE:
     case EVENT_JOIN: // too many: every node reports every other node
     case EVENT_LEAVE:
-    case EVENT_DEAF:
+    case EVENT_SEND_ONLY:
     case EVENT_SETTLING:
     case EVENT_ROSTER:
     case EVENT_STEADY_PING:
@@ -134,14 +135,14 @@ static json_t *details_of(const struct html *html, const struct news *news)
     return NULL;
 }
 
-static void keep_event(struct html *html, const struct news *news)
+static void keep_event(struct html *html, const struct world_event *news)
 {
-    char text[TEXT_MAX];
+    char text[TRACE_TEXT_MAX];
     json_t *details = details_of(html, news);
     if (details == NULL) {
         return;
     }
-    text_effect(text, news->effect);
+    trace_text_effect(text, news->effect);
     json_object_set_new(details, "says", json_string(text));
     const char *node = world_name(html->world, news->node);
     json_object_set(details, "because", json_object_get(html->notes, node));
@@ -150,17 +151,17 @@ static void keep_event(struct html *html, const struct news *news)
     json_object_del(html->notes, node);
 }
 
-void html_news(struct html *html, const struct news *news)
+void html_observe(struct html *html, const struct world_event *news)
 {
     html->end_ns = news->now_ns;
-    if (news->type == NEWS_EFFECT && news->effect->type == EFFECT_EVENT) {
+    if (news->type == WORLD_EFFECT && news->effect->type == EFFECT_EVENT) {
         keep_event(html, news);
-    } else if (news->type == NEWS_EFFECT && news->effect->type == EFFECT_NOTE) {
+    } else if (news->type == WORLD_EFFECT && news->effect->type == EFFECT_NOTE) {
         note(html, news);
-    } else if (news->type != NEWS_EFFECT && news->type != NEWS_TOLD) {
-        char deed[TRACE_DEED_MAX];
-        trace_deed(html->world, news, deed);
-        keep(html, news, "deed", json_pack("{s:s}", "deed", deed));
+    } else if (news->type != WORLD_EFFECT && news->type != WORLD_NOTIFIED_GONE) {
+        char action[TRACE_ACTION_MAX];
+        trace_describe_action(html->world, news, action);
+        keep(html, news, "deed", json_pack("{s:s}", "deed", action));
     }
 }
 

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: MIT
 // Renders a run as a self-contained HTML page: a timeline, the events, and the decisions behind
 // them.
-#ifndef SIM_HTML_H
-#define SIM_HTML_H
+#ifndef SIM_OBSERVE_HTML_H
+#define SIM_OBSERVE_HTML_H
 
 #include "sim/world/world.h"
 
@@ -15,7 +15,7 @@ struct html;
 struct html *html_new(void);
 void html_free(struct html *html);
 void html_begin(struct html *html, const struct world *world); // discards the previous run
-void html_news(struct html *html, const struct news *news);
+void html_observe(struct html *html, const struct world_event *news);
 
 // Metadata of the run, shown on the page.
 struct html_head {

@@ -7,7 +7,7 @@
 
 #include <string.h>
 
-struct seat {
+struct node_stats {
     uint64_t turns;
     uint64_t head; // hash of the ring's head in the node's last slot event
     bool full;
@@ -20,15 +20,15 @@ struct run {
     struct params params;
     struct slots slots; // counted from the start, and reset when the rings are full
     uint64_t ring_full_slots;
-    struct seat *seats;
-    int seat_count;
+    struct node_stats *nodes;
+    int node_count;
     int64_t healed_ns;  // when a partition healed, until there is one ring; otherwise NEVER
     int64_t changed_ns; // last membership change, until all have an index; otherwise NEVER
 };
 
 struct measure {
     struct run run;
-    struct terms tags, steady;
+    struct role_stats tags, steady;
     uint64_t slots, beacons, collided, bytes, deliveries;
     uint64_t ring_full_slots; // maximum over all runs; UINT64_MAX if a run never got there
     double node_seconds, virtual_s;
@@ -76,7 +76,7 @@ static uint64_t view_bytes(const struct message *m)
            list_bytes("away", members->away_s, members->count);
 }
 
-static uint64_t wish_bytes(const struct wish *wish)
+static uint64_t wish_bytes(const struct preference *wish)
 {
     return (wish->prefer > 0 ? 7 + head_bytes(wish->prefer) : 0) + (wish->never ? 7 : 0) +
            (wish->preempt ? 9 : 0);
@@ -138,14 +138,14 @@ static uint64_t message_bytes(const struct message *m)
 
 // --- Nodes ---------------------------------------------------------------------------------------
 
-static void make_seats(struct run *run)
+static void grow_nodes(struct run *run)
 {
     int count = world_count(run->world);
-    if (count > run->seat_count) {
-        size_t added = (size_t)(count - run->seat_count);
-        run->seats = grow(run->seats, (size_t)count, sizeof *run->seats);
-        memset(run->seats + run->seat_count, 0, added * sizeof *run->seats);
-        run->seat_count = count;
+    if (count > run->node_count) {
+        size_t added = (size_t)(count - run->node_count);
+        run->nodes = xreallocarray(run->nodes, (size_t)count, sizeof *run->nodes);
+        memset(run->nodes + run->node_count, 0, added * sizeof *run->nodes);
+        run->node_count = count;
     }
 }
 
@@ -159,9 +159,9 @@ static double seconds(int64_t ns)
 // Returns whether all nodes that are up and not frozen follow this head.
 static bool is_one_ring(const struct run *run, uint64_t head)
 {
-    for (int i = 0; i < run->seat_count; i++) {
+    for (int i = 0; i < run->node_count; i++) {
         bool there = world_is_up(run->world, i) && !world_is_frozen(run->world, i);
-        if (there && run->seats[i].head != head) {
+        if (there && run->nodes[i].head != head) {
             return false;
         }
     }
@@ -170,8 +170,8 @@ static bool is_one_ring(const struct run *run, uint64_t head)
 
 static bool are_all_full(const struct run *run)
 {
-    for (int i = 0; i < run->seat_count; i++) {
-        if (world_is_up(run->world, i) && !run->seats[i].full) {
+    for (int i = 0; i < run->node_count; i++) {
+        if (world_is_up(run->world, i) && !run->nodes[i].full) {
             return false;
         }
     }
@@ -181,26 +181,26 @@ static bool are_all_full(const struct run *run)
 static bool is_full(const struct run *run, const struct history *ring)
 {
     size_t size = (size_t)params_ring_size(&run->params), ready = 0;
-    for (int i = 0; i < run->seat_count; i++) {
+    for (int i = 0; i < run->node_count; i++) {
         ready += world_is_ready(run->world, i);
     }
     return ring->count >= (ready < size ? ready : size);
 }
 
-static void see_slot(struct measure *m, const struct news *news)
+static void see_slot(struct measure *m, const struct world_event *news)
 {
     struct run *run = &m->run;
     const struct event *event = &news->effect->event;
-    struct seat *seat = &run->seats[news->node];
-    seat->head = name_hash(event->ring.names[0]);
+    struct node_stats *node_stats = &run->nodes[news->node];
+    node_stats->head = name_hash(event->ring.names[0]);
     if (run->ring_full_slots == 0) {
-        seat->full = is_full(run, &event->ring);
-        if (seat->full && are_all_full(run)) {
+        node_stats->full = is_full(run, &event->ring);
+        if (node_stats->full && are_all_full(run)) {
             run->ring_full_slots = run->slots.count;
             run->slots = (struct slots){0};
         }
     }
-    if (run->healed_ns != NEVER && is_one_ring(run, seat->head)) {
+    if (run->healed_ns != NEVER && is_one_ring(run, node_stats->head)) {
         samples_add(&m->heals, seconds(news->now_ns - run->healed_ns));
         run->healed_ns = NEVER;
     }
@@ -211,8 +211,8 @@ static void see_slot(struct measure *m, const struct news *news)
 static size_t count_up(const struct run *run, int island)
 {
     size_t count = 0;
-    for (int i = 0; i < run->seat_count; i++) {
-        count += world_is_up(run->world, i) && world_island(run->world, i) == island;
+    for (int i = 0; i < run->node_count; i++) {
+        count += world_is_up(run->world, i) && world_partition(run->world, i) == island;
     }
     return count;
 }
@@ -223,25 +223,25 @@ static bool have_all_an_index(const struct run *run)
 {
     int island = -1;
     size_t count = 0;
-    for (int i = 0; i < run->seat_count; i++) {
+    for (int i = 0; i < run->node_count; i++) {
         if (!world_is_up(run->world, i)) {
             continue;
         }
-        if (world_island(run->world, i) != island) {
-            island = world_island(run->world, i);
+        if (world_partition(run->world, i) != island) {
+            island = world_partition(run->world, i);
             count = count_up(run, island);
         }
-        if (run->seats[i].total != count) {
+        if (run->nodes[i].total != count) {
             return false;
         }
     }
     return true;
 }
 
-static void see_settled(struct measure *m, const struct news *news)
+static void observe_settled(struct measure *m, const struct world_event *news)
 {
     struct run *run = &m->run;
-    run->seats[news->node].total = news->effect->event.roster.count;
+    run->nodes[news->node].total = news->effect->event.roster.count;
     if (run->changed_ns != NEVER && have_all_an_index(run)) {
         samples_add(&m->settled, seconds(news->now_ns - run->changed_ns));
         run->changed_ns = NEVER;
@@ -250,32 +250,32 @@ static void see_settled(struct measure *m, const struct news *news)
 
 // --- Events --------------------------------------------------------------------------------------
 
-static void see_event(struct measure *m, const struct news *news)
+static void see_event(struct measure *m, const struct world_event *news)
 {
     switch (news->effect->event.type) {
     case EVENT_TAG:
     case EVENT_RENEW:
-        m->run.seats[news->node].turns++;
-        terms_take(&m->tags, news->node, news->now_ns, news->effect->event.until_ns);
+        m->run.nodes[news->node].turns++;
+        role_stats_acquired(&m->tags, news->node, news->now_ns, news->effect->event.until_ns);
         break;
     case EVENT_UNTAG:
     case EVENT_DETAG:
-        terms_drop(&m->tags, news->node);
+        role_stats_released(&m->tags, news->node);
         break;
     case EVENT_SLOT:
         see_slot(m, news);
         break;
     case EVENT_SETTLED:
-        see_settled(m, news);
+        observe_settled(m, news);
         break;
     case EVENT_STEADY:
-        terms_take(&m->steady, news->node, news->now_ns, news->effect->event.until_ns);
+        role_stats_acquired(&m->steady, news->node, news->now_ns, news->effect->event.until_ns);
         break;
     case EVENT_UNSTEADY:
-        terms_drop(&m->steady, news->node);
+        role_stats_released(&m->steady, news->node);
         break;
     case EVENT_SETTLING:
-        m->run.seats[news->node].total = 0;
+        m->run.nodes[news->node].total = 0;
         break;
     case EVENT_SETUP:
     case EVENT_PING:
@@ -283,7 +283,7 @@ static void see_event(struct measure *m, const struct news *news)
     case EVENT_RECOVER:
     case EVENT_JOIN:
     case EVENT_LEAVE:
-    case EVENT_DEAF:
+    case EVENT_SEND_ONLY:
     case EVENT_ROSTER:
     case EVENT_STEADY_PING:
     case EVENT_STOPPING:
@@ -292,31 +292,31 @@ static void see_event(struct measure *m, const struct news *news)
     }
 }
 
-static void see_end(struct measure *m, const struct news *news)
+static void see_end(struct measure *m, const struct world_event *news)
 {
-    m->run.seats[news->node].total = 0;
-    terms_orphan(&m->steady, news->node, news->now_ns);
-    if (terms_orphan(&m->tags, news->node, news->now_ns)) {
+    m->run.nodes[news->node].total = 0;
+    role_stats_node_exited(&m->steady, news->node, news->now_ns);
+    if (role_stats_node_exited(&m->tags, news->node, news->now_ns)) {
         slots_end(&m->run.slots);
     }
 }
 
-void measure_news(struct measure *m, const struct news *news)
+void measure_observe(struct measure *m, const struct world_event *news)
 {
     struct run *run = &m->run;
-    make_seats(run);
-    terms_count(&m->tags, news->now_ns);
-    terms_count(&m->steady, news->now_ns);
-    if (news->type == NEWS_KILLED || news->type == NEWS_STARTED || news->type == NEWS_MOVED) {
+    grow_nodes(run);
+    role_stats_advance(&m->tags, news->now_ns);
+    role_stats_advance(&m->steady, news->now_ns);
+    if (news->type == WORLD_KILLED || news->type == WORLD_STARTED || news->type == WORLD_MOVED) {
         run->changed_ns = news->now_ns;
     }
-    if (news->type == NEWS_KILLED) {
+    if (news->type == WORLD_KILLED) {
         see_end(m, news);
-    } else if (news->type == NEWS_STARTED) {
-        terms_started(&m->tags, news->now_ns);
-        terms_started(&m->steady, news->now_ns);
+    } else if (news->type == WORLD_STARTED) {
+        role_stats_node_started(&m->tags, news->now_ns);
+        role_stats_node_started(&m->steady, news->now_ns);
     }
-    if (news->type != NEWS_EFFECT) {
+    if (news->type != WORLD_EFFECT) {
         return;
     }
     if (news->effect->type == EFFECT_EVENT) {
@@ -344,8 +344,8 @@ void measure_begin(struct measure *m, const struct world *world, const struct pa
         .healed_ns = NEVER,
         .changed_ns = NEVER,
     };
-    terms_begin(&m->tags, world);
-    terms_begin(&m->steady, world);
+    role_stats_begin(&m->tags, world);
+    role_stats_begin(&m->steady, world);
 }
 
 void measure_end(struct measure *m, int64_t now_ns)
@@ -353,11 +353,11 @@ void measure_end(struct measure *m, int64_t now_ns)
     struct run *run = &m->run;
     double virtual_s = m->tags.started_ns != NEVER ? seconds(now_ns - m->tags.started_ns) : 0;
     uint64_t full = run->ring_full_slots > 0 ? run->ring_full_slots : UINT64_MAX;
-    terms_count(&m->tags, now_ns);
-    terms_count(&m->steady, now_ns);
-    for (int i = 0; i < run->seat_count; i++) {
+    role_stats_advance(&m->tags, now_ns);
+    role_stats_advance(&m->steady, now_ns);
+    for (int i = 0; i < run->node_count; i++) {
         if (world_is_ready(run->world, i)) {
-            samples_add(&m->turns, (double)run->seats[i].turns);
+            samples_add(&m->turns, (double)run->nodes[i].turns);
         }
     }
     m->slots += run->slots.count;
@@ -366,32 +366,32 @@ void measure_end(struct measure *m, int64_t now_ns)
     m->ring_full_slots = full > m->ring_full_slots ? full : m->ring_full_slots;
     m->virtual_s += virtual_s;
     m->deliveries += world_deliveries(run->world);
-    m->node_seconds += virtual_s * run->seat_count;
-    release(run->seats);
-    terms_end(&m->tags);
-    terms_end(&m->steady);
+    m->node_seconds += virtual_s * run->node_count;
+    xfree(run->nodes);
+    role_stats_end(&m->tags);
+    role_stats_end(&m->steady);
     *run = (struct run){0};
 }
 
-void measure_figures(struct measure *m, struct figures *f)
+void measure_stats(struct measure *m, struct run_stats *f)
 {
-    *f = (struct figures){
+    *f = (struct run_stats){
         .slots = m->slots,
         .beacons = m->beacons,
         .collided = m->collided,
-        .first_tag_s = samples_spread(&m->tags.firsts),
+        .first_tag_s = samples_distribution(&m->tags.firsts),
         .ring_full_slots = m->ring_full_slots < UINT64_MAX ? m->ring_full_slots : 0,
-        .takeover_s = samples_spread(&m->tags.takeovers),
-        .first_steady_s = samples_spread(&m->steady.firsts),
-        .steady_takeover_s = samples_spread(&m->steady.takeovers),
-        .heal_s = samples_spread(&m->heals),
-        .settled_s = samples_spread(&m->settled),
-        .turns = samples_spread(&m->turns),
+        .takeover_s = samples_distribution(&m->tags.takeovers),
+        .first_steady_s = samples_distribution(&m->steady.firsts),
+        .steady_takeover_s = samples_distribution(&m->steady.takeovers),
+        .heal_s = samples_distribution(&m->heals),
+        .settled_s = samples_distribution(&m->settled),
+        .turns = samples_distribution(&m->turns),
         .deliveries = m->deliveries,
         .virtual_s = m->virtual_s,
     };
-    terms_shares(&m->tags, f->tagged_share);
-    terms_shares(&m->steady, f->steady_share);
+    role_stats_shares(&m->tags, f->tagged_share);
+    role_stats_shares(&m->steady, f->steady_share);
     if (m->node_seconds > 0) {
         f->bytes_per_day = (double)m->bytes * 86400 / m->node_seconds;
     }
@@ -399,18 +399,18 @@ void measure_figures(struct measure *m, struct figures *f)
 
 struct measure *measure_new(void)
 {
-    return make(1, sizeof(struct measure));
+    return xcalloc(1, sizeof(struct measure));
 }
 
 void measure_free(struct measure *m)
 {
     if (m != NULL) {
-        release(m->run.seats);
-        terms_free(&m->tags);
-        terms_free(&m->steady);
+        xfree(m->run.nodes);
+        role_stats_free(&m->tags);
+        role_stats_free(&m->steady);
         samples_free(&m->heals);
         samples_free(&m->settled);
         samples_free(&m->turns);
     }
-    release(m);
+    xfree(m);
 }

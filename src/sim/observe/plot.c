@@ -24,7 +24,7 @@ struct plot {
 
 struct plot *plot_new(const struct params *params)
 {
-    struct plot *plot = make(1, sizeof *plot);
+    struct plot *plot = xcalloc(1, sizeof *plot);
     plot->column_ns = params->cycle_ns / COLUMNS_A_CYCLE;
     return plot;
 }
@@ -32,10 +32,10 @@ struct plot *plot_new(const struct params *params)
 void plot_free(struct plot *plot)
 {
     if (plot != NULL) {
-        release(plot->names);
-        release(plot->spans);
+        xfree(plot->names);
+        xfree(plot->spans);
     }
-    release(plot);
+    xfree(plot);
 }
 
 void plot_begin(struct plot *plot, const struct world *world)
@@ -49,7 +49,7 @@ static void know_nodes(struct plot *plot)
 {
     int count = world_count(plot->world);
     if (count > plot->nodes) {
-        plot->names = grow(plot->names, (size_t)count, sizeof *plot->names);
+        plot->names = xreallocarray(plot->names, (size_t)count, sizeof *plot->names);
     }
     for (; plot->nodes < count; plot->nodes++) {
         snprintf(plot->names[plot->nodes], sizeof *plot->names, "%s",
@@ -67,13 +67,13 @@ static struct span *open_span(struct plot *plot, int node)
     return NULL;
 }
 
-static void begin_span(struct plot *plot, const struct news *news)
+static void begin_span(struct plot *plot, const struct world_event *news)
 {
     struct span *span = open_span(plot, news->node);
     if (span == NULL) {
         if (plot->count == plot->room) {
             plot->room = plot->room * 2 + 64;
-            plot->spans = grow(plot->spans, plot->room, sizeof *span);
+            plot->spans = xreallocarray(plot->spans, plot->room, sizeof *span);
         }
         span = &plot->spans[plot->count++];
         *span = (struct span){.node = news->node, .open = true, .from_ns = news->now_ns};
@@ -81,7 +81,7 @@ static void begin_span(struct plot *plot, const struct news *news)
     span->until_ns = world_time_of(plot->world, news->node, news->effect->event.until_ns);
 }
 
-static void end_span(struct plot *plot, const struct news *news)
+static void end_span(struct plot *plot, const struct world_event *news)
 {
     struct span *span = open_span(plot, news->node);
     if (span != NULL) {
@@ -90,13 +90,13 @@ static void end_span(struct plot *plot, const struct news *news)
     }
 }
 
-void plot_news(struct plot *plot, const struct news *news)
+void plot_observe(struct plot *plot, const struct world_event *news)
 {
     plot->end_ns = news->now_ns;
     know_nodes(plot);
-    if (news->type == NEWS_KILLED) {
+    if (news->type == WORLD_KILLED) {
         end_span(plot, news);
-    } else if (news->type == NEWS_EFFECT && news->effect->type == EFFECT_EVENT) {
+    } else if (news->type == WORLD_EFFECT && news->effect->type == EFFECT_EVENT) {
         enum event_type type = news->effect->event.type;
         if (type == EVENT_TAG || type == EVENT_RENEW) {
             begin_span(plot, news);

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Draws an ASCII chart of the times at which each node was tagged.
-#ifndef SIM_PLOT_H
-#define SIM_PLOT_H
+#ifndef SIM_OBSERVE_PLOT_H
+#define SIM_OBSERVE_PLOT_H
 
 #include "sim/world/world.h"
 
@@ -12,7 +12,7 @@ struct plot;
 struct plot *plot_new(const struct params *params);
 void plot_free(struct plot *plot);
 void plot_begin(struct plot *plot, const struct world *world); // discards the previous run
-void plot_news(struct plot *plot, const struct news *news);
+void plot_observe(struct plot *plot, const struct world_event *news);
 // Prints the last cycles of the run: one row per node, and one row for the whole group.
 void plot_print(struct plot *plot, FILE *out);
 

@@ -10,19 +10,19 @@ struct term {
     int64_t until_ns;
 };
 
-static void make_seats(struct terms *t)
+static void grow_nodes(struct role_stats *t)
 {
     int count = world_count(t->world);
-    if (count > t->seat_count) {
-        size_t added = (size_t)(count - t->seat_count);
-        t->seats = grow(t->seats, (size_t)count, sizeof *t->seats);
-        t->holders = grow(t->holders, (size_t)count, sizeof *t->holders);
-        memset(t->seats + t->seat_count, 0, added * sizeof *t->seats);
-        t->seat_count = count;
+    if (count > t->node_count) {
+        size_t added = (size_t)(count - t->node_count);
+        t->nodes = xreallocarray(t->nodes, (size_t)count, sizeof *t->nodes);
+        t->holders = xreallocarray(t->holders, (size_t)count, sizeof *t->holders);
+        memset(t->nodes + t->node_count, 0, added * sizeof *t->nodes);
+        t->node_count = count;
     }
 }
 
-static void count_span(struct terms *t, int64_t until_ns)
+static void count_span(struct role_stats *t, int64_t until_ns)
 {
     if (t->first_ns != NEVER && until_ns > t->counted_ns) {
         t->held_ns[t->holder_count < 2 ? t->holder_count : 2] += until_ns - t->counted_ns;
@@ -30,29 +30,29 @@ static void count_span(struct terms *t, int64_t until_ns)
     t->counted_ns = until_ns > t->counted_ns ? until_ns : t->counted_ns;
 }
 
-static void drop_holder(struct terms *t, int place)
+static void drop_holder(struct role_stats *t, int place)
 {
-    t->seats[t->holders[place]].holds = false;
+    t->nodes[t->holders[place]].holds = false;
     t->holders[place] = t->holders[--t->holder_count];
 }
 
-static int first_to_end(const struct terms *t)
+static int first_to_end(const struct role_stats *t)
 {
     int first = 0;
     for (int i = 1; i < t->holder_count; i++) {
-        if (t->seats[t->holders[i]].until_ns < t->seats[t->holders[first]].until_ns) {
+        if (t->nodes[t->holders[i]].until_ns < t->nodes[t->holders[first]].until_ns) {
             first = i;
         }
     }
     return first;
 }
 
-void terms_count(struct terms *t, int64_t now_ns)
+void role_stats_advance(struct role_stats *t, int64_t now_ns)
 {
-    make_seats(t);
+    grow_nodes(t);
     while (t->holder_count > 0) {
         int first = first_to_end(t);
-        int64_t until_ns = t->seats[t->holders[first]].until_ns;
+        int64_t until_ns = t->nodes[t->holders[first]].until_ns;
         if (until_ns > now_ns) {
             break;
         }
@@ -62,7 +62,7 @@ void terms_count(struct terms *t, int64_t now_ns)
     count_span(t, now_ns);
 }
 
-void terms_drop(struct terms *t, int node)
+void role_stats_released(struct role_stats *t, int node)
 {
     for (int i = 0; i < t->holder_count; i++) {
         if (t->holders[i] == node) {
@@ -77,16 +77,16 @@ static double seconds(int64_t ns)
     return (double)ns / 1e9;
 }
 
-void terms_started(struct terms *t, int64_t now_ns)
+void role_stats_node_started(struct role_stats *t, int64_t now_ns)
 {
     if (t->started_ns == NEVER) {
         t->started_ns = now_ns;
     }
 }
 
-void terms_take(struct terms *t, int node, int64_t now_ns, int64_t until_ns)
+void role_stats_acquired(struct role_stats *t, int node, int64_t now_ns, int64_t until_ns)
 {
-    struct term *seat = &t->seats[node];
+    struct term *node_state = &t->nodes[node];
     if (t->first_ns == NEVER) {
         t->first_ns = t->counted_ns = now_ns;
         samples_add(&t->firsts, seconds(now_ns - t->started_ns));
@@ -95,24 +95,24 @@ void terms_take(struct terms *t, int node, int64_t now_ns, int64_t until_ns)
         samples_add(&t->takeovers, seconds(now_ns - t->orphaned_ns));
         t->orphaned_ns = NEVER;
     }
-    if (!seat->holds) {
-        seat->holds = true;
+    if (!node_state->holds) {
+        node_state->holds = true;
         t->holders[t->holder_count++] = node;
     }
-    seat->until_ns = world_time_of(t->world, node, until_ns);
+    node_state->until_ns = world_time_of(t->world, node, until_ns);
 }
 
-bool terms_orphan(struct terms *t, int node, int64_t now_ns)
+bool role_stats_node_exited(struct role_stats *t, int node, int64_t now_ns)
 {
-    bool holds = t->seats[node].holds;
+    bool holds = t->nodes[node].holds;
     if (holds) {
         t->orphaned_ns = now_ns;
-        terms_drop(t, node);
+        role_stats_released(t, node);
     }
     return holds;
 }
 
-void terms_shares(const struct terms *t, double shares[3])
+void role_stats_shares(const struct role_stats *t, double shares[3])
 {
     int64_t all_ns = t->held_ns[0] + t->held_ns[1] + t->held_ns[2];
     for (int i = 0; i < 3; i++) {
@@ -120,25 +120,25 @@ void terms_shares(const struct terms *t, double shares[3])
     }
 }
 
-void terms_begin(struct terms *t, const struct world *world)
+void role_stats_begin(struct role_stats *t, const struct world *world)
 {
     t->world = world;
     t->started_ns = t->first_ns = t->orphaned_ns = NEVER;
     t->counted_ns = 0;
 }
 
-void terms_end(struct terms *t)
+void role_stats_end(struct role_stats *t)
 {
-    release(t->seats);
-    release(t->holders);
-    t->seats = NULL;
+    xfree(t->nodes);
+    xfree(t->holders);
+    t->nodes = NULL;
     t->holders = NULL;
-    t->seat_count = t->holder_count = 0;
+    t->node_count = t->holder_count = 0;
 }
 
-void terms_free(struct terms *t)
+void role_stats_free(struct role_stats *t)
 {
-    terms_end(t);
+    role_stats_end(t);
     samples_free(&t->firsts);
     samples_free(&t->takeovers);
 }

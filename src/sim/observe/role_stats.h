@@ -1,18 +1,18 @@
 // SPDX-License-Identifier: MIT
 // Statistics of a leader role: failover times, and the fraction of time with no leader, one leader
 // or several.
-#ifndef SIM_TERMS_H
-#define SIM_TERMS_H
+#ifndef SIM_OBSERVE_ROLE_STATS_H
+#define SIM_OBSERVE_ROLE_STATS_H
 
 #include "samples.h"
 #include "sim/world/world.h"
 
 struct term;
 
-struct terms { // zero-initialize before use
+struct role_stats { // zero-initialize before use
     const struct world *world;
-    struct term *seats;
-    int seat_count;
+    struct term *nodes;
+    int node_count;
     int *holders; // the current leaders
     int holder_count;
     int64_t started_ns, first_ns; // first start and first leader of this run, or NEVER
@@ -24,22 +24,22 @@ struct terms { // zero-initialize before use
     struct samples firsts, takeovers;
 };
 
-void terms_begin(struct terms *terms, const struct world *world); // starts a run
-void terms_end(struct terms *terms);
-void terms_free(struct terms *terms);
+void role_stats_begin(struct role_stats *terms, const struct world *world); // starts a run
+void role_stats_end(struct role_stats *terms);
+void role_stats_free(struct role_stats *terms);
 
 // Call first for every event. A term expires by the clock, even if the leader is frozen and cannot
 // report that.
-void terms_count(struct terms *terms, int64_t now_ns);
-void terms_started(struct terms *terms, int64_t now_ns); // a node has started
+void role_stats_advance(struct role_stats *terms, int64_t now_ns);
+void role_stats_node_started(struct role_stats *terms, int64_t now_ns); // a node has started
 // Records that the node acquired or renewed the role until `until_ns` on its own clock.
-void terms_take(struct terms *terms, int node, int64_t now_ns, int64_t until_ns);
-void terms_drop(struct terms *terms, int node); // the node gave up the role
+void role_stats_acquired(struct role_stats *terms, int node, int64_t now_ns, int64_t until_ns);
+void role_stats_released(struct role_stats *terms, int node); // the node gave up the role
 // Records that the node has exited. Returns whether it had the role.
-bool terms_orphan(struct terms *terms, int node, int64_t now_ns);
+bool role_stats_node_exited(struct role_stats *terms, int node, int64_t now_ns);
 
 // Computes the fractions of time since the first leader with zero, one and several leaders. All are
 // 0 if there never was a leader.
-void terms_shares(const struct terms *terms, double shares[3]);
+void role_stats_shares(const struct role_stats *terms, double shares[3]);
 
 #endif

@@ -10,7 +10,7 @@ void samples_add(struct samples *samples, double sample)
 {
     if (samples->count == samples->room) {
         samples->room = samples->room * 2 + 16;
-        samples->items = grow(samples->items, (size_t)samples->room, sizeof sample);
+        samples->items = xreallocarray(samples->items, (size_t)samples->room, sizeof sample);
     }
     samples->items[samples->count++] = sample;
 }
@@ -27,20 +27,20 @@ static double rank(const double *sorted, uint64_t count, double share)
     return sorted[index > 0 ? index - 1 : 0];
 }
 
-struct spread samples_spread(const struct samples *samples)
+struct distribution samples_distribution(const struct samples *samples)
 {
     double *items = samples->items;
     uint64_t count = samples->count;
     if (count == 0) {
-        return (struct spread){0};
+        return (struct distribution){0};
     }
     qsort(items, (size_t)count, sizeof *items, by_size);
-    return (struct spread){count, items[0], rank(items, count, 0.5), rank(items, count, 0.99),
-                           items[count - 1]};
+    return (struct distribution){count, items[0], rank(items, count, 0.5), rank(items, count, 0.99),
+                                 items[count - 1]};
 }
 
 void samples_free(struct samples *samples)
 {
-    release(samples->items);
+    xfree(samples->items);
     *samples = (struct samples){0};
 }

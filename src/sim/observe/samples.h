@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Collects samples of a metric and summarizes their distribution.
-#ifndef SIM_SAMPLES_H
-#define SIM_SAMPLES_H
+#ifndef SIM_OBSERVE_SAMPLES_H
+#define SIM_OBSERVE_SAMPLES_H
 
 #include <stdint.h>
 
@@ -10,13 +10,13 @@ struct samples { // zero-initialize before use
     uint64_t count, room;
 };
 
-struct spread { // the statistics are valid only if count > 0
+struct distribution { // the statistics are valid only if count > 0
     uint64_t count;
     double min, median, p99, max;
 };
 
 void samples_add(struct samples *samples, double sample);
-struct spread samples_spread(const struct samples *samples);
+struct distribution samples_distribution(const struct samples *samples);
 void samples_free(struct samples *samples);
 
 #endif

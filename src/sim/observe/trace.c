@@ -7,20 +7,20 @@
 #include <sodium.h>
 #include <string.h>
 
-enum { LINE_MAX_BYTES = TEXT_MAX + NAME_MAX_BYTES + 64, KEPT_BYTES = 512 };
+enum { LINE_MAX_BYTES = TRACE_TEXT_MAX + NAME_MAX_BYTES + 64, DISK_ENTRY_BYTES = 512 };
 
 struct trace {
     const struct world *world;
     FILE *out;
     crypto_hash_sha256_state hash;
     uint64_t lines;
-    char kept[TRACE_KEPT][KEPT_BYTES]; // long lines are truncated
+    char kept[TRACE_LAST_LINES][DISK_ENTRY_BYTES]; // long lines are truncated
     char line[LINE_MAX_BYTES];
 };
 
 struct trace *trace_new(const struct world *world, FILE *out)
 {
-    struct trace *trace = make(1, sizeof *trace);
+    struct trace *trace = xcalloc(1, sizeof *trace);
     trace->world = world;
     trace->out = out;
     crypto_hash_sha256_init(&trace->hash);
@@ -29,7 +29,7 @@ struct trace *trace_new(const struct world *world, FILE *out)
 
 void trace_free(struct trace *trace)
 {
-    release(trace);
+    xfree(trace);
 }
 
 // Formats the time in seconds with six decimals. Avoids printf because every line has a time.
@@ -61,8 +61,8 @@ static size_t put_head(char *to, int64_t now_ns, const char *who)
 
 static void end_line(struct trace *trace, size_t len)
 {
-    char *kept = trace->kept[trace->lines++ % TRACE_KEPT];
-    size_t keep = len < KEPT_BYTES - 1 ? len : KEPT_BYTES - 1;
+    char *kept = trace->kept[trace->lines++ % TRACE_LAST_LINES];
+    size_t keep = len < DISK_ENTRY_BYTES - 1 ? len : DISK_ENTRY_BYTES - 1;
     memcpy(kept, trace->line, keep);
     kept[keep] = '\0';
     trace->line[len] = '\n';
@@ -72,86 +72,87 @@ static void end_line(struct trace *trace, size_t len)
     }
 }
 
-void trace_say(struct trace *trace, int64_t now_ns, const char *who, const char *text)
+void trace_add_line(struct trace *trace, int64_t now_ns, const char *who, const char *text)
 {
     size_t used = put_head(trace->line, now_ns, who), len = strlen(text);
-    if (len > TEXT_MAX) {
-        len = TEXT_MAX;
+    if (len > TRACE_TEXT_MAX) {
+        len = TRACE_TEXT_MAX;
     }
     memcpy(trace->line + used, text, len);
     end_line(trace, used + len);
 }
 
-static const char *words(enum news_type type)
+static const char *words(enum world_event_type type)
 {
     switch (type) {
-    case NEWS_EFFECT:
+    case WORLD_EFFECT:
         break;
-    case NEWS_STARTED:
+    case WORLD_STARTED:
         return "started";
-    case NEWS_KILLED:
+    case WORLD_KILLED:
         return "killed";
-    case NEWS_FROZEN:
+    case WORLD_FROZEN:
         return "frozen";
-    case NEWS_THAWED:
+    case WORLD_THAWED:
         return "thawed";
-    case NEWS_CUT:
+    case WORLD_CUT:
         return "cut off";
-    case NEWS_BACK:
+    case WORLD_RECONNECTED:
         return "back";
-    case NEWS_DEAF:
+    case WORLD_SEND_ONLY:
         return "deaf";
-    case NEWS_PARTED:
+    case WORLD_VIEW_CHANNEL_SPLIT:
         return "parted";
-    case NEWS_HEARS:
+    case WORLD_RECEIVES_AGAIN:
         return "hears";
-    case NEWS_LINK_UP:
+    case WORLD_LINK_UP:
         return "link up";
-    case NEWS_LINK_DOWN:
+    case WORLD_LINK_DOWN:
         return "link down";
-    case NEWS_MOVED:
+    case WORLD_MOVED:
         return "island";
-    case NEWS_VALUE:
+    case WORLD_VALUE:
         return "value";
-    case NEWS_ENABLED:
+    case WORLD_ENABLED:
         return "enabled";
-    case NEWS_DISABLED:
+    case WORLD_DISABLED:
         return "disabled";
-    case NEWS_PARAMS:
+    case WORLD_PARAMS:
         return "parameters";
-    case NEWS_GIVES:
+    case WORLD_HANDS_OVER:
         return "gives";
-    case NEWS_AWAY:
+    case WORLD_AWAY:
         return "away";
-    case NEWS_DRAINED:
+    case WORLD_DRAINED:
         return "drained";
-    case NEWS_HINTED:
+    case WORLD_PRESENCE_INJECTED:
         return "hinted";
-    case NEWS_TOLD:
+    case WORLD_NOTIFIED_GONE:
         break;
     }
     return "";
 }
 
-void trace_deed(const struct world *world, const struct news *news, char text[TRACE_DEED_MAX])
+void trace_describe_action(const struct world *world, const struct world_event *news,
+                           char text[TRACE_ACTION_MAX])
 {
-    if (news->type == NEWS_MOVED) {
-        snprintf(text, TRACE_DEED_MAX, "island %d", world_island(world, news->node));
+    if (news->type == WORLD_MOVED) {
+        snprintf(text, TRACE_ACTION_MAX, "island %d", world_partition(world, news->node));
     } else {
-        snprintf(text, TRACE_DEED_MAX, "%s", words(news->type));
+        snprintf(text, TRACE_ACTION_MAX, "%s", words(news->type));
     }
 }
 
-void trace_news(struct trace *trace, const struct news *news)
+void trace_observe(struct trace *trace, const struct world_event *news)
 {
     const char *who = world_name(trace->world, news->node);
-    if (news->type == NEWS_EFFECT) {
+    if (news->type == WORLD_EFFECT) {
         size_t used = put_head(trace->line, news->now_ns, who);
-        end_line(trace, used + text_effect(trace->line + used, news->effect));
-    } else if (news->type != NEWS_TOLD) { // only the node's reaction is traced
-        char text[2 + TRACE_DEED_MAX] = "* ";
-        trace_deed(trace->world, news, text + 2);
-        trace_say(trace, news->now_ns, who, text);
+        end_line(trace, used + trace_text_effect(trace->line + used, news->effect));
+    } else if (news->type != WORLD_NOTIFIED_GONE) { // only the node's reaction is traced
+        char text[2 + TRACE_ACTION_MAX] = "* ";
+        trace_describe_action(trace->world, news, text + 2);
+        trace_add_line(trace, news->now_ns, who, text);
     }
 }
 
@@ -165,8 +166,8 @@ void trace_hash(const struct trace *trace, char hex[TRACE_HASH_HEX])
 
 void trace_print_last(const struct trace *trace, FILE *out)
 {
-    uint64_t first = trace->lines > TRACE_KEPT ? trace->lines - TRACE_KEPT : 0;
+    uint64_t first = trace->lines > TRACE_LAST_LINES ? trace->lines - TRACE_LAST_LINES : 0;
     for (uint64_t i = first; i < trace->lines; i++) {
-        fprintf(out, "%s\n", trace->kept[i % TRACE_KEPT]);
+        fprintf(out, "%s\n", trace->kept[i % TRACE_LAST_LINES]);
     }
 }

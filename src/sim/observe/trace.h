@@ -1,25 +1,26 @@
 // SPDX-License-Identifier: MIT
 // A text trace of all events in a simulation. The last lines are kept for error reports, all lines
 // are hashed so that runs can be compared, and printing is optional.
-#ifndef SIM_TRACE_H
-#define SIM_TRACE_H
+#ifndef SIM_OBSERVE_TRACE_H
+#define SIM_OBSERVE_TRACE_H
 
 #include "sim/world/world.h"
 
 #include <stdio.h>
 
-enum { TRACE_KEPT = 50, TRACE_HASH_HEX = 65, TRACE_DEED_MAX = 24 };
+enum { TRACE_LAST_LINES = 50, TRACE_HASH_HEX = 65, TRACE_ACTION_MAX = 24 };
 
 struct trace;
 
 struct trace *trace_new(const struct world *world, FILE *out); // `out` may be NULL
 void trace_free(struct trace *trace);
 
-void trace_news(struct trace *trace, const struct news *news);
+void trace_observe(struct trace *trace, const struct world_event *news);
 // Describes a fault or action on a node, such as "killed".
-void trace_deed(const struct world *world, const struct news *news, char text[TRACE_DEED_MAX]);
+void trace_describe_action(const struct world *world, const struct world_event *news,
+                           char text[TRACE_ACTION_MAX]);
 // Adds a custom line. `who` is a node name, or "-" for none.
-void trace_say(struct trace *trace, int64_t now_ns, const char *who, const char *text);
+void trace_add_line(struct trace *trace, int64_t now_ns, const char *who, const char *text);
 
 // Computes the SHA-256 of all lines so far, in hexadecimal.
 void trace_hash(const struct trace *trace, char hex[TRACE_HASH_HEX]);

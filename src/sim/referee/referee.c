@@ -13,33 +13,34 @@ const char *invariant_name(enum invariant invariant)
 
 // --- Nodes and partitions ------------------------------------------------------------------------
 
-static void make_seats(struct referee *r)
+static void grow_nodes(struct referee *r)
 {
     int count = world_count(r->world);
-    if (count == r->seat_count) {
+    if (count == r->node_count) {
         return;
     }
-    r->seats = grow(r->seats, (size_t)count, sizeof *r->seats);
-    r->tagged = grow(r->tagged, (size_t)count, sizeof *r->tagged);
-    r->holders = grow(r->holders, (size_t)count, sizeof *r->holders);
-    for (; r->seat_count < count; r->seat_count++) {
-        r->seats[r->seat_count] =
-            (struct seat){.ready_ns = NEVER, .cut_ns = NEVER, .owes_ns = NEVER};
+    r->nodes = xreallocarray(r->nodes, (size_t)count, sizeof *r->nodes);
+    r->tagged = xreallocarray(r->tagged, (size_t)count, sizeof *r->tagged);
+    r->holders = xreallocarray(r->holders, (size_t)count, sizeof *r->holders);
+    for (; r->node_count < count; r->node_count++) {
+        r->nodes[r->node_count] =
+            (struct node_state){.ready_ns = NEVER, .cut_ns = NEVER, .owes_ns = NEVER};
     }
 }
 
 static void make_islands(struct referee *r, int island)
 {
-    for (; r->island_count <= island && r->island_count < ISLANDS_MAX; r->island_count++) {
-        r->islands[r->island_count] = (struct island){
+    for (; r->partition_count <= island && r->partition_count < PARTITIONS_MAX;
+         r->partition_count++) {
+        r->islands[r->partition_count] = (struct partition){
             .turn_ns = NEVER,
             .disturbed_ns = r->now_ns,
             .moved_ns = NEVER,
             .check_ns = NEVER,
-            .met_by_ns = NEVER,
+            .merge_by_ns = NEVER,
             .overlap_ns = NEVER,
             .settles_ns = NEVER,
-            .one_set_ns = NEVER,
+            .converge_by_ns = NEVER,
             .two_ns = NEVER,
             .failover_by_ns = NEVER,
             .speaker = NOBODY,
@@ -80,22 +81,22 @@ static void check_ring(struct referee *r, int node, const struct event *event)
     }
     if (twice || ring->count == 0 || ring->count > (size_t)params_ring_size(&r->config.params) ||
         event->members > r->config.capacity) {
-        blame(r, INVARIANT_I7, "%s has a ring of %d, and knows %u nodes", name_at(r, node),
-              (int)ring->count, event->members);
+        add_violation(r, INVARIANT_I7, "%s has a ring of %d, and knows %u nodes", name_at(r, node),
+                      (int)ring->count, event->members);
     }
 }
 
-static void disturb(struct referee *r, struct island *island, bool moved)
+static void disturb(struct referee *r, struct partition *island, bool moved)
 {
-    if (!moved && island->met_by_ns != NEVER) {
-        end_meeting(r, island);
+    if (!moved && island->merge_by_ns != NEVER) {
+        end_merge(r, island);
     }
     island->disturbed_ns = r->now_ns;
     island->handover.holder = NOBODY;
     expect_turn(r, island);
     expect_settled(r, island);
-    for (int i = 0; i < r->seat_count; i++) {
-        r->seats[i].slots_seen = island_of(r, i)->slots.count;
+    for (int i = 0; i < r->node_count; i++) {
+        r->nodes[i].slots_seen = partition_of(r, i)->slots.count;
     }
 }
 
@@ -103,36 +104,36 @@ static void disturb(struct referee *r, struct island *island, bool moved)
 // must converge with the other nodes again.
 static void see_setup(struct referee *r, int node, const struct params *params)
 {
-    struct seat *seat = &r->seats[node];
-    bool changes =
-        seat->gap_ns > 0 && (seat->cycle_ns != params->cycle_ns || seat->gap_ns != params->gap_ns);
-    see_set(r, node, params);
-    seat->cycle_ns = params->cycle_ns;
-    seat->gap_ns = params->gap_ns;
+    struct node_state *node_state = &r->nodes[node];
+    bool changes = node_state->gap_ns > 0 && (node_state->cycle_ns != params->cycle_ns ||
+                                              node_state->gap_ns != params->gap_ns);
+    observe_params(r, node, params);
+    node_state->cycle_ns = params->cycle_ns;
+    node_state->gap_ns = params->gap_ns;
     if (changes) {
-        seat->met_ns = r->now_ns + meeting_ns(r);
-        r->look_ns = seat->met_ns;
-        disturb(r, island_of(r, node), false);
+        node_state->met_ns = r->now_ns + merge_bound_ns(r);
+        r->look_ns = node_state->met_ns;
+        disturb(r, partition_of(r, node), false);
     }
 }
 
 static void see_tag(struct referee *r, int node, const struct event *event)
 {
-    struct seat *seat = &r->seats[node];
-    struct island *island = island_of(r, node);
+    struct node_state *node_state = &r->nodes[node];
+    struct partition *island = partition_of(r, node);
     bool renews = event->type == EVENT_RENEW;
-    if (seat->tagged != renews) {
-        blame(r, INVARIANT_I5, "%s reports a %s while it is%s tagged", name_at(r, node),
-              renews ? "renewal" : "tag", renews ? " not" : "");
+    if (node_state->tagged != renews) {
+        add_violation(r, INVARIANT_I5, "%s reports a %s while it is%s tagged", name_at(r, node),
+                      renews ? "renewal" : "tag", renews ? " not" : "");
     }
-    if (!seat->tagged) {
+    if (!node_state->tagged) {
         add_tagged(r, node);
     }
-    seat->until_ns = world_time_of(r->world, node, event->until_ns);
-    seat->slots_seen = island->slots.count;
-    seat->led_ns = r->now_ns;
-    island->handover.holder = seat->deaf ? island->handover.holder : NOBODY;
-    if (!seat->deaf) {
+    node_state->until_ns = world_time_of(r->world, node, event->until_ns);
+    node_state->slots_seen = island->slots.count;
+    node_state->led_ns = r->now_ns;
+    island->handover.holder = node_state->deaf ? island->handover.holder : NOBODY;
+    if (!node_state->deaf) {
         island->turn_ns = r->now_ns;
         island->turns++;
         expect_turn(r, island);
@@ -141,32 +142,33 @@ static void see_tag(struct referee *r, int node, const struct event *event)
 
 static void see_untag(struct referee *r, int node)
 {
-    if (!r->seats[node].tagged) {
-        blame(r, INVARIANT_I5, "%s gives up a tag that it does not hold", name_at(r, node));
+    if (!r->nodes[node].tagged) {
+        add_violation(r, INVARIANT_I5, "%s gives up a tag that it does not hold", name_at(r, node));
     }
     remove_tagged(r, node);
 }
 
 static void see_slot(struct referee *r, int node, const struct event *event)
 {
-    struct seat *seat = &r->seats[node];
-    struct island *island = island_of(r, node);
+    struct node_state *node_state = &r->nodes[node];
+    struct partition *island = partition_of(r, node);
     uint64_t ring = ring_hash(&event->ring);
     // The same slot with a different ring is a correction after a collision that was detected late.
-    if (event->slot < seat->slot || (event->slot == seat->slot && ring == seat->ring)) {
-        blame(r, INVARIANT_I5, "%s reports a slot twice", name_at(r, node));
+    if (event->slot < node_state->slot ||
+        (event->slot == node_state->slot && ring == node_state->ring)) {
+        add_violation(r, INVARIANT_I5, "%s reports a slot twice", name_at(r, node));
     }
-    seat->slot = event->slot;
-    seat->ring = ring;
-    seat->head = name_hash(event->ring.names[0]) | 1;
-    seat->on_ring = is_among(&event->ring, name_of(name_at(r, node)));
+    node_state->slot = event->slot;
+    node_state->ring = ring;
+    node_state->head = name_hash(event->ring.names[0]) | 1;
+    node_state->on_ring = is_among(&event->ring, name_of(name_at(r, node)));
     check_ring(r, node, event);
-    check_meeting(r, island);
+    check_merge(r, island);
 }
 
 static void see_event(struct referee *r, int node, const struct event *event)
 {
-    check_first_word(r, node, event);
+    check_first_event(r, node, event);
     switch (event->type) {
     case EVENT_TAG:
     case EVENT_RENEW:
@@ -180,34 +182,34 @@ static void see_event(struct referee *r, int node, const struct event *event)
         see_slot(r, node, event);
         break;
     case EVENT_RECOVER:
-        r->seats[node].recovered = true;
-        check_meeting(r, island_of(r, node));
+        r->nodes[node].recovered = true;
+        check_merge(r, partition_of(r, node));
         break;
     case EVENT_SETTLING:
-        see_settling(r, node);
+        observe_settling(r, node);
         break;
     case EVENT_SETTLED:
-        see_settled(r, node, event);
+        observe_settled(r, node, event);
         break;
     case EVENT_LEAVE:
-        see_leave(r, event->who);
-        expect_settled(r, island_of(r, node));
+        observe_leave(r, event->who);
+        expect_settled(r, partition_of(r, node));
         break;
     case EVENT_JOIN:
-        expect_settled(r, island_of(r, node));
+        expect_settled(r, partition_of(r, node));
         break;
     case EVENT_SETUP:
         see_setup(r, node, event->params);
         break;
     case EVENT_STEADY:
-        see_steady(r, node, world_time_of(r->world, node, event->until_ns), event->epoch);
+        observe_steady(r, node, world_time_of(r->world, node, event->until_ns), event->epoch);
         break;
     case EVENT_UNSTEADY:
-        see_unsteady(r, node);
+        observe_unsteady(r, node);
         break;
     case EVENT_PING:
     case EVENT_GOOD_NODE:
-    case EVENT_DEAF:
+    case EVENT_SEND_ONLY:
     case EVENT_ROSTER:
     case EVENT_STEADY_PING:
     case EVENT_STOPPING:
@@ -222,55 +224,57 @@ static void see_event(struct referee *r, int node, const struct event *event)
 static void see_readiness(struct referee *r, int node)
 {
     bool ready = is_present(r, node) && world_is_ready(r->world, node);
-    r->seats[node].ready_ns = ready ? r->now_ns : NEVER;
-    r->seats[node].unable = world_is_up(r->world, node) && !world_is_ready(r->world, node) &&
+    r->nodes[node].ready_ns = ready ? r->now_ns : NEVER;
+    r->nodes[node].unable = world_is_up(r->world, node) && !world_is_ready(r->world, node) &&
                             !world_is_frozen(r->world, node);
 }
 
 static void begin_anew(struct referee *r, int node)
 {
-    struct seat *seat = &r->seats[node];
+    struct node_state *node_state = &r->nodes[node];
     int64_t cut_ns = world_is_cut(r->world, node) ? r->now_ns : NEVER;
-    *seat = (struct seat){.counts_ns = r->now_ns,
-                          .cut_ns = cut_ns,
-                          .deaf = seat->deaf,
-                          .cycle_ns = seat->cycle_ns,
-                          .gap_ns = seat->gap_ns,
-                          .params = seat->params,
-                          .at = seat->at,
-                          .side = seat->side,
-                          .shares = seat->shares,
-                          .owes_ns = seat->owes_ns,
-                          .settled_ns = seat->settled_ns,
-                          .began_ns = seat->began_ns,
-                          .gone_ns = seat->gone_ns,
-                          .promised_ns = seat->promised_ns,
-                          .reported_ns = seat->reported_ns,
-                          .epoch = seat->epoch,
-                          .epoch_ns = seat->epoch_ns,
-                          .linked_ns = seat->linked_ns};
+    *node_state = (struct node_state){.counts_ns = r->now_ns,
+                                      .cut_ns = cut_ns,
+                                      .deaf = node_state->deaf,
+                                      .cycle_ns = node_state->cycle_ns,
+                                      .gap_ns = node_state->gap_ns,
+                                      .params = node_state->params,
+                                      .at = node_state->at,
+                                      .side = node_state->side,
+                                      .shares = node_state->shares,
+                                      .owes_ns = node_state->owes_ns,
+                                      .settled_ns = node_state->settled_ns,
+                                      .began_ns = node_state->began_ns,
+                                      .gone_ns = node_state->gone_ns,
+                                      .promised_ns = node_state->promised_ns,
+                                      .reported_ns = node_state->reported_ns,
+                                      .epoch = node_state->epoch,
+                                      .epoch_ns = node_state->epoch_ns,
+                                      .linked_ns = node_state->linked_ns};
 }
 
 // A node that dies stops working at once, but the other nodes cannot know that and must still wait
 // for it to drain.
 static void see_process(struct referee *r, int node, bool starts)
 {
-    struct seat *seat = &r->seats[node];
+    struct node_state *node_state = &r->nodes[node];
     if (starts) {
-        seat->owes_ns = NEVER;
-        seat->began_ns = r->now_ns;
-        seat->cycle_ns = seat->gap_ns = 0;
-    } else if (seat->index > 0) {
-        seat->owes_ns = r->now_ns;
+        node_state->owes_ns = NEVER;
+        node_state->began_ns = r->now_ns;
+        node_state->cycle_ns = node_state->gap_ns = 0;
+    } else if (node_state->index > 0) {
+        node_state->owes_ns = r->now_ns;
     }
 }
 
 static void see_freeze(struct referee *r, int node, bool frozen)
 {
-    struct seat *seat = &r->seats[node];
-    seat->owes_untag = !frozen && seat->tagged && seat->until_ns <= r->now_ns;
-    *(frozen ? &seat->frozen_ns : &seat->thawed_ns) = r->now_ns;
-    seat->counts_ns = frozen ? NEVER : r->now_ns; // queued input is read at the instant of the thaw
+    struct node_state *node_state = &r->nodes[node];
+    node_state->untag_is_overdue =
+        !frozen && node_state->tagged && node_state->until_ns <= r->now_ns;
+    *(frozen ? &node_state->frozen_ns : &node_state->thawed_ns) = r->now_ns;
+    node_state->counts_ns =
+        frozen ? NEVER : r->now_ns; // queued input is read at the instant of the thaw
     r->look_ns = r->now_ns;
 }
 
@@ -278,35 +282,35 @@ static void see_freeze(struct referee *r, int node, bool frozen)
 // other nodes again.
 static void see_hearing(struct referee *r, int node)
 {
-    struct seat *seat = &r->seats[node];
+    struct node_state *node_state = &r->nodes[node];
     if (!world_is_cut(r->world, node)) {
-        seat->cut_ns = NEVER;
-    } else if (seat->cut_ns == NEVER) {
-        seat->cut_ns = r->now_ns;
+        node_state->cut_ns = NEVER;
+    } else if (node_state->cut_ns == NEVER) {
+        node_state->cut_ns = r->now_ns;
     }
     // F6: the other nodes treat this node as send-only until its beacon names one of them, which
     // may take another turn.
-    int64_t trusted_ns = seat->deaf ? r->config.params.cycle_ns + gaps_ns(r, 25) : 0;
-    seat->deaf = world_is_deaf(r->world, node);
-    seat->met_ns = r->now_ns + meeting_ns(r) + trusted_ns;
-    r->look_ns = seat->met_ns;
+    int64_t trusted_ns = node_state->deaf ? r->config.params.cycle_ns + gaps_ns(r, 25) : 0;
+    node_state->deaf = world_is_send_only(r->world, node);
+    node_state->met_ns = r->now_ns + merge_bound_ns(r) + trusted_ns;
+    r->look_ns = node_state->met_ns;
 }
 
 // Returns whether a partition has taken enough turns to be recognized as one. With fewer turns, it
 // looks as if it had only missed the other side's turns.
-static bool has_past(const struct referee *r, const struct island *island)
+static bool has_past(const struct referee *r, const struct partition *island)
 {
     return island->turns > 4 && island->turns > (uint64_t)r->config.params.splits;
 }
 
 // Moves at the same instant count as one change.
-static void change_members(struct referee *r, struct island *from, struct island *to)
+static void change_members(struct referee *r, struct partition *from, struct partition *to)
 {
     if (to->moved_ns != r->now_ns) {
         to->tells = has_past(r, from) && has_past(r, to);
     }
     if (from->moved_ns != r->now_ns) {
-        end_meeting(r, from);
+        end_merge(r, from);
         from->tells = false; // nodes that return at once need not report a merge
     }
     from->moved_ns = to->moved_ns = r->now_ns;
@@ -320,89 +324,89 @@ static void change_members(struct referee *r, struct island *from, struct island
 // I4 applies only if both partitions had a ring, merged at one instant, and see no further faults.
 static void see_move(struct referee *r, int node)
 {
-    struct island *island = island_of(r, node);
-    struct seat *seat = &r->seats[node];
+    struct partition *island = partition_of(r, node);
+    struct node_state *node_state = &r->nodes[node];
     bool meets = false;
-    change_members(r, &r->islands[seat->at], island);
-    seat->met_ns = r->now_ns + meeting_ns(r);
-    r->look_ns = seat->met_ns;
-    seat->side = seat->at;
-    seat->at = world_island(r->world, node);
-    for (int i = 0; i < r->seat_count; i++) {
+    change_members(r, &r->islands[node_state->at], island);
+    node_state->met_ns = r->now_ns + merge_bound_ns(r);
+    r->look_ns = node_state->met_ns;
+    node_state->side = node_state->at;
+    node_state->at = world_partition(r->world, node);
+    for (int i = 0; i < r->node_count; i++) {
         if (is_on(r, i, island)) {
-            r->seats[i].recovered = false;
-            meets |= i != node && has_ring(r, i) && r->seats[i].side != r->seats[node].side;
+            r->nodes[i].recovered = false;
+            meets |= i != node && has_ring(r, i) && r->nodes[i].side != r->nodes[node].side;
         }
     }
-    island->met_by_ns = meets && has_ring(r, node)
-                            ? r->now_ns + 2 * r->config.params.cycle_ns + gaps_ns(r, 25) +
-                                  r->config.latency_max_ns + spare_ns(r)
-                            : NEVER;
+    island->merge_by_ns = meets && has_ring(r, node)
+                              ? r->now_ns + 2 * r->config.params.cycle_ns + gaps_ns(r, 25) +
+                                    r->config.latency_max_ns + tolerance_ns(r)
+                              : NEVER;
 }
 
-static void see_change(struct referee *r, const struct news *news)
+static void see_change(struct referee *r, const struct world_event *news)
 {
     const struct handover handover = handover_after(r, news);
-    make_islands(r, world_island(r->world, news->node));
+    make_islands(r, world_partition(r->world, news->node));
     expect_failover(r, news->node);
     switch (news->type) {
-    case NEWS_STARTED:
-    case NEWS_KILLED:
+    case WORLD_STARTED:
+    case WORLD_KILLED:
         remove_tagged(r, news->node);
-        see_process(r, news->node, news->type == NEWS_STARTED);
+        see_process(r, news->node, news->type == WORLD_STARTED);
         begin_anew(r, news->node);
         break;
-    case NEWS_LINK_UP:
-        r->seats[news->node].linked_ns = r->now_ns;
-        if (!r->seats[news->node].tagged) { // a tagged node has yet to report its untag
+    case WORLD_LINK_UP:
+        r->nodes[news->node].linked_ns = r->now_ns;
+        if (!r->nodes[news->node].tagged) { // a tagged node has yet to report its untag
             begin_anew(r, news->node);
         }
         break;
-    case NEWS_LINK_DOWN:
+    case WORLD_LINK_DOWN:
         break;
-    case NEWS_FROZEN:
-    case NEWS_THAWED:
-        see_freeze(r, news->node, news->type == NEWS_FROZEN);
+    case WORLD_FROZEN:
+    case WORLD_THAWED:
+        see_freeze(r, news->node, news->type == WORLD_FROZEN);
         break;
-    case NEWS_CUT:
-    case NEWS_BACK:
-    case NEWS_DEAF:
-    case NEWS_HEARS:
+    case WORLD_CUT:
+    case WORLD_RECONNECTED:
+    case WORLD_SEND_ONLY:
+    case WORLD_RECEIVES_AGAIN:
         see_hearing(r, news->node);
         break;
-    case NEWS_PARTED:
-        expect_settled(r, island_of(r, news->node));
+    case WORLD_VIEW_CHANNEL_SPLIT:
+        expect_settled(r, partition_of(r, news->node));
         break;
-    case NEWS_MOVED:
+    case WORLD_MOVED:
         see_move(r, news->node);
         break;
-    case NEWS_VALUE:
-    case NEWS_ENABLED:
-    case NEWS_DISABLED:
-    case NEWS_PARAMS:
-    case NEWS_GIVES:
-    case NEWS_AWAY:
-    case NEWS_DRAINED:
-    case NEWS_HINTED:
-    case NEWS_TOLD:
-    case NEWS_EFFECT:
+    case WORLD_VALUE:
+    case WORLD_ENABLED:
+    case WORLD_DISABLED:
+    case WORLD_PARAMS:
+    case WORLD_HANDS_OVER:
+    case WORLD_AWAY:
+    case WORLD_DRAINED:
+    case WORLD_PRESENCE_INJECTED:
+    case WORLD_NOTIFIED_GONE:
+    case WORLD_EFFECT:
         break;
     }
     if (!is_present(r, news->node) || !world_is_ready(r->world, news->node)) {
-        island_of(r, news->node)->left_slot = island_of(r, news->node)->slots.count + 1;
+        partition_of(r, news->node)->left_slot = partition_of(r, news->node)->slots.count + 1;
     }
-    r->seats[news->node].touched_ns = r->now_ns;
+    r->nodes[news->node].touched_ns = r->now_ns;
     see_readiness(r, news->node);
-    disturb(r, island_of(r, news->node), news->type == NEWS_MOVED);
-    expect_one_set(r, island_of(r, news->node));
-    island_of(r, news->node)->handover = handover;
+    disturb(r, partition_of(r, news->node), news->type == WORLD_MOVED);
+    expect_params_convergence(r, partition_of(r, news->node));
+    partition_of(r, news->node)->handover = handover;
 }
 
 // --- Public interface ----------------------------------------------------------------------------
 
 struct referee *referee_new(const struct world *world, const struct referee_config *config)
 {
-    struct referee *r = make(1, sizeof *r);
+    struct referee *r = xcalloc(1, sizeof *r);
     r->world = world;
     r->config = *config;
     make_islands(r, 0);
@@ -415,15 +419,15 @@ struct referee *referee_new(const struct world *world, const struct referee_conf
 void referee_free(struct referee *r)
 {
     if (r != NULL) {
-        release(r->seats);
-        release(r->tagged);
-        release(r->holders);
+        xfree(r->nodes);
+        xfree(r->tagged);
+        xfree(r->holders);
         views_free(r->views);
     }
-    release(r);
+    xfree(r);
 }
 
-void referee_settle(struct referee *r, int64_t now_ns)
+void referee_check_deadlines(struct referee *r, int64_t now_ns)
 {
     if (now_ns > r->now_ns) {
         check_indices(r);
@@ -436,14 +440,14 @@ void referee_settle(struct referee *r, int64_t now_ns)
     for (int i = 0; i < r->tagged_count; i++) {
         check_lease(r, r->tagged[i]);
     }
-    for (int i = 0; i < r->island_count; i++) {
-        check_pause(r, &r->islands[i]);
+    for (int i = 0; i < r->partition_count; i++) {
+        check_leaderless(r, &r->islands[i]);
         check_settled(r, &r->islands[i]);
         check_handover(r, &r->islands[i]);
         check_failover(r, &r->islands[i]);
-        check_sets(r, &r->islands[i]);
-        if (now_ns > r->islands[i].met_by_ns) {
-            check_meeting(r, &r->islands[i]);
+        check_params_convergence(r, &r->islands[i]);
+        if (now_ns > r->islands[i].merge_by_ns) {
+            check_merge(r, &r->islands[i]);
         }
     }
 }
@@ -452,30 +456,30 @@ static void see_send(struct referee *r, int node, const struct message *message)
 {
     if (message->type == MESSAGE_PING) {
         if (!is_apart(r, node)) {
-            hear_beacon(r, island_of(r, node));
-            island_of(r, node)->speaker = node;
-            r->seats[node].spoke_ns = r->now_ns;
+            observe_beacon(r, partition_of(r, node));
+            partition_of(r, node)->speaker = node;
+            r->nodes[node].spoke_ns = r->now_ns;
         }
-        check_turns(r, island_of(r, node));
+        check_turns(r, partition_of(r, node));
     } else if (message->type == MESSAGE_VIEW) {
-        see_view(r, node, message);
+        observe_view(r, node, message);
     } else if (message->type == MESSAGE_VERS) {
         if (message->left) {
-            r->seats[node].owes_ns = NEVER; // S4: a leaving node has finished draining
+            r->nodes[node].owes_ns = NEVER; // S4: a leaving node has finished draining
         }
-        see_word(r, node, message);
+        observe_vers(r, node, message);
     }
 }
 
-void referee_news(struct referee *r, const struct news *news)
+void referee_observe(struct referee *r, const struct world_event *news)
 {
-    make_seats(r);
-    referee_settle(r, news->now_ns);
-    if (news->type == NEWS_DRAINED) {
-        r->seats[news->node].owes_ns = NEVER; // invisible to other nodes, so not a disturbance
-    } else if (news->type == NEWS_TOLD) {
-        see_told(r, news->node, news->about);
-    } else if (news->type != NEWS_EFFECT) {
+    grow_nodes(r);
+    referee_check_deadlines(r, news->now_ns);
+    if (news->type == WORLD_DRAINED) {
+        r->nodes[news->node].owes_ns = NEVER; // invisible to other nodes, so not a disturbance
+    } else if (news->type == WORLD_NOTIFIED_GONE) {
+        observe_gone_notification(r, news->node, news->about);
+    } else if (news->type != WORLD_EFFECT) {
         see_change(r, news);
     } else if (news->effect->type == EFFECT_EVENT) {
         see_event(r, news->node, &news->effect->event);

@@ -2,8 +2,8 @@
 // Checks the invariants of PROTOCOL.md as a black box: from the events and messages of the nodes,
 // never from engine internals. An "island" is a network partition. Each enumerator below describes
 // a violation.
-#ifndef SIM_REFEREE_H
-#define SIM_REFEREE_H
+#ifndef SIM_REFEREE_REFEREE_H
+#define SIM_REFEREE_REFEREE_H
 
 #include "sim/world/world.h"
 
@@ -49,7 +49,7 @@ struct referee_config {
     unsigned waived;        // bit mask of invariants to skip
     // I17: for how many turns two leaders are tolerated because nodes receive different
     // information. 0 tolerates no overlap.
-    int misled_turns;
+    int tolerated_overlap_turns;
 };
 
 struct violation {
@@ -63,10 +63,10 @@ struct referee;
 struct referee *referee_new(const struct world *world, const struct referee_config *config);
 void referee_free(struct referee *referee);
 
-void referee_news(struct referee *referee, const struct news *news);
+void referee_observe(struct referee *referee, const struct world_event *news);
 // Checks the invariants that the passage of time alone can violate. Call at the end of a run and
 // before reading the violations.
-void referee_settle(struct referee *referee, int64_t now_ns);
+void referee_check_deadlines(struct referee *referee, int64_t now_ns);
 
 uint64_t referee_violations(const struct referee *referee);
 const struct violation *referee_first(const struct referee *referee); // or NULL

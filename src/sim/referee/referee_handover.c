@@ -7,60 +7,60 @@ static bool may_lead(const struct referee *r, int node)
     return is_present(r, node) && world_is_ready(r->world, node);
 }
 
-static bool has_another(const struct referee *r, const struct island *island, int node)
+static bool has_another(const struct referee *r, const struct partition *island, int node)
 {
     int i = 0;
-    while (i < r->seat_count && (i == node || !is_on(r, i, island) || !may_lead(r, i))) {
+    while (i < r->node_count && (i == node || !is_on(r, i, island) || !may_lead(r, i))) {
         i++;
     }
-    return i < r->seat_count;
+    return i < r->node_count;
 }
 
 // Expects a successor if the node sent the last beacon, without a collision, in a stable group.
 // Only then do all nodes agree on the election order.
 static struct handover begin_handover(struct referee *r, int node)
 {
-    const struct island *island = island_of(r, node);
+    const struct partition *island = partition_of(r, node);
     bool is_asked = island->speaker == node && !island->slots.is_collided && !r->config.lossy &&
                     r->config.takeover == TAKEOVER_AT_ONCE && is_steady(r, island) &&
                     has_another(r, island, node);
-    for (int i = 0; i < r->seat_count; i++) {
-        r->seats[i].told_ns = NEVER;
+    for (int i = 0; i < r->node_count; i++) {
+        r->nodes[i].told_ns = NEVER;
     }
-    return (struct handover){is_asked ? node : NOBODY, r->seats[node].spoke_ns, NEVER, false};
+    return (struct handover){is_asked ? node : NOBODY, r->nodes[node].spoke_ns, NEVER, false};
 }
 
-struct handover handover_after(struct referee *r, const struct news *news)
+struct handover handover_after(struct referee *r, const struct world_event *news)
 {
     static const struct handover none = {.holder = NOBODY};
     int node = news->node;
-    const struct handover *present = &island_of(r, node)->handover;
+    const struct handover *present = &partition_of(r, node)->handover;
     switch (news->type) {
-    case NEWS_KILLED:
+    case WORLD_KILLED:
         return present->holder == node ? *present : begin_handover(r, node);
-    case NEWS_VALUE:
-    case NEWS_DISABLED:
+    case WORLD_VALUE:
+    case WORLD_DISABLED:
         return world_is_ready(r->world, node) ? none : begin_handover(r, node);
-    case NEWS_GIVES:
+    case WORLD_HANDS_OVER:
         return begin_handover(r, node);
-    case NEWS_EFFECT:
-    case NEWS_STARTED:
-    case NEWS_FROZEN:
-    case NEWS_THAWED:
-    case NEWS_CUT:
-    case NEWS_BACK:
-    case NEWS_PARTED:
-    case NEWS_DEAF:
-    case NEWS_HEARS:
-    case NEWS_LINK_UP:
-    case NEWS_LINK_DOWN:
-    case NEWS_MOVED:
-    case NEWS_ENABLED:
-    case NEWS_PARAMS:
-    case NEWS_AWAY:
-    case NEWS_DRAINED:
-    case NEWS_HINTED:
-    case NEWS_TOLD:
+    case WORLD_EFFECT:
+    case WORLD_STARTED:
+    case WORLD_FROZEN:
+    case WORLD_THAWED:
+    case WORLD_CUT:
+    case WORLD_RECONNECTED:
+    case WORLD_VIEW_CHANNEL_SPLIT:
+    case WORLD_SEND_ONLY:
+    case WORLD_RECEIVES_AGAIN:
+    case WORLD_LINK_UP:
+    case WORLD_LINK_DOWN:
+    case WORLD_MOVED:
+    case WORLD_ENABLED:
+    case WORLD_PARAMS:
+    case WORLD_AWAY:
+    case WORLD_DRAINED:
+    case WORLD_PRESENCE_INJECTED:
+    case WORLD_NOTIFIED_GONE:
         break;
     }
     return none;
@@ -70,10 +70,10 @@ struct handover handover_after(struct referee *r, const struct news *news)
 static bool is_heir_there(const struct referee *r, struct name heir)
 {
     int i = 0;
-    while (i < r->seat_count && !name_equal(name_of(name_at(r, i)), heir)) {
+    while (i < r->node_count && !name_equal(name_of(name_at(r, i)), heir)) {
         i++;
     }
-    return heir.len == 0 || (i < r->seat_count && may_lead(r, i));
+    return heir.len == 0 || (i < r->node_count && may_lead(r, i));
 }
 
 // The beacon, which implies that its sender can lead, may arrive after a later message that says
@@ -84,9 +84,9 @@ static bool may_be_overtaken(const struct referee *r, const struct handover *han
     return !vers->left && r->now_ns <= handover->spoke_ns + r->config.latency_max_ns;
 }
 
-void see_word(struct referee *r, int node, const struct message *vers)
+void observe_vers(struct referee *r, int node, const struct message *vers)
 {
-    struct handover *handover = &island_of(r, node)->handover;
+    struct handover *handover = &partition_of(r, node)->handover;
     if (vers->left && handover->holder != node) {
         *handover = begin_handover(r, node);
     }
@@ -99,14 +99,14 @@ void see_word(struct referee *r, int node, const struct message *vers)
     }
 }
 
-void see_told(struct referee *r, int node, int about)
+void observe_gone_notification(struct referee *r, int node, int about)
 {
     if (about != NOBODY) {
-        r->seats[about].gone_ns = r->now_ns;
+        r->nodes[about].gone_ns = r->now_ns;
     }
-    if (about >= 0 && island_of(r, about)->handover.holder == about &&
-        r->seats[node].told_ns == NEVER) {
-        r->seats[node].told_ns = r->now_ns;
+    if (about >= 0 && partition_of(r, about)->handover.holder == about &&
+        r->nodes[node].told_ns == NEVER) {
+        r->nodes[node].told_ns = r->now_ns;
     }
 }
 
@@ -127,21 +127,21 @@ static int64_t followed_by_ns(const struct referee *r, int64_t spoke_ns, int64_t
     int64_t early_ns = later(first_ns, spoke_ns + gap_ns);
     int64_t late_ns = later(last_ns, spoke_ns + latency_ns + gap_ns);
     int64_t by_ns = late_ns + gap_ns;
-    if (late_ns - early_ns + spare_ns(r) > gap_ns - latency_ns) {
+    if (late_ns - early_ns + tolerance_ns(r) > gap_ns - latency_ns) {
         by_ns += latency_ns;
     }
     bool quiet = r->config.late_ns > params_slack_ns(params); // J4: pause before beacon and tag
-    return by_ns + spare_ns(r) + (quiet ? gap_ns / 5 : 0);
+    return by_ns + tolerance_ns(r) + (quiet ? gap_ns / 5 : 0);
 }
 
 // Returns the deadline that follows from presence notifications, or NEVER if a candidate has not
 // been notified or no candidate remains.
-static int64_t hinted_by_ns(const struct referee *r, const struct island *island)
+static int64_t hinted_by_ns(const struct referee *r, const struct partition *island)
 {
     int64_t first_ns = NEVER, last_ns = 0;
-    for (int i = 0; i < r->seat_count; i++) {
+    for (int i = 0; i < r->node_count; i++) {
         if (i != island->handover.holder && is_on(r, i, island) && may_lead(r, i)) {
-            int64_t told_ns = r->seats[i].told_ns;
+            int64_t told_ns = r->nodes[i].told_ns;
             first_ns = told_ns < first_ns ? told_ns : first_ns;
             last_ns = later(last_ns, told_ns);
         }
@@ -154,7 +154,7 @@ static int64_t hinted_by_ns(const struct referee *r, const struct island *island
 // Returns the deadline that follows from the leader's own announcement. A named successor leads as
 // soon as it may send, a gap earlier than any other node, unless another node sends its regular
 // beacon before receiving the announcement.
-static int64_t said_by_ns(const struct referee *r, const struct island *island)
+static int64_t said_by_ns(const struct referee *r, const struct partition *island)
 {
     const struct handover *handover = &island->handover;
     if (handover->said_ns == NEVER) {
@@ -166,7 +166,7 @@ static int64_t said_by_ns(const struct referee *r, const struct island *island)
     return by_ns - (leads_at_once ? r->config.params.gap_ns : 0);
 }
 
-void check_handover(struct referee *r, struct island *island)
+void check_handover(struct referee *r, struct partition *island)
 {
     struct handover *handover = &island->handover;
     if (handover->holder == NOBODY) {
@@ -174,8 +174,8 @@ void check_handover(struct referee *r, struct island *island)
     }
     int64_t by_ns = hinted_by_ns(r, island), said_by = said_by_ns(r, island);
     if (r->now_ns > (said_by < by_ns ? said_by : by_ns)) {
-        blame(r, INVARIANT_I15, "nobody has followed %s, which spoke at %.3f",
-              name_at(r, handover->holder), (double)handover->spoke_ns / 1e9);
+        add_violation(r, INVARIANT_I15, "nobody has followed %s, which spoke at %.3f",
+                      name_at(r, handover->holder), (double)handover->spoke_ns / 1e9);
         handover->holder = NOBODY;
     }
 }

@@ -5,33 +5,33 @@
 
 static bool has_set(const struct referee *r, int node, const struct params *params)
 {
-    return r->seats[node].gap_ns > 0 && params_compare(&r->seats[node].params, params) == 0;
+    return r->nodes[node].gap_ns > 0 && params_compare(&r->nodes[node].params, params) == 0;
 }
 
 // Returns whether the node has reported its parameters and is ready.
 static bool takes_part(const struct referee *r, int node)
 {
-    return r->seats[node].gap_ns > 0 && r->seats[node].ready_ns != NEVER;
+    return r->nodes[node].gap_ns > 0 && r->nodes[node].ready_ns != NEVER;
 }
 
 // Returns whether the node started so recently that it may not have heard any peer yet (J1).
 static bool is_newcomer(const struct referee *r, int node)
 {
-    int64_t since_ns = r->now_ns - r->seats[node].began_ns;
-    return since_ns <= gaps_ns(r, 35) + r->config.latency_max_ns + spare_ns(r);
+    int64_t since_ns = r->now_ns - r->nodes[node].began_ns;
+    return since_ns <= gaps_ns(r, 35) + r->config.latency_max_ns + tolerance_ns(r);
 }
 
 static bool is_settled_in(const struct referee *r, int node)
 {
-    return takes_part(r, node) && !is_newcomer(r, node) && r->now_ns > r->seats[node].met_ns;
+    return takes_part(r, node) && !is_newcomer(r, node) && r->now_ns > r->nodes[node].met_ns;
 }
 
 // Returns whether the node and another established node of its partition use the same parameters.
 static bool is_in_group(const struct referee *r, int node)
 {
-    for (int i = 0; i < r->seat_count && is_settled_in(r, node); i++) {
-        if (i != node && r->seats[i].at == r->seats[node].at && is_settled_in(r, i) &&
-            has_set(r, i, &r->seats[node].params)) {
+    for (int i = 0; i < r->node_count && is_settled_in(r, node); i++) {
+        if (i != node && r->nodes[i].at == r->nodes[node].at && is_settled_in(r, i) &&
+            has_set(r, i, &r->nodes[node].params)) {
             return true;
         }
     }
@@ -40,7 +40,7 @@ static bool is_in_group(const struct referee *r, int node)
 
 static bool is_of_newcomers(const struct referee *r, const struct params *params)
 {
-    for (int i = 0; i < r->seat_count; i++) {
+    for (int i = 0; i < r->node_count; i++) {
         if (has_set(r, i, params) && !is_newcomer(r, i)) {
             return false;
         }
@@ -48,39 +48,39 @@ static bool is_of_newcomers(const struct referee *r, const struct params *params
     return true;
 }
 
-void see_set(struct referee *r, int node, const struct params *params)
+void observe_params(struct referee *r, int node, const struct params *params)
 {
-    struct seat *seat = &r->seats[node];
-    bool is_replaced = seat->gap_ns > 0 && params_compare(&seat->params, params) != 0;
-    if (is_replaced && seat->params.version == params->version && !r->config.lossy &&
+    struct node_state *node_state = &r->nodes[node];
+    bool is_replaced = node_state->gap_ns > 0 && params_compare(&node_state->params, params) != 0;
+    if (is_replaced && node_state->params.version == params->version && !r->config.lossy &&
         is_in_group(r, node) && is_of_newcomers(r, params)) {
-        blame(r, INVARIANT_I16, "%s is in a group, and takes a newcomer's parameters",
-              name_at(r, node));
+        add_violation(r, INVARIANT_I16, "%s is in a group, and takes a newcomer's parameters",
+                      name_at(r, node));
     }
-    seat->params = *params;
+    node_state->params = *params;
 }
 
-void expect_one_set(struct referee *r, struct island *island)
+void expect_params_convergence(struct referee *r, struct partition *island)
 {
-    island->one_set_ns = r->now_ns + 2 * r->config.params.cycle_ns + gaps_ns(r, 25) +
-                         r->config.latency_max_ns + spare_ns(r);
+    island->converge_by_ns = r->now_ns + 2 * r->config.params.cycle_ns + gaps_ns(r, 25) +
+                             r->config.latency_max_ns + tolerance_ns(r);
 }
 
-void check_sets(struct referee *r, struct island *island)
+void check_params_convergence(struct referee *r, struct partition *island)
 {
     int first = NOBODY;
-    if (r->config.lossy || r->now_ns <= island->one_set_ns) {
+    if (r->config.lossy || r->now_ns <= island->converge_by_ns) {
         return;
     }
-    for (int i = 0; i < r->seat_count; i++) {
+    for (int i = 0; i < r->node_count; i++) {
         if (!is_on(r, i, island) || !takes_part(r, i)) {
             continue;
         }
         first = first == NOBODY ? i : first;
-        if (!has_set(r, i, &r->seats[first].params)) {
-            blame(r, INVARIANT_I16, "%s and %s have different parameters", name_at(r, first),
-                  name_at(r, i));
+        if (!has_set(r, i, &r->nodes[first].params)) {
+            add_violation(r, INVARIANT_I16, "%s and %s have different parameters",
+                          name_at(r, first), name_at(r, i));
         }
     }
-    island->one_set_ns = r->now_ns + r->config.params.cycle_ns;
+    island->converge_by_ns = r->now_ns + r->config.params.cycle_ns;
 }

@@ -11,10 +11,10 @@ static int64_t settling_ns(const struct referee *r)
     const struct params *params = &r->config.params;
     int64_t least_ns = params->cycle_ns + gaps_ns(r, 45) + 2 * params_slack_ns(params);
     int64_t settle_ns = r->config.settle_ns > least_ns ? r->config.settle_ns : least_ns;
-    return settle_ns + r->config.drain_ns + pause_ns(r, 2) + gaps_ns(r, 40);
+    return settle_ns + r->config.drain_ns + leaderless_bound_ns(r, 2) + gaps_ns(r, 40);
 }
 
-void expect_settled(struct referee *r, struct island *island)
+void expect_settled(struct referee *r, struct partition *island)
 {
     if (r->config.has_roster && !r->config.lossy) {
         island->settles_ns = r->now_ns + settling_ns(r);
@@ -25,26 +25,26 @@ void expect_settled(struct referee *r, struct island *island)
 // or newly arrived are exempt.
 static bool shares(const struct referee *r, int node)
 {
-    const struct seat *seat = &r->seats[node];
-    return seat->index > 0 && !is_apart(r, node) && seat->counts_ns != NEVER &&
-           r->now_ns >= seat->met_ns;
+    const struct node_state *node_state = &r->nodes[node];
+    return node_state->index > 0 && !is_apart(r, node) && node_state->counts_ns != NEVER &&
+           r->now_ns >= node_state->met_ns;
 }
 
-static void check_indices_on(struct referee *r, const struct island *island)
+static void check_indices_on(struct referee *r, const struct partition *island)
 {
-    for (int i = 0; i < r->seat_count; i++) {
+    for (int i = 0; i < r->node_count; i++) {
         r->holders[i] = -1;
     }
-    for (int i = 0; i < r->seat_count; i++) {
-        uint32_t index = r->seats[i].index;
-        if (!shares(r, i) || !is_on(r, i, island) || index > (uint32_t)r->seat_count) {
+    for (int i = 0; i < r->node_count; i++) {
+        uint32_t index = r->nodes[i].index;
+        if (!shares(r, i) || !is_on(r, i, island) || index > (uint32_t)r->node_count) {
             continue;
         }
         int other = r->holders[index - 1];
         if (other >= 0) {
-            blame(r, INVARIANT_I10, "%s and %s both have index %u", name_at(r, other),
-                  name_at(r, i), index);
-            r->seats[i].index = 0; // report only once
+            add_violation(r, INVARIANT_I10, "%s and %s both have index %u", name_at(r, other),
+                          name_at(r, i), index);
+            r->nodes[i].index = 0; // report only once
         }
         r->holders[index - 1] = i;
     }
@@ -56,7 +56,7 @@ void check_indices(struct referee *r)
         return;
     }
     r->look_ns = NEVER;
-    for (int i = 0; i < r->island_count; i++) {
+    for (int i = 0; i < r->partition_count; i++) {
         check_indices_on(r, &r->islands[i]);
     }
 }
@@ -65,24 +65,25 @@ void check_indices(struct referee *r)
 
 // Checks that index 1 respects the preferences. Called once all nodes have an index and the group
 // is stable.
-static void check_first(struct referee *r, const struct island *island, int64_t since_ns)
+static void check_first(struct referee *r, const struct partition *island, int64_t since_ns)
 {
     int first = 0;
-    while (first < r->seat_count &&
-           !(is_on(r, first, island) && is_present(r, first) && r->seats[first].index == 1)) {
+    while (first < r->node_count &&
+           !(is_on(r, first, island) && is_present(r, first) && r->nodes[first].index == 1)) {
         first++;
     }
-    if (first == r->seat_count || !world_is_ready(r->world, first)) {
+    if (first == r->node_count || !world_is_ready(r->world, first)) {
         return; // the owner is absent, or may never have announced its preference
     }
-    struct wish leader = world_wish(r->world, first);
-    for (int i = 0; i < r->seat_count; i++) {
-        struct wish wish = world_wish(r->world, i);
+    struct preference leader = world_preference(r->world, first);
+    for (int i = 0; i < r->node_count; i++) {
+        struct preference wish = world_preference(r->world, i);
         bool outranks = wish.preempt && wish.prefer > leader.prefer;
         bool told = is_on(r, i, island) && is_present(r, i) && world_is_ready(r->world, i) &&
-                    r->seats[i].ready_ns <= since_ns;
-        if (told && r->seats[i].index > 0 && (leader.never || outranks)) {
-            blame(r, INVARIANT_I13, "%s has index 1, and wishes are not heeded", name_at(r, first));
+                    r->nodes[i].ready_ns <= since_ns;
+        if (told && r->nodes[i].index > 0 && (leader.never || outranks)) {
+            add_violation(r, INVARIANT_I13, "%s has index 1, and wishes are not heeded",
+                          name_at(r, first));
             return;
         }
     }
@@ -90,27 +91,27 @@ static void check_first(struct referee *r, const struct island *island, int64_t 
 
 // Some nodes are exempt: a node without a link may have been forgotten or have lost its own state,
 // and a disabled node may never have announced its preference.
-void see_view(struct referee *r, int node, const struct message *view)
+void observe_view(struct referee *r, int node, const struct message *view)
 {
     int64_t since_ns = 0;
-    int robbed = views_see(r->views, view, r->now_ns, &since_ns);
+    int robbed = views_observe(r->views, view, r->now_ns, &since_ns);
     if (robbed < 0 || !world_is_ready(r->world, robbed)) {
         return;
     }
-    const struct seat *seat = &r->seats[robbed];
-    if (seat->touched_ns < since_ns && seat->left_ns < since_ns &&
-        r->seats[node].touched_ns < since_ns) {
-        blame(r, INVARIANT_I13, "%s tells a view that takes index 1 from %s", name_at(r, node),
-              name_at(r, robbed));
+    const struct node_state *node_state = &r->nodes[robbed];
+    if (node_state->touched_ns < since_ns && node_state->left_ns < since_ns &&
+        r->nodes[node].touched_ns < since_ns) {
+        add_violation(r, INVARIANT_I13, "%s tells a view that takes index 1 from %s",
+                      name_at(r, node), name_at(r, robbed));
     }
 }
 
 // Records that some node reported the named node as having left.
-void see_leave(struct referee *r, struct name name)
+void observe_leave(struct referee *r, struct name name)
 {
-    for (int i = 0; i < r->seat_count; i++) {
+    for (int i = 0; i < r->node_count; i++) {
         if (name_equal(name_of(name_at(r, i)), name)) {
-            r->seats[i].left_ns = r->now_ns;
+            r->nodes[i].left_ns = r->now_ns;
         }
     }
 }
@@ -126,12 +127,13 @@ static uint64_t shares_hash(const struct members *members)
 }
 
 // Returns whether partitions have merged, or a node has rejoined this partition, since `since_ns`.
-static bool has_met_since(const struct referee *r, const struct island *island, int64_t since_ns)
+static bool has_met_since(const struct referee *r, const struct partition *island, int64_t since_ns)
 {
     bool met = island->moved_ns != NEVER && island->moved_ns >= since_ns;
-    for (int i = 0; i < r->seat_count; i++) {
-        const struct seat *seat = &r->seats[i];
-        met |= is_on(r, i, island) && (seat->met_ns > since_ns || seat->linked_ns > since_ns);
+    for (int i = 0; i < r->node_count; i++) {
+        const struct node_state *node_state = &r->nodes[i];
+        met |= is_on(r, i, island) &&
+               (node_state->met_ns > since_ns || node_state->linked_ns > since_ns);
     }
     return met;
 }
@@ -141,26 +143,27 @@ static bool has_met_since(const struct referee *r, const struct island *island, 
 // that died before it started, is disabled, or died during its initial listening period (J1).
 static bool knows_of(const struct referee *r, int node, int owner)
 {
-    const struct seat *seat = &r->seats[owner], *knower = &r->seats[node];
+    const struct node_state *node_state = &r->nodes[owner], *knower = &r->nodes[node];
     bool was_there =
-        world_is_ready(r->world, owner) || seat->settled_ns > knower->began_ns ||
-        (!world_is_up(r->world, owner) && seat->owes_ns > knower->began_ns + gaps_ns(r, 35));
-    return seat->at == knower->at && !is_apart(r, node) && was_there &&
-           !has_met_since(r, &r->islands[seat->at], seat->settled_ns);
+        world_is_ready(r->world, owner) || node_state->settled_ns > knower->began_ns ||
+        (!world_is_up(r->world, owner) && node_state->owes_ns > knower->began_ns + gaps_ns(r, 35));
+    return node_state->at == knower->at && !is_apart(r, node) && was_there &&
+           !has_met_since(r, &r->islands[node_state->at], node_state->settled_ns);
 }
 
 // A frozen or cut-off node gives up its index by timeout, so it is not waited for.
 static void check_drained(struct referee *r, int node, const struct event *event)
 {
-    bool is_claimed = !r->config.lossy && r->now_ns > r->seats[node].thawed_ns;
-    for (int i = 0; i < r->seat_count && is_claimed; i++) {
-        const struct seat *seat = &r->seats[i];
-        bool owes = seat->owes_ns != NEVER && !is_apart(r, i) && seat->counts_ns != NEVER &&
-                    seat->shares != shares_hash(&event->roster);
+    bool is_claimed = !r->config.lossy && r->now_ns > r->nodes[node].thawed_ns;
+    for (int i = 0; i < r->node_count && is_claimed; i++) {
+        const struct node_state *node_state = &r->nodes[i];
+        bool owes = node_state->owes_ns != NEVER && !is_apart(r, i) &&
+                    node_state->counts_ns != NEVER &&
+                    node_state->shares != shares_hash(&event->roster);
         if (owes && knows_of(r, node, i) &&
-            r->now_ns - seat->owes_ns < r->config.drain_ns - spare_ns(r)) {
-            blame(r, INVARIANT_I14, "%s gets an index, and %s has not stopped since %.3f",
-                  name_at(r, node), name_at(r, i), (double)seat->owes_ns / 1e9);
+            r->now_ns - node_state->owes_ns < r->config.drain_ns - tolerance_ns(r)) {
+            add_violation(r, INVARIANT_I14, "%s gets an index, and %s has not stopped since %.3f",
+                          name_at(r, node), name_at(r, i), (double)node_state->owes_ns / 1e9);
             return;
         }
     }
@@ -169,26 +172,26 @@ static void check_drained(struct referee *r, int node, const struct event *event
 // --- I12: an index in time -----------------------------------------------------------------------
 
 // If no node is eligible for index 1, no node gets an index. An unready node may be forgotten (H4).
-static bool may_lead_any(const struct referee *r, const struct island *island)
+static bool may_lead_any(const struct referee *r, const struct partition *island)
 {
     bool any = false;
-    for (int i = 0; i < r->seat_count; i++) {
+    for (int i = 0; i < r->node_count; i++) {
         any |= is_on(r, i, island) && is_present(r, i) && world_is_ready(r->world, i) &&
-               !world_wish(r->world, i).never;
+               !world_preference(r->world, i).never;
     }
     return any;
 }
 
 // Returns whether a node that should have an index has none. A node that was never enabled sends
 // nothing, so without presence it is unknown to the group.
-static bool lacks_index(const struct referee *r, int node, const struct island *island,
+static bool lacks_index(const struct referee *r, int node, const struct partition *island,
                         int64_t since_ns)
 {
-    return is_on(r, node, island) && is_present(r, node) && r->seats[node].ready_ns <= since_ns &&
-           r->seats[node].index == 0;
+    return is_on(r, node, island) && is_present(r, node) && r->nodes[node].ready_ns <= since_ns &&
+           r->nodes[node].index == 0;
 }
 
-void check_settled(struct referee *r, struct island *island)
+void check_settled(struct referee *r, struct partition *island)
 {
     if (r->now_ns <= island->settles_ns) {
         return;
@@ -202,41 +205,41 @@ void check_settled(struct referee *r, struct island *island)
     if (!had_leader(r, island, since_ns) || !may_lead_any(r, island)) {
         return;
     }
-    for (int i = 0; i < r->seat_count; i++) {
+    for (int i = 0; i < r->node_count; i++) {
         if (lacks_index(r, i, island, since_ns)) {
-            blame(r, INVARIANT_I12, "%s has no index, though nothing changed since %.3f",
-                  name_at(r, i), (double)since_ns / 1e9);
+            add_violation(r, INVARIANT_I12, "%s has no index, though nothing changed since %.3f",
+                          name_at(r, i), (double)since_ns / 1e9);
             return;
         }
     }
     check_first(r, island, since_ns);
 }
 
-void see_settled(struct referee *r, int node, const struct event *event)
+void observe_settled(struct referee *r, int node, const struct event *event)
 {
-    struct seat *seat = &r->seats[node];
+    struct node_state *node_state = &r->nodes[node];
     check_drained(r, node, event);
-    seat->shares = shares_hash(&event->roster);
-    seat->owes_ns = NEVER; // a node with an index has nothing to drain
-    seat->settled_ns = r->now_ns;
-    if (seat->index > 0 || event->index == 0 || event->index > event->roster.count) {
-        blame(r, INVARIANT_I5, "%s reports index %u of %d, and had %u", name_at(r, node),
-              event->index, (int)event->roster.count, seat->index);
+    node_state->shares = shares_hash(&event->roster);
+    node_state->owes_ns = NEVER; // a node with an index has nothing to drain
+    node_state->settled_ns = r->now_ns;
+    if (node_state->index > 0 || event->index == 0 || event->index > event->roster.count) {
+        add_violation(r, INVARIANT_I5, "%s reports index %u of %d, and had %u", name_at(r, node),
+                      event->index, (int)event->roster.count, node_state->index);
     }
-    seat->index = event->index;
-    seat->settling = false;
+    node_state->index = event->index;
+    node_state->settling = false;
     r->look_ns = r->now_ns;
 }
 
-void see_settling(struct referee *r, int node)
+void observe_settling(struct referee *r, int node)
 {
-    if (r->seats[node].settling) {
-        blame(r, INVARIANT_I5, "%s reports twice that it is settling", name_at(r, node));
+    if (r->nodes[node].settling) {
+        add_violation(r, INVARIANT_I5, "%s reports twice that it is settling", name_at(r, node));
     }
-    if (r->seats[node].index > 0) {
-        bool slept = r->seats[node].thawed_ns == r->now_ns; // work stopped at the freeze
-        r->seats[node].owes_ns = slept ? r->seats[node].frozen_ns : r->now_ns;
+    if (r->nodes[node].index > 0) {
+        bool slept = r->nodes[node].thawed_ns == r->now_ns; // work stopped at the freeze
+        r->nodes[node].owes_ns = slept ? r->nodes[node].frozen_ns : r->now_ns;
     }
-    r->seats[node].settling = true;
-    r->seats[node].index = 0;
+    r->nodes[node].settling = true;
+    r->nodes[node].index = 0;
 }

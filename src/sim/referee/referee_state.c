@@ -6,7 +6,7 @@
 #include <stdarg.h>
 #include <stdio.h>
 
-void blame(struct referee *r, enum invariant invariant, const char *format, ...)
+void add_violation(struct referee *r, enum invariant invariant, const char *format, ...)
 {
     struct violation *first = &r->first_of[invariant];
     if ((r->config.waived >> invariant & 1) != 0) {
@@ -30,15 +30,15 @@ const char *name_at(const struct referee *r, int node)
     return world_name(r->world, node);
 }
 
-struct island *island_of(struct referee *r, int node)
+struct partition *partition_of(struct referee *r, int node)
 {
-    return &r->islands[world_island(r->world, node)];
+    return &r->islands[world_partition(r->world, node)];
 }
 
 // --- Time bounds ---------------------------------------------------------------------------------
 
 // Returns the allowance for late timers on two nodes and for clock skew.
-int64_t spare_ns(const struct referee *r)
+int64_t tolerance_ns(const struct referee *r)
 {
     return 4 * r->config.late_ns + 2 * params_slack_ns(&r->config.params);
 }
@@ -49,18 +49,19 @@ int64_t gaps_ns(const struct referee *r, int tenths)
 }
 
 // I2: the longest allowed time between two tags, extended to `cycles` cycles.
-int64_t pause_ns(const struct referee *r, int cycles)
+int64_t leaderless_bound_ns(const struct referee *r, int cycles)
 {
     return (cycles - 1) * r->config.params.cycle_ns +
-           promise_turn_ns(&r->config.params, r->config.latency_max_ns) + 4 * r->config.late_ns;
+           failover_bound_turn_ns(&r->config.params, r->config.latency_max_ns) +
+           4 * r->config.late_ns;
 }
 
 // Returns how long two partitions need, without presence, to discover each other and converge.
-int64_t meeting_ns(const struct referee *r)
+int64_t merge_bound_ns(const struct referee *r)
 {
     int cycles = r->config.latency_max_ns <= r->config.params.gap_ns / 2 ? 1 : 2;
     return cycles * r->config.params.cycle_ns + gaps_ns(r, 25) + r->config.latency_max_ns +
-           spare_ns(r);
+           tolerance_ns(r);
 }
 
 // --- Node state ----------------------------------------------------------------------------------
@@ -69,25 +70,25 @@ int64_t meeting_ns(const struct referee *r)
 // each other.
 bool is_apart(const struct referee *r, int node)
 {
-    return r->seats[node].cut_ns != NEVER || r->seats[node].deaf;
+    return r->nodes[node].cut_ns != NEVER || r->nodes[node].deaf;
 }
 
 // Returns whether the node is running and can both send and receive.
 bool is_present(const struct referee *r, int node)
 {
     return world_is_up(r->world, node) && !world_is_frozen(r->world, node) &&
-           !world_is_cut(r->world, node) && !world_is_deaf(r->world, node);
+           !world_is_cut(r->world, node) && !world_is_send_only(r->world, node);
 }
 
-bool is_on(const struct referee *r, int node, const struct island *island)
+bool is_on(const struct referee *r, int node, const struct partition *island)
 {
-    return r->seats[node].at == island - r->islands;
+    return r->nodes[node].at == island - r->islands;
 }
 
-int count_ready(const struct referee *r, const struct island *island)
+int count_ready(const struct referee *r, const struct partition *island)
 {
     int count = 0;
-    for (int i = 0; i < r->seat_count; i++) {
+    for (int i = 0; i < r->node_count; i++) {
         count += is_on(r, i, island) && is_present(r, i) && world_is_ready(r->world, i);
     }
     return count;

@@ -1,17 +1,17 @@
 // SPDX-License-Identifier: MIT
 // Internals shared by the referee's files: the observed state of each node and partition, the time
 // bounds, and the checks. Each check is called when its inputs change.
-#ifndef SIM_REFEREE_STATE_H
-#define SIM_REFEREE_STATE_H
+#ifndef SIM_REFEREE_REFEREE_STATE_H
+#define SIM_REFEREE_REFEREE_STATE_H
 
 #include "referee.h"
 #include "sim/world/slots.h"
 #include "views.h"
 
-enum { ISLANDS_MAX = 64, NOBODY = -1 };
+enum { PARTITIONS_MAX = 64, NOBODY = -1 };
 
 // The externally observed state of a node.
-struct seat {
+struct node_state {
     bool tagged;
     int64_t until_ns;         // end of the tag, on the world's clock
     uint64_t slot;            // from the last slot event
@@ -21,7 +21,7 @@ struct seat {
     bool unable;              // running, but not eligible to lead
     int64_t cut_ns;           // cut off since this time, or NEVER
     bool deaf;                // send-only: receives nothing
-    bool owes_untag;          // was frozen past the end of its tag
+    bool untag_is_overdue;    // was frozen past the end of its tag
     uint64_t ring, head;      // hashes from the last slot event, or 0
     int64_t cycle_ns, gap_ns; // current values; 0 until reported
     struct params params;     // all current parameters
@@ -58,11 +58,11 @@ struct handover {
 };
 
 // A network partition: a set of nodes that can reach each other.
-struct island {
+struct partition {
     int64_t turn_ns;      // time of the last tag or renewal, or NEVER
     int64_t disturbed_ns; // time of the last fault or action on a node
     int64_t check_ns;     // I2: time of the next check
-    int64_t met_by_ns;    // I4: deadline for forming one ring, or NEVER
+    int64_t merge_by_ns;  // I4: deadline for forming one ring, or NEVER
     int64_t moved_ns;     // when nodes last entered or left the partition
     uint64_t turns;       // turns since moved_ns
     bool tells;           // I4: both sides took enough turns to detect the merge
@@ -74,7 +74,7 @@ struct island {
     struct slots steady;    // slots of the current undisturbed period
     bool is_late;           // the current slot began late because a node stayed silent
     int64_t settles_ns;     // I12: deadline for all nodes to have an index
-    int64_t one_set_ns;     // I16: deadline for the parameters to converge
+    int64_t converge_by_ns; // I16: deadline for the parameters to converge
     int64_t two_ns;         // I17: two steady leaders since this time, or NEVER
     int64_t led_ns;         // I19: when a steady leader last reported its role, or the end of it
     int64_t failover_by_ns; // I19: deadline for the next steady leader, or NEVER
@@ -83,15 +83,15 @@ struct island {
 struct referee {
     const struct world *world;
     struct referee_config config;
-    struct seat *seats;
-    int seat_count;
-    struct island islands[ISLANDS_MAX];
-    int island_count;
+    struct node_state *nodes;
+    int node_count;
+    struct partition islands[PARTITIONS_MAX];
+    int partition_count;
     int64_t look_ns; // I10: time of the next check for duplicate indexes
     struct views *views;
-    bool look_steady; // I17: a node has become the steady leader
-    int *holders;     // scratch array: the owner of each index
-    int *tagged;      // the tagged nodes
+    bool steady_check_is_due; // I17: a node has become the steady leader
+    int *holders;             // scratch array: the owner of each index
+    int *tagged;              // the tagged nodes
     int tagged_count;
     int64_t begin_ns, now_ns;
     uint64_t violations;
@@ -101,66 +101,66 @@ struct referee {
 };
 
 // --- referee_state.c ---
-__attribute__((format(printf, 3, 4))) void blame(struct referee *r, enum invariant invariant,
-                                                 const char *format, ...);
+__attribute__((format(printf, 3, 4))) void
+add_violation(struct referee *r, enum invariant invariant, const char *format, ...);
 const char *name_at(const struct referee *r, int node);
-struct island *island_of(struct referee *r, int node);
-int64_t spare_ns(const struct referee *r);
+struct partition *partition_of(struct referee *r, int node);
+int64_t tolerance_ns(const struct referee *r);
 int64_t gaps_ns(const struct referee *r, int tenths);
-int64_t pause_ns(const struct referee *r, int cycles);
-int64_t meeting_ns(const struct referee *r);
+int64_t leaderless_bound_ns(const struct referee *r, int cycles);
+int64_t merge_bound_ns(const struct referee *r);
 bool is_apart(const struct referee *r, int node);
 bool is_present(const struct referee *r, int node);
-bool is_on(const struct referee *r, int node, const struct island *island);
-int count_ready(const struct referee *r, const struct island *island);
+bool is_on(const struct referee *r, int node, const struct partition *island);
+int count_ready(const struct referee *r, const struct partition *island);
 
 // --- referee_turns.c ---
 void add_tagged(struct referee *r, int node);
 void remove_tagged(struct referee *r, int node);
 void check_tagged(struct referee *r);
 void check_ready(struct referee *r);
-void expect_turn(struct referee *r, struct island *island);
-bool had_leader(const struct referee *r, const struct island *island, int64_t since_ns);
+void expect_turn(struct referee *r, struct partition *island);
+bool had_leader(const struct referee *r, const struct partition *island, int64_t since_ns);
 void check_first_leader(struct referee *r);
-void check_pause(struct referee *r, struct island *island);
-bool is_steady(const struct referee *r, const struct island *island);
-void hear_beacon(struct referee *r, struct island *island);
+void check_leaderless(struct referee *r, struct partition *island);
+bool is_steady(const struct referee *r, const struct partition *island);
+void observe_beacon(struct referee *r, struct partition *island);
 bool has_ring(const struct referee *r, int node);
-void end_meeting(struct referee *r, struct island *island);
-void check_meeting(struct referee *r, struct island *island);
-void check_turns(struct referee *r, const struct island *island);
+void end_merge(struct referee *r, struct partition *island);
+void check_merge(struct referee *r, struct partition *island);
+void check_turns(struct referee *r, const struct partition *island);
 void check_lease(struct referee *r, int node);
-void check_first_word(struct referee *r, int node, const struct event *event);
+void check_first_event(struct referee *r, int node, const struct event *event);
 
 // --- referee_handover.c ---
 // Returns the handover expected after this event, which replaces any earlier expectation. Call
 // before the event is applied.
-struct handover handover_after(struct referee *r, const struct news *news);
-void see_word(struct referee *r, int node, const struct message *vers);
-void see_told(struct referee *r, int node, int about);
-void check_handover(struct referee *r, struct island *island);
+struct handover handover_after(struct referee *r, const struct world_event *news);
+void observe_vers(struct referee *r, int node, const struct message *vers);
+void observe_gone_notification(struct referee *r, int node, int about);
+void check_handover(struct referee *r, struct partition *island);
 
 // --- referee_params.c ---
 // Records the node's new parameters.
-void see_set(struct referee *r, int node, const struct params *params);
-void expect_one_set(struct referee *r, struct island *island);
-void check_sets(struct referee *r, struct island *island);
+void observe_params(struct referee *r, int node, const struct params *params);
+void expect_params_convergence(struct referee *r, struct partition *island);
+void check_params_convergence(struct referee *r, struct partition *island);
 
 // --- referee_shares.c ---
-void expect_settled(struct referee *r, struct island *island);
+void expect_settled(struct referee *r, struct partition *island);
 void check_indices(struct referee *r);
-void see_view(struct referee *r, int node, const struct message *view);
-void see_leave(struct referee *r, struct name name);
-void check_settled(struct referee *r, struct island *island);
-void see_settled(struct referee *r, int node, const struct event *event);
-void see_settling(struct referee *r, int node);
+void observe_view(struct referee *r, int node, const struct message *view);
+void observe_leave(struct referee *r, struct name name);
+void check_settled(struct referee *r, struct partition *island);
+void observe_settled(struct referee *r, int node, const struct event *event);
+void observe_settling(struct referee *r, int node);
 
 // --- referee_steady.c ---
-void see_steady(struct referee *r, int node, int64_t until_ns, int64_t epoch);
-void see_unsteady(struct referee *r, int node);
+void observe_steady(struct referee *r, int node, int64_t until_ns, int64_t epoch);
+void observe_unsteady(struct referee *r, int node);
 // Call after a fault or action on the node, before its partition is marked as disturbed.
 void expect_failover(struct referee *r, int node);
-void check_failover(struct referee *r, struct island *island);
+void check_failover(struct referee *r, struct partition *island);
 void check_steady_leaders(struct referee *r);
 
 #endif

@@ -17,29 +17,29 @@ static int64_t lease_ns(const struct referee *r)
 // Messages that are lost, or that reach only some nodes, void all three guarantees.
 static bool is_reliable(const struct referee *r)
 {
-    return !r->config.lossy && r->config.misled_turns == 0;
+    return !r->config.lossy && r->config.tolerated_overlap_turns == 0;
 }
 
 // Returns whether the node had converged with the rest of its partition by `by_ns`.
 static bool has_met(const struct referee *r, int node, int64_t by_ns)
 {
-    const struct seat *seat = &r->seats[node];
-    int64_t moved_ns = r->islands[seat->at].moved_ns;
-    return !is_apart(r, node) && by_ns >= seat->met_ns + pause_ns(r, 1) &&
-           (moved_ns == NEVER || by_ns >= moved_ns + meeting_ns(r) + pause_ns(r, 1));
+    const struct node_state *node_state = &r->nodes[node];
+    int64_t moved_ns = r->islands[node_state->at].moved_ns;
+    return !is_apart(r, node) && by_ns >= node_state->met_ns + leaderless_bound_ns(r, 1) &&
+           (moved_ns == NEVER || by_ns >= moved_ns + merge_bound_ns(r) + leaderless_bound_ns(r, 1));
 }
 
 static bool was_linked_before(const struct referee *r, int node, int64_t at_ns)
 {
-    return r->seats[node].began_ns < at_ns && r->seats[node].linked_ns < at_ns;
+    return r->nodes[node].began_ns < at_ns && r->nodes[node].linked_ns < at_ns;
 }
 
 // --- I17 -----------------------------------------------------------------------------------------
 
 static bool counts(const struct referee *r, int node)
 {
-    const struct seat *seat = &r->seats[node];
-    return seat->steady_ns > r->now_ns && r->now_ns >= seat->counts_ns &&
+    const struct node_state *node_state = &r->nodes[node];
+    return node_state->steady_ns > r->now_ns && r->now_ns >= node_state->counts_ns &&
            has_met(r, node, r->now_ns);
 }
 
@@ -47,37 +47,38 @@ static bool counts(const struct referee *r, int node)
 // shorten the lease (L6), and a newcomer may not know of a lease longer than 2 gap (L1).
 static bool is_owed_time(const struct referee *r, int old, int successor)
 {
-    const struct seat *seat = &r->seats[old];
-    int64_t sent_ns = seat->reported_ns - gaps_ns(r, 10);
+    const struct node_state *node_state = &r->nodes[old];
+    int64_t sent_ns = node_state->reported_ns - gaps_ns(r, 10);
     bool is_known = lease_ns(r) <= gaps_ns(r, 20) || was_linked_before(r, successor, sent_ns);
-    bool is_reported = seat->gone_ns != 0 && seat->gone_ns >= seat->reported_ns - gaps_ns(r, 30);
-    return seat->promised_ns > r->now_ns && is_known && !is_reported &&
-           seat->at == r->seats[successor].at && has_met(r, old, sent_ns) &&
+    bool is_reported =
+        node_state->gone_ns != 0 && node_state->gone_ns >= node_state->reported_ns - gaps_ns(r, 30);
+    return node_state->promised_ns > r->now_ns && is_known && !is_reported &&
+           node_state->at == r->nodes[successor].at && has_met(r, old, sent_ns) &&
            has_met(r, successor, sent_ns);
 }
 
 static void check_until(struct referee *r, int successor)
 {
-    for (int i = 0; i < r->seat_count && is_reliable(r); i++) {
-        bool is_stopped = world_is_frozen(r->world, i) || r->seats[i].steady_ns == 0;
+    for (int i = 0; i < r->node_count && is_reliable(r); i++) {
+        bool is_stopped = world_is_frozen(r->world, i) || r->nodes[i].steady_ns == 0;
         if (i != successor && is_stopped && is_owed_time(r, i, successor)) {
-            blame(r, INVARIANT_I17, "%s is the steady leader before the `until` of %s",
-                  name_at(r, successor), name_at(r, i));
+            add_violation(r, INVARIANT_I17, "%s is the steady leader before the `until` of %s",
+                          name_at(r, successor), name_at(r, i));
         }
     }
 }
 
 // Returns the next steady leader after node `after`, or NOBODY.
-static int find_leader(const struct referee *r, const struct island *island, int after)
+static int find_leader(const struct referee *r, const struct partition *island, int after)
 {
     int i = after + 1;
-    while (i < r->seat_count && !(is_on(r, i, island) && counts(r, i))) {
+    while (i < r->node_count && !(is_on(r, i, island) && counts(r, i))) {
         i++;
     }
-    return i < r->seat_count ? i : NOBODY;
+    return i < r->node_count ? i : NOBODY;
 }
 
-static void check_island(struct referee *r, struct island *island)
+static void check_island(struct referee *r, struct partition *island)
 {
     int first = find_leader(r, island, NOBODY);
     int second = first != NOBODY ? find_leader(r, island, first) : NOBODY;
@@ -86,16 +87,17 @@ static void check_island(struct referee *r, struct island *island)
         return;
     }
     island->two_ns = island->two_ns != NEVER ? island->two_ns : r->now_ns;
-    if (r->now_ns - island->two_ns >= r->config.misled_turns * r->config.params.cycle_ns) {
-        blame(r, INVARIANT_I17, "%s and %s are both the steady leader", name_at(r, first),
-              name_at(r, second));
-        r->seats[second].steady_ns = 0; // report only once
+    if (r->now_ns - island->two_ns >=
+        r->config.tolerated_overlap_turns * r->config.params.cycle_ns) {
+        add_violation(r, INVARIANT_I17, "%s and %s are both the steady leader", name_at(r, first),
+                      name_at(r, second));
+        r->nodes[second].steady_ns = 0; // report only once
     }
 }
 
 void check_steady_leaders(struct referee *r)
 {
-    for (int i = 0; i < r->island_count && r->look_steady && !r->config.lossy; i++) {
+    for (int i = 0; i < r->partition_count && r->steady_check_is_due && !r->config.lossy; i++) {
         check_island(r, &r->islands[i]);
     }
 }
@@ -104,39 +106,39 @@ void check_steady_leaders(struct referee *r)
 
 static void check_epoch(struct referee *r, int node, int64_t epoch)
 {
-    for (int i = 0; i < r->seat_count && is_reliable(r); i++) {
-        const struct seat *seat = &r->seats[i];
-        if (seat->epoch >= epoch && seat->at == r->seats[node].at &&
-            was_linked_before(r, node, seat->epoch_ns - gaps_ns(r, 10)) &&
-            has_met(r, i, seat->epoch_ns) && has_met(r, node, seat->epoch_ns)) {
-            blame(r, INVARIANT_I20, "%s leads with an epoch that is not above that of %s",
-                  name_at(r, node), name_at(r, i));
+    for (int i = 0; i < r->node_count && is_reliable(r); i++) {
+        const struct node_state *node_state = &r->nodes[i];
+        if (node_state->epoch >= epoch && node_state->at == r->nodes[node].at &&
+            was_linked_before(r, node, node_state->epoch_ns - gaps_ns(r, 10)) &&
+            has_met(r, i, node_state->epoch_ns) && has_met(r, node, node_state->epoch_ns)) {
+            add_violation(r, INVARIANT_I20, "%s leads with an epoch that is not above that of %s",
+                          name_at(r, node), name_at(r, i));
         }
     }
 }
 
-void see_steady(struct referee *r, int node, int64_t until_ns, int64_t epoch)
+void observe_steady(struct referee *r, int node, int64_t until_ns, int64_t epoch)
 {
-    struct seat *seat = &r->seats[node];
-    if (seat->steady_ns == 0) {
-        r->look_steady = true;
+    struct node_state *node_state = &r->nodes[node];
+    if (node_state->steady_ns == 0) {
+        r->steady_check_is_due = true;
         check_until(r, node);
         check_epoch(r, node, epoch);
     }
-    seat->epoch_ns = epoch != seat->epoch ? r->now_ns : seat->epoch_ns;
-    seat->epoch = epoch;
-    seat->reported_ns = r->now_ns;
-    seat->steady_ns = seat->promised_ns = until_ns;
+    node_state->epoch_ns = epoch != node_state->epoch ? r->now_ns : node_state->epoch_ns;
+    node_state->epoch = epoch;
+    node_state->reported_ns = r->now_ns;
+    node_state->steady_ns = node_state->promised_ns = until_ns;
     if (!is_apart(r, node)) {
-        island_of(r, node)->led_ns = r->now_ns;
-        island_of(r, node)->failover_by_ns = NEVER;
+        partition_of(r, node)->led_ns = r->now_ns;
+        partition_of(r, node)->failover_by_ns = NEVER;
     }
 }
 
-void see_unsteady(struct referee *r, int node)
+void observe_unsteady(struct referee *r, int node)
 {
-    r->seats[node].steady_ns = r->seats[node].promised_ns = 0;
-    island_of(r, node)->led_ns = r->now_ns;
+    r->nodes[node].steady_ns = r->nodes[node].promised_ns = 0;
+    partition_of(r, node)->led_ns = r->now_ns;
 }
 
 // --- I19 -----------------------------------------------------------------------------------------
@@ -144,52 +146,53 @@ void see_unsteady(struct referee *r, int node)
 static bool may_lead(const struct referee *r, int node)
 {
     return is_present(r, node) && world_is_ready(r->world, node) &&
-           !world_wish(r->world, node).never;
+           !world_preference(r->world, node).never;
 }
 
 static int64_t failover_ns(const struct referee *r, bool has_absent)
 {
     const struct referee_config *config = &r->config;
-    return promise_silent_ns(&config->params, lease_ns(r), config->latency_max_ns) +
-           (has_absent ? gaps_ns(r, 23) : 0) + spare_ns(r);
+    return failover_bound_silent_ns(&config->params, lease_ns(r), config->latency_max_ns) +
+           (has_absent ? gaps_ns(r, 23) : 0) + tolerance_ns(r);
 }
 
 // Without a settled group a candidate may need a turn, and a view that names it, before it claims.
 static int64_t election_ns(const struct referee *r)
 {
-    return pause_ns(r, 3) + meeting_ns(r) + failover_ns(r, true);
+    return leaderless_bound_ns(r, 3) + merge_bound_ns(r) + failover_ns(r, true);
 }
 
 // The tight bound holds when the leader alone fails, in a settled group that has a successor.
 // Candidates that failed unnoticed cost their quarter gap.
 void expect_failover(struct referee *r, int node)
 {
-    struct island *island = island_of(r, node);
+    struct partition *island = partition_of(r, node);
     bool has_successor = false, has_absent = false;
-    for (int i = 0; i < r->seat_count; i++) {
+    for (int i = 0; i < r->node_count; i++) {
         if (i != node && is_on(r, i, island)) {
-            has_successor |= may_lead(r, i) && r->seats[i].index > 0;
-            has_absent |= r->seats[i].began_ns > 0 && !may_lead(r, i);
+            has_successor |= may_lead(r, i) && r->nodes[i].index > 0;
+            has_absent |= r->nodes[i].began_ns > 0 && !may_lead(r, i);
         } else if (i != node) {
-            has_absent |= r->seats[i].began_ns > 0; // beyond a partition, and maybe still listed
+            has_absent |= r->nodes[i].began_ns > 0; // beyond a partition, and maybe still listed
         }
     }
     bool was_calm = r->now_ns - island->disturbed_ns > election_ns(r);
-    bool has_failed = r->seats[node].steady_ns > r->now_ns && !may_lead(r, node);
+    bool has_failed = r->nodes[node].steady_ns > r->now_ns && !may_lead(r, node);
     island->failover_by_ns =
         has_failed && has_successor && was_calm ? r->now_ns + failover_ns(r, has_absent) : NEVER;
 }
 
-void check_failover(struct referee *r, struct island *island)
+void check_failover(struct referee *r, struct partition *island)
 {
     int64_t since_ns = latest(island->led_ns, island->disturbed_ns);
     bool is_late = r->now_ns > island->failover_by_ns || r->now_ns - since_ns > election_ns(r);
     if (!is_late || !r->config.has_roster || !is_reliable(r)) {
         return;
     }
-    for (int i = 0; i < r->seat_count; i++) {
-        if (is_on(r, i, island) && r->seats[i].ready_ns != NEVER && may_lead(r, i)) {
-            blame(r, INVARIANT_I19, "%s could be the steady leader, and nobody is", name_at(r, i));
+    for (int i = 0; i < r->node_count; i++) {
+        if (is_on(r, i, island) && r->nodes[i].ready_ns != NEVER && may_lead(r, i)) {
+            add_violation(r, INVARIANT_I19, "%s could be the steady leader, and nobody is",
+                          name_at(r, i));
             break;
         }
     }

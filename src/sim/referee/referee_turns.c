@@ -8,28 +8,29 @@ enum { STEADY_SLOTS = 100 }; // minimum sample for the collision rate
 
 static bool counts(const struct referee *r, int node)
 {
-    return r->now_ns >= r->seats[node].counts_ns && r->now_ns >= r->seats[node].met_ns;
+    return r->now_ns >= r->nodes[node].counts_ns && r->now_ns >= r->nodes[node].met_ns;
 }
 
 static bool overlaps(const struct referee *r, int a, int b)
 {
-    return a != b && r->seats[a].until_ns > r->now_ns && r->seats[b].until_ns > r->now_ns &&
-           r->seats[a].at == r->seats[b].at && r->seats[a].cycle_ns == r->seats[b].cycle_ns &&
-           r->seats[a].gap_ns == r->seats[b].gap_ns && !is_apart(r, a) && !is_apart(r, b) &&
+    return a != b && r->nodes[a].until_ns > r->now_ns && r->nodes[b].until_ns > r->now_ns &&
+           r->nodes[a].at == r->nodes[b].at && r->nodes[a].cycle_ns == r->nodes[b].cycle_ns &&
+           r->nodes[a].gap_ns == r->nodes[b].gap_ns && !is_apart(r, a) && !is_apart(r, b) &&
            (r->config.lossy || (counts(r, a) && counts(r, b)));
 }
 
 static void check_overlap(struct referee *r, int a, int b)
 {
-    struct island *island = island_of(r, a);
+    struct partition *island = partition_of(r, a);
     if (!r->config.lossy) {
-        blame(r, INVARIANT_I1, "%s and %s are tagged at once", name_at(r, a), name_at(r, b));
-        r->seats[a].until_ns = r->now_ns; // report only once
+        add_violation(r, INVARIANT_I1, "%s and %s are tagged at once", name_at(r, a),
+                      name_at(r, b));
+        r->nodes[a].until_ns = r->now_ns; // report only once
     } else if (island->overlap_ns == NEVER) {
         island->overlap_ns = r->now_ns;
     } else if (r->now_ns - island->overlap_ns > r->config.params.cycle_ns) {
-        blame(r, INVARIANT_I8, "%s and %s have both been tagged for more than a cycle",
-              name_at(r, a), name_at(r, b));
+        add_violation(r, INVARIANT_I8, "%s and %s have both been tagged for more than a cycle",
+                      name_at(r, a), name_at(r, b));
         island->overlap_ns = r->now_ns;
     }
 }
@@ -45,14 +46,14 @@ void check_tagged(struct referee *r)
             }
         }
     }
-    for (int i = 0; i < r->island_count && !found; i++) {
+    for (int i = 0; i < r->partition_count && !found; i++) {
         r->islands[i].overlap_ns = NEVER;
     }
 }
 
 void add_tagged(struct referee *r, int node)
 {
-    r->seats[node].tagged = true;
+    r->nodes[node].tagged = true;
     r->tagged[r->tagged_count++] = node;
 }
 
@@ -65,7 +66,7 @@ void remove_tagged(struct referee *r, int node)
     if (i < r->tagged_count) {
         r->tagged[i] = r->tagged[--r->tagged_count];
     }
-    r->seats[node].tagged = false;
+    r->nodes[node].tagged = false;
 }
 
 // I5: by J2, a node that becomes unable to lead loses its tag in the same instant.
@@ -73,9 +74,9 @@ void check_ready(struct referee *r)
 {
     for (int i = 0; i < r->tagged_count; i++) {
         int node = r->tagged[i];
-        if (r->seats[node].unable) {
-            blame(r, INVARIANT_I5, "%s is tagged, and cannot lead", name_at(r, node));
-            r->seats[node].unable = false; // report only once
+        if (r->nodes[node].unable) {
+            add_violation(r, INVARIANT_I5, "%s is tagged, and cannot lead", name_at(r, node));
+            r->nodes[node].unable = false; // report only once
         }
     }
 }
@@ -84,49 +85,51 @@ void check_ready(struct referee *r)
 
 // Returns the extra turns allowed for send-only nodes. Such a node takes three turns before its
 // peers detect the condition, and the next such node may start right afterwards.
-static int turns_of_the_deaf(const struct referee *r, const struct island *island)
+static int turns_of_the_deaf(const struct referee *r, const struct partition *island)
 {
     int count = 0;
-    for (int i = 0; i < r->seat_count; i++) {
-        count += is_on(r, i, island) && r->seats[i].deaf && world_is_up(r->world, i);
+    for (int i = 0; i < r->node_count; i++) {
+        count += is_on(r, i, island) && r->nodes[i].deaf && world_is_up(r->world, i);
     }
     return count == 0 ? 0 : 4 * count + 2;
 }
 
-void expect_turn(struct referee *r, struct island *island)
+void expect_turn(struct referee *r, struct partition *island)
 {
     bool quiet = island->turn_ns != NEVER && island->turn_ns > island->disturbed_ns;
     int more = turns_of_the_deaf(r, island);
-    island->check_ns = quiet ? island->turn_ns + pause_ns(r, 1 + more)
-                             : island->disturbed_ns + pause_ns(r, 2 + more);
-    if (island->met_by_ns != NEVER && island->check_ns < island->met_by_ns + pause_ns(r, 1)) {
-        island->check_ns = island->met_by_ns + pause_ns(r, 1); // wait for the I4 deadline first
+    island->check_ns = quiet ? island->turn_ns + leaderless_bound_ns(r, 1 + more)
+                             : island->disturbed_ns + leaderless_bound_ns(r, 2 + more);
+    if (island->merge_by_ns != NEVER &&
+        island->check_ns < island->merge_by_ns + leaderless_bound_ns(r, 1)) {
+        island->check_ns =
+            island->merge_by_ns + leaderless_bound_ns(r, 1); // wait for the I4 deadline first
     }
 }
 
 // Returns whether some node has been eligible to lead continuously since `since_ns`.
-bool had_leader(const struct referee *r, const struct island *island, int64_t since_ns)
+bool had_leader(const struct referee *r, const struct partition *island, int64_t since_ns)
 {
-    for (int i = 0; i < r->seat_count; i++) {
-        if (is_on(r, i, island) && is_present(r, i) && r->seats[i].ready_ns <= since_ns) {
+    for (int i = 0; i < r->node_count; i++) {
+        if (is_on(r, i, island) && is_present(r, i) && r->nodes[i].ready_ns <= since_ns) {
             return true;
         }
     }
     return false;
 }
 
-void check_pause(struct referee *r, struct island *island)
+void check_leaderless(struct referee *r, struct partition *island)
 {
     if (r->config.lossy || r->now_ns <= island->check_ns) {
         return;
     }
-    int64_t since_ns = r->now_ns - pause_ns(r, 2 + turns_of_the_deaf(r, island));
+    int64_t since_ns = r->now_ns - leaderless_bound_ns(r, 2 + turns_of_the_deaf(r, island));
     if (had_leader(r, island, since_ns)) {
-        blame(r, INVARIANT_I2, "nobody has been tagged on island %d since %.3f",
-              (int)(island - r->islands),
-              (double)(island->turn_ns != NEVER ? island->turn_ns : 0) / 1e9);
+        add_violation(r, INVARIANT_I2, "nobody has been tagged on island %d since %.3f",
+                      (int)(island - r->islands),
+                      (double)(island->turn_ns != NEVER ? island->turn_ns : 0) / 1e9);
     }
-    island->check_ns = r->now_ns + pause_ns(r, 2);
+    island->check_ns = r->now_ns + leaderless_bound_ns(r, 2);
 }
 
 // --- I18: the first leader after a mass start ----------------------------------------------------
@@ -145,7 +148,7 @@ void check_first_leader(struct referee *r)
 {
     bool has_led = r->islands[0].turn_ns != NEVER;
     if (r->config.is_crowded && !has_led && r->now_ns > first_leader_ns(r)) {
-        blame(r, INVARIANT_I18, "nobody of %d has led yet", world_count(r->world));
+        add_violation(r, INVARIANT_I18, "nobody of %d has led yet", world_count(r->world));
         r->config.is_crowded = false; // report only once
     }
 }
@@ -153,7 +156,7 @@ void check_first_leader(struct referee *r)
 // --- I3: one beacon per slot ---------------------------------------------------------------------
 
 // Collisions are allowed only if latency can exceed half a gap, and then in under 3% of slots.
-static void check_steady(struct referee *r, const struct island *island)
+static void check_steady(struct referee *r, const struct partition *island)
 {
     const struct slots *steady = &island->steady;
     bool quick = r->config.latency_max_ns <= r->config.params.gap_ns / 2;
@@ -161,35 +164,35 @@ static void check_steady(struct referee *r, const struct island *island)
         return;
     }
     if (quick || (steady->count >= STEADY_SLOTS && steady->collided * 100 >= steady->count * 3)) {
-        blame(r, INVARIANT_I3, "%d slots of %d had more than one beacon in a steady group",
-              (int)steady->collided, (int)steady->count);
+        add_violation(r, INVARIANT_I3, "%d slots of %d had more than one beacon in a steady group",
+                      (int)steady->collided, (int)steady->count);
     }
 }
 
 // Returns whether the group is stable. Every ready node has had a turn since the last disturbance,
 // because without presence only a turn reveals a node outside the ring. Every node that left
 // silently has missed its turn twice.
-bool is_steady(const struct referee *r, const struct island *island)
+bool is_steady(const struct referee *r, const struct partition *island)
 {
     uint64_t ring_size = (uint64_t)params_ring_size(&r->config.params);
-    uint64_t rounds = 2 * (uint64_t)r->seat_count * ring_size;
+    uint64_t rounds = 2 * (uint64_t)r->node_count * ring_size;
     if (count_ready(r, island) == 0 ||
         (island->left_slot > 0 && island->slots.count < island->left_slot + rounds)) {
         return false;
     }
-    for (int i = 0; i < r->seat_count; i++) {
+    for (int i = 0; i < r->node_count; i++) {
         bool leads = is_on(r, i, island) && is_present(r, i) && world_is_ready(r->world, i);
-        if (leads && r->seats[i].led_ns <= island->disturbed_ns) {
+        if (leads && r->nodes[i].led_ns <= island->disturbed_ns) {
             return false;
         }
     }
-    return r->now_ns - island->disturbed_ns > meeting_ns(r);
+    return r->now_ns - island->disturbed_ns > merge_bound_ns(r);
 }
 
-void hear_beacon(struct referee *r, struct island *island)
+void observe_beacon(struct referee *r, struct partition *island)
 {
-    int64_t late_ns =
-        island->slots.begun_ns + r->config.params.cycle_ns + r->config.latency_max_ns + spare_ns(r);
+    int64_t late_ns = island->slots.begun_ns + r->config.params.cycle_ns +
+                      r->config.latency_max_ns + tolerance_ns(r);
     if (slots_beacon(&island->slots, &r->config.params, r->now_ns)) {
         island->is_late = r->now_ns > late_ns;
     }
@@ -207,17 +210,17 @@ void hear_beacon(struct referee *r, struct island *island)
 // --- I4: two partitions merge --------------------------------------------------------------------
 
 // Returns whether all nodes follow the same head.
-static bool is_one_ring(const struct referee *r, const struct island *island)
+static bool is_one_ring(const struct referee *r, const struct partition *island)
 {
     uint64_t head = 0;
-    for (int i = 0; i < r->seat_count; i++) {
-        if (!is_on(r, i, island) || !is_present(r, i) || r->seats[i].head == 0) {
+    for (int i = 0; i < r->node_count; i++) {
+        if (!is_on(r, i, island) || !is_present(r, i) || r->nodes[i].head == 0) {
             continue;
         }
-        if (head != 0 && r->seats[i].head != head) {
+        if (head != 0 && r->nodes[i].head != head) {
             return false;
         }
-        head = r->seats[i].head;
+        head = r->nodes[i].head;
     }
     return true;
 }
@@ -225,56 +228,57 @@ static bool is_one_ring(const struct referee *r, const struct island *island)
 // Returns whether the node would report a merge (F3).
 bool has_ring(const struct referee *r, int node)
 {
-    return is_present(r, node) && world_is_ready(r->world, node) && r->seats[node].on_ring;
+    return is_present(r, node) && world_is_ready(r->world, node) && r->nodes[node].on_ring;
 }
 
 // Returns whether a node has reported the merge, or one side has no node left that could. A node
 // that reported may have dropped off the ring since.
-static bool is_meeting_told(const struct referee *r, const struct island *island)
+static bool is_meeting_told(const struct referee *r, const struct partition *island)
 {
     int sides[2] = {-1, -1};
-    for (int i = 0; i < r->seat_count; i++) {
+    for (int i = 0; i < r->node_count; i++) {
         if (!is_on(r, i, island)) {
             continue;
         }
-        if (r->seats[i].recovered) {
+        if (r->nodes[i].recovered) {
             return true;
         }
         if (has_ring(r, i)) {
-            sides[sides[0] >= 0 && sides[0] != r->seats[i].side] = r->seats[i].side;
+            sides[sides[0] >= 0 && sides[0] != r->nodes[i].side] = r->nodes[i].side;
         }
     }
     return sides[1] < 0;
 }
 
-void end_meeting(struct referee *r, struct island *island)
+void end_merge(struct referee *r, struct partition *island)
 {
-    island->met_by_ns = NEVER;
-    for (int i = 0; i < r->seat_count; i++) {
+    island->merge_by_ns = NEVER;
+    for (int i = 0; i < r->node_count; i++) {
         if (is_on(r, i, island)) {
-            r->seats[i].side = r->seats[i].at;
+            r->nodes[i].side = r->nodes[i].at;
         }
     }
 }
 
-void check_meeting(struct referee *r, struct island *island)
+void check_merge(struct referee *r, struct partition *island)
 {
-    if (island->met_by_ns == NEVER || r->config.lossy) {
+    if (island->merge_by_ns == NEVER || r->config.lossy) {
         return;
     }
-    if (r->now_ns > island->met_by_ns) {
-        blame(r, INVARIANT_I4, "island %d is not one ring in time", (int)(island - r->islands));
-        end_meeting(r, island);
+    if (r->now_ns > island->merge_by_ns) {
+        add_violation(r, INVARIANT_I4, "island %d is not one ring in time",
+                      (int)(island - r->islands));
+        end_merge(r, island);
     } else if (is_one_ring(r, island)) {
         if (!island->tells || is_meeting_told(r, island)) {
-            end_meeting(r, island);
+            end_merge(r, island);
         }
     }
 }
 
 // --- I11: every node gets a turn -----------------------------------------------------------------
 
-void check_turns(struct referee *r, const struct island *island)
+void check_turns(struct referee *r, const struct partition *island)
 {
     uint64_t ready = (uint64_t)count_ready(r, island);
     // Nodes that a newcomer has not heard yet wait longer.
@@ -283,11 +287,12 @@ void check_turns(struct referee *r, const struct island *island)
     if (r->config.lossy) {
         return;
     }
-    for (int i = 0; i < r->seat_count; i++) {
+    for (int i = 0; i < r->node_count; i++) {
         if (is_on(r, i, island) && is_present(r, i) && world_is_ready(r->world, i) &&
-            island->slots.count - r->seats[i].slots_seen > most) {
-            blame(r, INVARIANT_I11, "%s had no turn for %d slots", name_at(r, i), (int)most);
-            r->seats[i].slots_seen = island->slots.count;
+            island->slots.count - r->nodes[i].slots_seen > most) {
+            add_violation(r, INVARIANT_I11, "%s had no turn for %d slots", name_at(r, i),
+                          (int)most);
+            r->nodes[i].slots_seen = island->slots.count;
         }
     }
 }
@@ -297,27 +302,29 @@ void check_turns(struct referee *r, const struct island *island)
 // Returns whether the node is running and was already running before this instant.
 static bool is_awake(const struct referee *r, int node)
 {
-    int64_t counts_ns = r->seats[node].counts_ns;
+    int64_t counts_ns = r->nodes[node].counts_ns;
     return counts_ns != NEVER && r->now_ns > counts_ns;
 }
 
 void check_lease(struct referee *r, int node)
 {
-    const struct seat *seat = &r->seats[node];
-    if (r->config.lease_ns > 0 && seat->cut_ns != NEVER && is_awake(r, node) &&
-        seat->until_ns > r->now_ns && r->now_ns - seat->cut_ns > r->config.lease_ns + spare_ns(r)) {
-        blame(r, INVARIANT_I6, "%s is tagged, and its link has long been cut", name_at(r, node));
-        r->seats[node].until_ns = r->now_ns;
+    const struct node_state *node_state = &r->nodes[node];
+    if (r->config.lease_ns > 0 && node_state->cut_ns != NEVER && is_awake(r, node) &&
+        node_state->until_ns > r->now_ns &&
+        r->now_ns - node_state->cut_ns > r->config.lease_ns + tolerance_ns(r)) {
+        add_violation(r, INVARIANT_I6, "%s is tagged, and its link has long been cut",
+                      name_at(r, node));
+        r->nodes[node].until_ns = r->now_ns;
     }
 }
 
-void check_first_word(struct referee *r, int node, const struct event *event)
+void check_first_event(struct referee *r, int node, const struct event *event)
 {
-    struct seat *seat = &r->seats[node];
+    struct node_state *node_state = &r->nodes[node];
     bool gives_up = event->type == EVENT_UNTAG || event->type == EVENT_DETAG;
-    if (seat->owes_untag && !gives_up) {
-        blame(r, INVARIANT_I6, "%s slept past its tag, and reports something else first",
-              name_at(r, node));
+    if (node_state->untag_is_overdue && !gives_up) {
+        add_violation(r, INVARIANT_I6, "%s slept past its tag, and reports something else first",
+                      name_at(r, node));
     }
-    seat->owes_untag = false;
+    node_state->untag_is_overdue = false;
 }

@@ -20,14 +20,14 @@ struct views {
 
 struct views *views_new(const struct world *world)
 {
-    struct views *views = make(1, sizeof *views);
+    struct views *views = xcalloc(1, sizeof *views);
     views->world = world;
     return views;
 }
 
 void views_free(struct views *views)
 {
-    release(views);
+    xfree(views);
 }
 
 static int find_node(const struct views *views, struct name name)
@@ -51,7 +51,8 @@ static bool names(const struct views *views, const struct members *members, int 
 // S3: returns whether `second` may take index 1 from `first` while `first` is still a member.
 static bool may_follow(const struct views *views, int first, int second)
 {
-    struct wish before = world_wish(views->world, first), after = world_wish(views->world, second);
+    struct preference before = world_preference(views->world, first),
+                      after = world_preference(views->world, second);
     return first == second || before.never || (after.preempt && after.prefer > before.prefer);
 }
 
@@ -76,7 +77,8 @@ static int find_robbed(const struct views *views, const struct message *view, in
     return robbed;
 }
 
-int views_see(struct views *views, const struct message *view, int64_t now_ns, int64_t *since_ns)
+int views_observe(struct views *views, const struct message *view, int64_t now_ns,
+                  int64_t *since_ns)
 {
     const struct told now = {view->view, name_hash(view->node),
                              find_node(views, view->members.names[0]), now_ns};

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: MIT
 // A history of published views for the referee, which tracks the owner of index 1 from view to
 // view.
-#ifndef SIM_VIEWS_H
-#define SIM_VIEWS_H
+#ifndef SIM_REFEREE_VIEWS_H
+#define SIM_REFEREE_VIEWS_H
 
 #include "sim/world/world.h"
 
@@ -13,6 +13,7 @@ void views_free(struct views *views); // NULL is allowed
 
 // Records a published view. If the view takes index 1 from an eligible node that is still a member
 // (I13), returns that node and sets *since_ns to when it was given the index. Otherwise returns -1.
-int views_see(struct views *views, const struct message *view, int64_t now_ns, int64_t *since_ns);
+int views_observe(struct views *views, const struct message *view, int64_t now_ns,
+                  int64_t *since_ns);
 
 #endif

@@ -20,13 +20,13 @@ static void make_blank(char *text, size_t len)
 }
 
 // Splits a line into words. Returns an error message, or NULL.
-static const char *cut(struct lines *lines, char *text)
+static const char *cut(struct lexer *lines, char *text)
 {
     text[strcspn(text, "#")] = '\0';
     lines->count = 0;
     char *rest, *word = strtok_r(text, " ", &rest);
     for (; word != NULL; word = strtok_r(NULL, " ", &rest)) {
-        if (lines->count == WORDS_MAX) {
+        if (lines->count == LEXER_WORDS_MAX) {
             return "a line has at most 72 words";
         }
         lines->words[lines->count++] = word;
@@ -34,9 +34,9 @@ static const char *cut(struct lines *lines, char *text)
     return NULL;
 }
 
-static const char *read_line(struct lines *lines, char *text, size_t len)
+static const char *read_line(struct lexer *lines, char *text, size_t len)
 {
-    if (++lines->number > LINES_MAX) {
+    if (++lines->number > LEXER_LINE_MAX) {
         return "a file has at most 1000 lines";
     }
     make_blank(text, len);
@@ -46,7 +46,7 @@ static const char *read_line(struct lines *lines, char *text, size_t len)
     return cut(lines, text);
 }
 
-bool lines_next(struct lines *lines)
+bool lexer_next_line(struct lexer *lines)
 {
     lines->count = 0;
     while (lines->count == 0 && lines->at < lines->end && lines->fault == NULL) {
@@ -59,7 +59,7 @@ bool lines_next(struct lines *lines)
     return lines->count > 0 && lines->fault == NULL;
 }
 
-char *lines_join(struct lines *lines, int first)
+char *lexer_join(struct lexer *lines, int first)
 {
     char *to = lines->words[first];
     for (int i = first; i < lines->count; i++) {
@@ -73,7 +73,7 @@ char *lines_join(struct lines *lines, int first)
 
 // --- Words -------------------------------------------------------------------------------------
 
-bool word_is_count(const char *word, uint64_t most, uint64_t *count)
+bool lexer_parse_count(const char *word, uint64_t most, uint64_t *count)
 {
     char *end;
     errno = 0;
@@ -90,13 +90,13 @@ static bool read_time(const char *word, char **end, int64_t *ns)
     return valid;
 }
 
-bool word_is_time(const char *word, int64_t *ns)
+bool lexer_parse_time(const char *word, int64_t *ns)
 {
     char *end;
     return read_time(word, &end, ns) && *end == '\0';
 }
 
-bool word_is_range(const char *word, int64_t *shortest_ns, int64_t *longest_ns)
+bool lexer_parse_range(const char *word, int64_t *shortest_ns, int64_t *longest_ns)
 {
     char *end;
     if (!read_time(word, &end, shortest_ns)) {
@@ -104,5 +104,5 @@ bool word_is_range(const char *word, int64_t *shortest_ns, int64_t *longest_ns)
     }
     *longest_ns = *shortest_ns;
     return *end == '\0' ||
-           (*end == ':' && word_is_time(end + 1, longest_ns) && *longest_ns >= *shortest_ns);
+           (*end == ':' && lexer_parse_time(end + 1, longest_ns) && *longest_ns >= *shortest_ns);
 }

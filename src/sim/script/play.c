@@ -17,7 +17,7 @@ enum { USUAL = -2, SLICES_A_CYCLE = 8, RING_TEXT = HISTORY_MAX * (NAME_MAX_BYTES
 struct play {
     const struct scenario *scenario;
     const char *name;
-    const struct onlookers *onlookers;
+    const struct observers *observers;
     FILE *complaints;
     struct world *world;
     struct referee *referee;
@@ -26,16 +26,16 @@ struct play {
     int64_t delays_ns[SCENARIO_NODES][SCENARIO_NODES]; // [from][to]; USUAL, or -1 to drop messages
     char rings[SCENARIO_NODES][RING_TEXT];             // from each node's last slot event, or ""
     int done;                                          // number of actions executed
-    int first, last;      // half-open range of the next expectations, which see the same events
-    bool seen[LINES_MAX]; // by action: the expected event has occurred
+    int first, last; // half-open range of the next expectations, which see the same events
+    bool seen[LEXER_LINE_MAX]; // by action: the expected event has occurred
     uint64_t news;
     bool failed;
-    char text[TEXT_MAX];
+    char text[TRACE_TEXT_MAX];
 };
 
 __attribute__((format(printf, 2, 3))) static void fail(struct play *p, const char *format, ...)
 {
-    int line = p->done > 0 ? p->scenario->deeds[p->done - 1].line : 1;
+    int line = p->done > 0 ? p->scenario->actions[p->done - 1].line : 1;
     p->failed = true;
     if (p->complaints != NULL) {
         va_list args;
@@ -54,13 +54,14 @@ __attribute__((format(printf, 2, 3))) static void fail(struct play *p, const cha
 // Finds the next run of expectations that share one time.
 static void look_ahead(struct play *p)
 {
-    const struct deed *deeds = p->scenario->deeds;
-    int count = p->scenario->deed_count, at = p->done;
-    while (at < count && !deed_expects(&deeds[at])) {
+    const struct action *actions = p->scenario->actions;
+    int count = p->scenario->action_count, at = p->done;
+    while (at < count && !action_is_expectation(&actions[at])) {
         at++;
     }
     p->first = at;
-    while (at < count && deed_expects(&deeds[at]) && deeds[at].at_ns == deeds[p->first].at_ns) {
+    while (at < count && action_is_expectation(&actions[at]) &&
+           actions[at].at_ns == actions[p->first].at_ns) {
         at++;
     }
     p->last = at;
@@ -78,14 +79,14 @@ static void see_line(struct play *p, int node, const struct effect *effect)
 {
     p->text[0] = '\0';
     for (int i = p->first; i < p->last; i++) {
-        const struct deed *deed = &p->scenario->deeds[i];
-        if (deed->type != DEED_EXPECT_EVENT || deed->nodes[0] != node || p->seen[i]) {
+        const struct action *action = &p->scenario->actions[i];
+        if (action->type != ACTION_EXPECT_EVENT || action->nodes[0] != node || p->seen[i]) {
             continue;
         }
         if (p->text[0] == '\0') {
-            text_effect(p->text, effect);
+            trace_text_effect(p->text, effect);
         }
-        p->seen[i] = begins(p->text, deed->text);
+        p->seen[i] = begins(p->text, action->text);
     }
 }
 
@@ -99,12 +100,12 @@ static void see_ring(struct play *p, int node, const struct history *ring)
     }
 }
 
-static void see(struct play *p, const struct news *news)
+static void see(struct play *p, const struct world_event *news)
 {
     const struct effect *effect = news->effect;
-    if (news->type == NEWS_STARTED) {
+    if (news->type == WORLD_STARTED) {
         p->rings[news->node][0] = '\0';
-    } else if (news->type == NEWS_EFFECT) {
+    } else if (news->type == WORLD_EFFECT) {
         see_line(p, news->node, effect);
         if (effect->type == EFFECT_EVENT && effect->event.type == EVENT_SLOT) {
             see_ring(p, news->node, &effect->event.ring);
@@ -120,20 +121,20 @@ static void check_promises(struct play *p)
     }
 }
 
-static void watch(void *context, const struct news *news)
+static void watch(void *context, const struct world_event *news)
 {
     struct play *p = context;
     p->news++;
-    trace_news(p->trace, news);
-    referee_news(p->referee, news);
-    if (p->onlookers->measure != NULL) {
-        measure_news(p->onlookers->measure, news);
+    trace_observe(p->trace, news);
+    referee_observe(p->referee, news);
+    if (p->observers->measure != NULL) {
+        measure_observe(p->observers->measure, news);
     }
-    if (p->onlookers->plot != NULL) {
-        plot_news(p->onlookers->plot, news);
+    if (p->observers->plot != NULL) {
+        plot_observe(p->observers->plot, news);
     }
-    if (p->onlookers->html != NULL) {
-        html_news(p->onlookers->html, news);
+    if (p->observers->html != NULL) {
+        html_observe(p->observers->html, news);
     }
     see(p, news);
     check_promises(p);
@@ -146,16 +147,16 @@ static bool is_tagged(const struct play *p, int node)
     return world_tagged_until_ns(p->world, node) > world_now_ns(p->world);
 }
 
-static bool is_named(const struct deed *deed, int node)
+static bool is_named(const struct action *action, int node)
 {
-    return memchr(deed->nodes, node, (size_t)deed->count) != NULL;
+    return memchr(action->nodes, node, (size_t)action->count) != NULL;
 }
 
-static void expect_tagged(struct play *p, const struct deed *deed)
+static void expect_tagged(struct play *p, const struct action *action)
 {
     for (int i = 0; i < p->scenario->node_count; i++) {
-        bool tagged = is_tagged(p, i), named = is_named(deed, i);
-        bool right = deed->not ? !(tagged && named) : tagged == named;
+        bool tagged = is_tagged(p, i), named = is_named(action, i);
+        bool right = action->not ? !(tagged && named) : tagged == named;
         if (!right) {
             fail(p, "%s is %stagged", world_name(p->world, i), tagged ? "" : "not ");
             return;
@@ -163,21 +164,21 @@ static void expect_tagged(struct play *p, const struct deed *deed)
     }
 }
 
-static void expect_ring(struct play *p, const struct deed *deed)
+static void expect_ring(struct play *p, const struct action *action)
 {
-    int node = deed->nodes[0];
+    int node = action->nodes[0];
     const char *ring = p->rings[node];
-    if ((strcmp(ring, deed->text) == 0) == deed->not ) {
+    if ((strcmp(ring, action->text) == 0) == action->not ) {
         fail(p, "the ring of %s is%s%s", world_name(p->world, node), *ring != '\0' ? " " : " none",
              ring);
     }
 }
 
-static void expect_event(struct play *p, const struct deed *deed)
+static void expect_event(struct play *p, const struct action *action)
 {
-    if (p->seen[deed - p->scenario->deeds] == deed->not ) {
-        fail(p, "%s had %s \"%s\"", world_name(p->world, deed->nodes[0]),
-             deed->not ? "the event" : "no event", deed->text);
+    if (p->seen[action - p->scenario->actions] == action->not ) {
+        fail(p, "%s had %s \"%s\"", world_name(p->world, action->nodes[0]),
+             action->not ? "the event" : "no event", action->text);
     }
 }
 
@@ -189,37 +190,38 @@ static int64_t choose_latency(void *context, int from, int to)
     if (from >= 0 && p->delays_ns[from][to] != USUAL) {
         return p->delays_ns[from][to];
     }
-    return chance_between(world_chance(p->world), p->latency.min_ns, p->latency.max_ns);
+    return prng_between(world_prng(p->world), p->latency.min_ns, p->latency.max_ns);
 }
 
-static void set_delays(struct play *p, const struct deed *deed, int64_t delay_ns)
+static void set_delays(struct play *p, const struct action *action, int64_t delay_ns)
 {
-    for (int i = 1; i < deed->count; i++) {
-        p->delays_ns[deed->nodes[0]][deed->nodes[i]] = delay_ns;
+    for (int i = 1; i < action->count; i++) {
+        p->delays_ns[action->nodes[0]][action->nodes[i]] = delay_ns;
     }
 }
 
 static void heal(struct play *p)
 {
     for (int i = 0; i < p->scenario->node_count; i++) {
-        if (world_island(p->world, i) != 0) {
-            world_move(p->world, i, 0);
+        if (world_partition(p->world, i) != 0) {
+            world_set_partition(p->world, i, 0);
         }
     }
-    if (p->onlookers->measure != NULL) {
-        measure_heal(p->onlookers->measure, world_now_ns(p->world));
+    if (p->observers->measure != NULL) {
+        measure_heal(p->observers->measure, world_now_ns(p->world));
     }
 }
 
 // Injects a message. The sender need not be a node of the simulation.
-static void hear(struct play *p, const struct deed *deed)
+static void hear(struct play *p, const struct action *action)
 {
-    struct message message = {.type = deed->message, .params = deed->params, .nonce = deed->nonce};
-    message.rules = deed->nonce != 0 ? RULES_PRESENT : 0;
-    uint8_t head = deed->value < 0 ? 0xf6 : deed->value < 24 ? (uint8_t)deed->value : 0x18;
-    const uint8_t value[] = {head, (uint8_t)deed->value};
+    struct message message = {
+        .type = action->message, .params = action->params, .nonce = action->nonce};
+    message.rules = action->nonce != 0 ? RULES_CURRENT : 0;
+    uint8_t head = action->value < 0 ? 0xf6 : action->value < 24 ? (uint8_t)action->value : 0x18;
+    const uint8_t value[] = {head, (uint8_t)action->value};
     struct history *history = &message.history;
-    for (const char *at = deed->text; *at != '\0'; at += strspn(at, " ")) {
+    for (const char *at = action->text; *at != '\0'; at += strspn(at, " ")) {
         size_t len = strcspn(at, " ");
         history->names[history->count++] = (struct name){at, len};
         at += len;
@@ -234,120 +236,120 @@ static void hear(struct play *p, const struct deed *deed)
 }
 
 // Applies an action to one node.
-static void act_on(struct play *p, const struct deed *deed, int node)
+static void act_on(struct play *p, const struct action *action, int node)
 {
     struct world *w = p->world;
-    switch (deed->type) {
-    case DEED_START:
+    switch (action->type) {
+    case ACTION_START:
         world_start(w, node);
         break;
-    case DEED_KILL:
+    case ACTION_KILL:
         world_kill(w, node);
         break;
-    case DEED_STOP:
+    case ACTION_STOP:
         world_stop(w, node);
         break;
-    case DEED_FREEZE:
+    case ACTION_FREEZE:
         world_freeze(w, node);
         break;
-    case DEED_THAW:
+    case ACTION_THAW:
         world_thaw(w, node);
         break;
-    case DEED_CUT:
-    case DEED_BACK:
-        world_cut(w, node, deed->type == DEED_CUT);
+    case ACTION_CUT:
+    case ACTION_RECONNECT:
+        world_cut(w, node, action->type == ACTION_CUT);
         break;
-    case DEED_LINK_DOWN:
-    case DEED_LINK_UP:
-        world_link(w, node, deed->type == DEED_LINK_UP);
+    case ACTION_LINK_DOWN:
+    case ACTION_LINK_UP:
+        world_link(w, node, action->type == ACTION_LINK_UP);
         break;
-    case DEED_SPLIT:
-        world_move(w, node, 1);
+    case ACTION_SPLIT:
+        world_set_partition(w, node, 1);
         break;
-    case DEED_SET:
-        world_set_value(w, node, deed->value);
+    case ACTION_SET_VALUE:
+        world_set_value(w, node, action->value);
         break;
-    case DEED_ENABLE:
-    case DEED_DISABLE:
-        world_enable(w, node, deed->type == DEED_ENABLE);
+    case ACTION_ENABLE:
+    case ACTION_DISABLE:
+        world_enable(w, node, action->type == ACTION_ENABLE);
         break;
-    case DEED_PARAM:
-        world_set_params(w, node, &deed->params);
+    case ACTION_PARAM:
+        world_set_params(w, node, &action->params);
         break;
-    case DEED_GIVE:
-        world_give(w, node, deed->value);
+    case ACTION_HAND_OVER:
+        world_hand_over_turn(w, node, action->value);
         break;
-    case DEED_AWAY:
-        world_away(w, node, deed->span_ns);
+    case ACTION_AWAY:
+        world_away(w, node, action->span_ns);
         break;
-    case DEED_DRAINED:
+    case ACTION_DRAINED:
         world_drained(w, node);
         break;
-    case DEED_HINT_GONE:
-    case DEED_HINT_HERE:
-        world_hint(w, deed->value, node, deed->type == DEED_HINT_HERE);
+    case ACTION_NOTIFY_GONE:
+    case ACTION_NOTIFY_PRESENT:
+        world_notify_presence(w, action->value, node, action->type == ACTION_NOTIFY_PRESENT);
         break;
-    case DEED_HEAL:
-    case DEED_HEAR:
-    case DEED_LATENCY:
-    case DEED_DELAY:
-    case DEED_USUAL:
-    case DEED_EXPECT_TAGGED:
-    case DEED_EXPECT_RING:
-    case DEED_EXPECT_EVENT:
+    case ACTION_HEAL:
+    case ACTION_INJECT:
+    case ACTION_LATENCY:
+    case ACTION_DELAY:
+    case ACTION_RESET_DELAY:
+    case ACTION_EXPECT_TAGGED:
+    case ACTION_EXPECT_RING:
+    case ACTION_EXPECT_EVENT:
         break;
     }
 }
 
-static void act(struct play *p, const struct deed *deed)
+static void act(struct play *p, const struct action *action)
 {
-    switch (deed->type) {
-    case DEED_START:
-    case DEED_KILL:
-    case DEED_STOP:
-    case DEED_FREEZE:
-    case DEED_THAW:
-    case DEED_CUT:
-    case DEED_BACK:
-    case DEED_LINK_DOWN:
-    case DEED_LINK_UP:
-    case DEED_SPLIT:
-    case DEED_SET:
-    case DEED_ENABLE:
-    case DEED_DISABLE:
-    case DEED_PARAM:
-    case DEED_GIVE:
-    case DEED_AWAY:
-    case DEED_DRAINED:
-    case DEED_HINT_GONE:
-    case DEED_HINT_HERE:
-        for (int i = 0; i < deed->count; i++) {
-            act_on(p, deed, deed->nodes[i]);
+    switch (action->type) {
+    case ACTION_START:
+    case ACTION_KILL:
+    case ACTION_STOP:
+    case ACTION_FREEZE:
+    case ACTION_THAW:
+    case ACTION_CUT:
+    case ACTION_RECONNECT:
+    case ACTION_LINK_DOWN:
+    case ACTION_LINK_UP:
+    case ACTION_SPLIT:
+    case ACTION_SET_VALUE:
+    case ACTION_ENABLE:
+    case ACTION_DISABLE:
+    case ACTION_PARAM:
+    case ACTION_HAND_OVER:
+    case ACTION_AWAY:
+    case ACTION_DRAINED:
+    case ACTION_NOTIFY_GONE:
+    case ACTION_NOTIFY_PRESENT:
+        for (int i = 0; i < action->count; i++) {
+            act_on(p, action, action->nodes[i]);
         }
         break;
-    case DEED_HEAL:
+    case ACTION_HEAL:
         heal(p);
         break;
-    case DEED_HEAR:
-        hear(p, deed);
+    case ACTION_INJECT:
+        hear(p, action);
         break;
-    case DEED_LATENCY:
-        p->latency = deed->latency;
+    case ACTION_LATENCY:
+        p->latency = action->latency;
         break;
-    case DEED_DELAY:
-        set_delays(p, deed, deed->latency.max_ns);
+    case ACTION_DELAY:
+        set_delays(p, action, action->latency.max_ns);
         break;
-    case DEED_USUAL:
-        set_delays(p, deed, USUAL);
+    case ACTION_RESET_DELAY:
+        set_delays(p, action, USUAL);
         break;
-    case DEED_EXPECT_TAGGED:
-        expect_tagged(p, deed);
+    case ACTION_EXPECT_TAGGED:
+        expect_tagged(p, action);
         break;
-    case DEED_EXPECT_RING:
-        expect_ring(p, deed);
+    case ACTION_EXPECT_RING:
+        expect_ring(p, action);
         break;
-    case DEED_EXPECT_EVENT:
-        expect_event(p, deed);
+    case ACTION_EXPECT_EVENT:
+        expect_event(p, action);
         break;
     }
 }
@@ -361,7 +363,7 @@ static void pass(struct play *p, int64_t until_ns)
     while (!p->failed && world_now_ns(p->world) < until_ns) {
         int64_t left_ns = until_ns - world_now_ns(p->world);
         world_run(p->world, world_now_ns(p->world) + (left_ns < slice_ns ? left_ns : slice_ns));
-        referee_settle(p->referee, world_now_ns(p->world));
+        referee_check_deadlines(p->referee, world_now_ns(p->world));
         check_promises(p);
         if (p->news > NEWS_ENOUGH && !p->failed) {
             fail(p, "too much happens");
@@ -373,14 +375,14 @@ static void live(struct play *p)
 {
     const struct scenario *s = p->scenario;
     look_ahead(p);
-    while (p->done < s->deed_count && !p->failed) {
-        const struct deed *deed = &s->deeds[p->done];
-        pass(p, deed->at_ns);
+    while (p->done < s->action_count && !p->failed) {
+        const struct action *action = &s->actions[p->done];
+        pass(p, action->at_ns);
         if (p->failed) {
             return;
         }
         p->done++;
-        act(p, deed);
+        act(p, action);
         if (p->done == p->last) {
             look_ahead(p);
         }
@@ -411,16 +413,17 @@ static struct referee_config referee_config_of(const struct scenario *s)
         config.params.cycle_ns = longer_ns(config.params.cycle_ns, s->nodes[i].cycle_ns);
     }
     int64_t gap_min_ns = s->params.gap_ns;
-    for (int i = 0; i < s->deed_count; i++) {
-        const struct deed *deed = &s->deeds[i];
-        config.latency_max_ns = longer_ns(config.latency_max_ns, deed->latency.max_ns);
-        config.lossy |= deed->type == DEED_DELAY && deed->latency.max_ns < 0;
-        if (deed->type == DEED_PARAM) {
+    for (int i = 0; i < s->action_count; i++) {
+        const struct action *action = &s->actions[i];
+        config.latency_max_ns = longer_ns(config.latency_max_ns, action->latency.max_ns);
+        config.lossy |= action->type == ACTION_DELAY && action->latency.max_ns < 0;
+        if (action->type == ACTION_PARAM) {
             struct params *params = &config.params;
-            params->cycle_ns = longer_ns(params->cycle_ns, deed->params.cycle_ns);
-            params->gap_ns = longer_ns(params->gap_ns, deed->params.gap_ns);
-            params->nodes = deed->params.nodes > params->nodes ? deed->params.nodes : params->nodes;
-            gap_min_ns = deed->params.gap_ns < gap_min_ns ? deed->params.gap_ns : gap_min_ns;
+            params->cycle_ns = longer_ns(params->cycle_ns, action->params.cycle_ns);
+            params->gap_ns = longer_ns(params->gap_ns, action->params.gap_ns);
+            params->nodes =
+                action->params.nodes > params->nodes ? action->params.nodes : params->nodes;
+            gap_min_ns = action->params.gap_ns < gap_min_ns ? action->params.gap_ns : gap_min_ns;
         }
     }
     config.lossy |= config.latency_max_ns > gap_min_ns;
@@ -437,7 +440,7 @@ static void begin(struct play *p)
         .late_ns = s->late_ns,
         .lease_ns = s->lease_ns,
         .hints = s->hints,
-        .hints_by_hand = true,
+        .manual_presence = true,
         .takeover = s->takeover,
         .has_roster = s->has_roster,
         .settle_ns = s->settle_ns,
@@ -449,37 +452,37 @@ static void begin(struct play *p)
     };
     const struct referee_config rules = referee_config_of(s);
     p->world = world_new(&config);
-    p->trace = trace_new(p->world, p->onlookers->trace);
+    p->trace = trace_new(p->world, p->observers->trace);
     p->referee = referee_new(p->world, &rules);
     p->latency = s->latency;
     for (int i = 0; i < s->node_count; i++) {
         world_add(p->world, s->nodes[i].name, s->nodes[i].value);
         world_enable(p->world, i, s->nodes[i].enabled);
-        world_set_wish(p->world, i, s->nodes[i].wish);
+        world_set_preference(p->world, i, s->nodes[i].wish);
         if (s->nodes[i].cycle_ns > 0) {
             struct params params = s->params;
             params.cycle_ns = s->nodes[i].cycle_ns;
-            world_set_first_params(p->world, i, &params);
+            world_set_initial_params(p->world, i, &params);
         }
         for (int to = 0; to < SCENARIO_NODES; to++) {
             p->delays_ns[i][to] = USUAL;
         }
     }
-    if (p->onlookers->measure != NULL) {
-        measure_begin(p->onlookers->measure, p->world, &s->params);
+    if (p->observers->measure != NULL) {
+        measure_begin(p->observers->measure, p->world, &s->params);
     }
-    if (p->onlookers->plot != NULL) {
-        plot_begin(p->onlookers->plot, p->world);
+    if (p->observers->plot != NULL) {
+        plot_begin(p->observers->plot, p->world);
     }
-    if (p->onlookers->html != NULL) {
-        html_begin(p->onlookers->html, p->world);
+    if (p->observers->html != NULL) {
+        html_begin(p->observers->html, p->world);
     }
 }
 
 static void end(struct play *p, struct outcome *outcome)
 {
-    if (p->onlookers->measure != NULL) {
-        measure_end(p->onlookers->measure, world_now_ns(p->world));
+    if (p->observers->measure != NULL) {
+        measure_end(p->observers->measure, world_now_ns(p->world));
     }
     outcome->violations = referee_violations(p->referee);
     if (outcome->violations > 0) {
@@ -491,18 +494,18 @@ static void end(struct play *p, struct outcome *outcome)
     world_free(p->world);
 }
 
-bool play(const struct scenario *scenario, const char *name, const struct onlookers *onlookers,
+bool play(const struct scenario *scenario, const char *name, const struct observers *observers,
           FILE *complaints, struct outcome *outcome)
 {
-    struct play *p = make(1, sizeof *p);
+    struct play *p = xcalloc(1, sizeof *p);
     p->scenario = scenario;
     p->name = name;
-    p->onlookers = onlookers;
+    p->observers = observers;
     p->complaints = complaints;
     begin(p);
     live(p);
     end(p, outcome);
     bool kept = !p->failed;
-    release(p);
+    xfree(p);
     return kept;
 }

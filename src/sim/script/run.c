@@ -16,7 +16,7 @@ enum { STARTS_AT_ONCE = 100, DOWN_CYCLES = 3 };
 struct run {
     const struct plan *plan;
     uint64_t seed;
-    const struct onlookers *onlookers;
+    const struct observers *observers;
     struct world *world;
     struct referee *referee;
     struct trace *trace;
@@ -31,19 +31,19 @@ static void tell_violation(struct run *r, const struct violation *violation)
     r->told = true;
 }
 
-static void watch(void *context, const struct news *news)
+static void watch(void *context, const struct world_event *news)
 {
     struct run *r = context;
-    trace_news(r->trace, news);
-    referee_news(r->referee, news);
-    if (r->onlookers->measure != NULL) {
-        measure_news(r->onlookers->measure, news);
+    trace_observe(r->trace, news);
+    referee_observe(r->referee, news);
+    if (r->observers->measure != NULL) {
+        measure_observe(r->observers->measure, news);
     }
-    if (r->onlookers->plot != NULL) {
-        plot_news(r->onlookers->plot, news);
+    if (r->observers->plot != NULL) {
+        plot_observe(r->observers->plot, news);
     }
-    if (r->onlookers->html != NULL) {
-        html_news(r->onlookers->html, news);
+    if (r->observers->html != NULL) {
+        html_observe(r->observers->html, news);
     }
     if (!r->told && referee_first(r->referee) != NULL) {
         tell_violation(r, referee_first(r->referee));
@@ -66,7 +66,7 @@ static void start_all(struct run *r)
                                                       : 0;
     for (int i = 0; i < plan->nodes; i++) {
         snprintf(name, sizeof name, plan->nodes < 1000 ? "n%03d" : "n%05d", i);
-        int node = world_add(r->world, name, (int)chance_below(world_chance(r->world), 24));
+        int node = world_add(r->world, name, (int)prng_below(world_prng(r->world), 24));
         world_run(r->world, world_now_ns(r->world) + pause_ns);
         world_start(r->world, node);
     }
@@ -89,7 +89,7 @@ static int leader(const struct world *world, bool steady)
 static int kill_leader(struct run *r)
 {
     int64_t cycle_ns = r->plan->params.cycle_ns;
-    int64_t wait_ns = chance_between(world_chance(r->world), 0, cycle_ns - 1);
+    int64_t wait_ns = prng_between(world_prng(r->world), 0, cycle_ns - 1);
     world_run(r->world, world_now_ns(r->world) + wait_ns);
     int node = leader(r->world, r->plan->kill_steady);
     if (node >= 0) {
@@ -101,10 +101,10 @@ static int kill_leader(struct run *r)
 static void split(struct run *r, bool apart)
 {
     for (int i = 1; i < r->plan->nodes; i += 2) {
-        world_move(r->world, i, apart);
+        world_set_partition(r->world, i, apart);
     }
-    if (!apart && r->onlookers->measure != NULL) {
-        measure_heal(r->onlookers->measure, world_now_ns(r->world));
+    if (!apart && r->observers->measure != NULL) {
+        measure_heal(r->observers->measure, world_now_ns(r->world));
     }
 }
 
@@ -162,9 +162,9 @@ static struct referee *new_referee(const struct run *r)
 static void end(struct run *r, struct outcome *outcome)
 {
     int64_t now_ns = world_now_ns(r->world);
-    referee_settle(r->referee, now_ns);
-    if (r->onlookers->measure != NULL) {
-        measure_end(r->onlookers->measure, now_ns);
+    referee_check_deadlines(r->referee, now_ns);
+    if (r->observers->measure != NULL) {
+        measure_end(r->observers->measure, now_ns);
     }
     outcome->violations = referee_violations(r->referee);
     if (outcome->violations > 0) {
@@ -176,10 +176,10 @@ static void end(struct run *r, struct outcome *outcome)
     world_free(r->world);
 }
 
-void run(const struct plan *plan, uint64_t seed, const struct onlookers *onlookers,
+void run(const struct plan *plan, uint64_t seed, const struct observers *observers,
          struct outcome *outcome)
 {
-    struct run r = {.plan = plan, .seed = seed, .onlookers = onlookers};
+    struct run r = {.plan = plan, .seed = seed, .observers = observers};
     const struct world_config config = {
         .seed = seed,
         .params = plan->params,
@@ -198,16 +198,16 @@ void run(const struct plan *plan, uint64_t seed, const struct onlookers *onlooke
         .watch_context = &r,
     };
     r.world = world_new(&config);
-    r.trace = trace_new(r.world, onlookers->trace);
+    r.trace = trace_new(r.world, observers->trace);
     r.referee = new_referee(&r);
-    if (onlookers->measure != NULL) {
-        measure_begin(onlookers->measure, r.world, &plan->params);
+    if (observers->measure != NULL) {
+        measure_begin(observers->measure, r.world, &plan->params);
     }
-    if (onlookers->plot != NULL) {
-        plot_begin(onlookers->plot, r.world);
+    if (observers->plot != NULL) {
+        plot_begin(observers->plot, r.world);
     }
-    if (onlookers->html != NULL) {
-        html_begin(onlookers->html, r.world);
+    if (observers->html != NULL) {
+        html_begin(observers->html, r.world);
     }
     start_all(&r);
     live(&r);

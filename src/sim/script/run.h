@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: MIT
 // Executes one run from a plan: a group starts, runs for a number of cycles, loses leaders, and is
 // partitioned and healed. The referee checks the run and the observers record it.
-#ifndef SIM_RUN_H
-#define SIM_RUN_H
+#ifndef SIM_SCRIPT_RUN_H
+#define SIM_SCRIPT_RUN_H
 
 #include "sim/observe/measure.h"
 #include "sim/observe/trace.h"
@@ -18,7 +18,7 @@ struct plan {
     struct latency latency;
     double loss, duplicates;
     int64_t broker_ns; // broker's service time per message; 0 means no broker
-    struct hints hints;
+    struct presence_model hints;
     enum takeover takeover;
     bool has_roster;
     int64_t settle_ns, drain_ns;
@@ -34,7 +34,7 @@ struct outcome {
 };
 
 // Observers of a run; each may be NULL.
-struct onlookers {
+struct observers {
     struct measure *measure;
     struct plot *plot;
     struct html *html;
@@ -43,7 +43,7 @@ struct onlookers {
 
 // The same plan and seed give the same outcome. At the first violation, the end of the trace is
 // printed to standard error.
-void run(const struct plan *plan, uint64_t seed, const struct onlookers *onlookers,
+void run(const struct plan *plan, uint64_t seed, const struct observers *observers,
          struct outcome *outcome);
 
 #endif

@@ -20,7 +20,7 @@ enum {
 
 struct reader {
     struct scenario *scenario;
-    struct lines lines;
+    struct lexer lines;
     int next; // index of the next word
     unsigned states[SCENARIO_NODES];
     struct params params; // the most recently set parameters
@@ -59,14 +59,14 @@ static bool take_if(struct reader *r, const char *word)
 static bool read_time(struct reader *r, int64_t *ns)
 {
     const char *word = take(r);
-    return (word != NULL && word_is_time(word, ns)) ||
+    return (word != NULL && lexer_parse_time(word, ns)) ||
            fail(r, "seconds are wanted, 0 to 1000000, not \"%.64s\"", word != NULL ? word : "");
 }
 
 static bool read_range(struct reader *r, struct latency *latency)
 {
     const char *word = take(r);
-    return (word != NULL && word_is_range(word, &latency->min_ns, &latency->max_ns)) ||
+    return (word != NULL && lexer_parse_range(word, &latency->min_ns, &latency->max_ns)) ||
            fail(r, "seconds are wanted, or the shortest:the longest, not \"%.64s\"",
                 word != NULL ? word : "");
 }
@@ -74,7 +74,7 @@ static bool read_range(struct reader *r, struct latency *latency)
 static bool read_count(struct reader *r, uint64_t most, uint64_t *count)
 {
     const char *word = take(r);
-    return (word != NULL && word_is_count(word, most, count)) ||
+    return (word != NULL && lexer_parse_count(word, most, count)) ||
            fail(r, "a whole number is wanted, at most %llu, not \"%.64s\"",
                 (unsigned long long)most, word != NULL ? word : "");
 }
@@ -95,7 +95,7 @@ static bool read_value(struct reader *r, int *value)
         *value = -1;
         return true;
     }
-    *value = word != NULL && word_is_count(word, UINT8_MAX, &count) ? (int)count : -1;
+    *value = word != NULL && lexer_parse_count(word, UINT8_MAX, &count) ? (int)count : -1;
     return *value >= 0 ||
            fail(r, "a value is 0 to 255, or null, not \"%.64s\"", word != NULL ? word : "");
 }
@@ -110,34 +110,34 @@ static int find_node(const struct scenario *s, const char *name)
 }
 
 // Parses the next node of an action. A duplicate node is an error.
-static bool read_node(struct reader *r, struct deed *deed)
+static bool read_node(struct reader *r, struct action *action)
 {
     const char *word = take(r);
     int node = word != NULL ? find_node(r->scenario, word) : -1;
     if (node < 0) {
         return fail(r, "there is no node \"%.64s\"", word != NULL ? word : "");
     }
-    for (int i = 0; i < deed->count; i++) {
-        if (deed->nodes[i] == node) {
+    for (int i = 0; i < action->count; i++) {
+        if (action->nodes[i] == node) {
             return fail(r, "%s stands there twice", word);
         }
     }
-    deed->nodes[deed->count++] = (uint8_t)node;
+    action->nodes[action->count++] = (uint8_t)node;
     return true;
 }
 
 // Parses one or more nodes, up to the end of the line.
-static bool read_nodes(struct reader *r, struct deed *deed)
+static bool read_nodes(struct reader *r, struct action *action)
 {
-    bool read = read_node(r, deed);
+    bool read = read_node(r, action);
     while (read && r->next < r->lines.count) {
-        read = read_node(r, deed);
+        read = read_node(r, action);
     }
     return read;
 }
 
 // Parses the names of a ring or history, which need not be nodes of the scenario.
-static bool read_names(struct reader *r, struct deed *deed)
+static bool read_names(struct reader *r, struct action *action)
 {
     char **words = r->lines.words;
     int first = r->next, count = r->lines.count - first;
@@ -154,7 +154,7 @@ static bool read_names(struct reader *r, struct deed *deed)
             }
         }
     }
-    deed->text = lines_join(&r->lines, first);
+    action->text = lexer_join(&r->lines, first);
     r->next = r->lines.count;
     return true;
 }
@@ -205,7 +205,7 @@ static bool set_lease(struct reader *r)
 // node.
 static bool set_hints(struct reader *r)
 {
-    struct hints *hints = &r->scenario->hints;
+    struct presence_model *hints = &r->scenario->hints;
     hints->given = true;
     hints->silence_ns = -1;
     return read_range(r, &hints->latency) &&
@@ -215,7 +215,7 @@ static bool set_hints(struct reader *r)
 static bool set_takeover(struct reader *r)
 {
     const char *word = take(r);
-    return (word != NULL && takeover_of(word, &r->scenario->takeover)) ||
+    return (word != NULL && takeover_parse(word, &r->scenario->takeover)) ||
            fail(r, "takeover is at-once, after-lease or slot, not \"%.64s\"",
                 word != NULL ? word : "");
 }
@@ -282,7 +282,7 @@ static bool read_setting(struct reader *r, int place)
 static bool check_hints(struct reader *r)
 {
     struct scenario *s = r->scenario;
-    struct hints *hints = &s->hints;
+    struct presence_model *hints = &s->hints;
     int64_t most_ns = SCENARIO_DELAY_CYCLES * s->params.cycle_ns;
     if (hints->given && hints->silence_ns < 0) {
         hints->silence_ns = s->lease_ns > 0 ? s->lease_ns / 2 * 3 : s->params.cycle_ns;
@@ -298,7 +298,7 @@ static bool check_cycles(struct reader *r)
     for (int i = 0; i < s->node_count; i++) {
         struct params params = s->params;
         params.cycle_ns = s->nodes[i].cycle_ns > 0 ? s->nodes[i].cycle_ns : params.cycle_ns;
-        const char *fault = params_fault(&params);
+        const char *fault = params_validate(&params);
         if (fault != NULL) {
             return fail(r, "node %s above: %s", s->nodes[i].name, fault);
         }
@@ -310,7 +310,7 @@ static bool check_cycles(struct reader *r)
 static bool check_settings(struct reader *r)
 {
     struct scenario *s = r->scenario;
-    const char *fault = params_fault(&s->params);
+    const char *fault = params_validate(&s->params);
     if (fault != NULL) {
         return fail(r, "the settings above: %s", fault);
     }
@@ -336,7 +336,7 @@ static bool check_settings(struct reader *r)
 }
 
 // S3: parses the preference keywords, in any order, up to the end of the line.
-static bool read_wish(struct reader *r, struct wish *wish)
+static bool read_wish(struct reader *r, struct preference *wish)
 {
     while (r->next < r->lines.count) {
         int prefer = 0;
@@ -385,7 +385,7 @@ static bool add_node(struct reader *r)
         return s->node_count == SCENARIO_NODES ? fail(r, "at most %d nodes", SCENARIO_NODES)
                                                : fail(r, "%s is there already", name);
     }
-    struct wish wish = {0};
+    struct preference wish = {0};
     if (value_is_next(r) && !read_value(r, &value)) {
         return false;
     }
@@ -403,52 +403,52 @@ static bool add_node(struct reader *r)
 
 // --- Actions -------------------------------------------------------------------------------------
 
-static bool read_nothing(struct reader *r, struct deed *deed)
+static bool read_nothing(struct reader *r, struct action *action)
 {
     (void)r;
-    (void)deed;
+    (void)action;
     return true;
 }
 
-static bool read_set(struct reader *r, struct deed *deed)
+static bool read_set(struct reader *r, struct action *action)
 {
-    return read_node(r, deed) && read_value(r, &deed->value);
+    return read_node(r, action) && read_value(r, &action->value);
 }
 
 // Parses a node that is an argument of the action, not a target, into deed->value.
-static bool read_other(struct reader *r, struct deed *deed)
+static bool read_other(struct reader *r, struct action *action)
 {
-    bool read = read_node(r, deed);
-    deed->value = read ? deed->nodes[--deed->count] : -1;
+    bool read = read_node(r, action);
+    action->value = read ? action->nodes[--action->count] : -1;
     return read;
 }
 
-static bool read_give(struct reader *r, struct deed *deed)
+static bool read_give(struct reader *r, struct action *action)
 {
-    return read_node(r, deed) && read_other(r, deed);
+    return read_node(r, action) && read_other(r, action);
 }
 
-static bool read_away(struct reader *r, struct deed *deed)
+static bool read_away(struct reader *r, struct action *action)
 {
-    return read_node(r, deed) && read_time(r, &deed->span_ns) &&
-           (deed->span_ns <= AWAY_MAX_S * NS_PER_S || fail(r, "that is over a week"));
+    return read_node(r, action) && read_time(r, &action->span_ns) &&
+           (action->span_ns <= AWAY_MAX_S * NS_PER_S || fail(r, "that is over a week"));
 }
 
-static bool read_hint(struct reader *r, struct deed *deed)
+static bool read_hint(struct reader *r, struct action *action)
 {
     if (!take_if(r, "gone")) {
-        deed->type = DEED_HINT_HERE;
+        action->type = ACTION_NOTIFY_PRESENT;
         if (!take_if(r, "here")) {
             return fail(r, "which hint? There are gone and here");
         }
     }
-    return read_other(r, deed) && read_nodes(r, deed);
+    return read_other(r, action) && read_nodes(r, action);
 }
 
-static bool read_param(struct reader *r, struct deed *deed)
+static bool read_param(struct reader *r, struct action *action)
 {
     struct params *params = &r->params;
-    bool read = read_node(r, deed);
+    bool read = read_node(r, action);
     if (read && take_if(r, "cycle")) {
         read = read_time(r, &params->cycle_ns);
     } else if (read && take_if(r, "gap")) {
@@ -458,48 +458,49 @@ static bool read_param(struct reader *r, struct deed *deed)
     } else if (read) {
         return fail(r, "which parameter? There are cycle, gap and nodes");
     }
-    const char *fault = params_fault(params);
+    const char *fault = params_validate(params);
     if (!read || fault != NULL) {
         return read && fail(r, "%s", fault);
     }
     params->version++;
-    deed->params = *params;
+    action->params = *params;
     r->cycle_min_ns = params->cycle_ns < r->cycle_min_ns ? params->cycle_ns : r->cycle_min_ns;
     return true;
 }
 
 // The message carries the group's current parameters. Without a nonce, it imitates a Python node.
-static bool read_hear_vers(struct reader *r, struct deed *deed)
+static bool read_hear_vers(struct reader *r, struct action *action)
 {
-    deed->message = MESSAGE_VERS;
-    deed->params = r->params;
+    action->message = MESSAGE_VERS;
+    action->params = r->params;
     bool of_ours = r->lines.count - r->next == 2;
     if (of_ours) {
         const char *nonce = r->lines.words[--r->lines.count]; // makes the name the last word
-        if (!word_is_count(nonce, NONCE_MAX, &deed->nonce) || deed->nonce == 0) {
+        if (!lexer_parse_count(nonce, NONCE_MAX, &action->nonce) || action->nonce == 0) {
             return fail(r, "a nonce is 1 to 2^53 - 1, not \"%.64s\"", nonce);
         }
     }
-    return r->lines.count - r->next == 1 ? read_names(r, deed) : fail(r, "hear vers NAME [NONCE]");
+    return r->lines.count - r->next == 1 ? read_names(r, action)
+                                         : fail(r, "hear vers NAME [NONCE]");
 }
 
-static bool read_hear(struct reader *r, struct deed *deed)
+static bool read_hear(struct reader *r, struct action *action)
 {
     if (take_if(r, "vers")) {
-        return read_hear_vers(r, deed);
+        return read_hear_vers(r, action);
     }
     if (take_if(r, "init")) {
-        deed->message = MESSAGE_INIT;
-        return r->lines.count - r->next == 1 ? read_names(r, deed) : fail(r, "hear init NAME");
+        action->message = MESSAGE_INIT;
+        return r->lines.count - r->next == 1 ? read_names(r, action) : fail(r, "hear init NAME");
     }
-    deed->message = MESSAGE_PING;
+    action->message = MESSAGE_PING;
     if (!take_if(r, "ping")) {
-        deed->message = MESSAGE_HIST;
+        action->message = MESSAGE_HIST;
         if (!take_if(r, "hist")) {
             return fail(r, "which message? There are init, vers, ping and hist");
         }
     }
-    return read_value(r, &deed->value) && read_names(r, deed);
+    return read_value(r, &action->value) && read_names(r, action);
 }
 
 static bool check_delay(struct reader *r, const struct latency *latency)
@@ -508,64 +509,64 @@ static bool check_delay(struct reader *r, const struct latency *latency)
            fail(r, "that is over 10 cycles");
 }
 
-static bool read_latency(struct reader *r, struct deed *deed)
+static bool read_latency(struct reader *r, struct action *action)
 {
-    return read_range(r, &deed->latency) && check_delay(r, &deed->latency);
+    return read_range(r, &action->latency) && check_delay(r, &action->latency);
 }
 
-static bool read_path(struct reader *r, struct deed *deed)
+static bool read_path(struct reader *r, struct action *action)
 {
-    return read_node(r, deed) && read_nodes(r, deed);
+    return read_node(r, action) && read_nodes(r, action);
 }
 
-static bool read_lose(struct reader *r, struct deed *deed)
+static bool read_lose(struct reader *r, struct action *action)
 {
-    deed->latency.max_ns = -1;
-    return read_path(r, deed);
+    action->latency.max_ns = -1;
+    return read_path(r, action);
 }
 
-static bool read_delay(struct reader *r, struct deed *deed)
+static bool read_delay(struct reader *r, struct action *action)
 {
-    return read_time(r, &deed->latency.max_ns) && check_delay(r, &deed->latency) &&
-           read_path(r, deed);
+    return read_time(r, &action->latency.max_ns) && check_delay(r, &action->latency) &&
+           read_path(r, action);
 }
 
 // --- Expectations ------------------------------------------------------------------------------
 
-static bool read_tagged(struct reader *r, struct deed *deed)
+static bool read_tagged(struct reader *r, struct action *action)
 {
-    deed->type = DEED_EXPECT_TAGGED;
-    return read_nodes(r, deed);
+    action->type = ACTION_EXPECT_TAGGED;
+    return read_nodes(r, action);
 }
 
-static bool read_ring(struct reader *r, struct deed *deed)
+static bool read_ring(struct reader *r, struct action *action)
 {
-    deed->type = DEED_EXPECT_RING;
-    return read_node(r, deed) && (take_if(r, "is") || fail(r, "expect ring NAME is NAME...")) &&
-           read_names(r, deed);
+    action->type = ACTION_EXPECT_RING;
+    return read_node(r, action) && (take_if(r, "is") || fail(r, "expect ring NAME is NAME...")) &&
+           read_names(r, action);
 }
 
-static bool read_event(struct reader *r, struct deed *deed)
+static bool read_event(struct reader *r, struct action *action)
 {
-    deed->type = DEED_EXPECT_EVENT;
-    if (!read_node(r, deed) || r->next == r->lines.count) {
-        return deed->count > 0 && fail(r, "which event? expect event NAME TEXT");
+    action->type = ACTION_EXPECT_EVENT;
+    if (!read_node(r, action) || r->next == r->lines.count) {
+        return action->count > 0 && fail(r, "which event? expect event NAME TEXT");
     }
-    deed->text = lines_join(&r->lines, r->next);
+    action->text = lexer_join(&r->lines, r->next);
     r->next = r->lines.count;
     return true;
 }
 
-static bool read_expect(struct reader *r, struct deed *deed)
+static bool read_expect(struct reader *r, struct action *action)
 {
     if (take_if(r, "nobody")) {
-        deed->type = DEED_EXPECT_TAGGED;
+        action->type = ACTION_EXPECT_TAGGED;
         return take_if(r, "tagged") || fail(r, "expect nobody tagged");
     }
-    deed->not = take_if(r, "not");
-    return take_if(r, "tagged")  ? read_tagged(r, deed)
-           : take_if(r, "ring")  ? read_ring(r, deed)
-           : take_if(r, "event") ? read_event(r, deed)
+    action->not = take_if(r, "not");
+    return take_if(r, "tagged")  ? read_tagged(r, action)
+           : take_if(r, "ring")  ? read_ring(r, action)
+           : take_if(r, "event") ? read_event(r, action)
                                  : fail(r, "what? There are tagged, nobody tagged, ring and event");
 }
 
@@ -573,37 +574,37 @@ static bool read_expect(struct reader *r, struct deed *deed)
 
 static const struct verb {
     const char *name, *usage;
-    bool (*read)(struct reader *r, struct deed *deed);
-    enum deed_type type;
+    bool (*read)(struct reader *r, struct action *action);
+    enum action_type type;
     unsigned wanted, unwanted; // node states that are required and forbidden
     unsigned sets, clears;
 } verbs[] = {
-    {"start", "start NAME...", read_nodes, DEED_START, 0, RUNNING, RUNNING, 0},
-    {"kill", "kill NAME...", read_nodes, DEED_KILL, RUNNING, 0, 0, RUNNING | FROZEN | UNLINKED},
-    {"stop", "stop NAME...", read_nodes, DEED_STOP, RUNNING, FROZEN, 0, RUNNING | UNLINKED},
-    {"freeze", "freeze NAME...", read_nodes, DEED_FREEZE, RUNNING, FROZEN, FROZEN, 0},
-    {"thaw", "thaw NAME...", read_nodes, DEED_THAW, FROZEN, 0, 0, FROZEN},
-    {"cut", "cut NAME...", read_nodes, DEED_CUT, 0, CUT_OFF, CUT_OFF, 0},
-    {"back", "back NAME...", read_nodes, DEED_BACK, CUT_OFF, 0, 0, CUT_OFF},
-    {"link-down", "link-down NAME...", read_nodes, DEED_LINK_DOWN, RUNNING, FROZEN | UNLINKED,
+    {"start", "start NAME...", read_nodes, ACTION_START, 0, RUNNING, RUNNING, 0},
+    {"kill", "kill NAME...", read_nodes, ACTION_KILL, RUNNING, 0, 0, RUNNING | FROZEN | UNLINKED},
+    {"stop", "stop NAME...", read_nodes, ACTION_STOP, RUNNING, FROZEN, 0, RUNNING | UNLINKED},
+    {"freeze", "freeze NAME...", read_nodes, ACTION_FREEZE, RUNNING, FROZEN, FROZEN, 0},
+    {"thaw", "thaw NAME...", read_nodes, ACTION_THAW, FROZEN, 0, 0, FROZEN},
+    {"cut", "cut NAME...", read_nodes, ACTION_CUT, 0, CUT_OFF, CUT_OFF, 0},
+    {"back", "back NAME...", read_nodes, ACTION_RECONNECT, CUT_OFF, 0, 0, CUT_OFF},
+    {"link-down", "link-down NAME...", read_nodes, ACTION_LINK_DOWN, RUNNING, FROZEN | UNLINKED,
      UNLINKED, 0},
-    {"link-up", "link-up NAME...", read_nodes, DEED_LINK_UP, UNLINKED, FROZEN, 0, UNLINKED},
-    {"split", "split NAME...", read_nodes, DEED_SPLIT, 0, 0, 0, 0},
-    {"heal", "heal", read_nothing, DEED_HEAL, 0, 0, 0, 0},
-    {"set", "set NAME VALUE|null", read_set, DEED_SET, 0, FROZEN, 0, 0},
-    {"enable", "enable NAME...", read_nodes, DEED_ENABLE, 0, FROZEN, 0, 0},
-    {"disable", "disable NAME...", read_nodes, DEED_DISABLE, 0, FROZEN, 0, 0},
-    {"param", "param NAME cycle|gap|nodes N", read_param, DEED_PARAM, RUNNING, FROZEN, 0, 0},
-    {"give", "give NAME HEIR", read_give, DEED_GIVE, RUNNING, FROZEN, 0, 0},
-    {"away", "away NAME S", read_away, DEED_AWAY, RUNNING, FROZEN, 0, 0},
-    {"drained", "drained NAME...", read_nodes, DEED_DRAINED, RUNNING, FROZEN, 0, 0},
-    {"hint", "hint gone|here ABOUT TO...", read_hint, DEED_HINT_GONE, RUNNING, UNLINKED, 0, 0},
-    {"hear", "hear ping|hist VALUE NAME...", read_hear, DEED_HEAR, 0, 0, 0, 0},
-    {"latency", "latency S[:S]", read_latency, DEED_LATENCY, 0, 0, 0, 0},
-    {"delay", "delay S FROM TO...", read_delay, DEED_DELAY, 0, 0, 0, 0},
-    {"lose", "lose FROM TO...", read_lose, DEED_DELAY, 0, 0, 0, 0},
-    {"usual", "usual FROM TO...", read_path, DEED_USUAL, 0, 0, 0, 0},
-    {"expect", "expect ...", read_expect, DEED_EXPECT_TAGGED, 0, 0, 0, 0},
+    {"link-up", "link-up NAME...", read_nodes, ACTION_LINK_UP, UNLINKED, FROZEN, 0, UNLINKED},
+    {"split", "split NAME...", read_nodes, ACTION_SPLIT, 0, 0, 0, 0},
+    {"heal", "heal", read_nothing, ACTION_HEAL, 0, 0, 0, 0},
+    {"set", "set NAME VALUE|null", read_set, ACTION_SET_VALUE, 0, FROZEN, 0, 0},
+    {"enable", "enable NAME...", read_nodes, ACTION_ENABLE, 0, FROZEN, 0, 0},
+    {"disable", "disable NAME...", read_nodes, ACTION_DISABLE, 0, FROZEN, 0, 0},
+    {"param", "param NAME cycle|gap|nodes N", read_param, ACTION_PARAM, RUNNING, FROZEN, 0, 0},
+    {"give", "give NAME HEIR", read_give, ACTION_HAND_OVER, RUNNING, FROZEN, 0, 0},
+    {"away", "away NAME S", read_away, ACTION_AWAY, RUNNING, FROZEN, 0, 0},
+    {"drained", "drained NAME...", read_nodes, ACTION_DRAINED, RUNNING, FROZEN, 0, 0},
+    {"hint", "hint gone|here ABOUT TO...", read_hint, ACTION_NOTIFY_GONE, RUNNING, UNLINKED, 0, 0},
+    {"hear", "hear ping|hist VALUE NAME...", read_hear, ACTION_INJECT, 0, 0, 0, 0},
+    {"latency", "latency S[:S]", read_latency, ACTION_LATENCY, 0, 0, 0, 0},
+    {"delay", "delay S FROM TO...", read_delay, ACTION_DELAY, 0, 0, 0, 0},
+    {"lose", "lose FROM TO...", read_lose, ACTION_DELAY, 0, 0, 0, 0},
+    {"usual", "usual FROM TO...", read_path, ACTION_RESET_DELAY, 0, 0, 0, 0},
+    {"expect", "expect ...", read_expect, ACTION_EXPECT_TAGGED, 0, 0, 0, 0},
 };
 
 enum { VERBS = sizeof verbs / sizeof *verbs };
@@ -617,12 +618,12 @@ static const char *state_word(unsigned states)
                               : "without a link";
 }
 
-static bool change_states(struct reader *r, const struct verb *verb, const struct deed *deed)
+static bool change_states(struct reader *r, const struct verb *verb, const struct action *action)
 {
-    for (int i = 0; i < deed->count; i++) {
-        unsigned *state = &r->states[deed->nodes[i]];
+    for (int i = 0; i < action->count; i++) {
+        unsigned *state = &r->states[action->nodes[i]];
         unsigned missing = verb->wanted & ~*state, unwanted = verb->unwanted & *state;
-        const char *name = r->scenario->nodes[deed->nodes[i]].name;
+        const char *name = r->scenario->nodes[action->nodes[i]].name;
         if (missing != 0 || unwanted != 0) {
             return fail(r, "%s: %s is %s%s", verb->name, name, missing != 0 ? "not " : "",
                         state_word(missing != 0 ? missing : unwanted));
@@ -674,9 +675,9 @@ static bool add_deed(struct reader *r)
         return fail(r, "at S does not know \"%.64s\"; actor-sim(1) lists what it knows",
                     word != NULL ? word : "");
     }
-    struct deed *deed = &s->deeds[s->deed_count++];
-    *deed = (struct deed){.type = verb->type, .line = r->lines.number, .at_ns = r->now_ns};
-    return verb->read(r, deed) && end_line(r, verb->usage) && change_states(r, verb, deed);
+    struct action *action = &s->actions[s->action_count++];
+    *action = (struct action){.type = verb->type, .line = r->lines.number, .at_ns = r->now_ns};
+    return verb->read(r, action) && end_line(r, verb->usage) && change_states(r, verb, action);
 }
 
 static bool end(struct reader *r)
@@ -723,7 +724,7 @@ static bool read_line(struct reader *r)
 
 static bool read_lines(struct reader *r)
 {
-    while (lines_next(&r->lines)) {
+    while (lexer_next_line(&r->lines)) {
         if (!read_line(r)) {
             return false;
         }
@@ -734,29 +735,29 @@ static bool read_lines(struct reader *r)
     return r->scenario->until_ns > 0 || fail(r, "the end is missing: until S");
 }
 
-int scenario_read(struct scenario *s, const char *bytes, size_t len)
+int scenario_parse(struct scenario *s, const char *bytes, size_t len)
 {
     *s = (struct scenario){.params = params_default, .latency.max_ns = -1, .seed = 1};
     if (len > SCENARIO_BYTES) {
         snprintf(s->why, sizeof s->why, "a scenario has at most %d bytes", SCENARIO_BYTES);
         return -1;
     }
-    s->text = make(len + 1, 1);
+    s->text = xcalloc(len + 1, 1);
     memcpy(s->text, bytes, len);
-    s->deeds = make(LINES_MAX, sizeof *s->deeds);
+    s->actions = xcalloc(LEXER_LINE_MAX, sizeof *s->actions);
     struct reader reader = {.scenario = s, .lines = {.at = s->text, .end = s->text + len}};
     return read_lines(&reader) ? 0 : -1;
 }
 
-int scenario_read_file(struct scenario *s, const char *path)
+int scenario_parse_file(struct scenario *s, const char *path)
 {
     FILE *file = fopen(path, "re");
-    char *bytes = make(SCENARIO_BYTES + 1, 1);
+    char *bytes = xcalloc(SCENARIO_BYTES + 1, 1);
     size_t len = file != NULL ? fread(bytes, 1, SCENARIO_BYTES + 1, file) : 0;
     bool read = file != NULL && !ferror(file);
     int result = -1;
     if (read) {
-        result = scenario_read(s, bytes, len);
+        result = scenario_parse(s, bytes, len);
     } else {
         *s = (struct scenario){0};
         snprintf(s->why, sizeof s->why, "%s", strerror(errno));
@@ -764,19 +765,19 @@ int scenario_read_file(struct scenario *s, const char *path)
     if (file != NULL) {
         fclose(file);
     }
-    release(bytes);
+    xfree(bytes);
     return result;
 }
 
 void scenario_free(struct scenario *s)
 {
-    release(s->deeds);
-    release(s->text);
+    xfree(s->actions);
+    xfree(s->text);
     *s = (struct scenario){0};
 }
 
-bool deed_expects(const struct deed *deed)
+bool action_is_expectation(const struct action *action)
 {
-    return deed->type == DEED_EXPECT_TAGGED || deed->type == DEED_EXPECT_RING ||
-           deed->type == DEED_EXPECT_EVENT;
+    return action->type == ACTION_EXPECT_TAGGED || action->type == ACTION_EXPECT_RING ||
+           action->type == ACTION_EXPECT_EVENT;
 }

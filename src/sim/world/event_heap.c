@@ -3,16 +3,16 @@
 
 #include "xalloc.h"
 
-static int is_before(const struct entry *a, const struct entry *b)
+static int is_before(const struct heap_entry *a, const struct heap_entry *b)
 {
     return a->at_ns != b->at_ns ? a->at_ns < b->at_ns : a->order < b->order;
 }
 
-void queue_put(struct queue *queue, struct entry entry)
+void event_heap_push(struct event_heap *queue, struct heap_entry entry)
 {
     if (queue->count == queue->room) {
         queue->room = queue->room * 2 + 64;
-        queue->entries = grow(queue->entries, queue->room, sizeof entry);
+        queue->entries = xreallocarray(queue->entries, queue->room, sizeof entry);
     }
     entry.order = queue->order++;
     size_t i = queue->count++;
@@ -23,10 +23,10 @@ void queue_put(struct queue *queue, struct entry entry)
     queue->entries[i] = entry;
 }
 
-struct entry queue_take(struct queue *queue)
+struct heap_entry event_heap_pop(struct event_heap *queue)
 {
-    struct entry *entries = queue->entries;
-    struct entry top = entries[0], last = entries[--queue->count];
+    struct heap_entry *entries = queue->entries;
+    struct heap_entry top = entries[0], last = entries[--queue->count];
     size_t i = 0, child = 1;
     while (child < queue->count) {
         if (child + 1 < queue->count && is_before(&entries[child + 1], &entries[child])) {
@@ -43,7 +43,7 @@ struct entry queue_take(struct queue *queue)
     return top;
 }
 
-void queue_free(struct queue *queue)
+void event_heap_free(struct event_heap *queue)
 {
-    release(queue->entries);
+    xfree(queue->entries);
 }

@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: MIT
 // A priority queue of future events, ordered by time. Simultaneous events keep their insertion
 // order.
-#ifndef SIM_QUEUE_H
-#define SIM_QUEUE_H
+#ifndef SIM_WORLD_EVENT_HEAP_H
+#define SIM_WORLD_EVENT_HEAP_H
 
 #include <stddef.h>
 #include <stdint.h>
 
-struct entry {
+struct heap_entry {
     int64_t at_ns;
     uint64_t order;
     void *packet; // NULL for a timer
@@ -15,14 +15,15 @@ struct entry {
     uint32_t life; // the node's incarnation; entries of an earlier incarnation are stale
 };
 
-struct queue {
-    struct entry *entries; // a binary heap
+struct event_heap {
+    struct heap_entry *entries; // a binary heap
     size_t count, room;
     uint64_t order;
 };
 
-void queue_put(struct queue *queue, struct entry entry);
-struct entry queue_take(struct queue *queue); // the earliest; the queue must not be empty
-void queue_free(struct queue *queue);
+void event_heap_push(struct event_heap *queue, struct heap_entry entry);
+struct heap_entry
+event_heap_pop(struct event_heap *queue); // the earliest; the queue must not be empty
+void event_heap_free(struct event_heap *queue);
 
 #endif

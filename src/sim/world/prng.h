@@ -1,21 +1,21 @@
 // SPDX-License-Identifier: MIT
 // A seeded pseudo-random number generator that gives the same sequence with every compiler.
-#ifndef SIM_CHANCE_H
-#define SIM_CHANCE_H
+#ifndef SIM_WORLD_PRNG_H
+#define SIM_WORLD_PRNG_H
 
 #include <stdbool.h>
 #include <stdint.h>
 
-struct chance {
+struct prng {
     uint64_t state; // initialize with the seed
 };
 
-uint64_t chance_bits(struct chance *chance);
+uint64_t prng_bits(struct prng *chance);
 // Returns a uniform value from 0 to `below` - 1. `below` must be positive.
-uint64_t chance_below(struct chance *chance, uint64_t below);
+uint64_t prng_below(struct prng *chance, uint64_t below);
 // Returns a uniform value from `low` to `high`, inclusive.
-int64_t chance_between(struct chance *chance, int64_t low, int64_t high);
+int64_t prng_between(struct prng *chance, int64_t low, int64_t high);
 // Returns true with probability `share`.
-bool chance_of(struct chance *chance, double share);
+bool prng_bernoulli(struct prng *chance, double share);
 
 #endif

@@ -5,11 +5,11 @@
 
 #include <string.h>
 
-struct packet {
+struct sim_packet {
     int references;
     enum input_type type;
     uint64_t incarnation; // of a presence notification
-    uint64_t works;       // S4: see packet_new_word(); 0 for other packets
+    uint64_t works;       // S4: see sim_packet_new_drained(); 0 for other packets
     int64_t sent_ns;      // on the sender's clock
     struct message message;
     uint8_t value[VALUE_MAX_BYTES];
@@ -42,17 +42,17 @@ static size_t names_len(const struct message *m)
 
 static uint32_t *keep_numbers(const uint32_t *numbers, size_t count)
 {
-    uint32_t *kept = numbers != NULL ? make(count, sizeof *kept) : NULL;
+    uint32_t *kept = numbers != NULL ? xcalloc(count, sizeof *kept) : NULL;
     if (kept != NULL) {
         memcpy(kept, numbers, count * sizeof *kept);
     }
     return kept;
 }
 
-static void keep_members(struct packet *packet, char **at)
+static void keep_members(struct sim_packet *packet, char **at)
 {
     struct members *members = &packet->message.members;
-    packet->members = members->count > 0 ? make(members->count, sizeof *packet->members) : NULL;
+    packet->members = members->count > 0 ? xcalloc(members->count, sizeof *packet->members) : NULL;
     for (size_t i = 0; i < members->count; i++) {
         packet->members[i] = keep(at, members->names[i]);
     }
@@ -62,9 +62,9 @@ static void keep_members(struct packet *packet, char **at)
     members->away_s = packet->away_s = keep_numbers(members->away_s, members->count);
 }
 
-struct packet *packet_new(const struct message *m)
+struct sim_packet *sim_packet_new(const struct message *m)
 {
-    struct packet *packet = make(1, sizeof *packet + names_len(m));
+    struct sim_packet *packet = xcalloc(1, sizeof *packet + names_len(m));
     char *at = packet->names;
     packet->references = 1;
     packet->type = INPUT_MESSAGE;
@@ -84,61 +84,61 @@ struct packet *packet_new(const struct message *m)
     return packet;
 }
 
-struct packet *packet_new_hint(const struct peer *peer, bool here)
+struct sim_packet *sim_packet_new_presence(const struct peer *peer, bool here)
 {
-    struct packet *packet = packet_new(&(struct message){.node = peer->name});
-    packet->type = here ? INPUT_HERE : INPUT_GONE;
+    struct sim_packet *packet = sim_packet_new(&(struct message){.node = peer->name});
+    packet->type = here ? INPUT_PEER_PRESENT : INPUT_PEER_GONE;
     packet->incarnation = peer->incarnation;
     return packet;
 }
 
-struct packet *packet_new_word(uint64_t works)
+struct sim_packet *sim_packet_new_drained(uint64_t works)
 {
-    struct packet *packet = packet_new(&(struct message){0});
+    struct sim_packet *packet = sim_packet_new(&(struct message){0});
     packet->works = works;
     return packet;
 }
 
-struct packet *packet_new_sign(enum input_type type)
+struct sim_packet *sim_packet_new_control(enum input_type type)
 {
-    struct packet *packet = packet_new(&(struct message){0});
+    struct sim_packet *packet = sim_packet_new(&(struct message){0});
     packet->type = type;
     return packet;
 }
 
-void packet_send_at(struct packet *packet, int64_t sent_ns)
+void sim_packet_set_sent_ns(struct sim_packet *packet, int64_t sent_ns)
 {
     packet->sent_ns = sent_ns;
 }
 
-int64_t packet_sent_ns(const struct packet *packet)
+int64_t sim_packet_sent_ns(const struct sim_packet *packet)
 {
     return packet->sent_ns;
 }
 
-uint64_t packet_words(const struct packet *packet)
+uint64_t sim_packet_drain_id(const struct sim_packet *packet)
 {
     return packet->works;
 }
 
-struct packet *packet_take(struct packet *packet)
+struct sim_packet *sim_packet_ref(struct sim_packet *packet)
 {
     packet->references++;
     return packet;
 }
 
-void packet_drop(struct packet *packet)
+void sim_packet_unref(struct sim_packet *packet)
 {
     if (packet != NULL && --packet->references == 0) {
-        release(packet->members);
-        release(packet->wishes);
-        release(packet->waits);
-        release(packet->away_s);
-        release(packet);
+        xfree(packet->members);
+        xfree(packet->wishes);
+        xfree(packet->waits);
+        xfree(packet->away_s);
+        xfree(packet);
     }
 }
 
-struct input packet_input(const struct packet *packet)
+struct input sim_packet_input(const struct sim_packet *packet)
 {
     struct input input = {.type = packet->type};
     if (packet->type == INPUT_MESSAGE) {

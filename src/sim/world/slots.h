@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Counts slots as an outside observer would, from beacons alone.
-#ifndef SIM_SLOTS_H
-#define SIM_SLOTS_H
+#ifndef SIM_WORLD_SLOTS_H
+#define SIM_WORLD_SLOTS_H
 
 #include "core/base/params.h"
 

@@ -22,23 +22,23 @@ struct member {
     void *memory;          // of the engine
     struct engine *engine; // NULL while not running
     uint8_t value[2];
-    struct wish wish;
+    struct preference wish;
     struct params params; // used at the next start
     bool has_index;
     uint64_t works; // S4: number of indexes that the node has lost
     bool enabled, frozen, cut, deaf, up;
     int island, part;
     int skew_ppm;
-    uint32_t life;           // incarnation; packets for an earlier incarnation are dropped
-    int64_t timer_ns;        // earliest queued timer of this incarnation, or NEVER
-    struct packet **waiting; // packets that arrived while frozen
+    uint32_t life;               // incarnation; packets for an earlier incarnation are dropped
+    int64_t timer_ns;            // earliest queued timer of this incarnation, or NEVER
+    struct sim_packet **waiting; // packets that arrived while frozen
     size_t waiting_count, waiting_room;
 };
 
 struct world {
     struct world_config config;
-    struct chance chance, view_chance; // separate, so that views do not alter the rest of a run
-    struct queue queue;
+    struct prng chance, view_chance; // separate, so that views do not alter the rest of a run
+    struct event_heap queue;
     int64_t now_ns;
     struct member *nodes;
     int count, room;
@@ -47,10 +47,10 @@ struct world {
     struct effects effects; // of the last step; too large for a deep call stack
 };
 
-static void tell(struct world *w, enum news_type type, int node, const struct effect *effect)
+static void tell(struct world *w, enum world_event_type type, int node, const struct effect *effect)
 {
     if (w->config.watch != NULL) {
-        const struct news news = {type, w->now_ns, node, effect, -1};
+        const struct world_event news = {type, w->now_ns, node, effect, -1};
         w->config.watch(w->config.watch_context, &news);
     }
 }
@@ -86,46 +86,47 @@ int64_t world_time_of(const struct world *w, int node, int64_t ns)
 
 // --- Steps -------------------------------------------------------------------------------------
 
-static int64_t draw_latency(struct world *w, struct chance *chance, int from, int to)
+static int64_t draw_latency(struct world *w, struct prng *chance, int from, int to)
 {
     const struct latency *latency = &w->config.latency;
     if (w->config.choose_latency != NULL) {
         return w->config.choose_latency(w->config.choose_context, from, to);
     }
-    if (from >= 0 && from != to && chance_of(chance, w->config.loss)) {
+    if (from >= 0 && from != to && prng_bernoulli(chance, w->config.loss)) {
         return -1;
     }
     int64_t span_ns = latency->max_ns - latency->min_ns;
     if (latency->tailed) {
         // Halves the span 0 to 4 times: most latencies are short, and about one in ten exceeds half
         // the span.
-        span_ns >>= (int)chance_below(chance, 5);
+        span_ns >>= (int)prng_below(chance, 5);
     }
-    return latency->min_ns + chance_between(chance, 0, span_ns);
+    return latency->min_ns + prng_between(chance, 0, span_ns);
 }
 
-static void deliver(struct world *w, struct chance *chance, int from, int to, struct packet *packet)
+static void deliver(struct world *w, struct prng *chance, int from, int to,
+                    struct sim_packet *packet)
 {
     int64_t latency_ns = draw_latency(w, chance, from, to);
     if (latency_ns < 0) {
         return;
     }
     w->deliveries++;
-    queue_put(&w->queue, (struct entry){.at_ns = w->now_ns + latency_ns,
-                                        .packet = packet_take(packet),
-                                        .node = (uint32_t)to,
-                                        .life = w->nodes[to].life});
+    event_heap_push(&w->queue, (struct heap_entry){.at_ns = w->now_ns + latency_ns,
+                                                   .packet = sim_packet_ref(packet),
+                                                   .node = (uint32_t)to,
+                                                   .life = w->nodes[to].life});
 }
 
 static bool is_parted(const struct world *w, int from, int to, enum message_type type)
 {
-    return message_is_beside(type) && from >= 0 && w->nodes[from].part != w->nodes[to].part;
+    return message_uses_view_channel(type) && from >= 0 && w->nodes[from].part != w->nodes[to].part;
 }
 
-static void pass_on(struct world *w, int from, int island, struct packet *packet)
+static void pass_on(struct world *w, int from, int island, struct sim_packet *packet)
 {
-    enum message_type type = packet_input(packet).message->type;
-    struct chance *chance = message_is_beside(type) ? &w->view_chance : &w->chance;
+    enum message_type type = sim_packet_input(packet).message->type;
+    struct prng *chance = message_uses_view_channel(type) ? &w->view_chance : &w->chance;
     for (int to = 0; to < w->count; to++) {
         const struct member *member = &w->nodes[to];
         bool hears = member->engine != NULL && member->up && !member->cut &&
@@ -135,7 +136,7 @@ static void pass_on(struct world *w, int from, int island, struct packet *packet
             continue;
         }
         deliver(w, chance, from, to, packet);
-        if (w->config.duplicates > 0 && chance_of(chance, w->config.duplicates)) {
+        if (w->config.duplicates > 0 && prng_bernoulli(chance, w->config.duplicates)) {
             deliver(w, chance, from, to, packet);
         }
     }
@@ -151,25 +152,26 @@ static int64_t queue_at_broker(struct world *w, bool is_for_all)
 }
 
 // The broker forwards packets in FIFO order and acknowledges each packet when forwarding it.
-static void give_to_broker(struct world *w, int from, struct packet *packet)
+static void give_to_broker(struct world *w, int from, struct sim_packet *packet)
 {
-    packet_send_at(packet, local_ns(&w->nodes[from], w->now_ns));
-    bool is_for_all = packet_input(packet).type == INPUT_MESSAGE;
-    queue_put(&w->queue, (struct entry){.at_ns = w->now_ns + queue_at_broker(w, is_for_all),
-                                        .packet = packet_take(packet),
+    sim_packet_set_sent_ns(packet, local_ns(&w->nodes[from], w->now_ns));
+    bool is_for_all = sim_packet_input(packet).type == INPUT_MESSAGE;
+    event_heap_push(&w->queue,
+                    (struct heap_entry){.at_ns = w->now_ns + queue_at_broker(w, is_for_all),
+                                        .packet = sim_packet_ref(packet),
                                         .node = (uint32_t)from,
                                         .life = LIFE_OF_BROKER});
 }
 
 static void broadcast(struct world *w, int from, int island, const struct message *message)
 {
-    struct packet *packet = packet_new(message);
+    struct sim_packet *packet = sim_packet_new(message);
     if (w->config.broker_ns > 0 && from >= 0) {
         give_to_broker(w, from, packet);
     } else {
         pass_on(w, from, island, packet);
     }
-    packet_drop(packet);
+    sim_packet_unref(packet);
 }
 
 static void arm(struct world *w, int index)
@@ -182,14 +184,14 @@ static void arm(struct world *w, int index)
     int64_t at_ns = world_ns(member, deadline_ns);
     at_ns = at_ns > w->now_ns ? at_ns : w->now_ns;
     if (w->config.late_ns > 0) {
-        at_ns += chance_between(&w->chance, 0, w->config.late_ns);
+        at_ns += prng_between(&w->chance, 0, w->config.late_ns);
     }
     if (at_ns >= member->timer_ns) {
         return; // rearmed when the earlier timer fires
     }
     member->timer_ns = at_ns;
-    queue_put(&w->queue,
-              (struct entry){.at_ns = at_ns, .node = (uint32_t)index, .life = member->life});
+    event_heap_push(&w->queue, (struct heap_entry){
+                                   .at_ns = at_ns, .node = (uint32_t)index, .life = member->life});
 }
 
 static void step(struct world *w, int index, struct input input);
@@ -198,7 +200,7 @@ static void tell_proof(struct world *w, int index, int64_t sent_ns)
 {
     const struct member *member = &w->nodes[index];
     if (w->config.lease_ns > 0 && !member->cut && !member->deaf && member->up) {
-        step(w, index, (struct input){.type = INPUT_PROOF, .sent_ns = sent_ns});
+        step(w, index, (struct input){.type = INPUT_ACK, .sent_ns = sent_ns});
     }
 }
 
@@ -209,9 +211,9 @@ static void prove(struct world *w, int index, bool is_asked)
     if (w->config.broker_ns == 0) {
         tell_proof(w, index, local_ns(&w->nodes[index], w->now_ns));
     } else if (is_asked) {
-        struct packet *packet = packet_new_sign(INPUT_PROOF);
+        struct sim_packet *packet = sim_packet_new_control(INPUT_ACK);
         give_to_broker(w, index, packet);
-        packet_drop(packet);
+        sim_packet_unref(packet);
     }
 }
 
@@ -219,16 +221,16 @@ static void prove(struct world *w, int index, bool is_asked)
 static void stop_work(struct world *w, int index)
 {
     struct member *member = &w->nodes[index];
-    const struct work *work = &w->config.work;
+    const struct drain_model *work = &w->config.work;
     member->works++;
-    if (!work->given || chance_of(&w->view_chance, work->silent)) {
+    if (!work->given || prng_bernoulli(&w->view_chance, work->silent)) {
         return;
     }
-    int64_t span_ns = chance_between(&w->view_chance, work->span.min_ns, work->span.max_ns);
-    queue_put(&w->queue, (struct entry){.at_ns = w->now_ns + span_ns,
-                                        .packet = packet_new_word(member->works),
-                                        .node = (uint32_t)index,
-                                        .life = member->life});
+    int64_t span_ns = prng_between(&w->view_chance, work->span.min_ns, work->span.max_ns);
+    event_heap_push(&w->queue, (struct heap_entry){.at_ns = w->now_ns + span_ns,
+                                                   .packet = sim_packet_new_drained(member->works),
+                                                   .node = (uint32_t)index,
+                                                   .life = member->life});
 }
 
 static void see_event(struct world *w, int index, const struct event *event)
@@ -247,7 +249,7 @@ static void carry(struct world *w, int index, const struct effect *effect, bool 
                   bool *is_asked)
 {
     const struct member *member = &w->nodes[index];
-    tell(w, NEWS_EFFECT, index, effect);
+    tell(w, WORLD_EFFECT, index, effect);
     switch (effect->type) {
     case EFFECT_SEND:
         if (member->up && !member->cut) {
@@ -255,7 +257,7 @@ static void carry(struct world *w, int index, const struct effect *effect, bool 
         }
         *proves = true;
         break;
-    case EFFECT_PROVE:
+    case EFFECT_REQUEST_ACK:
         *proves = *is_asked = true;
         break;
     case EFFECT_EVENT:
@@ -295,11 +297,11 @@ static bool *told(struct world *w, int about, int to)
 {
     struct member *member = &w->nodes[about];
     if (to >= member->told_room) {
-        bool *more = make((size_t)w->room, sizeof *more);
+        bool *more = xcalloc((size_t)w->room, sizeof *more);
         if (member->told_room > 0) {
             memcpy(more, member->told, (size_t)member->told_room * sizeof *more);
         }
-        release(member->told);
+        xfree(member->told);
         member->told = more;
         member->told_room = w->room;
     }
@@ -308,14 +310,14 @@ static bool *told(struct world *w, int about, int to)
 
 static int64_t draw_hint(struct world *w, int about, int to)
 {
-    const struct hints *hints = &w->config.hints;
-    if (w->config.choose_hint != NULL) {
-        return w->config.choose_hint(w->config.choose_context, about, to);
+    const struct presence_model *hints = &w->config.hints;
+    if (w->config.choose_presence_latency != NULL) {
+        return w->config.choose_presence_latency(w->config.choose_context, about, to);
     }
-    if (chance_of(&w->chance, hints->loss)) {
+    if (prng_bernoulli(&w->chance, hints->loss)) {
         return -1;
     }
-    return chance_between(&w->chance, hints->latency.min_ns, hints->latency.max_ns);
+    return prng_between(&w->chance, hints->latency.min_ns, hints->latency.max_ns);
 }
 
 static void hint(struct world *w, int about, int to, bool is_here, int64_t queued_ns)
@@ -327,8 +329,9 @@ static void hint(struct world *w, int about, int to, bool is_here, int64_t queue
         return;
     }
     const struct peer peer = {name_of(w->nodes[about].name), w->nodes[about].nonce};
-    queue_put(&w->queue, (struct entry){.at_ns = w->now_ns + queued_ns + under_way_ns,
-                                        .packet = packet_new_hint(&peer, is_here),
+    event_heap_push(&w->queue,
+                    (struct heap_entry){.at_ns = w->now_ns + queued_ns + under_way_ns,
+                                        .packet = sim_packet_new_presence(&peer, is_here),
                                         .node = (uint32_t)to,
                                         .life = member->life});
 }
@@ -374,17 +377,18 @@ static void find_link_up(struct world *w, int index)
     }
     hint_changes(w, index);
     int64_t under_way_ns = queue_at_broker(w, false) + w->config.hints.latency.max_ns;
-    queue_put(&w->queue, (struct entry){.at_ns = w->now_ns + under_way_ns,
-                                        .packet = packet_new_sign(INPUT_LINK_UP),
-                                        .node = (uint32_t)index,
-                                        .life = w->nodes[index].life});
+    event_heap_push(&w->queue, (struct heap_entry){.at_ns = w->now_ns + under_way_ns,
+                                                   .packet = sim_packet_new_control(INPUT_LINK_UP),
+                                                   .node = (uint32_t)index,
+                                                   .life = w->nodes[index].life});
 }
 
 // Schedules the detection of a silent node. Without presence notifications there is no detection.
 static void look_later(struct world *w, int index)
 {
     if (has_hints(w)) {
-        queue_put(&w->queue, (struct entry){.at_ns = w->now_ns + w->config.hints.silence_ns,
+        event_heap_push(&w->queue,
+                        (struct heap_entry){.at_ns = w->now_ns + w->config.hints.silence_ns,
                                             .node = (uint32_t)index,
                                             .life = LIFE_OF_CHECKS});
     }
@@ -420,19 +424,20 @@ static int find_node(const struct world *w, struct name name)
 }
 
 // Passes a message or a presence notification to the node.
-static void read_packet(struct world *w, int index, const struct packet *packet)
+static void read_packet(struct world *w, int index, const struct sim_packet *packet)
 {
-    const struct input input = packet_input(packet);
-    if (input.type == INPUT_GONE && w->config.watch != NULL) {
-        const struct news news = {NEWS_TOLD, w->now_ns, index, NULL, find_node(w, input.peer.name)};
+    const struct input input = sim_packet_input(packet);
+    if (input.type == INPUT_PEER_GONE && w->config.watch != NULL) {
+        const struct world_event news = {WORLD_NOTIFIED_GONE, w->now_ns, index, NULL,
+                                         find_node(w, input.peer.name)};
         w->config.watch(w->config.watch_context, &news);
     }
     step(w, index, input);
 }
 
-void world_hint(struct world *w, int about, int to, bool here)
+void world_notify_presence(struct world *w, int about, int to, bool here)
 {
-    tell(w, NEWS_HINTED, about, NULL);
+    tell(w, WORLD_PRESENCE_INJECTED, about, NULL);
     hint(w, about, to, here, 0);
 }
 
@@ -440,7 +445,7 @@ void world_hint(struct world *w, int about, int to, bool here)
 
 struct world *world_new(const struct world_config *config)
 {
-    struct world *w = make(1, sizeof *w);
+    struct world *w = xcalloc(1, sizeof *w);
     w->config = *config;
     w->chance.state = config->seed;
     w->view_chance.state = ~config->seed;
@@ -454,7 +459,7 @@ struct world *world_new(const struct world_config *config)
 static void forget_waiting(struct member *member)
 {
     for (size_t i = 0; i < member->waiting_count; i++) {
-        packet_drop(member->waiting[i]);
+        sim_packet_unref(member->waiting[i]);
     }
     member->waiting_count = 0;
 }
@@ -462,30 +467,30 @@ static void forget_waiting(struct member *member)
 void world_free(struct world *w)
 {
     while (w->queue.count > 0) {
-        packet_drop(queue_take(&w->queue).packet);
+        sim_packet_unref(event_heap_pop(&w->queue).packet);
     }
     for (int i = 0; i < w->count; i++) {
         forget_waiting(&w->nodes[i]);
-        release(w->nodes[i].waiting);
-        release(w->nodes[i].told);
-        release(w->nodes[i].memory);
+        xfree(w->nodes[i].waiting);
+        xfree(w->nodes[i].told);
+        xfree(w->nodes[i].memory);
     }
-    queue_free(&w->queue);
-    release(w->nodes);
-    release(w);
+    event_heap_free(&w->queue);
+    xfree(w->nodes);
+    xfree(w);
 }
 
 int world_add(struct world *w, const char *name, int value)
 {
     if (w->count == w->room) {
         w->room = w->room * 2 + 8;
-        w->nodes = grow(w->nodes, (size_t)w->room, sizeof *w->nodes);
+        w->nodes = xreallocarray(w->nodes, (size_t)w->room, sizeof *w->nodes);
     }
     struct member *member = &w->nodes[w->count];
     *member = (struct member){.enabled = true, .timer_ns = NEVER, .params = w->config.params};
     snprintf(member->name, sizeof member->name, "%s", name);
     if (w->config.skew_ppm > 0) {
-        member->skew_ppm = (int)chance_between(&w->chance, -w->config.skew_ppm, w->config.skew_ppm);
+        member->skew_ppm = (int)prng_between(&w->chance, -w->config.skew_ppm, w->config.skew_ppm);
     }
     world_set_value(w, w->count, value);
     return w->count++;
@@ -502,17 +507,17 @@ void world_set_value(struct world *w, int index, int value)
     member->value[0] = value < 0 ? 0xf6 : value < 24 ? (uint8_t)value : 0x18;
     member->value[1] = (uint8_t)value;
     if (member->engine != NULL) {
-        tell(w, NEWS_VALUE, index, NULL);
+        tell(w, WORLD_VALUE, index, NULL);
         step(w, index, (struct input){.type = INPUT_VALUE, .value = value_of(member)});
     }
 }
 
-void world_set_wish(struct world *w, int index, struct wish wish)
+void world_set_preference(struct world *w, int index, struct preference wish)
 {
     w->nodes[index].wish = wish;
 }
 
-void world_set_first_params(struct world *w, int index, const struct params *params)
+void world_set_initial_params(struct world *w, int index, const struct params *params)
 {
     w->nodes[index].params = *params;
 }
@@ -520,7 +525,7 @@ void world_set_first_params(struct world *w, int index, const struct params *par
 static uint32_t draw(void *world)
 {
     struct world *w = world;
-    return (uint32_t)(chance_bits(&w->chance) >> 32);
+    return (uint32_t)(prng_bits(&w->chance) >> 32);
 }
 
 static void begin_life(struct member *member)
@@ -534,7 +539,7 @@ static void begin_life(struct member *member)
 void world_start(struct world *w, int index)
 {
     struct member *member = &w->nodes[index];
-    member->nonce = chance_below(&w->chance, NONCE_MAX) + 1;
+    member->nonce = prng_below(&w->chance, NONCE_MAX) + 1;
     const struct engine_config config = {
         .name = name_of(member->name),
         .nonce = member->nonce,
@@ -554,13 +559,13 @@ void world_start(struct world *w, int index)
         .draw_context = w,
     };
     if (member->memory == NULL) {
-        member->memory = make(1, engine_bytes(w->config.capacity));
+        member->memory = xcalloc(1, engine_bytes(w->config.capacity));
     }
     begin_life(member);
     member->engine = engine_init(member->memory, &config);
     member->up = true;
     member->dropped = false;
-    tell(w, NEWS_STARTED, index, NULL);
+    tell(w, WORLD_STARTED, index, NULL);
     find_link_up(w, index);
 }
 
@@ -569,7 +574,7 @@ void world_kill(struct world *w, int index)
     struct member *member = &w->nodes[index];
     begin_life(member);
     member->engine = NULL;
-    tell(w, NEWS_KILLED, index, NULL);
+    tell(w, WORLD_KILLED, index, NULL);
     hint_changes(w, index);
 }
 
@@ -582,7 +587,7 @@ void world_stop(struct world *w, int index)
 void world_freeze(struct world *w, int index)
 {
     w->nodes[index].frozen = true;
-    tell(w, NEWS_FROZEN, index, NULL);
+    tell(w, WORLD_FROZEN, index, NULL);
     look_later(w, index);
 }
 
@@ -598,18 +603,18 @@ static bool has_slept(const struct world *w, const struct member *member)
 void world_thaw(struct world *w, int index)
 {
     struct member *member = &w->nodes[index];
-    size_t count = member->waiting_count, timer_at = (size_t)chance_below(&w->chance, 2) * count;
+    size_t count = member->waiting_count, timer_at = (size_t)prng_below(&w->chance, 2) * count;
     timer_at = has_slept(w, member) ? timer_at : count;
     member->frozen = false;
     member->waiting_count = 0;
-    tell(w, NEWS_THAWED, index, NULL);
+    tell(w, WORLD_THAWED, index, NULL);
     for (size_t i = 0; i <= count; i++) {
         if (i == timer_at) {
             step(w, index, (struct input){.type = INPUT_TIMER});
         }
         if (i < count) {
             read_packet(w, index, member->waiting[i]);
-            packet_drop(member->waiting[i]);
+            sim_packet_unref(member->waiting[i]);
         }
     }
     find_dropped(w, index);
@@ -618,7 +623,7 @@ void world_thaw(struct world *w, int index)
 void world_cut(struct world *w, int index, bool cut)
 {
     w->nodes[index].cut = cut;
-    tell(w, cut ? NEWS_CUT : NEWS_BACK, index, NULL);
+    tell(w, cut ? WORLD_CUT : WORLD_RECONNECTED, index, NULL);
     if (cut) {
         look_later(w, index);
     } else {
@@ -626,16 +631,16 @@ void world_cut(struct world *w, int index, bool cut)
     }
 }
 
-void world_deafen(struct world *w, int index, bool deaf)
+void world_set_send_only(struct world *w, int index, bool deaf)
 {
     w->nodes[index].deaf = deaf;
-    tell(w, deaf ? NEWS_DEAF : NEWS_HEARS, index, NULL);
+    tell(w, deaf ? WORLD_SEND_ONLY : WORLD_RECEIVES_AGAIN, index, NULL);
 }
 
-void world_part(struct world *w, int index, int part)
+void world_split_view_channel(struct world *w, int index, int part)
 {
     w->nodes[index].part = part;
-    tell(w, NEWS_PARTED, index, NULL);
+    tell(w, WORLD_VIEW_CHANNEL_SPLIT, index, NULL);
 }
 
 void world_link(struct world *w, int index, bool up)
@@ -644,7 +649,7 @@ void world_link(struct world *w, int index, bool up)
     begin_life(member); // packets in flight to the node are lost
     member->up = up;
     member->dropped = false;
-    tell(w, up ? NEWS_LINK_UP : NEWS_LINK_DOWN, index, NULL);
+    tell(w, up ? WORLD_LINK_UP : WORLD_LINK_DOWN, index, NULL);
     if (up) {
         find_link_up(w, index);
     } else {
@@ -653,10 +658,10 @@ void world_link(struct world *w, int index, bool up)
     }
 }
 
-void world_move(struct world *w, int index, int island)
+void world_set_partition(struct world *w, int index, int island)
 {
     w->nodes[index].island = island;
-    tell(w, NEWS_MOVED, index, NULL);
+    tell(w, WORLD_MOVED, index, NULL);
     look_later(w, index);
 }
 
@@ -664,44 +669,44 @@ void world_enable(struct world *w, int index, bool enabled)
 {
     w->nodes[index].enabled = enabled;
     if (w->nodes[index].engine != NULL) {
-        tell(w, enabled ? NEWS_ENABLED : NEWS_DISABLED, index, NULL);
+        tell(w, enabled ? WORLD_ENABLED : WORLD_DISABLED, index, NULL);
         step(w, index, (struct input){.type = enabled ? INPUT_ENABLE : INPUT_DISABLE});
     }
 }
 
 void world_away(struct world *w, int index, int64_t span_ns)
 {
-    tell(w, NEWS_AWAY, index, NULL);
+    tell(w, WORLD_AWAY, index, NULL);
     step(w, index, (struct input){.type = INPUT_AWAY, .span_ns = span_ns});
 }
 
 void world_drained(struct world *w, int index)
 {
-    tell(w, NEWS_DRAINED, index, NULL);
+    tell(w, WORLD_DRAINED, index, NULL);
     step(w, index, (struct input){.type = INPUT_DRAINED});
 }
 
-void world_give(struct world *w, int index, int heir)
+void world_hand_over_turn(struct world *w, int index, int heir)
 {
     const struct name name = name_of(w->nodes[heir].name);
-    if (engine_may_give(w->nodes[index].engine, name)) {
-        tell(w, NEWS_GIVES, index, NULL);
+    if (engine_may_hand_over_turn(w->nodes[index].engine, name)) {
+        tell(w, WORLD_HANDS_OVER, index, NULL);
     }
-    step(w, index, (struct input){.type = INPUT_GIVE, .name = name});
+    step(w, index, (struct input){.type = INPUT_HAND_OVER_TURN, .name = name});
 }
 
-void world_move_role(struct world *w, int index, int successor)
+void world_hand_over_steady(struct world *w, int index, int successor)
 {
     const struct name name = name_of(w->nodes[successor].name);
-    if (engine_may_move(w->nodes[index].engine, name)) {
-        tell(w, NEWS_GIVES, index, NULL);
-        step(w, index, (struct input){.type = INPUT_MOVE, .name = name});
+    if (engine_may_hand_over_steady(w->nodes[index].engine, name)) {
+        tell(w, WORLD_HANDS_OVER, index, NULL);
+        step(w, index, (struct input){.type = INPUT_HAND_OVER_STEADY, .name = name});
     }
 }
 
 void world_set_params(struct world *w, int index, const struct params *params)
 {
-    tell(w, NEWS_PARAMS, index, NULL);
+    tell(w, WORLD_PARAMS, index, NULL);
     step(w, index, (struct input){.type = INPUT_PARAMS, .params = params});
 }
 
@@ -717,13 +722,14 @@ void world_inject(struct world *w, const struct message *message)
 
 // --- Event loop ----------------------------------------------------------------------------------
 
-static void keep_waiting(struct member *member, struct packet *packet)
+static void keep_waiting(struct member *member, struct sim_packet *packet)
 {
     if (member->waiting_count == member->waiting_room) {
         member->waiting_room = member->waiting_room * 2 + 16;
-        member->waiting = grow(member->waiting, member->waiting_room, sizeof *member->waiting);
+        member->waiting =
+            xreallocarray(member->waiting, member->waiting_room, sizeof *member->waiting);
     }
-    member->waiting[member->waiting_count++] = packet_take(packet);
+    member->waiting[member->waiting_count++] = sim_packet_ref(packet);
 }
 
 // The report is dropped if the application is frozen, has an index again, or has started a newer
@@ -736,11 +742,11 @@ static void say_drained(struct world *w, int index, uint64_t works)
     }
 }
 
-static void hear(struct world *w, int index, struct packet *packet)
+static void hear(struct world *w, int index, struct sim_packet *packet)
 {
     struct member *member = &w->nodes[index];
-    if (packet_words(packet) > 0) {
-        say_drained(w, index, packet_words(packet));
+    if (sim_packet_drain_id(packet) > 0) {
+        say_drained(w, index, sim_packet_drain_id(packet));
     } else if (member->frozen && !member->deaf) {
         keep_waiting(member, packet);
     } else if (!member->cut && !member->deaf) {
@@ -763,24 +769,24 @@ static void run_timer(struct world *w, int index)
 }
 
 // A frozen or stopped node does not receive the acknowledgement.
-static void run_broker(struct world *w, int from, struct packet *packet)
+static void run_broker(struct world *w, int from, struct sim_packet *packet)
 {
     const struct member *member = &w->nodes[from];
-    if (packet_input(packet).type == INPUT_MESSAGE) {
+    if (sim_packet_input(packet).type == INPUT_MESSAGE) {
         pass_on(w, from, member->island, packet);
     }
     if (member->engine != NULL && !member->frozen) {
-        tell_proof(w, from, packet_sent_ns(packet));
+        tell_proof(w, from, sim_packet_sent_ns(packet));
     }
 }
 
-static void happen(struct world *w, struct entry entry)
+static void happen(struct world *w, struct heap_entry entry)
 {
     const struct member *member = &w->nodes[entry.node];
     if (entry.life == LIFE_OF_BROKER) {
         w->now_ns = entry.at_ns;
         run_broker(w, (int)entry.node, entry.packet);
-        packet_drop(entry.packet);
+        sim_packet_unref(entry.packet);
         return;
     }
     if (entry.packet == NULL && entry.life == LIFE_OF_CHECKS) {
@@ -795,14 +801,14 @@ static void happen(struct world *w, struct entry entry)
     } else if (counts && entry.at_ns == member->timer_ns) {
         run_timer(w, (int)entry.node);
     }
-    packet_drop(entry.packet);
+    sim_packet_unref(entry.packet);
 }
 
 void world_run(struct world *w, int64_t until_ns)
 {
     assert(until_ns >= w->now_ns);
     while (w->queue.count > 0 && w->queue.entries[0].at_ns <= until_ns) {
-        happen(w, queue_take(&w->queue));
+        happen(w, event_heap_pop(&w->queue));
     }
     w->now_ns = until_ns;
 }
@@ -824,12 +830,12 @@ const char *world_name(const struct world *w, int node)
     return w->nodes[node].name;
 }
 
-int world_island(const struct world *w, int node)
+int world_partition(const struct world *w, int node)
 {
     return w->nodes[node].island;
 }
 
-bool world_runs(const struct world *w, int node)
+bool world_is_running(const struct world *w, int node)
 {
     return w->nodes[node].engine != NULL;
 }
@@ -844,7 +850,7 @@ bool world_is_cut(const struct world *w, int node)
     return w->nodes[node].cut;
 }
 
-bool world_is_deaf(const struct world *w, int node)
+bool world_is_send_only(const struct world *w, int node)
 {
     return w->nodes[node].deaf;
 }
@@ -859,9 +865,9 @@ bool world_is_ready(const struct world *w, int node)
     return world_is_up(w, node) && w->nodes[node].enabled && w->nodes[node].value[0] != 0xf6;
 }
 
-struct wish world_wish(const struct world *w, int node)
+struct preference world_preference(const struct world *w, int node)
 {
-    return wish_normal(w->nodes[node].wish);
+    return preference_normalize(w->nodes[node].wish);
 }
 
 static int64_t until_of(const struct world *w, int node,
@@ -887,12 +893,12 @@ uint64_t world_deliveries(const struct world *w)
     return w->deliveries;
 }
 
-struct chance *world_chance(struct world *w)
+struct prng *world_prng(struct world *w)
 {
     return &w->chance;
 }
 
-bool takeover_of(const char *name, enum takeover *takeover)
+bool takeover_parse(const char *name, enum takeover *takeover)
 {
     static const char *const names[] = {"at-once", "after-lease", "slot"};
     for (int i = 0; i < (int)(sizeof names / sizeof *names); i++) {

@@ -14,17 +14,17 @@ static void *check(void *block)
     return block;
 }
 
-void *make(size_t count, size_t size)
+void *xcalloc(size_t count, size_t size)
 {
     return check(calloc(count > 0 ? count : 1, size));
 }
 
-void *grow(void *block, size_t count, size_t size)
+void *xreallocarray(void *block, size_t count, size_t size)
 {
     return check(reallocarray(block, count, size));
 }
 
-void release(void *block)
+void xfree(void *block)
 {
     free(block);
 }

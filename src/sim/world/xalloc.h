@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: MIT
 // Allocation functions that exit the process when out of memory.
-#ifndef SIM_MEMORY_H
-#define SIM_MEMORY_H
+#ifndef SIM_WORLD_XALLOC_H
+#define SIM_WORLD_XALLOC_H
 
 #include <stddef.h>
 
-void *make(size_t count, size_t size); // zeroed
-void *grow(void *block, size_t count, size_t size);
-void release(void *block); // NULL is allowed
+void *xcalloc(size_t count, size_t size); // zeroed
+void *xreallocarray(void *block, size_t count, size_t size);
+void xfree(void *block); // NULL is allowed
 
 #endif

@@ -19,12 +19,12 @@ enum {
     FRAME_BYTES = 256 * 1024, // a frame of calls is sent once it reaches this size
 };
 
-struct pending {
-    STAILQ_ENTRY(pending) next;
-    uint64_t number; // the sequence number; 0: never sent
-    uint64_t heard;  // the blocked call that this call acknowledges; unchanged on resend
+struct pending_call {
+    STAILQ_ENTRY(pending_call) next;
+    uint64_t number;   // the sequence number; 0: never sent
+    uint64_t late_ack; // the blocked call that this call acknowledges; unchanged on resend
     int64_t until_ns;
-    caller_fn *on_answer; // NULL: the result is not wanted
+    calls_response_fn *on_answer; // NULL: the result is not wanted
     void *context;
     int result;
     uint64_t index;
@@ -34,18 +34,21 @@ struct pending {
     uint8_t bytes[];
 };
 
-void caller_init(struct caller *c, struct member *member, const char *name, int64_t patience_ns)
+void calls_init(struct calls *c, struct replica *member, const char *name,
+                int64_t response_timeout_ns)
 {
-    *c = (struct caller){
-        .member = member, .name = name, .patience_ns = patience_ns, .due_ns = INT64_MAX};
-    STAILQ_INIT(&c->calls);
+    *c = (struct calls){.member = member,
+                        .name = name,
+                        .response_timeout_ns = response_timeout_ns,
+                        .due_ns = INT64_MAX};
+    STAILQ_INIT(&c->active);
     STAILQ_INIT(&c->waiting);
-    STAILQ_INIT(&c->over);
+    STAILQ_INIT(&c->completed);
 }
 
 static void free_list(struct pending_list *list)
 {
-    struct pending *p;
+    struct pending_call *p;
     while ((p = STAILQ_FIRST(list)) != NULL) {
         STAILQ_REMOVE_HEAD(list, next);
         free(p->value);
@@ -53,31 +56,31 @@ static void free_list(struct pending_list *list)
     }
 }
 
-void caller_close(struct caller *c)
+void calls_close(struct calls *c)
 {
-    free_list(&c->calls);
+    free_list(&c->active);
     free_list(&c->waiting);
-    free_list(&c->over);
+    free_list(&c->completed);
     buffer_free(&c->frame);
 }
 
 // --- Completed calls -----------------------------------------------------------------------------
 
-static void finish(struct caller *c, struct pending *p, int result)
+static void finish(struct calls *c, struct pending_call *p, int result)
 {
     p->result = result;
     c->count--;
     c->bytes -= p->len;
-    STAILQ_INSERT_TAIL(&c->over, p, next);
+    STAILQ_INSERT_TAIL(&c->completed, p, next);
 }
 
 // Runs the callbacks of completed calls. A callback may append to the list.
-static void tell_over(struct caller *c)
+static void tell_over(struct calls *c)
 {
-    struct pending *p;
-    while ((p = STAILQ_FIRST(&c->over)) != NULL) {
-        struct caller_answer answer = {p->result, p->value, p->value_len, p->index, p->number};
-        STAILQ_REMOVE_HEAD(&c->over, next);
+    struct pending_call *p;
+    while ((p = STAILQ_FIRST(&c->completed)) != NULL) {
+        struct calls_response answer = {p->result, p->value, p->value_len, p->index, p->number};
+        STAILQ_REMOVE_HEAD(&c->completed, next);
         if (p->on_answer != NULL) {
             p->on_answer(p->context, &answer);
         }
@@ -87,17 +90,17 @@ static void tell_over(struct caller *c)
 }
 
 // Unlinks a call and keeps `next` valid.
-static void take_out(struct caller *c, struct pending_list *list, struct pending *p)
+static void take_out(struct calls *c, struct pending_list *list, struct pending_call *p)
 {
     c->next = c->next == p ? STAILQ_NEXT(p, next) : c->next;
-    STAILQ_REMOVE(list, p, pending, next);
+    STAILQ_REMOVE(list, p, pending_call, next);
 }
 
 // Completes either all sent calls or all unsent calls of a list, as `are_sent` selects.
-static void finish_all(struct caller *c, struct pending_list *list, bool are_sent, int result)
+static void finish_all(struct calls *c, struct pending_list *list, bool are_sent, int result)
 {
-    struct pending *after;
-    for (struct pending *p = STAILQ_FIRST(list); p != NULL; p = after) {
+    struct pending_call *after;
+    for (struct pending_call *p = STAILQ_FIRST(list); p != NULL; p = after) {
         after = STAILQ_NEXT(p, next);
         if ((p->number != 0) == are_sent) {
             take_out(c, list, p);
@@ -106,20 +109,20 @@ static void finish_all(struct caller *c, struct pending_list *list, bool are_sen
     }
 }
 
-void caller_give_up(struct caller *c)
+void calls_abort_all(struct calls *c)
 {
-    finish_all(c, &c->calls, false, CALLER_NO_LEADER);
-    finish_all(c, &c->calls, true, CALLER_UNKNOWN);
-    finish_all(c, &c->waiting, true, CALLER_UNKNOWN);
+    finish_all(c, &c->active, false, CALLS_NO_LEADER);
+    finish_all(c, &c->active, true, CALLS_UNKNOWN);
+    finish_all(c, &c->waiting, true, CALLS_UNKNOWN);
     tell_over(c);
 }
 
 // --- New calls -----------------------------------------------------------------------------------
 
-static struct pending *new_pending(const struct caller_call *call)
+static struct pending_call *new_pending(const struct calls_request *call)
 {
     size_t object_len = strlen(call->object) + 1, operation_len = strlen(call->operation) + 1;
-    struct pending *p = calloc(1, sizeof *p + object_len + operation_len + call->len);
+    struct pending_call *p = calloc(1, sizeof *p + object_len + operation_len + call->len);
     if (p != NULL) {
         p->on_answer = call->on_answer;
         p->context = call->context;
@@ -135,15 +138,16 @@ static struct pending *new_pending(const struct caller_call *call)
     return p;
 }
 
-static size_t write_call(const struct caller *c, const struct pending *p, uint8_t *to, size_t size)
+static size_t write_call(const struct calls *c, const struct pending_call *p, uint8_t *to,
+                         size_t size)
 {
-    const struct pending *first = STAILQ_FIRST(&c->calls);
+    const struct pending_call *first = STAILQ_FIRST(&c->active);
     bool is_first = first == NULL || first->number == 0 || first->number > p->number;
     struct objects_call call = {
         .session = c->session,
         .number = p->number,
         .confirmed = (is_first ? p->number : first->number) - 1,
-        .heard = p->heard,
+        .late_ack = p->late_ack,
         .object = (const char *)p->bytes,
         .operation = (const char *)p->bytes + p->object_len,
         .arguments = p->len > 0 ? p->bytes + p->object_len + p->operation_len : NULL,
@@ -152,10 +156,10 @@ static size_t write_call(const struct caller *c, const struct pending *p, uint8_
     return objects_command_call(to, size, &call);
 }
 
-bool caller_call(struct caller *c, const struct caller_call *call)
+bool calls_submit(struct calls *c, const struct calls_request *call)
 {
     uint8_t command[OBJECTS_COMMAND_MAX];
-    struct pending *p = new_pending(call);
+    struct pending_call *p = new_pending(call);
     if (p == NULL) {
         return false;
     }
@@ -166,26 +170,26 @@ bool caller_call(struct caller *c, const struct caller_call *call)
         free(p);
         return false;
     }
-    int64_t now_ns = member_now_ns();
+    int64_t now_ns = replica_now_ns();
     p->until_ns = call->timeout_ns > 0 ? now_ns + call->timeout_ns : INT64_MAX;
     c->count++;
     c->bytes += p->len;
     if (c->count > PENDING_MAX || c->bytes > PENDING_BYTES) {
-        finish(c, p, CALLER_BUSY);
+        finish(c, p, CALLS_BUSY);
     } else {
-        STAILQ_INSERT_TAIL(&c->calls, p, next);
+        STAILQ_INSERT_TAIL(&c->active, p, next);
         c->next = c->next != NULL ? c->next : p;
         c->due_ns = p->until_ns < c->due_ns ? p->until_ns : c->due_ns;
     }
-    member_wake(c->member, now_ns);
+    replica_schedule_poll(c->member, now_ns);
     return true;
 }
 
 // --- Responses -----------------------------------------------------------------------------------
 
-static struct pending *find(const struct pending_list *list, uint64_t number)
+static struct pending_call *find(const struct pending_list *list, uint64_t number)
 {
-    struct pending *p;
+    struct pending_call *p;
     STAILQ_FOREACH(p, list, next)
     {
         if (p->number == number) {
@@ -195,28 +199,28 @@ static struct pending *find(const struct pending_list *list, uint64_t number)
     return NULL;
 }
 
-static void end_session(struct caller *c)
+static void end_session(struct calls *c)
 {
-    c->session = c->mark = c->number = c->heard_count = 0;
-    finish_all(c, &c->calls, true, CALLER_UNKNOWN);
-    finish_all(c, &c->waiting, true, CALLER_UNKNOWN);
-    c->next = STAILQ_FIRST(&c->calls);
+    c->session = c->nonce = c->number = c->late_ack_count = 0;
+    finish_all(c, &c->active, true, CALLS_UNKNOWN);
+    finish_all(c, &c->waiting, true, CALLS_UNKNOWN);
+    c->next = STAILQ_FIRST(&c->active);
 }
 
-static void take_session(struct caller *c, const struct objects_answer *answer)
+static void take_session(struct calls *c, const struct objects_response *answer)
 {
-    if (answer->result == OBJECTS_DONE && answer->mark == c->mark && c->mark != 0) {
+    if (answer->result == OBJECTS_DONE && answer->nonce == c->nonce && c->nonce != 0) {
         c->session = answer->session;
-    } else if (answer->result == OBJECTS_FULL && answer->mark == c->mark && c->mark != 0) {
-        c->mark = 0;
-        finish_all(c, &c->calls, false, CALLER_BUSY);
+    } else if (answer->result == OBJECTS_FULL && answer->nonce == c->nonce && c->nonce != 0) {
+        c->nonce = 0;
+        finish_all(c, &c->active, false, CALLS_BUSY);
     } else if (answer->result == OBJECTS_ENDED && answer->session == c->session &&
                c->session != 0) {
         end_session(c);
     }
 }
 
-static void keep_value(struct pending *p, const struct objects_answer *answer)
+static void keep_value(struct pending_call *p, const struct objects_response *answer)
 {
     p->index = answer->index;
     p->value = answer->len > 0 ? malloc(answer->len) : NULL;
@@ -227,14 +231,14 @@ static void keep_value(struct pending *p, const struct objects_answer *answer)
 }
 
 // All members cache a blocked call's response until a later call acknowledges it.
-static void note_heard(struct caller *c, uint64_t number)
+static void note_heard(struct calls *c, uint64_t number)
 {
-    if (c->heard_count < OBJECTS_WAITING_MAX) {
-        c->heard[c->heard_count++] = number;
+    if (c->late_ack_count < OBJECTS_WAITING_MAX) {
+        c->late_ack[c->late_ack_count++] = number;
     }
 }
 
-void caller_take_answer(struct caller *c, const struct objects_answer *answer)
+void calls_on_response(struct calls *c, const struct objects_response *answer)
 {
     if (answer->number == 0) {
         take_session(c, answer);
@@ -248,12 +252,12 @@ void caller_take_answer(struct caller *c, const struct objects_answer *answer)
         return;
     }
     if (answer->result == OBJECTS_ORDER) {
-        caller_again(c);
+        calls_resend_all(c);
         return;
     }
-    struct pending *p = find(&c->calls, answer->number);
+    struct pending_call *p = find(&c->active, answer->number);
     if (p != NULL) {
-        take_out(c, &c->calls, p);
+        take_out(c, &c->active, p);
         if (answer->result == OBJECTS_WAITING) {
             STAILQ_INSERT_TAIL(&c->waiting, p, next);
             if (p->on_answer == NULL) { // the call has already timed out, so withdraw it
@@ -274,59 +278,59 @@ void caller_take_answer(struct caller *c, const struct objects_answer *answer)
     }
 }
 
-void caller_again(struct caller *c)
+void calls_resend_all(struct calls *c)
 {
-    c->next = STAILQ_FIRST(&c->calls);
-    c->asks_waiting = true;
-    member_wake(c->member, member_now_ns());
+    c->next = STAILQ_FIRST(&c->active);
+    c->must_resend_waiting = true;
+    replica_schedule_poll(c->member, replica_now_ns());
 }
 
 // The body is the number of the first call to resend; 0 means all calls.
-bool caller_refused(struct caller *c, const uint8_t *body, size_t len)
+bool calls_receive_rejection(struct calls *c, const uint8_t *body, size_t len)
 {
     if (len != 8) {
         return false;
     }
-    struct pending *p = find(&c->calls, number_get(body, 8));
-    c->next = p != NULL ? p : STAILQ_FIRST(&c->calls);
-    c->asks_waiting |= number_get(body, 8) == 0;
-    c->pause_ns = member_now_ns() + PAUSE_NS;
-    member_wake(c->member, c->pause_ns);
+    struct pending_call *p = find(&c->active, number_get(body, 8));
+    c->next = p != NULL ? p : STAILQ_FIRST(&c->active);
+    c->must_resend_waiting |= number_get(body, 8) == 0;
+    c->backoff_until_ns = replica_now_ns() + PAUSE_NS;
+    replica_schedule_poll(c->member, c->backoff_until_ns);
     return true;
 }
 
 // --- Sending -------------------------------------------------------------------------------------
 
-static bool leads(const struct caller *c)
+static bool leads(const struct calls *c)
 {
-    return raft_leads(member_raft(c->member));
+    return raft_is_leader(replica_raft(c->member));
 }
 
-static bool has_leader(const struct caller *c)
+static bool has_leader(const struct calls *c)
 {
-    uint64_t leader = raft_leader(member_raft(c->member));
-    return leader != 0 && (leads(c) || wire_is_up(member_wire(c->member), leader));
+    uint64_t leader = raft_leader(replica_raft(c->member));
+    return leader != 0 && (leads(c) || mesh_is_up(replica_mesh(c->member), leader));
 }
 
 // A frame starts with the number of its first call, or with 0 for session commands and resent
 // blocked calls.
-static bool send_frame(struct caller *c)
+static bool send_frame(struct calls *c)
 {
-    uint64_t leader = raft_leader(member_raft(c->member));
+    uint64_t leader = raft_leader(replica_raft(c->member));
     uv_buf_t body = uv_buf_init((char *)c->frame.bytes, (unsigned)c->frame.to);
     bool is_sent =
-        c->frame.to == 0 || wire_send(member_wire(c->member), leader, FRAME_CALLS, &body, 1);
+        c->frame.to == 0 || mesh_send(replica_mesh(c->member), leader, FRAME_CALLS, &body, 1);
     c->frame.to = 0;
     return is_sent;
 }
 
 // Proposes a command locally, or appends it to the frame that send_frame() sends to the leader.
 // Returns false if the command cannot be submitted now.
-static bool hand_over(struct caller *c, uint64_t number, const uint8_t *command, size_t len)
+static bool hand_over(struct calls *c, uint64_t number, const uint8_t *command, size_t len)
 {
     uint64_t index;
     if (leads(c)) {
-        return member_propose(c->member, command, len, &index) == RAFT_TAKEN;
+        return replica_propose(c->member, command, len, &index) == RAFT_ACCEPTED;
     }
     size_t head = c->frame.to == 0 ? 8 : 0;
     uint8_t *to = buffer_extend(&c->frame, head + 4 + len);
@@ -341,31 +345,31 @@ static bool hand_over(struct caller *c, uint64_t number, const uint8_t *command,
     return c->frame.to < FRAME_BYTES || send_frame(c);
 }
 
-static bool send_call(struct caller *c, const struct pending *p, uint64_t number)
+static bool send_call(struct calls *c, const struct pending_call *p, uint64_t number)
 {
     uint8_t command[OBJECTS_COMMAND_MAX];
     return hand_over(c, number, command, write_call(c, p, command, sizeof command));
 }
 
-static void pause_sending(struct caller *c, int64_t now_ns)
+static void pause_sending(struct calls *c, int64_t now_ns)
 {
     c->frame.to = 0;
-    c->pause_ns = now_ns + PAUSE_NS;
+    c->backoff_until_ns = now_ns + PAUSE_NS;
 }
 
 // Assigns the number and the acknowledgement once, so that a resent call repeats them.
-static void give_number(struct caller *c, struct pending *p)
+static void give_number(struct calls *c, struct pending_call *p)
 {
     if (p->number == 0) {
         p->number = ++c->number;
-        p->heard = c->heard_count > 0 ? c->heard[--c->heard_count] : 0;
+        p->late_ack = c->late_ack_count > 0 ? c->late_ack[--c->late_ack_count] : 0;
     }
 }
 
 // Sends the calls from `next` on, in order.
-static void send_calls(struct caller *c, int64_t now_ns)
+static void send_calls(struct calls *c, int64_t now_ns)
 {
-    struct pending *first = c->next;
+    struct pending_call *first = c->next;
     while (c->next != NULL) {
         give_number(c, c->next);
         if (!send_call(c, c->next, c->next->number)) {
@@ -381,58 +385,58 @@ static void send_calls(struct caller *c, int64_t now_ns)
     c->sent_ns = now_ns;
 }
 
-static void send_waiting(struct caller *c, int64_t now_ns)
+static void send_waiting(struct calls *c, int64_t now_ns)
 {
-    const struct pending *p;
-    c->asks_waiting = false;
+    const struct pending_call *p;
+    c->must_resend_waiting = false;
     STAILQ_FOREACH(p, &c->waiting, next)
     {
-        c->asks_waiting |= !send_call(c, p, 0);
+        c->must_resend_waiting |= !send_call(c, p, 0);
     }
-    if (!send_frame(c) || c->asks_waiting) {
-        c->asks_waiting = true;
+    if (!send_frame(c) || c->must_resend_waiting) {
+        c->must_resend_waiting = true;
         pause_sending(c, now_ns);
     }
 }
 
-static void open_session(struct caller *c, int64_t now_ns)
+static void open_session(struct calls *c, int64_t now_ns)
 {
     uint8_t command[512];
-    if (c->mark != 0 && now_ns < c->sent_ns + c->patience_ns) {
+    if (c->nonce != 0 && now_ns < c->sent_ns + c->response_timeout_ns) {
         return;
     }
-    while (c->mark == 0) {
-        randombytes_buf(&c->mark, sizeof c->mark);
-        c->mark &= INT64_MAX;
+    while (c->nonce == 0) {
+        randombytes_buf(&c->nonce, sizeof c->nonce);
+        c->nonce &= INT64_MAX;
     }
     c->sent_ns = now_ns;
-    size_t len = objects_command_open(command, sizeof command, c->name, c->mark);
+    size_t len = objects_command_open(command, sizeof command, c->name, c->nonce);
     if (!hand_over(c, 0, command, len) || !send_frame(c)) {
-        c->sent_ns = now_ns - c->patience_ns;
+        c->sent_ns = now_ns - c->response_timeout_ns;
         pause_sending(c, now_ns);
     }
 }
 
-static void send_all(struct caller *c, int64_t now_ns)
+static void send_all(struct calls *c, int64_t now_ns)
 {
-    bool is_late =
-        !STAILQ_EMPTY(&c->calls) && c->next == NULL && now_ns >= c->sent_ns + c->patience_ns;
-    if (now_ns < c->pause_ns || !has_leader(c)) {
+    bool is_late = !STAILQ_EMPTY(&c->active) && c->next == NULL &&
+                   now_ns >= c->sent_ns + c->response_timeout_ns;
+    if (now_ns < c->backoff_until_ns || !has_leader(c)) {
         return;
     }
     if (c->session == 0) {
-        if (!STAILQ_EMPTY(&c->calls)) {
+        if (!STAILQ_EMPTY(&c->active)) {
             open_session(c, now_ns);
         }
         return;
     }
     if (is_late) {
-        caller_again(c);
+        calls_resend_all(c);
     }
-    if (c->asks_waiting) {
+    if (c->must_resend_waiting) {
         send_waiting(c, now_ns);
     }
-    if (c->next != NULL && now_ns >= c->pause_ns) {
+    if (c->next != NULL && now_ns >= c->backoff_until_ns) {
         send_calls(c, now_ns);
     }
 }
@@ -441,23 +445,23 @@ static void send_all(struct caller *c, int64_t now_ns)
 
 // Removes a blocked call from its wait queue. The call's response then shows whether it was served
 // first.
-static void withdraw(struct caller *c, struct pending *p)
+static void withdraw(struct calls *c, struct pending_call *p)
 {
     uint8_t number[10] = {0x81, 0x1b}; // CBOR: an array of one 64-bit integer
     number_put(number + 2, p->number, 8);
     p->until_ns = INT64_MAX;
-    caller_call(c, &(struct caller_call){.object = (const char *)p->bytes,
-                                         .operation = "withdraw",
-                                         .arguments = number,
-                                         .len = sizeof number});
+    calls_submit(c, &(struct calls_request){.object = (const char *)p->bytes,
+                                            .operation = "withdraw",
+                                            .arguments = number,
+                                            .len = sizeof number});
 }
 
 // Reports a timeout for a call that was already sent. The call keeps its number and is still resent
 // if necessary, but its result is discarded.
-static void tell_unknown(struct pending *p)
+static void tell_unknown(struct pending_call *p)
 {
-    struct caller_answer answer = {.result = CALLER_UNKNOWN, .number = p->number};
-    caller_fn *on_answer = p->on_answer;
+    struct calls_response answer = {.result = CALLS_UNKNOWN, .number = p->number};
+    calls_response_fn *on_answer = p->on_answer;
     p->until_ns = INT64_MAX;
     p->on_answer = NULL;
     if (on_answer != NULL) {
@@ -465,9 +469,9 @@ static void tell_unknown(struct pending *p)
     }
 }
 
-static void look_at_time(struct caller *c, int64_t now_ns)
+static void look_at_time(struct calls *c, int64_t now_ns)
 {
-    struct pending *p, *after;
+    struct pending_call *p, *after;
     c->due_ns = INT64_MAX;
     STAILQ_FOREACH(p, &c->waiting, next)
     {
@@ -476,13 +480,13 @@ static void look_at_time(struct caller *c, int64_t now_ns)
         }
         c->due_ns = p->until_ns < c->due_ns ? p->until_ns : c->due_ns;
     }
-    for (p = STAILQ_FIRST(&c->calls); p != NULL; p = after) {
+    for (p = STAILQ_FIRST(&c->active); p != NULL; p = after) {
         after = STAILQ_NEXT(p, next);
         if (p->until_ns > now_ns) {
             c->due_ns = p->until_ns < c->due_ns ? p->until_ns : c->due_ns;
         } else if (p->number == 0) {
-            take_out(c, &c->calls, p);
-            finish(c, p, CALLER_NO_LEADER);
+            take_out(c, &c->active, p);
+            finish(c, p, CALLS_NO_LEADER);
         } else {
             tell_unknown(p);
         }
@@ -490,12 +494,13 @@ static void look_at_time(struct caller *c, int64_t now_ns)
 }
 
 // cppcheck-suppress constParameter ; a function cannot be const
-void caller_hurry(struct caller *c, caller_fn *on_answer,
-                  bool (*is_it)(const void *context, const void *wanted), const void *wanted)
+void calls_expire_matching(struct calls *c, calls_response_fn *on_answer,
+                           bool (*is_it)(const void *context, const void *wanted),
+                           const void *wanted)
 {
-    struct pending_list *const lists[] = {&c->calls, &c->waiting};
+    struct pending_list *const lists[] = {&c->active, &c->waiting};
     for (size_t i = 0; i < sizeof lists / sizeof *lists; i++) {
-        struct pending *p;
+        struct pending_call *p;
         STAILQ_FOREACH(p, lists[i], next)
         {
             if (p->on_answer == on_answer && is_it(p->context, wanted)) {
@@ -503,26 +508,27 @@ void caller_hurry(struct caller *c, caller_fn *on_answer,
             }
         }
     }
-    member_wake(c->member, member_now_ns());
+    replica_schedule_poll(c->member, replica_now_ns());
 }
 
-void caller_round(struct caller *c, int64_t now_ns)
+void calls_poll(struct calls *c, int64_t now_ns)
 {
     tell_over(c);
     if (now_ns >= c->due_ns) {
         look_at_time(c, now_ns);
     }
     send_all(c, now_ns);
-    int64_t wake_ns = STAILQ_EMPTY(&c->over) ? c->due_ns : now_ns;
+    int64_t wake_ns = STAILQ_EMPTY(&c->completed) ? c->due_ns : now_ns;
     if (c->count > 0) {
-        int64_t look_ns = c->pause_ns > now_ns ? c->pause_ns : c->sent_ns + c->patience_ns;
-        look_ns = look_ns > now_ns ? look_ns : now_ns + c->patience_ns;
-        wake_ns = look_ns < wake_ns ? look_ns : wake_ns;
+        int64_t poll_ns = c->backoff_until_ns > now_ns ? c->backoff_until_ns
+                                                       : c->sent_ns + c->response_timeout_ns;
+        poll_ns = poll_ns > now_ns ? poll_ns : now_ns + c->response_timeout_ns;
+        wake_ns = poll_ns < wake_ns ? poll_ns : wake_ns;
     }
-    member_wake(c->member, wake_ns);
+    replica_schedule_poll(c->member, wake_ns);
 }
 
-void caller_leave(struct caller *c)
+void calls_end_session(struct calls *c)
 {
     if (c->session != 0 && has_leader(c)) {
         uint8_t command[64];
@@ -533,16 +539,16 @@ void caller_leave(struct caller *c)
 
 // --- Serving calls on the leader -----------------------------------------------------------------
 
-static void refuse(struct member *member, uint64_t to, uint64_t number)
+static void refuse(struct replica *member, uint64_t to, uint64_t number)
 {
     uint8_t from[8];
     uv_buf_t body = uv_buf_init((char *)from, sizeof from);
     number_put(from, number, sizeof from);
-    wire_send(member_wire(member), to, FRAME_CALLS_AGAIN, &body, 1);
+    mesh_send(replica_mesh(member), to, FRAME_CALLS_REJECTED, &body, 1);
 }
 
 // Proposes the calls in order, and stops at the first refusal.
-bool caller_serve(struct member *member, uint64_t from, const uint8_t *body, size_t len)
+bool calls_serve(struct replica *member, uint64_t from, const uint8_t *body, size_t len)
 {
     uint64_t index, number = len >= 8 ? number_get(body, 8) : 0;
     if (len < 8) {
@@ -553,7 +559,7 @@ bool caller_serve(struct member *member, uint64_t from, const uint8_t *body, siz
         if (command > len - 4) {
             return false;
         }
-        if (member_propose(member, body + 4, command, &index) != RAFT_TAKEN) {
+        if (replica_propose(member, body + 4, command, &index) != RAFT_ACCEPTED) {
             refuse(member, from, number);
             return true;
         }

@@ -12,7 +12,7 @@
 
 enum { NAME_BYTES = OBJECTS_KEY_MAX + 1 };
 
-struct hold {
+struct lock_request {
     struct locks *locks;
     char object[8 + NAME_BYTES]; // "lock/NAME"
     int64_t ttl_ns, until_ns;    // until_ns is 0 until a keepalive confirms the lock
@@ -22,23 +22,24 @@ struct hold {
     void *context;
 };
 
-static const char *name_of(const struct hold *hold)
+static const char *name_of(const struct lock_request *hold)
 {
     return hold->object + strlen("lock/");
 }
 
-void locks_init(struct locks *l, struct member *member, struct asks *asks, struct caller *caller)
+void locks_init(struct locks *l, struct replica *member, struct leader_rpc *rpc,
+                struct calls *calls)
 {
-    *l = (struct locks){.member = member, .asks = asks, .caller = caller};
+    *l = (struct locks){.member = member, .rpc = rpc, .calls = calls};
 }
 
-void locks_tell(struct locks *l, lock_fn *on_news, void *context)
+void locks_set_observer(struct locks *l, lock_fn *observer, void *context)
 {
-    l->on_news = on_news;
-    l->news_context = context;
+    l->observer = observer;
+    l->observer_context = context;
 }
 
-static struct hold *find(const struct locks *l, const char *name)
+static struct lock_request *find(const struct locks *l, const char *name)
 {
     for (uint32_t i = 0; i < l->count; i++) {
         if (strcmp(name_of(l->list[i]), name) == 0) {
@@ -48,7 +49,7 @@ static struct hold *find(const struct locks *l, const char *name)
     return NULL;
 }
 
-static void forget(struct hold *hold)
+static void forget(struct lock_request *hold)
 {
     struct locks *l = hold->locks;
     for (uint32_t i = 0; i < l->count; i++) {
@@ -61,17 +62,17 @@ static void forget(struct hold *hold)
 }
 
 // Notifies the observer that a lock has ended, if the lock was ever held.
-static void tell_end(const struct hold *last, const char *reason)
+static void tell_end(const struct lock_request *last, const char *reason)
 {
     const struct locks *l = last->locks;
-    if (last->until_ns != 0 && l->on_news != NULL) {
-        l->on_news(l->news_context, name_of(last), 0, last->token, reason);
+    if (last->until_ns != 0 && l->observer != NULL) {
+        l->observer(l->observer_context, name_of(last), 0, last->token, reason);
     }
 }
 
-static void lose(struct hold *hold, const char *reason)
+static void lose(struct lock_request *hold, const char *reason)
 {
-    struct hold last = *hold;
+    struct lock_request last = *hold;
     forget(hold);
     tell_end(&last, reason);
     last.on_lock(last.context, name_of(&last), 0, last.token, reason);
@@ -85,14 +86,15 @@ void locks_free(struct locks *l)
 }
 
 // The observer runs first and may release the lock, so the lock is looked up again.
-static void confirm(struct hold *hold, int64_t until_ns)
+static void confirm(struct lock_request *hold, int64_t until_ns)
 {
     struct locks *l = hold->locks;
     bool is_new = hold->until_ns == 0;
     hold->until_ns = until_ns;
-    struct hold now = *hold;
-    if (l->on_news != NULL) {
-        l->on_news(l->news_context, name_of(&now), until_ns, now.token, is_new ? "new" : "renewed");
+    struct lock_request now = *hold;
+    if (l->observer != NULL) {
+        l->observer(l->observer_context, name_of(&now), until_ns, now.token,
+                    is_new ? "new" : "renewed");
         hold = find(l, name_of(&now));
     }
     if (hold != NULL && hold->token == now.token) {
@@ -104,7 +106,7 @@ static void confirm(struct hold *hold, int64_t until_ns)
 
 static void give_back(struct locks *l, const char *object)
 {
-    caller_call(l->caller, &(struct caller_call){.object = object, .operation = "release"});
+    calls_submit(l->calls, &(struct calls_request){.object = object, .operation = "release"});
 }
 
 static const char *reason_of(int result)
@@ -114,11 +116,11 @@ static const char *reason_of(int result)
         return "held";
     case OBJECTS_NONE:
         return "withdrawn";
-    case CALLER_NO_LEADER:
+    case CALLS_NO_LEADER:
         return "no-leader";
-    case CALLER_UNKNOWN:
+    case CALLS_UNKNOWN:
         return "unknown";
-    case CALLER_BUSY:
+    case CALLS_BUSY:
     case OBJECTS_FULL:
         return "busy";
     default:
@@ -128,9 +130,9 @@ static const char *reason_of(int result)
 
 // A granted lock becomes usable only when a keepalive is counted after this response. That
 // keepalive may have been sent earlier.
-static void on_answer(void *context, const struct caller_answer *answer)
+static void on_answer(void *context, const struct calls_response *answer)
 {
-    struct hold *hold = context;
+    struct lock_request *hold = context;
     struct locks *l = hold->locks;
     if (answer->result != OBJECTS_DONE) {
         if (hold->is_unwanted) {
@@ -146,8 +148,8 @@ static void on_answer(void *context, const struct caller_answer *answer)
         return;
     }
     hold->token = answer->index;
-    l->is_sign_due = true;
-    member_wake(l->member, member_now_ns());
+    l->is_keepalive_due = true;
+    replica_schedule_poll(l->member, replica_now_ns());
 }
 
 // Encodes the arguments [{"ttl": SECONDS, "wait": WAITS}] as CBOR.
@@ -165,11 +167,11 @@ static size_t write_options(uint8_t *to, int64_t ttl_ns, bool waits)
     return sizeof ttl + 8 + sizeof wait + 1;
 }
 
-bool locks_take(struct locks *l, const char *name, int64_t ttl_ns, bool waits, lock_fn *on_lock,
-                void *context)
+bool locks_acquire(struct locks *l, const char *name, int64_t ttl_ns, bool waits, lock_fn *on_lock,
+                   void *context)
 {
     uint8_t options[32];
-    struct hold *hold = calloc(1, sizeof *hold);
+    struct lock_request *hold = calloc(1, sizeof *hold);
     if (hold == NULL || l->count == LOCKS_MAX || strlen(name) >= NAME_BYTES ||
         find(l, name) != NULL) {
         free(hold);
@@ -180,12 +182,13 @@ bool locks_take(struct locks *l, const char *name, int64_t ttl_ns, bool waits, l
     hold->on_lock = on_lock;
     hold->context = context;
     snprintf(hold->object, sizeof hold->object, "lock/%s", name);
-    if (!caller_call(l->caller, &(struct caller_call){.object = hold->object,
-                                                      .operation = "take",
-                                                      .arguments = options,
-                                                      .len = write_options(options, ttl_ns, waits),
-                                                      .on_answer = on_answer,
-                                                      .context = hold})) {
+    if (!calls_submit(l->calls,
+                      &(struct calls_request){.object = hold->object,
+                                              .operation = "take",
+                                              .arguments = options,
+                                              .len = write_options(options, ttl_ns, waits),
+                                              .on_answer = on_answer,
+                                              .context = hold})) {
         free(hold);
         return false;
     }
@@ -195,7 +198,7 @@ bool locks_take(struct locks *l, const char *name, int64_t ttl_ns, bool waits, l
 
 bool locks_release(struct locks *l, const char *name)
 {
-    struct hold *hold = find(l, name);
+    struct lock_request *hold = find(l, name);
     if (hold == NULL || hold->is_unwanted) {
         return false;
     }
@@ -203,7 +206,7 @@ bool locks_release(struct locks *l, const char *name)
         hold->is_unwanted = true; // on_answer() releases the lock once it is granted
         return true;
     }
-    struct hold last = *hold;
+    struct lock_request last = *hold;
     forget(hold);
     tell_end(&last, "released");
     give_back(l, last.object);
@@ -212,8 +215,8 @@ bool locks_release(struct locks *l, const char *name)
 
 int64_t locks_until_ns(const struct locks *l, const char *name)
 {
-    const struct hold *hold = find(l, name);
-    return hold != NULL && hold->until_ns > member_now_ns() ? hold->until_ns : 0;
+    const struct lock_request *hold = find(l, name);
+    return hold != NULL && hold->until_ns > replica_now_ns() ? hold->until_ns : 0;
 }
 
 // --- Keepalives ----------------------------------------------------------------------------------
@@ -224,26 +227,26 @@ int64_t locks_until_ns(const struct locks *l, const char *name)
 // index, and only for locks whose token still matches.
 static void count_sign(struct locks *l)
 {
-    if (!l->is_confirmed || l->is_counted || member_applied(l->member) < l->index) {
+    if (!l->is_confirmed || l->is_counted || replica_applied(l->member) < l->index) {
         return;
     }
     l->is_counted = true;
     for (uint32_t i = l->count; i-- > 0 && i < l->count;) {
-        struct hold *hold = l->list[i];
+        struct lock_request *hold = l->list[i];
         if (hold->token == 0) {
             continue;
         }
-        if (objects_token(member_objects(l->member), hold->object) != hold->token) {
+        if (objects_token(replica_objects(l->member), hold->object) != hold->token) {
             lose(hold, "lease");
             continue;
         }
-        confirm(hold, l->signed_ns + hold->ttl_ns * 9 / 10);
+        confirm(hold, l->keepalive_sent_ns + hold->ttl_ns * 9 / 10);
     }
 }
 
-void locks_reply(struct locks *l, const struct reply *reply)
+void locks_on_response(struct locks *l, const struct rpc_response *reply)
 {
-    if (reply->ticket != l->ticket || l->is_confirmed || reply->refusal != RAFT_TAKEN) {
+    if (reply->ticket != l->ticket || l->is_confirmed || reply->result != RAFT_ACCEPTED) {
         return;
     }
     l->is_confirmed = true;
@@ -264,20 +267,21 @@ static int64_t interval_ns(const struct locks *l)
 
 static void sign(struct locks *l, int64_t now_ns)
 {
-    l->signed_ns = now_ns;
-    l->is_sign_due = false;
+    l->keepalive_sent_ns = now_ns;
+    l->is_keepalive_due = false;
     l->is_confirmed = l->is_counted = false;
     l->ticket++;
-    asks_send(l->asks,
-              &(struct question){.ask = ASK_SIGN, .ticket = l->ticket, .id = l->caller->session});
+    leader_rpc_send(l->rpc, &(struct rpc_request){.rpc_type = RPC_KEEPALIVE,
+                                                  .ticket = l->ticket,
+                                                  .id = l->calls->session});
 }
 
 // Reports expired locks before doing anything else.
-void locks_round(struct locks *l, int64_t now_ns)
+void locks_poll(struct locks *l, int64_t now_ns)
 {
     int64_t next_ns = INT64_MAX;
     for (uint32_t i = l->count; i-- > 0 && i < l->count;) {
-        struct hold *hold = l->list[i];
+        struct lock_request *hold = l->list[i];
         if (hold->until_ns != 0 && hold->until_ns <= now_ns) {
             give_back(l, hold->object); // the cluster may still consider the lock held
             lose(hold, "lease");
@@ -286,12 +290,12 @@ void locks_round(struct locks *l, int64_t now_ns)
         }
     }
     count_sign(l);
-    if (l->caller->session != 0) {
-        if (l->is_sign_due || now_ns >= l->signed_ns + interval_ns(l)) {
+    if (l->calls->session != 0) {
+        if (l->is_keepalive_due || now_ns >= l->keepalive_sent_ns + interval_ns(l)) {
             sign(l, now_ns);
         }
-        int64_t sign_ns = l->signed_ns + interval_ns(l);
+        int64_t sign_ns = l->keepalive_sent_ns + interval_ns(l);
         next_ns = sign_ns < next_ns ? sign_ns : next_ns;
     }
-    member_wake(l->member, next_ns);
+    replica_schedule_poll(l->member, next_ns);
 }

@@ -1,39 +1,40 @@
 // SPDX-License-Identifier: MIT
-// The client side of reads, at three consistency levels. Callbacks run in queries_round() and
-// queries_free(), and may call any function of this header.
-#ifndef STRICT_QUERIES_H
-#define STRICT_QUERIES_H
+// The client side of reads, at three consistency levels. Callbacks run in reads_poll() and
+// reads_free(), and may call any function of this header.
+#ifndef STRICT_CLIENT_READS_H
+#define STRICT_CLIENT_READS_H
 
 #include "calls.h"
 #include "leader_rpc.h"
 
-enum query_level {
-    QUERY_SURE,  // linearizable: the leader confirms with a majority
-    QUERY_LEASE, // current by the leader's lease
-    QUERY_HERE,  // local and possibly stale
+enum read_consistency {
+    READ_LINEARIZABLE, // linearizable: the leader confirms with a majority
+    READ_LEASE,        // current by the leader's lease
+    READ_LOCAL,        // local and possibly stale
 };
 
-struct query;
-STAILQ_HEAD(query_list, query);
+struct pending_read;
+STAILQ_HEAD(pending_read_list, pending_read);
 
-struct queries {
-    struct member *member;
-    struct asks *asks;
-    int64_t patience_ns;
+struct reads {
+    struct replica *member;
+    struct leader_rpc *rpc;
+    int64_t response_timeout_ns;
     // Reads that need a read index, have requested it, or wait until it is applied.
-    struct query_list fresh, asked, waiting;
+    struct pending_read_list fresh, asked, waiting;
     uint64_t ticket;
-    int64_t asked_ns;
+    int64_t requested_ns;
 };
 
-void queries_init(struct queries *queries, struct member *member, struct asks *asks,
-                  int64_t patience_ns);
-void queries_free(struct queries *queries); // completes pending reads with CALLER_NO_LEADER
+void reads_init(struct reads *reads, struct replica *member, struct leader_rpc *rpc,
+                int64_t response_timeout_ns);
+void reads_free(struct reads *reads); // completes pending reads with CALLS_NO_LEADER
 
 // Queues a read. Returns false if memory runs out. An invalid read completes with OBJECTS_BAD.
-bool queries_add(struct queries *queries, enum query_level level, const struct caller_call *call);
+bool reads_submit(struct reads *reads, enum read_consistency level,
+                  const struct calls_request *call);
 
-void queries_reply(struct queries *queries, const struct reply *reply);
-void queries_round(struct queries *queries, int64_t now_ns);
+void reads_on_response(struct reads *reads, const struct rpc_response *reply);
+void reads_poll(struct reads *reads, int64_t now_ns);
 
 #endif

@@ -5,12 +5,12 @@
 #include <stddef.h>
 #include <string.h>
 
-void founder_init(struct founder *f, uint64_t id, uint32_t expect)
+void bootstrap_init(struct bootstrap *f, uint64_t id, uint32_t expect)
 {
-    *f = (struct founder){.id = id, .expect = expect};
+    *f = (struct bootstrap){.id = id, .expect = expect};
 }
 
-uint64_t founder_name(const uint64_t *list, uint32_t count)
+uint64_t bootstrap_cluster_id(const uint64_t *list, uint32_t count)
 {
     uint64_t hash = UINT64_C(0x9e3779b97f4a7c15) * (count + 1);
     for (uint32_t i = 0; i < count; i++) { // the SplitMix64 mixing function
@@ -30,55 +30,57 @@ static void insert(uint64_t *list, uint32_t count, uint64_t id)
     list[count] = id;
 }
 
-static void take_list(struct founder *f, const uint64_t *list, uint64_t cluster)
+static void take_list(struct bootstrap *f, const uint64_t *list, uint64_t cluster)
 {
     if (f->cluster != cluster) {
         f->cluster = cluster;
-        f->promised_count = 0;
+        f->voted_count = 0;
         memcpy(f->list, list, f->expect * sizeof *list);
     }
 }
 
 // The store holds only the hash of the list that this node voted for. After a restart, the list is
 // recovered by trying every subset of the visible nodes.
-static bool find_promised(struct founder *f, const uint64_t *all, uint32_t count, uint64_t promise)
+static bool find_promised(struct bootstrap *f, const uint64_t *all, uint32_t count,
+                          uint64_t bootstrap_vote)
 {
     for (uint32_t chosen = 1; chosen < 1U << count; chosen++) {
-        uint64_t list[FOUNDERS_SEEN_MAX] = {0};
+        uint64_t list[BOOTSTRAP_SEEN_MAX] = {0};
         uint32_t len = 0;
         for (uint32_t i = 0; i < count; i++) {
             if ((chosen >> i & 1) != 0) {
                 list[len++] = all[i];
             }
         }
-        if (len == f->expect && founder_name(list, len) == promise) {
-            take_list(f, list, promise);
+        if (len == f->expect && bootstrap_cluster_id(list, len) == bootstrap_vote) {
+            take_list(f, list, bootstrap_vote);
             return true;
         }
     }
     return false;
 }
 
-uint64_t founder_look(struct founder *f, const uint64_t *others, uint32_t count, uint64_t promise)
+uint64_t bootstrap_choose_members(struct bootstrap *f, const uint64_t *others, uint32_t count,
+                                  uint64_t bootstrap_vote)
 {
-    uint64_t all[FOUNDERS_SEEN_MAX];
-    if (promise != 0 && f->cluster == promise) {
-        return promise;
+    uint64_t all[BOOTSTRAP_SEEN_MAX];
+    if (bootstrap_vote != 0 && f->cluster == bootstrap_vote) {
+        return bootstrap_vote;
     }
-    if (count + 1 > FOUNDERS_SEEN_MAX || count + 1 < f->expect) {
+    if (count + 1 > BOOTSTRAP_SEEN_MAX || count + 1 < f->expect) {
         return 0;
     }
     for (uint32_t i = 0; i < count; i++) {
         insert(all, i, others[i]);
     }
     insert(all, count, f->id);
-    if (promise != 0) {
-        return find_promised(f, all, count + 1, promise) ? promise : 0;
+    if (bootstrap_vote != 0) {
+        return find_promised(f, all, count + 1, bootstrap_vote) ? bootstrap_vote : 0;
     }
     if (count + 1 != f->expect) {
         return 0;
     }
-    take_list(f, all, founder_name(all, count + 1));
+    take_list(f, all, bootstrap_cluster_id(all, count + 1));
     return f->cluster;
 }
 
@@ -92,15 +94,15 @@ static bool has(const uint64_t *list, uint32_t count, uint64_t id)
     return false;
 }
 
-void founder_promised(struct founder *f, uint64_t id, uint64_t cluster)
+void bootstrap_record_vote(struct bootstrap *f, uint64_t id, uint64_t cluster)
 {
     if (cluster != 0 && cluster == f->cluster && has(f->list, f->expect, id) &&
-        !has(f->promised, f->promised_count, id)) {
-        f->promised[f->promised_count++] = id;
+        !has(f->voted, f->voted_count, id)) {
+        f->voted[f->voted_count++] = id;
     }
 }
 
-bool founder_is_complete(const struct founder *f)
+bool bootstrap_is_complete(const struct bootstrap *f)
 {
-    return f->cluster != 0 && f->promised_count == f->expect;
+    return f->cluster != 0 && f->voted_count == f->expect;
 }

@@ -3,35 +3,35 @@
 // each cast a bootstrap vote ("promise") for the same member list. Once all N have voted, they
 // start a cluster with that list. A node votes only once in the lifetime of its store, so two lists
 // that share a node cannot both collect all their votes.
-#ifndef STRICT_FOUNDER_H
-#define STRICT_FOUNDER_H
+#ifndef STRICT_CLUSTER_BOOTSTRAP_H
+#define STRICT_CLUSTER_BOOTSTRAP_H
 
 #include "raft/raft.h"
 
-enum { FOUNDERS_SEEN_MAX = 16 };
+enum { BOOTSTRAP_SEEN_MAX = 16 };
 
-struct founder {
+struct bootstrap {
     uint64_t id;
-    uint32_t expect;                    // 1 to RAFT_VOTERS_MAX
-    uint64_t cluster;                   // the cluster id, a hash of `list`; 0: no list yet
-    uint64_t list[RAFT_VOTERS_MAX];     // member ids in ascending order
-    uint64_t promised[RAFT_VOTERS_MAX]; // the nodes that have voted for `list`
-    uint32_t promised_count;
+    uint32_t expect;                 // 1 to RAFT_VOTERS_MAX
+    uint64_t cluster;                // the cluster id, a hash of `list`; 0: no list yet
+    uint64_t list[RAFT_VOTERS_MAX];  // member ids in ascending order
+    uint64_t voted[RAFT_VOTERS_MAX]; // the nodes that have voted for `list`
+    uint32_t voted_count;
 };
 
-void founder_init(struct founder *founder, uint64_t id, uint32_t expect);
+void bootstrap_init(struct bootstrap *bootstrap, uint64_t id, uint32_t expect);
 
 // Chooses the member list. `others` are the connected nodes that have no cluster and the same
 // `expect`. `promise` is this node's existing vote, or 0. Returns the cluster id to vote for, or
 // already voted for; 0 if there is no list yet.
-uint64_t founder_look(struct founder *founder, const uint64_t *others, uint32_t count,
-                      uint64_t promise);
+uint64_t bootstrap_choose_members(struct bootstrap *bootstrap, const uint64_t *others,
+                                  uint32_t count, uint64_t bootstrap_vote);
 
 // Records the durable vote of node `id`, which may be this node.
-void founder_promised(struct founder *founder, uint64_t id, uint64_t cluster);
-bool founder_is_complete(const struct founder *founder); // all listed nodes have voted
+void bootstrap_record_vote(struct bootstrap *bootstrap, uint64_t id, uint64_t cluster);
+bool bootstrap_is_complete(const struct bootstrap *bootstrap); // all listed nodes have voted
 
 // Hashes a sorted member list into a cluster id, which is never 0.
-uint64_t founder_name(const uint64_t *list, uint32_t count);
+uint64_t bootstrap_cluster_id(const uint64_t *list, uint32_t count);
 
 #endif

@@ -10,18 +10,18 @@
 // Format: "strict 1 ID CLUSTER EXPECT VERSION FLAGS ENDPOINT...", with hexadecimal ids.
 static const char begin[] = "strict 1 ";
 
-size_t hello_write(const struct hello *hello, char *text, size_t size)
+size_t discovery_write_hello(const struct hello *hello, char *text, size_t size)
 {
-    int len =
-        snprintf(text, size, "%s%016" PRIx64 " %016" PRIx64 " %" PRIu32 " %" PRIu32 " %s%s%s-",
-                 begin, hello->id, hello->cluster, hello->expect, hello->version,
-                 hello->may_vote ? "v" : "", hello->wants_in ? "w" : "", hello->asks ? "a" : "");
+    int len = snprintf(
+        text, size, "%s%016" PRIx64 " %016" PRIx64 " %" PRIu32 " %" PRIu32 " %s%s%s-", begin,
+        hello->id, hello->cluster, hello->expect, hello->version, hello->may_vote ? "v" : "",
+        hello->wants_to_join ? "w" : "", hello->wants_reply ? "a" : "");
     size_t used = (size_t)len;
-    for (int i = 0; i < PLACES_MAX && hello->places[i][0] != '\0'; i++) {
-        if (used + strlen(hello->places[i]) + 2 > size) {
+    for (int i = 0; i < HELLO_ENDPOINTS_MAX && hello->endpoints[i][0] != '\0'; i++) {
+        if (used + strlen(hello->endpoints[i]) + 2 > size) {
             break; // receivers try the endpoints that fit
         }
-        used += (size_t)snprintf(text + used, size - used, " %s", hello->places[i]);
+        used += (size_t)snprintf(text + used, size - used, " %s", hello->endpoints[i]);
     }
     return used;
 }
@@ -37,7 +37,7 @@ static bool take_number(char **rest, int base, uint64_t most, uint64_t *number)
     return *end == '\0' && *number <= most;
 }
 
-bool hello_read(struct hello *hello, const char *bytes, size_t len)
+bool discovery_parse_hello(struct hello *hello, const char *bytes, size_t len)
 {
     char text[HELLO_MAX + 1], *rest = text + sizeof begin - 1;
     uint64_t expect, version;
@@ -57,17 +57,17 @@ bool hello_read(struct hello *hello, const char *bytes, size_t len)
     hello->expect = (uint32_t)expect;
     hello->version = (uint32_t)version;
     hello->may_vote = strchr(flags, 'v') != NULL;
-    hello->wants_in = strchr(flags, 'w') != NULL;
-    hello->asks = strchr(flags, 'a') != NULL;
-    for (int i = 0; i < PLACES_MAX && rest != NULL; i++) {
-        snprintf(hello->places[i], PLACE_TEXT_MAX, "%s", strsep(&rest, " "));
+    hello->wants_to_join = strchr(flags, 'w') != NULL;
+    hello->wants_reply = strchr(flags, 'a') != NULL;
+    for (int i = 0; i < HELLO_ENDPOINTS_MAX && rest != NULL; i++) {
+        snprintf(hello->endpoints[i], HELLO_ENDPOINT_TEXT_MAX, "%s", strsep(&rest, " "));
     }
     return true;
 }
 
 // --- The table of discovered nodes ---------------------------------------------------------------
 
-struct neighbour *neighbours_find(const struct neighbours *all, uint64_t id)
+struct neighbour *discovery_find(const struct neighbours *all, uint64_t id)
 {
     for (uint32_t i = 0; i < all->count; i++) {
         if (all->list[i]->hello.id == id) {
@@ -77,7 +77,7 @@ struct neighbour *neighbours_find(const struct neighbours *all, uint64_t id)
     return NULL;
 }
 
-struct neighbour *neighbours_named(const struct neighbours *all, const char *name)
+struct neighbour *discovery_find_by_name(const struct neighbours *all, const char *name)
 {
     struct neighbour *found = NULL;
     for (uint32_t i = 0; i < all->count; i++) {
@@ -101,10 +101,10 @@ static struct neighbour *oldest(const struct neighbours *all)
     return found;
 }
 
-struct neighbour *neighbours_hear(struct neighbours *all, const char *name,
-                                  const struct hello *hello, int64_t now_ns)
+struct neighbour *discovery_record_hello(struct neighbours *all, const char *name,
+                                         const struct hello *hello, int64_t now_ns)
 {
-    struct neighbour *one = neighbours_find(all, hello->id);
+    struct neighbour *one = discovery_find(all, hello->id);
     if (one == NULL && all->count == NEIGHBOURS_MAX) {
         one = oldest(all);
         *one = (struct neighbour){0};
@@ -117,11 +117,11 @@ struct neighbour *neighbours_hear(struct neighbours *all, const char *name,
     }
     snprintf(one->name, sizeof one->name, "%s", name);
     one->hello = *hello;
-    one->told_ns = one->heard_ns = now_ns;
+    one->last_hello_ns = one->heard_ns = now_ns;
     return one;
 }
 
-void neighbours_free(struct neighbours *all)
+void discovery_free(struct neighbours *all)
 {
     while (all->count > 0) {
         free(all->list[--all->count]);

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: MIT
 // Cluster membership: announces this member, discovers the others, bootstraps the cluster, and on
 // the leader assigns the members' roles.
-#ifndef STRICT_COMPANY_H
-#define STRICT_COMPANY_H
+#ifndef STRICT_CLUSTER_MEMBERSHIP_H
+#define STRICT_CLUSTER_MEMBERSHIP_H
 
 #include "bootstrap.h"
 #include "discovery.h"
@@ -11,29 +11,29 @@
 
 enum { REMOVED_MAX = 32 };
 
-struct company_config {
-    struct member *member;
+struct membership_config {
+    struct replica *member;
     const char *name; // the name of this node
     int64_t election_ns, replace_ns;
     uint32_t voters, expect;
     bool votes;
     uint32_t version; // the highest command version that this program supports
-    char places[PLACES_MAX][PLACE_TEXT_MAX];
+    char endpoints[HELLO_ENDPOINTS_MAX][HELLO_ENDPOINT_TEXT_MAX];
     // Broadcasts a message to the group. Returns false if that is currently impossible.
     bool (*tell)(void *context, const char *text, size_t len);
     void (*log)(void *context, int level, const char *text);
     void *context;
 };
 
-struct company {
-    struct company_config config;
+struct membership {
+    struct membership_config config;
     struct neighbours others;
-    struct founder founder;
+    struct bootstrap bootstrap;
     bool is_removed; // this node was removed from the cluster and must not rejoin
-    int64_t hello_ns, look_ns, promise_ns;
-    int64_t led_ns;     // when this member became leader; 0: it does not lead
-    int greetings;      // hellos sent that request a hello in return
-    int64_t greeted_ns; // when the first of these was sent
+    int64_t hello_ns, poll_ns, bootstrap_vote_ns;
+    int64_t leader_since_ns; // when this member became leader; 0: it does not lead
+    int probe_count;         // hellos sent that request a hello in return
+    int64_t first_probe_ns;  // when the first of these was sent
     struct {
         uint64_t id;
         int64_t since_ns; // when the member's log caught up; INT64_MAX: it lags
@@ -47,27 +47,31 @@ struct company {
     uint32_t removed_count;
 };
 
-void company_init(struct company *company, const struct company_config *config);
-void company_free(struct company *company);
+void membership_init(struct membership *membership, const struct membership_config *config);
+void membership_free(struct membership *membership);
 
 // Handles an application message from another node. Returns whether the message was a hello.
-bool company_hear(struct company *company, const char *name, const char *text, size_t len);
-void company_connected(struct company *company, uint64_t id, uint64_t cluster, bool is_up);
-// Handles FRAME_PROMISE, a bootstrap vote. Returns false for a malformed frame.
-bool company_hear_promise(struct company *company, uint64_t from, const uint8_t *body, size_t len);
-void company_link_up(struct company *company); // restarts discovery; hellos may have been lost
-void company_changed(struct company *company); // schedules a new hello
-void company_members_changed(struct company *company, const struct raft_members *members);
-void company_round(struct company *company, int64_t now_ns);
+bool membership_receive_hello(struct membership *membership, const char *name, const char *text,
+                              size_t len);
+void membership_on_connection(struct membership *membership, uint64_t id, uint64_t cluster,
+                              bool is_up);
+// Handles FRAME_BOOTSTRAP_VOTE, a bootstrap vote. Returns false for a malformed frame.
+bool membership_receive_bootstrap_vote(struct membership *membership, uint64_t from,
+                                       const uint8_t *body, size_t len);
+void membership_on_link_up(
+    struct membership *membership); // restarts discovery; hellos may have been lost
+void membership_schedule_hello(struct membership *membership); // schedules a new hello
+void membership_on_configuration(struct membership *membership, const struct raft_members *members);
+void membership_poll(struct membership *membership, int64_t now_ns);
 
 // Bootstraps a single-member cluster after one second of discovery. Call it in each loop iteration
 // until it returns false, which means that this node has a cluster, has voted for one, or sees one.
-bool company_create(struct company *company, int64_t now_ns);
+bool membership_bootstrap_alone(struct membership *membership, int64_t now_ns);
 
-const char *company_name(const struct company *company, uint64_t id); // NULL: unknown
-uint64_t company_id(const struct company *company, const char *name); // 0: unknown
-uint32_t company_version(const struct company *company, uint64_t id); // 0 if unknown
+const char *membership_name(const struct membership *membership, uint64_t id); // NULL: unknown
+uint64_t membership_id(const struct membership *membership, const char *name); // 0: unknown
+uint32_t membership_version(const struct membership *membership, uint64_t id); // 0 if unknown
 // Returns whether another node of the group has announced a cluster.
-bool company_sees_cluster(const struct company *company);
+bool membership_sees_cluster(const struct membership *membership);
 
 #endif

@@ -9,27 +9,27 @@ struct counts {
     uint32_t successors;          // observers that are eligible for promotion
 };
 
-static bool can_vote(const struct policy_node *node)
+static bool can_vote(const struct promotion_node *node)
 {
-    return node->role == RAFT_OBSERVER && node->is_here && node->is_level && node->may_vote &&
-           !node->is_replaced;
+    return node->role == RAFT_OBSERVER && node->is_reachable && node->is_caught_up &&
+           node->may_vote && !node->is_replaced;
 }
 
-static struct counts count_all(const struct policy_node *nodes, uint32_t count)
+static struct counts count_all(const struct promotion_node *nodes, uint32_t count)
 {
     struct counts counts = {0};
     for (uint32_t i = 0; i < count; i++) {
         bool votes = nodes[i].role == RAFT_VOTER;
         counts.voters += votes;
-        counts.voters_here += votes && nodes[i].is_here;
+        counts.voters_here += votes && nodes[i].is_reachable;
         counts.successors += can_vote(&nodes[i]);
     }
     return counts;
 }
 
-static bool is_given_up(const struct policy_node *node, int64_t replace_ns)
+static bool is_given_up(const struct promotion_node *node, int64_t replace_ns)
 {
-    return !node->is_here &&
+    return !node->is_reachable &&
            (node->is_replaced || (replace_ns > 0 && node->silent_ns >= replace_ns));
 }
 
@@ -48,8 +48,8 @@ static bool may_gain_vote(const struct counts *counts, uint32_t voters)
     return counts->voters < voters && counts->successors > (gets_even ? 1 : 0);
 }
 
-static const struct policy_node *find(const struct policy_node *nodes, uint32_t count,
-                                      enum raft_role role, int64_t replace_ns)
+static const struct promotion_node *find(const struct promotion_node *nodes, uint32_t count,
+                                         enum raft_role role, int64_t replace_ns)
 {
     for (uint32_t i = 0; i < count; i++) {
         if (nodes[i].role == role && is_given_up(&nodes[i], replace_ns)) {
@@ -59,28 +59,28 @@ static const struct policy_node *find(const struct policy_node *nodes, uint32_t 
     return NULL;
 }
 
-struct policy_step policy_next(const struct policy_node *nodes, uint32_t count, uint32_t voters,
-                               int64_t replace_ns)
+struct promotion_step promotion_next(const struct promotion_node *nodes, uint32_t count,
+                                     uint32_t voters, int64_t replace_ns)
 {
     struct counts counts = count_all(nodes, count);
-    const struct policy_node *gone = find(nodes, count, RAFT_OBSERVER, replace_ns);
+    const struct promotion_node *gone = find(nodes, count, RAFT_OBSERVER, replace_ns);
     if (gone != NULL) {
-        return (struct policy_step){gone->id, RAFT_NO_MEMBER};
+        return (struct promotion_step){gone->id, RAFT_NO_MEMBER};
     }
     for (uint32_t i = 0; i < count; i++) {
-        if (nodes[i].role == RAFT_NO_MEMBER && nodes[i].wants_in && nodes[i].is_here) {
-            return (struct policy_step){nodes[i].id, RAFT_OBSERVER};
+        if (nodes[i].role == RAFT_NO_MEMBER && nodes[i].wants_to_join && nodes[i].is_reachable) {
+            return (struct promotion_step){nodes[i].id, RAFT_OBSERVER};
         }
     }
     for (uint32_t i = 0; i < count && may_gain_vote(&counts, voters); i++) {
         if (can_vote(&nodes[i])) {
-            return (struct policy_step){nodes[i].id, RAFT_VOTER};
+            return (struct promotion_step){nodes[i].id, RAFT_VOTER};
         }
     }
     // Demotion comes last, so that the previously demoted voter is replaced first.
     gone = find(nodes, count, RAFT_VOTER, replace_ns);
     if (gone != NULL && may_lose_vote(&counts)) {
-        return (struct policy_step){gone->id, RAFT_OBSERVER};
+        return (struct promotion_step){gone->id, RAFT_OBSERVER};
     }
-    return (struct policy_step){0};
+    return (struct promotion_step){0};
 }

@@ -20,21 +20,21 @@ static void on_closed(uv_handle_t *handle)
 {
     struct conn *c = handle->data;
     struct conn_host *host = c->host;
-    buffer_free(&c->begun);
-    buffer_free(&c->frames.begun);
+    buffer_free(&c->partial);
+    buffer_free(&c->frames.partial);
     buffer_free(&c->plain);
-    buffer_free(&c->sealed);
+    buffer_free(&c->encrypted);
     sodium_memzero(&c->channel, sizeof c->channel);
     free(c);
     host->on_freed(host);
 }
 
-void conn_end(struct conn *c, enum wire_drop drop, const char *why)
+void conn_close(struct conn *c, enum mesh_drop drop, const char *why)
 {
-    if (c->state == CONN_ENDED) {
+    if (c->state == CONN_CLOSED) {
         return;
     }
-    c->state = CONN_ENDED;
+    c->state = CONN_CLOSED;
     uv_close((uv_handle_t *)&c->poll, on_closed);
     close(c->fd);
     c->host->on_ended(c, drop, why);
@@ -42,7 +42,7 @@ void conn_end(struct conn *c, enum wire_drop drop, const char *why)
 
 static void break_off(struct conn *c)
 {
-    conn_end(c, WIRE_DROP_BROKEN, "");
+    conn_close(c, MESH_DROP_BROKEN, "");
 }
 
 static void on_events(uv_poll_t *poll, int status, int events);
@@ -57,9 +57,9 @@ static void watch(struct conn *c, int events)
 
 // --- Sending -------------------------------------------------------------------------------------
 
-size_t conn_waiting(const struct conn *c)
+size_t conn_queued_bytes(const struct conn *c)
 {
-    return buffer_len(&c->plain) + buffer_len(&c->sealed);
+    return buffer_len(&c->plain) + buffer_len(&c->encrypted);
 }
 
 bool conn_send(struct conn *c, uint8_t type, const uv_buf_t *parts, size_t count)
@@ -68,52 +68,52 @@ bool conn_send(struct conn *c, uint8_t type, const uv_buf_t *parts, size_t count
     for (size_t i = 0; i < count; i++) {
         len += parts[i].len;
     }
-    return len <= WIRE_FRAME_MAX && conn_waiting(c) + len <= WIRE_QUEUE_MAX &&
-           frames_write(&c->plain, type, parts, count, len);
+    return len <= MESH_FRAME_MAX && conn_queued_bytes(c) + len <= MESH_QUEUE_MAX &&
+           framing_write(&c->plain, type, parts, count, len);
 }
 
 static bool seal(struct conn *c, size_t len)
 {
-    uint8_t *record = buffer_extend(&c->sealed, len + RECORD_EXTRA);
+    uint8_t *record = buffer_extend(&c->encrypted, len + RECORD_OVERHEAD);
     if (record == NULL) {
-        conn_end(c, WIRE_DROPS, "no memory");
+        conn_close(c, MESH_DROPS, "no memory");
         return false;
     }
-    channel_seal(&c->channel, len > 0 ? buffer_front(&c->plain) : NULL, len, record);
-    buffer_take(&c->plain, len);
+    secure_channel_encrypt(&c->channel, len > 0 ? buffer_front(&c->plain) : NULL, len, record);
+    buffer_consume(&c->plain, len);
     return true;
 }
 
 // Writes encrypted bytes to the socket. Returns whether the kernel accepted all of them.
 static bool push(struct conn *c)
 {
-    size_t len = buffer_len(&c->sealed);
+    size_t len = buffer_len(&c->encrypted);
     if (len == 0) {
         return true;
     }
-    ssize_t sent = send(c->fd, buffer_front(&c->sealed), len, MSG_NOSIGNAL | MSG_DONTWAIT);
+    ssize_t sent = send(c->fd, buffer_front(&c->encrypted), len, MSG_NOSIGNAL | MSG_DONTWAIT);
     // After a reset, on_events() reads the remaining input and then closes the connection.
     bool is_reset = sent < 0 && (errno == ECONNRESET || errno == EPIPE);
     if (sent < 0 && errno != EAGAIN && errno != EINTR && !is_reset) {
-        conn_end(c, WIRE_DROPS, strerror(errno));
+        conn_close(c, MESH_DROPS, strerror(errno));
         return false;
     }
-    buffer_take(&c->sealed, sent > 0 ? (size_t)sent : 0);
-    return buffer_len(&c->sealed) == 0;
+    buffer_consume(&c->encrypted, sent > 0 ? (size_t)sent : 0);
+    return buffer_len(&c->encrypted) == 0;
 }
 
 void conn_flush(struct conn *c)
 {
-    while (c->state != CONN_ENDED && push(c) && buffer_len(&c->plain) > 0) {
-        size_t len = buffer_len(&c->plain), most = RECORD_MAX - RECORD_EXTRA;
+    while (c->state != CONN_CLOSED && push(c) && buffer_len(&c->plain) > 0) {
+        size_t len = buffer_len(&c->plain), most = RECORD_MAX - RECORD_OVERHEAD;
         if (!seal(c, len < most ? len : most)) {
             return;
         }
     }
-    buffer_settle(&c->plain);
-    buffer_settle(&c->sealed);
-    if (c->state != CONN_ENDED) {
-        watch(c, UV_READABLE | (buffer_len(&c->sealed) > 0 ? UV_WRITABLE : 0));
+    buffer_trim(&c->plain);
+    buffer_trim(&c->encrypted);
+    if (c->state != CONN_CLOSED) {
+        watch(c, UV_READABLE | (buffer_len(&c->encrypted) > 0 ? UV_WRITABLE : 0));
     }
 }
 
@@ -123,26 +123,26 @@ static void look_for_host(struct conn *c)
 {
     struct tcp_info info = {0}; // stays zero for a Unix socket
     socklen_t size = sizeof info;
-    uint32_t silent_ms = 0, patience_ms = c->host->patience_ms;
+    uint32_t silent_ms = 0, ack_timeout_ms = c->host->ack_timeout_ms;
     getsockopt(c->fd, IPPROTO_TCP, TCP_INFO, &info, &size);
     if (info.tcpi_unacked > 0) {
         silent_ms = info.tcpi_last_ack_recv;
     }
-    if (silent_ms >= patience_ms) {
-        conn_end(c, WIRE_DROPS, "its host confirms nothing");
-    } else if (info.tcpi_unacked > 0 || conn_waiting(c) > 0) {
-        c->deadline_ms = conn_now_ms() + patience_ms - silent_ms;
+    if (silent_ms >= ack_timeout_ms) {
+        conn_close(c, MESH_DROPS, "its host confirms nothing");
+    } else if (info.tcpi_unacked > 0 || conn_queued_bytes(c) > 0) {
+        c->deadline_ms = conn_now_ms() + ack_timeout_ms - silent_ms;
     } else {
         c->deadline_ms = CONN_NEVER; // the next send sets a new deadline
     }
 }
 
-void conn_look(struct conn *c)
+void conn_on_deadline(struct conn *c)
 {
-    if (c->state == CONN_STANDS) {
+    if (c->state == CONN_ESTABLISHED) {
         look_for_host(c);
     } else {
-        conn_end(c, c->has_dialled ? WIRE_DROPS : WIRE_DROP_SLOW, "no answer");
+        conn_close(c, c->is_initiator ? MESH_DROPS : MESH_DROP_SLOW, "no answer");
     }
 }
 
@@ -150,35 +150,35 @@ void conn_look(struct conn *c)
 
 static bool greet(struct conn *c)
 {
-    channel_greet(&c->channel, &c->host->own, c->host->key);
-    return buffer_add(&c->sealed, c->channel.hello, HELLO_BYTES);
+    secure_channel_write_hello(&c->channel, &c->host->local, c->host->key);
+    return buffer_add(&c->encrypted, c->channel.hello, HANDSHAKE_HELLO_BYTES);
 }
 
 // Starts the outgoing stream with an empty record, which proves knowledge of the key.
 static bool prove(struct conn *c, const uint8_t *hello)
 {
-    uint8_t header[HEADER_BYTES];
-    return channel_meet(&c->channel, hello, c->has_dialled, c->host->key, header) &&
-           buffer_add(&c->sealed, header, sizeof header) && seal(c, 0);
+    uint8_t header[STREAM_HEADER_BYTES];
+    return secure_channel_derive_keys(&c->channel, hello, c->is_initiator, c->host->key, header) &&
+           buffer_add(&c->encrypted, header, sizeof header) && seal(c, 0);
 }
 
 // A rejected peer also receives a hello, so that both ends can report the cause.
 static void take_hello(struct conn *c, const uint8_t *hello)
 {
-    enum wire_drop drop = channel_read_hello(hello, c->host->key, &c->who);
-    if (drop == WIRE_DROPS && c->who.id == c->host->own.id) {
-        drop = WIRE_DROP_BROKEN; // a reflected hello, or a peer with a copy of this store
+    enum mesh_drop drop = secure_channel_read_hello(hello, c->host->key, &c->remote);
+    if (drop == MESH_DROPS && c->remote.id == c->host->local.id) {
+        drop = MESH_DROP_BROKEN; // a reflected hello, or a peer with a copy of this store
     }
-    bool is_wanted = c->wanted == 0 || c->wanted == c->who.id;
-    if ((!c->has_dialled && !greet(c)) || (drop == WIRE_DROPS && is_wanted && !prove(c, hello))) {
+    bool is_wanted = c->wanted == 0 || c->wanted == c->remote.id;
+    if ((!c->is_initiator && !greet(c)) || (drop == MESH_DROPS && is_wanted && !prove(c, hello))) {
         break_off(c);
         return;
     }
     conn_flush(c);
-    if (drop != WIRE_DROPS || !is_wanted) {
-        conn_end(c, drop, "another member is there");
-    } else if (c->state != CONN_ENDED) {
-        c->state = CONN_HEARS;
+    if (drop != MESH_DROPS || !is_wanted) {
+        conn_close(c, drop, "another member is there");
+    } else if (c->state != CONN_CLOSED) {
+        c->state = CONN_AWAIT_HEADER;
     }
 }
 
@@ -188,15 +188,15 @@ static size_t size_of_piece(void *context, const uint8_t *bytes, size_t len)
 {
     const struct conn *c = context;
     switch (c->state) {
-    case CONN_GREETS:
-        return channel_is_hello(bytes, len) ? HELLO_BYTES : 0;
-    case CONN_HEARS:
-        return HEADER_BYTES;
-    case CONN_PROVES:
-    case CONN_STANDS:
-        return channel_record_size(bytes, len);
-    case CONN_DIALS:
-    case CONN_ENDED:
+    case CONN_AWAIT_HELLO:
+        return secure_channel_is_hello(bytes, len) ? HANDSHAKE_HELLO_BYTES : 0;
+    case CONN_AWAIT_HEADER:
+        return STREAM_HEADER_BYTES;
+    case CONN_AWAIT_AUTH:
+    case CONN_ESTABLISHED:
+        return secure_channel_record_size(bytes, len);
+    case CONN_CONNECTING:
+    case CONN_CLOSED:
         break;
     }
     return 0;
@@ -204,16 +204,17 @@ static size_t size_of_piece(void *context, const uint8_t *bytes, size_t len)
 
 static void take_record(struct conn *c, const uint8_t *record, size_t len)
 {
-    if (!channel_open(&c->channel, record, len, c->host->opened)) {
+    if (!secure_channel_decrypt(&c->channel, record, len, c->host->decrypted)) {
         break_off(c);
         return;
     }
-    if (c->state == CONN_PROVES) {
-        c->state = CONN_STANDS;
+    if (c->state == CONN_AWAIT_AUTH) {
+        c->state = CONN_ESTABLISHED;
         c->deadline_ms = CONN_NEVER;
-        c->host->on_proven(c);
+        c->host->on_authenticated(c);
     }
-    if (c->state == CONN_STANDS && !frames_read(&c->frames, c->host->opened, len - RECORD_EXTRA)) {
+    if (c->state == CONN_ESTABLISHED &&
+        !framing_read(&c->frames, c->host->decrypted, len - RECORD_OVERHEAD)) {
         break_off(c);
     }
 }
@@ -221,42 +222,42 @@ static void take_record(struct conn *c, const uint8_t *record, size_t len)
 static bool take_piece(void *context, const uint8_t *piece, size_t len)
 {
     struct conn *c = context;
-    if (c->state == CONN_GREETS) {
+    if (c->state == CONN_AWAIT_HELLO) {
         take_hello(c, piece);
-    } else if (c->state == CONN_HEARS) {
-        channel_begin(&c->channel, piece);
-        c->state = CONN_PROVES;
+    } else if (c->state == CONN_AWAIT_HEADER) {
+        secure_channel_read_header(&c->channel, piece);
+        c->state = CONN_AWAIT_AUTH;
     } else {
         take_record(c, piece, len);
     }
-    return c->state != CONN_ENDED;
+    return c->state != CONN_CLOSED;
 }
 
 static bool take_frame(void *context, uint8_t type, const uint8_t *body, size_t len)
 {
     struct conn *c = context;
-    return c->host->on_frame(c, type, body, len) && c->state == CONN_STANDS;
+    return c->host->on_frame(c, type, body, len) && c->state == CONN_ESTABLISHED;
 }
 
 // Reads once. Returns whether more data may be available.
 static bool receive(struct conn *c)
 {
-    static const struct pieces kind = {.size = size_of_piece, .take = take_piece};
+    static const struct framing_splitter type = {.size = size_of_piece, .take = take_piece};
     uint8_t *bytes = c->host->read;
     ssize_t len = recv(c->fd, bytes, sizeof c->host->read, MSG_DONTWAIT);
     if (len < 0 && (errno == EAGAIN || errno == EINTR)) {
         return false;
     }
     if (len <= 0) {
-        conn_end(c, WIRE_DROPS, len == 0 ? "closed by the other end" : strerror(errno));
+        conn_close(c, MESH_DROPS, len == 0 ? "closed by the other end" : strerror(errno));
         return false;
     }
-    if (!pieces_read(&kind, c, &c->begun, bytes, (size_t)len)) {
+    if (!framing_split(&type, c, &c->partial, bytes, (size_t)len)) {
         break_off(c);
     }
-    buffer_settle(&c->begun);
-    buffer_settle(&c->frames.begun);
-    return c->state != CONN_ENDED && (size_t)len == sizeof c->host->read;
+    buffer_trim(&c->partial);
+    buffer_trim(&c->frames.partial);
+    return c->state != CONN_CLOSED && (size_t)len == sizeof c->host->read;
 }
 
 // --- Socket events and setup ---------------------------------------------------------------------
@@ -271,31 +272,31 @@ static int error_of(const struct conn *c)
 
 static void greet_first(struct conn *c)
 {
-    c->state = CONN_GREETS;
-    c->deadline_ms = conn_now_ms() + c->host->patience_ms;
+    c->state = CONN_AWAIT_HELLO;
+    c->deadline_ms = conn_now_ms() + c->host->ack_timeout_ms;
     if (greet(c)) {
         conn_flush(c);
     } else {
-        conn_end(c, WIRE_DROPS, "no memory");
+        conn_close(c, MESH_DROPS, "no memory");
     }
 }
 
 static void on_events(uv_poll_t *poll, int status, int events)
 {
     struct conn *c = poll->data;
-    int error = status < 0 || c->state == CONN_DIALS ? error_of(c) : 0;
+    int error = status < 0 || c->state == CONN_CONNECTING ? error_of(c) : 0;
     if (status < 0 || error != 0) {
         // A stopping leader's last frame names its successor, and a reset may follow it.
-        while (c->state == CONN_STANDS && receive(c)) {
+        while (c->state == CONN_ESTABLISHED && receive(c)) {
         }
-        conn_end(c, WIRE_DROPS, strerror(error));
-    } else if (c->state == CONN_DIALS) {
+        conn_close(c, MESH_DROPS, strerror(error));
+    } else if (c->state == CONN_CONNECTING) {
         greet_first(c);
     } else if ((events & UV_READABLE) != 0) {
         for (int i = 0; i < READS_A_ROUND && receive(c); i++) {
         }
     }
-    if ((events & UV_WRITABLE) != 0 && c->state != CONN_ENDED) {
+    if ((events & UV_WRITABLE) != 0 && c->state != CONN_CLOSED) {
         conn_flush(c);
     }
 }
@@ -336,7 +337,7 @@ struct conn *conn_accept(struct conn_host *host, int fd, const struct place *pla
 {
     struct conn *c = new_conn(host, fd, place);
     if (c != NULL) {
-        c->state = CONN_GREETS;
+        c->state = CONN_AWAIT_HELLO;
         c->deadline_ms = conn_now_ms() + limit_ms;
         watch(c, UV_READABLE);
     }
@@ -358,11 +359,11 @@ struct conn *conn_dial(struct conn_host *host, const struct place *place, uint64
     }
     struct conn *c = new_conn(host, fd, place);
     if (c != NULL) {
-        c->state = CONN_DIALS;
-        c->has_dialled = true;
+        c->state = CONN_CONNECTING;
+        c->is_initiator = true;
         c->wanted = wanted;
         // A short connect timeout makes sure that a host that comes back is retried soon.
-        c->deadline_ms = conn_now_ms() + host->patience_ms / 2;
+        c->deadline_ms = conn_now_ms() + host->ack_timeout_ms / 2;
         watch(c, UV_WRITABLE);
     }
     return c;

@@ -12,34 +12,34 @@ static size_t size_of_frame(void *context, const uint8_t *bytes, size_t len)
 {
     (void)context;
     if (len < LENGTH_BYTES) {
-        return FRAME_HEAD_BYTES;
+        return FRAME_HEADER_BYTES;
     }
     uint64_t body = number_get(bytes, LENGTH_BYTES);
-    return body <= WIRE_FRAME_MAX ? FRAME_HEAD_BYTES + (size_t)body : 0;
+    return body <= MESH_FRAME_MAX ? FRAME_HEADER_BYTES + (size_t)body : 0;
 }
 
 static bool take_frame(void *context, const uint8_t *frame, size_t len)
 {
-    const struct frames *frames = context;
-    return frames->on_frame(frames->context, frame[LENGTH_BYTES], frame + FRAME_HEAD_BYTES,
-                            len - FRAME_HEAD_BYTES);
+    const struct frame_reader *frames = context;
+    return frames->on_frame(frames->context, frame[LENGTH_BYTES], frame + FRAME_HEADER_BYTES,
+                            len - FRAME_HEADER_BYTES);
 }
 
-bool frames_read(struct frames *frames, const uint8_t *bytes, size_t len)
+bool framing_read(struct frame_reader *frames, const uint8_t *bytes, size_t len)
 {
-    static const struct pieces kind = {.size = size_of_frame, .take = take_frame};
-    return pieces_read(&kind, frames, &frames->begun, bytes, len);
+    static const struct framing_splitter type = {.size = size_of_frame, .take = take_frame};
+    return framing_split(&type, frames, &frames->partial, bytes, len);
 }
 
-bool frames_write(struct buffer *to, uint8_t type, const uv_buf_t *parts, size_t count, size_t len)
+bool framing_write(struct buffer *to, uint8_t type, const uv_buf_t *parts, size_t count, size_t len)
 {
-    uint8_t *frame = buffer_extend(to, FRAME_HEAD_BYTES + len);
+    uint8_t *frame = buffer_extend(to, FRAME_HEADER_BYTES + len);
     if (frame == NULL) {
         return false;
     }
     number_put(frame, len, LENGTH_BYTES);
     frame[LENGTH_BYTES] = type;
-    frame += FRAME_HEAD_BYTES;
+    frame += FRAME_HEADER_BYTES;
     for (size_t i = 0; i < count; i++) {
         if (parts[i].len > 0) {
             memcpy(frame, parts[i].base, parts[i].len);

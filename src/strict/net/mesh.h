@@ -1,44 +1,44 @@
 // SPDX-License-Identifier: MIT
 // The connection mesh of a strict group: one connection per pair of members, which carries frames
 // over TCP or Unix sockets, encrypted with libsodium. Call all functions in the loop's thread;
-// callbacks may call them too. Callbacks never run from within a call, except wire_set_cluster()
-// and wire_flush().
-#ifndef STRICT_WIRE_H
-#define STRICT_WIRE_H
+// callbacks may call them too. Callbacks never run from within a call, except mesh_set_cluster()
+// and mesh_flush().
+#ifndef STRICT_NET_MESH_H
+#define STRICT_NET_MESH_H
 
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <uv.h>
 
-struct wire;
+struct mesh;
 
 enum {
-    WIRE_FRAME_MAX = 1024 * 1024,     // the maximum size of a frame body, in bytes
-    WIRE_QUEUE_MAX = 4 * 1024 * 1024, // the maximum of queued bytes per member
-    WIRE_KEY_BYTES = 32,
+    MESH_FRAME_MAX = 1024 * 1024,     // the maximum size of a frame body, in bytes
+    MESH_QUEUE_MAX = 4 * 1024 * 1024, // the maximum of queued bytes per member
+    MESH_KEY_BYTES = 32,
 };
 
 // Why this end has rejected a connection. Each reason is counted, and logged once a minute.
-enum wire_drop {
-    WIRE_DROP_KEY,     // the peer's key is wrong or missing
-    WIRE_DROP_FOREIGN, // the peer belongs to another cluster
-    WIRE_DROP_VERSION, // the peer uses another protocol version
-    WIRE_DROP_BROKEN,  // the data is not a hello, or is oversized, forged or out of order
-    WIRE_DROP_SLOW,    // the peer did not authenticate within 5 s
-    WIRE_DROP_MANY,    // evicted by 64 newer unauthenticated connections
-    WIRE_DROPS,
+enum mesh_drop {
+    MESH_DROP_KEY,     // the peer's key is wrong or missing
+    MESH_DROP_FOREIGN, // the peer belongs to another cluster
+    MESH_DROP_VERSION, // the peer uses another protocol version
+    MESH_DROP_BROKEN,  // the data is not a hello, or is oversized, forged or out of order
+    MESH_DROP_SLOW,    // the peer did not authenticate within 5 s
+    MESH_DROP_MANY,    // evicted by 64 newer unauthenticated connections
+    MESH_DROPS,
 };
 
-struct wire_config {
+struct mesh_config {
     uv_loop_t *loop;
     uint64_t id;        // this member's id; never 0
     uint64_t cluster;   // 0: no cluster yet, so peers of any cluster are accepted
-    const uint8_t *key; // WIRE_KEY_BYTES, copied. NULL allows only loopback and Unix sockets
+    const uint8_t *key; // MESH_KEY_BYTES, copied. NULL allows only loopback and Unix sockets
     const char *listen; // "ADDRESS:PORT", "[IPV6]:PORT" (port 0: any), "unix:PATH"
     // A connection is reopened if the peer's host acknowledges no data for this long. Also bounds
     // the reconnect backoff. 0 selects 1,000; the minimum is 300.
-    uint32_t patience_ms;
+    uint32_t ack_timeout_ms;
     void *context;
     // A connection is established. `cluster` is 0 if the peer had no cluster when it connected.
     void (*on_up)(void *context, uint64_t id, uint64_t cluster);
@@ -46,7 +46,7 @@ struct wire_config {
     // as on_down followed by on_up.
     void (*on_down)(void *context, uint64_t id);
     // Receives a frame. `body` is borrowed. Returning false rejects the frame, which closes the
-    // connection as WIRE_DROP_BROKEN.
+    // connection as MESH_DROP_BROKEN.
     bool (*on_frame)(void *context, uint64_t from, uint8_t type, const uint8_t *body, size_t len);
     // A member of another cluster, with the same key, was rejected. Called for each attempt.
     void (*on_foreign)(void *context, uint64_t id, uint64_t cluster);
@@ -55,45 +55,46 @@ struct wire_config {
 };
 
 // Starts listening. Returns 0, or -1 with a message in `why`.
-int wire_new(struct wire **wire, const struct wire_config *config, char *why, size_t why_size);
+int mesh_new(struct mesh **mesh, const struct mesh_config *config, char *why, size_t why_size);
 
 // Returns the listening endpoint, with the port that was actually bound.
-const char *wire_place(const struct wire *wire);
+const char *mesh_endpoint(const struct mesh *mesh);
 
 // Sets this member's cluster id. Connections whose peer has not named that cluster are closed and
 // reopened, so that both ends learn the id.
-void wire_set_cluster(struct wire *wire, uint64_t cluster);
+void mesh_set_cluster(struct mesh *mesh, uint64_t cluster);
 
-// Sets a member's endpoints, in the format of wire_place(). They are dialled in turn until a
+// Sets a member's endpoints, in the format of mesh_endpoint(). They are dialled in turn until a
 // connection is established, and again after each loss. The member with the lower id dials at once;
-// the other dials after twice `patience_ms` without a connection. Call it for each new announcement
-// of the member, because that resets the backoff.
-void wire_know(struct wire *wire, uint64_t id, const char *const *places, size_t count);
+// the other dials after twice `ack_timeout_ms` without a connection. Call it for each new
+// announcement of the member, because that resets the backoff.
+void mesh_set_endpoints(struct mesh *mesh, uint64_t id, const char *const *endpoints, size_t count);
 
 // Closes the connection to a member and stops dialling it. The member may still connect.
-void wire_forget(struct wire *wire, uint64_t id);
+void mesh_forget(struct mesh *mesh, uint64_t id);
 
-bool wire_is_up(const struct wire *wire, uint64_t id);
+bool mesh_is_up(const struct mesh *mesh, uint64_t id);
 // Returns the cluster that the peer has named, or 0 if it has none or is not connected.
-uint64_t wire_cluster(const struct wire *wire, uint64_t id);
+uint64_t mesh_cluster(const struct mesh *mesh, uint64_t id);
 
 // Queues a frame whose body is a copy of the `count` parts. Returns false if there is no connection
 // or the queue is full. The frames of one loop iteration leave in one write.
-bool wire_send(struct wire *wire, uint64_t to, uint8_t type, const uv_buf_t *parts, size_t count);
-size_t wire_waiting(const struct wire *wire, uint64_t to); // bytes not yet passed to the kernel
-void wire_flush(struct wire *wire); // writes queued frames now; call it before wire_free()
+bool mesh_send(struct mesh *mesh, uint64_t to, uint8_t type, const uv_buf_t *parts, size_t count);
+size_t mesh_queued_bytes(const struct mesh *mesh,
+                         uint64_t to); // bytes not yet passed to the kernel
+void mesh_flush(struct mesh *mesh);    // writes queued frames now; call it before mesh_free()
 
-uint64_t wire_dropped(const struct wire *wire, enum wire_drop drop);
-const char *wire_drop_name(enum wire_drop drop); // a one-word name for status output
+uint64_t mesh_dropped(const struct mesh *mesh, enum mesh_drop drop);
+const char *mesh_drop_name(enum mesh_drop drop); // a one-word name for status output
 
 // Closes all connections and the listener. The only later callback is `on_closed`, from the loop,
 // once all handles are closed.
-void wire_free(struct wire *wire, void (*on_closed)(void *context));
+void mesh_free(struct mesh *mesh, void (*on_closed)(void *context));
 
 struct place;
 // Parses a listening endpoint. Returns false, with a message in `why`, if the endpoint is invalid
 // or requires a key.
-bool wire_read_place(struct place *place, const char *text, bool has_key, char *why,
-                     size_t why_size);
+bool mesh_parse_endpoint(struct place *place, const char *text, bool has_key, char *why,
+                         size_t why_size);
 
 #endif

@@ -7,7 +7,7 @@
 #include <string.h>
 
 // Binary search. Returns the position of `id`, or the position at which to insert it.
-static size_t find_place(const struct peers *peers, uint64_t id)
+static size_t find_place(const struct mesh_peers *peers, uint64_t id)
 {
     size_t from = 0, to = peers->count;
     while (from < to) {
@@ -21,16 +21,16 @@ static size_t find_place(const struct peers *peers, uint64_t id)
     return from;
 }
 
-struct peer *peers_find(const struct peers *peers, uint64_t id)
+struct mesh_peer *mesh_peers_find(const struct mesh_peers *peers, uint64_t id)
 {
     size_t at = find_place(peers, id);
     return at < peers->count && peers->list[at]->id == id ? peers->list[at] : NULL;
 }
 
-struct peer *peers_add(struct peers *peers, uint64_t id)
+struct mesh_peer *mesh_peers_add(struct mesh_peers *peers, uint64_t id)
 {
-    struct peer *peer = peers_find(peers, id);
-    if (peer != NULL || peers->count == PEERS_MAX) {
+    struct mesh_peer *peer = mesh_peers_find(peers, id);
+    if (peer != NULL || peers->count == MESH_PEERS_MAX) {
         return peer;
     }
     peer = calloc(1, sizeof *peer);
@@ -38,7 +38,7 @@ struct peer *peers_add(struct peers *peers, uint64_t id)
         return NULL;
     }
     size_t at = find_place(peers, id);
-    struct peer **list = peers->list;
+    struct mesh_peer **list = peers->list;
     memmove(list + at + 1, list + at, (peers->count - at) * sizeof *list);
     peers->list[at] = peer;
     peers->count++;
@@ -47,22 +47,22 @@ struct peer *peers_add(struct peers *peers, uint64_t id)
     return peer;
 }
 
-static void free_peer(struct peer *peer)
+static void free_peer(struct mesh_peer *peer)
 {
-    free(peer->places);
+    free(peer->endpoints);
     free(peer);
 }
 
-void peers_remove(struct peers *peers, const struct peer *peer)
+void mesh_peers_remove(struct mesh_peers *peers, const struct mesh_peer *peer)
 {
     size_t at = find_place(peers, peer->id);
-    struct peer **list = peers->list;
+    struct mesh_peer **list = peers->list;
     free_peer(list[at]);
     peers->count--;
     memmove(list + at, list + at + 1, (peers->count - at) * sizeof *list);
 }
 
-void peers_free(struct peers *peers)
+void mesh_peers_free(struct mesh_peers *peers)
 {
     while (peers->count > 0) {
         free_peer(peers->list[--peers->count]);

@@ -8,25 +8,25 @@ static size_t smaller(size_t a, size_t b)
 }
 
 // Appends the missing bytes to the partial piece, and delivers the piece once it is complete.
-static bool complete(const struct pieces *pieces, void *context, struct buffer *begun,
+static bool complete(const struct framing_splitter *pieces, void *context, struct buffer *partial,
                      const uint8_t **bytes, size_t *len)
 {
     for (;;) {
-        size_t there = buffer_len(begun);
-        size_t size = pieces->size(context, buffer_front(begun), there);
+        size_t there = buffer_len(partial);
+        size_t size = pieces->size(context, buffer_front(partial), there);
         if (size == 0) {
             return false;
         }
         if (size <= there) {
-            bool goes_on = pieces->take(context, buffer_front(begun), size);
-            buffer_take(begun, size);
+            bool goes_on = pieces->take(context, buffer_front(partial), size);
+            buffer_consume(partial, size);
             return goes_on;
         }
         size_t more = smaller(size - there, *len);
         if (more == 0) {
             return true;
         }
-        if (!buffer_add(begun, *bytes, more)) {
+        if (!buffer_add(partial, *bytes, more)) {
             return false;
         }
         *bytes += more;
@@ -34,16 +34,16 @@ static bool complete(const struct pieces *pieces, void *context, struct buffer *
     }
 }
 
-bool pieces_read(const struct pieces *pieces, void *context, struct buffer *begun,
-                 const uint8_t *bytes, size_t len)
+bool framing_split(const struct framing_splitter *pieces, void *context, struct buffer *partial,
+                   const uint8_t *bytes, size_t len)
 {
-    if (buffer_len(begun) > 0 && !complete(pieces, context, begun, &bytes, &len)) {
+    if (buffer_len(partial) > 0 && !complete(pieces, context, partial, &bytes, &len)) {
         return false;
     }
     while (len > 0) {
         size_t size = pieces->size(context, bytes, len);
         if (size > len) {
-            return buffer_add(begun, bytes, len);
+            return buffer_add(partial, bytes, len);
         }
         if (size == 0 || !pieces->take(context, bytes, size)) {
             return false;

@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: MIT
 // Reassembles self-delimiting pieces from a byte stream. Each piece is delivered whole, and is
 // copied only if it spans several reads.
-#ifndef STRICT_PIECES_H
-#define STRICT_PIECES_H
+#ifndef STRICT_NET_PIECES_H
+#define STRICT_NET_PIECES_H
 
 #include "os/buffer.h"
 
-struct pieces {
+struct framing_splitter {
     // Returns the length of the piece that starts with `bytes`: more than `len` if more bytes are
     // needed to tell, or 0 if the bytes are invalid.
     size_t (*size)(void *context, const uint8_t *bytes, size_t len);
@@ -15,7 +15,7 @@ struct pieces {
 
 // Consumes bytes and stores an incomplete last piece in `begun`. Returns false if the stream must
 // end: a piece is invalid, `take` has returned false, or memory has run out.
-bool pieces_read(const struct pieces *pieces, void *context, struct buffer *begun,
-                 const uint8_t *bytes, size_t len);
+bool framing_split(const struct framing_splitter *pieces, void *context, struct buffer *partial,
+                   const uint8_t *bytes, size_t len);
 
 #endif

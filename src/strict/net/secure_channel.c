@@ -14,7 +14,7 @@ enum {
     LIFE_AT = 24,
     KEY_AT = 32,
     TAG_AT = 64,
-    TAG_BYTES = HELLO_BYTES - TAG_AT,
+    TAG_BYTES = HANDSHAKE_HELLO_BYTES - TAG_AT,
     THIS_VERSION = 1,
     LENGTH_BYTES = 4,
 };
@@ -24,39 +24,41 @@ static const char magic[] = "actwire";
 
 // --- Hellos --------------------------------------------------------------------------------------
 
-void channel_greet(struct channel *c, const struct identity *own, const uint8_t *key)
+void secure_channel_write_hello(struct secure_channel *c, const struct identity *local,
+                                const uint8_t *key)
 {
     uint8_t *hello = c->hello;
     memcpy(hello, magic, MAGIC_BYTES);
     hello[VERSION_AT] = THIS_VERSION;
-    number_put(hello + CLUSTER_AT, own->cluster, 8);
-    number_put(hello + ID_AT, own->id, 8);
-    number_put(hello + LIFE_AT, own->life, 8);
+    number_put(hello + CLUSTER_AT, local->cluster, 8);
+    number_put(hello + ID_AT, local->id, 8);
+    number_put(hello + LIFE_AT, local->incarnation, 8);
     crypto_box_keypair(hello + KEY_AT, c->secret);
-    crypto_generichash(hello + TAG_AT, TAG_BYTES, hello, TAG_AT, key, WIRE_KEY_BYTES);
+    crypto_generichash(hello + TAG_AT, TAG_BYTES, hello, TAG_AT, key, MESH_KEY_BYTES);
 }
 
-bool channel_is_hello(const uint8_t *bytes, size_t len)
+bool secure_channel_is_hello(const uint8_t *bytes, size_t len)
 {
     return memcmp(bytes, magic, len < MAGIC_BYTES ? len : MAGIC_BYTES) == 0;
 }
 
-enum wire_drop channel_read_hello(const uint8_t *hello, const uint8_t *key, struct identity *who)
+enum mesh_drop secure_channel_read_hello(const uint8_t *hello, const uint8_t *key,
+                                         struct identity *remote)
 {
     uint8_t tag[TAG_BYTES];
     if (hello[VERSION_AT] != THIS_VERSION) {
-        return WIRE_DROP_VERSION;
+        return MESH_DROP_VERSION;
     }
-    crypto_generichash(tag, TAG_BYTES, hello, TAG_AT, key, WIRE_KEY_BYTES);
+    crypto_generichash(tag, TAG_BYTES, hello, TAG_AT, key, MESH_KEY_BYTES);
     if (sodium_memcmp(tag, hello + TAG_AT, TAG_BYTES) != 0) {
-        return WIRE_DROP_KEY;
+        return MESH_DROP_KEY;
     }
-    *who = (struct identity){
+    *remote = (struct identity){
         .cluster = number_get(hello + CLUSTER_AT, 8),
         .id = number_get(hello + ID_AT, 8),
-        .life = number_get(hello + LIFE_AT, 8),
+        .incarnation = number_get(hello + LIFE_AT, 8),
     };
-    return who->id != 0 ? WIRE_DROPS : WIRE_DROP_BROKEN;
+    return remote->id != 0 ? MESH_DROPS : MESH_DROP_BROKEN;
 }
 
 // --- Keys ----------------------------------------------------------------------------------------
@@ -71,32 +73,32 @@ static void derive(const uint8_t *secret, const uint8_t *of_dialler, const uint8
                    const uint8_t *key, struct keys *keys)
 {
     crypto_generichash_state state;
-    crypto_generichash_init(&state, key, WIRE_KEY_BYTES, sizeof *keys);
+    crypto_generichash_init(&state, key, MESH_KEY_BYTES, sizeof *keys);
     crypto_generichash_update(&state, secret, crypto_scalarmult_BYTES);
-    crypto_generichash_update(&state, of_dialler, HELLO_BYTES);
-    crypto_generichash_update(&state, of_listener, HELLO_BYTES);
+    crypto_generichash_update(&state, of_dialler, HANDSHAKE_HELLO_BYTES);
+    crypto_generichash_update(&state, of_listener, HANDSHAKE_HELLO_BYTES);
     crypto_generichash_final(&state, (uint8_t *)keys, sizeof *keys);
 }
 
-bool channel_meet(struct channel *c, const uint8_t *hello, bool has_dialled, const uint8_t *key,
-                  uint8_t header[HEADER_BYTES])
+bool secure_channel_derive_keys(struct secure_channel *c, const uint8_t *hello, bool is_initiator,
+                                const uint8_t *key, uint8_t header[STREAM_HEADER_BYTES])
 {
     struct keys keys;
     uint8_t secret[crypto_scalarmult_BYTES];
     if (crypto_scalarmult(secret, c->secret, hello + KEY_AT) != 0) {
         return false;
     }
-    derive(secret, has_dialled ? c->hello : hello, has_dialled ? hello : c->hello, key, &keys);
+    derive(secret, is_initiator ? c->hello : hello, is_initiator ? hello : c->hello, key, &keys);
     crypto_secretstream_xchacha20poly1305_init_push(
-        &c->out, header, has_dialled ? keys.of_dialler : keys.of_listener);
-    memcpy(c->key_in, has_dialled ? keys.of_listener : keys.of_dialler, sizeof c->key_in);
+        &c->out, header, is_initiator ? keys.of_dialler : keys.of_listener);
+    memcpy(c->key_in, is_initiator ? keys.of_listener : keys.of_dialler, sizeof c->key_in);
     sodium_memzero(&keys, sizeof keys);
     sodium_memzero(secret, sizeof secret);
     sodium_memzero(c->secret, sizeof c->secret);
     return true;
 }
 
-void channel_begin(struct channel *c, const uint8_t header[HEADER_BYTES])
+void secure_channel_read_header(struct secure_channel *c, const uint8_t header[STREAM_HEADER_BYTES])
 {
     crypto_secretstream_xchacha20poly1305_init_pull(&c->in, header, c->key_in);
     sodium_memzero(c->key_in, sizeof c->key_in);
@@ -104,23 +106,25 @@ void channel_begin(struct channel *c, const uint8_t header[HEADER_BYTES])
 
 // --- Records -------------------------------------------------------------------------------------
 
-size_t channel_record_size(const uint8_t *bytes, size_t len)
+size_t secure_channel_record_size(const uint8_t *bytes, size_t len)
 {
     if (len < LENGTH_BYTES) {
-        return RECORD_EXTRA;
+        return RECORD_OVERHEAD;
     }
     uint64_t size = LENGTH_BYTES + number_get(bytes, LENGTH_BYTES);
-    return size >= RECORD_EXTRA && size <= RECORD_MAX ? (size_t)size : 0;
+    return size >= RECORD_OVERHEAD && size <= RECORD_MAX ? (size_t)size : 0;
 }
 
-void channel_seal(struct channel *c, const uint8_t *bytes, size_t len, uint8_t *record)
+void secure_channel_encrypt(struct secure_channel *c, const uint8_t *bytes, size_t len,
+                            uint8_t *record)
 {
-    number_put(record, len + RECORD_EXTRA - LENGTH_BYTES, LENGTH_BYTES);
+    number_put(record, len + RECORD_OVERHEAD - LENGTH_BYTES, LENGTH_BYTES);
     crypto_secretstream_xchacha20poly1305_push(&c->out, record + LENGTH_BYTES, NULL, bytes, len,
                                                NULL, 0, 0);
 }
 
-bool channel_open(struct channel *c, const uint8_t *record, size_t len, uint8_t *bytes)
+bool secure_channel_decrypt(struct secure_channel *c, const uint8_t *record, size_t len,
+                            uint8_t *bytes)
 {
     unsigned char tag;
     return crypto_secretstream_xchacha20poly1305_pull(

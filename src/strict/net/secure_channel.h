@@ -10,50 +10,56 @@
 // The stream keys are a BLAKE2b hash of the X25519 secret and both hellos, keyed with the group
 // key. A replayed or reflected hello therefore gets a response but yields no usable key. The
 // contents of a hello are trusted only after the first record has been authenticated.
-#ifndef STRICT_CHANNEL_H
-#define STRICT_CHANNEL_H
+#ifndef STRICT_NET_SECURE_CHANNEL_H
+#define STRICT_NET_SECURE_CHANNEL_H
 
 #include "mesh.h"
 
 #include <sodium.h>
 
 enum {
-    HELLO_BYTES = 80,
-    HEADER_BYTES = crypto_secretstream_xchacha20poly1305_HEADERBYTES,
-    RECORD_MAX = 64 * 1024,                                          // includes RECORD_EXTRA
-    RECORD_EXTRA = 4 + crypto_secretstream_xchacha20poly1305_ABYTES, // length and MAC
+    HANDSHAKE_HELLO_BYTES = 80,
+    STREAM_HEADER_BYTES = crypto_secretstream_xchacha20poly1305_HEADERBYTES,
+    RECORD_MAX = 64 * 1024,                                             // includes RECORD_OVERHEAD
+    RECORD_OVERHEAD = 4 + crypto_secretstream_xchacha20poly1305_ABYTES, // length and MAC
 };
 
 struct identity {
     uint64_t cluster, id;
-    uint64_t life; // the incarnation: random for each process
+    uint64_t incarnation; // the incarnation: random for each process
 };
 
-struct channel {
-    uint8_t hello[HELLO_BYTES]; // this member's hello
+struct secure_channel {
+    uint8_t hello[HANDSHAKE_HELLO_BYTES]; // this member's hello
     uint8_t secret[crypto_box_SECRETKEYBYTES];
     uint8_t key_in[crypto_secretstream_xchacha20poly1305_KEYBYTES];
     crypto_secretstream_xchacha20poly1305_state in, out;
 };
 
 // Generates an ephemeral key pair and writes channel->hello.
-void channel_greet(struct channel *channel, const struct identity *own, const uint8_t *key);
+void secure_channel_write_hello(struct secure_channel *channel, const struct identity *local,
+                                const uint8_t *key);
 
-bool channel_is_hello(const uint8_t *bytes, size_t len); // checks the magic, even if partial
-// Verifies and parses the peer's hello. Returns the reason to reject it, or WIRE_DROPS if valid.
-enum wire_drop channel_read_hello(const uint8_t *hello, const uint8_t *key, struct identity *who);
+bool secure_channel_is_hello(const uint8_t *bytes, size_t len); // checks the magic, even if partial
+// Verifies and parses the peer's hello. Returns the reason to reject it, or MESH_DROPS if valid.
+enum mesh_drop secure_channel_read_hello(const uint8_t *hello, const uint8_t *key,
+                                         struct identity *remote);
 
 // Derives the stream keys from both hellos, and writes the header of the outgoing stream. Returns
 // false if the peer's X25519 key is invalid.
-bool channel_meet(struct channel *channel, const uint8_t *hello, bool has_dialled,
-                  const uint8_t *key, uint8_t header[HEADER_BYTES]);
+bool secure_channel_derive_keys(struct secure_channel *channel, const uint8_t *hello,
+                                bool is_initiator, const uint8_t *key,
+                                uint8_t header[STREAM_HEADER_BYTES]);
 // Starts the incoming stream with the peer's header.
-void channel_begin(struct channel *channel, const uint8_t header[HEADER_BYTES]);
+void secure_channel_read_header(struct secure_channel *channel,
+                                const uint8_t header[STREAM_HEADER_BYTES]);
 
-size_t channel_record_size(const uint8_t *bytes, size_t len); // see pieces.size
-// Encrypts `len` bytes into a record of `len` + RECORD_EXTRA bytes.
-void channel_seal(struct channel *channel, const uint8_t *bytes, size_t len, uint8_t *record);
+size_t secure_channel_record_size(const uint8_t *bytes, size_t len); // see pieces.size
+// Encrypts `len` bytes into a record of `len` + RECORD_OVERHEAD bytes.
+void secure_channel_encrypt(struct secure_channel *channel, const uint8_t *bytes, size_t len,
+                            uint8_t *record);
 // Decrypts a record. Returns false if it is forged, corrupted or out of order.
-bool channel_open(struct channel *channel, const uint8_t *record, size_t len, uint8_t *bytes);
+bool secure_channel_decrypt(struct secure_channel *channel, const uint8_t *record, size_t len,
+                            uint8_t *bytes);
 
 #endif

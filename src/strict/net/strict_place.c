@@ -133,10 +133,10 @@ static bool remove_dead(const struct place *place)
     if (place->address.ss_family != AF_UNIX) {
         return false;
     }
-    struct stat about;
+    struct stat metadata;
     const char *path = ((const struct sockaddr_un *)&place->address)->sun_path;
     int fd = open_socket(place);
-    bool is_dead = fd >= 0 && lstat(path, &about) == 0 && S_ISSOCK(about.st_mode) &&
+    bool is_dead = fd >= 0 && lstat(path, &metadata) == 0 && S_ISSOCK(metadata.st_mode) &&
                    connect(fd, (const struct sockaddr *)&place->address, place->len) != 0 &&
                    errno == ECONNREFUSED;
     if (fd >= 0) {

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Member endpoints: "ADDRESS:PORT", "[IPV6]:PORT" or "unix:PATH".
-#ifndef STRICT_PLACE_H
-#define STRICT_PLACE_H
+#ifndef STRICT_NET_STRICT_PLACE_H
+#define STRICT_NET_STRICT_PLACE_H
 
 #include <stdbool.h>
 #include <sys/socket.h>

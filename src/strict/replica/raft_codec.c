@@ -14,7 +14,7 @@ static void write_head(uint8_t *to, const struct raft_message *m)
     const uint64_t numbers[] = {m->term,   m->index, m->index_term,        m->index_hint,
                                 m->commit, m->from,  (uint64_t)m->round_ns};
     to[0] = (uint8_t)m->type;
-    to[1] = (uint8_t)((m->ok ? FLAG_OK : 0) | (m->pre ? FLAG_PRE : 0) |
+    to[1] = (uint8_t)((m->ok ? FLAG_OK : 0) | (m->is_pre_vote ? FLAG_PRE : 0) |
                       (m->by_transfer ? FLAG_BY_TRANSFER : 0));
     for (int i = 0; i < 7; i++) {
         number_put(to + 2 + 8 * i, numbers[i], 8);
@@ -24,20 +24,21 @@ static void write_head(uint8_t *to, const struct raft_message *m)
 
 static bool write_entry(struct buffer *to, const struct raft_entry *entry)
 {
-    uint8_t *at = buffer_extend(to, LETTER_ENTRY_BYTES + entry->len);
+    uint8_t *at = buffer_extend(to, RAFT_CODEC_ENTRY_BYTES + entry->len);
     if (at == NULL) {
         return false;
     }
     number_put(at, entry->term, 8);
-    at[8] = (uint8_t)entry->kind;
+    at[8] = (uint8_t)entry->type;
     number_put(at + 9, entry->len, 4);
     if (entry->len > 0) {
-        memcpy(at + LETTER_ENTRY_BYTES, entry->data, entry->len);
+        memcpy(at + RAFT_CODEC_ENTRY_BYTES, entry->data, entry->len);
     }
     return true;
 }
 
-bool letter_write(struct buffer *to, const struct raft *raft, const struct raft_message *message)
+bool raft_codec_encode(struct buffer *to, const struct raft *raft,
+                       const struct raft_message *message)
 {
     uint8_t *head = buffer_extend(to, HEAD_BYTES);
     if (head == NULL) {
@@ -63,7 +64,7 @@ static void read_head(struct raft_message *m, const uint8_t *bytes)
     *m = (struct raft_message){
         .type = (enum raft_message_type)bytes[0],
         .ok = (bytes[1] & FLAG_OK) != 0,
-        .pre = (bytes[1] & FLAG_PRE) != 0,
+        .is_pre_vote = (bytes[1] & FLAG_PRE) != 0,
         .by_transfer = (bytes[1] & FLAG_BY_TRANSFER) != 0,
         .term = numbers[0],
         .index = numbers[1],
@@ -75,21 +76,21 @@ static void read_head(struct raft_message *m, const uint8_t *bytes)
     };
 }
 
-static bool has_room(struct raft_entry **entries, uint32_t *room, uint32_t count)
+static bool has_room(struct raft_entry **entries, uint32_t *capacity, uint32_t count)
 {
-    if (count <= *room) {
+    if (count <= *capacity) {
         return true;
     }
     struct raft_entry *more = realloc(*entries, count * sizeof **entries);
     if (more != NULL) {
         *entries = more;
-        *room = count;
+        *capacity = count;
     }
     return more != NULL;
 }
 
-bool letter_read(struct raft_message *message, struct raft_entry **entries, uint32_t *room,
-                 const uint8_t *bytes, size_t len)
+bool raft_codec_decode(struct raft_message *message, struct raft_entry **entries,
+                       uint32_t *capacity, const uint8_t *bytes, size_t len)
 {
     if (len < HEAD_BYTES || bytes[0] >= RAFT_MESSAGE_TYPES) {
         return false;
@@ -98,28 +99,28 @@ bool letter_read(struct raft_message *message, struct raft_entry **entries, uint
     uint64_t count = number_get(bytes + HEAD_BYTES - 4, 4);
     bytes += HEAD_BYTES;
     len -= HEAD_BYTES;
-    if (count > len / LETTER_ENTRY_BYTES || !has_room(entries, room, (uint32_t)count)) {
+    if (count > len / RAFT_CODEC_ENTRY_BYTES || !has_room(entries, capacity, (uint32_t)count)) {
         return false;
     }
     for (uint32_t i = 0; i < count; i++) {
-        uint64_t data = len >= LETTER_ENTRY_BYTES ? number_get(bytes + 9, 4) : UINT64_MAX;
-        if (len < LETTER_ENTRY_BYTES || data > len - LETTER_ENTRY_BYTES ||
+        uint64_t data = len >= RAFT_CODEC_ENTRY_BYTES ? number_get(bytes + 9, 4) : UINT64_MAX;
+        if (len < RAFT_CODEC_ENTRY_BYTES || data > len - RAFT_CODEC_ENTRY_BYTES ||
             bytes[8] > RAFT_MEMBERS) {
             return false;
         }
         (*entries)[i] = (struct raft_entry){.term = number_get(bytes, 8),
-                                            .kind = (enum raft_kind)bytes[8],
+                                            .type = (enum raft_entry_type)bytes[8],
                                             .len = (uint32_t)data,
-                                            .data = bytes + LETTER_ENTRY_BYTES};
-        bytes += LETTER_ENTRY_BYTES + data;
-        len -= LETTER_ENTRY_BYTES + (size_t)data;
+                                            .data = bytes + RAFT_CODEC_ENTRY_BYTES};
+        bytes += RAFT_CODEC_ENTRY_BYTES + data;
+        len -= RAFT_CODEC_ENTRY_BYTES + (size_t)data;
     }
     message->count = (uint32_t)count;
     message->entries = *entries;
     return len == 0;
 }
 
-size_t letter_write_members(const struct raft_members *members, uint8_t *bytes)
+size_t raft_codec_encode_members(const struct raft_members *members, uint8_t *bytes)
 {
     for (uint32_t i = 0; i < members->count; i++) {
         number_put(bytes + 9 * i, members->list[i].id, 8);
@@ -128,7 +129,7 @@ size_t letter_write_members(const struct raft_members *members, uint8_t *bytes)
     return 9 * (size_t)members->count;
 }
 
-bool letter_read_members(struct raft_members *members, const uint8_t *bytes, size_t len)
+bool raft_codec_decode_members(struct raft_members *members, const uint8_t *bytes, size_t len)
 {
     members->count = 0;
     if (len % 9 != 0 || len > 9 * RAFT_MEMBERS_MAX) {

@@ -34,18 +34,18 @@ struct held {
     uint8_t body[];
 };
 
-struct member {
-    struct member_config config;
-    struct store_me me;
+struct replica {
+    struct replica_config config;
+    struct store_metadata me;
     struct raft *raft;
-    void *heads;
+    void *headers;
     uint8_t *log;
     struct raft_effects effects;
     struct objects *objects;
     uint64_t applied;
     struct store *store;
-    struct wire *wire;
-    struct shots shots;
+    struct mesh *mesh;
+    struct snapshots snapshots;
 
     bool is_writing, has_failed, is_closing, wants_snapshot;
     char why[256]; // the failure message; "" once reported
@@ -71,7 +71,7 @@ struct member {
     void *closed_context;
 };
 
-int64_t member_now_ns(void)
+int64_t replica_now_ns(void)
 {
     return boot_now_ns();
 }
@@ -82,7 +82,7 @@ static void do_nothing(uv_idle_t *idle)
 }
 
 // Schedules run() for after the loop's next I/O phase.
-static void be_due(struct member *m)
+static void be_due(struct replica *m)
 {
     if (!m->is_closing) {
         uv_idle_start(&m->stay_awake, do_nothing);
@@ -90,7 +90,7 @@ static void be_due(struct member *m)
 }
 
 // Stops the member for good. after_reading() reports the failure.
-static void fail(struct member *m, const char *why)
+static void fail(struct replica *m, const char *why)
 {
     if (!m->has_failed) {
         m->has_failed = true;
@@ -101,13 +101,13 @@ static void fail(struct member *m, const char *why)
 
 // --- Raft effects --------------------------------------------------------------------------------
 
-static void step(struct member *m, struct raft_input input);
+static void step(struct replica *m, struct raft_input input);
 
-static void send_or_hold(struct member *m, const struct raft_effect *effect)
+static void send_or_hold(struct replica *m, const struct raft_effect *effect)
 {
     uint64_t to = effect->send.message.to;
     m->letter.from = m->letter.to = 0;
-    if (!letter_write(&m->letter, m->raft, &effect->send.message)) {
+    if (!raft_codec_encode(&m->letter, m->raft, &effect->send.message)) {
         return; // Raft treats this as a lost message
     }
     size_t len = buffer_len(&m->letter);
@@ -115,7 +115,7 @@ static void send_or_hold(struct member *m, const struct raft_effect *effect)
     bool follows_events = effect->send.message.type == RAFT_TIMEOUT_NOW;
     if (effect->send.after <= m->stored_seq && STAILQ_EMPTY(&m->held) && !follows_events) {
         uv_buf_t body = uv_buf_init((char *)m->letter.bytes, (unsigned)len);
-        wire_send(m->wire, to, FRAME_RAFT, &body, 1);
+        mesh_send(m->mesh, to, FRAME_RAFT, &body, 1);
         return;
     }
     struct held *held = malloc(sizeof *held + len);
@@ -128,33 +128,33 @@ static void send_or_hold(struct member *m, const struct raft_effect *effect)
     }
 }
 
-static void send_held(struct member *m)
+static void send_held(struct replica *m)
 {
     struct held *held;
     while ((held = STAILQ_FIRST(&m->held)) != NULL && held->after <= m->stored_seq) {
         uv_buf_t body = uv_buf_init((char *)held->body, (unsigned)held->len);
-        wire_send(m->wire, held->to, FRAME_RAFT, &body, 1);
+        mesh_send(m->mesh, held->to, FRAME_RAFT, &body, 1);
         STAILQ_REMOVE_HEAD(&m->held, next);
         free(held);
     }
 }
 
-static void add_news(struct member *m, const struct raft_effect *effect)
+static void add_news(struct replica *m, const struct raft_effect *effect)
 {
     if (m->news_count == m->news_room) {
-        size_t room = m->news_room * 2 + 16;
-        struct raft_effect *news = realloc(m->news, room * sizeof *news);
+        size_t capacity = m->news_room * 2 + 16;
+        struct raft_effect *news = realloc(m->news, capacity * sizeof *news);
         if (news == NULL) {
             fail(m, "there is no memory");
             return;
         }
         m->news = news;
-        m->news_room = room;
+        m->news_room = capacity;
     }
     m->news[m->news_count++] = *effect;
 }
 
-static void apply(struct member *m)
+static void apply(struct replica *m)
 {
     if (m->applied == raft_committed(m->raft)) {
         return;
@@ -162,57 +162,57 @@ static void apply(struct member *m)
     objects_set_time(m->objects, boot_now_ns());
     while (m->applied < raft_committed(m->raft)) {
         struct raft_entry entry = raft_entry(m->raft, ++m->applied);
-        if (entry.kind == RAFT_COMMAND) {
+        if (entry.type == RAFT_COMMAND) {
             objects_apply(m->objects, m->applied, entry.data, entry.len);
         }
     }
 }
 
-static bool load(struct member *m, const uint8_t *bytes, size_t len)
+static bool load(struct replica *m, const uint8_t *bytes, size_t len)
 {
     objects_load_begin(m->objects);
     return objects_load_next(m->objects, bytes, len) && objects_load_end(m->objects);
 }
 
-static void install(struct member *m)
+static void install(struct replica *m)
 {
-    struct shots_arrival *arrival = &m->shots.arrival;
-    if (!load(m, buffer_front(&arrival->bytes), buffer_len(&arrival->bytes))) {
+    struct snapshots_incoming *incoming = &m->snapshots.incoming;
+    if (!load(m, buffer_front(&incoming->bytes), buffer_len(&incoming->bytes))) {
         fail(m, "the leader's snapshot is no state that this version knows");
         return;
     }
-    m->applied = arrival->about.index;
-    shots_install(&m->shots, &arrival->about, &arrival->bytes);
+    m->applied = incoming->metadata.index;
+    snapshots_install(&m->snapshots, &incoming->metadata, &incoming->bytes);
 }
 
-static void carry_out(struct member *m, const struct raft_effect *effect)
+static void carry_out(struct replica *m, const struct raft_effect *effect)
 {
     switch (effect->type) {
     case RAFT_SEND:
         send_or_hold(m, effect);
         return;
-    case RAFT_OFFER:
-        if (m->shots.about.index + 1 < raft_first(m->raft)) {
-            shots_outdate(&m->shots);
+    case RAFT_SEND_SNAPSHOT:
+        if (m->snapshots.metadata.index + 1 < raft_first(m->raft)) {
+            snapshots_invalidate(&m->snapshots);
         }
-        shots_offer(&m->shots, effect->id);
+        snapshots_schedule_send(&m->snapshots, effect->id);
         return;
-    case RAFT_INSTALL: // step() has already installed the snapshot
+    case RAFT_INSTALL_SNAPSHOT: // step() has already installed the snapshot
         break;
-    case RAFT_PARADOX:
+    case RAFT_SAFETY_VIOLATION:
         fail(m, effect->text);
         return;
-    case RAFT_TAG:
-        objects_lead(m->objects, raft_term(m->raft), boot_now_ns());
+    case RAFT_LEASE_ACQUIRED:
+        objects_become_leader(m->objects, raft_term(m->raft), boot_now_ns());
         break;
-    case RAFT_UNTAG:
-        objects_follow(m->objects);
+    case RAFT_LEASE_ENDED:
+        objects_become_follower(m->objects);
         break;
-    case RAFT_RENEW:
+    case RAFT_LEASE_RENEWED:
     case RAFT_LEADER:
-    case RAFT_READY:
-    case RAFT_UNREADY:
-    case RAFT_CHANGED:
+    case RAFT_READS_READY:
+    case RAFT_READS_FAILED:
+    case RAFT_MEMBERS_CHANGED:
     case RAFT_REMOVED:
         break;
     }
@@ -220,7 +220,7 @@ static void carry_out(struct member *m, const struct raft_effect *effect)
 }
 
 // Applies all committed entries before handling the other effects, so that they see current state.
-static void step(struct member *m, struct raft_input input)
+static void step(struct replica *m, struct raft_input input)
 {
     if (m->has_failed) {
         return;
@@ -228,7 +228,7 @@ static void step(struct member *m, struct raft_input input)
     input.now_ns = boot_now_ns();
     raft_step(m->raft, &input, &m->effects);
     for (uint32_t i = 0; i < m->effects.count; i++) {
-        if (m->effects.items[i].type == RAFT_INSTALL) {
+        if (m->effects.items[i].type == RAFT_INSTALL_SNAPSHOT) {
             install(m);
         }
     }
@@ -242,7 +242,7 @@ static void step(struct member *m, struct raft_input input)
 // --- Persistence ---------------------------------------------------------------------------------
 
 // Discards the log up to `index`, except for a tail that lagging members can catch up from.
-static void compact(struct member *m, uint64_t index)
+static void compact(struct replica *m, uint64_t index)
 {
     uint64_t kept = 0, first = raft_first(m->raft);
     for (uint64_t bytes = 0; index >= first && bytes < TAIL_BYTES && kept < LOG_ENTRIES / 8;
@@ -254,19 +254,19 @@ static void compact(struct member *m, uint64_t index)
     }
 }
 
-static void note_stored(struct member *m)
+static void note_stored(struct replica *m)
 {
-    bool has_snapshot = m->shots.stage == SHOTS_STORING;
-    uint64_t index = m->shots.about.index;
+    bool has_snapshot = m->snapshots.stage == SNAPSHOTS_STORING;
+    uint64_t index = m->snapshots.metadata.index;
     m->is_writing = false;
     m->stored_seq = m->save.seq;
     m->stored_snapshot = has_snapshot ? index : m->stored_snapshot;
     step(m, (struct raft_input){.type = RAFT_IN_STORED, .save = m->save});
     send_held(m);
     if (has_snapshot) {
-        bool is_own = m->shots.is_own;
-        shots_stored(&m->shots);
-        if (is_own) {
+        bool is_local = m->snapshots.is_local;
+        snapshots_on_stored(&m->snapshots);
+        if (is_local) {
             compact(m, index);
         }
     }
@@ -274,24 +274,24 @@ static void note_stored(struct member *m)
 
 static void on_stored(void *context, int error)
 {
-    struct member *m = context;
+    struct replica *m = context;
     if (error != 0) {
-        fail(m, store_why(m->store));
+        fail(m, store_error(m->store));
         return;
     }
-    m->stored_promise = m->me.promise;
+    m->stored_promise = m->me.bootstrap_vote;
     note_stored(m);
 }
 
 // Collects the entries for the next transaction, starting at `first`. Returns their count.
-static size_t choose_entries(struct member *m, uint64_t first)
+static size_t choose_entries(struct replica *m, uint64_t first)
 {
     size_t count = 0;
     for (uint64_t i = first; i <= m->save.last && count < STORE_ENTRIES; i++) {
         struct raft_entry entry = raft_entry(m->raft, i);
         m->to_store[count++] = (struct store_entry){.index = i,
                                                     .term = entry.term,
-                                                    .kind = (uint8_t)entry.kind,
+                                                    .type = (uint8_t)entry.type,
                                                     .data = entry.data,
                                                     .len = entry.len};
     }
@@ -302,30 +302,31 @@ static size_t choose_entries(struct member *m, uint64_t first)
 }
 
 // Starts a transaction. Entries that the snapshot covers are skipped.
-static void write_file(struct member *m)
+static void write_file(struct replica *m)
 {
     struct store_snapshot snapshot; // store_write() copies it
-    bool has_snapshot = m->shots.stage == SHOTS_PREPARED;
-    uint64_t done = has_snapshot ? m->shots.about.index : m->stored_snapshot;
+    bool has_snapshot = m->snapshots.stage == SNAPSHOTS_PREPARED;
+    uint64_t done = has_snapshot ? m->snapshots.metadata.index : m->stored_snapshot;
     struct store_batch batch = {.me = &m->me, .entries = m->to_store};
     batch.from = m->save.from > done ? m->save.from : done + 1;
     batch.count = choose_entries(m, batch.from);
     if (has_snapshot) {
-        snapshot.index = m->shots.about.index;
-        snapshot.term = m->shots.about.term;
-        snapshot.members_len = letter_write_members(&m->shots.about.members, snapshot.members);
+        snapshot.index = m->snapshots.metadata.index;
+        snapshot.term = m->snapshots.metadata.term;
+        snapshot.members_len =
+            raft_codec_encode_members(&m->snapshots.metadata.members, snapshot.members);
         batch.snapshot = &snapshot;
-        shots_store(&m->shots);
+        snapshots_on_store_begin(&m->snapshots);
     }
     m->is_writing = true;
     m->has_news_of_me = false;
     store_write(m->store, &batch, on_stored, m);
 }
 
-static void save(struct member *m)
+static void save(struct replica *m)
 {
-    bool has_snapshot = m->shots.stage == SHOTS_PREPARED;
-    if (m->is_writing || shots_blocks(&m->shots)) {
+    bool has_snapshot = m->snapshots.stage == SNAPSHOTS_PREPARED;
+    if (m->is_writing || snapshots_block_log_writes(&m->snapshots)) {
         return;
     }
     bool is_unsaved = raft_unsaved(m->raft, &m->save);
@@ -339,10 +340,10 @@ static void save(struct member *m)
         return;
     }
     if (has_snapshot) {
-        shots_store(&m->shots);
+        snapshots_on_store_begin(&m->snapshots);
     }
     m->has_news_of_me = false;
-    m->stored_promise = m->me.promise;
+    m->stored_promise = m->me.bootstrap_vote;
     note_stored(m);
 }
 
@@ -350,7 +351,7 @@ static void save(struct member *m)
 
 // Returns whether the log is due for compaction, relative to the size of the objects and to the
 // log's capacity. The tail that compaction retains is not counted.
-static bool is_log_long(const struct member *m)
+static bool is_log_long(const struct replica *m)
 {
     uint64_t most = 4 * objects_bytes(m->objects);
     most = most < COMPACT_BYTES ? COMPACT_BYTES : most < LOG_BYTES / 3 ? most : LOG_BYTES / 3;
@@ -358,12 +359,12 @@ static bool is_log_long(const struct member *m)
            raft_last(m->raft) - raft_first(m->raft) > LOG_ENTRIES / 2;
 }
 
-static void look_at_log(struct member *m)
+static void look_at_log(struct replica *m)
 {
-    bool is_wanted = shots_are_wanted(&m->shots);
+    bool is_wanted = snapshots_are_wanted(&m->snapshots);
     bool is_long = m->wants_snapshot || is_log_long(m);
     is_long = is_long && m->applied >= raft_first(m->raft);
-    if (m->shots.stage != SHOTS_IDLE || !(is_wanted || is_long)) {
+    if (m->snapshots.stage != SNAPSHOTS_IDLE || !(is_wanted || is_long)) {
         return;
     }
     m->wants_snapshot = false;
@@ -371,27 +372,28 @@ static void look_at_log(struct member *m)
         compact(m, m->applied); // without a store, snapshots exist only to be sent
         return;
     }
-    struct raft_snapshot about;
-    raft_describe(m->raft, m->applied, &about);
-    shots_begin(&m->shots, &about);
+    struct raft_snapshot metadata;
+    raft_describe_snapshot(m->raft, m->applied, &metadata);
+    snapshots_begin(&m->snapshots, &metadata);
 }
 
 // Installs a received snapshot once no other snapshot or write is in progress.
-static void look_at_arrival(struct member *m)
+static void look_at_arrival(struct replica *m)
 {
-    struct shots_arrival *arrival = &m->shots.arrival;
-    if (shots_has_arrived(&m->shots) && m->shots.stage == SHOTS_IDLE && !m->is_writing) {
+    struct snapshots_incoming *incoming = &m->snapshots.incoming;
+    if (snapshots_has_arrived(&m->snapshots) && m->snapshots.stage == SNAPSHOTS_IDLE &&
+        !m->is_writing) {
         step(m, (struct raft_input){.type = RAFT_IN_SNAPSHOT,
-                                    .message = &arrival->message,
-                                    .snapshot = &arrival->about});
-        arrival->from = 0;
-        buffer_free(&arrival->bytes);
+                                    .message = &incoming->message,
+                                    .snapshot = &incoming->metadata});
+        incoming->from = 0;
+        buffer_free(&incoming->bytes);
     }
 }
 
 // --- Loop iterations -----------------------------------------------------------------------------
 
-static void expire(struct member *m)
+static void expire(struct replica *m)
 {
     uint8_t command[COMMAND_BYTES];
     size_t len;
@@ -399,20 +401,20 @@ static void expire(struct member *m)
     int64_t now_ns = boot_now_ns();
     while (objects_due_ns(m->objects) <= now_ns &&
            (len = objects_expire(m->objects, now_ns, command, sizeof command)) > 0) {
-        member_propose(m, command, len, &index);
+        replica_propose(m, command, len, &index);
     }
 }
 
-static void tell_news(struct member *m)
+static void tell_news(struct replica *m)
 {
     for (size_t i = 0; i < m->news_count && !m->is_closing; i++) {
         struct raft_effect effect = m->news[i]; // copied: the callback may grow the array
-        m->config.face->told(m->config.context, &effect);
+        m->config.callbacks->told(m->config.context, &effect);
     }
     m->news_count = 0;
 }
 
-static void arm(struct member *m)
+static void arm(struct replica *m)
 {
     int64_t at_ns = raft_deadline_ns(m->raft), due_ns = objects_due_ns(m->objects);
     at_ns = due_ns < at_ns ? due_ns : at_ns;
@@ -420,17 +422,17 @@ static void arm(struct member *m)
     boot_timer_set(&m->timer, m->has_failed ? INT64_MAX : at_ns);
 }
 
-static void run(struct member *m)
+static void run(struct replica *m)
 {
-    m->shots.term = raft_term(m->raft);
+    m->snapshots.term = raft_term(m->raft);
     for (int i = 0; i < ROUNDS_MAX && raft_deadline_ns(m->raft) <= boot_now_ns(); i++) {
         step(m, (struct raft_input){.type = RAFT_IN_TIMER});
     }
     look_at_arrival(m);
     look_at_log(m);
-    bool goes_on = shots_run(&m->shots);
-    if (m->shots.has_failed) {
-        fail(m, store_why(m->store));
+    bool goes_on = snapshots_run(&m->snapshots);
+    if (m->snapshots.has_failed) {
+        fail(m, store_error(m->store));
     }
     save(m);
     expire(m);
@@ -438,7 +440,7 @@ static void run(struct member *m)
     m->wake_ns = INT64_MAX;
     if (!m->is_closing && !m->has_failed) {
         send_held(m);
-        m->config.face->round(m->config.context, boot_now_ns());
+        m->config.callbacks->round(m->config.context, boot_now_ns());
     }
     if (goes_on) {
         be_due(m);
@@ -447,7 +449,7 @@ static void run(struct member *m)
 
 static void after_reading(uv_check_t *check)
 {
-    struct member *m = check->data;
+    struct replica *m = check->data;
     if (!uv_is_active((uv_handle_t *)&m->stay_awake)) {
         return;
     }
@@ -459,7 +461,7 @@ static void after_reading(uv_check_t *check)
         char why[sizeof m->why];
         memcpy(why, m->why, sizeof why);
         m->why[0] = '\0';
-        m->config.face->failed(m->config.context, why);
+        m->config.callbacks->failed(m->config.context, why);
     }
     if (!m->is_closing) {
         arm(m);
@@ -471,7 +473,7 @@ static void on_due(void *context)
     be_due(context);
 }
 
-void member_wake(struct member *m, int64_t at_ns)
+void replica_schedule_poll(struct replica *m, int64_t at_ns)
 {
     if (at_ns < m->wake_ns) {
         m->wake_ns = at_ns;
@@ -485,21 +487,23 @@ void member_wake(struct member *m, int64_t at_ns)
 
 // A member without a cluster joins the sender's cluster, because a leader sends Raft traffic only
 // to nodes that it has added. Returns whether both are now in the same cluster.
-static bool enter_cluster(struct member *m, uint64_t from)
+static bool enter_cluster(struct replica *m, uint64_t from)
 {
-    uint64_t cluster = wire_cluster(m->wire, from);
-    if (m->me.cluster == 0 && cluster != 0 && (m->me.promise == 0 || m->me.promise == cluster)) {
+    uint64_t cluster = mesh_cluster(m->mesh, from);
+    if (m->me.cluster == 0 && cluster != 0 &&
+        (m->me.bootstrap_vote == 0 || m->me.bootstrap_vote == cluster)) {
         m->me.cluster = cluster;
         m->has_news_of_me = true;
-        wire_set_cluster(m->wire, cluster);
+        mesh_set_cluster(m->mesh, cluster);
     }
     return m->me.cluster != 0 && (cluster == 0 || cluster == m->me.cluster);
 }
 
-static bool hear_letter(struct member *m, uint64_t from, const uint8_t *body, size_t len)
+static bool hear_letter(struct replica *m, uint64_t from, const uint8_t *body, size_t len)
 {
     struct raft_message message;
-    if (!letter_read(&message, &m->entries, &m->entries_room, body, len) || message.from != from) {
+    if (!raft_codec_decode(&message, &m->entries, &m->entries_room, body, len) ||
+        message.from != from) {
         return false;
     }
     if (!enter_cluster(m, from)) {
@@ -512,7 +516,7 @@ static bool hear_letter(struct member *m, uint64_t from, const uint8_t *body, si
 
 static bool on_frame(void *context, uint64_t from, uint8_t type, const uint8_t *body, size_t len)
 {
-    struct member *m = context;
+    struct replica *m = context;
     if (m->has_failed) {
         return true;
     }
@@ -520,65 +524,65 @@ static bool on_frame(void *context, uint64_t from, uint8_t type, const uint8_t *
     if (type == FRAME_RAFT) {
         return hear_letter(m, from, body, len);
     }
-    if (type == FRAME_PART) {
-        return !enter_cluster(m, from) || shots_part(&m->shots, from, body, len);
+    if (type == FRAME_SNAPSHOT_CHUNK) {
+        return !enter_cluster(m, from) || snapshots_receive_chunk(&m->snapshots, from, body, len);
     }
-    if (type == FRAME_PART_TAKEN) {
-        if (shots_taken(&m->shots, from, body, len)) {
-            step(m, (struct raft_input){.type = RAFT_IN_SENT, .id = from});
+    if (type == FRAME_SNAPSHOT_ACK) {
+        if (snapshots_receive_ack(&m->snapshots, from, body, len)) {
+            step(m, (struct raft_input){.type = RAFT_IN_SNAPSHOT_SENT, .id = from});
         }
         return len == 8;
     }
-    return m->config.face->frame(m->config.context, from, type, body, len);
+    return m->config.callbacks->frame(m->config.context, from, type, body, len);
 }
 
 static void on_up(void *context, uint64_t id, uint64_t cluster)
 {
-    struct member *m = context;
-    m->config.face->connected(m->config.context, id, cluster, true);
+    struct replica *m = context;
+    m->config.callbacks->connected(m->config.context, id, cluster, true);
     be_due(m);
 }
 
 static void on_down(void *context, uint64_t id)
 {
-    struct member *m = context;
-    if (shots_lost(&m->shots, id)) {
-        step(m, (struct raft_input){.type = RAFT_IN_SENT, .id = id});
+    struct replica *m = context;
+    if (snapshots_cancel_send(&m->snapshots, id)) {
+        step(m, (struct raft_input){.type = RAFT_IN_SNAPSHOT_SENT, .id = id});
     }
-    step(m, (struct raft_input){.type = RAFT_IN_LOST, .id = id});
-    m->config.face->connected(m->config.context, id, 0, false);
+    step(m, (struct raft_input){.type = RAFT_IN_CONNECTION_LOST, .id = id});
+    m->config.callbacks->connected(m->config.context, id, 0, false);
 }
 
 static void on_foreign(void *context, uint64_t id, uint64_t cluster)
 {
-    struct member *m = context;
-    m->config.face->foreign(m->config.context, id, cluster);
+    struct replica *m = context;
+    m->config.callbacks->foreign(m->config.context, id, cluster);
 }
 
 static void on_log(void *context, int level, const char *text)
 {
-    struct member *m = context;
-    m->config.face->log(m->config.context, level, text);
+    struct replica *m = context;
+    m->config.callbacks->log(m->config.context, level, text);
 }
 
 // --- Opening -------------------------------------------------------------------------------------
 
-static uint32_t draw(void *context)
+static uint32_t random_u32(void *context)
 {
     (void)context;
     return randombytes_random();
 }
 
-static void begin_raft(struct member *m, const struct raft_snapshot *snapshot, bool is_new)
+static void begin_raft(struct replica *m, const struct raft_snapshot *snapshot, bool is_new)
 {
     struct raft_config config = {.id = m->me.id,
                                  .election_ns = m->config.election_ns,
-                                 .heads = m->heads,
-                                 .heads_max = LOG_ENTRIES,
+                                 .headers = m->headers,
+                                 .headers_max = LOG_ENTRIES,
                                  .bytes = m->log,
                                  .bytes_max = LOG_BYTES,
                                  .append_max = APPEND_BYTES,
-                                 .draw = draw};
+                                 .random_u32 = random_u32};
     struct raft_saved saved = {
         .term = m->me.term, .vote = m->me.vote, .snapshot = *snapshot, .is_new = is_new};
     m->raft = raft_init(m->raft, &config, &saved, boot_now_ns());
@@ -587,7 +591,7 @@ static void begin_raft(struct member *m, const struct raft_snapshot *snapshot, b
 }
 
 struct restoring {
-    struct member *member;
+    struct replica *member;
     bool is_bad;
 };
 
@@ -595,10 +599,10 @@ static void restore_entry(void *context, const struct store_entry *entry)
 {
     struct restoring *r = context;
     struct raft_entry one = {.term = entry->term,
-                             .kind = (enum raft_kind)entry->kind,
+                             .type = (enum raft_entry_type)entry->type,
                              .len = (uint32_t)entry->len,
                              .data = entry->data};
-    r->is_bad |= entry->kind > RAFT_MEMBERS || entry->index != raft_last(r->member->raft) + 1 ||
+    r->is_bad |= entry->type > RAFT_MEMBERS || entry->index != raft_last(r->member->raft) + 1 ||
                  !raft_restore(r->member->raft, &one);
 }
 
@@ -608,18 +612,19 @@ static void restore_part(void *context, const uint8_t *bytes, size_t len)
     r->is_bad |= !objects_load_next(r->member->objects, bytes, len);
 }
 
-static int read_store(struct member *m, const struct store_snapshot *snapshot, char *why,
+static int read_store(struct replica *m, const struct store_snapshot *snapshot, char *why,
                       size_t size)
 {
     struct restoring restoring = {.member = m};
-    struct raft_snapshot about = {.index = snapshot->index, .term = snapshot->term};
-    bool is_good = letter_read_members(&about.members, snapshot->members, snapshot->members_len);
+    struct raft_snapshot metadata = {.index = snapshot->index, .term = snapshot->term};
+    bool is_good =
+        raft_codec_decode_members(&metadata.members, snapshot->members, snapshot->members_len);
     if (snapshot->index > 0) {
         objects_load_begin(m->objects);
         is_good = is_good && store_read_snapshot(m->store, restore_part, &restoring) == 0 &&
                   objects_load_end(m->objects);
     }
-    begin_raft(m, &about, false);
+    begin_raft(m, &metadata, false);
     is_good = is_good && store_read_log(m->store, restore_entry, &restoring) == 0;
     if (!is_good || restoring.is_bad) {
         snprintf(why, size, "%s holds nothing that this version can go on with", m->config.file);
@@ -628,7 +633,7 @@ static int read_store(struct member *m, const struct store_snapshot *snapshot, c
     return 0;
 }
 
-static int open_store(struct member *m, char *why, size_t why_size)
+static int open_store(struct replica *m, char *why, size_t why_size)
 {
     static const struct raft_snapshot nothing;
     struct store_snapshot snapshot = {0};
@@ -641,31 +646,31 @@ static int open_store(struct member *m, char *why, size_t why_size)
         0) {
         return -1;
     }
-    m->shots.store = m->store;
-    m->stored_promise = m->me.promise;
-    if (m->me.id == 0 || m->config.is_copy) {
+    m->snapshots.store = m->store;
+    m->stored_promise = m->me.bootstrap_vote;
+    if (m->me.id == 0 || m->config.is_backup) {
         randombytes_buf(&m->me.id, sizeof m->me.id);
         m->has_news_of_me = true;
     }
     return read_store(m, &snapshot, why, why_size);
 }
 
-static int open_wire(struct member *m, char *why, size_t why_size)
+static int open_wire(struct replica *m, char *why, size_t why_size)
 {
-    struct wire_config config = {.loop = m->config.loop,
+    struct mesh_config config = {.loop = m->config.loop,
                                  .id = m->me.id,
                                  .cluster = m->me.cluster,
                                  .key = m->config.key,
                                  .listen = m->config.listen,
-                                 .patience_ms = (uint32_t)(m->config.election_ns / 1000000),
+                                 .ack_timeout_ms = (uint32_t)(m->config.election_ns / 1000000),
                                  .context = m,
                                  .on_up = on_up,
                                  .on_down = on_down,
                                  .on_frame = on_frame,
                                  .on_foreign = on_foreign,
                                  .log = on_log};
-    config.patience_ms = config.patience_ms < 300 ? 300 : config.patience_ms;
-    return wire_new(&m->wire, &config, why, why_size);
+    config.ack_timeout_ms = config.ack_timeout_ms < 300 ? 300 : config.ack_timeout_ms;
+    return mesh_new(&m->mesh, &config, why, why_size);
 }
 
 static void *resize(void *context, void *old, size_t len)
@@ -682,19 +687,19 @@ static void *resize(void *context, void *old, size_t len)
     return block;
 }
 
-static void on_answer(void *context, const struct objects_answer *answer)
+static void on_answer(void *context, const struct objects_response *answer)
 {
-    struct member *m = context;
-    m->config.face->answer(m->config.context, answer);
+    struct replica *m = context;
+    m->config.callbacks->answer(m->config.context, answer);
 }
 
 static void on_change(void *context, const char *object, const char *key, uint64_t index)
 {
-    struct member *m = context;
-    m->config.face->change(m->config.context, object, key, index);
+    struct replica *m = context;
+    m->config.callbacks->change(m->config.context, object, key, index);
 }
 
-static bool make_parts(struct member *m)
+static bool make_parts(struct replica *m)
 {
     struct objects_config config = {.bytes_max = m->config.memory,
                                     .resize = resize,
@@ -702,15 +707,15 @@ static bool make_parts(struct member *m)
                                     .on_change = on_change,
                                     .context = m};
     m->raft = malloc(raft_bytes());
-    m->heads = calloc(LOG_ENTRIES, raft_head_bytes()); // unused pages stay unmapped
+    m->headers = calloc(LOG_ENTRIES, raft_header_bytes()); // unused pages stay unmapped
     m->log = malloc(LOG_BYTES);
     m->to_store = malloc(STORE_ENTRIES * sizeof *m->to_store);
     m->objects = m->config.make_objects(m->config.context, &config);
-    return m->raft != NULL && m->heads != NULL && m->log != NULL && m->to_store != NULL &&
+    return m->raft != NULL && m->headers != NULL && m->log != NULL && m->to_store != NULL &&
            m->objects != NULL;
 }
 
-static void free_parts(struct member *m)
+static void free_parts(struct replica *m)
 {
     struct held *held;
     while ((held = STAILQ_FIRST(&m->held)) != NULL) {
@@ -720,18 +725,18 @@ static void free_parts(struct member *m)
     if (m->objects != NULL) {
         objects_free(m->objects);
     }
-    shots_free(&m->shots);
+    snapshots_free(&m->snapshots);
     buffer_free(&m->letter);
     free(m->news);
     free(m->entries);
     free(m->to_store);
     free(m->log);
-    free(m->heads);
+    free(m->headers);
     free(m->raft);
     free(m);
 }
 
-static bool open_handles(struct member *m)
+static bool open_handles(struct replica *m)
 {
     if (!boot_timer_open(&m->timer, m->config.loop, on_due, m)) {
         return false;
@@ -749,10 +754,10 @@ static void store_gone(void *context)
     free_parts(context);
 }
 
-int member_open(struct member **result, const struct member_config *config, char *why,
-                size_t why_size)
+int replica_open(struct replica **result, const struct replica_config *config, char *why,
+                 size_t why_size)
 {
-    struct member *m = calloc(1, sizeof *m);
+    struct replica *m = calloc(1, sizeof *m);
     if (m == NULL || sodium_init() < 0) {
         free(m);
         snprintf(why, why_size, "there is no memory");
@@ -771,10 +776,10 @@ int member_open(struct member **result, const struct member_config *config, char
         }
         return -1;
     }
-    m->shots.objects = m->objects;
-    m->shots.wire = m->wire;
-    m->shots.id = m->me.id;
-    m->shots.bytes_max = 2 * config->memory + COMPACT_BYTES;
+    m->snapshots.objects = m->objects;
+    m->snapshots.mesh = m->mesh;
+    m->snapshots.id = m->me.id;
+    m->snapshots.bytes_max = 2 * config->memory + COMPACT_BYTES;
     *result = m;
     be_due(m);
     return 0;
@@ -782,7 +787,7 @@ int member_open(struct member **result, const struct member_config *config, char
 
 // --- Closing -------------------------------------------------------------------------------------
 
-static void count_closed(struct member *m)
+static void count_closed(struct replica *m)
 {
     if (--m->open_handles == 0) {
         void (*on_closed)(void *context) = m->on_closed;
@@ -802,23 +807,23 @@ static void on_handle_closed(uv_handle_t *handle)
     count_closed(handle->data);
 }
 
-void member_leave(struct member *m)
+void replica_leave(struct replica *m)
 {
     for (int i = 0; i < ROUNDS_MAX && raft_deadline_ns(m->raft) <= boot_now_ns(); i++) {
         step(m, (struct raft_input){.type = RAFT_IN_TIMER});
     }
     step(m, (struct raft_input){.type = RAFT_IN_STOP});
     send_held(m);
-    wire_flush(m->wire);
+    mesh_flush(m->mesh);
 }
 
-void member_close(struct member *m, void (*on_closed)(void *context), void *context)
+void replica_close(struct replica *m, void (*on_closed)(void *context), void *context)
 {
     m->is_closing = true;
     m->on_closed = on_closed;
     m->closed_context = context;
     m->open_handles++; // for the connection mesh
-    wire_free(m->wire, on_part_closed);
+    mesh_free(m->mesh, on_part_closed);
     if (m->store != NULL) {
         m->open_handles++;
         store_close(m->store, on_part_closed, m);
@@ -830,73 +835,73 @@ void member_close(struct member *m, void (*on_closed)(void *context), void *cont
 
 // --- Getters and commands ------------------------------------------------------------------------
 
-uint64_t member_id(const struct member *m)
+uint64_t replica_id(const struct replica *m)
 {
     return m->me.id;
 }
 
-uint64_t member_cluster(const struct member *m)
+uint64_t replica_cluster(const struct replica *m)
 {
     return m->me.cluster;
 }
 
-uint64_t member_promise(const struct member *m)
+uint64_t replica_bootstrap_vote(const struct replica *m)
 {
-    return m->me.promise;
+    return m->me.bootstrap_vote;
 }
 
-const struct raft *member_raft(const struct member *m)
+const struct raft *replica_raft(const struct replica *m)
 {
     return m->raft;
 }
 
-struct objects *member_objects(struct member *m)
+struct objects *replica_objects(struct replica *m)
 {
     return m->objects;
 }
 
-struct wire *member_wire(struct member *m)
+struct mesh *replica_mesh(struct replica *m)
 {
-    return m->wire;
+    return m->mesh;
 }
 
-uint64_t member_applied(const struct member *m)
+uint64_t replica_applied(const struct replica *m)
 {
     return m->applied;
 }
 
-enum raft_refusal member_propose(struct member *m, const uint8_t *command, size_t len,
+enum raft_result replica_propose(struct replica *m, const uint8_t *command, size_t len,
                                  uint64_t *index)
 {
     struct raft_entry entry = {.len = (uint32_t)len, .data = command};
-    step(m, (struct raft_input){.type = RAFT_IN_CALL, .entry = entry});
+    step(m, (struct raft_input){.type = RAFT_IN_PROPOSE, .entry = entry});
     *index = m->effects.index;
-    return m->has_failed ? RAFT_NOT_LEADER : m->effects.refusal;
+    return m->has_failed ? RAFT_NOT_LEADER : m->effects.result;
 }
 
-enum raft_refusal member_input(struct member *m, struct raft_input input)
+enum raft_result replica_input(struct replica *m, struct raft_input input)
 {
     step(m, input);
-    return m->has_failed ? RAFT_NOT_LEADER : m->effects.refusal;
+    return m->has_failed ? RAFT_NOT_LEADER : m->effects.result;
 }
 
-void member_promise_to(struct member *m, uint64_t cluster)
+void replica_cast_bootstrap_vote(struct replica *m, uint64_t cluster)
 {
-    m->me.promise = cluster;
+    m->me.bootstrap_vote = cluster;
     m->has_news_of_me = true;
     be_due(m);
 }
 
-bool member_has_promised(const struct member *m, uint64_t cluster)
+bool replica_is_bootstrap_vote_durable(const struct replica *m, uint64_t cluster)
 {
     return m->stored_promise == cluster;
 }
 
-bool member_found(struct member *m, uint64_t cluster, const uint64_t *ids, uint32_t count)
+bool replica_bootstrap(struct replica *m, uint64_t cluster, const uint64_t *ids, uint32_t count)
 {
     struct raft_snapshot first = {.index = 1, .term = 1};
     assert(m->me.cluster == 0 && count <= RAFT_VOTERS_MAX);
-    if (m->is_writing || m->shots.stage != SHOTS_IDLE) {
+    if (m->is_writing || m->snapshots.stage != SNAPSHOTS_IDLE) {
         return false;
     }
     for (uint32_t i = 0; i < count; i++) {
@@ -908,57 +913,57 @@ bool member_found(struct member *m, uint64_t cluster, const uint64_t *ids, uint3
     m->has_news_of_me = true;
     begin_raft(m, &first, true);
     m->stored_snapshot = 0;
-    shots_install(&m->shots, &first, NULL);
-    wire_set_cluster(m->wire, cluster);
+    snapshots_install(&m->snapshots, &first, NULL);
+    mesh_set_cluster(m->mesh, cluster);
     be_due(m);
     return true;
 }
 
 // The commit index is never stored, so a restarted member does not know it. The whole log is
 // therefore applied, which may include calls that were never acknowledged.
-static void apply_all(struct member *m)
+static void apply_all(struct replica *m)
 {
     while (m->applied < raft_last(m->raft)) {
         struct raft_entry entry = raft_entry(m->raft, ++m->applied);
-        if (entry.kind == RAFT_COMMAND) {
+        if (entry.type == RAFT_COMMAND) {
             objects_apply(m->objects, m->applied, entry.data, entry.len);
         }
     }
 }
 
-bool member_go_solo(struct member *m)
+bool replica_force_new_cluster(struct replica *m)
 {
-    if (m->me.cluster == 0 || m->is_writing || m->shots.stage != SHOTS_IDLE) {
+    if (m->me.cluster == 0 || m->is_writing || m->snapshots.stage != SNAPSHOTS_IDLE) {
         return false;
     }
     apply_all(m);
-    struct raft_snapshot about = {.index = m->applied, .term = raft_term(m->raft)};
-    about.members = (struct raft_members){.count = 1, .list = {{m->me.id, true}}};
+    struct raft_snapshot metadata = {.index = m->applied, .term = raft_term(m->raft)};
+    metadata.members = (struct raft_members){.count = 1, .list = {{m->me.id, true}}};
     m->me.term = raft_term(m->raft) + 1;
     m->me.vote = 0;
     randombytes_buf(&m->me.cluster, sizeof m->me.cluster);
     m->has_news_of_me = true;
-    begin_raft(m, &about, true);
+    begin_raft(m, &metadata, true);
     m->stored_snapshot = 0;
-    shots_install(&m->shots, &about, NULL);
-    wire_set_cluster(m->wire, m->me.cluster);
+    snapshots_install(&m->snapshots, &metadata, NULL);
+    mesh_set_cluster(m->mesh, m->me.cluster);
     be_due(m);
     return true;
 }
 
-void member_compact(struct member *m)
+void replica_compact(struct replica *m)
 {
     m->wants_snapshot = true;
     be_due(m);
 }
 
-void member_backup(struct member *m, const char *file, store_stored_fn *on_over, void *context)
+void replica_backup(struct replica *m, const char *file, store_stored_fn *on_over, void *context)
 {
     assert(m->store != NULL);
     store_backup(m->store, file, on_over, context);
 }
 
-const char *member_backup_why(const struct member *m)
+const char *replica_backup_error(const struct replica *m)
 {
-    return store_why(m->store);
+    return store_error(m->store);
 }

@@ -2,24 +2,24 @@
 // One replica of a strict group: drives src/raft and src/objects with a clock, a store and
 // connections. Call all functions in the loop's thread. Raft events are queued and delivered from
 // the loop, never from within a call.
-#ifndef STRICT_MEMBER_H
-#define STRICT_MEMBER_H
+#ifndef STRICT_REPLICA_REPLICA_H
+#define STRICT_REPLICA_REPLICA_H
 
 #include "objects/objects.h"
 #include "raft/raft.h"
 #include "strict/net/mesh.h"
 #include "strict/storage/store.h"
 
-struct member;
+struct replica;
 
 // Callbacks to the member's owner. `answer` and `change` run while entries are being applied, so
 // they must not propose commands or feed input to the member.
-struct member_face {
+struct replica_callbacks {
     // Delivers the result of a call. `answer` is borrowed (see objects.h).
-    void (*answer)(void *context, const struct objects_answer *answer);
+    void (*answer)(void *context, const struct objects_response *answer);
     void (*change)(void *context, const char *object, const char *key, uint64_t index);
-    // Delivers a Raft effect for the application: RAFT_INSTALL, or RAFT_TAG and the types that
-    // follow it in raft.h.
+    // Delivers a Raft effect for the application: RAFT_INSTALL_SNAPSHOT, or RAFT_LEASE_ACQUIRED and
+    // the types that follow it in raft.h.
     void (*told)(void *context, const struct raft_effect *effect);
     void (*round)(void *context, int64_t now_ns); // the state may have changed
     // Handles a frame type that the member does not handle itself. Returns false for an invalid
@@ -32,63 +32,65 @@ struct member_face {
     void (*log)(void *context, int level, const char *text);
 };
 
-struct member_config {
+struct replica_config {
     uv_loop_t *loop;
     const char *file;   // the store file; NULL: memory only
-    bool is_copy;       // the file is a backup, so this member takes a new id
+    bool is_backup;     // the file is a backup, so this member takes a new id
     const char *listen; // the listening endpoint (see mesh.h)
-    const uint8_t *key; // WIRE_KEY_BYTES, or NULL
+    const uint8_t *key; // MESH_KEY_BYTES, or NULL
     int64_t election_ns;
     size_t memory; // the limit for all objects, in bytes
     struct objects *(*make_objects)(void *context, const struct objects_config *config);
-    const struct member_face *face;
+    const struct replica_callbacks *callbacks;
     void *context;
 };
 
 // Returns 0, or -1 with a message in `why`. Blocks while the store is read.
-int member_open(struct member **member, const struct member_config *config, char *why,
-                size_t why_size);
-// Leaves gracefully: a leader hands over at once. Call it before member_close().
-void member_leave(struct member *member);
+int replica_open(struct replica **member, const struct replica_config *config, char *why,
+                 size_t why_size);
+// Leaves gracefully: a leader hands over at once. Call it before replica_close().
+void replica_leave(struct replica *member);
 // Stops at once. The only later callback is `on_closed`, from the loop.
-void member_close(struct member *member, void (*on_closed)(void *context), void *context);
+void replica_close(struct replica *member, void (*on_closed)(void *context), void *context);
 
-uint64_t member_id(const struct member *member);
-uint64_t member_cluster(const struct member *member); // 0: none yet
-uint64_t member_promise(const struct member *member); // the bootstrap vote; 0: none
-const struct raft *member_raft(const struct member *member);
-struct objects *member_objects(struct member *member);
-struct wire *member_wire(struct member *member);
-uint64_t member_applied(const struct member *member);
-int64_t member_now_ns(void);
+uint64_t replica_id(const struct replica *member);
+uint64_t replica_cluster(const struct replica *member);        // 0: none yet
+uint64_t replica_bootstrap_vote(const struct replica *member); // the bootstrap vote; 0: none
+const struct raft *replica_raft(const struct replica *member);
+struct objects *replica_objects(struct replica *member);
+struct mesh *replica_mesh(struct replica *member);
+uint64_t replica_applied(const struct replica *member);
+int64_t replica_now_ns(void);
 
 // Appends a command to the log if this member leads. On success, `*index` is the command's log
 // index.
-enum raft_refusal member_propose(struct member *member, const uint8_t *command, size_t len,
+enum raft_result replica_propose(struct replica *member, const uint8_t *command, size_t len,
                                  uint64_t *index);
-// Feeds Raft any input other than a message, stamped with the current time. Returns RAFT_TAKEN or
-// the reason for the refusal.
-enum raft_refusal member_input(struct member *member, struct raft_input input);
+// Feeds Raft any input other than a message, stamped with the current time. Returns RAFT_ACCEPTED
+// or the reason for the refusal.
+enum raft_result replica_input(struct replica *member, struct raft_input input);
 
 // Casts the bootstrap vote for `cluster`. A store votes only once in its lifetime. The vote is
-// stored asynchronously; see member_has_promised().
-void member_promise_to(struct member *member, uint64_t cluster);
-bool member_has_promised(const struct member *member, uint64_t cluster); // the vote is durable
+// stored asynchronously; see replica_is_bootstrap_vote_durable().
+void replica_cast_bootstrap_vote(struct replica *member, uint64_t cluster);
+bool replica_is_bootstrap_vote_durable(const struct replica *member,
+                                       uint64_t cluster); // the vote is durable
 // Bootstraps a cluster with these voters, which include this member. The member must not have a
 // cluster yet. Returns false if the store is busy; retry in a later loop iteration.
-bool member_found(struct member *member, uint64_t cluster, const uint64_t *ids, uint32_t count);
+bool replica_bootstrap(struct replica *member, uint64_t cluster, const uint64_t *ids,
+                       uint32_t count);
 
 // Bootstraps a single-member cluster from the local store. Entries that were not known to be
 // committed become committed. Returns false if the member has no cluster or the store is busy.
-bool member_go_solo(struct member *member);
+bool replica_force_new_cluster(struct replica *member);
 
 // Requests a `round` callback by `at_ns`. Each round clears the request, so repeat it as needed.
-void member_wake(struct member *member, int64_t at_ns);
+void replica_schedule_poll(struct replica *member, int64_t at_ns);
 
 // Requests a snapshot as soon as possible.
-void member_compact(struct member *member);
-void member_backup(struct member *member, const char *file, store_stored_fn *on_over,
-                   void *context);
-const char *member_backup_why(const struct member *member); // the error of a failed backup
+void replica_compact(struct replica *member);
+void replica_backup(struct replica *member, const char *file, store_stored_fn *on_over,
+                    void *context);
+const char *replica_backup_error(const struct replica *member); // the error of a failed backup
 
 #endif

@@ -16,72 +16,73 @@ enum {
     ABOUT_BYTES = 5 * 8 + 2,   // term, index, index term, sender, receiver, member list length
 };
 
-void shots_free(struct shots *s)
+void snapshots_free(struct snapshots *s)
 {
     buffer_free(&s->bytes);
-    buffer_free(&s->arrival.bytes);
+    buffer_free(&s->incoming.bytes);
 }
 
 // --- Creating a snapshot -------------------------------------------------------------------------
 
-static void forget_bytes(struct shots *s)
+static void forget_bytes(struct snapshots *s)
 {
-    if (s->count == 0 && s->stage == SHOTS_IDLE) {
+    if (s->count == 0 && s->stage == SNAPSHOTS_IDLE) {
         buffer_free(&s->bytes);
-        s->is_whole = false;
+        s->is_complete = false;
     }
 }
 
-static void end(struct shots *s)
+static void end(struct snapshots *s)
 {
-    s->stage = SHOTS_IDLE;
+    s->stage = SNAPSHOTS_IDLE;
     forget_bytes(s);
 }
 
-static void begin(struct shots *s, const struct raft_snapshot *about, bool is_own)
+static void begin(struct snapshots *s, const struct raft_snapshot *metadata, bool is_local)
 {
-    assert(s->stage == SHOTS_IDLE);
-    s->about = *about;
-    s->is_own = is_own;
-    s->is_whole = false;
+    assert(s->stage == SNAPSHOTS_IDLE);
+    s->metadata = *metadata;
+    s->is_local = is_local;
+    s->is_complete = false;
     s->bytes.from = s->bytes.to = 0;
-    s->stage = SHOTS_SAVING;
+    s->stage = SNAPSHOTS_SERIALIZING;
     for (uint32_t i = 0; i < s->count; i++) {
-        s->receivers[i].sent = s->receivers[i].taken = 0;
+        s->receivers[i].sent = s->receivers[i].acked = 0;
     }
 }
 
-void shots_begin(struct shots *s, const struct raft_snapshot *about)
+void snapshots_begin(struct snapshots *s, const struct raft_snapshot *metadata)
 {
-    begin(s, about, true);
+    begin(s, metadata, true);
     objects_save_begin(s->objects);
 }
 
 static void on_prepared(void *context, int error)
 {
-    struct shots *s = context;
+    struct snapshots *s = context;
     s->has_failed |= error != 0;
-    s->stage = SHOTS_PREPARED;
+    s->stage = SNAPSHOTS_PREPARED;
 }
 
 // Passes the complete snapshot data to the store.
-static void prepare(struct shots *s)
+static void prepare(struct snapshots *s)
 {
-    s->is_whole = true;
+    s->is_complete = true;
     if (s->store == NULL) {
-        s->stage = SHOTS_PREPARED;
+        s->stage = SNAPSHOTS_PREPARED;
         return;
     }
-    s->stage = SHOTS_PREPARING;
-    store_prepare(s->store, buffer_front(&s->bytes), buffer_len(&s->bytes), on_prepared, s);
+    s->stage = SNAPSHOTS_PREPARING;
+    store_prepare_snapshot(s->store, buffer_front(&s->bytes), buffer_len(&s->bytes), on_prepared,
+                           s);
 }
 
-static void save_slice(struct shots *s)
+static void save_slice(struct snapshots *s)
 {
     for (size_t left = SLICE_BYTES; left > 0;) {
         uint8_t *to = buffer_extend(&s->bytes, PART_BYTES);
         if (to == NULL) {
-            objects_save_give_up(s->objects);
+            objects_save_abort(s->objects);
             end(s);
             return;
         }
@@ -95,9 +96,10 @@ static void save_slice(struct shots *s)
     }
 }
 
-void shots_install(struct shots *s, const struct raft_snapshot *about, struct buffer *bytes)
+void snapshots_install(struct snapshots *s, const struct raft_snapshot *metadata,
+                       struct buffer *bytes)
 {
-    begin(s, about, false);
+    begin(s, metadata, false);
     if (bytes != NULL) {
         buffer_free(&s->bytes);
         s->bytes = *bytes;
@@ -106,34 +108,34 @@ void shots_install(struct shots *s, const struct raft_snapshot *about, struct bu
         return;
     }
     objects_save_begin(s->objects);
-    while (s->stage == SHOTS_SAVING) {
+    while (s->stage == SNAPSHOTS_SERIALIZING) {
         save_slice(s);
     }
 }
 
-bool shots_blocks(const struct shots *s)
+bool snapshots_block_log_writes(const struct snapshots *s)
 {
-    return !s->is_own && (s->stage == SHOTS_SAVING || s->stage == SHOTS_PREPARING);
+    return !s->is_local && (s->stage == SNAPSHOTS_SERIALIZING || s->stage == SNAPSHOTS_PREPARING);
 }
 
-void shots_store(struct shots *s)
+void snapshots_on_store_begin(struct snapshots *s)
 {
-    s->stage = SHOTS_STORING;
+    s->stage = SNAPSHOTS_STORING;
 }
 
-void shots_stored(struct shots *s)
+void snapshots_on_stored(struct snapshots *s)
 {
     end(s);
 }
 
 // --- Sending a snapshot --------------------------------------------------------------------------
 
-void shots_outdate(struct shots *s)
+void snapshots_invalidate(struct snapshots *s)
 {
-    s->is_whole = s->is_whole && s->stage != SHOTS_IDLE;
+    s->is_complete = s->is_complete && s->stage != SNAPSHOTS_IDLE;
 }
 
-void shots_offer(struct shots *s, uint64_t id)
+void snapshots_schedule_send(struct snapshots *s, uint64_t id)
 {
     for (uint32_t i = 0; i < s->count; i++) {
         if (s->receivers[i].id == id) {
@@ -141,22 +143,22 @@ void shots_offer(struct shots *s, uint64_t id)
         }
     }
     if (s->count < RAFT_MEMBERS_MAX) {
-        s->receivers[s->count++] = (struct shots_receiver){.id = id};
+        s->receivers[s->count++] = (struct snapshots_receiver){.id = id};
     }
 }
 
-bool shots_are_wanted(const struct shots *s)
+bool snapshots_are_wanted(const struct snapshots *s)
 {
-    return s->count > 0 && !s->is_whole && s->stage == SHOTS_IDLE;
+    return s->count > 0 && !s->is_complete && s->stage == SNAPSHOTS_IDLE;
 }
 
-static void forget(struct shots *s, uint32_t place)
+static void forget(struct snapshots *s, uint32_t place)
 {
     s->receivers[place] = s->receivers[--s->count];
     forget_bytes(s);
 }
 
-bool shots_lost(struct shots *s, uint64_t id)
+bool snapshots_cancel_send(struct snapshots *s, uint64_t id)
 {
     for (uint32_t i = 0; i < s->count; i++) {
         if (s->receivers[i].id == id) {
@@ -167,13 +169,13 @@ bool shots_lost(struct shots *s, uint64_t id)
     return false;
 }
 
-bool shots_taken(struct shots *s, uint64_t id, const uint8_t *body, size_t len)
+bool snapshots_receive_ack(struct snapshots *s, uint64_t id, const uint8_t *body, size_t len)
 {
     for (uint32_t i = 0; i < s->count && len == 8; i++) {
-        struct shots_receiver *to = &s->receivers[i];
+        struct snapshots_receiver *to = &s->receivers[i];
         if (to->id == id && number_get(body, 8) <= to->sent) {
-            to->taken = number_get(body, 8);
-            if (s->is_whole && to->taken == buffer_len(&s->bytes)) {
+            to->acked = number_get(body, 8);
+            if (s->is_complete && to->acked == buffer_len(&s->bytes)) {
                 forget(s, i);
                 return true;
             }
@@ -183,18 +185,18 @@ bool shots_taken(struct shots *s, uint64_t id, const uint8_t *body, size_t len)
 }
 
 // Writes the metadata at the start of the first chunk.
-static size_t write_about(const struct shots *s, uint64_t to, uint8_t *head)
+static size_t write_about(const struct snapshots *s, uint64_t to, uint8_t *head)
 {
-    const uint64_t numbers[] = {s->term, s->about.index, s->about.term, s->id, to};
+    const uint64_t numbers[] = {s->term, s->metadata.index, s->metadata.term, s->id, to};
     for (int i = 0; i < 5; i++) {
         number_put(head + 8 * i, numbers[i], 8);
     }
-    size_t len = letter_write_members(&s->about.members, head + ABOUT_BYTES);
+    size_t len = raft_codec_encode_members(&s->metadata.members, head + ABOUT_BYTES);
     number_put(head + 40, len, 2);
     return ABOUT_BYTES + len;
 }
 
-static bool send_part(struct shots *s, struct shots_receiver *to)
+static bool send_part(struct snapshots *s, struct snapshots_receiver *to)
 {
     uint8_t head[PART_HEAD_BYTES + ABOUT_BYTES + 9 * RAFT_MEMBERS_MAX];
     size_t total = buffer_len(&s->bytes), head_len = PART_HEAD_BYTES;
@@ -207,58 +209,58 @@ static bool send_part(struct shots *s, struct shots_receiver *to)
     uv_buf_t parts[] = {
         uv_buf_init((char *)head, (unsigned)head_len),
         uv_buf_init((char *)s->bytes.bytes + s->bytes.from + to->sent, (unsigned)len)};
-    if (!wire_send(s->wire, to->id, FRAME_PART, parts, 2)) {
+    if (!mesh_send(s->mesh, to->id, FRAME_SNAPSHOT_CHUNK, parts, 2)) {
         return false;
     }
     to->sent += len;
     return true;
 }
 
-static void send_to(struct shots *s, struct shots_receiver *to)
+static void send_to(struct snapshots *s, struct snapshots_receiver *to)
 {
-    while (to->sent < buffer_len(&s->bytes) && to->sent - to->taken < WINDOW_BYTES) {
+    while (to->sent < buffer_len(&s->bytes) && to->sent - to->acked < WINDOW_BYTES) {
         if (!send_part(s, to)) {
             return;
         }
     }
 }
 
-bool shots_run(struct shots *s)
+bool snapshots_run(struct snapshots *s)
 {
-    if (s->stage == SHOTS_SAVING) {
+    if (s->stage == SNAPSHOTS_SERIALIZING) {
         save_slice(s);
     }
-    for (uint32_t i = 0; s->is_whole && i < s->count; i++) {
+    for (uint32_t i = 0; s->is_complete && i < s->count; i++) {
         send_to(s, &s->receivers[i]);
     }
-    return s->stage == SHOTS_SAVING;
+    return s->stage == SNAPSHOTS_SERIALIZING;
 }
 
 // --- Receiving a snapshot ------------------------------------------------------------------------
 
-static size_t read_about(struct shots_arrival *a, const uint8_t *bytes, size_t len)
+static size_t read_about(struct snapshots_incoming *a, const uint8_t *bytes, size_t len)
 {
     if (len < ABOUT_BYTES || number_get(bytes + 40, 2) > len - ABOUT_BYTES) {
         return 0;
     }
     size_t members = (size_t)number_get(bytes + 40, 2);
-    a->about.index = number_get(bytes + 8, 8);
-    a->about.term = number_get(bytes + 16, 8);
+    a->metadata.index = number_get(bytes + 8, 8);
+    a->metadata.term = number_get(bytes + 16, 8);
     a->message = (struct raft_message){.type = RAFT_APPEND,
                                        .from = number_get(bytes + 24, 8),
                                        .to = number_get(bytes + 32, 8),
                                        .term = number_get(bytes, 8),
-                                       .index = a->about.index,
-                                       .index_term = a->about.term};
-    return letter_read_members(&a->about.members, bytes + ABOUT_BYTES, members)
+                                       .index = a->metadata.index,
+                                       .index_term = a->metadata.term};
+    return raft_codec_decode_members(&a->metadata.members, bytes + ABOUT_BYTES, members)
                ? ABOUT_BYTES + members
                : 0;
 }
 
-static bool begin_arrival(struct shots *s, uint64_t from, uint64_t total, const uint8_t **body,
+static bool begin_arrival(struct snapshots *s, uint64_t from, uint64_t total, const uint8_t **body,
                           size_t *len)
 {
-    struct shots_arrival *a = &s->arrival;
+    struct snapshots_incoming *a = &s->incoming;
     size_t head = read_about(a, *body, *len);
     if (head == 0 || total > s->bytes_max || a->message.from != from) {
         return false;
@@ -273,17 +275,17 @@ static bool begin_arrival(struct shots *s, uint64_t from, uint64_t total, const 
 
 // Acknowledges the bytes received. If the connection loses the acknowledgement, the transfer
 // restarts.
-static void say_taken(const struct shots *s)
+static void say_taken(const struct snapshots *s)
 {
-    uint8_t taken[8];
-    number_put(taken, buffer_len(&s->arrival.bytes), sizeof taken);
-    uv_buf_t body = uv_buf_init((char *)taken, sizeof taken);
-    wire_send(s->wire, s->arrival.from, FRAME_PART_TAKEN, &body, 1);
+    uint8_t acked[8];
+    number_put(acked, buffer_len(&s->incoming.bytes), sizeof acked);
+    uv_buf_t body = uv_buf_init((char *)acked, sizeof acked);
+    mesh_send(s->mesh, s->incoming.from, FRAME_SNAPSHOT_ACK, &body, 1);
 }
 
-bool shots_part(struct shots *s, uint64_t from, const uint8_t *body, size_t len)
+bool snapshots_receive_chunk(struct snapshots *s, uint64_t from, const uint8_t *body, size_t len)
 {
-    struct shots_arrival *a = &s->arrival;
+    struct snapshots_incoming *a = &s->incoming;
     uint64_t offset = len >= PART_HEAD_BYTES ? number_get(body, 8) : UINT64_MAX;
     uint64_t total = len >= PART_HEAD_BYTES ? number_get(body + 8, 8) : 0;
     if (total == 0) {
@@ -304,7 +306,7 @@ bool shots_part(struct shots *s, uint64_t from, const uint8_t *body, size_t len)
     return true;
 }
 
-bool shots_has_arrived(const struct shots *s)
+bool snapshots_has_arrived(const struct snapshots *s)
 {
-    return s->arrival.from != 0 && buffer_len(&s->arrival.bytes) == s->arrival.total;
+    return s->incoming.from != 0 && buffer_len(&s->incoming.bytes) == s->incoming.total;
 }

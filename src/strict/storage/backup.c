@@ -13,7 +13,7 @@
 
 enum { PAGES = 128, WHY_BYTES = 320 }; // 128 pages are half a MiB
 
-struct copy {
+struct backup {
     sqlite3 *to;
     sqlite3_backup *backup;
     char *file;
@@ -21,28 +21,28 @@ struct copy {
     char why[WHY_BYTES];
 };
 
-struct copy *copy_new(const char *file)
+struct backup *backup_new(const char *file)
 {
-    struct copy *copy = calloc(1, sizeof *copy);
+    struct backup *copy = calloc(1, sizeof *copy);
     if (copy == NULL) {
         return NULL;
     }
     copy->file = sqlite3_mprintf("%s%s", file[0] == '/' ? "" : "./", file);
     copy->unfinished = sqlite3_mprintf("%s.unfinished", copy->file);
     if (copy->file == NULL || copy->unfinished == NULL) {
-        copy_free(copy);
+        backup_free(copy);
         return NULL;
     }
     return copy;
 }
 
-static int fail(struct copy *copy, int code)
+static int fail(struct backup *copy, int code)
 {
-    fault_print(copy->to, code, copy->why, sizeof copy->why);
+    database_format_error(copy->to, code, copy->why, sizeof copy->why);
     return -1;
 }
 
-static int begin(struct copy *copy, sqlite3 *from)
+static int begin(struct backup *copy, sqlite3 *from)
 {
     if (access(copy->file, F_OK) == 0) {
         snprintf(copy->why, sizeof copy->why, "there is such a file; allowed: a new name");
@@ -63,9 +63,9 @@ static int begin(struct copy *copy, sqlite3 *from)
 }
 
 // A rename is durable only after the directory is flushed.
-static bool flush_folder(const struct copy *copy)
+static bool flush_folder(const struct backup *copy)
 {
-    const char *name = strrchr(copy->file, '/') + 1; // copy_new() ensures a slash
+    const char *name = strrchr(copy->file, '/') + 1; // backup_new() ensures a slash
     char *path = strndup(copy->file, (size_t)(name - copy->file));
     int fd = path == NULL ? -1 : open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     bool flushed = fd >= 0 && fsync(fd) == 0;
@@ -76,7 +76,7 @@ static bool flush_folder(const struct copy *copy)
     return flushed;
 }
 
-static int finish(struct copy *copy)
+static int finish(struct backup *copy)
 {
     int code = sqlite3_backup_finish(copy->backup);
     copy->backup = NULL;
@@ -92,7 +92,7 @@ static int finish(struct copy *copy)
     return 0;
 }
 
-int copy_more(struct copy *copy, sqlite3 *from)
+int backup_step(struct backup *copy, sqlite3 *from)
 {
     if (copy == NULL || (copy->backup == NULL && begin(copy, from) != 0)) {
         return -1;
@@ -104,12 +104,12 @@ int copy_more(struct copy *copy, sqlite3 *from)
     return code == SQLITE_OK ? 1 : fail(copy, code);
 }
 
-const char *copy_why(const struct copy *copy)
+const char *backup_error(const struct backup *copy)
 {
     return copy != NULL ? copy->why : "";
 }
 
-void copy_free(struct copy *copy)
+void backup_free(struct backup *copy)
 {
     if (copy == NULL) {
         return;

@@ -69,9 +69,9 @@ struct database {
     bool is_broken;
     char why[WHY_BYTES];
     int wal_pages;
-    struct store_me me; // the values in the file
-    uint64_t last;      // the index of the last log entry
-    uint64_t snapshot;  // the last index that the snapshot covers
+    struct store_metadata me; // the values in the file
+    uint64_t last;            // the index of the last log entry
+    uint64_t snapshot;        // the last index that the snapshot covers
     struct parts parts, prepared;
     uint64_t next_part;
     bool has_dead;
@@ -86,7 +86,7 @@ static bool check(struct database *d, int code)
         return true;
     }
     if (!d->is_broken) {
-        fault_print(d->handle, code, d->why, sizeof d->why);
+        database_format_error(d->handle, code, d->why, sizeof d->why);
     }
     d->is_broken = true;
     return false;
@@ -151,7 +151,7 @@ static uint64_t column(sqlite3_stmt *row, int place)
     return (uint64_t)sqlite3_column_int64(row, place);
 }
 
-static bool ask(struct database *d, const char *text, uint64_t *answer)
+static bool rpc_type(struct database *d, const char *text, uint64_t *answer)
 {
     sqlite3_stmt *row = find_row(d, text);
     if (row != NULL) {
@@ -197,8 +197,9 @@ static bool lock(struct database *d)
 static bool recognize(struct database *d)
 {
     uint64_t application, format, objects;
-    if (!ask(d, "PRAGMA application_id", &application) || !ask(d, "PRAGMA user_version", &format) ||
-        !ask(d, "SELECT count(*) FROM sqlite_schema", &objects)) {
+    if (!rpc_type(d, "PRAGMA application_id", &application) ||
+        !rpc_type(d, "PRAGMA user_version", &format) ||
+        !rpc_type(d, "SELECT count(*) FROM sqlite_schema", &objects)) {
         return false;
     }
     if (objects == 0 && application == 0) {
@@ -252,14 +253,14 @@ static bool prepare_statements(struct database *d)
     return ready;
 }
 
-static bool read_me(struct database *d, struct store_me *me)
+static bool read_me(struct database *d, struct store_metadata *me)
 {
     sqlite3_stmt *row = find_row(d, "SELECT id, cluster, promise, term, vote FROM me");
     if (row != NULL) {
-        *me = d->me = (struct store_me){
+        *me = d->me = (struct store_metadata){
             .id = column(row, 0),
             .cluster = column(row, 1),
-            .promise = column(row, 2),
+            .bootstrap_vote = column(row, 2),
             .term = column(row, 3),
             .vote = column(row, 4),
         };
@@ -289,7 +290,7 @@ static bool read_about_snapshot(struct database *d, struct store_snapshot *snaps
     return fits || check(d, SQLITE_CORRUPT);
 }
 
-int database_open(struct database **database, const char *file, struct store_me *me,
+int database_open(struct database **database, const char *file, struct store_metadata *me,
                   struct store_snapshot *snapshot, char *why, size_t why_size)
 {
     struct database *d = calloc(1, sizeof *d);
@@ -301,8 +302,8 @@ int database_open(struct database **database, const char *file, struct store_me 
     if (open_file(d, file) && lock(d) && recognize(d) && run_text(d, "COMMIT") &&
         flush_what_was_left(d) && prepare_statements(d) && read_me(d, me) &&
         read_about_snapshot(d, snapshot) &&
-        ask(d, "SELECT coalesce(max(i), 0) FROM log", &d->last) &&
-        ask(d, "SELECT coalesce(max(i), 0) + 1 FROM part", &d->next_part)) {
+        rpc_type(d, "SELECT coalesce(max(i), 0) FROM log", &d->last) &&
+        rpc_type(d, "SELECT coalesce(max(i), 0) + 1 FROM part", &d->next_part)) {
         *database = d;
         return 0;
     }
@@ -328,15 +329,15 @@ void database_close(struct database *d)
 // Reads a log row. Returns false unless it is a valid entry that directly follows `index`.
 static bool read_entry(sqlite3_stmt *row, uint64_t index, struct store_entry *entry)
 {
-    uint64_t kind = column(row, 2);
+    uint64_t type = column(row, 2);
     *entry = (struct store_entry){
         .index = column(row, 0),
         .term = column(row, 1),
-        .kind = (uint8_t)kind,
+        .type = (uint8_t)type,
         .data = sqlite3_column_blob(row, 3),
         .len = (size_t)sqlite3_column_bytes(row, 3),
     };
-    return entry->index == index + 1 && kind <= UINT8_MAX &&
+    return entry->index == index + 1 && type <= UINT8_MAX &&
            sqlite3_column_type(row, 3) == SQLITE_BLOB;
 }
 
@@ -397,13 +398,13 @@ bool database_read_snapshot(struct database *d,
 
 // --- Writing -------------------------------------------------------------------------------------
 
-static bool put_me(struct database *d, const struct store_me *me)
+static bool put_me(struct database *d, const struct store_metadata *me)
 {
     if (memcmp(me, &d->me, sizeof *me) == 0) {
         return true;
     }
     d->me = *me;
-    const uint64_t numbers[] = {me->id, me->cluster, me->promise, me->term, me->vote};
+    const uint64_t numbers[] = {me->id, me->cluster, me->bootstrap_vote, me->term, me->vote};
     for (int i = 0; i < 5; i++) {
         set_number(d, PUT_ME, i + 1, numbers[i]);
     }
@@ -425,7 +426,7 @@ static bool add_entry(struct database *d, const struct store_entry *entry)
     d->last = entry->index;
     set_number(d, ADD_ENTRY, 1, entry->index);
     set_number(d, ADD_ENTRY, 2, entry->term);
-    set_number(d, ADD_ENTRY, 3, entry->kind);
+    set_number(d, ADD_ENTRY, 3, entry->type);
     set_bytes(d, ADD_ENTRY, 4, entry->data, entry->len);
     return run(d, ADD_ENTRY);
 }
@@ -481,7 +482,8 @@ static bool add_part(struct database *d, const uint8_t *bytes, size_t len)
     return run(d, ADD_PART);
 }
 
-bool database_prepare(struct database *d, const uint8_t *bytes, size_t len, size_t *done)
+bool database_write_snapshot_chunk(struct database *d, const uint8_t *bytes, size_t len,
+                                   size_t *done)
 {
     if (*done == 0) {
         d->prepared = (struct parts){.first = d->next_part, .bytes = len};
@@ -493,19 +495,19 @@ bool database_prepare(struct database *d, const uint8_t *bytes, size_t len, size
            run(d, COMMIT);
 }
 
-bool database_is_long(const struct database *d)
+bool database_needs_checkpoint(const struct database *d)
 {
     return d->wal_pages >= WAL_PAGES;
 }
 
-bool database_move(struct database *d)
+bool database_checkpoint(struct database *d)
 {
     d->wal_pages = 0;
     return !d->is_broken && check(d, sqlite3_wal_checkpoint_v2(
                                          d->handle, NULL, SQLITE_CHECKPOINT_PASSIVE, NULL, NULL));
 }
 
-const char *database_why(const struct database *d)
+const char *database_error(const struct database *d)
 {
     return d->why;
 }

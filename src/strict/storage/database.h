@@ -5,8 +5,8 @@
 // The tables `me` and `snapshot` have one row each, `log` has one row per entry, and `part` holds
 // snapshot data in chunks. Rows that a snapshot makes obsolete are ignored at once, and later
 // transactions delete them a few at a time so that no transaction takes long.
-#ifndef STRICT_DATABASE_H
-#define STRICT_DATABASE_H
+#ifndef STRICT_STORAGE_DATABASE_H
+#define STRICT_STORAGE_DATABASE_H
 
 #include "store.h"
 
@@ -15,10 +15,10 @@
 struct database;
 
 // See store_open().
-int database_open(struct database **database, const char *file, struct store_me *me,
+int database_open(struct database **database, const char *file, struct store_metadata *me,
                   struct store_snapshot *snapshot, char *why, size_t why_size);
 
-// These functions return false on error (see database_why()). After an error they always fail.
+// These functions return false on error (see database_error()). After an error they always fail.
 bool database_read_log(struct database *database,
                        void (*on_entry)(void *context, const struct store_entry *entry),
                        void *context);
@@ -27,14 +27,15 @@ bool database_read_snapshot(struct database *database,
                             void *context);
 bool database_write(struct database *database, const struct store_batch *batch);
 // Writes the snapshot chunk that starts at offset `*done`, and advances `*done`.
-bool database_prepare(struct database *database, const uint8_t *bytes, size_t len, size_t *done);
+bool database_write_snapshot_chunk(struct database *database, const uint8_t *bytes, size_t len,
+                                   size_t *done);
 
-// database_is_long() returns whether the write-ahead log (WAL) is due for a checkpoint.
-// database_move() runs the checkpoint.
-bool database_is_long(const struct database *database);
-bool database_move(struct database *database);
+// database_needs_checkpoint() returns whether the write-ahead log (WAL) is due for a checkpoint.
+// database_checkpoint() runs the checkpoint.
+bool database_needs_checkpoint(const struct database *database);
+bool database_checkpoint(struct database *database);
 
-const char *database_why(const struct database *database);
+const char *database_error(const struct database *database);
 sqlite3 *database_handle(const struct database *database); // for backups
 void database_close(struct database *database);
 

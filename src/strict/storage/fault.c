@@ -31,12 +31,13 @@ static const char *meaning_of(int code)
     return "it cannot be used";
 }
 
-void fault_print(sqlite3 *handle, int code, char *why, size_t why_size)
+void database_format_error(sqlite3 *handle, int code, char *why, size_t why_size)
 {
-    int kind = code & 0xff; // the primary code; the high bits name the failed operation
-    bool is_told = (sqlite3_errcode(handle) & 0xff) == kind; // false: this program raised the error
-    int error = kind == SQLITE_CANTOPEN || kind == SQLITE_IOERR ? sqlite3_system_errno(handle) : 0;
-    snprintf(why, why_size, "%s (SQLite: %s%s%s)", meaning_of(kind),
-             is_told ? sqlite3_errmsg(handle) : sqlite3_errstr(kind), error != 0 ? ", " : "",
-             error != 0 ? strerror(error) : "");
+    int type = code & 0xff; // the primary code; the high bits name the failed operation
+    bool is_failure_logged =
+        (sqlite3_errcode(handle) & 0xff) == type; // false: this program raised the error
+    int error = type == SQLITE_CANTOPEN || type == SQLITE_IOERR ? sqlite3_system_errno(handle) : 0;
+    snprintf(why, why_size, "%s (SQLite: %s%s%s)", meaning_of(type),
+             is_failure_logged ? sqlite3_errmsg(handle) : sqlite3_errstr(type),
+             error != 0 ? ", " : "", error != 0 ? strerror(error) : "");
 }

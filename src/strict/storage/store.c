@@ -30,15 +30,15 @@ struct store {
     } jobs[JOBS];
     // WRITE: a copy of the caller's batch. `room` holds the entries and their payloads.
     struct store_batch batch;
-    struct store_me me;
+    struct store_metadata me;
     struct store_snapshot snapshot;
-    void *room;
+    void *capacity;
     size_t room_size;
     // PREPARE
     const uint8_t *bytes;
     size_t len, done;
     // BACKUP
-    struct copy *copy;
+    struct backup *copy;
     void (*on_closed)(void *context);
     void *close_context;
 };
@@ -53,7 +53,7 @@ static enum progress write_batch(struct store *s)
 
 static enum progress write_part(struct store *s)
 {
-    if (!database_prepare(s->database, s->bytes, s->len, &s->done)) {
+    if (!database_write_snapshot_chunk(s->database, s->bytes, s->len, &s->done)) {
         return FAILED;
     }
     return s->done < s->len ? MORE : OVER;
@@ -61,12 +61,12 @@ static enum progress write_part(struct store *s)
 
 static enum progress move_wal(struct store *s)
 {
-    return database_move(s->database) ? OVER : FAILED;
+    return database_checkpoint(s->database) ? OVER : FAILED;
 }
 
 static enum progress copy_pages(struct store *s)
 {
-    int more = copy_more(s->copy, database_handle(s->database));
+    int more = backup_step(s->copy, database_handle(s->database));
     return more < 0 ? FAILED : more > 0 ? MORE : OVER;
 }
 
@@ -81,7 +81,7 @@ static void work(uv_work_t *request)
 static void work_at_end(uv_work_t *request)
 {
     struct store *s = request->data;
-    copy_free(s->copy);
+    backup_free(s->copy);
     database_close(s->database);
 }
 
@@ -95,7 +95,7 @@ static void on_ended(uv_work_t *request, int status)
     void (*on_closed)(void *) = s->on_closed;
     void *context = s->close_context;
     (void)status;
-    free(s->room);
+    free(s->capacity);
     free(s);
     on_closed(context);
 }
@@ -130,19 +130,19 @@ static void work_on(struct store *s)
 static void release(struct store *s)
 {
     if (s->job == WRITE && s->room_size > ROOM_KEPT) {
-        free(s->room);
-        s->room = NULL;
+        free(s->capacity);
+        s->capacity = NULL;
         s->room_size = 0;
     }
     if (s->job == BACKUP) {
-        copy_free(s->copy);
+        backup_free(s->copy);
         s->copy = NULL;
     }
 }
 
 static const char *why_failed(const struct store *s)
 {
-    const char *why = s->job == BACKUP ? copy_why(s->copy) : database_why(s->database);
+    const char *why = s->job == BACKUP ? backup_error(s->copy) : database_error(s->database);
     return why[0] != '\0' ? why : "there is no memory";
 }
 
@@ -165,7 +165,7 @@ static void on_worked(uv_work_t *request, int status)
     (void)status;
     s->works = false;
     if (!s->closes) {
-        s->jobs[MOVE].waits = s->progress != FAILED && database_is_long(s->database);
+        s->jobs[MOVE].waits = s->progress != FAILED && database_needs_checkpoint(s->database);
         if (s->progress != MORE) {
             tell(s);
         }
@@ -196,9 +196,9 @@ static size_t size_of(const struct store_batch *batch)
 static bool has_room(struct store *s, size_t size)
 {
     if (size > s->room_size) {
-        free(s->room);
-        s->room = malloc(size);
-        s->room_size = s->room != NULL ? size : 0;
+        free(s->capacity);
+        s->capacity = malloc(size);
+        s->room_size = s->capacity != NULL ? size : 0;
     }
     return size <= s->room_size;
 }
@@ -206,7 +206,7 @@ static bool has_room(struct store *s, size_t size)
 // The buffer holds the entry structs first, then their payloads.
 static void copy_entries(struct store *s, const struct store_batch *batch)
 {
-    struct store_entry *entries = s->room;
+    struct store_entry *entries = s->capacity;
     uint8_t *bytes = (uint8_t *)(entries + batch->count);
     for (size_t i = 0; i < batch->count; i++) {
         entries[i] = batch->entries[i];
@@ -241,7 +241,7 @@ void store_write(struct store *s, const struct store_batch *batch, store_stored_
 
 // --- Interface -----------------------------------------------------------------------------------
 
-int store_open(struct store **store, uv_loop_t *loop, const char *file, struct store_me *me,
+int store_open(struct store **store, uv_loop_t *loop, const char *file, struct store_metadata *me,
                struct store_snapshot *snapshot, char *why, size_t why_size)
 {
     struct store *s = calloc(1, sizeof *s);
@@ -262,7 +262,7 @@ int store_open(struct store **store, uv_loop_t *loop, const char *file, struct s
 static int result(struct store *s, bool worked)
 {
     if (!worked) {
-        snprintf(s->why, sizeof s->why, "%s", database_why(s->database));
+        snprintf(s->why, sizeof s->why, "%s", database_error(s->database));
     }
     return worked ? 0 : -1;
 }
@@ -287,8 +287,8 @@ bool store_is_busy(const struct store *s)
     return s->jobs[WRITE].waits;
 }
 
-void store_prepare(struct store *s, const uint8_t *bytes, size_t len, store_stored_fn *on_prepared,
-                   void *context)
+void store_prepare_snapshot(struct store *s, const uint8_t *bytes, size_t len,
+                            store_stored_fn *on_prepared, void *context)
 {
     s->bytes = bytes;
     s->len = len;
@@ -298,11 +298,11 @@ void store_prepare(struct store *s, const uint8_t *bytes, size_t len, store_stor
 
 void store_backup(struct store *s, const char *file, store_stored_fn *on_over, void *context)
 {
-    s->copy = copy_new(file);
+    s->copy = backup_new(file);
     begin(s, BACKUP, on_over, context);
 }
 
-const char *store_why(const struct store *s)
+const char *store_error(const struct store *s)
 {
     return s->why;
 }

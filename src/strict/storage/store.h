@@ -2,8 +2,8 @@
 // A member's durable state in an SQLite file. Transactions run on the loop's thread pool and are
 // flushed to disk before their callbacks run. Call all functions in the loop's thread. Callbacks
 // run from the loop, never from within a call. A memory-only member has no store.
-#ifndef STRICT_STORE_H
-#define STRICT_STORE_H
+#ifndef STRICT_STORAGE_STORE_H
+#define STRICT_STORAGE_STORE_H
 
 #include <stdbool.h>
 #include <stddef.h>
@@ -17,15 +17,15 @@ enum { STORE_MEMBERS_MAX = 1024 }; // the maximum size of a snapshot's encoded m
 // A log entry. `data` is borrowed.
 struct store_entry {
     uint64_t index, term;
-    uint8_t kind;
+    uint8_t type;
     const uint8_t *data;
     size_t len;
 };
 
 // The member's identity and Raft state. An `id` of 0 means that the file is new.
-struct store_me {
-    uint64_t id, cluster; // the member id and the cluster id (0: no cluster yet)
-    uint64_t promise;     // the cluster of the member's bootstrap vote; 0: none
+struct store_metadata {
+    uint64_t id, cluster;    // the member id and the cluster id (0: no cluster yet)
+    uint64_t bootstrap_vote; // the cluster of the member's bootstrap vote; 0: none
     uint64_t term, vote;
 };
 
@@ -38,28 +38,29 @@ struct store_snapshot {
 
 // One atomic transaction. Fields that are NULL or 0 leave the stored data unchanged.
 struct store_batch {
-    const struct store_me *me;
+    const struct store_metadata *me;
     uint64_t from; // `entries` replace the log from this index on; 0: nothing is replaced
     const struct store_entry *entries;
     size_t count;
-    // Commits the data from store_prepare() as this snapshot, which replaces the older snapshot and
-    // the log entries up to its index. Index 0 deletes the snapshot.
+    // Commits the data from store_prepare_snapshot() as this snapshot, which replaces the older
+    // snapshot and the log entries up to its index. Index 0 deletes the snapshot.
     const struct store_snapshot *snapshot;
 };
 
-// `error` is 0, or -1 (see store_why()). After store_write() or store_prepare() has failed, the
-// state of the disk is unknown: the file is not touched again, and all later calls fail.
+// `error` is 0, or -1 (see store_error()). After store_write() or store_prepare_snapshot() has
+// failed, the state of the disk is unknown: the file is not touched again, and all later calls
+// fail.
 typedef void store_stored_fn(void *context, int error);
 
 // Opens or creates the file, and flushes any writes that a killed process left unflushed. Blocks.
 // Returns 0, or -1 with a message in `why` if the file is a directory, belongs to another program
 // or a newer version, is open in another process, is read-only or corrupt, or the disk is full.
-int store_open(struct store **store, uv_loop_t *loop, const char *file, struct store_me *me,
+int store_open(struct store **store, uv_loop_t *loop, const char *file, struct store_metadata *me,
                struct store_snapshot *snapshot, char *why, size_t why_size);
 
 // These functions read the entries after the snapshot, in order, and the snapshot data. Both block
 // and must be called before the first write. They return -1 if the file is corrupt (see
-// store_why()).
+// store_error()).
 int store_read_log(struct store *store,
                    void (*on_entry)(void *context, const struct store_entry *entry), void *context);
 int store_read_snapshot(struct store *store,
@@ -73,17 +74,17 @@ bool store_is_busy(const struct store *store);
 
 // Writes snapshot data in chunks, interleaved with other transactions. `bytes` must stay unchanged
 // until `on_prepared` runs. The data takes effect only when a batch with a `snapshot` is stored;
-// until then, the next store_prepare() discards it. Only one call may be in progress, and no batch
-// may have a `snapshot` during that time.
-void store_prepare(struct store *store, const uint8_t *bytes, size_t len,
-                   store_stored_fn *on_prepared, void *context);
+// until then, the next store_prepare_snapshot() discards it. Only one call may be in progress, and
+// no batch may have a `snapshot` during that time.
+void store_prepare_snapshot(struct store *store, const uint8_t *bytes, size_t len,
+                            store_stored_fn *on_prepared, void *context);
 
 // Copies the store to a new file while transactions continue. The file appears only when complete,
 // and a failure does not affect the store. Only one backup may be in progress.
 void store_backup(struct store *store, const char *file, store_stored_fn *on_over, void *context);
 
 // Returns the last error message, which includes SQLite's own text.
-const char *store_why(const struct store *store);
+const char *store_error(const struct store *store);
 
 // Closes the store. A running transaction still completes. The only later callback is `on_closed`,
 // after which the store no longer uses the caller's buffers.

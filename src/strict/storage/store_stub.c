@@ -6,7 +6,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-int store_open(struct store **store, uv_loop_t *loop, const char *file, struct store_me *me,
+int store_open(struct store **store, uv_loop_t *loop, const char *file, struct store_metadata *me,
                struct store_snapshot *snapshot, char *why, size_t why_size)
 {
     (void)store;
@@ -54,8 +54,8 @@ bool store_is_busy(const struct store *store)
     abort();
 }
 
-void store_prepare(struct store *store, const uint8_t *bytes, size_t len,
-                   store_stored_fn *on_prepared, void *context)
+void store_prepare_snapshot(struct store *store, const uint8_t *bytes, size_t len,
+                            store_stored_fn *on_prepared, void *context)
 {
     (void)store;
     (void)bytes;
@@ -74,7 +74,7 @@ void store_backup(struct store *store, const char *file, store_stored_fn *on_ove
     abort();
 }
 
-const char *store_why(const struct store *store)
+const char *store_error(const struct store *store)
 {
     (void)store;
     abort();
