@@ -1,0 +1,32 @@
+// SPDX-License-Identifier: MIT
+// Converts between CBOR and JSON.
+#ifndef FORMAT_CBOR_JSON_H
+#define FORMAT_CBOR_JSON_H
+
+#include <jansson.h>
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+enum cbor_json_style {
+    // A node's value, whose depth the caller has checked. No spaces and no maps. A byte string
+    // becomes "h'0a1b'", and an integer beyond 64 signed bits becomes a double.
+    CBOR_JSON_VALUE,
+    // An untrusted packet of at most 8 levels. A byte string becomes "0a1b", and an integer beyond
+    // 64 signed bits wraps around. Keys must be strings; the last duplicate wins.
+    CBOR_JSON_PACKET,
+    // The value of a shared object. Integers stay exact, and a byte string becomes "h'0a1b'". Keys
+    // of any type become strings. A tagged item, `undefined` and empty input become null.
+    CBOR_JSON_OBJECT
+};
+
+// Writes the first item of `cbor` as JSON text with a NUL. Returns the length of the text, or -1 if
+// the item is malformed, the style cannot represent it, `size` is too small, or memory is short.
+int cbor_json_decode(const uint8_t *cbor, size_t len, enum cbor_json_style style, char *json,
+                     size_t size);
+
+// Writes `json` as CBOR. Returns the length, or -1 if `size` is too small, arrays and maps are
+// nested deeper than `max_depth`, or `json` contains a map without `allow_maps`.
+int cbor_json_encode(json_t *json, int max_depth, bool allow_maps, uint8_t *cbor, size_t size);
+
+#endif
