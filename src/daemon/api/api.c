@@ -11,14 +11,13 @@
 
 #include "daemon/agent/agent.h"
 #include "daemon/base/log.h"
-#include "daemon/base/now.h"
-#include "daemon/base/utc.h"
 #include "daemon/config/raw_values.h"
 #include "daemon/directory/render.h"
 #include "daemon/failover/runners.h"
 #include "daemon/http/stream.h"
 #include "format/exact_json.h"
 #include "listener_check.h"
+#include "os/clock.h"
 #include "page/page.h"
 
 #include <errno.h>
@@ -93,8 +92,8 @@ static json_t *agent_json(const struct api *api, const struct agent_group *only)
     int64_t proven_ns = actor_link_proven(agent->link);
     return json_pack(
         "{s:s, s:s, s:s, s:f, s:{s:s, s:b, s:s?, s:o}, s:o}", "node", actor_link_name(agent->link),
-        "version", actor_version(), "time", utc_text(now_utc_ms()).text, "mono",
-        (double)now_ns() / 1e9, "link", "url", actor_link_url(agent->link), "up",
+        "version", actor_version(), "time", utc_text(clock_realtime_ms()).text, "mono",
+        (double)clock_boottime_ns() / 1e9, "link", "url", actor_link_url(agent->link), "up",
         actor_link_is_up(agent->link), "reason", api->link_error, "proven",
         proven_ns != 0 ? json_real((double)proven_ns / 1e9) : json_null(), "groups", groups);
 }
@@ -118,7 +117,7 @@ static void get_peers(void *context, const struct request *request, struct respo
     const struct agent_group *agent_group = find_agent_group(context, request->part, response);
     if (agent_group != NULL && agent_group->directory != NULL) {
         response->body =
-            render_peers(agent_group->directory, agent_group->settings->name, now_utc_ms());
+            render_peers(agent_group->directory, agent_group->settings->name, clock_realtime_ms());
     } else if (agent_group != NULL) {
         response_error(response, 409, "this node has left the group");
     }
@@ -474,8 +473,8 @@ static void on_told(void *self, struct agent_group *agent_group, const char *who
     json_t *event =
         json_pack("{s:s, s:s, s:s, s:s, s:f, s:s, s:o}", "event", "told", "group",
                   agent_group->settings->name, "node", actor_link_name(api->agent->link), "time",
-                  utc_text(now_utc_ms()).text, "mono", (double)now_ns() / 1e9, "member", who,
-                  "data", message);
+                  utc_text(clock_realtime_ms()).text, "mono", (double)clock_boottime_ns() / 1e9,
+                  "member", who, "data", message);
     char *text = exact_json_dumps(event, 0);
     if (text != NULL) {
         event_stream_publish(api->feed, agent_group->settings->name, text);

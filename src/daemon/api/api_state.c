@@ -2,8 +2,8 @@
 #include "api_state.h"
 
 #include "daemon/agent/agent.h"
-#include "daemon/base/now.h"
 #include "daemon/failover/runners.h"
+#include "os/clock.h"
 
 #include <jansson.h>
 #include <stdio.h>
@@ -119,7 +119,7 @@ void api_state_event(struct api_state *state, const struct actor_event *event, c
 const char *api_state_leader(const struct api_state *state, const struct agent_group *group)
 {
     return agent_group_has_turn(group) ? actor_link_name(group->agent->link)
-                                       : group_state_leader(&state->watch, now_ns());
+                                       : group_state_leader(&state->watch, clock_boottime_ns());
 }
 
 const char *api_state_steady(const struct api_state *state)
@@ -225,10 +225,10 @@ json_t *api_state_json(const struct api_state *state, const struct agent_group *
     json_t *object = json_pack(
         "{s:s, s:s, s:o, s:s, s:s?, s:o, s:s?, s:o, s:b, s:o, s:o, s:o, s:o}", "group",
         group->settings->name, "node", actor_link_name(group->agent->link), "mono",
-        seconds(now_ns()), "role", role_of(state, group), "leader", api_state_leader(state, group),
-        "until", seconds(actor != NULL ? actor_tagged_until(actor) : 0), "steady",
-        api_state_steady(state), "steady_until",
-        seconds(actor != NULL ? actor_steady_until(actor) : 0), "enabled",
+        seconds(clock_boottime_ns()), "role", role_of(state, group), "leader",
+        api_state_leader(state, group), "until",
+        seconds(actor != NULL ? actor_tagged_until(actor) : 0), "steady", api_state_steady(state),
+        "steady_until", seconds(actor != NULL ? actor_steady_until(actor) : 0), "enabled",
         agent_group_is_enabled(group), "value", value_of(actor), "members",
         list_members(state, group), "parameters", parameters, "drops", list_drops(actor));
     json_object_set_new(object, "ends",

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: MIT
 #include "event_stream.h"
 
-#include "daemon/base/now.h"
 #include "daemon/http/stream.h"
+#include "os/clock.h"
 
 #include <ctype.h>
 #include <inttypes.h>
@@ -54,7 +54,7 @@ struct event_stream *event_stream_new(uv_loop_t *loop, event_stream_left_fn *on_
 {
     struct event_stream *feed = calloc(1, sizeof *feed);
     if (feed != NULL) {
-        feed->begun = (uint64_t)now_utc_ms();
+        feed->begun = (uint64_t)clock_realtime_ms();
         uv_timer_init(loop, &feed->timer);
         feed->timer.data = feed;
         feed->on_left = on_left;

@@ -2,7 +2,7 @@
 #include "metrics.h"
 
 #include "daemon/agent/agent.h"
-#include "daemon/base/now.h"
+#include "os/clock.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -217,7 +217,8 @@ static void print_link(FILE *out, struct agent *agent)
     head(out, "link_proof_age_seconds", "gauge",
          "Age of the last proof that the other end hears this node.");
     if (proven_ns != 0) {
-        fprintf(out, "actord_link_proof_age_seconds %.6f\n", (double)(now_ns() - proven_ns) / 1e9);
+        fprintf(out, "actord_link_proof_age_seconds %.6f\n",
+                (double)(clock_boottime_ns() - proven_ns) / 1e9);
     }
 }
 

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: MIT
 #include "strict_routes.h"
 
-#include "daemon/base/now.h"
 #include "daemon/http/stream.h"
 #include "format/exact_json.h"
+#include "os/clock.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -258,7 +258,7 @@ static json_t *export_open(struct exported *copy, const char *path)
         }
         return json_pack("{s:s, s:o}", "result", "bad", "answer", error);
     }
-    int64_t time_ms = now_utc_ms();
+    int64_t time_ms = clock_realtime_ms();
     last_id = time_ms > last_id ? time_ms : last_id + 1;
     *copy = (struct exported){.id = last_id, .bytes = about.st_size, .fd = fd};
     return json_pack("{s:s, s:{s:I, s:I}}", "result", "done", "answer", "id", (json_int_t)copy->id,

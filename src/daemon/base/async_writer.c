@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 #include "async_writer.h"
 
-#include "helper.h"
+#include "os/thread.h"
 
 #include <errno.h>
 #include <poll.h>
@@ -82,7 +82,7 @@ static void *write_waiting(void *context)
 // If no thread can be created, the caller writes for as long as the descriptor is writable.
 static void start_writing(struct async_writer *output)
 {
-    if (!helper_start(write_waiting, output)) {
+    if (!thread_start_detached(write_waiting, output)) {
         while (is_writable(output->fd, 0) && write_next(output)) {
         }
         pthread_mutex_lock(&output->lock);

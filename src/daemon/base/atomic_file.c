@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: MIT
 #include "atomic_file.h"
 
-#include "helper.h"
-#include "now.h"
+#include "os/clock.h"
+#include "os/thread.h"
 #include "trouble.h"
 
 #include <errno.h>
@@ -274,9 +274,9 @@ void atomic_file_write(struct atomic_file *saver, char *text)
     saver->text = text;
     bool was_writing = saver->is_writing;
     saver->is_writing = true;
-    saver->writing_since_ns = was_writing ? saver->writing_since_ns : now_ns();
+    saver->writing_since_ns = was_writing ? saver->writing_since_ns : clock_boottime_ns();
     pthread_mutex_unlock(&lock);
-    if (!was_writing && !helper_start(write_waiting, saver)) {
+    if (!was_writing && !thread_start_detached(write_waiting, saver)) {
         write_waiting(saver); // no thread is available: write synchronously
     }
 }
@@ -296,7 +296,8 @@ bool atomic_file_any_is_writing(void)
     bool is_writing = false;
     pthread_mutex_lock(&lock);
     for (const struct atomic_file *saver = savers; saver != NULL; saver = saver->next) {
-        is_writing |= saver->is_writing && now_ns() - saver->writing_since_ns < PATIENCE_NS;
+        is_writing |=
+            saver->is_writing && clock_boottime_ns() - saver->writing_since_ns < PATIENCE_NS;
     }
     pthread_mutex_unlock(&lock);
     return is_writing;

@@ -3,8 +3,7 @@
 
 #include "async_writer.h"
 #include "log_limit.h"
-#include "now.h"
-#include "utc.h"
+#include "os/clock.h"
 
 #include <inttypes.h>
 #include <pthread.h>
@@ -56,7 +55,7 @@ static size_t print_line(char *out, enum actor_log_level level, const char *line
     if (is_journal) {
         return (size_t)snprintf(out, LOG_LINE_MAX, "<%d>%s", (int)level, line);
     }
-    return (size_t)snprintf(out, LOG_LINE_MAX, "%s %s: %s", utc_text(now_utc_ms()).text,
+    return (size_t)snprintf(out, LOG_LINE_MAX, "%s %s: %s", utc_text(clock_realtime_ms()).text,
                             level_name(level), line);
 }
 
@@ -90,7 +89,7 @@ static bool admit_warning(char *line, size_t size)
     static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
     static struct log_limit limit;
     pthread_mutex_lock(&lock);
-    bool is_admitted = log_limit_admit(&limit, line, size, now_ns());
+    bool is_admitted = log_limit_admit(&limit, line, size, clock_boottime_ns());
     pthread_mutex_unlock(&lock);
     return is_admitted;
 }

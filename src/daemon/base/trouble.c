@@ -2,7 +2,7 @@
 #include "trouble.h"
 
 #include "log.h"
-#include "now.h"
+#include "os/clock.h"
 
 #include <stdarg.h>
 #include <stdio.h>
@@ -15,7 +15,7 @@ void log_failure_warn(struct log_failure *trouble, const char *format, ...)
 {
     char line[LINE_BYTES];
     va_list args;
-    int64_t at_ns = now_ns();
+    int64_t at_ns = clock_boottime_ns();
     bool is_known = trouble->logged_ns != 0 && at_ns - trouble->logged_ns < SAID_AGAIN_NS;
     trouble->is_failing = true;
     if (is_known) {

@@ -7,10 +7,10 @@
 #include "daemon/agent/module.h"
 #include "daemon/base/descriptors.h"
 #include "daemon/base/log.h"
-#include "daemon/base/now.h"
 #include "daemon/base/trouble.h"
 #include "daemon/http/http_place.h"
 #include "daemon/http/server.h"
+#include "os/clock.h"
 #include "sessions.h"
 
 #include <errno.h>
@@ -55,8 +55,8 @@ static void step(struct bloc *bloc)
 {
     if (bloc->actor != NULL) {
         size_t room = actor_tell_max(bloc->actor);
-        sessions_step(bloc->sessions, now_ns(), room, on_tell, bloc);
-        const char *leader = sessions_silent_leader(bloc->sessions, now_ns());
+        sessions_step(bloc->sessions, clock_boottime_ns(), room, on_tell, bloc);
+        const char *leader = sessions_silent_leader(bloc->sessions, clock_boottime_ns());
         if (leader != NULL) {
             log_failure_warn(
                 &bloc->trouble,
@@ -75,7 +75,7 @@ static void on_timer(uv_timer_t *timer)
 
 static void arm(struct bloc *bloc)
 {
-    int64_t wait_ns = sessions_due_ns(bloc->sessions) - now_ns();
+    int64_t wait_ns = sessions_due_ns(bloc->sessions) - clock_boottime_ns();
     int64_t wait_ms = wait_ns / MS_NS + 1;
     uv_update_time(bloc->timer.loop);
     uv_timer_start(&bloc->timer, on_timer,
@@ -94,7 +94,7 @@ static void on_told(void *self, struct agent_group *group, const char *who, cons
     if (!is_its_group(group) || bloc->server == NULL || bloc->is_away) {
         return;
     }
-    if (!sessions_receive(bloc->sessions, now_ns(), who, payload, len)) {
+    if (!sessions_receive(bloc->sessions, clock_boottime_ns(), who, payload, len)) {
         log_failure_warn(&bloc->trouble,
                          "bloc: %s has another --bloc-timeout or --bloc-settle -> no places", who);
     }
@@ -142,7 +142,7 @@ static void get_index(struct bloc *bloc, const struct request *request, struct r
     if (id == NULL) {
         return;
     }
-    struct sessions_response place = sessions_poll(bloc->sessions, now_ns(), id);
+    struct sessions_response place = sessions_poll(bloc->sessions, clock_boottime_ns(), id);
     switch (place.state) {
     case SESSIONS_SETTLED:
         print(response, "{\"status\": \"SETTLED\", \"index\": %u, \"total\": %u}", place.index,
@@ -162,7 +162,7 @@ static void delete_session(struct bloc *bloc, const struct request *request,
 {
     const char *id = id_of(request, response);
     if (id != NULL) {
-        sessions_leave(bloc->sessions, now_ns(), id);
+        sessions_leave(bloc->sessions, clock_boottime_ns(), id);
     }
 }
 
@@ -210,7 +210,7 @@ static void on_event(void *self, struct agent_group *group, const struct actor_e
                      const char *json)
 {
     struct bloc *bloc = self;
-    int64_t at_ns = now_ns();
+    int64_t at_ns = clock_boottime_ns();
     (void)json;
     if (!is_its_group(group) || bloc->server == NULL || bloc->is_away) {
         return;

@@ -2,8 +2,8 @@
 // The sorted list of a directory's nodes: updates, restored entries and expiry.
 #include "directory.h"
 
-#include "daemon/base/ip.h"
-#include "daemon/base/utc.h"
+#include "os/clock.h"
+#include "os/endpoint.h"
 
 #include <jansson.h>
 #include <stdio.h>
@@ -401,7 +401,7 @@ bool directory_restore(struct directory *directory, const json_t *object)
         return false;
     }
     snprintf(node->uuid, sizeof node->uuid, "%s", uuid);
-    snprintf(node->ip, sizeof node->ip, "%s", is_ip(ip) ? ip : "");
+    snprintf(node->ip, sizeof node->ip, "%s", endpoint_is_ip(ip) ? ip : "");
     node->is_member = true;
     node->available = node->is_unconfirmed = json_is_true(json_object_get(object, "available"));
     node->since_ms = since_ms;

@@ -5,8 +5,8 @@
 #include "daemon/agent/module.h"
 
 #include "daemon/base/atomic_file.h"
-#include "daemon/base/now.h"
 #include "hosts_block.h"
+#include "os/clock.h"
 #include "render.h"
 
 #include <fcntl.h>
@@ -62,7 +62,7 @@ static void write_both(struct group_sheets *group)
     group->is_stale = false;
     if (group->peers.saver != NULL) {
         write_sheet(&group->peers, render_peers(agent_group->directory, agent_group->settings->name,
-                                                now_utc_ms()));
+                                                clock_realtime_ms()));
     }
     if (group->hosts.saver != NULL) {
         write_sheet(&group->hosts,

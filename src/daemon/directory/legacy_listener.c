@@ -4,11 +4,11 @@
 #include "daemon/agent/module.h"
 
 #include "daemon/agent/agent.h"
-#include "daemon/base/ip.h"
 #include "daemon/base/log.h"
-#include "daemon/base/now.h"
 #include "daemon/http/server.h"
 #include "directory.h"
+#include "os/clock.h"
+#include "os/endpoint.h"
 
 #include <errno.h>
 #include <jansson.h>
@@ -41,7 +41,7 @@ static bool is_loopback(const char *ip)
 // A client on loopback, such as a proxy, may report any address.
 static const char *find_ip(const char *told, const char *caller, struct response *response)
 {
-    if (told != NULL && !is_ip(told)) {
+    if (told != NULL && !endpoint_is_ip(told)) {
         response_error(response, 400, "\"ip\" must be an IP address, or be left out");
         return NULL;
     }
@@ -66,8 +66,8 @@ static void hear(void *context, const struct request *request, struct response *
             response, 400,
             "the body must be {\"uuid\": TEXT, \"ip\": ADDRESS}, with 1 to 64 bytes of text");
     } else if (ip != NULL && group != NULL &&
-               directory_touch_legacy(group->directory, uuid, ip, now_utc_ms(),
-                                      now_ns() / 1000000)) {
+               directory_touch_legacy(group->directory, uuid, ip, clock_realtime_ms(),
+                                      clock_boottime_ns() / 1000000)) {
         port->agent->directory_changed(group);
     }
     json_decref(body);

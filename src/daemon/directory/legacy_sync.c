@@ -5,10 +5,10 @@
 #include "daemon/agent/module.h"
 
 #include "daemon/agent/agent.h"
-#include "daemon/base/ip.h"
-#include "daemon/base/now.h"
 #include "daemon/http/client.h"
 #include "directory.h"
+#include "os/clock.h"
+#include "os/endpoint.h"
 
 #include <jansson.h>
 #include <netinet/in.h>
@@ -42,7 +42,7 @@ struct syncer {
 
 static int64_t clock_ms(void)
 {
-    return now_ns() / 1000000;
+    return clock_boottime_ns() / 1000000;
 }
 
 static void look(uv_timer_t *timer)
@@ -52,7 +52,7 @@ static void look(uv_timer_t *timer)
     int64_t after_ms = syncer->interval_ms + ANSWER_MS, due_ms = INT64_MAX, at_ms = clock_ms();
     for (struct agent_group *group = agent_next_group(agent, NULL); group != NULL;
          group = agent_next_group(agent, group)) {
-        if (directory_expire_legacy(group->directory, now_utc_ms(), at_ms, after_ms)) {
+        if (directory_expire_legacy(group->directory, clock_realtime_ms(), at_ms, after_ms)) {
             agent->directory_changed(group);
         }
         int64_t its_ms = directory_legacy_due_ms(group->directory, after_ms);
@@ -85,8 +85,8 @@ static void on_answered(void *context, int status, const char *why)
     *at = call->next;
     syncer->calls--;
     bool is_there = status >= 200 && status < 300 && group->directory != NULL;
-    if (is_there &&
-        directory_touch_legacy(group->directory, call->uuid, call->ip, now_utc_ms(), clock_ms())) {
+    if (is_there && directory_touch_legacy(group->directory, call->uuid, call->ip,
+                                           clock_realtime_ms(), clock_ms())) {
         syncer->agent->directory_changed(group);
     }
     free_call(call);
@@ -133,7 +133,7 @@ static bool read_place(const char *text, struct call *call)
     char ip[80];
     snprintf(ip, sizeof ip, "%s", text);
     char *colon = strrchr(ip, ':');
-    if (!is_ip(ip) && colon != NULL) {
+    if (!endpoint_is_ip(ip) && colon != NULL) {
         bool is_port = colon[1] != '\0' && strspn(colon + 1, "0123456789") == strlen(colon + 1);
         if (!is_port || strlen(colon) >= sizeof call->port) {
             return false;
@@ -145,7 +145,7 @@ static bool read_place(const char *text, struct call *call)
     bool is_bracketed = len > 2 && ip[0] == '[' && ip[len - 1] == ']';
     snprintf(call->ip, sizeof call->ip, "%.*s", (int)(is_bracketed ? len - 2 : len),
              ip + is_bracketed);
-    return is_ip(call->ip);
+    return endpoint_is_ip(call->ip);
 }
 
 static void add_call(struct syncer *syncer, struct agent_group *group, const char *uuid,
@@ -163,7 +163,7 @@ static void add_call(struct syncer *syncer, struct agent_group *group, const cha
     snprintf(call->uuid, sizeof call->uuid, "%s", uuid);
     call->next = syncer->waiting;
     syncer->waiting = call;
-    if (directory_add_legacy(group->directory, uuid, call->ip, now_utc_ms())) {
+    if (directory_add_legacy(group->directory, uuid, call->ip, clock_realtime_ms())) {
         syncer->agent->directory_changed(group);
     }
 }

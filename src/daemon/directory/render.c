@@ -2,7 +2,7 @@
 // Formats a directory as JSON and as hosts entries.
 #include "render.h"
 
-#include "daemon/base/utc.h"
+#include "os/clock.h"
 
 #include <arpa/inet.h>
 #include <ctype.h>

@@ -4,8 +4,8 @@
 
 #include "daemon/agent/agent.h"
 #include "daemon/base/log.h"
-#include "daemon/base/now.h"
 #include "directory.h"
+#include "os/clock.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -36,7 +36,7 @@ static void set_self(struct keeper *keeper, struct agent_group *group)
 {
     const char *name = actor_link_name(keeper->agent->link);
     if (keeper->about != NULL) {
-        tell(group, directory_set_self(group->directory, name, keeper->about, now_utc_ms()));
+        tell(group, directory_set_self(group->directory, name, keeper->about, clock_realtime_ms()));
     }
 }
 
@@ -44,8 +44,8 @@ static void set_self(struct keeper *keeper, struct agent_group *group)
 static int64_t look_at(struct keeper *keeper, struct agent_group *group)
 {
     int64_t *until_ms = &keeper->doubted_until_ms[group->number];
-    int64_t now_ms = now_utc_ms(), after_ms = keeper->agent->settings->forget_ns / 1000000;
-    int64_t clock_ms = now_ns() / 1000000;
+    int64_t now_ms = clock_realtime_ms(), after_ms = keeper->agent->settings->forget_ns / 1000000;
+    int64_t clock_ms = clock_boottime_ns() / 1000000;
     if (*until_ms != 0 && clock_ms >= *until_ms) {
         *until_ms = 0;
         tell(group, directory_expire_unconfirmed(group->directory, now_ms));
@@ -97,7 +97,7 @@ static void on_link(struct keeper *keeper, struct agent_group *group, bool is_up
     int64_t *until_ms = &keeper->doubted_until_ms[group->number];
     actor_config_times(group->settings->config, &times);
     if (is_up && *until_ms != 0) {
-        *until_ms = now_ns() / 1000000 + TOLD_WITHIN_MS + times.settle_ns / 1000000;
+        *until_ms = clock_boottime_ns() / 1000000 + TOLD_WITHIN_MS + times.settle_ns / 1000000;
         look_soon(keeper);
     }
     tell(group, directory_set_link(group->directory, is_up));

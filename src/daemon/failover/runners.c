@@ -6,7 +6,7 @@
 
 #include "daemon/agent/agent.h"
 #include "daemon/base/log.h"
-#include "daemon/base/now.h"
+#include "os/clock.h"
 
 #include <jansson.h>
 #include <stdio.h>
@@ -107,7 +107,7 @@ bool runners_would_strand(const struct agent_group *group, const char *node)
 {
     const struct group_runners *group_runners = group->agent->runners->groups[group->number];
     return group_runners != NULL &&
-           placement_would_strand(&group_runners->placement, node, now_ns());
+           placement_would_strand(&group_runners->placement, node, clock_boottime_ns());
 }
 
 // --- Announcements -------------------------------------------------------------------------------
@@ -245,7 +245,7 @@ static int64_t review_group(struct group_runners *group_runners, const struct ag
 static void review(uv_timer_t *timer)
 {
     struct runners *runners = timer->data;
-    int64_t now = now_ns(), next_ns = NEVER;
+    int64_t now = clock_boottime_ns(), next_ns = NEVER;
     for (struct agent_group *group = agent_next_group(runners->agent, NULL); group != NULL;
          group = agent_next_group(runners->agent, group)) {
         int64_t its_ns = review_group(runners->groups[group->number], group, now);
@@ -278,7 +278,8 @@ static struct runner *find(const struct agent_group *group, const char *id)
 static struct runner *find_free(struct runners *runners)
 {
     for (struct runner *one = runners->list; one < runners->list + RUNNERS_MAX; one++) {
-        if (one->id[0] == '\0' || (one->connection == NULL && now_ns() >= one->expires_ns)) {
+        if (one->id[0] == '\0' ||
+            (one->connection == NULL && clock_boottime_ns() >= one->expires_ns)) {
             *one = (struct runner){0};
             return one;
         }
@@ -317,7 +318,7 @@ void runners_disconnect(struct agent *agent, const void *connection)
         const struct agent_group *group = agent_find_group(agent, one->group_runners);
         if (one->is_engaged && group != NULL) {
             one->connection = NULL;
-            one->expires_ns = now_ns() + params_of(group).gap_ns;
+            one->expires_ns = clock_boottime_ns() + params_of(group).gap_ns;
         } else {
             *one = (struct runner){0};
         }
@@ -331,8 +332,8 @@ static void note_outcome(const struct agent_group *group, bool has_failed)
     if (group_runners == NULL) {
         return;
     }
-    placement_command_ended(&group_runners->placement, has_failed, now_ns());
-    placement_set_runners(&group_runners->placement, runners_count(group), now_ns());
+    placement_command_ended(&group_runners->placement, has_failed, clock_boottime_ns());
+    placement_set_runners(&group_runners->placement, runners_count(group), clock_boottime_ns());
     announce_now(group_runners);
 }
 
@@ -417,7 +418,7 @@ static void on_told(void *self, struct agent_group *group, const char *who, cons
     if (len <= skip || memcmp(payload, mark, skip) != 0) {
         return;
     }
-    int64_t now = now_ns();
+    int64_t now = clock_boottime_ns();
     json_t *json = json_loadb((const char *)payload + skip, len - skip, 0, NULL);
     struct standby standby = {.runners = number_of(json, "count"),
                               .prefer = number_of(json, "prefer"),
@@ -463,7 +464,7 @@ static bool is_stopping(const void *self, const struct agent_group *group)
     (void)self;
     for (struct runner *one = next_runner(group, NULL); one != NULL;
          one = next_runner(group, one)) {
-        is_any |= one->is_engaged && now_ns() < one->stop_by_ns;
+        is_any |= one->is_engaged && clock_boottime_ns() < one->stop_by_ns;
     }
     return is_any;
 }

@@ -7,9 +7,8 @@
 #include "webhook.h"
 
 #include "daemon/agent/agent.h"
-#include "daemon/base/now.h"
-#include "daemon/base/utc.h"
 #include "daemon/http/client.h"
+#include "os/clock.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -79,7 +78,7 @@ static bool is_stopping(const void *self, const struct agent_group *group)
 {
     const struct hooks *hooks = self;
     const struct group_hooks *group_hooks = hooks->groups[group->number];
-    return group_hooks != NULL && now_ns() < group_hooks->stop_by_ns &&
+    return group_hooks != NULL && clock_boottime_ns() < group_hooks->stop_by_ns &&
            (hook_exec_is_stopping(group_hooks->programs) ||
             webhooks_are_stopping(group_hooks->receivers));
 }
@@ -245,7 +244,7 @@ static void on_reload(void *self, struct agent_group *group, const struct group_
 {
     const struct hooks *hooks = self;
     struct group_hooks *group_hooks = hooks->groups[group->number];
-    const struct actor_event now = {.time_ms = now_utc_ms(), .mono_ns = now_ns()};
+    const struct actor_event now = {.time_ms = clock_realtime_ms(), .mono_ns = clock_boottime_ns()};
     (void)old;
     *has_memory &= replace_hooks(group_hooks, group->settings);
     if (stop_time_ns(group_hooks->settings) > 0) {

@@ -3,7 +3,7 @@
 #include "retained.h"
 
 #include "daemon/agent/role_state.h"
-#include "daemon/base/utc.h"
+#include "os/clock.h"
 
 #include <jansson.h>
 #include <stdio.h>

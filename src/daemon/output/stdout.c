@@ -5,7 +5,7 @@
 
 #include "daemon/base/async_writer.h"
 #include "daemon/base/log.h"
-#include "daemon/base/utc.h"
+#include "os/clock.h"
 
 #include <inttypes.h>
 #include <jansson.h>

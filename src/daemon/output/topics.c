@@ -6,7 +6,7 @@
 #include "events_link.h"
 #include "retained.h"
 
-#include "daemon/base/now.h"
+#include "os/clock.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -56,7 +56,7 @@ static void set_timer(struct publisher *publisher)
     if (publisher->topics == TOPICS_NONE || due_ns == GROUP_STATE_NEVER) {
         uv_timer_stop(&publisher->timer);
     } else {
-        int64_t left_ns = due_ns - now_ns();
+        int64_t left_ns = due_ns - clock_boottime_ns();
         uint64_t left_ms = left_ns < 0 ? 0 : (uint64_t)left_ns / 1000000 + 1;
         uv_timer_start(&publisher->timer, on_timer, left_ms, 0);
     }
@@ -67,7 +67,7 @@ static void set_timer(struct publisher *publisher)
 static void on_vacant(struct publisher *publisher, int64_t late_ns)
 {
     if (late_ns > publisher->watch.gap_ns) {
-        group_state_restart_timeout(&publisher->watch, now_ns());
+        group_state_restart_timeout(&publisher->watch, clock_boottime_ns());
     } else {
         group_state_mark_vacant(&publisher->watch);
         retained_clear(&publisher->kept);
@@ -77,7 +77,8 @@ static void on_vacant(struct publisher *publisher, int64_t late_ns)
 static void on_timer(uv_timer_t *timer)
 {
     struct publisher *publisher = timer->data;
-    const struct retained_now now = {.time_ms = now_utc_ms(), .mono_ns = now_ns()};
+    const struct retained_now now = {.time_ms = clock_realtime_ms(),
+                                     .mono_ns = clock_boottime_ns()};
     if (now.mono_ns >= publisher->kept.renew_ns) {
         retained_renew(&publisher->kept, now);
     }
@@ -226,7 +227,7 @@ static void leave(void *self, struct agent_group *group)
     publisher->has_left = true;
     if (group_state_is_alone(&publisher->watch)) {
         retained_clear(&publisher->kept);
-    } else if (group_state_must_clear_leader(&publisher->watch, now_ns())) {
+    } else if (group_state_must_clear_leader(&publisher->watch, clock_boottime_ns())) {
         retained_clear_leader(&publisher->kept);
     }
     retained_leave(&publisher->kept);

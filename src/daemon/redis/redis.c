@@ -2,8 +2,8 @@
 // The state machine of a Redis connection: lookup, connect, handshake, requests and backoff.
 #include "redis.h"
 
-#include "daemon/base/lookup.h"
 #include "daemon/base/secret_file.h"
+#include "os/resolver.h"
 
 #include <errno.h>
 #include <netdb.h>
@@ -16,6 +16,7 @@
 // After a timeout the backoff doubles from PAUSE_MS to PAUSE_MAX_MS. After a refused connection or
 // an invalid reply the backoff is always PAUSE_MS.
 enum { ANSWER_MS = 2000, PAUSE_MS = 1000, PAUSE_MAX_MS = 30000, READ_BYTES = 16384 };
+enum { ADDRESSES_MAX = 4 };
 
 enum state {
     WAITING,    // for the next attempt
@@ -51,8 +52,9 @@ struct redis {
     const struct redis_ops *ops;
     void *context;
     enum state state;
-    struct lookup *lookup;
-    struct lookup_result found;
+    struct resolver *lookup;
+    struct sockaddr_storage addresses[ADDRESSES_MAX];
+    unsigned address_count;
     unsigned next;     // the index of the next address to try
     struct wire *wire; // NULL: none
     struct resp_parser *replies;
@@ -314,7 +316,7 @@ static void on_connected(uv_connect_t *connect, int status)
     if (redis == NULL) {
         return;
     }
-    if (status < 0 && redis->next < redis->found.count) {
+    if (status < 0 && redis->next < redis->address_count) {
         hang_up(redis);
         connect_anew(redis); // to the next address
         return;
@@ -323,7 +325,7 @@ static void on_connected(uv_connect_t *connect, int status)
         fail(redis, uv_strerror(status));
         return;
     }
-    redis->next = redis->found.count; // the next reconnect resolves the name again
+    redis->next = redis->address_count; // the next reconnect resolves the name again
     greet(redis);
 }
 
@@ -350,37 +352,41 @@ static void start_connecting(struct redis *redis)
     }
     uv_tcp_init(redis->loop, &wire->tcp);
     wire->handle.data = wire;
-    const struct sockaddr *to = (const struct sockaddr *)&redis->found.all[redis->next++];
+    const struct sockaddr *to = (const struct sockaddr *)&redis->addresses[redis->next++];
     int error = uv_tcp_connect(&wire->connect, &wire->tcp, to, on_connected);
     if (error != 0) {
         fail(redis, uv_strerror(error));
     }
 }
 
-static void on_looked_up(void *context, const struct lookup_result *result)
+static void on_looked_up(void *context, int error, struct addrinfo *found)
 {
     struct redis *redis = context;
     redis->lookup = NULL;
-    redis->found = *result;
-    redis->next = 0;
-    if (result->error != 0 || result->count == 0) {
-        fail(redis, gai_strerror(result->error));
-    } else {
-        start_connecting(redis);
+    redis->next = redis->address_count = 0;
+    if (found == NULL) {
+        fail(redis, gai_strerror(error));
+        return;
     }
+    for (const struct addrinfo *at = found; at != NULL && redis->address_count < ADDRESSES_MAX;
+         at = at->ai_next) {
+        memcpy(&redis->addresses[redis->address_count++], at->ai_addr, at->ai_addrlen);
+    }
+    freeaddrinfo(found);
+    start_connecting(redis);
 }
 
 static void connect_anew(struct redis *redis)
 {
     hang_up(redis);
     uv_timer_stop(&redis->timer);
-    if (redis->place->path[0] != '\0' || redis->next < redis->found.count) {
+    if (redis->place->path[0] != '\0' || redis->next < redis->address_count) {
         start_connecting(redis);
         return;
     }
     redis->state = LOOKING_UP;
     redis->lookup =
-        lookup_start(redis->loop, redis->place->host, redis->place->port, on_looked_up, redis);
+        resolver_start(redis->loop, redis->place->host, redis->place->port, on_looked_up, redis);
     if (redis->lookup == NULL) {
         fail(redis, "there is no memory, no descriptor or no thread");
     }
@@ -426,7 +432,7 @@ void redis_close(struct redis *redis)
 {
     if (redis != NULL) {
         hang_up(redis);
-        lookup_stop(redis->lookup);
+        resolver_cancel(redis->lookup);
         uv_close((uv_handle_t *)&redis->timer, on_closed);
     }
 }
