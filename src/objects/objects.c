@@ -8,10 +8,9 @@
 #include "objects/base/waiters.h"
 #include "objects/types/types.h"
 #include "restore.h"
+#include "util/time_units.h"
 
 #include <string.h>
-
-#define NS_PER_S INT64_C(1000000000)
 
 // --- Construction and reads --------------------------------------------------------------------
 

@@ -3,6 +3,7 @@
 
 #include "keep.h"
 #include "output.h"
+#include "util/hash.h"
 #include "voters.h"
 
 #include <assert.h>
@@ -130,10 +131,9 @@ void term_on_removed(struct raft *r)
 }
 
 // Orders the voters differently in each term, so that an unsuitable candidate is not always first.
-// The constant is from SplitMix (Steele et al. 2014).
 static uint64_t rank_key(const struct raft *r, uint64_t id)
 {
-    uint64_t key = (id ^ r->term.number) * UINT64_C(0x9e3779b97f4a7c15);
+    uint64_t key = (id ^ r->term.number) * SPLITMIX_GAMMA;
     return key ^ key >> 31;
 }
 

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: MIT
 #include "voters.h"
 
+#include "util/byte_order.h"
+
 #include <assert.h>
 
 const struct raft_member *configuration_find(const struct raft_members *members, uint64_t id)
@@ -79,9 +81,8 @@ uint32_t configuration_encode(const struct raft_members *members, uint8_t *bytes
 {
     uint32_t len = 0;
     for (uint32_t i = 0; i < members->count; i++) {
-        for (int shift = 56; shift >= 0; shift -= 8) {
-            bytes[len++] = (uint8_t)(members->list[i].id >> shift);
-        }
+        be_store(bytes + len, members->list[i].id, 8);
+        len += 8;
         bytes[len++] = members->list[i].votes;
     }
     return len;
@@ -94,10 +95,7 @@ bool configuration_decode(struct raft_members *members, const uint8_t *bytes, ui
         return false;
     }
     for (; len > 0; len -= 9, bytes += 9) {
-        uint64_t id = 0;
-        for (int i = 0; i < 8; i++) {
-            id = id << 8 | bytes[i];
-        }
+        uint64_t id = be_load(bytes, 8);
         if (id == 0 || bytes[8] > 1 || configuration_find(members, id) != NULL) {
             return false;
         }

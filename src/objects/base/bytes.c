@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: MIT
 #include "bytes.h"
 
+#include "util/hash.h"
+
 #include <string.h>
 
 // --- Memory ------------------------------------------------------------------------------------
@@ -67,7 +69,7 @@ static uint64_t read_word(const uint8_t *at)
 
 static uint64_t mix(uint64_t hash, uint64_t word)
 {
-    hash = (hash ^ word) * UINT64_C(0x9e3779b97f4a7c15);
+    hash = (hash ^ word) * SPLITMIX_GAMMA;
     return hash ^ hash >> 32;
 }
 

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: MIT
-// Reads CBOR one item at a time with libcbor's streaming decoder, without allocating. Rejects
-// everything that a stored value must not contain: indefinite-length items, tags, undefined, NaN,
-// infinities and invalid UTF-8.
+// The CBOR items of stored values. The reader rejects everything that a stored value must not
+// contain: indefinite-length items, tags, undefined, NaN, infinities and invalid UTF-8.
 #ifndef OBJECTS_BASE_OBJECT_ITEM_H
 #define OBJECTS_BASE_OBJECT_ITEM_H
 

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: MIT
 #include "ttl.h"
 
-#include <string.h>
+#include "util/time_units.h"
 
-#define NS_PER_MS INT64_C(1000000)
+#include <string.h>
 
 // --- Min-heap ordered by due_ns ----------------------------------------------------------------
 
