@@ -3,8 +3,8 @@
 
 #include "command.h"
 #include "objects/base/registry.h"
+#include "objects/base/reply.h"
 #include "objects/base/session.h"
-#include "objects/base/tell.h"
 #include "objects/base/waiters.h"
 #include "objects/types/types.h"
 #include "restore.h"

@@ -4,7 +4,7 @@
 #include "arguments.h"
 #include "objects/base/canonical.h"
 #include "objects/base/registry.h"
-#include "objects/base/tell.h"
+#include "objects/base/reply.h"
 #include "objects/types/custom.h"
 #include "objects/types/types.h"
 

@@ -1,7 +1,114 @@
 // SPDX-License-Identifier: MIT
 #include "configuration.h"
 
-#include "voters.h"
+#include "raft_state.h"
+#include "util/byte_order.h"
+
+#include <assert.h>
+
+// --- Member lists --------------------------------------------------------------------------------
+
+const struct raft_member *configuration_find(const struct raft_members *members, uint64_t id)
+{
+    for (uint32_t i = 0; i < members->count; i++) {
+        if (members->list[i].id == id) {
+            return &members->list[i];
+        }
+    }
+    return NULL;
+}
+
+bool configuration_has_voter(const struct raft_members *members, uint64_t id)
+{
+    const struct raft_member *member = configuration_find(members, id);
+    return member != NULL && member->votes;
+}
+
+uint32_t configuration_voter_count(const struct raft_members *members)
+{
+    uint32_t count = 0;
+    for (uint32_t i = 0; i < members->count; i++) {
+        count += members->list[i].votes;
+    }
+    return count;
+}
+
+uint64_t configuration_quorum_value(uint64_t *reached, uint32_t count)
+{
+    assert(count > 0);
+    for (uint32_t i = 1; i < count; i++) { // insertion sort, descending
+        uint64_t one = reached[i];
+        uint32_t at = i;
+        for (; at > 0 && reached[at - 1] < one; at--) {
+            reached[at] = reached[at - 1];
+        }
+        reached[at] = one;
+    }
+    return reached[count / 2];
+}
+
+static void take_out(struct raft_members *members, uint32_t at)
+{
+    members->count--;
+    for (; at < members->count; at++) {
+        members->list[at] = members->list[at + 1];
+    }
+}
+
+enum raft_result configuration_change(struct raft_members *members, uint64_t id,
+                                      enum raft_role role)
+{
+    const struct raft_member *member = configuration_find(members, id);
+    bool was_voter = member != NULL && member->votes;
+    if (member == NULL ? role == RAFT_NO_MEMBER
+                       : role != RAFT_NO_MEMBER && member->votes == (role == RAFT_VOTER)) {
+        return RAFT_NO_CHANGE;
+    }
+    if (was_voter && configuration_voter_count(members) == 1) {
+        return RAFT_LAST_VOTER;
+    }
+    bool one_more = role == RAFT_VOTER && configuration_voter_count(members) == RAFT_VOTERS_MAX;
+    if (one_more || (member == NULL && members->count == RAFT_MEMBERS_MAX)) {
+        return RAFT_TOO_MANY;
+    }
+    if (member != NULL) {
+        take_out(members, (uint32_t)(member - members->list));
+    }
+    if (role != RAFT_NO_MEMBER) {
+        members->list[members->count++] = (struct raft_member){id, role == RAFT_VOTER};
+    }
+    return RAFT_ACCEPTED;
+}
+
+uint32_t configuration_encode(const struct raft_members *members, uint8_t *bytes)
+{
+    uint32_t len = 0;
+    for (uint32_t i = 0; i < members->count; i++) {
+        be_store(bytes + len, members->list[i].id, 8);
+        len += 8;
+        bytes[len++] = members->list[i].votes;
+    }
+    return len;
+}
+
+bool configuration_decode(struct raft_members *members, const uint8_t *bytes, uint32_t len)
+{
+    members->count = 0;
+    if (len == 0 || len % 9 != 0 || len > CONFIGURATION_BYTES_MAX) {
+        return false;
+    }
+    for (; len > 0; len -= 9, bytes += 9) {
+        uint64_t id = be_load(bytes, 8);
+        if (id == 0 || bytes[8] > 1 || configuration_find(members, id) != NULL) {
+            return false;
+        }
+        members->list[members->count++] = (struct raft_member){id, bytes[8] == 1};
+    }
+    return configuration_voter_count(members) > 0 &&
+           configuration_voter_count(members) <= RAFT_VOTERS_MAX;
+}
+
+// --- The current configuration -------------------------------------------------------------------
 
 void configuration_reset(struct raft *r, const struct raft_snapshot *snapshot)
 {

@@ -1,17 +1,38 @@
 // SPDX-License-Identifier: MIT
-// Q7: tracks the current configuration (the "roll"): the latest member list in the log, committed
-// or not.
+// Configurations (member lists): lookup, majorities, the encoding in log entries, and tracking of
+// the current configuration.
 #ifndef RAFT_CONFIGURATION_H
 #define RAFT_CONFIGURATION_H
 
-#include "raft_state.h"
+#include "raft.h"
 
+enum { CONFIGURATION_BYTES_MAX = 9 * RAFT_MEMBERS_MAX };
+
+// Returns NULL if `id` is not a member.
+const struct raft_member *configuration_find(const struct raft_members *members, uint64_t id);
+// Returns whether `id` is a voting member.
+bool configuration_has_voter(const struct raft_members *members, uint64_t id);
+uint32_t configuration_voter_count(const struct raft_members *members);
+
+// Given one value per voter, returns the highest value that a majority has reached. Sorts
+// `reached`.
+uint64_t configuration_quorum_value(uint64_t *reached, uint32_t count);
+
+// Q7: adds or removes one member, or changes its role. At most one vote changes.
+enum raft_result configuration_change(struct raft_members *members, uint64_t id,
+                                      enum raft_role role);
+
+// Encodes the list into at most CONFIGURATION_BYTES_MAX bytes and returns the length.
+uint32_t configuration_encode(const struct raft_members *members, uint8_t *bytes);
+bool configuration_decode(struct raft_members *members, const uint8_t *bytes, uint32_t len);
+
+// Q7: the current configuration is the latest member list in the log, committed or not.
 void configuration_reset(struct raft *r, const struct raft_snapshot *snapshot);
 void configuration_on_append(struct raft *r);   // call after each append
 void configuration_on_truncate(struct raft *r); // call after a truncation
 // Returns the configuration in effect at `index`, ignoring later changes (Q8).
 void configuration_at(const struct raft *r, uint64_t index, struct raft_members *members);
-void configuration_on_compact(struct raft *r,
-                              uint64_t index); // call before compacting the log up to `index`
+// Call before compacting the log up to `index`.
+void configuration_on_compact(struct raft *r, uint64_t index);
 
 #endif

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: MIT
 #include "election.h"
 
+#include "configuration.h"
 #include "leader.h"
 #include "output.h"
 #include "term.h"
-#include "voters.h"
 
 // --- Requesting votes ----------------------------------------------------------------------------
 

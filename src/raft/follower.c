@@ -1,9 +1,7 @@
 // SPDX-License-Identifier: MIT
 #include "follower.h"
 
-#include "commit.h"
 #include "configuration.h"
-#include "keep.h"
 #include "output.h"
 #include "term.h"
 

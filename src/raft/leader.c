@@ -1,12 +1,9 @@
 // SPDX-License-Identifier: MIT
 #include "leader.h"
 
-#include "commit.h"
 #include "configuration.h"
-#include "keep.h"
 #include "output.h"
 #include "term.h"
-#include "voters.h"
 
 #include <assert.h>
 

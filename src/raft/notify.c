@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: MIT
 #include "notify.h"
 
+#include "configuration.h"
 #include "leader.h"
 #include "output.h"
-#include "voters.h"
 
 static void untag(struct raft *r, enum raft_lease_end why, struct raft_effects *fx)
 {

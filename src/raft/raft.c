@@ -2,11 +2,9 @@
 // The entry point of Raft: dispatches inputs, runs the timers and computes the next deadline.
 #include "raft.h"
 
-#include "commit.h"
 #include "configuration.h"
 #include "election.h"
 #include "follower.h"
-#include "keep.h"
 #include "leader.h"
 #include "notify.h"
 #include "output.h"
@@ -14,7 +12,6 @@
 #include "reconfigure.h"
 #include "term.h"
 #include "transfer.h"
-#include "voters.h"
 
 #include <assert.h>
 

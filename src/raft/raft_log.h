@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
 // The in-memory log: the entries after the last snapshot. Each payload is stored contiguously in a
-// ring buffer.
+// ring buffer. Also tracks which entries are durable and which are committed.
 #ifndef RAFT_RAFT_LOG_H
 #define RAFT_RAFT_LOG_H
 
@@ -42,5 +42,27 @@ void raft_log_compact(struct raft_log *log, uint64_t index);
 // Returns the bytes that entries `from` to `to` occupy, including any gap where the ring wraps.
 uint32_t raft_log_span(const struct raft_log *log, uint64_t from, uint64_t to);
 uint64_t raft_log_before_term(const struct raft_log *log, uint64_t index, uint64_t term);
+
+// --- Q1: changes to the term, the vote and the log, and their durability -------------------------
+
+void raft_log_durable_init(struct raft *r, const struct raft_saved *saved);
+// Appends an entry loaded from the store, which is durable already.
+void raft_log_restore(struct raft *r, const struct raft_entry *entry);
+
+// Records a change of the term or the vote.
+void raft_log_record_term_vote(struct raft *r);
+// Requires raft_log_has_capacity().
+void raft_log_record_append(struct raft *r, const struct raft_entry *entry);
+// Truncates the log after `last`.
+void raft_log_record_truncate(struct raft *r, uint64_t last);
+// Discards the whole log in favour of a snapshot received from the leader.
+void raft_log_record_reset(struct raft *r, uint64_t index, uint64_t term);
+// Compacts the log up to `index`, which a durable snapshot covers.
+void raft_log_record_compact(struct raft *r, uint64_t index);
+
+void raft_log_on_stored(struct raft *r, const struct raft_save *save);
+
+// Raises the commit index, at or below which no member will ever replace an entry.
+void raft_log_commit(struct raft *r, uint64_t index);
 
 #endif

@@ -109,10 +109,10 @@ struct reported {
 struct raft {
     PART(raft) struct raft_config config;
     PART(raft) int64_t now_ns;
-    PART(keep) struct durable_log keep;
+    PART(raft_log) struct durable_log keep;
     PART(configuration) struct configuration configuration;
     PART(term) struct term term;
-    PART(commit) uint64_t committed;
+    PART(raft_log) uint64_t committed;
     PART(election) struct election election;
     PART(leader) struct leader_state lead;
     PART(transfer) struct transfer transfer;

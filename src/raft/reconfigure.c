@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: MIT
 #include "reconfigure.h"
 
+#include "configuration.h"
 #include "leader.h"
-#include "voters.h"
 
 // The majorities of two configurations overlap only if they differ by at most one voter, so the
 // previous change must be committed. An entry of this term must be committed too, because another

@@ -1,10 +1,9 @@
 // SPDX-License-Identifier: MIT
 #include "term.h"
 
-#include "keep.h"
+#include "configuration.h"
 #include "output.h"
 #include "util/hash.h"
-#include "voters.h"
 
 #include <assert.h>
 

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: MIT
 #include "transfer.h"
 
+#include "configuration.h"
 #include "leader.h"
 #include "output.h"
 #include "term.h"
-#include "voters.h"
 
 // Returns the other voter with the highest match index, or 0. The most recent response breaks ties.
 static uint64_t best(const struct raft *r)

@@ -3,9 +3,9 @@
 // write to. Whole groups are in cluster_swarm.c and schedules.
 #include <check.h>
 
+#include "raft/configuration.h"
 #include "raft/raft.h"
 #include "raft/raft_log.h"
-#include "raft/voters.h"
 #include "sim/world/prng.h"
 
 #include <stdlib.h>

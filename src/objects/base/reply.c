@@ -2,6 +2,7 @@
 #include "reply.h"
 
 #include <cbor.h>
+#include <string.h>
 
 enum { HEAD_MAX = 9 }; // maximum size of a CBOR item header, in bytes
 
@@ -67,4 +68,25 @@ int reply_too_large(struct call *call, uint32_t count)
     call->objects->reply.len = 0;
     reply_number(call, count);
     return OBJECTS_FULL;
+}
+
+void reply_emit_response(const struct objects *objects, const struct objects_response *answer)
+{
+    if (objects->config.on_answer != NULL) {
+        objects->config.on_answer(objects->config.context, answer);
+    }
+}
+
+void reply_emit_change(const struct objects *objects, const struct object *object, struct span key)
+{
+    char text[OBJECTS_KEY_MAX + 1];
+    if (objects->config.on_change == NULL) {
+        return;
+    }
+    text[0] = '\0';
+    if (key.len > 0 && key.len <= OBJECTS_KEY_MAX) {
+        memcpy(text, key.at, key.len);
+        text[key.len] = '\0';
+    }
+    objects->config.on_change(objects->config.context, object->name, text, objects->index);
 }

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: MIT
-// Builds the response value of a call, as CBOR in objects->reply.
+// Builds the response value of a call, as CBOR in objects->reply, and delivers responses and
+// change notifications to the application.
 #ifndef OBJECTS_BASE_REPLY_H
 #define OBJECTS_BASE_REPLY_H
 
@@ -21,5 +22,9 @@ struct page reply_page(const struct call *call, uint32_t size);
 // Replaces an oversized response with `count`, the number of elements that would fit. Returns
 // OBJECTS_FULL.
 int reply_too_large(struct call *call, uint32_t count);
+
+// These invoke the application's `on_answer` and `on_change` callbacks.
+void reply_emit_response(const struct objects *objects, const struct objects_response *answer);
+void reply_emit_change(const struct objects *objects, const struct object *object, struct span key);
 
 #endif

@@ -2,7 +2,7 @@
 #include "session.h"
 
 #include "canonical.h"
-#include "tell.h"
+#include "reply.h"
 
 #include <string.h>
 

@@ -4,7 +4,6 @@
 #include "objects/base/canonical.h"
 #include "objects/base/reply.h"
 #include "objects/base/session.h"
-#include "objects/base/tell.h"
 #include "types.h"
 
 // Accounted overhead of an entry and of its lease, in addition to the key and value bytes.

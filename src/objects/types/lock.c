@@ -4,7 +4,6 @@
 // protected resource can reject a previous holder.
 #include "objects/base/reply.h"
 #include "objects/base/session.h"
-#include "objects/base/tell.h"
 #include "objects/base/waiters.h"
 #include "types.h"
 
