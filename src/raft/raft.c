@@ -375,18 +375,3 @@ bool raft_progress(const struct raft *r, uint64_t id, uint64_t *match, int64_t *
     }
     return peer != NULL;
 }
-
-const char *raft_refusal_text(enum raft_result result)
-{
-    static const char *const texts[] = {
-        [RAFT_ACCEPTED] = "taken",
-        [RAFT_NOT_LEADER] = "this member does not lead",
-        [RAFT_BUSY] = "the log is full for now, or another member is to lead",
-        [RAFT_TOO_LONG] = "the entry is longer than 128 KiB",
-        [RAFT_CHANGING] = "the change before is not committed yet",
-        [RAFT_NO_CHANGE] = "it is so already",
-        [RAFT_TOO_MANY] = "there are 7 voters, or 71 members",
-        [RAFT_LAST_VOTER] = "it is the last voter",
-    };
-    return texts[result];
-}

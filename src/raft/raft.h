@@ -270,6 +270,4 @@ const struct raft_members *raft_members(const struct raft *raft, bool *committed
 // not the leader or the peer is unknown.
 bool raft_progress(const struct raft *raft, uint64_t id, uint64_t *match, int64_t *heard_ns);
 
-const char *raft_refusal_text(enum raft_result result);
-
 #endif

@@ -67,16 +67,12 @@ static uint32_t place_for(const struct raft_log *log, uint32_t size)
     return size < begin - free_from ? free_from : log->bytes_max;
 }
 
-static uint32_t used(const struct raft_log *log)
-{
-    return log->last == log->base ? 0 : raft_log_span(log, log->base + 1, log->last);
-}
-
 bool raft_log_has_capacity(const struct raft_log *log, uint32_t len, bool reserve)
 {
     uint64_t headers = log->last - log->base + (reserve ? log->headers_max / 8 : 0);
+    uint32_t used = raft_log_span(log, log->base + 1, log->last);
     uint32_t kept = reserve ? log->bytes_max / 8 : 0;
-    return headers < log->headers_max && used(log) + size_of(len) + kept <= log->bytes_max &&
+    return headers < log->headers_max && used + size_of(len) + kept <= log->bytes_max &&
            place_for(log, size_of(len)) < log->bytes_max;
 }
 

@@ -39,7 +39,7 @@ void term_init(struct raft *r, const struct raft_saved *saved)
     stand_after(r, r->now_ns, saved->is_new ? election_ns / 8 : election_ns);
 }
 
-static void follow(struct raft *r, enum raft_lease_end why)
+void term_step_down(struct raft *r, enum raft_lease_end why)
 {
     if (r->term.state == STATE_LEADER) {
         r->term.why = why;
@@ -55,12 +55,7 @@ void term_begin(struct raft *r, uint64_t number)
     r->term.number = number;
     r->term.vote = 0;
     raft_log_record_term_vote(r);
-    follow(r, RAFT_END_TERM);
-}
-
-void term_step_down(struct raft *r, enum raft_lease_end why)
-{
-    follow(r, why);
+    term_step_down(r, RAFT_END_TERM);
 }
 
 void term_vote(struct raft *r, uint64_t id)

@@ -669,11 +669,6 @@ bool cluster_is_frozen(const struct cluster *c, uint32_t node)
     return c->members[node].is_frozen;
 }
 
-bool cluster_is_cut(const struct cluster *c, uint32_t from, uint32_t to)
-{
-    return c->cut[from][to];
-}
-
 int64_t cluster_true_ns(const struct cluster *c, uint32_t node, int64_t at_ns)
 {
     return true_ns(&c->members[node], at_ns);

@@ -95,7 +95,6 @@ int64_t cluster_now_ns(const struct cluster *cluster);
 uint32_t cluster_size(const struct cluster *cluster);
 const struct raft *cluster_raft(const struct cluster *cluster, uint32_t node); // NULL while down
 bool cluster_is_frozen(const struct cluster *cluster, uint32_t node);
-bool cluster_is_cut(const struct cluster *cluster, uint32_t from, uint32_t to);
 // Converts a time on the member's clock to true time.
 int64_t cluster_true_ns(const struct cluster *cluster, uint32_t node, int64_t local_ns);
 uint64_t cluster_state_hash(const struct cluster *cluster,

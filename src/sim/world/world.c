@@ -710,11 +710,6 @@ void world_set_params(struct world *w, int index, const struct params *params)
     step(w, index, (struct input){.type = INPUT_PARAMS, .params = params});
 }
 
-void world_set_latency(struct world *w, const struct latency *latency)
-{
-    w->config.latency = *latency;
-}
-
 void world_inject(struct world *w, const struct message *message)
 {
     broadcast(w, -1, 0, message);

@@ -132,7 +132,6 @@ void world_hand_over_steady(struct world *world, int node, int successor); // L5
 // Sends a presence notification, true or false, to one node.
 void world_notify_presence(struct world *world, int about, int to, bool here);
 void world_set_params(struct world *world, int node, const struct params *params);
-void world_set_latency(struct world *world, const struct latency *latency);
 // Broadcasts a copy of a message from outside the simulation to partition 0, with normal latency.
 void world_inject(struct world *world, const struct message *message);
 
