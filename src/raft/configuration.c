@@ -37,17 +37,17 @@ uint64_t configuration_quorum_value(uint64_t *reached, uint32_t count)
 {
     assert(count > 0);
     for (uint32_t i = 1; i < count; i++) { // insertion sort, descending
-        uint64_t one = reached[i];
+        uint64_t value = reached[i];
         uint32_t at = i;
-        for (; at > 0 && reached[at - 1] < one; at--) {
+        for (; at > 0 && reached[at - 1] < value; at--) {
             reached[at] = reached[at - 1];
         }
-        reached[at] = one;
+        reached[at] = value;
     }
     return reached[count / 2];
 }
 
-static void take_out(struct raft_members *members, uint32_t at)
+static void remove_member(struct raft_members *members, uint32_t at)
 {
     members->count--;
     for (; at < members->count; at++) {
@@ -67,12 +67,13 @@ enum raft_result configuration_change(struct raft_members *members, uint64_t id,
     if (was_voter && configuration_voter_count(members) == 1) {
         return RAFT_LAST_VOTER;
     }
-    bool one_more = role == RAFT_VOTER && configuration_voter_count(members) == RAFT_VOTERS_MAX;
-    if (one_more || (member == NULL && members->count == RAFT_MEMBERS_MAX)) {
+    bool too_many_voters =
+        role == RAFT_VOTER && configuration_voter_count(members) == RAFT_VOTERS_MAX;
+    if (too_many_voters || (member == NULL && members->count == RAFT_MEMBERS_MAX)) {
         return RAFT_TOO_MANY;
     }
     if (member != NULL) {
-        take_out(members, (uint32_t)(member - members->list));
+        remove_member(members, (uint32_t)(member - members->list));
     }
     if (role != RAFT_NO_MEMBER) {
         members->list[members->count++] = (struct raft_member){id, role == RAFT_VOTER};
@@ -118,42 +119,42 @@ void configuration_reset(struct raft *r, const struct raft_snapshot *snapshot)
 
 // Finds the latest configuration at or before `index`, falling back to the snapshot's. Returns the
 // index of that configuration.
-static uint64_t find(const struct raft *r, uint64_t index, struct raft_members *members)
+static uint64_t find_latest(const struct raft *r, uint64_t index, struct raft_members *members)
 {
-    for (; index > r->keep.log.base; index--) {
-        struct raft_entry entry = raft_log_get(&r->keep.log, index);
+    for (; index > r->durable.log.base; index--) {
+        struct raft_entry entry = raft_log_get(&r->durable.log, index);
         if (entry.type == RAFT_MEMBERS && configuration_decode(members, entry.data, entry.len)) {
             return index;
         }
     }
     *members = r->configuration.before;
-    return r->keep.log.base;
+    return r->durable.log.base;
 }
 
-static void note_vote(struct raft *r)
+static void update_was_voter(struct raft *r)
 {
     struct raft_members before;
-    uint64_t index =
-        r->configuration.index > r->keep.log.base ? r->configuration.index - 1 : r->keep.log.base;
-    find(r, index, &before);
+    uint64_t index = r->configuration.index > r->durable.log.base ? r->configuration.index - 1
+                                                                  : r->durable.log.base;
+    find_latest(r, index, &before);
     r->configuration.was_voter = configuration_has_voter(&before, r->config.id);
 }
 
 void configuration_on_append(struct raft *r)
 {
-    struct raft_entry entry = raft_log_get(&r->keep.log, r->keep.log.last);
+    struct raft_entry entry = raft_log_get(&r->durable.log, r->durable.log.last);
     if (entry.type == RAFT_MEMBERS &&
         configuration_decode(&r->configuration.members, entry.data, entry.len)) {
-        r->configuration.index = r->keep.log.last;
-        note_vote(r);
+        r->configuration.index = r->durable.log.last;
+        update_was_voter(r);
     }
 }
 
 void configuration_on_truncate(struct raft *r)
 {
-    if (r->configuration.index > r->keep.log.last) {
-        r->configuration.index = find(r, r->keep.log.last, &r->configuration.members);
-        note_vote(r);
+    if (r->configuration.index > r->durable.log.last) {
+        r->configuration.index = find_latest(r, r->durable.log.last, &r->configuration.members);
+        update_was_voter(r);
     }
 }
 
@@ -162,7 +163,7 @@ void configuration_at(const struct raft *r, uint64_t index, struct raft_members 
     if (index >= r->configuration.index) {
         *members = r->configuration.members;
     } else {
-        find(r, index, members);
+        find_latest(r, index, members);
     }
 }
 

@@ -10,10 +10,10 @@
 
 static uint64_t last_term(const struct raft *r)
 {
-    return raft_log_term(&r->keep.log, r->keep.log.last);
+    return raft_log_term(&r->durable.log, r->durable.log.last);
 }
 
-static void ask_all(struct raft *r, struct raft_effects *fx)
+static void request_votes(struct raft *r, struct raft_effects *fx)
 {
     for (uint32_t i = 0; i < r->configuration.members.count; i++) {
         const struct raft_member *member = &r->configuration.members.list[i];
@@ -22,23 +22,24 @@ static void ask_all(struct raft *r, struct raft_effects *fx)
             m->is_pre_vote = r->term.state == STATE_PRE_CANDIDATE;
             m->term += m->is_pre_vote;
             m->by_transfer = r->election.by_transfer;
-            m->index = r->keep.log.last;
+            m->index = r->durable.log.last;
             m->index_term = last_term(r);
             m->round_ns = r->election.round_ns;
         }
     }
 }
 
-static void stand(struct raft *r, bool by_transfer, struct raft_effects *fx)
+static void campaign(struct raft *r, bool by_transfer, struct raft_effects *fx)
 {
     term_become_candidate(r);
-    r->election = (struct election){
-        .round_ns = r->now_ns, .by_transfer = by_transfer, .self_vote_seq = r->keep.term_vote_seq};
-    ask_all(r, fx);
+    r->election = (struct election){.round_ns = r->now_ns,
+                                    .by_transfer = by_transfer,
+                                    .self_vote_seq = r->durable.term_vote_seq};
+    request_votes(r, fx);
 }
 
 // On reaching a majority, a pre-candidate becomes a candidate and a candidate becomes the leader.
-static void count(struct raft *r, struct raft_effects *fx)
+static void count_votes(struct raft *r, struct raft_effects *fx)
 {
     bool is_voter = configuration_has_voter(&r->configuration.members, r->config.id);
     uint32_t votes = r->election.count + (is_voter && r->election.self_vote_seq == 0);
@@ -46,7 +47,7 @@ static void count(struct raft *r, struct raft_effects *fx)
         return;
     }
     if (r->term.state == STATE_PRE_CANDIDATE) {
-        stand(r, false, fx);
+        campaign(r, false, fx);
     } else if (r->term.state == STATE_CANDIDATE) {
         leader_begin(r);
     }
@@ -59,46 +60,47 @@ void election_poll(struct raft *r, struct raft_effects *fx)
     if (r->now_ns < r->term.election_deadline_ns) {
         return;
     }
-    if (!raft_log_has_capacity(&r->keep.log, 0, false)) {
+    if (!raft_log_has_capacity(&r->durable.log, 0, false)) {
         term_reset_election_timer(r);
         return;
     }
     term_become_pre_candidate(r);
     r->election = (struct election){.round_ns = r->now_ns};
-    ask_all(r, fx);
-    count(r, fx);
+    request_votes(r, fx);
+    count_votes(r, fx);
 }
 
 void election_campaign_now(struct raft *r, struct raft_effects *fx)
 {
     if (r->term.state == STATE_FOLLOWER &&
         configuration_has_voter(&r->configuration.members, r->config.id) &&
-        raft_log_has_capacity(&r->keep.log, 0, false)) {
-        stand(r, true, fx);
+        raft_log_has_capacity(&r->durable.log, 0, false)) {
+        campaign(r, true, fx);
     }
 }
 
 void election_on_stored(struct raft *r)
 {
-    if (r->term.state == STATE_CANDIDATE && r->keep.stored_seq >= r->election.self_vote_seq) {
+    if (r->term.state == STATE_CANDIDATE && r->durable.stored_seq >= r->election.self_vote_seq) {
         r->election.self_vote_seq = 0;
-        count(r, NULL); // a candidate emits no effects here
+        count_votes(r, NULL); // a candidate emits no effects here
     }
 }
 
 void election_receive_response(struct raft *r, const struct raft_message *m,
                                struct raft_effects *fx)
 {
-    bool fits = m->ok && m->round_ns == r->election.round_ns &&
-                configuration_has_voter(&r->configuration.members, m->from) &&
-                (m->is_pre_vote ? r->term.state == STATE_PRE_CANDIDATE
-                                : r->term.state == STATE_CANDIDATE && m->term == r->term.number);
+    bool is_valid =
+        m->ok && m->round_ns == r->election.round_ns &&
+        configuration_has_voter(&r->configuration.members, m->from) &&
+        (m->is_pre_vote ? r->term.state == STATE_PRE_CANDIDATE
+                        : r->term.state == STATE_CANDIDATE && m->term == r->term.number);
     for (uint32_t i = 0; i < r->election.count; i++) {
-        fits = fits && r->election.from[i] != m->from;
+        is_valid = is_valid && r->election.from[i] != m->from;
     }
-    if (fits) {
+    if (is_valid) {
         r->election.from[r->election.count++] = m->from;
-        count(r, fx);
+        count_votes(r, fx);
     }
 }
 
@@ -109,12 +111,12 @@ void election_receive_response(struct raft *r, const struct raft_message *m,
 static bool is_up_to_date(const struct raft *r, const struct raft_message *m)
 {
     return m->index_term > last_term(r) ||
-           (m->index_term == last_term(r) && m->index >= r->keep.log.last);
+           (m->index_term == last_term(r) && m->index >= r->durable.log.last);
 }
 
 // Q10: a removed member that missed the notification learns of its removal when requesting a vote.
-static void answer_stranger(const struct raft *r, const struct raft_message *m,
-                            struct raft_effects *fx)
+static void notify_non_member(const struct raft *r, const struct raft_message *m,
+                              struct raft_effects *fx)
 {
     if (r->committed >= r->configuration.index && r->configuration.members.count > 0 &&
         configuration_find(&r->configuration.members, m->from) == NULL) {
@@ -122,7 +124,7 @@ static void answer_stranger(const struct raft *r, const struct raft_message *m,
     }
 }
 
-static bool gives(struct raft *r, const struct raft_message *m)
+static bool grant_vote(struct raft *r, const struct raft_message *m)
 {
     if (m->is_pre_vote) {
         return m->term > r->term.number && is_up_to_date(r, m);
@@ -144,12 +146,12 @@ static bool gives(struct raft *r, const struct raft_message *m)
 void election_receive_request(struct raft *r, const struct raft_message *m, struct raft_effects *fx)
 {
     if (!m->by_transfer && term_is_sticky(r)) { // Q3: leader stickiness
-        answer_stranger(r, m, fx);
+        notify_non_member(r, m, fx);
         return;
     }
-    bool ok = gives(r, m);
-    struct raft_message *answer = output_message(r, fx, RAFT_VOTE_RESPONSE, m->from);
-    answer->ok = ok;
-    answer->is_pre_vote = m->is_pre_vote;
-    answer->round_ns = m->round_ns;
+    bool ok = grant_vote(r, m);
+    struct raft_message *response = output_message(r, fx, RAFT_VOTE_RESPONSE, m->from);
+    response->ok = ok;
+    response->is_pre_vote = m->is_pre_vote;
+    response->round_ns = m->round_ns;
 }

@@ -10,16 +10,16 @@ void follower_init(struct raft *r)
     r->matched = r->committed;
 }
 
-static void report_paradox(struct raft_effects *fx, const char *text)
+static void report_violation(struct raft_effects *fx, const char *text)
 {
     output_effect(fx, RAFT_SAFETY_VIOLATION)->text = text;
 }
 
 // Accepts the sender as leader. Under a new leader, only committed entries are known to match.
-static bool hear_leader(struct raft *r, const struct raft_message *m, struct raft_effects *fx)
+static bool accept_leader(struct raft *r, const struct raft_message *m, struct raft_effects *fx)
 {
     if (r->term.state == STATE_LEADER) {
-        report_paradox(fx, "another member leads in the term that this one leads in");
+        report_violation(fx, "two members are leader in the same term");
         return false;
     }
     if (r->term.leader != m->from) {
@@ -32,41 +32,42 @@ static bool hear_leader(struct raft *r, const struct raft_message *m, struct raf
 
 // --- Log matching --------------------------------------------------------------------------------
 
-static void refuse(const struct raft *r, const struct raft_message *m, struct raft_effects *fx)
+static void send_rejection(const struct raft *r, const struct raft_message *m,
+                           struct raft_effects *fx)
 {
-    struct raft_message *answer = output_message(r, fx, RAFT_APPEND_RESPONSE, m->from);
+    struct raft_message *response = output_message(r, fx, RAFT_APPEND_RESPONSE, m->from);
     uint64_t before = m->index > 0 ? m->index - 1 : 0;
-    answer->index = m->index;
-    answer->index_hint = raft_log_before_term(&r->keep.log, before, m->index_term);
-    answer->index_term = raft_log_term(&r->keep.log, answer->index_hint);
-    answer->round_ns = m->round_ns;
+    response->index = m->index;
+    response->index_hint = raft_log_before_term(&r->durable.log, before, m->index_term);
+    response->index_term = raft_log_term(&r->durable.log, response->index_hint);
+    response->round_ns = m->round_ns;
 }
 
-static void accept(struct raft *r, uint64_t to, int64_t round_ns, struct raft_effects *fx)
+static void send_ack(struct raft *r, uint64_t to, int64_t round_ns, struct raft_effects *fx)
 {
-    struct raft_message *answer = output_message(r, fx, RAFT_APPEND_RESPONSE, to);
-    answer->ok = true;
-    answer->index = r->matched < r->keep.stored ? r->matched : r->keep.stored;
-    answer->round_ns = round_ns;
+    struct raft_message *response = output_message(r, fx, RAFT_APPEND_RESPONSE, to);
+    response->ok = true;
+    response->index = r->matched < r->durable.stored ? r->matched : r->durable.stored;
+    response->round_ns = round_ns;
     r->pending_round_ns = 0;
 }
 
-static bool is_same_before(const struct raft *r, const struct raft_message *m)
+static bool previous_entry_matches(const struct raft *r, const struct raft_message *m)
 {
-    return m->index <= r->committed || raft_log_term(&r->keep.log, m->index) == m->index_term;
+    return m->index <= r->committed || raft_log_term(&r->durable.log, m->index) == m->index_term;
 }
 
 // Stores one entry at `index`, truncating a conflicting suffix. Returns whether the log now has the
 // entry.
-static bool take_entry(struct raft *r, uint64_t index, const struct raft_entry *entry,
-                       struct raft_effects *fx)
+static bool store_entry(struct raft *r, uint64_t index, const struct raft_entry *entry,
+                        struct raft_effects *fx)
 {
-    const struct raft_log *log = &r->keep.log;
+    const struct raft_log *log = &r->durable.log;
     if (index <= log->base || raft_log_term(log, index) == entry->term) {
         return true;
     }
     if (index <= r->committed) {
-        report_paradox(fx, "the leader has another entry where one is committed");
+        report_violation(fx, "the leader's log conflicts with a committed entry");
         return false;
     }
     if (index <= log->last) {
@@ -83,23 +84,23 @@ static bool take_entry(struct raft *r, uint64_t index, const struct raft_entry *
 
 void follower_receive_append(struct raft *r, const struct raft_message *m, struct raft_effects *fx)
 {
-    if (!hear_leader(r, m, fx)) {
+    if (!accept_leader(r, m, fx)) {
         return;
     }
-    if (!is_same_before(r, m)) {
-        refuse(r, m, fx);
+    if (!previous_entry_matches(r, m)) {
+        send_rejection(r, m, fx);
         return;
     }
-    uint64_t same = m->index;
-    for (uint32_t i = 0; i < m->count && take_entry(r, same + 1, &m->entries[i], fx); i++) {
-        same++;
+    uint64_t match = m->index;
+    for (uint32_t i = 0; i < m->count && store_entry(r, match + 1, &m->entries[i], fx); i++) {
+        match++;
     }
-    r->matched = same > r->matched ? same : r->matched;
+    r->matched = match > r->matched ? match : r->matched;
     // Q8: entries beyond the range just compared may differ from the leader's.
-    raft_log_commit(r, m->commit < same ? m->commit : same);
+    raft_log_commit(r, m->commit < match ? m->commit : match);
     term_on_configuration(r);
-    if (m->round_ns != 0 && (m->count == 0 || r->keep.stored >= r->matched)) {
-        accept(r, m->from, m->round_ns, fx);
+    if (m->round_ns != 0 && (m->count == 0 || r->durable.stored >= r->matched)) {
+        send_ack(r, m->from, m->round_ns, fx);
     } else if (m->round_ns != 0) {
         r->pending_round_ns = m->round_ns;
     }
@@ -107,8 +108,8 @@ void follower_receive_append(struct raft *r, const struct raft_message *m, struc
 
 void follower_on_stored(struct raft *r, struct raft_effects *fx)
 {
-    if (r->pending_round_ns != 0 && r->term.leader != 0 && r->keep.stored >= r->matched) {
-        accept(r, r->term.leader, r->pending_round_ns, fx);
+    if (r->pending_round_ns != 0 && r->term.leader != 0 && r->durable.stored >= r->matched) {
+        send_ack(r, r->term.leader, r->pending_round_ns, fx);
     }
 }
 
@@ -117,14 +118,14 @@ void follower_on_stored(struct raft *r, struct raft_effects *fx)
 void follower_receive_snapshot(struct raft *r, const struct raft_message *m,
                                const struct raft_snapshot *snapshot, struct raft_effects *fx)
 {
-    if (!hear_leader(r, m, fx)) {
+    if (!accept_leader(r, m, fx)) {
         return;
     }
-    const struct raft_log *log = &r->keep.log;
+    const struct raft_log *log = &r->durable.log;
     if (snapshot->index > r->committed && snapshot->index <= log->last &&
         raft_log_term(log, snapshot->index) == snapshot->term) {
-        raft_log_commit(
-            r, snapshot->index); // the log already has every entry that the snapshot covers
+        // The log already has every entry that the snapshot covers.
+        raft_log_commit(r, snapshot->index);
     } else if (snapshot->index > r->committed) {
         raft_log_record_reset(r, snapshot->index, snapshot->term);
         configuration_reset(r, snapshot);
@@ -133,5 +134,5 @@ void follower_receive_snapshot(struct raft *r, const struct raft_message *m,
         output_effect(fx, RAFT_INSTALL_SNAPSHOT);
     }
     r->matched = r->matched > r->committed ? r->matched : r->committed;
-    accept(r, m->from, m->round_ns, fx);
+    send_ack(r, m->from, m->round_ns, fx);
 }

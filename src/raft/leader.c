@@ -8,23 +8,23 @@
 #include <assert.h>
 
 // Overhead of each entry in an append message.
-enum { ENTRY_HEAD_BYTES = 16 };
+enum { ENTRY_HEADER_BYTES = 16 };
 
 // Flow control: at most this many full appends may be unacknowledged per peer.
 enum { WINDOW_MESSAGES = 4 };
 
-static int64_t beat_ns(const struct raft *r)
+static int64_t heartbeat_ns(const struct raft *r)
 {
     return r->config.election_ns / 10;
 }
 
 // --- Peers ---------------------------------------------------------------------------------------
 
-static struct progress *find(struct raft *r, uint64_t id)
+static struct progress *find_peer(struct raft *r, uint64_t id)
 {
-    for (uint32_t i = 0; i < r->lead.count; i++) {
-        if (r->lead.peers[i].id == id) {
-            return &r->lead.peers[i];
+    for (uint32_t i = 0; i < r->leader.count; i++) {
+        if (r->leader.peers[i].id == id) {
+            return &r->leader.peers[i];
         }
     }
     return NULL;
@@ -32,9 +32,9 @@ static struct progress *find(struct raft *r, uint64_t id)
 
 const struct progress *leader_progress(const struct raft *r, uint64_t id)
 {
-    for (uint32_t i = 0; i < r->lead.count; i++) {
-        if (r->lead.peers[i].id == id) {
-            return &r->lead.peers[i];
+    for (uint32_t i = 0; i < r->leader.count; i++) {
+        if (r->leader.peers[i].id == id) {
+            return &r->leader.peers[i];
         }
     }
     return NULL;
@@ -50,67 +50,69 @@ static void probe(struct progress *peer, uint64_t next)
 
 void leader_on_configuration(struct raft *r)
 {
-    struct leader_state *lead = &r->lead;
+    struct leader_state *leader = &r->leader;
     const struct raft_members *members = &r->configuration.members;
-    for (uint32_t i = lead->count; i-- > 0;) {
-        if (configuration_find(members, lead->peers[i].id) == NULL) {
-            lead->leaving = lead->peers[i].id;
-            lead->peers[i] = lead->peers[--lead->count];
+    for (uint32_t i = leader->count; i-- > 0;) {
+        if (configuration_find(members, leader->peers[i].id) == NULL) {
+            leader->leaving = leader->peers[i].id;
+            leader->peers[i] = leader->peers[--leader->count];
         }
     }
     for (uint32_t i = 0; i < members->count; i++) {
         uint64_t id = members->list[i].id;
-        if (id != r->config.id && find(r, id) == NULL) {
-            struct progress *peer = &lead->peers[lead->count++];
+        if (id != r->config.id && find_peer(r, id) == NULL) {
+            struct progress *peer = &leader->peers[leader->count++];
             *peer = (struct progress){.id = id, .heard_ns = LONG_AGO_NS};
-            probe(peer, r->keep.log.last + 1);
+            probe(peer, r->durable.log.last + 1);
         }
     }
 }
 
 void leader_append(struct raft *r, const struct raft_entry *entry)
 {
-    struct raft_entry mine = *entry;
-    mine.term = r->term.number;
-    raft_log_record_append(r, &mine);
+    struct raft_entry stamped = *entry;
+    stamped.term = r->term.number;
+    raft_log_record_append(r, &stamped);
     configuration_on_append(r);
-    r->lead.has_unsent = true;
+    r->leader.has_unsent = true;
 }
 
 void leader_begin(struct raft *r)
 {
-    int64_t round_ns = r->lead.round_ns; // round times must never decrease, even across terms
+    int64_t round_ns = r->leader.round_ns; // round times must never decrease, even across terms
     term_become_leader(r);
-    r->lead =
+    r->leader =
         (struct leader_state){.elected_ns = r->now_ns, .round_ns = round_ns, .due_ns = r->now_ns};
     leader_on_configuration(r);
     leader_append(r, &(struct raft_entry){.type = RAFT_NOOP});
-    r->lead.first = r->keep.log.last;
+    r->leader.first = r->durable.log.last;
 }
 
 // --- Append responses ----------------------------------------------------------------------------
 
-static void refused(struct raft *r, struct progress *peer, const struct raft_message *m)
+static void on_rejected(struct raft *r, struct progress *peer, const struct raft_message *m)
 {
-    bool is_old =
+    bool is_stale =
         peer->mode == PROGRESS_SNAPSHOT || m->index <= peer->match || m->index >= peer->next;
-    if (is_old) {
+    if (is_stale) {
         return;
     }
-    uint64_t same = m->index_hint < m->index ? m->index_hint : m->index - 1;
-    same = same < r->keep.log.base ? same : raft_log_before_term(&r->keep.log, same, m->index_term);
-    probe(peer, (same > peer->match ? same : peer->match) + 1);
-    r->lead.has_unsent = true;
+    uint64_t match = m->index_hint < m->index ? m->index_hint : m->index - 1;
+    match = match < r->durable.log.base
+                ? match
+                : raft_log_before_term(&r->durable.log, match, m->index_term);
+    probe(peer, (match > peer->match ? match : peer->match) + 1);
+    r->leader.has_unsent = true;
 }
 
 // Returns whether the peer has entries that were committed since its last commit index update,
 // which happens when faster peers formed the majority.
-static bool is_behind(const struct raft *r, const struct progress *peer)
+static bool needs_commit_update(const struct raft *r, const struct progress *peer)
 {
     return peer->reported < r->committed && peer->reported < peer->match;
 }
 
-static void accepted(struct raft *r, struct progress *peer, uint64_t index)
+static void on_accepted(struct raft *r, struct progress *peer, uint64_t index)
 {
     if (index > peer->match) {
         peer->match = index;
@@ -122,12 +124,12 @@ static void accepted(struct raft *r, struct progress *peer, uint64_t index)
     if (peer->next <= peer->match) {
         peer->next = peer->match + 1;
     }
-    r->lead.has_unsent |= peer->next <= r->keep.log.last || is_behind(r, peer);
+    r->leader.has_unsent |= peer->next <= r->durable.log.last || needs_commit_update(r, peer);
 }
 
 // Q5: finds the latest heartbeat round that a majority has acknowledged. The round stays valid
 // after a membership change, because the majorities of consecutive configurations overlap.
-static void agree_on_round(struct raft *r)
+static void update_quorum_round(struct raft *r)
 {
     uint64_t rounds[RAFT_VOTERS_MAX];
     uint32_t count = 0;
@@ -135,45 +137,45 @@ static void agree_on_round(struct raft *r)
         const struct raft_member *member = &r->configuration.members.list[i];
         if (member->votes) {
             const struct progress *peer = leader_progress(r, member->id);
-            rounds[count++] = (uint64_t)(peer != NULL ? peer->round_ns : r->lead.round_ns);
+            rounds[count++] = (uint64_t)(peer != NULL ? peer->round_ns : r->leader.round_ns);
         }
     }
     int64_t quorum_round_ns = (int64_t)configuration_quorum_value(rounds, count);
-    if (quorum_round_ns > r->lead.quorum_round_ns) {
-        r->lead.quorum_round_ns = quorum_round_ns;
+    if (quorum_round_ns > r->leader.quorum_round_ns) {
+        r->leader.quorum_round_ns = quorum_round_ns;
     }
 }
 
 void leader_receive_append_response(struct raft *r, const struct raft_message *m)
 {
-    struct progress *peer = find(r, m->from);
-    if (peer == NULL || m->round_ns > r->lead.round_ns || m->index > r->keep.log.last) {
+    struct progress *peer = find_peer(r, m->from);
+    if (peer == NULL || m->round_ns > r->leader.round_ns || m->index > r->durable.log.last) {
         return;
     }
     peer->heard_ns = r->now_ns;
     if (m->round_ns > peer->round_ns) {
         peer->round_ns = m->round_ns;
-        agree_on_round(r);
+        update_quorum_round(r);
     }
     if (m->ok) {
-        accepted(r, peer, m->index);
+        on_accepted(r, peer, m->index);
     } else {
-        refused(r, peer, m);
+        on_rejected(r, peer, m);
     }
 }
 
 void leader_on_snapshot_sent(struct raft *r, uint64_t id)
 {
-    struct progress *peer = find(r, id);
+    struct progress *peer = find_peer(r, id);
     if (peer != NULL && peer->mode == PROGRESS_SNAPSHOT) {
-        probe(peer, r->keep.log.last + 1);
-        r->lead.has_unsent = true;
+        probe(peer, r->durable.log.last + 1);
+        r->leader.has_unsent = true;
     }
 }
 
 void leader_on_connection_lost(struct raft *r, uint64_t id)
 {
-    struct progress *peer = find(r, id);
+    struct progress *peer = find_peer(r, id);
     if (peer != NULL && peer->mode != PROGRESS_SNAPSHOT) {
         probe(peer, peer->match + 1);
     }
@@ -181,11 +183,12 @@ void leader_on_connection_lost(struct raft *r, uint64_t id)
 
 // --- Commit index --------------------------------------------------------------------------------
 
-static void say_farewell(struct raft *r, struct raft_effects *fx)
+static void send_removal_notice(struct raft *r, struct raft_effects *fx)
 {
-    if (r->lead.leaving != 0 && r->committed >= r->configuration.index) {
-        output_message(r, fx, RAFT_REMOVAL_NOTICE, r->lead.leaving)->index = r->configuration.index;
-        r->lead.leaving = 0;
+    if (r->leader.leaving != 0 && r->committed >= r->configuration.index) {
+        output_message(r, fx, RAFT_REMOVAL_NOTICE, r->leader.leaving)->index =
+            r->configuration.index;
+        r->leader.leaving = 0;
     }
 }
 
@@ -199,14 +202,14 @@ void leader_advance_commit(struct raft *r, struct raft_effects *fx)
         const struct raft_member *member = &r->configuration.members.list[i];
         if (member->votes) {
             const struct progress *peer = leader_progress(r, member->id);
-            stored[count++] = peer != NULL ? peer->match : r->keep.stored;
+            stored[count++] = peer != NULL ? peer->match : r->durable.stored;
         }
     }
     uint64_t index = configuration_quorum_value(stored, count);
-    if (index > r->committed && raft_log_term(&r->keep.log, index) == r->term.number) {
+    if (index > r->committed && raft_log_term(&r->durable.log, index) == r->term.number) {
         raft_log_commit(r, index);
-        r->lead.has_unsent = true;
-        say_farewell(r, fx);
+        r->leader.has_unsent = true;
+        send_removal_notice(r, fx);
     }
 }
 
@@ -214,19 +217,19 @@ void leader_advance_commit(struct raft *r, struct raft_effects *fx)
 
 void leader_request_round(struct raft *r)
 {
-    r->lead.due_ns = r->now_ns;
+    r->leader.due_ns = r->now_ns;
 }
 
 // A round is identified by its start time, so round times must strictly increase.
 bool leader_start_round(struct raft *r)
 {
-    if (r->now_ns < r->lead.due_ns) {
+    if (r->now_ns < r->leader.due_ns) {
         return false;
     }
-    r->lead.round_ns = r->now_ns > r->lead.round_ns ? r->now_ns : r->lead.round_ns + 1;
-    r->lead.due_ns = r->now_ns + beat_ns(r);
-    r->lead.has_unsent = true;
-    agree_on_round(r); // a sole voter is its own majority
+    r->leader.round_ns = r->now_ns > r->leader.round_ns ? r->now_ns : r->leader.round_ns + 1;
+    r->leader.due_ns = r->now_ns + heartbeat_ns(r);
+    r->leader.has_unsent = true;
+    update_quorum_round(r); // a sole voter is its own majority
     return true;
 }
 
@@ -235,29 +238,29 @@ static struct raft_message *emit_append(const struct raft *r, struct raft_effect
 {
     struct raft_message *m = output_message(r, fx, RAFT_APPEND, peer->id);
     m->index = index;
-    m->index_term = raft_log_term(&r->keep.log, index);
+    m->index_term = raft_log_term(&r->durable.log, index);
     m->commit = r->committed;
-    m->round_ns = r->lead.round_ns;
+    m->round_ns = r->leader.round_ns;
     return m;
 }
 
 // A heartbeat refers to an entry that the peer is known to have, so the peer never rejects the
 // heartbeat and can respond at once.
-static void send_beat(const struct raft *r, struct progress *peer, bool wants_answer,
-                      struct raft_effects *fx)
+static void send_heartbeat(const struct raft *r, struct progress *peer, bool wants_response,
+                           struct raft_effects *fx)
 {
-    uint64_t index = peer->match >= r->keep.log.base ? peer->match : 0;
+    uint64_t index = peer->match >= r->durable.log.base ? peer->match : 0;
     struct raft_message *m = emit_append(r, fx, peer, index);
-    m->round_ns = wants_answer ? m->round_ns : 0;
+    m->round_ns = wants_response ? m->round_ns : 0;
     peer->reported = r->committed < index ? r->committed : index;
 }
 
 // Returns how many entries from `next` fit in one message; at least 1 unless there are none.
-static uint32_t fitting(const struct raft *r, uint64_t next)
+static uint32_t batch_size(const struct raft *r, uint64_t next)
 {
     uint32_t count = 0, bytes = 0;
-    for (uint64_t i = next; i <= r->keep.log.last; i++) {
-        bytes += raft_log_get(&r->keep.log, i).len + ENTRY_HEAD_BYTES;
+    for (uint64_t i = next; i <= r->durable.log.last; i++) {
+        bytes += raft_log_get(&r->durable.log, i).len + ENTRY_HEADER_BYTES;
         if (count > 0 && bytes > r->config.append_max) {
             break;
         }
@@ -269,7 +272,7 @@ static uint32_t fitting(const struct raft *r, uint64_t next)
 static void send_entries(const struct raft *r, struct progress *peer, struct raft_effects *fx)
 {
     struct raft_message *m = emit_append(r, fx, peer, peer->next - 1);
-    m->count = fitting(r, peer->next);
+    m->count = batch_size(r, peer->next);
     if (peer->mode == PROGRESS_PIPELINE && peer->next == peer->match + 1) {
         // Nothing was in flight, so the retransmission timeout starts now.
         peer->progress_ns = r->now_ns;
@@ -283,14 +286,14 @@ static void send_entries(const struct raft *r, struct progress *peer, struct raf
 
 // Returns whether entries may be sent to the peer now. After T/2 without progress, the peer returns
 // to probing and the unacknowledged entries are resent.
-static bool is_open(const struct raft *r, struct progress *peer)
+static bool may_send(const struct raft *r, struct progress *peer)
 {
-    const struct raft_log *log = &r->keep.log;
+    const struct raft_log *log = &r->durable.log;
     bool is_stuck =
         peer->next > peer->match + 1 && r->now_ns - peer->progress_ns > r->config.election_ns / 2;
     switch (peer->mode) {
     case PROGRESS_PROBE:
-        return r->now_ns - peer->progress_ns >= beat_ns(r);
+        return r->now_ns - peer->progress_ns >= heartbeat_ns(r);
     case PROGRESS_PIPELINE:
         if (is_stuck) {
             probe(peer, peer->match + 1);
@@ -309,17 +312,17 @@ static bool is_open(const struct raft *r, struct progress *peer)
 static void send_to(const struct raft *r, struct progress *peer, bool round,
                     struct raft_effects *fx)
 {
-    bool opens = is_open(r, peer);
-    if (opens && peer->next <= r->keep.log.base) {
+    bool sends_entries = may_send(r, peer);
+    if (sends_entries && peer->next <= r->durable.log.base) {
         peer->mode = PROGRESS_SNAPSHOT;
         output_effect(fx, RAFT_SEND_SNAPSHOT)->id = peer->id;
-        opens = false;
+        sends_entries = false;
     }
-    if (opens) {
+    if (sends_entries) {
         send_entries(r, peer, fx);
     }
-    if (round || (!opens && is_behind(r, peer))) {
-        send_beat(r, peer, round, fx);
+    if (round || (!sends_entries && needs_commit_update(r, peer))) {
+        send_heartbeat(r, peer, round, fx);
     }
 }
 
@@ -327,14 +330,14 @@ static void send_to(const struct raft *r, struct progress *peer, bool round,
 // Remaining entries make the next timer due immediately.
 void leader_send(struct raft *r, bool round, struct raft_effects *fx)
 {
-    if (!r->lead.has_unsent) {
+    if (!r->leader.has_unsent) {
         return;
     }
-    r->lead.has_unsent = false;
-    for (uint32_t i = 0; i < r->lead.count; i++) {
-        struct progress *peer = &r->lead.peers[i];
+    r->leader.has_unsent = false;
+    for (uint32_t i = 0; i < r->leader.count; i++) {
+        struct progress *peer = &r->leader.peers[i];
         send_to(r, peer, round, fx);
-        r->lead.has_unsent |= peer->mode == PROGRESS_PIPELINE && is_open(r, peer);
+        r->leader.has_unsent |= peer->mode == PROGRESS_PIPELINE && may_send(r, peer);
     }
 }
 
@@ -342,14 +345,14 @@ void leader_send(struct raft *r, bool round, struct raft_effects *fx)
 
 bool leader_has_committed_in_term(const struct raft *r)
 {
-    return r->term.state == STATE_LEADER && r->committed >= r->lead.first;
+    return r->term.state == STATE_LEADER && r->committed >= r->leader.first;
 }
 
 // Q5: the lease lasts 0.9 T, which tolerates a clock rate error of 5 %: 0.9 / 0.95 < 1 / 1.05.
 int64_t leader_lease_ns(const struct raft *r)
 {
-    bool has_agreed = r->lead.quorum_round_ns > 0;
-    return has_agreed ? r->lead.quorum_round_ns + r->config.election_ns * 9 / 10 : LONG_AGO_NS;
+    bool has_quorum = r->leader.quorum_round_ns > 0;
+    return has_quorum ? r->leader.quorum_round_ns + r->config.election_ns * 9 / 10 : LONG_AGO_NS;
 }
 
 bool leader_is_removed(const struct raft *r)
@@ -358,22 +361,23 @@ bool leader_is_removed(const struct raft *r)
            !configuration_has_voter(&r->configuration.members, r->config.id);
 }
 
-static int64_t patience_ns(const struct raft *r)
+static int64_t quorum_deadline_ns(const struct raft *r)
 {
-    int64_t from_ns =
-        r->lead.quorum_round_ns > r->lead.elected_ns ? r->lead.quorum_round_ns : r->lead.elected_ns;
+    int64_t from_ns = r->leader.quorum_round_ns > r->leader.elected_ns ? r->leader.quorum_round_ns
+                                                                       : r->leader.elected_ns;
     return from_ns + r->config.election_ns;
 }
 
 void leader_check_quorum(struct raft *r)
 {
-    if (r->now_ns >= patience_ns(r)) {
+    if (r->now_ns >= quorum_deadline_ns(r)) {
         term_step_down(r, RAFT_END_LEASE);
     }
 }
 
 int64_t leader_due_ns(const struct raft *r)
 {
-    int64_t due_ns = r->lead.due_ns < patience_ns(r) ? r->lead.due_ns : patience_ns(r);
-    return r->lead.has_unsent ? r->now_ns : due_ns;
+    int64_t due_ns =
+        r->leader.due_ns < quorum_deadline_ns(r) ? r->leader.due_ns : quorum_deadline_ns(r);
+    return r->leader.has_unsent ? r->now_ns : due_ns;
 }

@@ -29,10 +29,10 @@ void leader_send(struct raft *r, bool round, struct raft_effects *fx);
 void leader_check_quorum(struct raft *r);
 
 const struct progress *leader_progress(const struct raft *r, uint64_t id); // NULL: unknown peer
-bool leader_has_committed_in_term(
-    const struct raft *r); // leader, and an entry of the current term is committed
-bool leader_is_removed(
-    const struct raft *r); // a committed configuration excludes this member as a voter
+// Returns whether this member is the leader and has committed an entry of the current term.
+bool leader_has_committed_in_term(const struct raft *r);
+// Returns whether a committed configuration excludes this member as a voter.
+bool leader_is_removed(const struct raft *r);
 int64_t leader_lease_ns(const struct raft *r); // Q5: no other member can be leader before this time
 int64_t leader_due_ns(const struct raft *r);
 

@@ -5,41 +5,42 @@
 #include "leader.h"
 #include "output.h"
 
-static void untag(struct raft *r, enum raft_lease_end why, struct raft_effects *fx)
+static void report_lease_end(struct raft *r, enum raft_lease_end reason, struct raft_effects *fx)
 {
     r->reported.until_ns = 0;
-    output_effect(fx, RAFT_LEASE_ENDED)->why = why;
+    output_effect(fx, RAFT_LEASE_ENDED)->why = reason;
 }
 
 void notify_lease_expiry(struct raft *r, struct raft_effects *fx)
 {
     if (r->reported.until_ns != 0 && r->now_ns >= r->reported.until_ns) {
-        untag(r, RAFT_END_LEASE, fx);
+        report_lease_end(r, RAFT_END_LEASE, fx);
     }
 }
 
-static void tag(struct raft *r, enum raft_effect_type type, struct raft_effects *fx)
+static void report_lease(struct raft *r, enum raft_effect_type type, struct raft_effects *fx)
 {
     r->reported.until_ns = leader_lease_ns(r);
     output_effect(fx, type)->until_ns = r->reported.until_ns;
 }
 
 // A renewal is reported only when the lease has grown by 0.3 T, so about three times per T.
-static void tell_tag(struct raft *r, struct raft_effects *fx)
+static void notify_lease(struct raft *r, struct raft_effects *fx)
 {
     bool may_act = leader_has_committed_in_term(r) && !r->transfer.is_timeout_now_sent &&
                    leader_lease_ns(r) > r->now_ns;
     if (!may_act && r->reported.until_ns != 0) {
-        untag(r, r->term.state != STATE_LEADER ? r->term.why : RAFT_END_TRANSFER, fx);
+        report_lease_end(r, r->term.state != STATE_LEADER ? r->term.end_reason : RAFT_END_TRANSFER,
+                         fx);
     } else if (may_act && r->reported.until_ns == 0) {
-        tag(r, RAFT_LEASE_ACQUIRED, fx);
+        report_lease(r, RAFT_LEASE_ACQUIRED, fx);
     } else if (may_act &&
                leader_lease_ns(r) - r->reported.until_ns >= r->config.election_ns * 3 / 10) {
-        tag(r, RAFT_LEASE_RENEWED, fx);
+        report_lease(r, RAFT_LEASE_RENEWED, fx);
     }
 }
 
-static void tell_members(struct raft *r, struct raft_effects *fx)
+static void notify_members(struct raft *r, struct raft_effects *fx)
 {
     if (r->committed >= r->configuration.index && r->reported.members != r->configuration.index) {
         r->reported.members = r->configuration.index;
@@ -54,10 +55,10 @@ static void tell_members(struct raft *r, struct raft_effects *fx)
 
 void notify_changes(struct raft *r, struct raft_effects *fx)
 {
-    tell_tag(r, fx);
+    notify_lease(r, fx);
     if (r->reported.leader != r->term.leader) {
         r->reported.leader = r->term.leader;
         output_effect(fx, RAFT_LEADER)->id = r->term.leader;
     }
-    tell_members(r, fx);
+    notify_members(r, fx);
 }

@@ -15,7 +15,7 @@ struct raft_message *output_message(const struct raft *r, struct raft_effects *f
                                     enum raft_message_type type, uint64_t to)
 {
     struct raft_effect *effect = output_effect(fx, RAFT_SEND);
-    effect->send.after = r->keep.term_vote_seq;
+    effect->send.after = r->durable.term_vote_seq;
     effect->send.message =
         (struct raft_message){.type = type, .from = r->config.id, .to = to, .term = r->term.number};
     return &effect->send.message;

@@ -18,7 +18,7 @@
 // --- Messages ------------------------------------------------------------------------------------
 
 // Checks that the entries can form a log: terms never decrease, and configurations can be decoded.
-static bool has_sane_append(const struct raft_message *m)
+static bool is_valid_append(const struct raft_message *m)
 {
     struct raft_members members;
     if ((m->index > 0) != (m->index_term > 0)) {
@@ -38,17 +38,18 @@ static bool has_sane_append(const struct raft_message *m)
 }
 
 // Term 0 is valid only in a vote response: a new member has no term yet but can answer a pre-vote.
-static bool is_sane(const struct raft *r, const struct raft_message *m)
+static bool is_valid(const struct raft *r, const struct raft_message *m)
 {
     return m->from != 0 && m->from != r->config.id && m->to == r->config.id &&
            (m->term > 0 || m->type == RAFT_VOTE_RESPONSE) && m->term < RAFT_NUMBER_MAX &&
            m->index < RAFT_NUMBER_MAX && m->index_term <= m->term &&
            m->index_hint < RAFT_NUMBER_MAX && m->commit < RAFT_NUMBER_MAX && m->round_ns >= 0 &&
-           (m->type != RAFT_APPEND || has_sane_append(m));
+           (m->type != RAFT_APPEND || is_valid_append(m));
 }
 
 // Rejects an append from a stale term, so that its sender learns the current term.
-static void answer_old(const struct raft *r, const struct raft_message *m, struct raft_effects *fx)
+static void reject_stale(const struct raft *r, const struct raft_message *m,
+                         struct raft_effects *fx)
 {
     if (m->type == RAFT_APPEND) {
         output_message(r, fx, RAFT_APPEND_RESPONSE, m->from)->index = m->index;
@@ -56,7 +57,7 @@ static void answer_old(const struct raft *r, const struct raft_message *m, struc
 }
 
 // Q10. A later append from a leader that still lists this member reverses the removal.
-static void hear_farewell(struct raft *r, const struct raft_message *m)
+static void receive_removal_notice(struct raft *r, const struct raft_message *m)
 {
     if (m->index > r->configuration.index ||
         configuration_find(&r->configuration.members, r->config.id) == NULL) {
@@ -64,7 +65,7 @@ static void hear_farewell(struct raft *r, const struct raft_message *m)
     }
 }
 
-static void hear(struct raft *r, const struct raft_message *m, struct raft_effects *fx)
+static void dispatch_message(struct raft *r, const struct raft_message *m, struct raft_effects *fx)
 {
     switch (m->type) {
     case RAFT_APPEND:
@@ -83,7 +84,7 @@ static void hear(struct raft *r, const struct raft_message *m, struct raft_effec
         election_campaign_now(r, fx);
         return;
     case RAFT_REMOVAL_NOTICE:
-        hear_farewell(r, m);
+        receive_removal_notice(r, m);
         return;
     case RAFT_REQUEST_VOTE:
     case RAFT_MESSAGE_TYPES:
@@ -96,7 +97,7 @@ static void hear(struct raft *r, const struct raft_message *m, struct raft_effec
 static bool enter_term(struct raft *r, const struct raft_message *m, struct raft_effects *fx)
 {
     if (m->term < r->term.number) {
-        answer_old(r, m, fx);
+        reject_stale(r, m, fx);
         return m->type == RAFT_VOTE_RESPONSE && m->is_pre_vote;
     }
     if (m->term > r->term.number) {
@@ -107,26 +108,26 @@ static bool enter_term(struct raft *r, const struct raft_message *m, struct raft
 
 static void on_message(struct raft *r, const struct raft_message *m, struct raft_effects *fx)
 {
-    if (!is_sane(r, m)) {
+    if (!is_valid(r, m)) {
         return;
     }
     if (m->type == RAFT_REQUEST_VOTE) {
         election_receive_request(r, m, fx);
     } else if (enter_term(r, m, fx)) {
-        hear(r, m, fx);
+        dispatch_message(r, m, fx);
     }
 }
 
 static void on_snapshot(struct raft *r, const struct raft_input *input, struct raft_effects *fx)
 {
-    if (is_sane(r, input->message) && enter_term(r, input->message, fx)) {
+    if (is_valid(r, input->message) && enter_term(r, input->message, fx)) {
         follower_receive_snapshot(r, input->message, input->snapshot, fx);
     }
 }
 
 // --- Proposals -----------------------------------------------------------------------------------
 
-static enum raft_result take_call(struct raft *r, const struct raft_entry *entry)
+static enum raft_result propose_command(struct raft *r, const struct raft_entry *entry)
 {
     if (r->term.state != STATE_LEADER) {
         return RAFT_NOT_LEADER;
@@ -134,7 +135,7 @@ static enum raft_result take_call(struct raft *r, const struct raft_entry *entry
     if (entry->len > RAFT_ENTRY_MAX) {
         return RAFT_TOO_LONG;
     }
-    if (r->transfer.to != 0 || !raft_log_has_capacity(&r->keep.log, entry->len, true)) {
+    if (r->transfer.to != 0 || !raft_log_has_capacity(&r->durable.log, entry->len, true)) {
         return RAFT_BUSY;
     }
     leader_append(
@@ -156,7 +157,7 @@ static void on_stored(struct raft *r, const struct raft_save *save, struct raft_
 static void on_compact(struct raft *r, uint64_t index)
 {
     assert(index <= r->committed);
-    if (index > r->keep.log.base) {
+    if (index > r->durable.log.base) {
         configuration_on_compact(r, index);
         raft_log_record_compact(r, index);
     }
@@ -174,7 +175,7 @@ static void handle(struct raft *r, const struct raft_input *input, struct raft_e
         on_stored(r, &input->save, fx);
         return;
     case RAFT_IN_PROPOSE:
-        fx->result = take_call(r, &input->entry);
+        fx->result = propose_command(r, &input->entry);
         return;
     case RAFT_IN_READ:
         read_index_request(r, input->ticket, fx);
@@ -239,7 +240,7 @@ void raft_step(struct raft *r, const struct raft_input *input, struct raft_effec
     fx->result = RAFT_ACCEPTED;
     notify_lease_expiry(r, fx);
     handle(r, input, fx);
-    fx->index = r->keep.log.last;
+    fx->index = r->durable.log.last;
     if (input->type == RAFT_IN_TIMER) {
         run_timers(r, fx);
     }
@@ -274,7 +275,8 @@ struct raft *raft_init(void *memory, const struct raft_config *config,
 
 bool raft_restore(struct raft *r, const struct raft_entry *entry)
 {
-    if (entry->term > r->term.number || !raft_log_has_capacity(&r->keep.log, entry->len, false)) {
+    if (entry->term > r->term.number ||
+        !raft_log_has_capacity(&r->durable.log, entry->len, false)) {
         return false;
     }
     raft_log_restore(r, entry);
@@ -297,9 +299,11 @@ int64_t raft_deadline_ns(const struct raft *r)
 
 bool raft_unsaved(const struct raft *r, struct raft_save *save)
 {
-    uint64_t from = r->keep.stored > r->keep.log.base ? r->keep.stored : r->keep.log.base;
-    *save = (struct raft_save){.seq = r->keep.seq, .from = from + 1, .last = r->keep.log.last};
-    return r->keep.seq > r->keep.stored_seq || save->from <= save->last;
+    uint64_t from =
+        r->durable.stored > r->durable.log.base ? r->durable.stored : r->durable.log.base;
+    *save =
+        (struct raft_save){.seq = r->durable.seq, .from = from + 1, .last = r->durable.log.last};
+    return r->durable.seq > r->durable.stored_seq || save->from <= save->last;
 }
 
 uint64_t raft_term(const struct raft *r)
@@ -329,22 +333,22 @@ uint64_t raft_committed(const struct raft *r)
 
 uint64_t raft_first(const struct raft *r)
 {
-    return r->keep.log.base + 1;
+    return r->durable.log.base + 1;
 }
 
 uint64_t raft_last(const struct raft *r)
 {
-    return r->keep.log.last;
+    return r->durable.log.last;
 }
 
 uint64_t raft_bytes_used(const struct raft *r)
 {
-    return raft_log_span(&r->keep.log, r->keep.log.base + 1, r->keep.log.last);
+    return raft_log_span(&r->durable.log, r->durable.log.base + 1, r->durable.log.last);
 }
 
 struct raft_entry raft_entry(const struct raft *r, uint64_t index)
 {
-    return raft_log_get(&r->keep.log, index);
+    return raft_log_get(&r->durable.log, index);
 }
 
 int64_t raft_lease_until_ns(const struct raft *r)
@@ -354,9 +358,9 @@ int64_t raft_lease_until_ns(const struct raft *r)
 
 void raft_describe_snapshot(const struct raft *r, uint64_t index, struct raft_snapshot *snapshot)
 {
-    assert(index >= r->keep.log.base && index <= r->committed);
+    assert(index >= r->durable.log.base && index <= r->committed);
     snapshot->index = index;
-    snapshot->term = raft_log_term(&r->keep.log, index);
+    snapshot->term = raft_log_term(&r->durable.log, index);
     configuration_at(r, index, &snapshot->members);
 }
 

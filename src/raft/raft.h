@@ -209,7 +209,7 @@ struct raft_effect {
     };
 };
 
-// Exceeds the number of effects that a single step can produce; emit() asserts the bound.
+// Exceeds the number of effects that a single step can produce; output_effect() checks the bound.
 enum { RAFT_EFFECTS_MAX = 2 * RAFT_MEMBERS_MAX + 16 };
 
 struct raft_effects {
@@ -246,8 +246,8 @@ bool raft_unsaved(const struct raft *raft, struct raft_save *save);
 uint64_t raft_term(const struct raft *raft);
 uint64_t raft_vote(const struct raft *raft);
 uint64_t raft_leader(const struct raft *raft); // 0: unknown
-bool raft_is_leader(
-    const struct raft *raft); // elected; acting as leader also requires RAFT_LEASE_ACQUIRED
+// Returns whether this member is elected. Acting as leader also requires RAFT_LEASE_ACQUIRED.
+bool raft_is_leader(const struct raft *raft);
 uint64_t raft_committed(const struct raft *raft);  // the commit index
 uint64_t raft_first(const struct raft *raft);      // index of the first entry in the log
 uint64_t raft_last(const struct raft *raft);       // below raft_first() if the log is empty

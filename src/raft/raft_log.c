@@ -14,7 +14,7 @@ static uint32_t size_of(uint32_t len)
     return len > 0 ? len : 1;
 }
 
-static struct entry_header *head_of(const struct raft_log *log, uint64_t index)
+static struct entry_header *header_of(const struct raft_log *log, uint64_t index)
 {
     assert(index > log->base && index <= log->last);
     return &log->headers[index % log->headers_max];
@@ -41,25 +41,25 @@ uint64_t raft_log_term(const struct raft_log *log, uint64_t index)
     if (index == log->base) {
         return log->base_term;
     }
-    return index > log->base && index <= log->last ? head_of(log, index)->term : 0;
+    return index > log->base && index <= log->last ? header_of(log, index)->term : 0;
 }
 
 struct raft_entry raft_log_get(const struct raft_log *log, uint64_t index)
 {
-    const struct entry_header *head = head_of(log, index);
-    return (struct raft_entry){.term = head->term,
-                               .type = (enum raft_entry_type)head->type,
-                               .len = head->len,
-                               .data = log->bytes + head->at};
+    const struct entry_header *header = header_of(log, index);
+    return (struct raft_entry){.term = header->term,
+                               .type = (enum raft_entry_type)header->type,
+                               .len = header->len,
+                               .data = log->bytes + header->at};
 }
 
 // Returns the offset of `size` contiguous free bytes, or `bytes_max` if there is no such space.
-static uint32_t place_for(const struct raft_log *log, uint32_t size)
+static uint32_t find_space(const struct raft_log *log, uint32_t size)
 {
     if (log->last == log->base) {
         return size <= log->bytes_max ? 0 : log->bytes_max;
     }
-    uint32_t begin = head_of(log, log->base + 1)->at;
+    uint32_t begin = header_of(log, log->base + 1)->at;
     if (log->end > begin && size <= log->bytes_max - log->end) {
         return log->end;
     }
@@ -71,20 +71,20 @@ bool raft_log_has_capacity(const struct raft_log *log, uint32_t len, bool reserv
 {
     uint64_t headers = log->last - log->base + (reserve ? log->headers_max / 8 : 0);
     uint32_t used = raft_log_span(log, log->base + 1, log->last);
-    uint32_t kept = reserve ? log->bytes_max / 8 : 0;
-    return headers < log->headers_max && used + size_of(len) + kept <= log->bytes_max &&
-           place_for(log, size_of(len)) < log->bytes_max;
+    uint32_t reserved = reserve ? log->bytes_max / 8 : 0;
+    return headers < log->headers_max && used + size_of(len) + reserved <= log->bytes_max &&
+           find_space(log, size_of(len)) < log->bytes_max;
 }
 
 void raft_log_append(struct raft_log *log, const struct raft_entry *entry)
 {
-    uint32_t at = place_for(log, size_of(entry->len));
+    uint32_t at = find_space(log, size_of(entry->len));
     assert(at < log->bytes_max && log->last - log->base < log->headers_max);
     log->last++;
-    *head_of(log, log->last) = (struct entry_header){.term = entry->term,
-                                                     .at = at,
-                                                     .len = entry->len & ((1U << 30) - 1),
-                                                     .type = (unsigned)entry->type & 3U};
+    *header_of(log, log->last) = (struct entry_header){.term = entry->term,
+                                                       .at = at,
+                                                       .len = entry->len & ((1U << 30) - 1),
+                                                       .type = (unsigned)entry->type & 3U};
     if (entry->len > 0) {
         memcpy(log->bytes + at, entry->data, entry->len);
     }
@@ -95,7 +95,8 @@ void raft_log_truncate(struct raft_log *log, uint64_t last)
 {
     assert(last >= log->base && last <= log->last);
     log->last = last;
-    log->end = last == log->base ? 0 : head_of(log, last)->at + size_of(head_of(log, last)->len);
+    log->end =
+        last == log->base ? 0 : header_of(log, last)->at + size_of(header_of(log, last)->len);
 }
 
 void raft_log_compact(struct raft_log *log, uint64_t index)
@@ -111,8 +112,8 @@ uint32_t raft_log_span(const struct raft_log *log, uint64_t from, uint64_t to)
     if (from > to) {
         return 0;
     }
-    const struct entry_header *last = head_of(log, to);
-    uint32_t begin = head_of(log, from)->at;
+    const struct entry_header *last = header_of(log, to);
+    uint32_t begin = header_of(log, from)->at;
     uint32_t end = last->at + size_of(last->len);
     return end > begin ? end - begin : end + log->bytes_max - begin;
 }
@@ -120,7 +121,7 @@ uint32_t raft_log_span(const struct raft_log *log, uint64_t from, uint64_t to)
 uint64_t raft_log_before_term(const struct raft_log *log, uint64_t index, uint64_t term)
 {
     uint64_t i = index < log->last ? index : log->last;
-    while (i > log->base && head_of(log, i)->term > term) {
+    while (i > log->base && header_of(log, i)->term > term) {
         i--;
     }
     return i;
@@ -130,63 +131,63 @@ uint64_t raft_log_before_term(const struct raft_log *log, uint64_t index, uint64
 
 void raft_log_durable_init(struct raft *r, const struct raft_saved *saved)
 {
-    raft_log_init(&r->keep.log, &r->config);
-    raft_log_reset(&r->keep.log, saved->snapshot.index, saved->snapshot.term);
-    r->keep.stored = saved->snapshot.index;
+    raft_log_init(&r->durable.log, &r->config);
+    raft_log_reset(&r->durable.log, saved->snapshot.index, saved->snapshot.term);
+    r->durable.stored = saved->snapshot.index;
 }
 
 void raft_log_restore(struct raft *r, const struct raft_entry *entry)
 {
-    raft_log_append(&r->keep.log, entry);
-    r->keep.stored = r->keep.log.last;
+    raft_log_append(&r->durable.log, entry);
+    r->durable.stored = r->durable.log.last;
 }
 
 void raft_log_record_term_vote(struct raft *r)
 {
-    r->keep.term_vote_seq = ++r->keep.seq;
+    r->durable.term_vote_seq = ++r->durable.seq;
 }
 
 void raft_log_record_append(struct raft *r, const struct raft_entry *entry)
 {
-    raft_log_append(&r->keep.log, entry);
-    r->keep.seq++;
+    raft_log_append(&r->durable.log, entry);
+    r->durable.seq++;
 }
 
 void raft_log_record_truncate(struct raft *r, uint64_t last)
 {
-    raft_log_truncate(&r->keep.log, last);
-    r->keep.truncate_seq = ++r->keep.seq;
-    r->keep.stored = r->keep.stored < last ? r->keep.stored : last;
+    raft_log_truncate(&r->durable.log, last);
+    r->durable.truncate_seq = ++r->durable.seq;
+    r->durable.stored = r->durable.stored < last ? r->durable.stored : last;
 }
 
 void raft_log_record_reset(struct raft *r, uint64_t index, uint64_t term)
 {
-    raft_log_reset(&r->keep.log, index, term);
-    r->keep.truncate_seq = ++r->keep.seq;
-    r->keep.stored = 0;
+    raft_log_reset(&r->durable.log, index, term);
+    r->durable.truncate_seq = ++r->durable.seq;
+    r->durable.stored = 0;
 }
 
 void raft_log_record_compact(struct raft *r, uint64_t index)
 {
-    raft_log_compact(&r->keep.log, index);
-    r->keep.stored = r->keep.stored > index ? r->keep.stored : index;
+    raft_log_compact(&r->durable.log, index);
+    r->durable.stored = r->durable.stored > index ? r->durable.stored : index;
 }
 
 // A transaction that started before a truncation wrote entries that may have been replaced, so its
 // `last` is ignored.
 void raft_log_on_stored(struct raft *r, const struct raft_save *save)
 {
-    assert(save->seq <= r->keep.seq);
-    r->keep.stored_seq = save->seq;
-    if (save->seq >= r->keep.truncate_seq && save->last > r->keep.stored) {
-        assert(save->last <= r->keep.log.last);
-        r->keep.stored = save->last;
+    assert(save->seq <= r->durable.seq);
+    r->durable.stored_seq = save->seq;
+    if (save->seq >= r->durable.truncate_seq && save->last > r->durable.stored) {
+        assert(save->last <= r->durable.log.last);
+        r->durable.stored = save->last;
     }
 }
 
 void raft_log_commit(struct raft *r, uint64_t index)
 {
-    assert(index <= r->keep.log.last);
+    assert(index <= r->durable.log.last);
     if (index > r->committed) {
         r->committed = index;
     }

@@ -39,10 +39,10 @@ struct term {
     uint64_t number, vote;
     uint64_t leader; // 0: unknown
     enum raft_state state;
-    enum raft_lease_end why;      // why this member last lost leadership
-    int64_t sticky_until_ns;      // end of leader stickiness (Q3, Q4)
-    int64_t election_deadline_ns; // election deadline; RAFT_NEVER for a non-voter or the leader
-    bool is_removed;              // Q10: this member was notified of its removal
+    enum raft_lease_end end_reason; // why this member last lost leadership
+    int64_t sticky_until_ns;        // end of leader stickiness (Q3, Q4)
+    int64_t election_deadline_ns;   // election deadline; RAFT_NEVER for a non-voter or the leader
+    bool is_removed;                // Q10: this member was notified of its removal
 };
 
 // The votes collected in this member's current election or pre-vote.
@@ -109,12 +109,12 @@ struct reported {
 struct raft {
     PART(raft) struct raft_config config;
     PART(raft) int64_t now_ns;
-    PART(raft_log) struct durable_log keep;
+    PART(raft_log) struct durable_log durable;
     PART(configuration) struct configuration configuration;
     PART(term) struct term term;
     PART(raft_log) uint64_t committed;
     PART(election) struct election election;
-    PART(leader) struct leader_state lead;
+    PART(leader) struct leader_state leader;
     PART(transfer) struct transfer transfer;
     PART(read_index) struct read_index reads;
     PART(follower) uint64_t matched;         // the log matches the leader's up to this index

@@ -19,11 +19,11 @@ void read_index_on_round(struct raft *r)
     if (r->reads.ticket == 0) {
         r->reads.ticket = r->reads.next_ticket;
         r->reads.next_ticket = 0;
-        r->reads.round_ns = r->lead.round_ns;
+        r->reads.round_ns = r->leader.round_ns;
     }
 }
 
-static void refuse(struct raft *r, struct raft_effects *fx)
+static void fail_reads(struct raft *r, struct raft_effects *fx)
 {
     if (r->reads.ticket != 0 || r->reads.next_ticket != 0) {
         output_effect(fx, RAFT_READS_FAILED);
@@ -34,8 +34,8 @@ static void refuse(struct raft *r, struct raft_effects *fx)
 void read_index_check(struct raft *r, struct raft_effects *fx)
 {
     if (r->term.state != STATE_LEADER) {
-        refuse(r, fx);
-    } else if (r->reads.ticket != 0 && r->lead.quorum_round_ns >= r->reads.round_ns &&
+        fail_reads(r, fx);
+    } else if (r->reads.ticket != 0 && r->leader.quorum_round_ns >= r->reads.round_ns &&
                leader_has_committed_in_term(r)) {
         output_effect(fx, RAFT_READS_READY)->ticket = r->reads.ticket;
         r->reads.ticket = 0;

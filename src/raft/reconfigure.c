@@ -28,7 +28,7 @@ enum raft_result reconfigure_propose(struct raft *r, uint64_t id, enum raft_role
         return result;
     }
     uint32_t len = configuration_encode(&members, bytes);
-    if (!raft_log_has_capacity(&r->keep.log, len, false)) {
+    if (!raft_log_has_capacity(&r->durable.log, len, false)) {
         return RAFT_BUSY;
     }
     leader_append(r, &(struct raft_entry){.type = RAFT_MEMBERS, .len = len, .data = bytes});

@@ -9,24 +9,25 @@
 
 // Q7: a demoted or removed voter may campaign until the change is committed, because the other
 // members may lack entries that only this member has.
-static bool has_vote(const struct raft *r)
+static bool may_campaign(const struct raft *r)
 {
-    bool may_lose_it = r->configuration.index > r->committed && r->configuration.was_voter;
-    return (configuration_has_voter(&r->configuration.members, r->config.id) || may_lose_it) &&
+    bool is_demotion_pending = r->configuration.index > r->committed && r->configuration.was_voter;
+    return (configuration_has_voter(&r->configuration.members, r->config.id) ||
+            is_demotion_pending) &&
            !r->term.is_removed;
 }
 
-static void stand_at(struct raft *r, int64_t at_ns)
+static void campaign_at(struct raft *r, int64_t at_ns)
 {
-    r->term.election_deadline_ns = has_vote(r) ? at_ns : RAFT_NEVER;
+    r->term.election_deadline_ns = may_campaign(r) ? at_ns : RAFT_NEVER;
 }
 
 // Sets the election deadline to a random time within `span_ns` after `from_ns`. Q3: a member never
 // campaigns during leader stickiness, even after learning of a higher term.
-static void stand_after(struct raft *r, int64_t from_ns, int64_t span_ns)
+static void campaign_after(struct raft *r, int64_t from_ns, int64_t span_ns)
 {
-    int64_t free_ns = r->term.sticky_until_ns;
-    stand_at(r, (from_ns > free_ns ? from_ns : free_ns) + random_duration_ns(r, span_ns));
+    int64_t sticky_ns = r->term.sticky_until_ns;
+    campaign_at(r, (from_ns > sticky_ns ? from_ns : sticky_ns) + random_duration_ns(r, span_ns));
 }
 
 // Q4: a restart counts as contact with a leader, since the previous process may have just had such
@@ -36,17 +37,17 @@ void term_init(struct raft *r, const struct raft_saved *saved)
     int64_t election_ns = r->config.election_ns;
     r->term = (struct term){.number = saved->term, .vote = saved->vote, .state = STATE_FOLLOWER};
     r->term.sticky_until_ns = saved->is_new ? r->now_ns : r->now_ns + election_ns;
-    stand_after(r, r->now_ns, saved->is_new ? election_ns / 8 : election_ns);
+    campaign_after(r, r->now_ns, saved->is_new ? election_ns / 8 : election_ns);
 }
 
-void term_step_down(struct raft *r, enum raft_lease_end why)
+void term_step_down(struct raft *r, enum raft_lease_end reason)
 {
     if (r->term.state == STATE_LEADER) {
-        r->term.why = why;
+        r->term.end_reason = reason;
     }
     r->term.state = STATE_FOLLOWER;
     r->term.leader = 0;
-    stand_after(r, r->now_ns + r->config.election_ns / 2, r->config.election_ns);
+    campaign_after(r, r->now_ns + r->config.election_ns / 2, r->config.election_ns);
 }
 
 void term_begin(struct raft *r, uint64_t number)
@@ -63,7 +64,7 @@ void term_vote(struct raft *r, uint64_t id)
     assert(r->term.vote == 0 && r->term.state != STATE_LEADER);
     r->term.vote = id;
     raft_log_record_term_vote(r);
-    stand_after(r, r->now_ns + r->config.election_ns / 2, r->config.election_ns);
+    campaign_after(r, r->now_ns + r->config.election_ns / 2, r->config.election_ns);
 }
 
 void term_on_leader_contact(struct raft *r, uint64_t leader)
@@ -73,14 +74,14 @@ void term_on_leader_contact(struct raft *r, uint64_t leader)
     r->term.leader = leader;
     r->term.is_removed = false;
     r->term.sticky_until_ns = r->now_ns + r->config.election_ns;
-    stand_after(r, r->now_ns, r->config.election_ns);
+    campaign_after(r, r->now_ns, r->config.election_ns);
 }
 
 // Sets the timeout of a pre-vote or an election. The timeout is much longer than a round trip, and
 // is randomized so that a split vote does not repeat.
 void term_reset_election_timer(struct raft *r)
 {
-    stand_after(r, r->now_ns + r->config.election_ns / 4, r->config.election_ns / 2);
+    campaign_after(r, r->now_ns + r->config.election_ns / 4, r->config.election_ns / 2);
 }
 
 void term_become_pre_candidate(struct raft *r)
@@ -111,8 +112,8 @@ void term_become_leader(struct raft *r)
 void term_on_configuration(struct raft *r)
 {
     if (r->term.state != STATE_LEADER &&
-        has_vote(r) != (r->term.election_deadline_ns != RAFT_NEVER)) {
-        stand_after(r, r->now_ns + r->config.election_ns, r->config.election_ns);
+        may_campaign(r) != (r->term.election_deadline_ns != RAFT_NEVER)) {
+        campaign_after(r, r->now_ns + r->config.election_ns, r->config.election_ns);
     }
 }
 
@@ -133,15 +134,15 @@ static uint64_t rank_key(const struct raft *r, uint64_t id)
 
 void term_on_leader_down(struct raft *r)
 {
-    uint64_t mine = rank_key(r, r->config.id);
-    int before = 0;
+    uint64_t my_key = rank_key(r, r->config.id);
+    int rank = 0;
     for (uint32_t i = 0; i < r->configuration.members.count; i++) {
         const struct raft_member *m = &r->configuration.members.list[i];
-        before += m->votes && m->id != r->term.leader && rank_key(r, m->id) < mine;
+        rank += m->votes && m->id != r->term.leader && rank_key(r, m->id) < my_key;
     }
-    int64_t at_ns = r->term.sticky_until_ns + r->config.election_ns * (1 + 3 * before) / 20;
+    int64_t at_ns = r->term.sticky_until_ns + r->config.election_ns * (1 + 3 * rank) / 20;
     if (at_ns < r->term.election_deadline_ns) {
-        stand_at(r, at_ns);
+        campaign_at(r, at_ns);
     }
 }
 

@@ -21,7 +21,7 @@ void term_become_candidate(struct raft *r);
 // Becomes the leader.
 void term_become_leader(struct raft *r);
 // Becomes a follower in the same term; the vote is retained.
-void term_step_down(struct raft *r, enum raft_lease_end why);
+void term_step_down(struct raft *r, enum raft_lease_end reason);
 
 // Schedules the next election attempt.
 void term_reset_election_timer(struct raft *r);

@@ -7,11 +7,11 @@
 #include "term.h"
 
 // Returns the other voter with the highest match index, or 0. The most recent response breaks ties.
-static uint64_t best(const struct raft *r)
+static uint64_t best_successor(const struct raft *r)
 {
     const struct progress *found = NULL;
-    for (uint32_t i = 0; i < r->lead.count; i++) {
-        const struct progress *peer = &r->lead.peers[i];
+    for (uint32_t i = 0; i < r->leader.count; i++) {
+        const struct progress *peer = &r->leader.peers[i];
         bool is_better = found == NULL || peer->match > found->match ||
                          (peer->match == found->match && peer->heard_ns > found->heard_ns);
         if (configuration_has_voter(&r->configuration.members, peer->id) && is_better) {
@@ -29,7 +29,7 @@ enum raft_result transfer_begin(struct raft *r, uint64_t to)
     if (r->transfer.to != 0) {
         return RAFT_CHANGING;
     }
-    to = to != 0 ? to : best(r);
+    to = to != 0 ? to : best_successor(r);
     if (to == r->config.id || !configuration_has_voter(&r->configuration.members, to)) {
         return RAFT_NO_CHANGE;
     }
@@ -39,10 +39,10 @@ enum raft_result transfer_begin(struct raft *r, uint64_t to)
 
 // Sends RAFT_TIMEOUT_NOW once the target has the whole log. The log does not grow during a
 // transfer.
-static void ask(struct raft *r, struct raft_effects *fx)
+static void send_timeout_now(struct raft *r, struct raft_effects *fx)
 {
     const struct progress *peer = leader_progress(r, r->transfer.to);
-    if (peer != NULL && peer->match == r->keep.log.last && leader_has_committed_in_term(r)) {
+    if (peer != NULL && peer->match == r->durable.log.last && leader_has_committed_in_term(r)) {
         output_message(r, fx, RAFT_TIMEOUT_NOW, peer->id);
         r->transfer.is_timeout_now_sent = true;
         r->transfer.end_ns = r->now_ns + r->config.election_ns;
@@ -59,18 +59,18 @@ void transfer_poll(struct raft *r, struct raft_effects *fx)
         }
         r->transfer = (struct transfer){0};
     } else if (r->transfer.to != 0 && !r->transfer.is_timeout_now_sent) {
-        ask(r, fx);
+        send_timeout_now(r, fx);
     }
 }
 
-void transfer_and_step_down(struct raft *r, enum raft_lease_end why, struct raft_effects *fx)
+void transfer_and_step_down(struct raft *r, enum raft_lease_end reason, struct raft_effects *fx)
 {
-    uint64_t to = best(r);
+    uint64_t to = best_successor(r);
     if (to != 0) {
         output_message(r, fx, RAFT_TIMEOUT_NOW, to);
     }
     r->transfer = (struct transfer){0};
-    term_step_down(r, why);
+    term_step_down(r, reason);
 }
 
 int64_t transfer_due_ns(const struct raft *r)

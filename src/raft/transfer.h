@@ -10,7 +10,7 @@
 enum raft_result transfer_begin(struct raft *r, uint64_t to);
 void transfer_poll(struct raft *r, struct raft_effects *fx);
 // Steps down immediately and asks the most up-to-date voter to campaign.
-void transfer_and_step_down(struct raft *r, enum raft_lease_end why, struct raft_effects *fx);
+void transfer_and_step_down(struct raft *r, enum raft_lease_end reason, struct raft_effects *fx);
 int64_t transfer_due_ns(const struct raft *r);
 
 #endif
