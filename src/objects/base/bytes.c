@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 #include "bytes.h"
 
+#include "util/byte_order.h"
 #include "util/hash.h"
 
 #include <string.h>
@@ -75,14 +76,11 @@ static uint64_t mix(uint64_t hash, uint64_t word)
 
 uint64_t span_hash(struct span bytes)
 {
-    uint64_t hash = mix(0, bytes.len), last = 0;
+    uint64_t hash = mix(0, bytes.len);
     for (; bytes.len >= 8; bytes.at += 8, bytes.len -= 8) {
         hash = mix(hash, read_word(bytes.at));
     }
-    for (size_t i = 0; i < bytes.len; i++) {
-        last = last << 8 | bytes.at[i];
-    }
-    return mix(hash, last);
+    return mix(hash, be_load(bytes.at, bytes.len));
 }
 
 bool span_take(struct span *from, size_t len, struct span *taken)

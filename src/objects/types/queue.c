@@ -7,6 +7,8 @@
 #include "objects/base/waiters.h"
 #include "types.h"
 
+#include "util/byte_order.h"
+
 #include <string.h>
 
 // VALUE_COST is the accounted overhead per value, in bytes. A priority queue stores each value with
@@ -130,9 +132,7 @@ static int put_by_priority(struct call *call)
     struct buffer *request = &call->objects->request;
     request->len = 0;
     uint8_t *bytes = bytes_extend(request, PRIORITY_BYTES + value.len);
-    for (int i = 0; i < PRIORITY_BYTES; i++) {
-        bytes[i] = (uint8_t)(priority >> 8 * (PRIORITY_BYTES - 1 - i));
-    }
+    be_store(bytes, priority, PRIORITY_BYTES);
     memcpy(bytes + PRIORITY_BYTES, value.at, value.len);
     insert(call->objects, call->object, place_for(&call->object->deque, bytes),
            (struct span){bytes, request->len});
