@@ -36,7 +36,7 @@ static bool read_ttl(const struct item *item, double longest, struct call_option
 static bool read_option(enum objects_argument type, struct span name, const struct item *item,
                         struct call_options *options)
 {
-    bool is_true = item->type == ITEM_TRUTH && item->number == 1;
+    bool is_true = item->type == ITEM_BOOL && item->number == 1;
     if (type != OBJECTS_TAKE_WAIT && span_is(name, "ttl")) {
         return read_ttl(item, type == OBJECTS_TAKE_LOCK ? LOCK_TTL_MAX_S : ENTRY_TTL_MAX_S,
                         options);
@@ -48,7 +48,7 @@ static bool read_option(enum objects_argument type, struct span name, const stru
     } else {
         return false;
     }
-    return item->type == ITEM_TRUTH;
+    return item->type == ITEM_BOOL;
 }
 
 static bool read_options(enum objects_argument type, struct span pairs, uint64_t count,
@@ -115,7 +115,7 @@ static bool read_type(enum objects_argument type, const struct item *item, struc
         return is_key(item);
     case OBJECTS_BOOL:
         argument->number = (int64_t)item->number;
-        return item->type == ITEM_TRUTH;
+        return item->type == ITEM_BOOL;
     case OBJECTS_LIST:
         argument->number = (int64_t)item->number;
         argument->content = inside;

@@ -81,8 +81,8 @@ size_t objects_command_open(uint8_t *buffer, size_t size, const char *node, uint
     return length_of(&writer, buffer);
 }
 
-static size_t write_number_alone(uint8_t *buffer, size_t size, enum command_type type,
-                                 uint64_t number)
+static size_t write_number_command(uint8_t *buffer, size_t size, enum command_type type,
+                                   uint64_t number)
 {
     struct writer writer = begin(buffer, size, type);
     add_number(&writer, number);
@@ -91,12 +91,12 @@ static size_t write_number_alone(uint8_t *buffer, size_t size, enum command_type
 
 size_t objects_command_end(uint8_t *buffer, size_t size, uint64_t session)
 {
-    return write_number_alone(buffer, size, COMMAND_END, session);
+    return write_number_command(buffer, size, COMMAND_END, session);
 }
 
 size_t objects_command_version(uint8_t *buffer, size_t size, uint32_t version)
 {
-    return write_number_alone(buffer, size, COMMAND_VERSION, version);
+    return write_number_command(buffer, size, COMMAND_VERSION, version);
 }
 
 size_t command_write_ttl_expired(uint8_t *buffer, size_t size, uint64_t session, uint64_t token,
@@ -134,7 +134,7 @@ static bool read_open(struct span bytes, struct command *command)
     return text_is_name(bytes);
 }
 
-static bool read_lease_over(struct span bytes, struct command *command)
+static bool read_ttl_expired(struct span bytes, struct command *command)
 {
     return span_take_varint(&bytes, &command->session) &&
            span_take_varint(&bytes, &command->token) && span_take_span(&bytes, &command->object) &&
@@ -159,7 +159,7 @@ static bool read_type(enum command_type type, struct span rest, struct command *
     case COMMAND_END:
         return span_take_varint(&rest, &command->session) && rest.len == 0;
     case COMMAND_TTL_EXPIRED:
-        return read_lease_over(rest, command);
+        return read_ttl_expired(rest, command);
     case COMMAND_WAITS_EXPIRED:
         return span_take_varint(&rest, &command->session) &&
                span_take_varint(&rest, &command->number) && rest.len == 0;

@@ -87,7 +87,7 @@ uint64_t objects_token(const struct objects *objects, const char *lock)
 
 // --- Calls -------------------------------------------------------------------------------------
 
-static void tell_result(const struct objects *objects, const struct command *command, int result,
+static void emit_result(const struct objects *objects, const struct command *command, int result,
                         struct span value, uint64_t index)
 {
     reply_emit_response(objects, &(struct objects_response){
@@ -105,8 +105,8 @@ static struct span reply_of(const struct objects *objects)
     return (struct span){objects->reply.bytes, objects->reply.len};
 }
 
-static void answer_again(struct objects *objects, const struct session *session,
-                         const struct command *command)
+static void resend_response(struct objects *objects, const struct session *session,
+                            const struct command *command)
 {
     const struct cached_response *cached = session_cached_response(session, command->number);
     struct request request;
@@ -115,15 +115,15 @@ static void answer_again(struct objects *objects, const struct session *session,
         return;
     }
     if (cached->result != CACHED_READ) {
-        tell_result(objects, command, cached->result, cell_value(&cached->value), cached->index);
+        emit_result(objects, command, cached->result, cell_value(&cached->value), cached->index);
     } else if (request_read(command->request, &request)) {
         int result = request_run(objects, NULL, 0, &request, &reads);
-        tell_result(objects, command, result, reply_of(objects), objects->index);
+        emit_result(objects, command, result, reply_of(objects), objects->index);
     }
 }
 
-static void carry_out(struct objects *objects, struct session *session,
-                      const struct command *command)
+static void execute_call(struct objects *objects, struct session *session,
+                         const struct command *command)
 {
     struct request request;
     bool reads = false;
@@ -142,7 +142,7 @@ static void carry_out(struct objects *objects, struct session *session,
                                            .result = reads ? CACHED_READ : result};
     const struct span nothing = {0}, reply = reply_of(objects);
     session_cache_response(objects, session, &cached, reads ? nothing : reply);
-    tell_result(objects, command, result, reply, objects->index);
+    emit_result(objects, command, result, reply, objects->index);
 }
 
 static void apply_call(struct objects *objects, const struct command *command)
@@ -150,23 +150,24 @@ static void apply_call(struct objects *objects, const struct command *command)
     struct session *session = session_find(objects, command->session);
     int result = session == NULL ? OBJECTS_ENDED : OBJECTS_ORDER;
     if (session == NULL || command->number > session->last + 1) {
-        tell_result(objects, command, result, (struct span){0}, objects->index);
+        emit_result(objects, command, result, (struct span){0}, objects->index);
         return;
     }
     snapshot_touch(&objects->snapshot, &session->part);
     session_acknowledge(objects, session, command->confirmed, command->late_ack);
     if (command->number <= session->last) {
-        answer_again(objects, session, command);
+        resend_response(objects, session, command);
     } else if (session_is_full(session)) {
-        tell_result(objects, command, OBJECTS_ORDER, (struct span){0}, objects->index);
+        emit_result(objects, command, OBJECTS_ORDER, (struct span){0}, objects->index);
     } else {
-        carry_out(objects, session, command);
+        execute_call(objects, session, command);
     }
 }
 
 // --- Sessions ----------------------------------------------------------------------------------
 
-static void tell_session(const struct objects *objects, uint64_t id, uint64_t nonce, int result)
+static void emit_session_result(const struct objects *objects, uint64_t id, uint64_t nonce,
+                                int result)
 {
     reply_emit_response(objects, &(struct objects_response){
                                      .session = id,
@@ -182,19 +183,19 @@ static void open_session(struct objects *objects, const struct command *command)
     for (uint32_t i = 0; i < sessions->count; i++) {
         const struct session *session = sessions->list[i];
         if (session->nonce == command->nonce && span_is(command->node, session->node)) {
-            tell_session(objects, session->id, session->nonce, OBJECTS_DONE);
+            emit_session_result(objects, session->id, session->nonce, OBJECTS_DONE);
             return;
         }
     }
     if (sessions->count == OBJECTS_SESSIONS_MAX) {
-        tell_session(objects, 0, command->nonce, OBJECTS_FULL);
+        emit_session_result(objects, 0, command->nonce, OBJECTS_FULL);
         return;
     }
     session_open(objects, objects->index, command->nonce, command->node);
-    tell_session(objects, objects->index, command->nonce, OBJECTS_DONE);
+    emit_session_result(objects, objects->index, command->nonce, OBJECTS_DONE);
 }
 
-static void end_lease(struct objects *objects, struct ttl *ttl)
+static void expire_ttl(struct objects *objects, struct ttl *ttl)
 {
     struct object *object = ttl->object;
     snapshot_touch(&objects->snapshot, &object->part);
@@ -206,7 +207,7 @@ static void end_lease(struct objects *objects, struct ttl *ttl)
 
 // Removes the session from all wait queues. Must run before the session's locks are released, or a
 // lock could pass to the closing session itself.
-static void leave_lines(struct objects *objects, const struct session *session)
+static void cancel_waits(struct objects *objects, const struct session *session)
 {
     struct object *next;
     for (struct object *object = objects->registry.oldest; object != NULL; object = next) {
@@ -223,7 +224,7 @@ static void leave_lines(struct objects *objects, const struct session *session)
 
 // Cancels the blocked calls up to number `last`. Later calls keep waiting: the session may have
 // resumed since the cancellation was proposed.
-static void end_lines(struct objects *objects, uint64_t id, uint64_t last)
+static void apply_waits_expired(struct objects *objects, uint64_t id, uint64_t last)
 {
     struct session *session = session_find(objects, id);
     struct object *next;
@@ -251,20 +252,20 @@ static void end_session(struct objects *objects, uint64_t id)
     }
     snapshot_touch(&objects->snapshot, &session->part);
     if (session->waiting > 0) {
-        leave_lines(objects, session);
+        cancel_waits(objects, session);
     }
     while (session->keepalive.first != NULL) {
-        end_lease(objects, session->keepalive.first);
+        expire_ttl(objects, session->keepalive.first);
     }
     session_close(objects, session);
-    tell_session(objects, id, 0, OBJECTS_ENDED);
+    emit_session_result(objects, id, 0, OBJECTS_ENDED);
 }
 
 // --- Leases ------------------------------------------------------------------------------------
 
 // A lease that was replaced or released since the proposal has a different token or no longer
 // exists, and the command is then ignored.
-static void apply_lease_over(struct objects *objects, const struct command *command)
+static void apply_ttl_expired(struct objects *objects, const struct command *command)
 {
     if (command->object.len == 0) {
         end_session(objects, command->session);
@@ -275,7 +276,7 @@ static void apply_lease_over(struct objects *objects, const struct command *comm
                           ? object->type->find_ttl(object, command->key)
                           : NULL;
     if (ttl != NULL && ttl->token == command->token && command->token != 0) {
-        end_lease(objects, ttl);
+        expire_ttl(objects, ttl);
     }
 }
 
@@ -358,10 +359,10 @@ void objects_apply(struct objects *objects, uint64_t index, const uint8_t *bytes
         end_session(objects, command.session);
         break;
     case COMMAND_TTL_EXPIRED:
-        apply_lease_over(objects, &command);
+        apply_ttl_expired(objects, &command);
         break;
     case COMMAND_WAITS_EXPIRED:
-        end_lines(objects, command.session, command.number);
+        apply_waits_expired(objects, command.session, command.number);
         break;
     case COMMAND_VERSION:
         if (command.version > objects->version && command.version <= INT32_MAX) {

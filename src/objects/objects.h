@@ -84,7 +84,7 @@ struct objects_config {
     // Behaves like realloc(); len 0 frees. Must not fail: terminate the process if memory runs out.
     void *(*resize)(void *context, void *old, size_t len);
     // Called on every member for the responses of all sessions. May be NULL.
-    void (*on_answer)(void *context, const struct objects_response *answer);
+    void (*on_answer)(void *context, const struct objects_response *response);
     // Called when an object or a lock has changed. Both strings are NUL-terminated; `key` may be
     // empty. The callback may be NULL.
     void (*on_change)(void *context, const char *object, const char *key, uint64_t index);
@@ -160,7 +160,7 @@ void objects_become_follower(struct objects *objects);
 // The leader must call this before applying entries, so that new leases start at `now_ns`.
 void objects_set_time(struct objects *objects, int64_t now_ns);
 
-// Records a keepalive ("sign") of a session, which renews the session's leases; a call also counts
+// Records a keepalive of a session, which renews the session's leases; a call also counts
 // as a keepalive. The leader may acknowledge the keepalive, and thereby let the node hold its locks
 // longer, only if the function returns true. Returns false if the session is unknown, one of its
 // leases is expiring, or this member is not the leader. Acknowledging during an expiry would let
@@ -198,17 +198,17 @@ bool objects_load_end(struct objects *objects);
 // OBJECTS_BAD).
 struct objects_custom_ops {
     int version; // version of the object's commands, from 0; never decreases
-    // `command` is a CBOR array of the operation name and its arguments. `answer` must be one CBOR
-    // item or empty. *answer_len is the capacity on entry and the length on return.
-    int (*apply)(void *object, int version, const void *command, size_t len, void *answer,
-                 size_t *answer_len);
+    // `command` is a CBOR array of the operation name and its arguments. `response` must be one
+    // CBOR item or empty. *response_len is the capacity on entry and the length on return.
+    int (*apply)(void *object, int version, const void *command, size_t len, void *response,
+                 size_t *response_len);
     int64_t (*bytes)(void *object); // memory usage, counted against the limit; NULL: 0
     // Both callbacks return 0 on success. A non-zero result of `load` rejects the snapshot; the
     // result of `save` is ignored. `write` returns 0, and `read` returns the number of bytes read:
     // `len`, or fewer at the end.
     int (*save)(void *object, int (*write)(void *to, const void *bytes, size_t len), void *to);
     int (*load)(void *object, int (*read)(void *from, void *bytes, size_t len), void *from);
-    int (*peek)(void *object, const void *query, size_t len, void *answer, size_t *answer_len);
+    int (*peek)(void *object, const void *query, size_t len, void *response, size_t *response_len);
 };
 // Registers a custom object. Must be called before any entry is applied or snapshot loaded, with
 // the same objects in the same order on all members. `ops` and `object` must outlive `objects`.
@@ -246,7 +246,7 @@ struct objects_operation {
     const char *what; // a one-sentence description
 };
 
-// Returns the operation at index `place`, or NULL past the end. Operations are sorted by type.
+// Returns the operation at index `position`, or NULL past the end. Operations are sorted by type.
 const struct objects_operation *objects_operation_at(size_t position);
 // Writes a synopsis such as "KEY VALUE [OPTIONS]". Returns the length as snprintf() does.
 size_t objects_usage(const struct objects_operation *operation, char *text, size_t size);

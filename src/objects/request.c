@@ -111,7 +111,7 @@ static int change_object(struct call *call, const struct object_type *type, stru
     return result;
 }
 
-static int change_own(struct objects *objects, struct object *object, struct span command)
+static int change_custom(struct objects *objects, struct object *object, struct span command)
 {
     snapshot_touch(&objects->snapshot, &object->part);
     int result = custom_apply(objects, object, command);
@@ -134,7 +134,7 @@ int request_run(struct objects *objects, struct session *session, uint64_t numbe
     *reads = session == NULL;
     if (call.object != NULL && call.object->type == &type_custom) {
         return session == NULL ? custom_peek(objects, call.object, request->command)
-                               : change_own(objects, call.object, request->command);
+                               : change_custom(objects, call.object, request->command);
     }
     const struct object_type *type =
         call.object != NULL ? call.object->type : types_find(request->object);

@@ -14,12 +14,12 @@ struct loading {
     uint64_t answers;      // response records still expected for the current session
     struct object *object; // the object being loaded
     uint32_t elements;     // elements loaded into `object` so far
-    enum { LOAD_NOTHING, LOAD_SESSIONS, LOAD_OBJECTS, LOAD_WHOLE, LOAD_FAILED } step;
+    enum { LOAD_NOTHING, LOAD_SESSIONS, LOAD_OBJECTS, LOAD_COMPLETE, LOAD_FAILED } step;
 };
 
 // --- Records -----------------------------------------------------------------------------------
 
-static bool load_head(struct objects *objects, struct span record)
+static bool load_header(struct objects *objects, struct span record)
 {
     struct span name;
     uint64_t version;
@@ -50,7 +50,7 @@ static bool load_session(struct objects *objects, uint8_t record_type, struct sp
 }
 
 // A valid snapshot never contains an object that is empty and has no waiters.
-static bool is_object_whole(const struct loading *loading)
+static bool is_object_complete(const struct loading *loading)
 {
     const struct object *object = loading->object;
     return object == NULL || !registry_is_unused(object);
@@ -61,7 +61,7 @@ static bool load_name(struct objects *objects, struct span name)
     struct loading *loading = objects->loading;
     struct object *object = registry_find(objects, name);
     const struct object_type *type = types_find(name);
-    if (!is_object_whole(loading) || loading->answers > 0 ||
+    if (!is_object_complete(loading) || loading->answers > 0 ||
         (object == NULL ? type == NULL || objects->registry.count >= OBJECTS_MAX
                         : object->type != &type_custom)) {
         return false;
@@ -87,11 +87,11 @@ static bool load_object(struct objects *objects, uint8_t record_type, struct spa
 static bool load_end(struct loading *loading, struct span record)
 {
     uint64_t checksum;
-    if (!is_object_whole(loading) || loading->answers > 0 ||
+    if (!is_object_complete(loading) || loading->answers > 0 ||
         !span_take_varint(&record, &checksum) || record.len > 0 || checksum != loading->checksum) {
         return false;
     }
-    loading->step = LOAD_WHOLE;
+    loading->step = LOAD_COMPLETE;
     return true;
 }
 
@@ -100,11 +100,11 @@ static bool load_record(struct objects *objects, struct span record)
     struct loading *loading = objects->loading;
     struct span record_type, whole = record;
     bool is_good = span_take(&record, 1, &record_type);
-    if (!is_good || loading->step == LOAD_WHOLE) {
+    if (!is_good || loading->step == LOAD_COMPLETE) {
         return false;
     }
     if (loading->step == LOAD_NOTHING) {
-        is_good = load_head(objects, whole);
+        is_good = load_header(objects, whole);
     } else if (record_type.at[0] == SNAPSHOT_END) {
         is_good = load_end(loading, record);
     } else if (record_type.at[0] == RECORD_OBJECT) {
@@ -203,7 +203,7 @@ bool objects_load_next(struct objects *objects, const uint8_t *bytes, size_t len
 bool objects_load_end(struct objects *objects)
 {
     const struct loading *loading = objects->loading;
-    bool is_whole = loading != NULL && loading->step == LOAD_WHOLE && loading->bytes.len == 0;
+    bool is_whole = loading != NULL && loading->step == LOAD_COMPLETE && loading->bytes.len == 0;
     if (!is_whole) {
         restore_clear(objects);
     }

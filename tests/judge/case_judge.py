@@ -135,7 +135,7 @@ def judge_finds_two_holders(world: World) -> None:
 @case(seconds=30)
 def judge_finds_calls_done_twice(world: World) -> None:
     """A call that is sent again, since its leader has died, is carried out again."""
-    again = "answer_again(objects, session, command);"
+    again = "resend_response(objects, session, command);"
     find_planted(world, "is not linearizable", "src/objects/objects.c", again,
                  "{ struct request r; bool reads; if (request_read(command->request, &r)) "
                  "request_run(objects, session, command->number, &r, &reads); } " + again)

@@ -15,7 +15,7 @@ struct allocator {
 
 void *allocator_new(const struct allocator *allocator, size_t len); // zero-initialized
 void allocator_free(const struct allocator *allocator, void *block);
-// Grows an array with capacity *room to hold `least` elements of `size` bytes. The capacity at
+// Grows an array with capacity *capacity to hold `least` elements of `size` bytes. The capacity at
 // least doubles when the array grows.
 void *allocator_reserve(const struct allocator *allocator, void *array, uint32_t *capacity,
                         uint32_t least, size_t size);

@@ -140,8 +140,8 @@ __attribute__((noinline)) static bool sort_pairs(uint8_t *pairs, size_t len, uin
 
 // --- Canonical encoding ------------------------------------------------------------------------
 
-// Encodes an item without its string contents or nested items. Returns the length, or 0 if `room`
-// is too small.
+// Encodes an item without its string contents or nested items. Returns the length, or 0 if
+// `capacity` is too small.
 static size_t write_head(const struct item *item, uint8_t *to, size_t capacity)
 {
     uint8_t real[FLOAT_BYTES_MAX];
@@ -149,7 +149,7 @@ static size_t write_head(const struct item *item, uint8_t *to, size_t capacity)
     switch (item->type) {
     case ITEM_NULL:
         return cbor_encode_null(to, capacity);
-    case ITEM_TRUTH:
+    case ITEM_BOOL:
         return cbor_encode_bool(item->number != 0, to, capacity);
     case ITEM_NUMBER:
         return item->is_negative ? cbor_encode_negint(item->number, to, capacity)
@@ -165,7 +165,7 @@ static size_t write_head(const struct item *item, uint8_t *to, size_t capacity)
         return cbor_encode_array_start((size_t)item->number, to, capacity);
     case ITEM_MAP:
         return cbor_encode_map_start((size_t)item->number, to, capacity);
-    case ITEM_REFUSED:
+    case ITEM_UNSUPPORTED:
         break;
     }
     return 0;

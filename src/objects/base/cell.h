@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// A stored value: up to 12 bytes are held inline ("near"), longer values in a heap block ("far").
+// A stored value: up to 12 bytes are held inline, longer values in a heap block.
 #ifndef OBJECTS_BASE_CELL_H
 #define OBJECTS_BASE_CELL_H
 

@@ -5,15 +5,15 @@
 
 #include <string.h>
 
-enum { ROOM_MIN = 4 };
+enum { CAPACITY_MIN = 4 };
 
 union cell *deque_at(const struct deque *deque, uint32_t position)
 {
     return &deque->cells[(deque->first + position) & (deque->capacity - 1)];
 }
 
-// Reallocates the ring buffer with capacity `room`, moving the first value to index 0.
-static void change_room(const struct allocator *allocator, struct deque *deque, uint32_t capacity)
+// Reallocates the ring buffer with capacity `capacity`, moving the first value to index 0.
+static void set_capacity(const struct allocator *allocator, struct deque *deque, uint32_t capacity)
 {
     union cell *cells = allocator->resize(allocator->context, NULL, capacity * sizeof *cells);
     for (uint32_t i = 0; i < deque->count; i++) {
@@ -27,7 +27,7 @@ void deque_insert(const struct allocator *allocator, struct deque *deque, uint32
                   struct span value)
 {
     if (deque->count == deque->capacity) {
-        change_room(allocator, deque, deque->capacity == 0 ? ROOM_MIN : 2 * deque->capacity);
+        set_capacity(allocator, deque, deque->capacity == 0 ? CAPACITY_MIN : 2 * deque->capacity);
     }
     deque->count++;
     if (position < deque->count / 2) {
@@ -57,8 +57,8 @@ void deque_remove(const struct allocator *allocator, struct deque *deque, uint32
         }
     }
     deque->count--;
-    if (deque->capacity > ROOM_MIN && deque->count < deque->capacity / 4) {
-        change_room(allocator, deque, deque->capacity / 2);
+    if (deque->capacity > CAPACITY_MIN && deque->count < deque->capacity / 4) {
+        set_capacity(allocator, deque, deque->capacity / 2);
     }
 }
 
@@ -96,7 +96,7 @@ void deque_sort(const struct allocator *allocator, struct deque *deque, bool is_
     if (count < 2) {
         return;
     }
-    change_room(allocator, deque, deque->capacity);
+    set_capacity(allocator, deque, deque->capacity);
     union cell *other =
         allocator->resize(allocator->context, NULL, deque->capacity * sizeof *other);
     for (uint64_t width = 1; width < count; width *= 2) {

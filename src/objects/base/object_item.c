@@ -97,9 +97,9 @@ static size_t shortest_length(const struct item *item)
     case ITEM_ARRAY:
     case ITEM_MAP:
         return head_length(item->number);
-    case ITEM_REFUSED:
+    case ITEM_UNSUPPORTED:
     case ITEM_NULL:
-    case ITEM_TRUTH:
+    case ITEM_BOOL:
         break;
     }
     return 1;
@@ -111,8 +111,8 @@ bool item_read(struct span *from, struct item *item)
         [TOKEN_UINT] = ITEM_NUMBER, [TOKEN_NINT] = ITEM_NUMBER,
         [TOKEN_FLOAT] = ITEM_FLOAT, [TOKEN_BYTES] = ITEM_BYTES,
         [TOKEN_TEXT] = ITEM_TEXT,   [TOKEN_ARRAY] = ITEM_ARRAY,
-        [TOKEN_MAP] = ITEM_MAP,     [TOKEN_BOOL] = ITEM_TRUTH,
-        [TOKEN_NULL] = ITEM_NULL,   [TOKEN_UNSUPPORTED] = ITEM_REFUSED};
+        [TOKEN_MAP] = ITEM_MAP,     [TOKEN_BOOL] = ITEM_BOOL,
+        [TOKEN_NULL] = ITEM_NULL,   [TOKEN_UNSUPPORTED] = ITEM_UNSUPPORTED};
     struct cbor_token token = {0};
     size_t used;
     if (!cbor_read_token(from->at, from->len, &token, &used)) {
@@ -123,7 +123,7 @@ bool item_read(struct span *from, struct item *item)
                           .number = token.kind == TOKEN_BOOL ? token.truth : token.number,
                           .real = token.real,
                           .content = {token.bytes, token.len}};
-    if (item->type == ITEM_REFUSED || (item->type == ITEM_TEXT && !is_text(item->content)) ||
+    if (item->type == ITEM_UNSUPPORTED || (item->type == ITEM_TEXT && !is_text(item->content)) ||
         (item->type == ITEM_FLOAT && !is_finite(item->real))) {
         return false;
     }

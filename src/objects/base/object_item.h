@@ -8,9 +8,9 @@
 
 // Listed in the sort order of values of different types.
 enum item_kind {
-    ITEM_REFUSED,
+    ITEM_UNSUPPORTED,
     ITEM_NULL,
-    ITEM_TRUTH,
+    ITEM_BOOL,
     ITEM_NUMBER,
     ITEM_FLOAT,
     ITEM_TEXT,
@@ -23,7 +23,7 @@ struct item {
     enum item_kind type;
     bool is_negative;    // ITEM_NUMBER: the value is -1 - number
     bool is_shortest;    // the item uses its shortest encoding
-    uint64_t number;     // also the element count of an array or map, and 0 or 1 for ITEM_TRUTH
+    uint64_t number;     // also the element count of an array or map, and 0 or 1 for ITEM_BOOL
     double real;         // ITEM_FLOAT
     struct span content; // ITEM_TEXT, ITEM_BYTES
 };

@@ -31,7 +31,7 @@ struct session {
     uint64_t id, nonce;
     uint64_t last, confirmed; // numbers of the last executed and the last acknowledged call
     struct cached_response
-        *cached; // cached responses after `confirmed`, indexed by number modulo `room`
+        *cached; // cached responses after `confirmed`, indexed by number modulo `capacity`
     uint32_t capacity;
     size_t bytes; // total size of the cached response values
     struct late_response *late;

@@ -3,7 +3,7 @@
 
 #include <string.h>
 
-enum { ROOM_MIN = 4 };
+enum { CAPACITY_MIN = 4 };
 
 // --- Hash index: open addressing with linear probing -------------------------------------------
 
@@ -21,7 +21,7 @@ static void fill_slot(struct ordered_map *map, uint32_t position)
     map->slots[slot] = position + 1;
 }
 
-// Returns the slot that refers to the entry at position `place`, which must exist.
+// Returns the slot that refers to the entry at `position`, which must exist.
 static uint32_t slot_of(const struct ordered_map *map, uint32_t position)
 {
     uint32_t mask = mask_of(map), slot = map->entries[position].hash & mask;
@@ -47,9 +47,9 @@ static void empty_slot(struct ordered_map *map, uint32_t slot)
 
 // --- Entries -----------------------------------------------------------------------------------
 
-// Rebuilds the map with capacity `room`, closing the gaps left by removed entries.
-static void change_room(const struct allocator *allocator, struct ordered_map *map,
-                        uint32_t capacity)
+// Rebuilds the map with capacity `capacity`, closing the gaps left by removed entries.
+static void set_capacity(const struct allocator *allocator, struct ordered_map *map,
+                         uint32_t capacity)
 {
     struct ordered_map to = {.capacity = capacity, .count = map->count};
     to.entries = allocator->resize(allocator->context, NULL, capacity * sizeof *to.entries);
@@ -90,7 +90,7 @@ struct map_entry *ordered_map_add(const struct allocator *allocator, struct orde
     if (map->end == map->capacity) {
         bool is_dense = map->count >= map->capacity - map->capacity / 4;
         uint32_t capacity = is_dense ? 2 * map->capacity : map->capacity;
-        change_room(allocator, map, capacity == 0 ? ROOM_MIN : capacity);
+        set_capacity(allocator, map, capacity == 0 ? CAPACITY_MIN : capacity);
     }
     struct map_entry *entry = &map->entries[map->end];
     *entry = (struct map_entry){.key = cell_new(allocator, key), .hash = (uint32_t)span_hash(key)};
@@ -111,8 +111,8 @@ void ordered_map_remove(const struct allocator *allocator, struct ordered_map *m
         uint32_t next = ordered_map_next(map, position);
         map->first = next == ORDERED_MAP_END ? map->end : next;
     }
-    if (map->capacity > ROOM_MIN && map->count < map->capacity / 4) {
-        change_room(allocator, map, map->capacity / 2);
+    if (map->capacity > CAPACITY_MIN && map->count < map->capacity / 4) {
+        set_capacity(allocator, map, map->capacity / 2);
     }
 }
 

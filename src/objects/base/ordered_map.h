@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// An insertion-ordered hash map ("catalog"), which backs dicts and sets. Insertion order gives all
+// An insertion-ordered hash map, which backs dicts and sets. Insertion order gives all
 // members the same iteration order, including a member restored from a snapshot.
 #ifndef OBJECTS_BASE_ORDERED_MAP_H
 #define OBJECTS_BASE_ORDERED_MAP_H
@@ -20,7 +20,7 @@ struct ordered_map {
     struct map_entry *entries;
     uint32_t *slots;               // hash index of 2 * room slots: entry position + 1, or 0 if free
     uint32_t count;                // number of live entries
-    uint32_t first, end, capacity; // live entries lie in [first, end); `room` is the capacity
+    uint32_t first, end, capacity; // live entries lie in [first, end); `capacity` is the capacity
 };
 
 // Returns the position of a key, or ORDERED_MAP_END if the key is absent.
@@ -34,7 +34,7 @@ void ordered_map_remove(const struct allocator *allocator, struct ordered_map *m
                         uint32_t position);
 // Removes all entries. Their leases must have been ended.
 void ordered_map_clear(const struct allocator *allocator, struct ordered_map *map);
-// Returns the position of the first live entry at or after `place`, or ORDERED_MAP_END.
+// Returns the position of the first live entry at or after `position`, or ORDERED_MAP_END.
 uint32_t ordered_map_next(const struct ordered_map *map, uint32_t position);
 // Returns the position reached by skipping the first `count` live entries, or ORDERED_MAP_END.
 uint32_t ordered_map_skip(const struct ordered_map *map, uint32_t count);

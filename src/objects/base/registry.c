@@ -5,7 +5,7 @@
 
 #include <string.h>
 
-enum { OBJECT_COST = 256, ROOM_MIN = 64 };
+enum { OBJECT_COST = 256, CAPACITY_MIN = 64 };
 
 // --- Lookup ------------------------------------------------------------------------------------
 
@@ -68,11 +68,11 @@ static void put_into_bucket(struct registry *registry, struct object *object)
     *bucket = object;
 }
 
-static void make_room(struct objects *objects)
+static void grow(struct objects *objects)
 {
     struct registry *registry = &objects->registry;
     allocator_free(&objects->allocator, registry->buckets);
-    registry->capacity = registry->capacity == 0 ? ROOM_MIN : 2 * registry->capacity;
+    registry->capacity = registry->capacity == 0 ? CAPACITY_MIN : 2 * registry->capacity;
     registry->buckets =
         allocator_new(&objects->allocator, registry->capacity * sizeof(struct object *));
     for (struct object *object = registry->oldest; object != NULL; object = object->newer) {
@@ -90,7 +90,7 @@ struct object *registry_add(struct objects *objects, const struct object_type *t
 {
     struct registry *registry = &objects->registry;
     if (registry->count++ == registry->capacity) {
-        make_room(objects);
+        grow(objects);
     }
     struct object *object = allocator_new(&objects->allocator, sizeof *object + name.len + 1);
     object->part.write = write_object;

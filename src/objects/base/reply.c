@@ -70,10 +70,10 @@ int reply_too_large(struct call *call, uint32_t count)
     return OBJECTS_FULL;
 }
 
-void reply_emit_response(const struct objects *objects, const struct objects_response *answer)
+void reply_emit_response(const struct objects *objects, const struct objects_response *response)
 {
     if (objects->config.on_answer != NULL) {
-        objects->config.on_answer(objects->config.context, answer);
+        objects->config.on_answer(objects->config.context, response);
     }
 }
 

@@ -6,12 +6,12 @@
 
 #include <string.h>
 
-enum { ROOM_MIN = 16 };
+enum { CAPACITY_MIN = 16 };
 
 // --- Lookup ------------------------------------------------------------------------------------
 
 // Returns the position of the first session whose id is at least `id`.
-static uint32_t place_of(const struct sessions *sessions, uint64_t id)
+static uint32_t position_of(const struct sessions *sessions, uint64_t id)
 {
     uint32_t low = 0, high = sessions->count;
     while (low < high) {
@@ -28,7 +28,7 @@ static uint32_t place_of(const struct sessions *sessions, uint64_t id)
 struct session *session_find(const struct objects *objects, uint64_t id)
 {
     const struct sessions *sessions = &objects->sessions;
-    uint32_t position = place_of(sessions, id);
+    uint32_t position = position_of(sessions, id);
     return position < sessions->count && sessions->list[position]->id == id
                ? sessions->list[position]
                : NULL;
@@ -36,13 +36,13 @@ struct session *session_find(const struct objects *objects, uint64_t id)
 
 // --- Response cache ----------------------------------------------------------------------------
 
-static struct cached_response *kept_at(const struct session *session, uint64_t number)
+static struct cached_response *cached_at(const struct session *session, uint64_t number)
 {
     return &session->cached[number & (session->capacity - 1)];
 }
 
-static void set_kept(struct objects *objects, struct session *session, struct cached_response *to,
-                     const struct cached_response *cached, struct span value)
+static void set_cached(struct objects *objects, struct session *session, struct cached_response *to,
+                       const struct cached_response *cached, struct span value)
 {
     *to = *cached;
     to->value = cell_new(&objects->allocator, value);
@@ -50,22 +50,22 @@ static void set_kept(struct objects *objects, struct session *session, struct ca
     objects->bytes += value.len;
 }
 
-static void forget(struct objects *objects, struct session *session, struct cached_response *cached)
+static void evict(struct objects *objects, struct session *session, struct cached_response *cached)
 {
     session->bytes -= cached->value.len;
     objects->bytes -= cached->value.len;
     cell_free(&objects->allocator, &cached->value);
 }
 
-static void make_room(struct objects *objects, struct session *session)
+static void grow(struct objects *objects, struct session *session)
 {
     struct cached_response *old = session->cached;
-    uint32_t old_room = session->capacity;
-    session->capacity = old_room == 0 ? ROOM_MIN : 2 * old_room;
+    uint32_t old_capacity = session->capacity;
+    session->capacity = old_capacity == 0 ? CAPACITY_MIN : 2 * old_capacity;
     session->cached = objects->allocator.resize(objects->allocator.context, NULL,
                                                 session->capacity * sizeof *old);
     for (uint64_t i = session->confirmed + 1; i <= session->last; i++) {
-        *kept_at(session, i) = old[i & (old_room - 1)];
+        *cached_at(session, i) = old[i & (old_capacity - 1)];
     }
     allocator_free(&objects->allocator, old);
 }
@@ -74,10 +74,10 @@ void session_cache_response(struct objects *objects, struct session *session,
                             const struct cached_response *cached, struct span value)
 {
     if (session->last - session->confirmed == session->capacity) {
-        make_room(objects, session);
+        grow(objects, session);
     }
     session->last++;
-    set_kept(objects, session, kept_at(session, session->last), cached, value);
+    set_cached(objects, session, cached_at(session, session->last), cached, value);
 }
 
 bool session_is_full(const struct session *session)
@@ -86,7 +86,7 @@ bool session_is_full(const struct session *session)
            session->bytes >= OBJECTS_CACHED_BYTES_MAX;
 }
 
-static uint32_t late_place(const struct session *session, uint64_t number)
+static uint32_t late_position(const struct session *session, uint64_t number)
 {
     uint32_t position = 0;
     while (position < session->late_count && session->late[position].number < number) {
@@ -100,12 +100,12 @@ static bool is_late(const struct session *session, uint32_t position, uint64_t n
     return position < session->late_count && session->late[position].number == number;
 }
 
-static void forget_late(struct objects *objects, struct session *session, uint64_t number)
+static void evict_late(struct objects *objects, struct session *session, uint64_t number)
 {
-    uint32_t position = late_place(session, number);
+    uint32_t position = late_position(session, number);
     if (is_late(session, position, number)) {
         struct late_response *late = &session->late[position];
-        forget(objects, session, &late->cached);
+        evict(objects, session, &late->cached);
         memmove(late, late + 1, (--session->late_count - position) * sizeof *late);
     }
 }
@@ -113,7 +113,7 @@ static void forget_late(struct objects *objects, struct session *session, uint64
 static struct cached_response *add_late(struct objects *objects, struct session *session,
                                         uint64_t number)
 {
-    uint32_t position = late_place(session, number);
+    uint32_t position = late_position(session, number);
     session->late = allocator_reserve(&objects->allocator, session->late, &session->late_capacity,
                                       session->late_count + 1, sizeof *session->late);
     struct late_response *late = &session->late[position];
@@ -126,10 +126,10 @@ void session_acknowledge(struct objects *objects, struct session *session, uint6
                          uint64_t late_ack)
 {
     while (session->confirmed < confirmed && session->confirmed < session->last) {
-        forget(objects, session, kept_at(session, ++session->confirmed));
+        evict(objects, session, cached_at(session, ++session->confirmed));
     }
     if (late_ack != 0) {
-        forget_late(objects, session, late_ack);
+        evict_late(objects, session, late_ack);
     }
 }
 
@@ -137,13 +137,13 @@ const struct cached_response *session_cached_response(const struct session *sess
                                                       uint64_t number)
 {
     if (number > session->confirmed) {
-        return kept_at(session, number);
+        return cached_at(session, number);
     }
-    uint32_t position = late_place(session, number);
+    uint32_t position = late_position(session, number);
     return is_late(session, position, number) ? &session->late[position].cached : NULL;
 }
 
-static void begin_lines(struct objects *objects, struct session *session)
+static void start_wait_ttl(struct objects *objects, struct session *session)
 {
     session->wait_ttl = (struct ttl){.ttl_ms = OBJECTS_WAIT_TTL_S * 1000,
                                      .session = session->id,
@@ -155,7 +155,7 @@ static void begin_lines(struct objects *objects, struct session *session)
 void session_wait(struct objects *objects, struct session *session)
 {
     if (session->waiting++ == 0) {
-        begin_lines(objects, session);
+        start_wait_ttl(objects, session);
     }
 }
 
@@ -163,7 +163,7 @@ void session_restart_wait_ttl(struct objects *objects, struct session *session)
 {
     if (session->waiting > 0) {
         ttl_end(&objects->ttls, &session->wait_ttl);
-        begin_lines(objects, session);
+        start_wait_ttl(objects, session);
     }
 }
 
@@ -178,14 +178,15 @@ void session_complete_blocked(struct objects *objects, uint64_t id, uint64_t num
     if (--session->waiting == 0) {
         ttl_end(&objects->ttls, &session->wait_ttl);
     }
-    const struct cached_response *known = session_cached_response(session, number);
-    if (known != NULL && known->result != OBJECTS_WAITING) {
+    const struct cached_response *previous = session_cached_response(session, number);
+    if (previous != NULL && previous->result != OBJECTS_WAITING) {
         return; // a loaded snapshot listed this call both as blocked and as answered
     }
-    struct cached_response *cached =
-        number > session->confirmed ? kept_at(session, number) : add_late(objects, session, number);
-    set_kept(objects, session, cached,
-             &(struct cached_response){.index = objects->index, .result = result}, value);
+    struct cached_response *cached = number > session->confirmed
+                                         ? cached_at(session, number)
+                                         : add_late(objects, session, number);
+    set_cached(objects, session, cached,
+               &(struct cached_response){.index = objects->index, .result = result}, value);
     reply_emit_response(objects, &(struct objects_response){
                                      .session = id,
                                      .number = number,
@@ -198,14 +199,14 @@ void session_complete_blocked(struct objects *objects, uint64_t id, uint64_t num
 
 // --- Snapshots ---------------------------------------------------------------------------------
 
-static void write_kept(const struct cached_response *cached, struct buffer *record)
+static void write_cached(const struct cached_response *cached, struct buffer *record)
 {
     bytes_add_varint(record, (uint64_t)(cached->result - CACHED_READ));
     bytes_add_varint(record, cached->index);
     bytes_add(record, cell_value(&cached->value));
 }
 
-static void write_head(const struct session *session, struct buffer *record)
+static void write_header(const struct session *session, struct buffer *record)
 {
     *bytes_extend(record, 1) = RECORD_SESSION;
     bytes_add_varint(record, session->id);
@@ -221,15 +222,15 @@ static bool write_session(const struct snapshot_part *part, uint64_t *at, struct
     const struct session *session = (const struct session *)part;
     uint64_t answers = session->last - session->confirmed, position = (*at)++;
     if (position == 0) {
-        write_head(session, record);
+        write_header(session, record);
     } else if (position <= answers) {
         *bytes_extend(record, 1) = RECORD_RESPONSE;
-        write_kept(kept_at(session, session->confirmed + position), record);
+        write_cached(cached_at(session, session->confirmed + position), record);
     } else if (position - answers <= session->late_count) {
         const struct late_response *late = &session->late[position - answers - 1];
         *bytes_extend(record, 1) = RECORD_LATE;
         bytes_add_varint(record, late->number);
-        write_kept(&late->cached, record);
+        write_cached(&late->cached, record);
     } else {
         return false;
     }
@@ -254,8 +255,8 @@ bool session_load(struct objects *objects, struct span record, uint64_t *answers
 }
 
 // Parses the result and index of a cached response, leaving the response value in *record.
-static bool load_kept(const struct objects *objects, struct span *record,
-                      struct cached_response *cached)
+static bool load_cached(const struct objects *objects, struct span *record,
+                        struct cached_response *cached)
 {
     uint64_t result;
     struct span value, rest;
@@ -272,7 +273,7 @@ static bool load_kept(const struct objects *objects, struct span *record,
 bool session_load_response(struct objects *objects, struct span record)
 {
     struct cached_response cached;
-    if (!load_kept(objects, &record, &cached)) {
+    if (!load_cached(objects, &record, &cached)) {
         return false;
     }
     session_cache_response(objects, objects->sessions.list[objects->sessions.count - 1], &cached,
@@ -287,11 +288,11 @@ bool session_load_late(struct objects *objects, struct span record)
     struct cached_response cached;
     if (!span_take_varint(&record, &number) || number == 0 || number > session->confirmed ||
         session->late_count == OBJECTS_WAITING_MAX ||
-        late_place(session, number) != session->late_count ||
-        !load_kept(objects, &record, &cached)) {
+        late_position(session, number) != session->late_count ||
+        !load_cached(objects, &record, &cached)) {
         return false;
     }
-    set_kept(objects, session, add_late(objects, session, number), &cached, record);
+    set_cached(objects, session, add_late(objects, session, number), &cached, record);
     return true;
 }
 
@@ -319,10 +320,10 @@ struct session *session_open(struct objects *objects, uint64_t id, uint64_t nonc
 void session_close(struct objects *objects, struct session *session)
 {
     struct sessions *sessions = &objects->sessions;
-    uint32_t position = place_of(sessions, session->id);
+    uint32_t position = position_of(sessions, session->id);
     session_acknowledge(objects, session, session->last, 0);
     while (session->late_count > 0) {
-        forget_late(objects, session, session->late[0].number);
+        evict_late(objects, session, session->late[0].number);
     }
     ttl_end(&objects->ttls, &session->ttl);
     if (session->waiting > 0) {

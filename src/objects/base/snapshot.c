@@ -3,7 +3,7 @@
 
 #include <string.h>
 
-enum { PIECE = 64 * 1024 }; // bytes copied at a time from a part's set-aside buffer
+enum { CHUNK_BYTES = 64 * 1024 }; // bytes copied at a time from a part's set-aside buffer
 
 static size_t smaller(size_t a, size_t b)
 {
@@ -61,15 +61,15 @@ static bool write_part(struct snapshot *snapshot, struct snapshot_slot *slot)
         slot->part->position = 0;
         return false;
     }
-    size_t left = slot->copied.len - (size_t)snapshot->at, piece = smaller(left, PIECE);
-    if (piece > 0) { // 0 if the part was touched after its last record was written
-        bytes_add(&snapshot->out, (struct span){slot->copied.bytes + snapshot->at, piece});
+    size_t left = slot->copied.len - (size_t)snapshot->at, chunk = smaller(left, CHUNK_BYTES);
+    if (chunk > 0) { // 0 if the part was touched after its last record was written
+        bytes_add(&snapshot->out, (struct span){slot->copied.bytes + snapshot->at, chunk});
     }
-    snapshot->at += piece;
-    if (piece == left) {
+    snapshot->at += chunk;
+    if (chunk == left) {
         bytes_free(&slot->copied);
     }
-    return piece < left;
+    return chunk < left;
 }
 
 static void write_some(struct snapshot *snapshot)
@@ -89,29 +89,29 @@ static void write_some(struct snapshot *snapshot)
 }
 
 // Compacts the output buffer once at least half of its contents has been consumed.
-static void tidy(struct snapshot *snapshot)
+static void compact_output(struct snapshot *snapshot)
 {
     struct buffer *out = &snapshot->out;
-    if (snapshot->given > 0 && snapshot->given >= out->len / 2) {
-        out->len -= snapshot->given;
-        memmove(out->bytes, out->bytes + snapshot->given, out->len);
-        snapshot->given = 0;
+    if (snapshot->consumed > 0 && snapshot->consumed >= out->len / 2) {
+        out->len -= snapshot->consumed;
+        memmove(out->bytes, out->bytes + snapshot->consumed, out->len);
+        snapshot->consumed = 0;
     }
 }
 
 size_t snapshot_next(struct snapshot *snapshot, uint8_t *buffer, size_t size)
 {
-    tidy(snapshot);
-    while (snapshot->is_running && snapshot->out.len - snapshot->given < size) {
+    compact_output(snapshot);
+    while (snapshot->is_running && snapshot->out.len - snapshot->consumed < size) {
         write_some(snapshot);
     }
-    size_t left = snapshot->out.len - snapshot->given, len = smaller(left, size);
+    size_t left = snapshot->out.len - snapshot->consumed, len = smaller(left, size);
     if (len == 0) {
         snapshot_end(snapshot);
         return 0;
     }
-    memcpy(buffer, snapshot->out.bytes + snapshot->given, len);
-    snapshot->given += len;
+    memcpy(buffer, snapshot->out.bytes + snapshot->consumed, len);
+    snapshot->consumed += len;
     if (!snapshot->is_running && len == left) {
         snapshot_end(snapshot);
     }

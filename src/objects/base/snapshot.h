@@ -26,8 +26,8 @@ struct snapshot {
     struct snapshot_slot *slots;
     uint32_t count, capacity, next; // `next`: the slot being written
     uint64_t at;                    // cursor in that slot's part, or offset in its `aside` buffer
-    struct buffer record, out;      // the bytes of `out` from `given` on have not been consumed yet
-    size_t given;
+    struct buffer record, out; // the bytes of `out` from `consumed` on have not been consumed yet
+    size_t consumed;
     uint64_t checksum;
     bool is_running; // more records remain to be added to `out`
 };

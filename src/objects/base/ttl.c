@@ -7,22 +7,22 @@
 
 // --- Min-heap ordered by due_ns ----------------------------------------------------------------
 
-static void set_place(struct ttl_heap *ttls, uint32_t position, struct ttl *ttl)
+static void set_position(struct ttl_heap *ttls, uint32_t position, struct ttl *ttl)
 {
     ttls->heap[position] = ttl;
     ttl->at = position + 1;
 }
 
-static void move_up(struct ttl_heap *ttls, uint32_t position, struct ttl *ttl)
+static void sift_up(struct ttl_heap *ttls, uint32_t position, struct ttl *ttl)
 {
     while (position > 0 && ttls->heap[(position - 1) / 2]->due_ns > ttl->due_ns) {
-        set_place(ttls, position, ttls->heap[(position - 1) / 2]);
+        set_position(ttls, position, ttls->heap[(position - 1) / 2]);
         position = (position - 1) / 2;
     }
-    set_place(ttls, position, ttl);
+    set_position(ttls, position, ttl);
 }
 
-static void move_down(struct ttl_heap *ttls, uint32_t position, struct ttl *ttl)
+static void sift_down(struct ttl_heap *ttls, uint32_t position, struct ttl *ttl)
 {
     for (uint32_t next; (next = 2 * position + 1) < ttls->count; position = next) {
         if (next + 1 < ttls->count && ttls->heap[next + 1]->due_ns < ttls->heap[next]->due_ns) {
@@ -31,9 +31,9 @@ static void move_down(struct ttl_heap *ttls, uint32_t position, struct ttl *ttl)
         if (ttls->heap[next]->due_ns >= ttl->due_ns) {
             break;
         }
-        set_place(ttls, position, ttls->heap[next]);
+        set_position(ttls, position, ttls->heap[next]);
     }
-    set_place(ttls, position, ttl);
+    set_position(ttls, position, ttl);
 }
 
 // --- Expiry times ------------------------------------------------------------------------------
@@ -81,17 +81,17 @@ void ttl_begin(struct ttl_heap *ttls, struct ttl *ttl)
     if (ttl->ttl_ms > 0) {
         ttls->heap = allocator_reserve(ttls->allocator, ttls->heap, &ttls->capacity,
                                        ttls->count + 1, sizeof(struct ttl *));
-        move_up(ttls, ttls->count++, ttl);
+        sift_up(ttls, ttls->count++, ttl);
     }
 }
 
-static void leave_heap(struct ttl_heap *ttls, const struct ttl *ttl)
+static void remove_from_heap(struct ttl_heap *ttls, const struct ttl *ttl)
 {
     uint32_t position = ttl->at - 1;
     struct ttl *last = ttls->heap[--ttls->count];
     if (last != ttl) {
-        move_up(ttls, position, last);
-        move_down(ttls, last->at - 1, last);
+        sift_up(ttls, position, last);
+        sift_down(ttls, last->at - 1, last);
     }
 }
 
@@ -104,7 +104,7 @@ void ttl_end(struct ttl_heap *ttls, struct ttl *ttl)
         }
     }
     if (ttl->at != 0) {
-        leave_heap(ttls, ttl);
+        remove_from_heap(ttls, ttl);
     }
     if (ttl->is_expiring && ttl->keepalive != NULL) {
         ttl->keepalive->expiring_count--;
@@ -136,7 +136,7 @@ void ttl_restart_all(struct ttl_heap *ttls, uint64_t term)
         start(ttls, ttl);
     }
     for (uint32_t position = ttls->count / 2; position > 0; position--) {
-        move_down(ttls, position - 1, ttls->heap[position - 1]);
+        sift_down(ttls, position - 1, ttls->heap[position - 1]);
     }
 }
 
@@ -149,17 +149,17 @@ struct ttl *ttl_first(struct ttl_heap *ttls)
             return ttl;
         }
         ttl->due_ns = due_ns; // keepalives have extended the lease
-        move_down(ttls, 0, ttl);
+        sift_down(ttls, 0, ttl);
     }
     return NULL;
 }
 
-void ttl_mark_expiring(struct ttl_heap *ttls, struct ttl *ttl, int64_t again_ns)
+void ttl_mark_expiring(struct ttl_heap *ttls, struct ttl *ttl, int64_t retry_ns)
 {
     if (!ttl->is_expiring && ttl->keepalive != NULL) {
         ttl->keepalive->expiring_count++;
     }
     ttl->is_expiring = true;
-    ttl->due_ns = again_ns;
-    move_down(ttls, ttl->at - 1, ttl);
+    ttl->due_ns = retry_ns;
+    sift_down(ttls, ttl->at - 1, ttl);
 }

@@ -49,7 +49,7 @@ void ttl_set_time(struct ttl_heap *ttls, int64_t now_ns);
 void ttl_restart_all(struct ttl_heap *ttls, uint64_t term);
 struct ttl *ttl_first(struct ttl_heap *ttls); // the next lease to expire, or NULL
 // Marks an expired lease as proposed for removal. Keepalives no longer renew the lease, and the
-// proposal is not repeated before `again_ns`.
-void ttl_mark_expiring(struct ttl_heap *ttls, struct ttl *ttl, int64_t again_ns);
+// proposal is not repeated before `retry_ns`.
+void ttl_mark_expiring(struct ttl_heap *ttls, struct ttl *ttl, int64_t retry_ns);
 
 #endif

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// The interface that each object type ("kind") implements, and the call context that its operations
+// The interface that each object type implements, and the call context that its operations
 // receive.
 #ifndef OBJECTS_BASE_TYPE_H
 #define OBJECTS_BASE_TYPE_H
@@ -71,12 +71,13 @@ static inline bool call_may_grow(const struct call *call, size_t more)
     return !call->is_over_limit && (more == 0 || has_memory(call->objects, more));
 }
 
-// Updates the memory accounting: `came` bytes were added to the object and `went` bytes removed.
-static inline void account_bytes(struct objects *objects, struct object *object, size_t came,
-                                 size_t went)
+// Updates the memory accounting: `added` bytes were added to the object and `removed` bytes
+// removed.
+static inline void account_bytes(struct objects *objects, struct object *object, size_t added,
+                                 size_t removed)
 {
-    object->bytes += came - went;
-    objects->bytes += came - went;
+    object->bytes += added - removed;
+    objects->bytes += added - removed;
 }
 
 #endif

@@ -19,7 +19,7 @@ bool waiters_add(struct objects *objects, struct object *object, struct session 
     return true;
 }
 
-static void leave(struct object *object, uint32_t position)
+static void remove_waiter(struct object *object, uint32_t position)
 {
     struct waiter *waiter = &object->waiters[position];
     memmove(waiter, waiter + 1, (--object->waiting - position) * sizeof *waiter);
@@ -31,7 +31,7 @@ bool waiters_dequeue(struct object *object, struct waiter *first)
         return false;
     }
     *first = object->waiters[0];
-    leave(object, 0);
+    remove_waiter(object, 0);
     return true;
 }
 
@@ -40,7 +40,7 @@ int waiters_withdraw(struct objects *objects, struct object *object, uint64_t se
 {
     for (uint32_t i = 0; i < object->waiting; i++) {
         if (object->waiters[i].session == session && object->waiters[i].number == number) {
-            leave(object, i);
+            remove_waiter(object, i);
             session_complete_blocked(objects, session, number, OBJECTS_NONE, (struct span){0});
             return OBJECTS_DONE;
         }

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// The custom ("own") object type: the application stores the state and implements the operations.
+// The custom object type: the application stores the state and implements the operations.
 #include "custom.h"
 
 #include "objects/base/canonical.h"
@@ -8,7 +8,7 @@
 
 #include <string.h>
 
-static void count_own_bytes(struct objects *objects, struct object *object)
+static void account_custom_bytes(struct objects *objects, struct object *object)
 {
     int64_t now = object->ops->bytes != NULL ? object->ops->bytes(object->custom) : 0;
     size_t bytes = now > 0 ? (size_t)now : 0;
@@ -18,19 +18,19 @@ static void count_own_bytes(struct objects *objects, struct object *object)
 
 // Copies the application's response to objects->reply in canonical encoding. A response that is not
 // a valid value becomes empty.
-static int take_answer(struct objects *objects, int result, size_t len)
+static int finish_response(struct objects *objects, int result, size_t len)
 {
-    struct span answer = {objects->request.bytes, len};
+    struct span response = {objects->request.bytes, len};
     struct buffer *reply = &objects->reply;
     uint8_t *to = bytes_extend(reply, OBJECTS_RESPONSE_MAX);
     const uint8_t *end = len <= OBJECTS_RESPONSE_MAX && len > 0
-                             ? canonical_write(&answer, to, to + OBJECTS_RESPONSE_MAX)
+                             ? canonical_write(&response, to, to + OBJECTS_RESPONSE_MAX)
                              : NULL;
-    reply->len = end != NULL && answer.len == 0 ? (size_t)(end - reply->bytes) : 0;
+    reply->len = end != NULL && response.len == 0 ? (size_t)(end - reply->bytes) : 0;
     return result >= OBJECTS_DONE && result <= OBJECTS_BAD ? result : OBJECTS_BAD;
 }
 
-static uint8_t *room_for_answer(struct objects *objects)
+static uint8_t *response_buffer(struct objects *objects)
 {
     objects->request.len = 0;
     return bytes_extend(&objects->request, OBJECTS_RESPONSE_MAX);
@@ -49,9 +49,9 @@ int custom_apply(struct objects *objects, struct object *object, struct span com
         return OBJECTS_BAD;
     }
     int result = object->ops->apply(object->custom, (int)objects->version, command.at, command.len,
-                                    room_for_answer(objects), &len);
-    count_own_bytes(objects, object);
-    return take_answer(objects, result, len);
+                                    response_buffer(objects), &len);
+    account_custom_bytes(objects, object);
+    return finish_response(objects, result, len);
 }
 
 int custom_peek(struct objects *objects, struct object *object, struct span command)
@@ -64,9 +64,9 @@ int custom_peek(struct objects *objects, struct object *object, struct span comm
     struct buffer query = {.allocator = &objects->allocator};
     bytes_add(&query, command);
     int result =
-        object->ops->peek(object->custom, query.bytes, query.len, room_for_answer(objects), &len);
+        object->ops->peek(object->custom, query.bytes, query.len, response_buffer(objects), &len);
     bytes_free(&query);
-    return take_answer(objects, result, len);
+    return finish_response(objects, result, len);
 }
 
 // --- Type callbacks ----------------------------------------------------------------------------
@@ -117,7 +117,7 @@ static bool load(struct objects *objects, struct object *object, uint32_t nth, s
                     object->ops->load(object->custom, read_bytes, &record) != 0)) {
         return false;
     }
-    count_own_bytes(objects, object);
+    account_custom_bytes(objects, object);
     return record.len == 0;
 }
 
@@ -139,6 +139,6 @@ bool objects_add_custom(struct objects *objects, const char *name,
     struct object *added = registry_add(objects, &type_custom, text);
     added->ops = ops;
     added->custom = object;
-    count_own_bytes(objects, added);
+    account_custom_bytes(objects, added);
     return true;
 }

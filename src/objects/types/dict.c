@@ -7,7 +7,7 @@
 #include "types.h"
 
 // Accounted overhead of an entry and of its lease, in addition to the key and value bytes.
-enum { ENTRY_COST = 96, LEASE_COST = 128 };
+enum { ENTRY_COST = 96, TTL_COST = 128 };
 
 static size_t cost_of(struct span pairs, uint32_t count)
 {
@@ -16,12 +16,12 @@ static size_t cost_of(struct span pairs, uint32_t count)
 
 static size_t cost_of_entry(const struct map_entry *entry)
 {
-    return entry->key.len + entry->value.len + ENTRY_COST + (entry->ttl != NULL ? LEASE_COST : 0);
+    return entry->key.len + entry->value.len + ENTRY_COST + (entry->ttl != NULL ? TTL_COST : 0);
 }
 
 // --- Entries and their leases ------------------------------------------------------------------
 
-static void end_lease(struct objects *objects, struct map_entry *entry)
+static void end_ttl(struct objects *objects, struct map_entry *entry)
 {
     if (entry->ttl != NULL) {
         ttl_end(&objects->ttls, entry->ttl);
@@ -30,15 +30,15 @@ static void end_lease(struct objects *objects, struct map_entry *entry)
     }
 }
 
-static void take_out(struct objects *objects, struct object *dict, uint32_t position)
+static void remove_at(struct objects *objects, struct object *dict, uint32_t position)
 {
     struct map_entry *entry = &dict->map.entries[position];
     account_bytes(objects, dict, 0, cost_of_entry(entry));
-    end_lease(objects, entry);
+    end_ttl(objects, entry);
     ordered_map_remove(&objects->allocator, &dict->map, position);
 }
 
-// `lease` is a template for the entry's lease; token 0 means no lease.
+// `ttl` is a template for the entry's lease; token 0 means no lease.
 static void put(struct objects *objects, struct object *dict, struct span key, struct span value,
                 const struct ttl *ttl)
 {
@@ -49,7 +49,7 @@ static void put(struct objects *objects, struct object *dict, struct span key, s
     } else {
         entry = &dict->map.entries[position];
         account_bytes(objects, dict, 0, cost_of_entry(entry));
-        end_lease(objects, entry);
+        end_ttl(objects, entry);
         cell_free(&objects->allocator, &entry->value);
     }
     entry->value = cell_new(&objects->allocator, value);
@@ -69,7 +69,7 @@ static void clear(struct objects *objects, struct object *dict)
     for (uint32_t i = ordered_map_next(map, 0); i != ORDERED_MAP_END;
          i = ordered_map_next(map, i + 1)) {
         account_bytes(objects, dict, 0, cost_of_entry(&map->entries[i]));
-        end_lease(objects, &map->entries[i]);
+        end_ttl(objects, &map->entries[i]);
     }
     ordered_map_clear(&objects->allocator, &dict->map);
 }
@@ -135,8 +135,9 @@ static int all(struct call *call)
 
 // --- Write operations --------------------------------------------------------------------------
 
-// Builds a lease template from the options in argument number `place`, if that argument was given.
-static struct ttl lease_of(const struct call *call, uint32_t position)
+// Builds a lease template from the options in argument number `position`, if that argument was
+// given.
+static struct ttl ttl_of(const struct call *call, uint32_t position)
 {
     struct ttl ttl = {0};
     if (call->count <= position) {
@@ -155,7 +156,7 @@ static struct ttl lease_of(const struct call *call, uint32_t position)
 static int put_one(struct call *call, struct span value, const struct ttl *ttl)
 {
     struct span key = call->arguments[0].item;
-    if (!call_may_grow(call, cost_of(key, 1) + value.len + LEASE_COST)) {
+    if (!call_may_grow(call, cost_of(key, 1) + value.len + TTL_COST)) {
         return OBJECTS_FULL;
     }
     put(call->objects, call->object, key, value, ttl);
@@ -164,7 +165,7 @@ static int put_one(struct call *call, struct span value, const struct ttl *ttl)
 
 static int set(struct call *call)
 {
-    struct ttl ttl = lease_of(call, 2);
+    struct ttl ttl = ttl_of(call, 2);
     return put_one(call, call->arguments[1].item, &ttl);
 }
 
@@ -189,7 +190,7 @@ static int set_if(struct call *call)
         reply_entry(call, position);
         return OBJECTS_EXISTS;
     }
-    struct ttl ttl = lease_of(call, 3);
+    struct ttl ttl = ttl_of(call, 3);
     return put_one(call, call->arguments[2].item, &ttl);
 }
 
@@ -227,7 +228,7 @@ static int take(struct call *call)
         return OBJECTS_NONE;
     }
     reply_entry(call, position);
-    take_out(call->objects, call->object, position);
+    remove_at(call->objects, call->object, position);
     return OBJECTS_DONE;
 }
 
@@ -302,7 +303,7 @@ static bool write(const struct object *dict, uint32_t *at, struct buffer *record
     return true;
 }
 
-static bool load_lease(const struct objects *objects, struct span *record, struct ttl *ttl)
+static bool load_ttl(const struct objects *objects, struct span *record, struct ttl *ttl)
 {
     uint64_t ttl_ms;
     if (record->len == 0) {
@@ -326,7 +327,7 @@ static bool load(struct objects *objects, struct object *dict, uint32_t nth, str
     struct ttl ttl = {0};
     (void)nth;
     if (!canonical_take(&record, &key) || !canonical_take(&record, &value) ||
-        !load_lease(objects, &record, &ttl) || record.len > 0) {
+        !load_ttl(objects, &record, &ttl) || record.len > 0) {
         return false;
     }
     name = key;
@@ -351,7 +352,7 @@ static void on_ttl_expired(struct objects *objects, struct ttl *ttl)
     struct item item;
     item_read(&key, &item);
     reply_emit_change(objects, dict, item.content);
-    take_out(objects, dict, ttl->position);
+    remove_at(objects, dict, ttl->position);
 }
 
 const struct object_type type_dict = {

@@ -13,42 +13,43 @@ static size_t cost_of(struct span values, uint32_t count)
     return values.len + (size_t)count * VALUE_COST;
 }
 
-static void insert(struct objects *objects, struct object *list, uint32_t place, struct span value)
+static void insert(struct objects *objects, struct object *list, uint32_t position,
+                   struct span value)
 {
-    deque_insert(&objects->allocator, &list->deque, place, value);
+    deque_insert(&objects->allocator, &list->deque, position, value);
     account_bytes(objects, list, cost_of(value, 1), 0);
 }
 
-static void take_out(struct objects *objects, struct object *list, uint32_t place)
+static void remove_at(struct objects *objects, struct object *list, uint32_t position)
 {
-    account_bytes(objects, list, 0, cost_of(cell_value(deque_at(&list->deque, place)), 1));
-    deque_remove(&objects->allocator, &list->deque, place);
+    account_bytes(objects, list, 0, cost_of(cell_value(deque_at(&list->deque, position)), 1));
+    deque_remove(&objects->allocator, &list->deque, position);
 }
 
 // Converts the position argument, which may be negative, to an index. Returns false if out of
 // range.
-static bool find_place(const struct call *call, uint32_t *place)
+static bool find_position(const struct call *call, uint32_t *position)
 {
-    int64_t position = call->arguments[0].number, end = call->object->deque.count;
-    position += position < 0 ? end : 0;
-    *place = (uint32_t)position;
-    return position >= 0 && position < end;
+    int64_t index = call->arguments[0].number, end = call->object->deque.count;
+    index += index < 0 ? end : 0;
+    *position = (uint32_t)index;
+    return index >= 0 && index < end;
 }
 
-static void reply_at(struct call *call, uint32_t place)
+static void reply_at(struct call *call, uint32_t position)
 {
-    reply_value(call, cell_value(deque_at(&call->object->deque, place)));
+    reply_value(call, cell_value(deque_at(&call->object->deque, position)));
 }
 
 // --- Read operations ---------------------------------------------------------------------------
 
 static int get(struct call *call)
 {
-    uint32_t place;
-    if (!find_place(call, &place)) {
+    uint32_t position;
+    if (!find_position(call, &position)) {
         return OBJECTS_NONE;
     }
-    reply_at(call, place);
+    reply_at(call, position);
     return OBJECTS_DONE;
 }
 
@@ -70,25 +71,25 @@ static int all(struct call *call)
     return OBJECTS_DONE;
 }
 
-// Returns the index of the first value at or after `place` that equals the first argument, or the
-// list's length if no value matches.
-static uint32_t find_value(const struct call *call, uint32_t place)
+// Returns the index of the first value at or after `position` that equals the first argument, or
+// the list's length if no value matches.
+static uint32_t find_value(const struct call *call, uint32_t position)
 {
     const struct deque *deque = &call->object->deque;
-    while (place < deque->count &&
-           !span_equal(cell_value(deque_at(deque, place)), call->arguments[0].item)) {
-        place++;
+    while (position < deque->count &&
+           !span_equal(cell_value(deque_at(deque, position)), call->arguments[0].item)) {
+        position++;
     }
-    return place;
+    return position;
 }
 
 static int find(struct call *call)
 {
-    uint32_t place = find_value(call, 0);
-    if (place == call->object->deque.count) {
+    uint32_t position = find_value(call, 0);
+    if (position == call->object->deque.count) {
         return OBJECTS_NONE;
     }
-    reply_number(call, place);
+    reply_number(call, position);
     return OBJECTS_DONE;
 }
 
@@ -138,15 +139,15 @@ static int put_all(struct call *call)
 
 static int set(struct call *call)
 {
-    uint32_t place;
+    uint32_t position;
     struct span value = call->arguments[1].item;
-    if (!find_place(call, &place)) {
+    if (!find_position(call, &position)) {
         return OBJECTS_NONE;
     }
     if (!call_may_grow(call, cost_of(value, 1))) {
         return OBJECTS_FULL;
     }
-    union cell *cell = deque_at(&call->object->deque, place);
+    union cell *cell = deque_at(&call->object->deque, position);
     account_bytes(call->objects, call->object, value.len, cell->len);
     cell_free(&call->objects->allocator, cell);
     *cell = cell_new(&call->objects->allocator, value);
@@ -155,40 +156,40 @@ static int set(struct call *call)
 
 static int insert_at(struct call *call)
 {
-    uint32_t place, end = call->object->deque.count;
+    uint32_t position, end = call->object->deque.count;
     if (call->arguments[0].number == end) {
-        place = end;
-    } else if (!find_place(call, &place)) {
+        position = end;
+    } else if (!find_position(call, &position)) {
         return OBJECTS_NONE;
     }
     if (!call_may_grow(call, cost_of(call->arguments[1].item, 1))) {
         return OBJECTS_FULL;
     }
-    insert(call->objects, call->object, place, call->arguments[1].item);
+    insert(call->objects, call->object, position, call->arguments[1].item);
     return OBJECTS_DONE;
 }
 
 static int remove_value(struct call *call)
 {
-    uint32_t place = find_value(call, 0);
-    if (place == call->object->deque.count) {
+    uint32_t position = find_value(call, 0);
+    if (position == call->object->deque.count) {
         return OBJECTS_NONE;
     }
-    take_out(call->objects, call->object, place);
+    remove_at(call->objects, call->object, position);
     return OBJECTS_DONE;
 }
 
 static int pop(struct call *call)
 {
-    uint32_t place;
+    uint32_t position;
     if (call->count == 0) {
         call->arguments[0].number = -1;
     }
-    if (!find_place(call, &place)) {
+    if (!find_position(call, &position)) {
         return OBJECTS_NONE;
     }
-    reply_at(call, place);
-    take_out(call->objects, call->object, place);
+    reply_at(call, position);
+    remove_at(call->objects, call->object, position);
     return OBJECTS_DONE;
 }
 

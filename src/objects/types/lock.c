@@ -9,8 +9,8 @@
 
 enum { TTL_DEFAULT_MS = 10000 };
 
-static void give(struct objects *objects, struct object *lock, struct session *session,
-                 uint32_t ttl_ms)
+static void grant(struct objects *objects, struct object *lock, struct session *session,
+                  uint32_t ttl_ms)
 {
     lock->ttl = (struct ttl){
         .object = lock,
@@ -23,12 +23,12 @@ static void give(struct objects *objects, struct object *lock, struct session *s
 }
 
 // Releases the lock. The first waiter, if any, acquires the lock and gets its response.
-static void pass_on(struct objects *objects, struct object *lock)
+static void grant_to_next(struct objects *objects, struct object *lock)
 {
     struct waiter next;
     ttl_end(&objects->ttls, &lock->ttl);
     if (waiters_dequeue(lock, &next)) {
-        give(objects, lock, session_find(objects, next.session), next.ttl_ms);
+        grant(objects, lock, session_find(objects, next.session), next.ttl_ms);
         session_complete_blocked(objects, next.session, next.number, OBJECTS_DONE,
                                  (struct span){0});
     }
@@ -75,7 +75,7 @@ static int take(struct call *call)
         return OBJECTS_FULL;
     }
     if (lock->ttl.token == 0) {
-        give(call->objects, lock, call->session, ttl_ms);
+        grant(call->objects, lock, call->session, ttl_ms);
         return OBJECTS_DONE;
     }
     if (lock->ttl.session == call->session->id) {
@@ -99,7 +99,7 @@ static int release(struct call *call)
     if (ttl->session != call->session->id) {
         return held_by_another(call);
     }
-    pass_on(call->objects, call->object);
+    grant_to_next(call->objects, call->object);
     return OBJECTS_DONE;
 }
 
@@ -167,7 +167,7 @@ static bool load(struct objects *objects, struct object *lock, uint32_t nth, str
         ttl_ms > UINT32_MAX) {
         return false;
     }
-    give(objects, lock, session, (uint32_t)ttl_ms);
+    grant(objects, lock, session, (uint32_t)ttl_ms);
     lock->ttl.token = token;
     return true;
 }
@@ -180,7 +180,7 @@ static struct ttl *find_ttl(struct object *lock, struct span key)
 static void on_ttl_expired(struct objects *objects, struct ttl *ttl)
 {
     struct object *lock = ttl->object;
-    pass_on(objects, lock);
+    grant_to_next(objects, lock);
     reply_emit_change(objects, lock, (struct span){0});
 }
 

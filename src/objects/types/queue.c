@@ -86,7 +86,7 @@ static int all(struct call *call)
     return OBJECTS_DONE;
 }
 
-static bool takes_more(const struct call *call, struct span values, uint32_t count)
+static bool has_capacity(const struct call *call, struct span values, uint32_t count)
 {
     const struct object *queue = call->object;
     return (queue->limit == 0 || (uint64_t)queue->deque.count + count <= queue->limit) &&
@@ -95,7 +95,7 @@ static bool takes_more(const struct call *call, struct span values, uint32_t cou
 
 static int put(struct call *call)
 {
-    if (!takes_more(call, call->rest, call->rest_count)) {
+    if (!has_capacity(call, call->rest, call->rest_count)) {
         return OBJECTS_FULL;
     }
     for (uint32_t i = 0; i < call->rest_count; i++) {
@@ -106,7 +106,7 @@ static int put(struct call *call)
 }
 
 // Returns the position after all values whose priority number is at most `priority`.
-static uint32_t place_for(const struct deque *deque, const uint8_t priority[PRIORITY_BYTES])
+static uint32_t position_for(const struct deque *deque, const uint8_t priority[PRIORITY_BYTES])
 {
     uint32_t low = 0, high = deque->count;
     while (low < high) {
@@ -126,7 +126,7 @@ static int put_by_priority(struct call *call)
 {
     struct span value = call->arguments[1].item;
     uint64_t priority = (uint64_t)call->arguments[0].number ^ UINT64_C(1) << 63;
-    if (!takes_more(call, value, 1)) {
+    if (!has_capacity(call, value, 1)) {
         return OBJECTS_FULL;
     }
     struct buffer *request = &call->objects->request;
@@ -134,7 +134,7 @@ static int put_by_priority(struct call *call)
     uint8_t *bytes = bytes_extend(request, PRIORITY_BYTES + value.len);
     be_store(bytes, priority, PRIORITY_BYTES);
     memcpy(bytes + PRIORITY_BYTES, value.at, value.len);
-    insert(call->objects, call->object, place_for(&call->object->deque, bytes),
+    insert(call->objects, call->object, position_for(&call->object->deque, bytes),
            (struct span){bytes, request->len});
     serve(call->objects, call->object);
     return OBJECTS_DONE;
@@ -272,7 +272,7 @@ static bool load(struct objects *objects, struct object *queue, uint32_t nth, st
     }
     if ((has_priority && !span_take(&value, PRIORITY_BYTES, &priority)) ||
         !canonical_take(&value, &(struct span){0}) || value.len > 0 ||
-        (has_priority && place_for(&queue->deque, priority.at) != nth - 1)) {
+        (has_priority && position_for(&queue->deque, priority.at) != nth - 1)) {
         return false;
     }
     insert(objects, queue, nth - 1, record);

@@ -22,7 +22,7 @@ static bool add_value(struct objects *objects, struct object *set, struct span v
     return true;
 }
 
-static void take_out(struct objects *objects, struct object *set, uint32_t position)
+static void remove_at(struct objects *objects, struct object *set, uint32_t position)
 {
     account_bytes(objects, set, 0, cost_of(cell_value(&set->map.entries[position].key), 1));
     ordered_map_remove(&objects->allocator, &set->map, position);
@@ -104,7 +104,7 @@ static int remove_value(struct call *call)
     if (position == ORDERED_MAP_END) {
         return OBJECTS_NONE;
     }
-    take_out(call->objects, call->object, position);
+    remove_at(call->objects, call->object, position);
     return OBJECTS_DONE;
 }
 
@@ -115,7 +115,7 @@ static int take(struct call *call)
         return OBJECTS_NONE;
     }
     reply_value(call, cell_value(&call->object->map.entries[position].key));
-    take_out(call->objects, call->object, position);
+    remove_at(call->objects, call->object, position);
     return OBJECTS_DONE;
 }
 

@@ -5,11 +5,11 @@
 
 #include <string.h>
 
-static const struct object_type *const kinds[] = {
+static const struct object_type *const types[] = {
     &type_counter, &type_dict, &type_list, &type_lock, &type_pqueue, &type_queue, &type_set,
 };
 
-enum { KINDS = sizeof kinds / sizeof *kinds };
+enum { TYPE_COUNT = sizeof types / sizeof *types };
 
 const struct object_type *types_find(struct span name)
 {
@@ -19,9 +19,9 @@ const struct object_type *types_find(struct span name)
         memchr(slash + 1, '/', name.len - len - 1) != NULL) {
         return NULL;
     }
-    for (size_t i = 0; i < KINDS; i++) {
-        if (span_is((struct span){name.at, len}, kinds[i]->name)) {
-            return kinds[i];
+    for (size_t i = 0; i < TYPE_COUNT; i++) {
+        if (span_is((struct span){name.at, len}, types[i]->name)) {
+            return types[i];
         }
     }
     return NULL;
@@ -39,11 +39,11 @@ const struct operation *types_find_operation(const struct object_type *type, str
 
 const struct objects_operation *objects_operation_at(size_t position)
 {
-    for (size_t i = 0; i < KINDS; i++) {
-        if (position < kinds[i]->count) {
-            return &kinds[i]->operations[position].spec;
+    for (size_t i = 0; i < TYPE_COUNT; i++) {
+        if (position < types[i]->count) {
+            return &types[i]->operations[position].spec;
         }
-        position -= kinds[i]->count;
+        position -= types[i]->count;
     }
     return NULL;
 }

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// The table of object types ("kinds") and their operations. Each type has its own source file,
+// The table of object types and their operations. Each type has its own source file,
 // except that queue.c also implements pqueue.
 #ifndef OBJECTS_TYPES_TYPES_H
 #define OBJECTS_TYPES_TYPES_H
