@@ -10,9 +10,9 @@
 #include "core/election/holdoff.h"
 #include "core/election/order.h"
 #include "core/election/turn_lease.h"
-#include "core/membership/roster.h"
 #include "join.h"
 #include "params_sync.h"
+#include "roster.h"
 
 // Lower bound on `splits`. With fewer names, a node that missed a beacon could not connect the next
 // one to its ring (F3).

@@ -10,9 +10,9 @@
 #include "core/membership/drain.h"
 #include "core/membership/failure_detector.h"
 #include "core/membership/index.h"
-#include "core/membership/roster.h"
 #include "join.h"
 #include "params_sync.h"
+#include "roster.h"
 
 static void hear_turn(struct engine *e, const struct message *m, struct effects *fx)
 {

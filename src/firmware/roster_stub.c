@@ -9,8 +9,8 @@
 #include "core/membership/index.h"
 #include "core/membership/preference.h"
 #include "core/membership/ranks.h"
-#include "core/membership/roster.h"
 #include "core/membership/view_timer.h"
+#include "core/roster.h"
 
 void absence_init(struct engine *e)
 {

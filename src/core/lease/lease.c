@@ -6,9 +6,9 @@
 #include "core/base/lease_query.h"
 #include "core/base/predicates.h"
 #include "core/base/vers.h"
-#include "core/membership/legacy_steady.h"
 #include "epoch.h"
 #include "lease_waits.h"
+#include "legacy_steady.h"
 
 static const struct renewal no_renewal = {.sent_ns = NEVER, .deputy = NODE_ABSENT};
 

@@ -5,9 +5,9 @@
 #include "core/base/effects.h"
 #include "core/base/lease_query.h"
 #include "core/base/predicates.h"
-#include "core/membership/legacy_steady.h"
 #include "lease.h"
 #include "lease_waits.h"
+#include "legacy_steady.h"
 
 #include <stddef.h>
 

@@ -8,11 +8,11 @@
 #include "core/base/vers.h"
 #include "core/membership/failure_detector.h"
 #include "core/membership/index.h"
-#include "core/membership/legacy_steady.h"
 #include "core/membership/node_cache.h"
 #include "epoch.h"
 #include "lease.h"
 #include "lease_waits.h"
+#include "legacy_steady.h"
 #include "standby.h"
 
 void steady_init(struct engine *e)

@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: MIT
 #include "legacy_steady.h"
 
+#include "candidates.h"
 #include "core/base/effects.h"
 #include "core/base/lease_query.h"
 #include "core/base/predicates.h"
 #include "core/base/vers.h"
-#include "core/lease/candidates.h"
-#include "core/lease/lease_waits.h"
-#include "index.h"
+#include "core/membership/index.h"
+#include "lease_waits.h"
 
 void legacy_steady_init(struct engine *e)
 {

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: MIT
 // Compatibility with nodes of rules 3 and earlier, whose steady leader is the member that the turn
 // leader names in its views (O1 to O3). This file can go when those rules are dropped.
-#ifndef CORE_MEMBERSHIP_LEGACY_STEADY_H
-#define CORE_MEMBERSHIP_LEGACY_STEADY_H
+#ifndef CORE_LEASE_LEGACY_STEADY_H
+#define CORE_LEASE_LEGACY_STEADY_H
 
 #include "core/base/engine_state.h"
 

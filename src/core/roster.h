@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Membership views (S1): numbered member lists, published by the turn leader.
-#ifndef CORE_MEMBERSHIP_ROSTER_H
-#define CORE_MEMBERSHIP_ROSTER_H
+#ifndef CORE_ROSTER_H
+#define CORE_ROSTER_H
 
 #include "core/base/engine_state.h"
 
