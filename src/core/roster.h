@@ -5,7 +5,6 @@
 
 #include "core/base/engine_state.h"
 
-void roster_init(struct engine *e);
 void roster_view_received(struct engine *e, const struct message *m, struct effects *fx);
 
 // Handles an `init` or a `vers`.

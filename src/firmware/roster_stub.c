@@ -23,12 +23,6 @@ void absence_announce(struct engine *e, int64_t span_ns)
     (void)span_ns;
 }
 
-uint32_t absence_announced_s(const struct engine *e)
-{
-    (void)e;
-    return 0;
-}
-
 void absence_received(struct engine *e, node_id id, uint32_t away_s)
 {
     (void)e;

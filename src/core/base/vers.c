@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: MIT
 #include "vers.h"
 
-#include "core/membership/absence.h"
 #include "effects.h"
 #include "lease_query.h"
 #include "predicates.h"
@@ -26,9 +25,10 @@ static struct message *emit_vers(struct engine *e, struct effects *fx)
     m->unready = !is_ready(e) && !lease_hides_unready(e);
 #if CORE_HAS_LEASE
     m->epoch = highest_epoch(e);
+    int64_t away_ns = later(nodes_get(&e->nodes, SELF)->back_by_ns, e->now_ns) - e->now_ns; // S5
+    m->away_s = (uint32_t)((away_ns + NS_PER_S - 1) / NS_PER_S);
 #endif
     m->wish = e->config.wish;
-    m->away_s = absence_announced_s(e);
     m->rules = RULES_CURRENT;
     if (m->unready) {
         e->say.last_end_ns = e->now_ns;

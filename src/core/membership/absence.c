@@ -20,11 +20,6 @@ static int64_t left_ns(const struct engine *e, node_id id)
     return back_by_ns > e->now_ns ? back_by_ns - e->now_ns : 0;
 }
 
-uint32_t absence_announced_s(const struct engine *e)
-{
-    return (uint32_t)((left_ns(e, SELF) + NS_PER_S - 1) / NS_PER_S);
-}
-
 void absence_received(struct engine *e, node_id id, uint32_t away_s)
 {
     nodes_get(&e->nodes, id)->back_by_ns = away_s > 0 ? e->now_ns + away_s * NS_PER_S : 0;

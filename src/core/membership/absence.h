@@ -11,8 +11,6 @@ void absence_init(struct engine *e);
 // Sets how long from now this node may be absent; 0 withdraws the announcement.
 void absence_announce(struct engine *e, int64_t span_ns);
 
-uint32_t absence_announced_s(const struct engine *e);
-
 // Records the absence that a node has announced; 0 means none.
 void absence_received(struct engine *e, node_id id, uint32_t away_s);
 
