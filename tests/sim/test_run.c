@@ -3,7 +3,6 @@
 // figures say so.
 #include <check.h>
 
-#include "core/base/promise.h"
 #include "sim/script/run.h"
 
 #include <stdlib.h>

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: MIT
 // The public setters of a group's configuration, their validation, and the derived times.
 #include "actor_config.h"
-#include "core/base/promise.h"
 #include "lib/group/event_json.h"
 
 #include <stdio.h>

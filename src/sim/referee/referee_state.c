@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: MIT
 #include "referee_state.h"
 
-#include "core/base/promise.h"
-
 #include <stdarg.h>
 #include <stdio.h>
 

@@ -2,8 +2,6 @@
 // The steady leader: at most one (I17), a successor in time (I19), and growing epochs (I20).
 #include "referee_state.h"
 
-#include "core/base/promise.h"
-
 static int64_t latest(int64_t a_ns, int64_t b_ns)
 {
     return a_ns > b_ns ? a_ns : b_ns;
