@@ -5,6 +5,8 @@
 #ifndef FIRMWARE_CBOR_H
 #define FIRMWARE_CBOR_H
 
+#include "util/byte_order.h"
+
 #include <math.h>
 #include <stdbool.h>
 #include <stddef.h>
@@ -134,10 +136,7 @@ cbor_stream_decode(cbor_data source, size_t size, const struct cbor_callbacks *t
     if (bytes >= size) {
         return short_of;
     }
-    uint64_t number = more < 24 ? more : 0;
-    for (size_t i = 0; i < bytes; i++) {
-        number = number << 8 | source[1 + i];
-    }
+    uint64_t number = more < 24 ? more : be_load(source + 1, bytes);
     size_t content = major == 2 || major == 3 ? (size_t)number : 0;
     if ((major == 2 || major == 3) && number > size - 1 - bytes) {
         return short_of;
@@ -155,9 +154,7 @@ static inline size_t cbor_write(unsigned first, uint64_t number, size_t bytes, u
         return 0;
     }
     to[0] = (unsigned char)first;
-    for (size_t i = 0; i < bytes; i++) {
-        to[bytes - i] = (unsigned char)(number >> (8 * i));
-    }
+    be_store(to + 1, number, bytes);
     return 1 + bytes;
 }
 

@@ -4,6 +4,7 @@
 #include "asyncactor/core.h"
 
 #include "core/engine.h"
+#include "util/byte_order.h"
 #include "wire/codec.h"
 
 #include <string.h>
@@ -125,9 +126,7 @@ static struct value write_value(int number, uint8_t *cbor)
     unsigned major = number < 0 ? 0x20 : 0;
     size_t bytes = size < 24 ? 0 : size < 256 ? 1 : size < 65536 ? 2 : 4;
     cbor[0] = (uint8_t)(major | (bytes == 0 ? size : bytes == 1 ? 24 : bytes == 2 ? 25 : 26));
-    for (size_t i = 0; i < bytes; i++) {
-        cbor[bytes - i] = (uint8_t)(size >> (8 * i));
-    }
+    be_store(cbor + 1, size, bytes);
     return (struct value){cbor, 1 + bytes};
 }
 

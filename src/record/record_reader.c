@@ -2,7 +2,7 @@
 #include "record_reader.h"
 
 #include "core/checkpoint.h"
-#include "hex.h"
+#include "util/hex.h"
 
 #include <inttypes.h>
 #include <jansson.h>
@@ -34,7 +34,7 @@ static int take_image(struct record_reader *reader, const char *hex,
     uint8_t *image = malloc(size);
     reader->memory = calloc(1, engine_bytes(ENGINE_NODES_MAX));
     if (image != NULL && reader->memory != NULL) {
-        size_t len = hex_to_bytes(hex, image, size);
+        size_t len = hex[strspn(hex, HEX_DIGITS)] == '\0' ? hex_decode(hex, image, size) : SIZE_MAX;
         reader->engine = len != SIZE_MAX
                              ? checkpoint_read(reader->memory, image, len, draw, draw_context)
                              : NULL;

@@ -2,7 +2,7 @@
 #include "recorder.h"
 
 #include "core/checkpoint.h"
-#include "hex.h"
+#include "util/hex.h"
 
 #include <inttypes.h>
 #include <jansson.h>
@@ -175,7 +175,11 @@ static char *head_line(const struct chapter *first, uint32_t steps, const char *
                        const char *node)
 {
     char form[17];
-    char *image = hex_from_bytes(first->image, first->image_len);
+    char *image = malloc(2 * first->image_len + 1);
+    if (image == NULL) {
+        return NULL;
+    }
+    hex_encode(image, first->image, first->image_len);
     snprintf(form, sizeof form, "%016" PRIx64, checkpoint_format_hash());
     json_t *head =
         json_pack("{s:s, s:s, s:s, s:i, s:s, s:s}", "record", PACKAGE_VERSION, "group", group,

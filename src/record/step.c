@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 #include "step.h"
 
-#include "hex.h"
+#include "util/hex.h"
 
 #include <jansson.h>
 #include <stdarg.h>
@@ -19,7 +19,10 @@ static void write_bytes(json_t *line, const struct record_input *taken,
                             json_stringn((const char *)taken->bytes, taken->len));
         return;
     }
-    char *hex = hex_from_bytes(taken->bytes, taken->len);
+    char *hex = malloc(2 * taken->len + 1);
+    if (hex != NULL) {
+        hex_encode(hex, taken->bytes, taken->len);
+    }
     json_object_set_new(line, words->bytes, json_string(hex));
     free(hex);
 }
@@ -118,7 +121,8 @@ static int read_bytes(const json_t *line, const struct record_input_keys *words,
     taken->bytes = room->bytes;
     taken->len = text == NULL ? SIZE_MAX : strlen(text);
     if (text != NULL && !words->is_name) {
-        taken->len = hex_to_bytes(text, room->bytes, sizeof room->bytes);
+        bool is_lowercase = strspn(text, HEX_DIGITS) == taken->len;
+        taken->len = is_lowercase ? hex_decode(text, room->bytes, sizeof room->bytes) : SIZE_MAX;
     } else if (taken->len <= NAME_MAX_BYTES) {
         memcpy(room->bytes, text, taken->len);
     }

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
 #include "codec.h"
-#include "item.h"
+#include "format/cbor_reader.h"
 
 #include <cbor.h>
 #include <math.h>
@@ -8,17 +8,38 @@
 
 // --- Reading: items ----------------------------------------------------------------------------
 
+struct reader {
+    const uint8_t *at, *end;
+    struct cbor_token item; // the last item read
+};
+
+// Reads the next item. Rejects what no packet may contain (M2): indefinite lengths, tags and
+// invalid UTF-8.
+static enum drop read_item(struct reader *r)
+{
+    size_t used;
+    if (!cbor_read_token(r->at, (size_t)(r->end - r->at), &r->item, &used)) {
+        return DROP_MALFORMED;
+    }
+    if (r->item.kind == TOKEN_UNSUPPORTED ||
+        (r->item.kind == TOKEN_TEXT && !utf8_is_valid((const char *)r->item.bytes, r->item.len))) {
+        return DROP_ENCODING;
+    }
+    r->at += used;
+    return DROP_NONE;
+}
+
 // Skips one item, including nested items. `depth` is the nesting depth of its container.
 static enum drop skip_item(struct reader *r, int depth)
 {
     enum drop drop = read_item(r);
-    if (drop != DROP_NONE || (r->item.kind != KIND_ARRAY && r->item.kind != KIND_MAP)) {
+    if (drop != DROP_NONE || (r->item.kind != TOKEN_ARRAY && r->item.kind != TOKEN_MAP)) {
         return drop;
     }
     if (depth + 1 > MESSAGE_MAX_DEPTH) {
         return DROP_TOO_DEEP;
     }
-    bool is_map = r->item.kind == KIND_MAP;
+    bool is_map = r->item.kind == TOKEN_MAP;
     // Each element takes at least one byte, which bounds the loop.
     if (r->item.number > (uint64_t)(r->end - r->at)) {
         return DROP_MALFORMED;
@@ -42,11 +63,11 @@ static enum drop read_value(struct reader *r, int depth, struct value *value)
     if (drop != DROP_NONE) {
         return drop;
     }
-    bool finite = r->item.kind != KIND_FLOAT || isfinite(r->item.real);
-    if (r->item.kind == KIND_MAP || !finite) {
+    bool finite = r->item.kind != TOKEN_FLOAT || isfinite(r->item.real);
+    if (r->item.kind == TOKEN_MAP || !finite) {
         return DROP_VALUE;
     }
-    if (r->item.kind == KIND_ARRAY) {
+    if (r->item.kind == TOKEN_ARRAY) {
         if (depth + 1 > MESSAGE_MAX_DEPTH) {
             return DROP_TOO_DEEP;
         }
@@ -216,7 +237,7 @@ static const enum key *const keys_of[TYPES] = {
 #endif
 };
 
-static struct name item_text(const struct item *item)
+static struct name item_text(const struct cbor_token *item)
 {
     return (struct name){(const char *)item->bytes, item->len};
 }
@@ -236,7 +257,7 @@ static enum drop read_name(struct reader *r, struct name *name)
     if (drop != DROP_NONE) {
         return drop;
     }
-    if (r->item.kind != KIND_TEXT) {
+    if (r->item.kind != TOKEN_TEXT) {
         return DROP_VALUE_TYPE;
     }
     *name = item_text(&r->item);
@@ -249,11 +270,11 @@ static enum drop read_number(struct reader *r, double *number)
     if (drop != DROP_NONE) {
         return drop;
     }
-    if (r->item.kind == KIND_UINT) {
+    if (r->item.kind == TOKEN_UINT) {
         *number = (double)r->item.number;
-    } else if (r->item.kind == KIND_NINT) {
+    } else if (r->item.kind == TOKEN_NINT) {
         *number = -1 - (double)r->item.number;
-    } else if (r->item.kind == KIND_FLOAT) {
+    } else if (r->item.kind == TOKEN_FLOAT) {
         *number = r->item.real;
     } else {
         return DROP_VALUE_TYPE;
@@ -269,7 +290,7 @@ static enum drop read_whole(struct reader *r, int64_t low, int64_t high, int64_t
     if (drop != DROP_NONE) {
         return drop;
     }
-    bool rounded = r->item.kind != KIND_FLOAT && r->item.number > UINT64_C(1) << 53;
+    bool rounded = r->item.kind != TOKEN_FLOAT && r->item.number > UINT64_C(1) << 53;
     if (rounded || number < (double)low || number > (double)high || number != floor(number)) {
         return DROP_BOUNDS;
     }
@@ -302,7 +323,7 @@ static enum drop read_seconds(struct reader *r, int64_t *ns)
 static enum drop read_bool(struct reader *r, bool *truth)
 {
     enum drop drop = read_item(r);
-    if (drop == DROP_NONE && r->item.kind != KIND_BOOL) {
+    if (drop == DROP_NONE && r->item.kind != TOKEN_BOOL) {
         return DROP_VALUE_TYPE;
     }
     *truth = r->item.truth;
@@ -315,7 +336,7 @@ static enum drop read_history(struct reader *r, struct history *history)
     if (drop != DROP_NONE) {
         return drop;
     }
-    if (r->item.kind != KIND_ARRAY) {
+    if (r->item.kind != TOKEN_ARRAY) {
         return DROP_VALUE_TYPE;
     }
     if (r->item.number == 0 || r->item.number > HISTORY_MAX) {
@@ -342,7 +363,7 @@ static enum drop read_type(struct reader *r, struct message *message)
         return drop;
     }
     unsigned type =
-        r->item.kind == KIND_TEXT ? find_name(type_names, TYPES, item_text(&r->item)) : TYPES;
+        r->item.kind == TOKEN_TEXT ? find_name(type_names, TYPES, item_text(&r->item)) : TYPES;
     message->type = (enum message_type)type;
     return type < TYPES ? DROP_NONE : DROP_TYPE;
 }
@@ -415,7 +436,7 @@ static enum drop read_count_of(struct reader *r, size_t most, size_t *count)
     if (drop != DROP_NONE) {
         return drop;
     }
-    if (r->item.kind != KIND_ARRAY) {
+    if (r->item.kind != TOKEN_ARRAY) {
         return DROP_VALUE_TYPE;
     }
     *count = (size_t)r->item.number;
@@ -472,7 +493,7 @@ static enum drop read_numbers_of_view(struct reader *r, enum key key, struct mem
 static enum drop read_data(struct reader *r, struct message *m)
 {
     enum drop drop = read_item(r);
-    if (drop == DROP_NONE && r->item.kind != KIND_BYTES) {
+    if (drop == DROP_NONE && r->item.kind != TOKEN_BYTES) {
         return DROP_VALUE_TYPE;
     }
     m->data = r->item.bytes;
@@ -660,7 +681,7 @@ static enum drop read_map(struct reader *r, struct members_buffer *room, struct 
     if (drop != DROP_NONE) {
         return drop;
     }
-    if (r->item.kind != KIND_MAP) {
+    if (r->item.kind != TOKEN_MAP) {
         return DROP_NOT_A_MAP;
     }
     if (r->item.number > KEYS_MAX) {
@@ -673,7 +694,7 @@ static enum drop read_map(struct reader *r, struct members_buffer *room, struct 
         if (drop != DROP_NONE) {
             return drop;
         }
-        if (r->item.kind != KIND_TEXT) {
+        if (r->item.kind != TOKEN_TEXT) {
             return DROP_KEY;
         }
         struct name name = item_text(&r->item);

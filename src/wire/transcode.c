@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: MIT
 // Transcodes between MessagePack and CBOR with msgpack-c and libcbor.
 #include "transcode.h"
+#include "format/cbor_reader.h"
 #include "format/msgpack_scan.h"
-#include "item.h"
 
 #include <cbor.h>
 #include <msgpack.h>
@@ -137,28 +137,32 @@ static int add(void *context, const char *bytes, size_t len)
     return 0;
 }
 
-static int pack_item(msgpack_packer *packer, const struct item *item)
+static int pack_item(msgpack_packer *packer, const struct cbor_token *item)
 {
     switch (item->kind) {
-    case KIND_UINT:
+    case TOKEN_UINT:
         return msgpack_pack_uint64(packer, item->number);
-    case KIND_NINT:
+    case TOKEN_NINT:
         // MessagePack cannot represent integers below INT64_MIN.
         return item->number > INT64_MAX ? -1
                                         : msgpack_pack_int64(packer, -1 - (int64_t)item->number);
-    case KIND_FLOAT:
+    case TOKEN_FLOAT:
         return msgpack_pack_double(packer, item->real);
-    case KIND_BYTES:
+    case TOKEN_BYTES:
         return msgpack_pack_bin_with_body(packer, item->bytes, item->len);
-    case KIND_TEXT:
-        return msgpack_pack_str_with_body(packer, item->bytes, item->len);
-    case KIND_ARRAY:
+    case TOKEN_TEXT:
+        return utf8_is_valid((const char *)item->bytes, item->len)
+                   ? msgpack_pack_str_with_body(packer, item->bytes, item->len)
+                   : -1;
+    case TOKEN_ARRAY:
         return msgpack_pack_array(packer, (size_t)item->number);
-    case KIND_MAP:
+    case TOKEN_MAP:
         return msgpack_pack_map(packer, (size_t)item->number);
-    case KIND_BOOL:
+    case TOKEN_BOOL:
         return item->truth ? msgpack_pack_true(packer) : msgpack_pack_false(packer);
-    case KIND_NULL:
+    case TOKEN_UNSUPPORTED:
+        return -1;
+    case TOKEN_NULL:
         break;
     }
     return msgpack_pack_nil(packer);
@@ -166,12 +170,12 @@ static int pack_item(msgpack_packer *packer, const struct item *item)
 
 size_t transcode_from_cbor(const uint8_t *cbor, size_t len, uint8_t *bytes, size_t size)
 {
-    struct reader r = {.at = cbor, .end = cbor + len};
     struct packet packet = {bytes, 0, size};
     msgpack_packer packer;
     msgpack_packer_init(&packer, &packet, add);
-    while (r.at < r.end) {
-        if (read_item(&r) != DROP_NONE || pack_item(&packer, &r.item) != 0) {
+    for (size_t at = 0, used; at < len; at += used) {
+        struct cbor_token item;
+        if (!cbor_read_token(cbor + at, len - at, &item, &used) || pack_item(&packer, &item) != 0) {
             return 0;
         }
     }

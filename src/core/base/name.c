@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: MIT
 #include "name.h"
 
+#include "util/hash.h"
+#include "util/utf8.h"
+
 #include <string.h>
 
 struct name name_of(const char *text)
@@ -27,30 +30,7 @@ uint64_t hash_mix(uint64_t bits)
 
 uint64_t name_hash(struct name name)
 {
-    uint64_t hash = UINT64_C(0xcbf29ce484222325);
-    for (size_t i = 0; i < name.len; i++) {
-        hash = (hash ^ (uint8_t)name.text[i]) * UINT64_C(0x100000001b3);
-    }
-    return hash_mix(hash);
-}
-
-// Returns the length of the UTF-8 character at text[0], or 0 if it is invalid (RFC 3629: shortest
-// form only, no surrogates, nothing beyond U+10FFFF).
-static size_t character_length(const uint8_t *text, size_t len)
-{
-    uint8_t first = text[0];
-    size_t want = first < 0x80 ? 1 : first < 0xc2 ? 0 : first < 0xe0 ? 2 : first < 0xf0 ? 3 : 4;
-    if (want == 0 || want > len || first > 0xf4) {
-        return 0;
-    }
-    for (size_t i = 1; i < want; i++) {
-        if ((text[i] & 0xc0) != 0x80) {
-            return 0;
-        }
-    }
-    bool bad = (first == 0xe0 && text[1] < 0xa0) || (first == 0xed && text[1] > 0x9f) ||
-               (first == 0xf0 && text[1] < 0x90) || (first == 0xf4 && text[1] > 0x8f);
-    return bad ? 0 : want;
+    return hash_mix(fnv1a(FNV1A_BASIS, name.text, name.len));
 }
 
 bool utf8_is_valid(const char *text, size_t len)
@@ -60,7 +40,7 @@ bool utf8_is_valid(const char *text, size_t len)
         at++;
     }
     while (at < len) {
-        size_t step = character_length((const uint8_t *)text + at, len - at);
+        size_t step = utf8_char_len((const uint8_t *)text + at, len - at);
         if (step == 0) {
             return false;
         }

@@ -7,7 +7,7 @@
 const struct params params_default = {
     .version = 0,
     .cycle_ns = 10 * NS_PER_S,
-    .gap_ns = 1500 * (NS_PER_S / 1000),
+    .gap_ns = 1500 * NS_PER_MS,
     .nodes = 5,
     .splits = 4,
     .n_hosts = 10,

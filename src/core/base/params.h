@@ -4,12 +4,10 @@
 #define CORE_BASE_PARAMS_H
 
 #include "limits.h"
+#include "util/time_units.h"
 
 #include <stdbool.h>
 #include <stdint.h>
-
-#define NS_PER_S INT64_C(1000000000)
-#define NS_PER_MS INT64_C(1000000)
 
 enum { RING_MAX = CORE_RING_MAX }; // upper bound of `nodes` and `splits`
 

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: MIT
 #include "value.h"
 
+#include "util/byte_order.h"
+
 #include <math.h>
 #include <string.h>
 
@@ -31,10 +33,7 @@ static inline struct item read_item(const uint8_t *at, const uint8_t *end)
     if (bytes == SIZE_MAX || (size_t)(end - at - 1) < bytes) {
         return item;
     }
-    uint64_t argument = info < 24 ? info : 0;
-    for (size_t i = 0; i < bytes; i++) {
-        argument = argument << 8 | at[1 + i];
-    }
+    uint64_t argument = info < 24 ? info : be_load(at + 1, bytes);
     bool has_bytes = *at >> 5 == MAJOR_BYTES || *at >> 5 == MAJOR_TEXT;
     if (has_bytes && argument > (size_t)(end - at - 1) - bytes) {
         return item;
