@@ -1,0 +1,327 @@
+// SPDX-License-Identifier: MIT
+// Encodes messages as CBOR packets (M1).
+#include "codec.h"
+#include "schema.h"
+
+#include <cbor.h>
+#include <string.h>
+
+struct writer {
+    uint8_t *at, *end;
+    bool full;
+};
+
+static size_t room(const struct writer *w)
+{
+    return (size_t)(w->end - w->at);
+}
+
+// libcbor's encoders return 0 when the buffer is too small.
+static void advance(struct writer *w, size_t written)
+{
+    w->full |= written == 0;
+    w->at += written;
+}
+
+static inline void write_bytes(struct writer *w, const void *bytes, size_t len)
+{
+    if (len > room(w)) {
+        w->full = true;
+    } else if (len > 0) {
+        memcpy(w->at, bytes, len);
+        w->at += len;
+    }
+}
+
+static inline void write_text(struct writer *w, struct name text)
+{
+    advance(w, cbor_encode_string_start(text.len, w->at, room(w)));
+    write_bytes(w, text.text, text.len);
+}
+
+static void write_int(struct writer *w, int64_t number)
+{
+    if (number < 0) {
+        advance(w, cbor_encode_negint((uint64_t)(-1 - number), w->at, room(w)));
+    } else {
+        advance(w, cbor_encode_uint((uint64_t)number, w->at, room(w)));
+    }
+}
+
+// Writes the shortest float that represents the value exactly.
+static void write_seconds(struct writer *w, int64_t ns)
+{
+    double seconds = (double)ns / (double)NS_PER_S;
+    switch (params_float_bytes(seconds)) {
+    case 2:
+        advance(w, cbor_encode_half((float)seconds, w->at, room(w)));
+        break;
+    case 4:
+        advance(w, cbor_encode_single((float)seconds, w->at, room(w)));
+        break;
+    default:
+        advance(w, cbor_encode_double(seconds, w->at, room(w)));
+        break;
+    }
+}
+
+static void write_value(struct writer *w, struct value value)
+{
+    if (value.len == 0) {
+        advance(w, cbor_encode_null(w->at, room(w)));
+    } else {
+        write_bytes(w, value.cbor, value.len);
+    }
+}
+
+static void write_history(struct writer *w, const struct history *history)
+{
+    advance(w, cbor_encode_array_start(history->count, w->at, room(w)));
+    for (size_t i = 0; i < history->count; i++) {
+        write_text(w, history->names[i]);
+    }
+}
+
+static void write_members_of(struct writer *w, const struct members *members)
+{
+    advance(w, cbor_encode_array_start(members->count, w->at, room(w)));
+    for (size_t i = 0; i < members->count; i++) {
+        write_text(w, members->names[i]);
+    }
+}
+
+static void write_numbers(struct writer *w, const uint32_t *numbers, size_t count)
+{
+    count = count_numbers(numbers, count);
+    advance(w, cbor_encode_array_start(count, w->at, room(w)));
+    for (size_t i = 0; i < count; i++) {
+        write_int(w, numbers[i]);
+    }
+}
+
+static void write_bool(struct writer *w, bool value)
+{
+    advance(w, cbor_encode_bool(value, w->at, room(w)));
+}
+
+static void write_of_view(struct writer *w, enum key key, const struct message *m)
+{
+    const struct members *members = &m->members;
+    if (key == KEY_VIEW) {
+        write_int(w, m->view);
+    } else if (key == KEY_SETTLED) {
+        write_bool(w, m->settled);
+    } else if (key == KEY_MEMBERS) {
+        write_members_of(w, members);
+    } else if (key == KEY_WISHES) {
+        write_numbers(w, members->wishes, members->count);
+    } else if (key == KEY_WAITS) {
+        write_numbers(w, members->waits, members->count + 1);
+    } else if (key == KEY_STEADY) {
+        write_int(w, m->steady);
+    } else {
+        write_numbers(w, members->away_s, members->count);
+    }
+}
+
+// Writes `steady` or `away`, which have a different meaning in a view.
+static void write_of_vers(struct writer *w, enum key key, const struct message *m)
+{
+    if (key == KEY_STEADY) {
+        write_bool(w, false); // O2: a resignation
+    } else {
+        write_int(w, m->away_s);
+    }
+}
+
+static void write_param(struct writer *w, enum key key, const struct params *params)
+{
+    if (key == KEY_CYCLE || key == KEY_GAP) {
+        write_seconds(w, key == KEY_CYCLE ? params->cycle_ns : params->gap_ns);
+    } else if (key == KEY_FORCE_IN) {
+        write_bool(w, params->force_in);
+    } else {
+        write_int(w, key == KEY_NODES    ? params->nodes
+                     : key == KEY_SPLITS ? params->splits
+                                         : params->n_hosts);
+    }
+}
+
+static int64_t number_of(enum key key, const struct message *m)
+{
+    return key == KEY_PREFER    ? m->wish.prefer
+           : key == KEY_TURN    ? m->turn
+           : key == KEY_RULES   ? m->rules
+           : m->use == USE_NONE ? 0
+                                : 1; // KEY_USED
+}
+
+#if CORE_HAS_LEASE
+static void write_of_lease(struct writer *w, enum key key, const struct message *m)
+{
+    if (key == KEY_DEPUTY) {
+        write_text(w, m->lease.deputy);
+    } else if (key == KEY_EPOCH || key == KEY_SEQ) {
+        write_int(w, key == KEY_EPOCH ? m->epoch : m->lease.seq);
+    } else if (key == KEY_FOR || key == KEY_HEARD) {
+        write_int(w, key == KEY_FOR ? m->lease.for_ms : m->lease.heard);
+    } else {
+        write_bool(w, true);
+    }
+}
+#else
+#define write_of_lease(w, key, m) (void)0
+#endif
+
+static void write_member(struct writer *w, enum key key, const struct message *m)
+{
+    write_text(w, schema_key_names[key]);
+    switch ((int)key) {
+    case KEY_TYPE:
+        write_text(w, schema_type_names[m->type]);
+        break;
+    case KEY_NODE:
+        write_text(w, m->node);
+        break;
+    case KEY_VALUE:
+        write_value(w, m->value);
+        break;
+    case KEY_HISTORY:
+        write_history(w, &m->history);
+        break;
+    case KEY_VERSION:
+        write_int(w, m->asks ? VERSION_ASKS : m->params.version);
+        break;
+    case KEY_CYCLE:
+    case KEY_GAP:
+    case KEY_NODES:
+    case KEY_SPLITS:
+    case KEY_N_HOSTS:
+    case KEY_FORCE_IN:
+        write_param(w, key, &m->params);
+        break;
+    case KEY_NONCE:
+        write_int(w, (int64_t)m->nonce);
+        break;
+    case KEY_HEIR:
+    case KEY_FOLLOWS:
+        write_text(w, key == KEY_HEIR ? m->heir : m->follows);
+        break;
+    case KEY_PREFER:
+    case KEY_TURN:
+    case KEY_RULES:
+    case KEY_USED:
+        write_int(w, number_of(key, m));
+        break;
+    case KEY_READY: // written only when false
+    case KEY_OVERRIDE:
+    case KEY_LEFT:
+    case KEY_NEVER:
+    case KEY_PREEMPT:
+    case KEY_SHARED:
+        write_bool(w, key != KEY_READY);
+        break;
+    case KEY_STEADY:
+    case KEY_AWAY:
+        (m->type == MESSAGE_VERS ? write_of_vers : write_of_view)(w, key, m);
+        break;
+    case KEY_VIEW:
+    case KEY_SETTLED:
+    case KEY_MEMBERS:
+    case KEY_WISHES:
+    case KEY_WAITS:
+        write_of_view(w, key, m);
+        break;
+    case KEY_DATA:
+        advance(w, cbor_encode_bytestring_start(m->data_len, w->at, room(w)));
+        write_bytes(w, m->data, m->data_len);
+        break;
+    default:
+        write_of_lease(w, key, m);
+    }
+}
+
+// M1: a Python node exits when it receives shorter times than these, unless the message overrides
+// its bounds.
+static bool needs_override(const struct params *p)
+{
+    return p->cycle_ns < NS_PER_S || p->gap_ns < NS_PER_S / 10;
+}
+
+enum { MORE_KEYS_MAX = CORE_HAS_LEASE ? 24 : 17 };
+
+// Lists the optional keys that the message needs, in wire order. KEY_COUNT ends the list.
+static void find_more_keys(const struct message *m, enum key more[MORE_KEYS_MAX + 1])
+{
+    bool is_vers = m->type == MESSAGE_VERS, is_view = m->type == MESSAGE_VIEW;
+    bool of_lease = message_is_lease_type(m->type);
+    const struct {
+        enum key key;
+        bool is_there;
+    } keys[MORE_KEYS_MAX] = {
+        {KEY_OVERRIDE, is_vers && needs_override(&m->params)},
+        {KEY_NONCE, is_vers && m->nonce != 0},
+        {KEY_READY, is_vers && m->unready},
+        {KEY_LEFT, is_vers && m->left},
+        {KEY_HEIR, (is_vers || of_lease) && !name_is_none(m->heir)},
+        {KEY_FOLLOWS, is_vers && !name_is_none(m->follows)},
+        {KEY_PREFER, is_vers && m->wish.prefer > 0},
+        {KEY_NEVER, is_vers && m->wish.never},
+        {KEY_PREEMPT, is_vers && m->wish.preempt},
+        {KEY_WISHES, is_view && m->members.wishes != NULL},
+        {KEY_WAITS, is_view && m->members.waits != NULL},
+        {KEY_SHARED, is_view && m->shared},
+        {KEY_TURN, is_view && m->turn > 0},
+        {KEY_STEADY, is_vers ? m->resigns : is_view && m->steady > 0},
+        {KEY_AWAY, is_vers ? m->away_s > 0 : is_view && m->members.away_s != NULL},
+        {KEY_RULES, (is_vers || is_view) && m->rules > 0},
+        {KEY_USED, is_vers && m->use != USE_GROUP},
+#if CORE_HAS_LEASE
+        {KEY_EPOCH, !of_lease && m->epoch > 0},
+        {KEY_FOR, m->type == MESSAGE_RELEASE && m->lease.for_ms > 0},
+        {KEY_DEPUTY, of_lease && !name_is_none(m->lease.deputy)},
+        {KEY_FORCED, of_lease && m->lease.forced},
+        {KEY_LATE, of_lease && m->lease.confirm},
+        {KEY_HEARD, of_lease && m->lease.heard > 0},
+        {KEY_OFFER, of_lease && m->lease.offer},
+#endif
+    };
+    for (int i = 0; i < MORE_KEYS_MAX; i++) {
+        if (keys[i].is_there) {
+            *more++ = keys[i].key;
+        }
+    }
+    *more = KEY_COUNT;
+}
+
+static size_t count_keys(const enum key *keys)
+{
+    size_t count = 0;
+    while (keys[count] != KEY_COUNT) {
+        count++;
+    }
+    return count;
+}
+
+static void write_members(struct writer *w, const enum key *keys, const struct message *m)
+{
+    for (; *keys != KEY_COUNT; keys++) {
+        write_member(w, *keys, m);
+    }
+}
+
+size_t codec_encode(const struct message *m, uint8_t *buffer, size_t size)
+{
+    struct writer w = {buffer, buffer + size, false};
+    const enum key *keys = schema_required_keys[m->type];
+    enum key more[MORE_KEYS_MAX + 1] = {KEY_COUNT};
+    if (m->type == MESSAGE_VERS || m->type == MESSAGE_VIEW || message_is_lease_type(m->type)) {
+        find_more_keys(m, more);
+    }
+    size_t count = count_keys(keys) + count_keys(more) + 1;
+    advance(&w, cbor_encode_map_start(count, w.at, room(&w)));
+    write_members(&w, keys, m);
+    write_members(&w, more, m);
+    write_member(&w, KEY_TYPE, m);
+    return w.full ? 0 : (size_t)(w.at - buffer);
+}

@@ -1,0 +1,79 @@
+// SPDX-License-Identifier: MIT
+// The keys and types of messages on the wire (M1), shared by the decoder and the encoder.
+#ifndef WIRE_SCHEMA_H
+#define WIRE_SCHEMA_H
+
+#include "core/base/message.h"
+
+enum key {
+    KEY_TYPE,
+    KEY_NODE,
+    KEY_VALUE,
+    KEY_HISTORY,
+    KEY_VERSION,
+    KEY_CYCLE,
+    KEY_GAP,
+    KEY_NODES,
+    KEY_SPLITS,
+    KEY_N_HOSTS,
+    KEY_FORCE_IN,
+    KEY_OVERRIDE,
+    KEY_NONCE,
+    KEY_READY,
+    KEY_LEFT,
+    KEY_HEIR,
+    KEY_FOLLOWS,
+    KEY_PREFER,
+    KEY_NEVER,
+    KEY_PREEMPT,
+    KEY_AWAY,
+    KEY_RULES,
+    KEY_USED,
+    KEY_VIEW,
+    KEY_SETTLED,
+    KEY_MEMBERS,
+    KEY_WISHES,
+    KEY_WAITS,
+    KEY_SHARED,
+    KEY_TURN,
+    KEY_STEADY,
+    KEY_DATA,
+    KEY_EPOCH,
+    KEY_SEQ,
+    KEY_FOR,
+    KEY_DEPUTY,
+    KEY_FORCED,
+    KEY_LATE,
+    KEY_HEARD,
+    KEY_OFFER,
+    KEY_COUNT
+};
+
+// The types and keys that this build knows. Those of the lease come last in their enums.
+enum {
+    TYPES = CORE_HAS_LEASE ? MESSAGE_WAIT + 1 : MESSAGE_CLAIM,
+    KEYS_NAMED = CORE_HAS_LEASE ? KEY_COUNT : KEY_EPOCH,
+};
+
+// J1: the version of the probe for Python nodes, older than any real parameter set.
+enum { VERSION_ASKS = -1 };
+
+extern const struct name schema_key_names[KEYS_NAMED];
+extern const struct name schema_type_names[TYPES];
+// The required keys of each type, in the order in which they are written before `t`. KEY_COUNT ends
+// each list.
+extern const enum key *const schema_required_keys[TYPES];
+
+// Returns the length of `numbers` without trailing zeros; 0 for NULL.
+static inline size_t count_numbers(const uint32_t *numbers, size_t count)
+{
+    if (numbers == NULL) {
+        return 0;
+    }
+    while (count > 0 && numbers[count - 1] == 0) {
+        count--;
+    }
+    return count;
+}
+
+#endif
