@@ -170,6 +170,14 @@ static enum drop read_whole(struct reader *r, int64_t low, int64_t high, int64_t
     return DROP_NONE;
 }
 
+static enum drop read_uint32(struct reader *r, uint32_t low, uint32_t high, uint32_t *number)
+{
+    int64_t whole = 0;
+    enum drop drop = read_whole(r, low, high, &whole);
+    *number = (uint32_t)whole;
+    return drop;
+}
+
 static enum drop read_small(struct reader *r, int32_t *small)
 {
     int64_t whole = 0;
@@ -279,11 +287,6 @@ static enum drop read_force_in(struct reader *r, bool *truth)
     return read_bool(r, truth);
 }
 
-static enum drop read_view(struct reader *r, int64_t *view)
-{
-    return read_whole(r, 1, VIEW_MAX, view);
-}
-
 // Size of the hash set that detects duplicate member names; the set is at most half full.
 enum { NAMES_MET = 2 * MEMBERS_MAX };
 
@@ -341,9 +344,7 @@ static enum drop read_numbers(struct reader *r, uint32_t most, size_t most_count
     enum drop drop = read_count_of(r, most_count, &count);
     memset(room, 0, most_count * sizeof *room);
     for (size_t i = 0; i < count && drop == DROP_NONE; i++) {
-        int64_t number = 0;
-        drop = read_whole(r, 0, most, &number);
-        room[i] = (uint32_t)number;
+        drop = read_uint32(r, 0, most, &room[i]);
     }
     *numbers = room;
     return drop;
@@ -371,14 +372,6 @@ static enum drop read_data(struct reader *r, struct message *m)
     return drop;
 }
 
-static enum drop read_place(struct reader *r, uint32_t *place)
-{
-    int64_t whole = 0;
-    enum drop drop = read_whole(r, 1, MEMBERS_MAX, &whole);
-    *place = (uint32_t)whole;
-    return drop;
-}
-
 // Reads a key of the view channel. In the main channel (`room` is NULL) these keys are skipped as
 // unknown, except `steady`.
 static enum drop read_beside(struct reader *r, enum key key, struct members_buffer *room,
@@ -388,13 +381,13 @@ static enum drop read_beside(struct reader *r, enum key key, struct members_buff
         return key == KEY_STEADY ? read_denial(r, &m->resigns) : skip_item(r, 1);
     }
     if (key == KEY_VIEW) {
-        return read_view(r, &m->view);
+        return read_whole(r, 1, VIEW_MAX, &m->view);
     }
     if (key == KEY_SETTLED || key == KEY_SHARED) {
         return read_bool(r, key == KEY_SETTLED ? &m->settled : &m->shared);
     }
     if (key == KEY_TURN || key == KEY_STEADY) {
-        return read_place(r, key == KEY_TURN ? &m->turn : &m->steady);
+        return read_uint32(r, 1, MEMBERS_MAX, key == KEY_TURN ? &m->turn : &m->steady);
     }
     if (key == KEY_DATA) {
         return read_data(r, m);
@@ -408,22 +401,6 @@ static enum drop read_prefer(struct reader *r, uint8_t *prefer)
     int64_t whole = 0;
     enum drop drop = read_whole(r, 0, PREFER_MAX, &whole);
     *prefer = (uint8_t)whole;
-    return drop;
-}
-
-static enum drop read_away(struct reader *r, uint32_t *away_s)
-{
-    int64_t whole = 0;
-    enum drop drop = read_whole(r, 0, AWAY_MAX_S, &whole);
-    *away_s = (uint32_t)whole;
-    return drop;
-}
-
-static enum drop read_rules(struct reader *r, uint32_t *rules)
-{
-    int64_t whole = 0;
-    enum drop drop = read_whole(r, 0, RULES_MAX, &whole);
-    *rules = (uint32_t)whole;
     return drop;
 }
 
@@ -449,10 +426,7 @@ static enum drop read_of_lease(struct reader *r, enum key key, bool is_beside, s
         return read_whole(r, key == KEY_EPOCH ? 0 : 1, EPOCH_MAX, to);
     }
     if (key == KEY_FOR) {
-        int64_t for_ms = 0;
-        enum drop drop = read_whole(r, 1, LEASE_MAX_MS, &for_ms);
-        lease->for_ms = (uint32_t)for_ms;
-        return drop;
+        return read_uint32(r, 1, LEASE_MAX_MS, &lease->for_ms);
     }
     if (key == KEY_DEPUTY) {
         return read_name(r, &lease->deputy);
@@ -508,9 +482,10 @@ static enum drop read_member(struct reader *r, enum key key, struct members_buff
     case KEY_PREEMPT:
         return read_bool(r, &m->wish.preempt);
     case KEY_AWAY:
-        return room == NULL ? read_away(r, &m->away_s) : read_beside(r, key, room, m);
+        return room == NULL ? read_uint32(r, 0, AWAY_MAX_S, &m->away_s)
+                            : read_beside(r, key, room, m);
     case KEY_RULES:
-        return read_rules(r, &m->rules);
+        return read_uint32(r, 0, RULES_MAX, &m->rules);
     case KEY_USED:
         return read_used(r, &m->use);
     case KEY_VIEW:
@@ -630,22 +605,8 @@ static enum drop decode(const uint8_t *bytes, size_t len, struct members_buffer 
         return DROP_TOO_LONG;
     }
     message->node = NAME_NONE;
-    message->nonce = 0;
-    message->unready = message->asks = message->left = message->resigns = false;
-    message->heir = message->follows = NAME_NONE;
-    message->wish = (struct preference){0};
-    message->away_s = message->rules = 0;
-    message->use = USE_GROUP;
-    message->shared = false;
-    message->turn = message->steady = 0;
-    message->value = VALUE_NULL;
-    message->history.count = 0;
-    message->members = (struct members){0};
     message->data_len = 0;
-#if CORE_HAS_LEASE
-    message->epoch = 0;
-    message->lease = (struct lease_fields){0};
-#endif
+    message_clear(message);
     enum drop drop = read_map(&r, room, message, &seen);
     if (drop != DROP_NONE) {
         return drop;

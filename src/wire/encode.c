@@ -74,19 +74,11 @@ static void write_value(struct writer *w, struct value value)
     }
 }
 
-static void write_history(struct writer *w, const struct history *history)
+static void write_names(struct writer *w, const struct name *names, size_t count)
 {
-    advance(w, cbor_encode_array_start(history->count, w->at, room(w)));
-    for (size_t i = 0; i < history->count; i++) {
-        write_text(w, history->names[i]);
-    }
-}
-
-static void write_members_of(struct writer *w, const struct members *members)
-{
-    advance(w, cbor_encode_array_start(members->count, w->at, room(w)));
-    for (size_t i = 0; i < members->count; i++) {
-        write_text(w, members->names[i]);
+    advance(w, cbor_encode_array_start(count, w->at, room(w)));
+    for (size_t i = 0; i < count; i++) {
+        write_text(w, names[i]);
     }
 }
 
@@ -112,7 +104,7 @@ static void write_of_view(struct writer *w, enum key key, const struct message *
     } else if (key == KEY_SETTLED) {
         write_bool(w, m->settled);
     } else if (key == KEY_MEMBERS) {
-        write_members_of(w, members);
+        write_names(w, members->names, members->count);
     } else if (key == KEY_WISHES) {
         write_numbers(w, members->wishes, members->count);
     } else if (key == KEY_WAITS) {
@@ -187,7 +179,7 @@ static void write_member(struct writer *w, enum key key, const struct message *m
         write_value(w, m->value);
         break;
     case KEY_HISTORY:
-        write_history(w, &m->history);
+        write_names(w, m->history.names, m->history.count);
         break;
     case KEY_VERSION:
         write_int(w, m->asks ? VERSION_ASKS : m->params.version);

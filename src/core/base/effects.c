@@ -20,20 +20,7 @@ struct message *emit_send(const struct engine *e, struct effects *fx, enum messa
     struct message *m = &emit(fx, EFFECT_SEND)->send;
     m->type = type;
     m->node = nodes_name(&e->nodes, SELF);
-    m->nonce = 0;
-    m->unready = m->asks = m->left = m->resigns = m->shared = false;
-    m->turn = m->steady = 0;
-#if CORE_HAS_LEASE
-    m->epoch = 0;
-    m->lease = (struct lease_fields){0};
-#endif
-    m->heir = m->follows = NAME_NONE;
-    m->wish = (struct preference){0};
-    m->away_s = m->rules = 0;
-    m->use = USE_GROUP;
-    m->value = VALUE_NULL;
-    m->history.count = 0;
-    m->members = (struct members){0};
+    message_clear(m);
     return m;
 }
 

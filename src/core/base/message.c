@@ -1,6 +1,25 @@
 // SPDX-License-Identifier: MIT
 #include "message.h"
 
+void message_clear(struct message *m)
+{
+    m->nonce = 0;
+    m->unready = m->asks = m->left = m->resigns = m->shared = false;
+    m->turn = m->steady = 0;
+#if CORE_HAS_LEASE
+    m->epoch = 0;
+    m->lease = (struct lease_fields){0};
+#endif
+    m->heir = m->follows = NAME_NONE;
+    m->wish = (struct preference){0};
+    m->away_s = m->rules = 0;
+    m->use = USE_GROUP;
+    m->value = VALUE_NULL;
+    m->history.count = 0;
+    m->members = (struct members){0};
+}
+
+// These texts are keys in the HTTP API and appear in records, so they must not change.
 const char *drop_text(enum drop reason)
 {
     switch (reason) {

@@ -143,6 +143,9 @@ struct message {
 #endif
 };
 
+// Resets the optional fields. Cheaper than zeroing the message, which contains the history array.
+void message_clear(struct message *m);
+
 // M2: why a packet was dropped.
 enum drop {
     DROP_NONE,
