@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
 #include "fake_agent.h"
-#include "transports/common/thread.h"
+#include "os/thread.h"
 
 #include <arpa/inet.h>
 #include <check.h>
@@ -51,9 +51,9 @@ static void say(struct peer *peer, const void *bytes, size_t len)
     ck_assert_ptr_nonnull(write);
     uv_buf_t buffer = uv_buf_init((char *)(write + 1), (unsigned)len);
     memcpy(buffer.base, bytes, len);
-    bool is_held = thread_hold_sigpipe(); // the library may have closed the connection
+    bool is_held = thread_block_sigpipe(); // the library may have closed the connection
     int error = uv_write(write, (uv_stream_t *)&peer->tcp, &buffer, 1, on_written);
-    thread_let_go_sigpipe(is_held);
+    thread_unblock_sigpipe(is_held);
     if (error != 0) {
         free(write);
     }

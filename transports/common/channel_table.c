@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 #include "channel_table.h"
+#include "util/hash.h"
 
-#include <stdint.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -27,14 +27,9 @@ void channel_list_free(struct channel_entry **first)
 
 enum { ROOM_FIRST = 8 };
 
-// Returns the bucket for a name, by 32-bit FNV-1a.
 static struct channel_entry **list_of(const struct channel_table *index, const char *name)
 {
-    uint32_t hash = 2166136261;
-    for (; *name != '\0'; name++) {
-        hash = (hash ^ (unsigned char)*name) * 16777619;
-    }
-    return &index->buckets[hash % index->capacity];
+    return &index->buckets[fnv1a32_text(name) % index->capacity];
 }
 
 static void put(const struct channel_table *index, struct channel_entry *group)

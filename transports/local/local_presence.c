@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: MIT
 #include "local_presence.h"
+#include "util/hex.h"
 
 #include <dirent.h>
 #include <errno.h>
@@ -36,7 +37,7 @@ struct sockaddr_un local_member_address(const char *dir, const char *dot, const 
 
 bool local_is_member_file(const char *file)
 {
-    return strlen(file) == MEMBER_DIGITS && strspn(file, "0123456789abcdef") == MEMBER_DIGITS;
+    return strlen(file) == MEMBER_DIGITS && strspn(file, HEX_DIGITS) == MEMBER_DIGITS;
 }
 
 static void about_path(const struct local_presence *m, const char *dot, const char *member,

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: MIT
 #include "connection.h"
 #include "asyncactor/actor.h"
+#include "os/clock.h"
 #include "publish.h"
-#include "transports/common/clock.h"
 #include "words.h"
 
 #include <stdio.h>
@@ -23,7 +23,7 @@ void mqtt_connection_set_state(struct actor_transport *transport, enum state sta
 
 void mqtt_connection_start(struct actor_transport *transport)
 {
-    mqtt_negotiation_begin(&transport->negotiation, clock_now_ns());
+    mqtt_negotiation_begin(&transport->negotiation, clock_boottime_ns());
     transport->generation =
         mqtt_worker_connect(transport->worker, &transport->negotiation.connect_params);
     if (transport->generation == 0) {
@@ -134,7 +134,7 @@ void mqtt_connection_accepted(struct actor_transport *transport, const struct mq
         mqtt_connection_start(transport);
         return;
     }
-    mqtt_negotiation_accepted(&transport->negotiation, clock_now_ns() - item->sent_ns, found,
+    mqtt_negotiation_accepted(&transport->negotiation, clock_boottime_ns() - item->sent_ns, found,
                               sizeof found);
     if (found[0] != '\0') {
         host_log(&transport->config, ACTOR_LOG_NOTICE, "%s", found);
@@ -149,7 +149,7 @@ void mqtt_connection_failed(struct actor_transport *transport, const struct mqtt
     char reason[HOST_REASON_MAX];
     bool was_reached = item->code > 0 || item->unanswered;
     int refusal = item->code > 0 ? item->code : 0;
-    bool took_long = clock_now_ns() - item->sent_ns > 2 * SECOND_NS;
+    bool took_long = clock_boottime_ns() - item->sent_ns > 2 * NS_PER_S;
     const char *next =
         was_reached ? mqtt_negotiation_refused(&transport->negotiation, refusal) : NULL;
     if (!was_reached) {
@@ -165,7 +165,7 @@ void mqtt_connection_failed(struct actor_transport *transport, const struct mqtt
         mqtt_connection_retry_later(transport, next != NULL ? RETRY_FIRST_MS : RETRY_REFUSED_MS,
                                     reason);
     } else {
-        mqtt_connection_retry_later(transport, retry_take_ms(&transport->retry), item->text);
+        mqtt_connection_retry_later(transport, backoff_take_ms(&transport->retry), item->text);
     }
 }
 
@@ -188,15 +188,16 @@ static uint64_t delay_after_loss(struct actor_transport *transport, int code)
     bool was_good =
         lasted_ms >= STABLE_CONNECTION_MS && lasted_ms >= 2 * transport->flap_backoff.next_ms;
     if (was_good || code == MQTT_NOT_READ) {
-        retry_reset(&transport->retry);
-        retry_reset(&transport->flap_backoff);
+        backoff_reset(&transport->retry);
+        backoff_reset(&transport->flap_backoff);
         transport->flap_count = 0;
-        return retry_take_ms(&transport->retry);
+        return backoff_take_ms(&transport->retry);
     }
     if (++transport->flap_count == FLAP_WARN_COUNT) {
         warn_of_throws(transport, code);
     }
-    return retry_take_ms(transport->flap_count == 1 ? &transport->retry : &transport->flap_backoff);
+    return backoff_take_ms(transport->flap_count == 1 ? &transport->retry
+                                                      : &transport->flap_backoff);
 }
 
 void mqtt_connection_lost(struct actor_transport *transport, const struct mqtt_item *item)
@@ -223,7 +224,7 @@ static void on_timer(uv_timer_t *timer)
         mqtt_connection_start(transport);
         break;
     case SUBSCRIBING:
-        mqtt_connection_retry_later(transport, retry_take_ms(&transport->retry), UNCONFIRMED);
+        mqtt_connection_retry_later(transport, backoff_take_ms(&transport->retry), UNCONFIRMED);
         break;
     case SEND_ONLY:
         subscribe_all(transport);

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: MIT
 #include "echo_check.h"
 #include "connection.h"
+#include "os/clock.h"
 #include "publish.h"
-#include "transports/common/clock.h"
 
 #include <errno.h>
 #include <stdio.h>
@@ -28,7 +28,7 @@ int mqtt_echo_check_publish(struct actor_transport *transport, struct topic *top
     if (!mqtt_publish_fits(transport, topic->text, len, 0)) {
         return -EMSGSIZE;
     }
-    if (!mqtt_echoes_expect(&topic->echoes, bytes, len, clock_now_ns())) {
+    if (!mqtt_echoes_expect(&topic->echoes, bytes, len, clock_boottime_ns())) {
         return -ENOMEM;
     }
     topic->is_last_qos0 = publish_options.is_qos0;
@@ -105,7 +105,7 @@ static void greet_unheard(struct actor_transport *transport)
 static void greet_again(struct actor_transport *transport)
 {
     struct topic *topic;
-    transport->reprobed_ns = clock_now_ns();
+    transport->reprobed_ns = clock_boottime_ns();
     CHANNEL_LIST_EACH(topic, transport->groups)
     {
         greet(transport, topic);
@@ -136,7 +136,7 @@ static bool is_subscribing(const struct actor_transport *transport, bool for_lon
     if (!any || !for_long) {
         return any;
     }
-    int64_t due_ns = clock_now_ns() - SUBSCRIBE_MS * INT64_C(1000000);
+    int64_t due_ns = clock_boottime_ns() - SUBSCRIBE_MS * NS_PER_MS;
     const struct topic *topic;
     CHANNEL_LIST_EACH(topic, transport->groups)
     {
@@ -152,7 +152,7 @@ static bool is_subscribing(const struct actor_transport *transport, bool for_lon
 // a probe would add to its load.
 static const struct topic *find_deaf(const struct actor_transport *transport, int64_t due_ns)
 {
-    int64_t long_due_ns = due_ns - SUBSCRIBE_MS * INT64_C(1000000);
+    int64_t long_due_ns = due_ns - SUBSCRIBE_MS * NS_PER_MS;
     const struct topic *topic;
     CHANNEL_LIST_EACH(topic, transport->groups)
     {
@@ -173,7 +173,7 @@ static void on_echo_due(uv_timer_t *timer)
     if (!mqtt_is_connected(transport)) {
         return;
     }
-    int64_t due_ns = clock_now_ns() - ECHO_MS * INT64_C(1000000);
+    int64_t due_ns = clock_boottime_ns() - ECHO_MS * NS_PER_MS;
     greet_behind_missing(transport, due_ns);
     const struct topic *deaf = find_deaf(transport, due_ns);
     int64_t reprobed_ns = transport->reprobed_ns;
@@ -184,7 +184,7 @@ static void on_echo_due(uv_timer_t *timer)
         return;
     }
     if (is_subscribing(transport, true)) {
-        mqtt_connection_retry_later(transport, retry_take_ms(&transport->flap_backoff),
+        mqtt_connection_retry_later(transport, backoff_take_ms(&transport->flap_backoff),
                                     UNCONFIRMED);
         return;
     }

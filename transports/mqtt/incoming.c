@@ -3,6 +3,7 @@
 #include "asyncactor/actor.h"
 #include "connection.h"
 #include "echo_check.h"
+#include "os/clock.h"
 #include "publish.h"
 #include "words.h"
 
@@ -53,7 +54,7 @@ static void on_published(struct actor_transport *transport, const struct mqtt_it
              mqtt_reason_name(item->code));
     if (topic != NULL) {
         mqtt_connection_retry_later(transport, is_news ? RETRY_FIRST_MS : RETRY_REFUSED_MS, reason);
-    } else if (complaint_is_due(&transport->refused)) {
+    } else if (ratelimit_allow(&transport->refused, clock_boottime_ns())) {
         host_log(&transport->config, ACTOR_LOG_WARNING, "%s: %" PRIu64 " refused so far", reason,
                  transport->refused.count);
     }
@@ -96,7 +97,7 @@ static void on_message(struct actor_transport *transport, const struct mqtt_item
     }
     if (!item->retain) {
         on_packet(transport, topic, item);
-    } else if (complaint_is_due(&transport->retained)) {
+    } else if (ratelimit_allow(&transport->retained, clock_boottime_ns())) {
         host_log(&transport->config, ACTOR_LOG_WARNING,
                  "a retained message on %s is no packet of a group -> ignored: %" PRIu64 " so far",
                  item->text, transport->retained.count);
@@ -130,7 +131,7 @@ static void on_unanswered(struct actor_transport *transport, const struct mqtt_i
 {
     if (mqtt_is_noop_topic(item->text)) {
         mqtt_publish_next_noop_type(transport);
-    } else if (complaint_is_due(&transport->unanswered)) {
+    } else if (ratelimit_allow(&transport->unanswered, clock_boottime_ns())) {
         host_log(&transport->config, ACTOR_LOG_WARNING,
                  "the broker has not answered what was asked for %s: %" PRIu64 " so far",
                  item->text, transport->unanswered.count);

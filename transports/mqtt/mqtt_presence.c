@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: MIT
 #include "mqtt_presence.h"
 #include "negotiation.h"
+#include "os/backoff.h"
+#include "os/clock.h"
 #include "transports/common/channel_table.h"
-#include "transports/common/clock.h"
 #include "transports/common/host.h"
-#include "transports/common/retry.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -243,7 +243,7 @@ static void on_doubt(uv_timer_t *timer)
         ask(p);
     } else {
         p->stage = PROVING;
-        p->prove_ns = clock_now_ns();
+        p->prove_ns = clock_boottime_ns();
         p->prove(p->context);
     }
 }
@@ -264,7 +264,7 @@ void mqtt_presence_acked(struct mqtt_presence *p, int64_t sent_ns)
     if (p->stage != PROVING || sent_ns < p->prove_ns) {
         return;
     }
-    if (LIST_EMPTY(&p->doubts) || clock_now_ns() - p->prove_ns < PROMPT_MS * INT64_C(1000000)) {
+    if (LIST_EMPTY(&p->doubts) || clock_boottime_ns() - p->prove_ns < PROMPT_MS * NS_PER_MS) {
         ask_after(p, 0); // schedule the next batch, if any
         give_verdict(p);
     } else {

@@ -5,11 +5,11 @@
 
 #include "echo.h"
 #include "mqtt_presence.h"
+#include "os/backoff.h"
+#include "os/ratelimit.h"
 #include "paho_worker.h"
 #include "transports/common/channel_table.h"
-#include "transports/common/complaint.h"
 #include "transports/common/host.h"
-#include "transports/common/retry.h"
 
 #include <uv.h>
 
@@ -27,7 +27,6 @@ enum {
     CLIENT_ID_MAX = 128,
 };
 
-#define SECOND_NS INT64_C(1000000000)
 #define UNCONFIRMED "the broker does not confirm subscriptions"
 
 // No-op requests that the broker acknowledges; Paho has no call that sends a PINGREQ. For each
@@ -75,20 +74,20 @@ struct actor_transport {
     enum noop_type proof;      // no-op request type used on this connection
     int64_t noop_sent_ns;      // when the last no-op request was sent for the host
     bool wants_ack;            // an acknowledgement was requested in this loop iteration
-    struct retry retry;
-    struct retry flap_backoff; // backoff after short-lived connections
-    int flap_count;            // short-lived connections in a row
-    uint64_t connected_ms;     // loop clock
-    char broker_address[64];   // numeric; "" before the first connection
-    int64_t confirmed_ns;      // send time of the newest acknowledged request
-    int64_t reprobed_ns;       // when probes were resent because of a missing echo, or 0
+    struct backoff retry;
+    struct backoff flap_backoff; // backoff after short-lived connections
+    int flap_count;              // short-lived connections in a row
+    uint64_t connected_ms;       // loop clock
+    char broker_address[64];     // numeric; "" before the first connection
+    int64_t confirmed_ns;        // send time of the newest acknowledged request
+    int64_t reprobed_ns;         // when probes were resent because of a missing echo, or 0
     struct host_status reported;
     struct channel_entry *groups;
     struct channel_table topics;   // `groups`, indexed by name
     unsigned unverified_count;     // topics whose reception is not yet verified
     struct mqtt_echo_list missing; // packets whose echo is outstanding
     struct mqtt_presence *presence;
-    struct complaint unsent, retained, refused, unanswered, too_large;
+    struct ratelimit unsent, retained, refused, unanswered, too_large;
     char client_id[CLIENT_ID_MAX];
 };
 

@@ -1,14 +1,15 @@
 // SPDX-License-Identifier: MIT
 #include "negotiation.h"
+#include "util/time_units.h"
 
 #include <MQTTReasonCodes.h>
 #include <stdio.h>
 
 // The first reconnect after this interval requests all features again, to detect a broker upgrade.
-#define ASK_AGAIN_NS (600 * INT64_C(1000000000))
+#define ASK_AGAIN_NS (600 * NS_PER_S)
 // A broker that responds more slowly is overloaded, so its earlier silence says little about the
 // versions that it supports.
-#define LATE_NS INT64_C(1000000000)
+#define LATE_NS NS_PER_S
 
 enum {
     PATIENCE_FIRST_S = 3, // Paho checks every 3 s

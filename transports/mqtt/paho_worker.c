@@ -6,9 +6,9 @@
 // calling Paho, because the callbacks take it. A request moves from `requests` to `in_flight` to
 // `news` and returns to the loop with its result, so reporting a result never allocates.
 #include "paho_worker.h"
+#include "os/thread.h"
+#include "os/timer.h"
 #include "paho.h"
-#include "transports/common/clock.h"
-#include "transports/common/thread.h"
 
 #include <errno.h>
 #include <limits.h>
@@ -16,7 +16,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/timerfd.h>
 #include <time.h>
 #include <uv.h>
 
@@ -31,19 +30,19 @@ enum {
 };
 
 // Request timeout. A request that times out releases its slot in the window.
-#define ANSWER_NS (10 * INT64_C(1000000000))
+#define ANSWER_NS (10 * NS_PER_S)
 // Shorter timeout for a request that a later request has overtaken.
-#define PASSED_OVER_NS INT64_C(1000000000)
+#define PASSED_OVER_NS NS_PER_S
 // Grace period before the loop is considered hung, in case the whole process was stopped.
-#define MOMENT_NS INT64_C(500000000)
+#define MOMENT_NS (500 * NS_PER_MS)
 // Delay for batching events.
-#define GATHER_NS 3000000
+#define GATHER_NS (3 * NS_PER_MS)
 // Paho's sender is woken this long after the last request, and then at doubling intervals while
 // a request is unanswered (see mqtt_paho_wake_sender()).
-#define WAKE_FIRST_NS INT64_C(5000000)
-#define WAKE_LAST_NS INT64_C(500000000)
+#define WAKE_FIRST_NS (5 * NS_PER_MS)
+#define WAKE_LAST_NS (500 * NS_PER_MS)
 // Time limit for withdrawing this node's presence when the loop hangs.
-#define PARTING_NS INT64_C(1000000000)
+#define PARTING_NS NS_PER_S
 
 enum phase {
     IDLE,
@@ -89,14 +88,6 @@ struct mqtt_worker {
     bool ended;
     bool abandoned;
 };
-
-// Reads the clock that the condition variable `changed` uses.
-static int64_t monotonic_ns(void)
-{
-    struct timespec now;
-    clock_gettime(CLOCK_MONOTONIC, &now);
-    return now.tv_sec * INT64_C(1000000000) + now.tv_nsec;
-}
 
 // --- Items and queues; the caller holds the lock -------------------------------------------------
 
@@ -145,13 +136,12 @@ static struct mqtt_item *remove_oldest(struct mqtt_items *items, enum mqtt_item_
 static bool is_loop_late(const struct mqtt_worker *worker)
 {
     return worker->phase == CONNECTED && worker->news_since_ns != 0 &&
-           monotonic_ns() - worker->news_since_ns > worker->patience_ns;
+           clock_monotonic_ns() - worker->news_since_ns > worker->patience_ns;
 }
 
 static void wake_loop(const struct mqtt_worker *worker)
 {
-    const struct itimerspec soon = {.it_value.tv_nsec = GATHER_NS};
-    if (worker->batch_fd < 0 || timerfd_settime(worker->batch_fd, 0, &soon, NULL) != 0) {
+    if (worker->batch_fd < 0 || !timer_set_after(worker->batch_fd, GATHER_NS)) {
         uv_async_send(worker->wake);
     }
 }
@@ -163,7 +153,7 @@ static void post(struct mqtt_worker *worker, struct mqtt_item *item)
     bool is_first = worker->news_since_ns == 0;
     TAILQ_INSERT_TAIL(&worker->news, item, entry);
     if (is_first) {
-        worker->news_since_ns = monotonic_ns();
+        worker->news_since_ns = clock_monotonic_ns();
     } else if (is_loop_late(worker)) {
         pthread_cond_signal(&worker->changed);
     }
@@ -300,7 +290,7 @@ static void give_up(struct mqtt_worker *worker, struct mqtt_item *item)
 
 static bool is_overdue(const struct mqtt_worker *worker, const struct mqtt_item *item)
 {
-    int64_t waits_ns = clock_now_ns() - item->sent_ns;
+    int64_t waits_ns = clock_boottime_ns() - item->sent_ns;
     return waits_ns > (item->sent_ns < worker->answered_ns ? PASSED_OVER_NS : ANSWER_NS);
 }
 
@@ -379,7 +369,7 @@ static void run(struct mqtt_worker *worker, struct mqtt_item *item)
     mqtt_paho_submit(&worker->paho, item);
     pthread_mutex_lock(&worker->lock);
     worker->wake_interval_ns = WAKE_FIRST_NS;
-    worker->wake_ns = monotonic_ns() + WAKE_FIRST_NS;
+    worker->wake_ns = clock_monotonic_ns() + WAKE_FIRST_NS;
 }
 
 static bool may_sender_sleep(const struct mqtt_worker *worker)
@@ -390,8 +380,9 @@ static bool may_sender_sleep(const struct mqtt_worker *worker)
 static void wake_sender(struct mqtt_worker *worker)
 {
     worker->wake_interval_ns *= 2;
-    worker->wake_ns =
-        worker->wake_interval_ns < WAKE_LAST_NS ? monotonic_ns() + worker->wake_interval_ns : 0;
+    worker->wake_ns = worker->wake_interval_ns < WAKE_LAST_NS
+                          ? clock_monotonic_ns() + worker->wake_interval_ns
+                          : 0;
     pthread_mutex_unlock(&worker->lock);
     mqtt_paho_wake_sender();
     pthread_mutex_lock(&worker->lock);
@@ -420,13 +411,12 @@ static bool is_over(const struct mqtt_worker *worker)
 {
     bool busy =
         worker->phase == CONNECTED && (worker->unconfirmed > 0 || !TAILQ_EMPTY(&worker->requests));
-    return worker->end_by_ns != 0 && !(busy && monotonic_ns() < worker->end_by_ns);
+    return worker->end_by_ns != 0 && !(busy && clock_monotonic_ns() < worker->end_by_ns);
 }
 
-static void wait_until(struct mqtt_worker *worker, int64_t monotonic_ns)
+static void wait_until(struct mqtt_worker *worker, int64_t until_ns)
 {
-    const struct timespec until = {.tv_sec = (time_t)(monotonic_ns / 1000000000),
-                                   .tv_nsec = (long)(monotonic_ns % 1000000000)};
+    const struct timespec until = clock_timespec(until_ns);
     pthread_cond_timedwait(&worker->changed, &worker->lock, &until);
 }
 
@@ -438,7 +428,7 @@ static void wait_for_change(struct mqtt_worker *worker)
     } else if (worker->end_by_ns != 0) {
         wait_until(worker, worker->end_by_ns);
     } else if (!TAILQ_EMPTY(&worker->requests)) { // the window is full: poll for timeouts
-        wait_until(worker, monotonic_ns() + PASSED_OVER_NS);
+        wait_until(worker, clock_monotonic_ns() + PASSED_OVER_NS);
     } else {
         pthread_cond_wait(&worker->changed, &worker->lock);
     }
@@ -447,9 +437,9 @@ static void wait_for_change(struct mqtt_worker *worker)
 // Waits out the grace period. Returns true if the loop has resumed or shutdown was requested.
 static bool comes_after_all(struct mqtt_worker *worker)
 {
-    int64_t until_ns = monotonic_ns() + MOMENT_NS;
+    int64_t until_ns = clock_monotonic_ns() + MOMENT_NS;
     worker->is_loop_doubted = true;
-    while (is_loop_late(worker) && worker->end_by_ns == 0 && monotonic_ns() < until_ns) {
+    while (is_loop_late(worker) && worker->end_by_ns == 0 && clock_monotonic_ns() < until_ns) {
         wait_until(worker, until_ns);
     }
     worker->is_loop_doubted = false;
@@ -460,7 +450,7 @@ static bool comes_after_all(struct mqtt_worker *worker)
 // forever. A clean disconnect discards the will, so the presence is cleared explicitly first.
 static void part(struct mqtt_worker *worker)
 {
-    int64_t until_ns = monotonic_ns() + PARTING_NS;
+    int64_t until_ns = clock_monotonic_ns() + PARTING_NS;
     struct mqtt_item *item = item_new(MQTT_PUBLISH, worker->broker.will, NULL, 0);
     worker->phase = PARTING;
     if (item != NULL) {
@@ -468,7 +458,7 @@ static void part(struct mqtt_worker *worker)
         item->retain = worker->limits.retains;
         run(worker, item);
     }
-    while (worker->unconfirmed > 0 && worker->end_by_ns == 0 && monotonic_ns() < until_ns) {
+    while (worker->unconfirmed > 0 && worker->end_by_ns == 0 && clock_monotonic_ns() < until_ns) {
         wait_until(worker, until_ns);
     }
     lose(worker, MQTT_NOT_READ);
@@ -517,7 +507,7 @@ static void *work(void *context)
             part(worker);
         } else if ((item = next_request(worker)) != NULL) {
             (item->type == MQTT_CONNECT ? run_connect : run)(worker, item);
-        } else if (may_sender_sleep(worker) && monotonic_ns() >= worker->wake_ns) {
+        } else if (may_sender_sleep(worker) && clock_monotonic_ns() >= worker->wake_ns) {
             wake_sender(worker);
         } else if (worker->phase != BROKEN) {
             wait_for_change(worker);
@@ -623,7 +613,7 @@ unsigned mqtt_worker_connect(struct mqtt_worker *worker,
     }
     item->connect_params = *connect_params;
     pthread_mutex_lock(&worker->lock);
-    worker->patience_ns = connect_params->keepalive_s * INT64_C(1000000000);
+    worker->patience_ns = connect_params->keepalive_s * NS_PER_S;
     worker->asked = worker->asked == UINT_MAX ? 1 : worker->asked + 1;
     unsigned generation = lost->generation = worker->asked;
     free(worker->lost);
@@ -734,7 +724,7 @@ bool mqtt_worker_collect(struct mqtt_worker *worker, struct mqtt_items *items, u
 void mqtt_worker_stop(struct mqtt_worker *worker, int64_t patience_ns)
 {
     pthread_mutex_lock(&worker->lock);
-    worker->end_by_ns = monotonic_ns() + patience_ns;
+    worker->end_by_ns = clock_monotonic_ns() + patience_ns;
     pthread_cond_signal(&worker->changed);
     pthread_mutex_unlock(&worker->lock);
 }

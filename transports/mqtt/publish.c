@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 #include "publish.h"
 #include "asyncactor/actor.h"
-#include "transports/common/clock.h"
+#include "os/clock.h"
 
 #include <errno.h>
 #include <inttypes.h>
@@ -36,7 +36,7 @@ bool mqtt_publish_fits(struct actor_transport *transport, const char *topic, siz
 {
     size_t bytes = mqtt_publish_overhead_bytes(transport, strlen(topic), expiry_s) + len;
     bool is_small = bytes <= transport->limits.packet_max;
-    if (!is_small && complaint_is_due(&transport->too_large)) {
+    if (!is_small && ratelimit_allow(&transport->too_large, clock_boottime_ns())) {
         host_log(&transport->config, ACTOR_LOG_WARNING,
                  "a packet of %zu bytes to %s is too large for the broker, which takes %zu -> not "
                  "sent: %" PRIu64 " so far",
@@ -93,7 +93,7 @@ static void ask_for_wanted_proof(struct actor_transport *transport)
     if (transport->confirmed_ns < transport->noop_sent_ns) {
         mqtt_publish_next_noop_type(transport);
     }
-    transport->noop_sent_ns = clock_now_ns();
+    transport->noop_sent_ns = clock_boottime_ns();
     mqtt_publish_noop(transport, transport->proof);
 }
 

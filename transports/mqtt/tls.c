@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 #include "tls.h"
+#include "os/endpoint.h"
 
-#include <arpa/inet.h>
 #include <openssl/err.h>
 #include <openssl/ssl.h>
 #include <openssl/x509_vfy.h>
@@ -25,12 +25,6 @@ static int on_certificate_wanted(SSL *ssl, X509 **certificate, EVP_PKEY **key)
     return 0;
 }
 
-static bool is_ip_address(const char *host)
-{
-    unsigned char bytes[sizeof(struct in6_addr)];
-    return inet_pton(AF_INET, host, bytes) == 1 || inet_pton(AF_INET6, host, bytes) == 1;
-}
-
 static SSL *prepare(SSL_CTX *context, int fd, const char *host, bool *is_wanted)
 {
     SSL *ssl = SSL_new(context);
@@ -39,7 +33,7 @@ static SSL *prepare(SSL_CTX *context, int fd, const char *host, bool *is_wanted)
     }
     SSL_set_app_data(ssl, is_wanted);
     SSL_set_fd(ssl, fd);
-    if (is_ip_address(host)) {
+    if (endpoint_is_ip(host)) {
         X509_VERIFY_PARAM_set1_ip_asc(SSL_get0_param(ssl), host);
     } else {
         SSL_set1_host(ssl, host);

@@ -2,10 +2,10 @@
 #include "rpc.h"
 
 #include "format/msgpack_scan.h"
-#include "serf_lookup.h"
-#include "transports/common/clock.h"
+#include "os/clock.h"
+#include "os/resolver.h"
+#include "os/thread.h"
 #include "transports/common/secret.h"
-#include "transports/common/thread.h"
 
 #include <msgpack.h>
 #include <netdb.h>
@@ -33,8 +33,7 @@ struct request {
 
 struct serf_rpc {
     struct serf_rpc_config config;
-    struct serf_lookup *lookup; // the lookup in progress, or NULL
-    uv_async_t lookup_done;
+    struct resolver *lookup; // the lookup in progress, or NULL
     struct addrinfo *found;  // result of the lookup
     struct addrinfo numeric; // used for a numeric host; points to numeric_address
     struct sockaddr_storage numeric_address;
@@ -101,15 +100,13 @@ static void on_closed(uv_handle_t *handle)
 void serf_rpc_close(struct serf_rpc *rpc)
 {
     rpc->closing = true;
-    if (rpc->lookup != NULL) {
-        serf_lookup_abandon(rpc->lookup);
-    }
-    uv_close((uv_handle_t *)&rpc->lookup_done, on_closed);
     uv_close((uv_handle_t *)&rpc->timer, on_closed);
     if (rpc->tcp_open) {
         rpc->tcp_open = false;
         uv_close((uv_handle_t *)&rpc->tcp, on_closed);
     }
+    // Last, because libuv closes handles in reverse order: the resolver's goes before closed().
+    resolver_cancel(rpc->lookup);
 }
 
 static void fail(struct serf_rpc *rpc, const char *reason)
@@ -193,7 +190,7 @@ static void on_written(uv_write_t *write, int status)
 {
     struct serf_rpc *rpc = write->data;
     rpc->writing = false;
-    thread_let_go_sigpipe(rpc->holds_sigpipe);
+    thread_unblock_sigpipe(rpc->holds_sigpipe);
     rpc->holds_sigpipe = false;
     explicit_bzero(rpc->flying.data, rpc->flying.size); // may contain the auth key
     msgpack_sbuffer_clear(&rpc->flying);
@@ -212,12 +209,12 @@ static void flush(struct serf_rpc *rpc)
     rpc->unsent = rpc->flying;
     rpc->flying = full;
     uv_buf_t buffer = uv_buf_init(full.data, (unsigned)full.size);
-    bool is_held = thread_hold_sigpipe();
+    bool is_held = thread_block_sigpipe();
     rpc->writing = uv_write(&rpc->write, (uv_stream_t *)&rpc->tcp, &buffer, 1, on_written) == 0;
     // The loop writes any remainder later, so SIGPIPE must stay blocked until on_written().
     rpc->holds_sigpipe =
         is_held && rpc->writing && uv_stream_get_write_queue_size((uv_stream_t *)&rpc->tcp) > 0;
-    thread_let_go_sigpipe(is_held && !rpc->holds_sigpipe);
+    thread_unblock_sigpipe(is_held && !rpc->holds_sigpipe);
     if (!rpc->writing) {
         fail_soon(rpc, "nothing can be written to the connection");
     }
@@ -260,7 +257,7 @@ static uint64_t ask(struct serf_rpc *rpc, enum serf_request_type kind, const cha
     uv_update_time(rpc->config.loop);
     request->kind = kind;
     request->seq = next_seq(rpc, kind);
-    request->requested_ns = clock_now_ns();
+    request->requested_ns = clock_boottime_ns();
     request->asked_ms = uv_now(rpc->config.loop);
     STAILQ_INSERT_TAIL(&rpc->questions, request, entry);
     msgpack_pack_map(&rpc->packer, 2);
@@ -656,16 +653,12 @@ static void give_up_address(struct serf_rpc *rpc, int error)
     uv_close((uv_handle_t *)&rpc->tcp, on_attempt_closed);
 }
 
-static void on_lookup_done(uv_async_t *async)
+static void on_lookup_done(void *context, int error, struct addrinfo *found)
 {
-    struct serf_rpc *rpc = async->data;
+    struct serf_rpc *rpc = context;
     char reason[REASON_MAX];
-    if (rpc->lookup == NULL) {
-        return;
-    }
-    int error = serf_lookup_take(rpc->lookup, &rpc->found);
     rpc->lookup = NULL;
-    rpc->address = rpc->found;
+    rpc->address = rpc->found = found;
     if (error == EAI_NONAME) {
         fail(rpc, "host not found");
     } else if (error != 0) {
@@ -692,7 +685,8 @@ static void find_address(struct serf_rpc *rpc)
         try_next_address(rpc);
         return;
     }
-    rpc->lookup = serf_lookup_start(rpc->config.host, rpc->config.port, &rpc->lookup_done);
+    rpc->lookup =
+        resolver_start(rpc->config.loop, rpc->config.host, rpc->config.port, on_lookup_done, rpc);
     if (rpc->lookup == NULL) {
         fail_soon(rpc, "no memory, or no thread");
     }
@@ -701,8 +695,7 @@ static void find_address(struct serf_rpc *rpc)
 struct serf_rpc *serf_rpc_open(const struct serf_rpc_config *config)
 {
     struct serf_rpc *rpc = calloc(1, sizeof *rpc + config->message_max);
-    if (rpc == NULL || uv_async_init(config->loop, &rpc->lookup_done, on_lookup_done) != 0) {
-        free(rpc);
+    if (rpc == NULL) {
         return NULL;
     }
     rpc->config = *config;
@@ -710,10 +703,10 @@ struct serf_rpc *serf_rpc_open(const struct serf_rpc_config *config)
     msgpack_sbuffer_init(&rpc->unsent);
     msgpack_sbuffer_init(&rpc->flying);
     msgpack_packer_init(&rpc->packer, rpc, write_bytes);
-    rpc->lookup_done.data = rpc->tcp.data = rpc->connect.data = rpc->timer.data = rpc;
+    rpc->tcp.data = rpc->connect.data = rpc->timer.data = rpc;
     rpc->write.data = rpc;
     uv_timer_init(config->loop, &rpc->timer);
-    rpc->parts = 2;
+    rpc->parts = 1;
     find_address(rpc);
     return rpc;
 }

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: MIT
 #include "serf_presence.h"
+#include "os/backoff.h"
 #include "rpc.h"
 #include "transports/common/host.h"
-#include "transports/common/retry.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: MIT
 // Reads an agent's event stream through libcurl, and reconnects with backoff.
 #include "subscribe.h"
+#include "os/clock.h"
 
 #include <jansson.h>
 #include <stdio.h>
 #include <string.h>
-#include <time.h>
 
 enum { AGAIN_MIN_MS = 5, AGAIN_MAX_MS = 320, MISSING_MS = 2000, READS_MAX = 64 };
 enum { OK = 200, NOT_FOUND = 404 };
@@ -70,7 +70,10 @@ static bool ask(struct subscription *subscription)
         snprintf(path + len, sizeof path - len, "%c%s", subscription->group != NULL ? '&' : '?',
                  subscription->query);
     }
-    subscription->multi = subscription->multi != NULL ? subscription->multi : curl_multi_init();
+    if (subscription->multi == NULL) {
+        subscription->multi = curl_multi_init();
+        subscription->backoff = backoff_make(AGAIN_MIN_MS, AGAIN_MAX_MS);
+    }
     if (subscription->multi == NULL ||
         !http_request_open(&subscription->request, subscription->agent, path, subscription->why)) {
         return false;
@@ -101,9 +104,7 @@ static void end_request(struct subscription *subscription)
 
 static int64_t now_ms(void)
 {
-    struct timespec now;
-    clock_gettime(CLOCK_MONOTONIC, &now);
-    return now.tv_sec * INT64_C(1000) + now.tv_nsec / 1000000;
+    return clock_monotonic_ns() / NS_PER_MS;
 }
 
 static void read_refusal(struct subscription *subscription)
@@ -135,14 +136,11 @@ static enum subscription_state judge_end(struct subscription *subscription, CURL
     curl_easy_getinfo(subscription->request.handle, CURLINFO_RESPONSE_CODE, &status);
     subscription->missing_ms = status == NOT_FOUND ? subscription->missing_ms : 0;
     if (status == OK) {
-        subscription->backoff_ms = 0;
+        backoff_reset(&subscription->backoff);
         return SUBSCRIPTION_OK;
     }
-    subscription->backoff_ms = subscription->backoff_ms == 0 ? AGAIN_MIN_MS
-                               : subscription->backoff_ms < AGAIN_MAX_MS
-                                   ? 2 * subscription->backoff_ms
-                                   : AGAIN_MAX_MS;
-    subscription->next_ms = now_ms() + subscription->backoff_ms;
+    int64_t delay_ms = (int64_t)backoff_take_ms(&subscription->backoff);
+    subscription->next_ms = now_ms() + delay_ms;
     if (status >= 400) {
         read_refusal(subscription);
         return status == NOT_FOUND ? judge_missing(subscription)
@@ -153,7 +151,7 @@ static enum subscription_state judge_end(struct subscription *subscription, CURL
     if (http_request_found_no_agent(&subscription->request, result)) {
         return SUBSCRIPTION_NO_AGENT;
     }
-    return subscription->backoff_ms < AGAIN_MAX_MS ? SUBSCRIPTION_OK : SUBSCRIPTION_RETRY;
+    return delay_ms < AGAIN_MAX_MS ? SUBSCRIPTION_OK : SUBSCRIPTION_RETRY;
 }
 
 static enum subscription_state look_for_end(struct subscription *subscription)

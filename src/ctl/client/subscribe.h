@@ -4,6 +4,7 @@
 #define CTL_CLIENT_SUBSCRIBE_H
 
 #include "http_request.h"
+#include "os/backoff.h"
 #include "sse.h"
 
 #include <stdint.h>
@@ -35,7 +36,7 @@ struct subscription {
     unsigned events;    // the number of events delivered
     int64_t missing_ms; // the time of the first 404 in the current series; 0: none
     int64_t next_ms;    // the earliest time of the next request (CLOCK_MONOTONIC)
-    int64_t backoff_ms; // the current backoff
+    struct backoff backoff;
     char refusal[ERROR_MAX_BYTES];
     size_t refusal_len;
     char why[ERROR_MAX_BYTES]; // the error message, unless the state is SUBSCRIPTION_OK

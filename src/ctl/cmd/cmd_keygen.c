@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Generates a 256-bit key and writes the key in hexadecimal.
 #include "cmd_keygen.h"
+#include "util/hex.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -17,9 +18,7 @@ static bool write_key(int fd)
     if (getrandom(key, sizeof key, 0) != (ssize_t)sizeof key) {
         return false;
     }
-    for (size_t i = 0; i < sizeof key; i++) {
-        snprintf(text + 2 * i, 3, "%02x", key[i]);
-    }
+    hex_encode(text, key, sizeof key);
     return dprintf(fd, "%s\n", text) == (int)sizeof text;
 }
 

@@ -4,8 +4,8 @@
 
 #include "cmd_strict.h"
 #include "ctl/client/find_socket.h"
-#include "ctl/run/alarm.h"
 #include "ctl/run/runner.h"
+#include "os/clock.h"
 #include "rest.h"
 
 enum { ANSWER_S = 10 }; // how long `run --no-wait` waits for the agent by default
@@ -50,7 +50,7 @@ int cmd_lock(const struct agent *agent, const struct args *args)
 {
     enum status status = STATUS_USAGE;
     char path[1024];
-    int64_t asked_ns = alarm_now_ns();
+    int64_t asked_ns = clock_boottime_ns();
     json_t *group = is_local(agent) ? fetch_group(agent, args, &status) : NULL;
     if (group == NULL) {
         return (int)status;
@@ -63,7 +63,7 @@ int cmd_lock(const struct agent *agent, const struct args *args)
         .grace_ns = args->grace_ns,
         .timeout_ns = ns_of(args->timeout_s),
         .task = task_from_command(args->arguments)};
-    bool shares_clock = role_shares_clock(group, asked_ns, alarm_now_ns());
+    bool shares_clock = role_shares_clock(group, asked_ns, clock_boottime_ns());
     json_decref(group);
     if (!shares_clock) {
         fail(STATUS_REFUSED, run_clock_error);

@@ -1,16 +1,17 @@
 // SPDX-License-Identifier: MIT
 // Computes the times of SIGTERM and SIGKILL from the end of the role.
 #include "deadline.h"
+#include "util/time_units.h"
 
 #include <stdbool.h>
 #include <sys/param.h>
 
 enum {
     // A busy machine fires timers late, and the kernel needs time to end many processes.
-    KILL_EARLY_NS = 50000000,
+    KILL_EARLY_NS = 50 * NS_PER_MS,
     // SIGKILL is repeated because a process may have forked. The interval grows over time.
-    AGAIN_MIN_NS = 2000000,
-    AGAIN_MAX_NS = 250000000
+    AGAIN_MIN_NS = 2 * NS_PER_MS,
+    AGAIN_MAX_NS = 250 * NS_PER_MS
 };
 
 static int64_t kill_margin_ns(const struct deadline *deadline)

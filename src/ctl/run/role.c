@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Applies an agent's events to the local copy of the role.
 #include "role.h"
+#include "util/time_units.h"
 
 #include <jansson.h>
 #include <math.h>
@@ -8,7 +9,7 @@
 #include <string.h>
 #include <sys/param.h>
 
-enum { ROUNDING_NS = 1000000 }; // tolerance for the rounding of times in JSON
+enum { ROUNDING_NS = NS_PER_MS }; // tolerance for the rounding of times in JSON
 
 // Returns 0 if the key is missing or its value is not a valid time.
 static int64_t time_of(const json_t *object, const char *key)

@@ -3,11 +3,11 @@
 // deadline a second time.
 #include "runner.h"
 
-#include "alarm.h"
 #include "cgroup.h"
 #include "ctl/client/find_socket.h"
 #include "ctl/client/subscribe.h"
 #include "duty.h"
+#include "os/timer.h"
 #include "process_tree.h"
 #include "runner_registration.h"
 #include "supervisor.h"
@@ -88,7 +88,7 @@ static void give_up(struct runner *runner, int status, const char *why)
 static void send_orders(struct runner *runner)
 {
     struct order order;
-    while ((order = role_control_next(&runner->duty, &runner->role, alarm_now_ns())).kind !=
+    while ((order = role_control_next(&runner->duty, &runner->role, clock_boottime_ns())).kind !=
            ORDER_NONE) {
         // The agent releases a lock when its connection closes, so the supervisor keeps the
         // connection open. The connection of a registered runner likewise shows that the command
@@ -106,7 +106,7 @@ static void send_orders(struct runner *runner)
 // Backs up the supervisor's timer, in case the supervisor is late or frozen.
 static void enforce_deadline(struct runner *runner)
 {
-    int64_t next_ns = deadline_kill_ns(&runner->duty.deadline), now_ns = alarm_now_ns();
+    int64_t next_ns = deadline_kill_ns(&runner->duty.deadline), now_ns = clock_boottime_ns();
     if (now_ns >= next_ns) {
         runner->duty.is_ending = true;
         cgroup_kill(&runner->cgroup);
@@ -115,7 +115,7 @@ static void enforce_deadline(struct runner *runner)
         supervisor_order(&runner->supervisor, &(struct order){.kind = ORDER_KILL}, -1);
         deadline_next_action(&runner->duty.deadline, now_ns, &next_ns);
     }
-    alarm_set(runner->alarm, next_ns);
+    timer_set_at(runner->alarm, next_ns);
 }
 
 static void limit_waiting(struct runner *runner)
@@ -126,8 +126,8 @@ static void limit_waiting(struct runner *runner)
         give_up(runner, RUN_NOT_LEADER, NULL); // silently, or cron would send mail
     } else if (settings->timeout_ns == 0) {
         return;
-    } else if (alarm_now_ns() < end_ns) {
-        alarm_set(runner->alarm, end_ns);
+    } else if (clock_boottime_ns() < end_ns) {
+        timer_set_at(runner->alarm, end_ns);
     } else if (!runner->has_answer) {
         give_up(runner, RUN_NO_AGENT, "timeout: the agent has not answered");
     } else if (settings->kind == ROLE_LOCK) {
@@ -144,7 +144,7 @@ static void do_duty(struct runner *runner)
                                    runner->duty.is_running);
     }
     send_orders(runner);
-    alarm_clear(runner->alarm);
+    timer_set_at(runner->alarm, TIMER_NEVER);
     if (runner->duty.is_running) {
         enforce_deadline(runner);
         return;
@@ -169,7 +169,7 @@ static bool is_event(const json_t *event, const char *wanted)
 static void on_event(void *context, const json_t *event)
 {
     struct runner *runner = context;
-    int64_t now_ns = alarm_now_ns();
+    int64_t now_ns = clock_boottime_ns();
     runner->told = SUBSCRIPTION_OK;
     runner->has_answer = true;
     if (is_event(event, "state") && !role_shares_clock(event, runner->asked_ns, now_ns)) {
@@ -199,7 +199,7 @@ static void note_disconnect(struct runner *runner)
     }
     runner->has_answer = false;
     runner_registration_disconnect(&runner->registration);
-    role_disconnect(&runner->role, alarm_now_ns());
+    role_disconnect(&runner->role, clock_boottime_ns());
     runner->role.is_held &= runner->duty.is_running;
 }
 
@@ -240,7 +240,7 @@ static enum subscription_state wait_for_news(struct runner *runner)
         return runner->agent.endpoint[0] == '\0' ? SUBSCRIPTION_NO_AGENT : SUBSCRIPTION_REFUSED;
     }
     if (!subscription_is_open(&runner->subscription)) {
-        runner->asked_ns = alarm_now_ns();
+        runner->asked_ns = clock_boottime_ns();
     }
     return subscription_wait(&runner->subscription, others, sizeof others / sizeof *others,
                              IDLE_MS);
@@ -279,7 +279,7 @@ static void note_end(struct runner *runner, const struct report *report)
     if (!has_started) {
         return;
     }
-    runner->idle_ns = alarm_now_ns();
+    runner->idle_ns = clock_boottime_ns();
     if (is_lock && was_stopped && !runner->duty.is_leaving) {
         give_up(runner, RUN_NO_LOCK,
                 "the lock was not renewed in time, so the command was stopped");
@@ -377,7 +377,7 @@ int run_task(const struct agent *agent, const struct run_settings *settings)
         .duty = {.grace_ns = settings->grace_ns},
         .subscription = {.path = settings->lock, .group = settings->group, .on_event = on_event},
         .outcome = "left",
-        .idle_ns = alarm_now_ns()};
+        .idle_ns = clock_boottime_ns()};
     if (settings->kind == ROLE_STEADY) {
         runner_registration_init(&runner.registration, settings->grace_ns, settings->never_waits);
         runner.subscription.query = runner.registration.query;
@@ -392,7 +392,7 @@ int run_task(const struct agent *agent, const struct run_settings *settings)
         return RUN_ERROR;
     }
     runner.signals = watch_signals();
-    runner.alarm = alarm_new();
+    runner.alarm = timer_open(CLOCK_BOOTTIME);
     if (runner.signals < 0 || runner.alarm < 0) {
         fprintf(stderr, "actorctl: cannot watch signals and the time: %s\n", strerror(errno));
         give_up(&runner, RUN_ERROR, NULL);

@@ -2,7 +2,7 @@
 // Reports the state of a runner's command to the agent.
 #include "runner_registration.h"
 
-#include "alarm.h"
+#include "os/clock.h"
 
 #include <inttypes.h>
 #include <jansson.h>
@@ -17,10 +17,10 @@ void runner_registration_init(struct runner_registration *registration, int64_t 
 {
     char grace[32] = "";
     if (grace_ns >= 0) {
-        snprintf(grace, sizeof grace, "&grace=%" PRId64, (grace_ns + 999999) / 1000000);
+        snprintf(grace, sizeof grace, "&grace=%" PRId64, (grace_ns + NS_PER_MS - 1) / NS_PER_MS);
     }
     snprintf(registration->id, sizeof registration->id, "%d.%" PRIx64, (int)getpid(),
-             (uint64_t)alarm_now_ns());
+             (uint64_t)clock_boottime_ns());
     snprintf(registration->query, sizeof registration->query, "runner=%s%s%s", registration->id,
              grace, is_once ? "&once=1" : "");
 }

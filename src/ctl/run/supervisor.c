@@ -2,7 +2,7 @@
 // The supervisor process, and the runner's end of the socket to that process.
 #include "supervisor.h"
 
-#include "alarm.h"
+#include "os/timer.h"
 #include "process_tree.h"
 
 #include <errno.h>
@@ -18,7 +18,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-enum { SURVIVAL_NS = 500000000 }; // a process that outlives SIGKILL this long is reported
+enum { SURVIVAL_NS = 500 * NS_PER_MS }; // a process that outlives SIGKILL this long is reported
 
 struct watch {
     const struct task *task;
@@ -78,7 +78,7 @@ static _Noreturn void become_command(const struct watch *watch, pid_t supervisor
     prctl(PR_SET_PDEATHSIG, SIGKILL);
     cgroup_enter(watch->cgroup);
     set_environment(watch);
-    if (getppid() != supervisor || alarm_now_ns() >= deadline_term_ns(&watch->deadline)) {
+    if (getppid() != supervisor || clock_boottime_ns() >= deadline_term_ns(&watch->deadline)) {
         _exit(TASK_NOT_STARTED);
     }
     send_report(watch, (struct report){.kind = REPORT_STARTED, .pid = getpid()});
@@ -110,7 +110,7 @@ static void ask_to_end(struct watch *watch)
     if (watch->deadline.term_sent_ns != 0) {
         return;
     }
-    watch->deadline.term_sent_ns = alarm_now_ns();
+    watch->deadline.term_sent_ns = clock_boottime_ns();
     watch->report.was_terminated |= watch->pid != 0;
     process_tree_signal(getpid(), watch->pid, SIGTERM);
     process_tree_signal(getpid(), watch->pid,
@@ -217,7 +217,7 @@ static void take_orders(struct watch *watch)
         watch->has_runner = false;
         // No runner is left to notice the agent's death, so the command gets half a gap, as in
         // role_disconnect().
-        int64_t latest_ns = alarm_now_ns() + watch->deadline.gap_ns / 2;
+        int64_t latest_ns = clock_boottime_ns() + watch->deadline.gap_ns / 2;
         if (!watch->start.is_lock && latest_ns < watch->deadline.until_ns) {
             watch->deadline.until_ns = latest_ns;
         }
@@ -232,7 +232,7 @@ static void take_orders(struct watch *watch)
 
 static void keep_time(struct watch *watch)
 {
-    int64_t now_ns = alarm_now_ns(), next_ns = 0;
+    int64_t now_ns = clock_boottime_ns(), next_ns = 0;
     enum deadline_action deed = deadline_next_action(&watch->deadline, now_ns, &next_ns);
     watch->is_overdue |= deed != DEADLINE_WAIT && watch->deadline.term_sent_ns == 0;
     if (deed == DEADLINE_TERM) {
@@ -240,7 +240,7 @@ static void keep_time(struct watch *watch)
     } else if (deed == DEADLINE_KILL) {
         kill_all(watch, now_ns);
     }
-    alarm_set(watch->alarm, next_ns);
+    timer_set_at(watch->alarm, next_ns);
 }
 
 // Runs until both the runner and the command have exited.
@@ -252,7 +252,7 @@ static void keep_watch(struct watch *watch)
                                  {.fd = watch->has_runner ? watch->runner : -1, .events = POLLIN}};
         struct signalfd_siginfo unused;
         poll(ready, sizeof ready / sizeof *ready, -1);
-        alarm_clear(watch->alarm);
+        timer_set_at(watch->alarm, TIMER_NEVER);
         (void)!read(watch->children, &unused, sizeof unused);
         if (watch->has_runner) {
             take_orders(watch);
@@ -280,7 +280,7 @@ static _Noreturn void supervise(int runner, const struct task *task, struct cgro
     sigemptyset(&child);
     sigaddset(&child, SIGCHLD);
     watch.children = signalfd(-1, &child, SFD_CLOEXEC | SFD_NONBLOCK);
-    watch.alarm = alarm_new();
+    watch.alarm = timer_open(CLOCK_BOOTTIME);
     if (watch.children >= 0 && watch.alarm >= 0) {
         keep_watch(&watch);
     }

@@ -6,12 +6,13 @@
 #include "ctl/cmd/rest.h"
 #include "ctl/run/runner.h"
 #include "unit_task.h"
+#include "util/time_units.h"
 
 #include <errno.h>
 #include <signal.h>
 #include <string.h>
 
-static const int64_t default_grace_ns = INT64_C(90000000000); // systemd's default TimeoutStopSec=
+static const int64_t default_grace_ns = 90 * NS_PER_S; // systemd's default TimeoutStopSec=
 
 int cmd_unit(const struct agent *agent, const struct args *args)
 {

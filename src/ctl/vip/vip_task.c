@@ -2,8 +2,8 @@
 // Adds, renews, announces and removes the floating address.
 #include "vip_task.h"
 
-#include "ctl/run/alarm.h"
 #include "neighbors.h"
+#include "os/timer.h"
 
 #include <errno.h>
 #include <signal.h>
@@ -59,7 +59,7 @@ static int renew(const struct vip *vip, struct netdev *device)
 static void announce_if_due(const struct vip *vip, const struct netdev *device,
                             struct announcements *sent)
 {
-    int64_t now_ns = alarm_now_ns();
+    int64_t now_ns = clock_boottime_ns();
     if (now_ns < sent->next_ns) {
         return;
     }
@@ -93,7 +93,7 @@ static int hold_address(const void *context)
             return VIP_UNAVAILABLE;
         }
         announce_if_due(vip, &device, &sent);
-        int64_t left_ns = sent.next_ns - alarm_now_ns();
+        int64_t left_ns = sent.next_ns - clock_boottime_ns();
         pause.tv_nsec = (long)MIN(MAX(left_ns, 0), RENEW_NS);
     }
     remove_address(vip);
