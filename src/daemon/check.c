@@ -5,6 +5,7 @@
 #include "daemon/base/log.h"
 #include "daemon/config/raw_values.h"
 #include "preflight.h"
+#include "util/time_units.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -17,7 +18,7 @@ static double seconds(int64_t ns)
 // An upper bound is rounded up: to a tenth of a second, or to a hundredth below one second.
 static double bound(int64_t ns)
 {
-    int64_t step_ns = ns < 1000000000 ? 10000000 : 100000000;
+    int64_t step_ns = ns < NS_PER_S ? 10 * NS_PER_MS : 100 * NS_PER_MS;
     int64_t steps = (ns + step_ns - 1) / step_ns;
     return seconds(steps * step_ns);
 }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 #include "async_writer.h"
 
+#include "os/clock.h"
 #include "os/thread.h"
 
 #include <errno.h>
@@ -9,7 +10,7 @@
 #include <time.h>
 #include <unistd.h>
 
-enum { FINISH_S = 1 };
+#define FLUSH_TIMEOUT_NS NS_PER_S
 
 // --- Writing -------------------------------------------------------------------------------------
 
@@ -124,10 +125,8 @@ bool async_writer_write(struct async_writer *output, const struct line_stamp *st
 
 bool async_writer_flush(struct async_writer *output)
 {
-    struct timespec until;
+    const struct timespec until = clock_timespec(clock_monotonic_ns() + FLUSH_TIMEOUT_NS);
     int error = 0;
-    clock_gettime(CLOCK_MONOTONIC, &until);
-    until.tv_sec += FINISH_S;
     pthread_mutex_lock(&output->lock);
     while (output->is_writing && error == 0) {
         error = pthread_cond_timedwait(&output->idle, &output->lock, &until);

@@ -18,7 +18,7 @@
 enum { MODE = 0644 }; // of a new file, which other programs must be able to read
 enum { SHARED_MAX_BYTES = 32 << 20 };
 
-#define PATIENCE_NS INT64_C(2000000000)
+#define PATIENCE_NS (2 * NS_PER_S)
 
 struct atomic_file {
     struct atomic_file *next; // in `savers`

@@ -1,22 +1,13 @@
 // SPDX-License-Identifier: MIT
 #include "log_limit.h"
 
+#include "util/hash.h"
+#include "util/time_units.h"
+
 #include <stdio.h>
 #include <string.h>
 
-#define MINUTE_NS INT64_C(60000000000)
-
 enum { BURST = 3 };
-
-// FNV-1a.
-static uint64_t hash_of(const char *line)
-{
-    uint64_t hash = UINT64_C(14695981039346656037);
-    for (; *line != '\0'; line++) {
-        hash = (hash ^ (unsigned char)*line) * UINT64_C(1099511628211);
-    }
-    return hash;
-}
 
 // An unknown line replaces the least recently seen entry.
 static struct log_repeat *find(struct log_limit *limit, uint64_t hash)
@@ -34,13 +25,13 @@ static struct log_repeat *find(struct log_limit *limit, uint64_t hash)
 
 bool log_limit_admit(struct log_limit *limit, char *line, size_t size, int64_t now_ns)
 {
-    struct log_repeat *repeat = find(limit, hash_of(line));
+    struct log_repeat *repeat = find(limit, fnv1a_text(line));
     size_t len = strlen(line);
-    if (now_ns - repeat->seen_ns >= MINUTE_NS) {
+    if (now_ns - repeat->seen_ns >= NS_PER_MINUTE) {
         repeat->logged = 0;
     }
     repeat->seen_ns = now_ns;
-    if (repeat->logged >= BURST && now_ns - repeat->logged_ns < MINUTE_NS) {
+    if (repeat->logged >= BURST && now_ns - repeat->logged_ns < NS_PER_MINUTE) {
         repeat->suppressed++;
         return false;
     }

@@ -3,13 +3,14 @@
 #ifndef DAEMON_TROUBLE_H
 #define DAEMON_TROUBLE_H
 
+#include "os/ratelimit.h"
+
 #include <stdbool.h>
-#include <stdint.h>
 
 // Zero-initialize before use. Not thread-safe.
 struct log_failure {
     bool is_failing;
-    int64_t logged_ns;
+    struct ratelimit limit;
 };
 
 // Logs a warning, at most once a minute.

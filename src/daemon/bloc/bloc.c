@@ -1,9 +1,8 @@
 // SPDX-License-Identifier: MIT
 // A bloc server, provided jointly by all agents of a group. Each client polls over HTTP for its
 // index among all clients.
-#include "sessions.h"
-
 #include "bloc_check.h"
+
 #include "daemon/agent/module.h"
 #include "daemon/base/descriptors.h"
 #include "daemon/base/log.h"
@@ -18,11 +17,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <time.h>
 #include <uv.h>
-
-#define S_NS INT64_C(1000000000)
-#define MS_NS INT64_C(1000000)
 
 enum { ID_MAX_BYTES = 64, STEP_MIN_MS = 10 };
 
@@ -76,7 +71,7 @@ static void on_timer(uv_timer_t *timer)
 static void arm(struct bloc *bloc)
 {
     int64_t wait_ns = sessions_due_ns(bloc->sessions) - clock_boottime_ns();
-    int64_t wait_ms = wait_ns / MS_NS + 1;
+    int64_t wait_ms = wait_ns / NS_PER_MS + 1;
     uv_update_time(bloc->timer.loop);
     uv_timer_start(&bloc->timer, on_timer,
                    (uint64_t)(wait_ms > STEP_MIN_MS ? wait_ms : STEP_MIN_MS), 0);
@@ -234,13 +229,13 @@ static void on_event(void *self, struct agent_group *group, const struct actor_e
 // The minimum (see sessions.h) plus a margin.
 static int64_t default_settle_ns(const struct bloc_settings *settings, int64_t gap_ns)
 {
-    return sessions_settle_min_ns(settings->timeout_ns, gap_ns) + gap_ns + S_NS / 2;
+    return sessions_settle_min_ns(settings->timeout_ns, gap_ns) + gap_ns + NS_PER_S / 2;
 }
 
 // Returns the largest gap, in steps of 10 ms, that these times allow, or 0 if no gap fits.
 static int64_t largest_gap_ns(int64_t timeout_ns, int64_t settle_ns)
 {
-    const int64_t step_ns = 10 * MS_NS;
+    const int64_t step_ns = 10 * NS_PER_MS;
     int64_t gap_ns = 0;
     while (sessions_settle_min_ns(timeout_ns, gap_ns + step_ns) <= settle_ns) {
         gap_ns += step_ns;

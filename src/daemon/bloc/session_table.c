@@ -1,35 +1,26 @@
 // SPDX-License-Identifier: MIT
 #include "session_table.h"
 
-#include <string.h>
+#include "util/hash.h"
 
-static uint64_t mix(uint64_t x)
-{
-    x = (x ^ (x >> 30)) * UINT64_C(0xbf58476d1ce4e5b9);
-    x = (x ^ (x >> 27)) * UINT64_C(0x94d049bb133111eb);
-    return x ^ (x >> 31);
-}
+#include <string.h>
 
 session_key session_key_of(const char *id)
 {
-    uint64_t hash = UINT64_C(0xcbf29ce484222325); // FNV-1a
-    for (const char *c = id; *c != '\0'; c++) {
-        hash = (hash ^ (uint8_t)*c) * UINT64_C(0x100000001b3);
-    }
-    hash = mix(hash);
+    uint64_t hash = splitmix_mix(fnv1a_text(id));
     return hash != 0 ? hash : 1;
 }
 
 void session_sum_add(struct session_sum *sum, session_key key)
 {
     sum->count++;
-    sum->sum += mix(key);
+    sum->sum += splitmix_mix(key);
 }
 
 void session_sum_remove(struct session_sum *sum, session_key key)
 {
     sum->count--;
-    sum->sum -= mix(key);
+    sum->sum -= splitmix_mix(key);
 }
 
 bool session_sum_equal(const struct session_sum *a, const struct session_sum *b)
@@ -42,7 +33,7 @@ void session_table_rehash(struct session_table *table)
     table->digest = table->count;
     table->sum = (struct session_sum){0};
     for (uint32_t i = 0; i < table->count; i++) {
-        table->digest = mix(table->digest + table->keys[i]);
+        table->digest = splitmix_mix(table->digest + table->keys[i]);
         session_sum_add(&table->sum, table->keys[i]);
     }
 }

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: MIT
 #include "session_wire.h"
 
+#include "util/byte_order.h"
+
 #include <string.h>
 
 static const char magic[] = {'b', 'l', 'c', '1'};
@@ -13,33 +15,25 @@ enum {
 
 // --- Numbers -------------------------------------------------------------------------------------
 
-struct cursor {
-    uint8_t *at;
-};
-
-static void put(struct cursor *to, uint64_t number, int bytes)
+static void put(uint8_t **to, uint64_t number, size_t len)
 {
-    while (bytes-- > 0) {
-        *to->at++ = (uint8_t)(number >> (8 * bytes));
-    }
+    be_store(*to, number, len);
+    *to += len;
 }
 
 struct source {
     const uint8_t *at, *end;
-    bool short_of;
+    bool is_truncated;
 };
 
-static uint64_t get(struct source *from, int bytes)
+static uint64_t get(struct source *from, size_t len)
 {
-    uint64_t number = 0;
-    if (from->end - from->at < bytes) {
-        from->short_of = true;
+    if ((size_t)(from->end - from->at) < len) {
+        from->is_truncated = true;
         return 0;
     }
-    while (bytes-- > 0) {
-        number = number << 8 | *from->at++;
-    }
-    return number;
+    from->at += len;
+    return be_load(from->at - len, len);
 }
 
 // --- Packets -------------------------------------------------------------------------------------
@@ -50,7 +44,7 @@ uint32_t session_wire_keys_max(size_t room)
     return keys < SESSION_WIRE_KEYS_MAX ? (uint32_t)keys : SESSION_WIRE_KEYS_MAX;
 }
 
-static void put_keys(struct cursor *to, const struct session_packet *wire)
+static void put_keys(uint8_t **to, const struct session_packet *wire)
 {
     for (uint32_t i = 0; i < wire->key_count; i++) {
         put(to, wire->keys[i], KEY_BYTES);
@@ -59,7 +53,7 @@ static void put_keys(struct cursor *to, const struct session_packet *wire)
 
 size_t session_wire_encode(const struct session_packet *wire, uint8_t *bytes)
 {
-    struct cursor to = {bytes + HEAD_BYTES};
+    uint8_t *to = bytes + HEAD_BYTES;
     memcpy(bytes, magic, sizeof magic);
     bytes[sizeof magic] = (uint8_t)wire->kind;
     switch (wire->kind) {
@@ -85,7 +79,7 @@ size_t session_wire_encode(const struct session_packet *wire, uint8_t *bytes)
         put(&to, wire->digest, 8);
         break;
     }
-    return (size_t)(to.at - bytes);
+    return (size_t)(to - bytes);
 }
 
 // Reads keys up to the end of the packet. A key of 0 is invalid.
@@ -100,25 +94,6 @@ static bool get_keys(struct source *from, struct session_packet *wire)
         wire->keys[wire->key_count++] = key;
     }
     return true;
-}
-
-static bool get_table(struct source *from, struct session_packet *wire)
-{
-    wire->view = (int64_t)get(from, 8);
-    wire->timeout_ms = (uint32_t)get(from, 4);
-    wire->settle_ms = (uint32_t)get(from, 4);
-    wire->settled = get(from, 1) == 1;
-    wire->count = (uint32_t)get(from, 2);
-    wire->digest = get(from, 8);
-    return true;
-}
-
-static bool get_piece(struct source *from, struct session_packet *wire)
-{
-    wire->digest = get(from, 8);
-    wire->count = (uint32_t)get(from, 2);
-    wire->first = (uint32_t)get(from, 2);
-    return get_keys(from, wire);
 }
 
 bool session_wire_decode(struct session_packet *wire, const void *bytes, size_t len)
@@ -137,15 +112,24 @@ bool session_wire_decode(struct session_packet *wire, const void *bytes, size_t 
         is_one = get_keys(&from, wire);
         break;
     case SESSION_WIRE_TABLE:
-        is_one = get_table(&from, wire);
+        wire->view = (int64_t)get(&from, 8);
+        wire->timeout_ms = (uint32_t)get(&from, 4);
+        wire->settle_ms = (uint32_t)get(&from, 4);
+        wire->settled = get(&from, 1) == 1;
+        wire->count = (uint32_t)get(&from, 2);
+        wire->digest = get(&from, 8);
+        is_one = true;
         break;
     case SESSION_WIRE_PIECE:
-        is_one = get_piece(&from, wire);
+        wire->digest = get(&from, 8);
+        wire->count = (uint32_t)get(&from, 2);
+        wire->first = (uint32_t)get(&from, 2);
+        is_one = get_keys(&from, wire);
         break;
     case SESSION_WIRE_REQUEST:
         wire->digest = get(&from, 8);
         is_one = true;
         break;
     }
-    return is_one && !from.short_of && from.at == from.end && wire->count <= SESSIONS_MAX;
+    return is_one && !from.is_truncated && from.at == from.end && wire->count <= SESSIONS_MAX;
 }

@@ -2,16 +2,16 @@
 #include "sessions.h"
 
 #include "session_wire.h"
+#include "util/time_units.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#define MS_NS INT64_C(1000000)
 #define NEVER INT64_MAX
 // The minimum interval between table broadcasts, which the minimum settle time yields. The computed
 // interval is shorter only if the group's gap has outgrown the settle time.
-#define PERIOD_MIN_NS (200 * MS_NS)
+#define PERIOD_MIN_NS (200 * NS_PER_MS)
 
 // Each session update is sent twice, to survive the loss of one packet.
 enum { TELL_TIMES = 2, NAME_BYTES = 64, MEMBERS_MAX = 512 };
@@ -64,12 +64,12 @@ struct sessions {
 
 static int64_t lateness_ns(int64_t gap_ns)
 {
-    return gap_ns > 250 * MS_NS ? gap_ns : 250 * MS_NS;
+    return gap_ns > 250 * NS_PER_MS ? gap_ns : 250 * NS_PER_MS;
 }
 
 int64_t sessions_settle_min_ns(int64_t timeout_ns, int64_t gap_ns)
 {
-    return timeout_ns + 2 * gap_ns + lateness_ns(gap_ns) + 500 * MS_NS;
+    return timeout_ns + 2 * gap_ns + lateness_ns(gap_ns) + 500 * NS_PER_MS;
 }
 
 static bool times_fit(const struct sessions *s)
@@ -260,7 +260,7 @@ static void tell_soon(struct sessions *s, int64_t now_ns, bool at_once)
 {
     int64_t due_ns = s->batch_told_ns + s->times.batch_ns;
     if (at_once) {
-        due_ns = s->batch_told_ns + 20 * MS_NS;
+        due_ns = s->batch_told_ns + 20 * NS_PER_MS;
     }
     due_ns = due_ns > now_ns ? due_ns : now_ns;
     s->batch_due_ns = due_ns < s->batch_due_ns ? due_ns : s->batch_due_ns;
@@ -428,8 +428,8 @@ static void hear_rival(struct sessions *s, int64_t now_ns, const struct session_
 
 static bool has_my_times(const struct sessions *s, const struct session_packet *wire)
 {
-    return wire->timeout_ms == (uint32_t)(s->times.timeout_ns / MS_NS) &&
-           wire->settle_ms == (uint32_t)(s->times.settle_ns / MS_NS);
+    return wire->timeout_ms == (uint32_t)(s->times.timeout_ns / NS_PER_MS) &&
+           wire->settle_ms == (uint32_t)(s->times.settle_ns / NS_PER_MS);
 }
 
 static bool hear_table(struct sessions *s, int64_t now_ns, const char *who,
@@ -557,8 +557,8 @@ static void tell_table(struct sessions *s, int64_t now_ns, struct teller *to)
 {
     to->wire.kind = SESSION_WIRE_TABLE;
     to->wire.view = s->view;
-    to->wire.timeout_ms = (uint32_t)(s->times.timeout_ns / MS_NS);
-    to->wire.settle_ms = (uint32_t)(s->times.settle_ns / MS_NS);
+    to->wire.timeout_ms = (uint32_t)(s->times.timeout_ns / NS_PER_MS);
+    to->wire.settle_ms = (uint32_t)(s->times.settle_ns / NS_PER_MS);
     to->wire.settled = s->told_settled;
     to->wire.count = s->table.count;
     to->wire.digest = s->table.digest;

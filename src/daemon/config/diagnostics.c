@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: MIT
 #include "diagnostics.h"
 
+#include "util/utf8.h"
+
 #include <stdarg.h>
 #include <stdbool.h>
 #include <stdio.h>
@@ -39,13 +41,10 @@ void diagnostics_clear(struct diagnostics *diagnostics)
 // Returns the byte length of the first character, or 0 for a control character or invalid UTF-8.
 static size_t plain_len(const char *text)
 {
-    unsigned char first = (unsigned char)text[0], second = (unsigned char)(first ? text[1] : 0);
-    size_t len = first < 0x80 ? 1 : first < 0xe0 ? 2 : first < 0xf0 ? 3 : 4, i = 1;
-    while (i < len && (text[i] & 0xc0) == 0x80) {
-        i++;
-    }
-    bool is_control = first < 0x20 || first == 0x7f || (first == 0xc2 && second < 0xa0);
-    return is_control || (first >= 0x80 && first < 0xc2) || first > 0xf4 || i < len ? 0 : len;
+    uint32_t code;
+    size_t len = utf8_decode(text, &code);
+    bool is_control = len <= 2 && (code < 0x20 || (code >= 0x7f && code < 0xa0));
+    return is_control || (uint8_t)text[0] > 0xf4 ? 0 : len;
 }
 
 struct printable printable_text(const char *word)

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: MIT
 #include "hook_spec.h"
 
-#include "spelling.h"
-
 #include "likeness.h"
+#include "spelling.h"
+#include "util/time_units.h"
 
 #include "asyncactor/actor.h"
 
@@ -232,8 +232,8 @@ static const char *read_number(const json_t *object, const char *key, double min
 static const char *read_seconds(const json_t *object, const char *key, int64_t *ns)
 {
     const char *text = json_string_value(json_object_get(object, key));
-    if (text != NULL && spelling_parse_duration(text, ns) && *ns >= 100000000 &&
-        *ns <= INT64_C(86400000000000)) {
+    if (text != NULL && spelling_parse_duration(text, ns) && *ns >= 100 * NS_PER_MS &&
+        *ns <= 86400 * NS_PER_S) {
         return NULL;
     }
     double seconds = (double)*ns / 1e9;
@@ -370,7 +370,7 @@ static const char *read_short_hook(const char *text, struct hook *hook)
 
 const char *hook_spec_parse(const char *text, struct hook *hook)
 {
-    *hook = (struct hook){.task.timeout_ns = 30000000000};
+    *hook = (struct hook){.task.timeout_ns = 30 * NS_PER_S};
     const char *failure =
         text[0] == '{' ? read_object(text, read_hook, hook) : read_short_hook(text, hook);
     if (failure != NULL) {
@@ -383,7 +383,7 @@ const char *hook_spec_parse(const char *text, struct hook *hook)
 const char *hook_spec_parse_check(const char *text, struct health_check *check)
 {
     *check = (struct health_check){
-        .task.timeout_ns = 5000000000, .interval_ns = 1000000000, .rise = 1, .fall = 1};
+        .task.timeout_ns = 5 * NS_PER_S, .interval_ns = NS_PER_S, .rise = 1, .fall = 1};
     const char *failure =
         text[0] == '{' ? read_object(text, read_check, check) : set_command(&check->task, text);
     if (failure != NULL) {

@@ -5,6 +5,7 @@
 #include "config_file.h"
 #include "profile.h"
 #include "raw_values.h"
+#include "util/time_units.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -46,9 +47,9 @@ bool settings_init(struct settings *settings, struct diagnostics *diagnostics)
         .link = actor_link_config_new(),
         .raw_values = calloc(1, sizeof *settings->raw_values),
         .log_level = ACTOR_LOG_NOTICE,
-        .bloc = {.timeout_ns = 4000000000},
-        .forget_ns = INT64_C(604800000000000),
-        .redis = {.interval_ns = 10000000000},
+        .bloc = {.timeout_ns = 4 * NS_PER_S},
+        .forget_ns = 604800 * NS_PER_S,
+        .redis = {.interval_ns = 10 * NS_PER_S},
     };
     if (settings->link == NULL || settings->raw_values == NULL) {
         diagnostics_add(diagnostics, "settings", "no memory");

@@ -2,6 +2,7 @@
 #include "server.h"
 
 #include "http_place.h"
+#include "os/endpoint.h"
 #include "page/page.h"
 #include "stream.h"
 
@@ -67,16 +68,10 @@ void request_client_ip(const struct request *request, char *ip)
         MHD_get_connection_info(request->connection, MHD_CONNECTION_INFO_CLIENT_ADDRESS)
             ->client_addr;
     const struct sockaddr_in6 *v6 = (const struct sockaddr_in6 *)from;
-    const void *bytes = &v6->sin6_addr;
-    int family = from->sa_family;
-    if (family == AF_INET) {
-        bytes = &((const struct sockaddr_in *)from)->sin_addr;
-    } else if (family == AF_INET6 && IN6_IS_ADDR_V4MAPPED(&v6->sin6_addr)) {
-        family = AF_INET;
-        bytes = v6->sin6_addr.s6_addr + 12;
-    }
-    if (inet_ntop(family, bytes, ip, INET6_ADDRSTRLEN) == NULL) {
-        ip[0] = '\0';
+    if (from->sa_family == AF_INET6 && IN6_IS_ADDR_V4MAPPED(&v6->sin6_addr)) {
+        inet_ntop(AF_INET, v6->sin6_addr.s6_addr + 12, ip, INET6_ADDRSTRLEN);
+    } else {
+        endpoint_format_ip(from, ip);
     }
 }
 

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: MIT
 #include "stream.h"
 
+#include "os/buffer.h"
+
 #include <fcntl.h>
 #include <microhttpd.h>
 #include <stdint.h>
@@ -27,15 +29,15 @@ struct stream {
     stream_ended_fn *ended;
     void *ended_context;
     bool is_suspended, is_ended, is_dropped;
-    size_t used, room, most;
-    char *bytes;
+    struct buffer pending;
+    size_t limit; // of `pending`
 };
 
 struct stream *stream_new(stream_ended_fn *ended, void *context)
 {
     struct stream *stream = calloc(1, sizeof *stream);
     if (stream != NULL) {
-        stream->most = SIZE_MAX;
+        stream->limit = SIZE_MAX;
         stream->ended = ended;
         stream->ended_context = context;
     }
@@ -55,7 +57,7 @@ void stream_free(struct stream *stream)
         uv_close((uv_handle_t *)&stream->watch->poll, on_watch_closed);
     }
     stream->ended(stream->ended_context, stream);
-    free(stream->bytes);
+    buffer_free(&stream->pending);
     free(stream);
 }
 
@@ -67,24 +69,6 @@ static void go_on(struct stream *stream)
         MHD_resume_connection(stream->connection);
         stream->wake(stream->wake_context);
     }
-}
-
-static bool make_room(struct stream *stream, size_t len)
-{
-    size_t room = stream->room > 0 ? stream->room : BLOCK_BYTES;
-    if (stream->used + len > stream->most) {
-        return false;
-    }
-    while (room < stream->used + len) {
-        room *= 2;
-    }
-    char *bytes = room > stream->room ? realloc(stream->bytes, room) : stream->bytes;
-    if (bytes == NULL) {
-        return false;
-    }
-    stream->bytes = bytes;
-    stream->room = room;
-    return true;
 }
 
 // Shuts the socket down, because libmicrohttpd would wait for a stalled reader.
@@ -103,10 +87,8 @@ void stream_write(struct stream *stream, const char *text, size_t len)
     if (stream->is_dropped) {
         return;
     }
-    if (make_room(stream, len)) {
-        memcpy(stream->bytes + stream->used, text, len);
-        stream->used += len;
-    } else {
+    if (buffer_len(&stream->pending) + len > stream->limit ||
+        !buffer_add(&stream->pending, text, len)) {
         drop(stream);
     }
     go_on(stream);
@@ -114,7 +96,7 @@ void stream_write(struct stream *stream, const char *text, size_t len)
 
 void stream_limit(struct stream *stream, size_t bytes)
 {
-    stream->most = stream->used + bytes;
+    stream->limit = buffer_len(&stream->pending) + bytes;
 }
 
 void stream_end(struct stream *stream)
@@ -128,7 +110,7 @@ void stream_end(struct stream *stream)
 static ssize_t on_read(void *context, uint64_t position, char *to, size_t most)
 {
     struct stream *stream = context;
-    size_t len = stream->used < most ? stream->used : most;
+    size_t len = buffer_len(&stream->pending) < most ? buffer_len(&stream->pending) : most;
     (void)position;
     if (stream->is_dropped) {
         return MHD_CONTENT_READER_END_WITH_ERROR;
@@ -141,9 +123,8 @@ static ssize_t on_read(void *context, uint64_t position, char *to, size_t most)
         MHD_suspend_connection(stream->connection);
         return 0;
     }
-    memcpy(to, stream->bytes, len);
-    stream->used -= len;
-    memmove(stream->bytes, stream->bytes + len, stream->used);
+    memcpy(to, buffer_front(&stream->pending), len);
+    buffer_consume(&stream->pending, len);
     return (ssize_t)len;
 }
 

@@ -3,6 +3,7 @@
 #include "redis.h"
 
 #include "daemon/base/secret_file.h"
+#include "os/backoff.h"
 #include "os/resolver.h"
 
 #include <errno.h>
@@ -59,7 +60,7 @@ struct redis {
     struct wire *wire; // NULL: none
     struct resp_parser *replies;
     unsigned unanswered;
-    uint64_t pause_ms;
+    struct backoff backoff;
     uv_timer_t timer; // the reply timeout or the backoff
 };
 
@@ -96,7 +97,7 @@ static void pause_for(struct redis *redis, uint64_t pause_ms, const char *why)
 static void fail(struct redis *redis, const char *why)
 {
     hang_up(redis);
-    redis->pause_ms = PAUSE_MS;
+    backoff_reset(&redis->backoff);
     pause_for(redis, PAUSE_MS, why);
 }
 
@@ -105,8 +106,7 @@ static void fail(struct redis *redis, const char *why)
 static void on_silence(uv_timer_t *timer)
 {
     struct redis *redis = timer->data;
-    uint64_t pause_ms = redis->pause_ms;
-    redis->pause_ms = 2 * pause_ms < PAUSE_MAX_MS ? 2 * pause_ms : PAUSE_MAX_MS;
+    uint64_t pause_ms = backoff_take_ms(&redis->backoff);
     if (redis->state == CONNECTING) {
         hang_up(redis);
     }
@@ -172,7 +172,7 @@ void redis_send(struct redis *redis, struct resp_commands *commands)
 static void set_free(struct redis *redis)
 {
     redis->state = FREE;
-    redis->pause_ms = PAUSE_MS;
+    backoff_reset(&redis->backoff);
     uv_timer_stop(&redis->timer);
 }
 
@@ -414,7 +414,7 @@ struct redis *redis_open(uv_loop_t *loop, const struct redis_place *place,
                             .password_file = file,
                             .ops = ops,
                             .context = context,
-                            .pause_ms = PAUSE_MS};
+                            .backoff = backoff_make(PAUSE_MS, PAUSE_MAX_MS)};
     uv_timer_init(loop, &redis->timer);
     redis->timer.data = redis;
     uv_timer_start(&redis->timer, on_pause_over, 0, 0);
