@@ -17,7 +17,7 @@ def configuration_meaning(world: World) -> None:
     daemon = ROOT / "src/daemon"
     sources = [path for path in (daemon / "config").glob("*.c") if path.name != "config_file_stub.c"]
     compile_c("-D_GNU_SOURCE", "-DHAVE_CURL", f"-I{ROOT}/src", RELEASE.parent / "print_settings.c", *sources,
-              LIBRARY, f"-Wl,-rpath,{LIBRARY.parent}",
+              ROOT / "src/format/url.c", LIBRARY, f"-Wl,-rpath,{LIBRARY.parent}",
               "-lconfuse", "-ljansson", "-lm", "-o", program)
     done = execute(program, "syntax.conf", cwd=RELEASE, env={**os.environ, "COMPAT_SET": "7 {x}"})
     changes = list(difflib.unified_diff(rows("readings.txt"), done.stdout.splitlines(), lineterm="", n=0))

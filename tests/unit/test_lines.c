@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Tests the queue of lines that waits for a slow reader: what is taken is whole, in order, and
 // nothing is missing that was not counted.
-#include "daemon/base/lines.h"
+#include "daemon/base/async_writer.h"
 
 #include <check.h>
 #include <stdlib.h>

@@ -3,7 +3,6 @@
 // whoever sends them.
 #include "daemon/config/redis_place.h"
 #include "daemon/redis/resp.h"
-#include "daemon/redis/resp_commands.h"
 
 #include <check.h>
 #include <stdio.h>

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: MIT
 #include "atomic_file.h"
 
+#include "log.h"
 #include "os/clock.h"
 #include "os/thread.h"
-#include "trouble.h"
 
 #include <errno.h>
 #include <fcntl.h>

@@ -14,7 +14,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-enum { LOG_LINE_MAX = 2048 };
+enum { LOG_LINE_MAX = 2048, FAILURE_LINE_MAX = 1024 };
 
 static struct async_writer output;
 
@@ -109,4 +109,34 @@ void log_printf(enum actor_log_level level, const char *format, ...)
 void log_flush(void)
 {
     async_writer_flush(&output);
+}
+
+// --- Persistent failures -------------------------------------------------------------------------
+
+void log_failure_warn(struct log_failure *trouble, const char *format, ...)
+{
+    char line[FAILURE_LINE_MAX];
+    va_list args;
+    trouble->is_failing = true;
+    if (!ratelimit_allow(&trouble->limit, clock_boottime_ns())) {
+        return;
+    }
+    va_start(args, format);
+    vsnprintf(line, sizeof line, format, args);
+    va_end(args);
+    log_line(NULL, ACTOR_LOG_WARNING, line);
+}
+
+void log_failure_end(struct log_failure *trouble, const char *format, ...)
+{
+    char line[FAILURE_LINE_MAX];
+    va_list args;
+    if (!trouble->is_failing) {
+        return;
+    }
+    *trouble = (struct log_failure){0};
+    va_start(args, format);
+    vsnprintf(line, sizeof line, format, args);
+    va_end(args);
+    log_line(NULL, ACTOR_LOG_NOTICE, line);
 }

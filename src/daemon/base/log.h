@@ -4,6 +4,7 @@
 #define DAEMON_LOG_H
 
 #include "asyncactor/actor.h"
+#include "os/ratelimit.h"
 
 // Call before logging anything.
 void log_open(void);
@@ -17,5 +18,20 @@ void log_flush(void);
 // Formats and logs a message. Repeated warnings are rate-limited.
 __attribute__((format(printf, 2, 3))) void log_printf(enum actor_log_level level,
                                                       const char *format, ...);
+
+// A persistent external failure: a warning once a minute, and a notice on recovery.
+// Zero-initialize before use. Not thread-safe.
+struct log_failure {
+    bool is_failing;
+    struct ratelimit limit;
+};
+
+// Logs a warning, at most once a minute.
+__attribute__((format(printf, 2, 3))) void log_failure_warn(struct log_failure *trouble,
+                                                            const char *format, ...);
+
+// Logs the recovery, if a failure was recorded.
+__attribute__((format(printf, 2, 3))) void log_failure_end(struct log_failure *trouble,
+                                                           const char *format, ...);
 
 #endif

@@ -6,7 +6,6 @@
 #include "daemon/agent/module.h"
 #include "daemon/base/descriptors.h"
 #include "daemon/base/log.h"
-#include "daemon/base/trouble.h"
 #include "daemon/http/http_place.h"
 #include "daemon/http/server.h"
 #include "os/clock.h"
@@ -131,10 +130,12 @@ static const char *id_of(const struct request *request, struct response *respons
     return id;
 }
 
-static void get_index(struct bloc *bloc, const struct request *request, struct response *response)
+static void serve_index(void *context, const struct request *request, struct response *response)
 {
+    struct bloc *bloc = context;
     const char *id = id_of(request, response);
     if (id == NULL) {
+        arm(bloc);
         return;
     }
     struct sessions_response place = sessions_poll(bloc->sessions, clock_boottime_ns(), id);
@@ -150,27 +151,17 @@ static void get_index(struct bloc *bloc, const struct request *request, struct r
         response_error(response, 503, "there are 4096 sessions already, and no more are allowed");
         break;
     }
-}
-
-static void delete_session(struct bloc *bloc, const struct request *request,
-                           struct response *response)
-{
-    const char *id = id_of(request, response);
-    if (id != NULL) {
-        sessions_leave(bloc->sessions, clock_boottime_ns(), id);
-    }
-}
-
-static void serve_index(void *context, const struct request *request, struct response *response)
-{
-    get_index(context, request, response);
-    arm(context);
+    arm(bloc);
 }
 
 static void serve_session(void *context, const struct request *request, struct response *response)
 {
-    delete_session(context, request, response);
-    arm(context);
+    struct bloc *bloc = context;
+    const char *id = id_of(request, response);
+    if (id != NULL) {
+        sessions_leave(bloc->sessions, clock_boottime_ns(), id);
+    }
+    arm(bloc);
 }
 
 // For load balancers. Creates no session.

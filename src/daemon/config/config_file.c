@@ -10,6 +10,7 @@
 #include <jansson.h>
 #include <limits.h>
 #include <math.h>
+#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -42,17 +43,15 @@ static struct reading *reading;
 
 // --- Errors --------------------------------------------------------------------------------------
 
-static void refuse_line(int line, const char *format, const char *a, const char *b)
+__attribute__((format(printf, 2, 3))) static void refuse(int line, const char *format, ...)
 {
-    char where[PRINTABLE_MAX_BYTES], sentence[DIAGNOSTIC_MAX_BYTES / 2];
+    char where[PRINTABLE_MAX_BYTES], message[DIAGNOSTIC_MAX_BYTES / 2];
+    va_list args;
+    va_start(args, format);
+    vsnprintf(message, sizeof message, format, args);
+    va_end(args);
     snprintf(where, sizeof where, "%s:%d", reading->name, line);
-    snprintf(sentence, sizeof sentence, format, a, b); // NOLINT(clang-diagnostic-format-nonliteral)
-    diagnostics_add(reading->diagnostics, where, "%s", sentence);
-}
-
-static void refuse(const cfg_t *cfg, const char *format, const char *a, const char *b)
-{
-    refuse_line(cfg != NULL ? cfg->line : 0, format, a, b);
+    diagnostics_add(reading->diagnostics, where, "%s", message);
 }
 
 // Reports an error of libconfuse. For an unknown key, suggests a similar setting.
@@ -60,19 +59,20 @@ __attribute__((format(printf, 2, 0))) static void on_error(cfg_t *cfg, const cha
                                                            va_list args)
 {
     char sentence[DIAGNOSTIC_MAX_BYTES / 2], name[64];
+    int line = cfg != NULL ? cfg->line : 0;
     vsnprintf(sentence, sizeof sentence, format, args);
     const struct option_def *like =
         sscanf(sentence, "no such option '%63[^']'", name) == 1 ? option_most_similar(name) : NULL;
     const char *key = like != NULL ? option_key(like) : NULL;
     if (key != NULL && strcmp(key, name) == 0) {
-        refuse(cfg, "%s belongs %s", key,
+        refuse(line, "%s belongs %s", key,
                like->within != NULL ? "in a section tls { }, outside of groups"
                : like->is_per_group ? "in a group, or outside of all sections"
                                     : "outside of all sections");
     } else if (key != NULL) {
-        refuse(cfg, "there is no setting %s; is %s meant?", printable_text(name).text, key);
+        refuse(line, "there is no setting %s; is %s meant?", printable_text(name).text, key);
     } else {
-        refuse(cfg, "%s%s", printable_text(sentence).text, "");
+        refuse(line, "%s", printable_text(sentence).text);
     }
 }
 
@@ -98,13 +98,13 @@ static void add(const cfg_t *cfg, const struct option_def *setting, const char *
     char where[PRINTABLE_MAX_BYTES + 64];
     const struct raw_value *before = setting->may_repeat ? NULL : find_raw_value(setting, group);
     if (before != NULL) {
-        refuse(cfg, "%s is set twice: there is %s", option_key(setting), before->where);
+        refuse(cfg->line, "%s is set twice: there is %s", option_key(setting), before->where);
         return;
     }
     snprintf(where, sizeof where, "%s:%d: %s", reading->name, cfg->line, option_key(setting));
     if (!raw_values_add(reading->raw_values, setting, group != NULL ? FROM_SECTION : FROM_FILE,
                         group, where, text)) {
-        refuse(cfg, "%s%s", "no memory", "");
+        refuse(cfg->line, "no memory");
     }
 }
 
@@ -188,7 +188,7 @@ static int on_section(cfg_t *cfg, cfg_opt_t *opt)
         cfg_opt_t *item = cfg_getopt(section, setting->section[i]);
         const char *error = cfg_opt_size(item) > 0 ? add_item(object, item) : NULL;
         if (error != NULL) {
-            refuse_line(reading->key_lines[i], "%s: %s", opt->name, error);
+            refuse(reading->key_lines[i], "%s: %s", opt->name, error);
         }
     }
     char *text = json_dumps(object, JSON_COMPACT);
@@ -272,7 +272,7 @@ static int on_include(cfg_t *cfg, cfg_opt_t *opt, int argc, const char **argv)
         const char *before = reading->includes != NULL ? reading->includes : "";
         if (strchr(argv[i], '\n') != NULL || strlen(before) > FILE_MAX_BYTES / 16 ||
             asprintf(&more, "%s%d %s\n", before, cfg->line, argv[i]) < 0) {
-            refuse(cfg, "%s%s", "this file cannot be included", "");
+            refuse(cfg->line, "this file cannot be included");
             return -1;
         }
         free(reading->includes);
@@ -286,11 +286,11 @@ static int on_group(cfg_t *cfg, cfg_opt_t *opt)
 {
     const char *name = cfg_title(cfg_opt_getnsec(opt, cfg_opt_size(opt) - 1));
     if (cfg_opt_size(opt) > SECTIONS_MAX) {
-        refuse(cfg, "%s%s", "too many groups: an agent joins at most 64", "");
+        refuse(cfg->line, "too many groups: an agent joins at most 64");
         return -1;
     }
     if (!raw_values_add_group(reading->raw_values, name)) {
-        refuse(cfg, "%s%s", "no memory", "");
+        refuse(cfg->line, "no memory");
     }
     return 0;
 }
@@ -308,7 +308,7 @@ static void parse(const char *text)
     opts[count] = (cfg_opt_t)CFG_END();
     cfg_t *cfg = cfg_init(opts, CFGF_NONE);
     if (cfg == NULL) {
-        refuse(NULL, "%s%s", "no memory", "");
+        refuse(0, "no memory");
         return;
     }
     cfg_set_error_function(cfg, on_error);

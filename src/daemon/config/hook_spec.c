@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: MIT
 #include "hook_spec.h"
 
-#include "likeness.h"
 #include "spelling.h"
 #include "util/time_units.h"
 
@@ -17,6 +16,10 @@
 #include <unistd.h>
 
 _Static_assert(ACTOR_EVENT_CHANGE < 64, "a set of events has a bit for each");
+
+const char *const hook_spec_keys[] = {"event", "exec", "http", "timeout", NULL};
+const char *const hook_spec_check_keys[] = {"exec", "http", "interval", "timeout",
+                                            "rise", "fall", NULL};
 
 static char why[DIAGNOSTIC_MAX_BYTES];
 
@@ -305,19 +308,16 @@ static const char *read_events(const json_t *object, uint64_t *events)
 
 static const char *read_hook(json_t *object, void *to)
 {
-    static const char *const allowed[] = {"event", "exec", "http", "timeout", NULL};
     struct hook *hook = to;
-    const char *failure = refuse_others(object, allowed);
+    const char *failure = refuse_others(object, hook_spec_keys);
     failure = failure != NULL ? failure : read_events(object, &hook->events);
     return failure != NULL ? failure : read_task(object, &hook->task);
 }
 
 static const char *read_check(json_t *object, void *to)
 {
-    static const char *const allowed[] = {"exec", "http", "interval", "timeout",
-                                          "rise", "fall", NULL};
     struct health_check *check = to;
-    const char *failure = refuse_others(object, allowed);
+    const char *failure = refuse_others(object, hook_spec_check_keys);
     failure = failure != NULL ? failure : read_seconds(object, "interval", &check->interval_ns);
     failure = failure != NULL ? failure : read_count(object, "rise", &check->rise);
     failure = failure != NULL ? failure : read_count(object, "fall", &check->fall);

@@ -36,6 +36,9 @@ const char *hook_url_error(const char *url);
 const char *hook_spec_parse(const char *text, struct hook *hook);
 const char *hook_spec_parse_check(const char *text, struct health_check *check);
 
+// The keys of the JSON form and of a section in a file, NULL-terminated.
+extern const char *const hook_spec_keys[], *const hook_spec_check_keys[];
+
 // Checks one key of the JSON form. Returns an error message, or NULL.
 struct json_t;
 const char *hook_action_key_error(const struct json_t *object, const char *key);

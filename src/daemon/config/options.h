@@ -13,6 +13,8 @@
 enum option_type { SWITCH, SECONDS, NUMBER, TEXT, WORD };
 
 struct option_value {
+    struct settings *settings;    // where a setter applies the value
+    struct group_settings *group; // NULL for a setting of the agent
     const char *text;
     int64_t ns; // SECONDS
     int number; // NUMBER; WORD: the position in `words`
@@ -20,19 +22,18 @@ struct option_value {
 };
 
 // Applies a value. Returns an error message, or NULL.
-typedef const char *option_setter_fn(struct settings *settings, struct group_settings *group,
-                                     const struct option_value *value);
+typedef const char *option_setter_fn(const struct option_value *value);
 
 struct option_def {
     const char *name; // --NAME
     enum option_type type;
-    char letter;                // '\0': none
-    bool is_per_group;          // set per group
-    bool may_repeat;            // each occurrence adds a value
-    bool is_secret;             // the value must not be logged
-    bool is_mqtt_url;           // tcp:// and ssl:// mean mqtt:// and mqtts://
-    bool is_live;               // a reload applies it in place: no rejoin, no restart
-    bool is_command_line_only;  // command line only
+    char letter; // '\0': none
+    bool is_per_group;
+    bool may_repeat;  // each occurrence adds a value
+    bool is_secret;   // the value must not be logged
+    bool is_mqtt_url; // tcp:// and ssl:// mean mqtt:// and mqtts://
+    bool is_live;     // a reload applies it in place: no rejoin, no restart
+    bool is_command_line_only;
     const char *within;         // enclosing section in files; NULL: none
     const char *key;            // key in files, if different from `name`
     const char *path_option;    // the setting that gets non-numeric values; NULL: none
@@ -43,12 +44,20 @@ struct option_def {
     const char *help;
     const char *more;          // bounds that depend on other settings; NULL: none
     const char *default_value; // the default, as the help describes it; NULL: none
-    // Exactly one of these functions applies the value. The library's setters also validate.
+    // Offset of the member that stores the value, in struct group_settings if `is_per_group`, else
+    // in struct settings; 0: none. The member is a bool (SWITCH), int64_t (SECONDS) or const char *
+    // (TEXT). Not allowed with a link_* or group_* function.
+    size_t field;
+    // At most one of these functions applies the value. The library's setters also validate.
     int (*link_text)(struct actor_link_config *config, const char *text);
     int (*link_time)(struct actor_link_config *config, int64_t ns);
     int (*group_time)(struct actor_config *config, int64_t ns);
     int (*group_number)(struct actor_config *config, int number);
     int (*group_switch)(struct actor_config *config, bool on);
+    int (*strict_text)(struct actor_strict_config *config, const char *text);
+    int (*strict_time)(struct actor_strict_config *config, int64_t ns);
+    int (*strict_number)(struct actor_strict_config *config, int number);
+    int (*strict_switch)(struct actor_strict_config *config, bool on);
     option_setter_fn *set_value;
 };
 
@@ -73,7 +82,8 @@ struct option_help {
 };
 struct option_help option_help(const struct option_def *setting);
 
-// Parses a value. Returns an error message, or NULL.
+// These parse a value, and return an error message or NULL.
+const char *option_parse_seconds(const char *text, int64_t *ns);
 const char *option_parse(const struct option_def *setting, const char *text,
                          struct option_value *value);
 

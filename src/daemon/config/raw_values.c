@@ -248,20 +248,19 @@ static void apply(const struct raw_values *raw_values, const struct option_def *
 static void make_groups(const struct raw_values *raw_values, struct settings *settings,
                         struct diagnostics *diagnostics)
 {
-    static const struct option_value default_value = {.text = "default"};
     const struct option_def *setting = option_by_name("group");
     int found = diagnostics->count;
     apply(raw_values, setting, settings, NULL, diagnostics);
     bool are_chosen = settings->group_count > 0;
     for (int i = 0; i < raw_values->groups && !are_chosen; i++) {
-        const struct option_value value = {.text = raw_values->group[i]};
-        const char *error = setting->set_value(settings, NULL, &value);
+        const struct option_value value = {.settings = settings, .text = raw_values->group[i]};
+        const char *error = setting->set_value(&value);
         if (error != NULL) {
             diagnostics_add(diagnostics, "group", "%s: %s", printable_text(value.text).text, error);
         }
     }
     if (settings->group_count == 0 && diagnostics->count == found) {
-        setting->set_value(settings, NULL, &default_value);
+        setting->set_value(&(struct option_value){.settings = settings, .text = "default"});
     }
 }
 

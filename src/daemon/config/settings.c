@@ -3,7 +3,6 @@
 
 #include "command_line.h"
 #include "config_file.h"
-#include "profile.h"
 #include "raw_values.h"
 #include "util/time_units.h"
 
@@ -11,6 +10,42 @@
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
+
+// A profile is a named set of defaults for a kind of network.
+static const struct {
+    const char *profile, *setting, *value;
+    const char *tcp_value; // NULL: the same on every transport
+} profile_values[] = {
+    {"lan", "cycle", "5", NULL},
+    {"lan", "gap", "0.12", "0.3"}, // a TCP retransmission takes 0.2 s
+    {"metered", "lease", "longest", NULL},
+    {"metered", "keepalive", "30", NULL},
+    {"metered", "topics", "group", NULL},
+};
+
+static bool uses_tcp(const struct raw_values *raw_values)
+{
+    const char *url = raw_values_text(raw_values, "transport");
+    return url != NULL && strncmp(url, "udp:", 4) != 0 && strncmp(url, "local:", 6) != 0;
+}
+
+// Adds the values of the chosen profile, if any, at the lowest rank. False: out of memory.
+static bool expand_profile(struct raw_values *raw_values)
+{
+    const char *profile = raw_values_text(raw_values, "profile");
+    bool is_tcp = uses_tcp(raw_values);
+    for (size_t i = 0; profile != NULL && i < sizeof profile_values / sizeof *profile_values; i++) {
+        const char *value = is_tcp && profile_values[i].tcp_value != NULL
+                                ? profile_values[i].tcp_value
+                                : profile_values[i].value;
+        if (strcmp(profile_values[i].profile, profile) == 0 &&
+            !raw_values_add(raw_values, option_by_name(profile_values[i].setting), FROM_PROFILE,
+                            NULL, "--profile", value)) {
+            return false;
+        }
+    }
+    return true;
+}
 
 // Returns the last file named on the command line, else the default file if that exists, else NULL.
 static const char *find_file(const struct raw_values *raw_values)
@@ -70,7 +105,7 @@ bool settings_read(struct settings *settings, int argc, char **argv,
     if (path != NULL) {
         config_file_read(settings->raw_values, path, diagnostics);
     }
-    if (!profile_expand(settings->raw_values)) {
+    if (!expand_profile(settings->raw_values)) {
         diagnostics_add(diagnostics, "settings", "no memory");
     }
     settings->is_unconfigured = settings->raw_values->groups == 0 &&

@@ -42,7 +42,7 @@ enum participation {
 struct group_settings {
     const char *name;
     struct actor_config *config;
-    struct actor_strict_config *strict; // NULL: no setting of strict groups was given
+    struct actor_strict_config *strict; // used only if `is_strict`
     bool is_strict;                     // the leader is elected by majority
     const char *store, *strict_listen;  // of a strict group; NULL: none
     const char *value;                  // JSON

@@ -5,7 +5,6 @@
 #define DAEMON_REDIS_REDIS_H
 
 #include "resp.h"
-#include "resp_commands.h"
 
 #include "daemon/config/redis_place.h"
 

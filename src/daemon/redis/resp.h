@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
-// Parses Redis replies with hiredis. The size limits bound the memory that any server can make the
-// agent use.
+// The Redis protocol (RESP), with hiredis: parses replies and encodes commands. The size limits
+// bound the memory that any server can make the agent use.
 #ifndef DAEMON_REDIS_RESP_H
 #define DAEMON_REDIS_RESP_H
 
@@ -35,5 +35,22 @@ void resp_reply_free(struct resp_reply *reply);
 
 // Returns the first error in a reply, nested lists included, or NULL.
 const char *resp_reply_error(const struct resp_reply *reply);
+
+// A batch of encoded commands. Zero-initialize before use. A failed allocation sets `has_failed`.
+struct resp_commands {
+    char *bytes; // from malloc()
+    size_t len;
+    unsigned count;
+    bool has_failed;
+};
+
+// Appends a command of `count` words.
+void resp_commands_add(struct resp_commands *commands, size_t count, const char *const *words);
+
+// Appends a command from a NULL-terminated list of at most 16 words.
+void resp_commands_add_words(struct resp_commands *commands, const char *word, ...)
+    __attribute__((sentinel));
+
+void resp_commands_free(struct resp_commands *commands);
 
 #endif

@@ -1,0 +1,255 @@
+// SPDX-License-Identifier: MIT
+#include "setters.h"
+
+#include "redis_place.h"
+#include "util/time_units.h"
+
+#include "asyncactor/transport.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+// --- Groups --------------------------------------------------------------------------------------
+
+static const char *group_error(const struct group_settings *group, int error)
+{
+    return error == ACTOR_OK ? NULL : actor_config_why(group->config);
+}
+
+// Creates a group with the default settings.
+const char *option_set_group(const struct option_value *value)
+{
+    struct settings *settings = value->settings;
+    for (int i = 0; i < settings->group_count; i++) {
+        if (strcmp(settings->groups[i].name, value->text) == 0) {
+            return "the group is named twice";
+        }
+    }
+    if (settings->group_count == GROUPS_MAX) {
+        return "at most 64 groups are allowed";
+    }
+    struct group_settings *group = &settings->groups[settings->group_count++];
+    *group = (struct group_settings){.name = value->text,
+                                     .config = actor_config_new(),
+                                     .strict = actor_strict_config_new(),
+                                     .value = "0",
+                                     .election_ns = NS_PER_S,
+                                     .takeover = ACTOR_TAKEOVER_AT_ONCE};
+    if (group->config == NULL || group->strict == NULL) {
+        return "no memory";
+    }
+    actor_config_set_lease(group->config, ACTOR_LEASE_SHORTEST);
+    return group_error(group, actor_config_set_group(group->config, value->text));
+}
+
+const char *option_set_lease(const struct option_value *value)
+{
+    int64_t ns = ACTOR_LEASE_LONGEST;
+    if (strcmp(value->text, "shortest") == 0) {
+        ns = ACTOR_LEASE_SHORTEST;
+    } else if (strcmp(value->text, "longest") != 0 &&
+               (option_parse_seconds(value->text, &ns) != NULL || ns <= 0)) {
+        return "must be a number of seconds from 2 gap to 2 cycle + 2 gap, shortest or longest";
+    }
+    return group_error(value->group, actor_config_set_lease(value->group->config, ns));
+}
+
+const char *option_set_params_version(const struct option_value *value)
+{
+    char *end;
+    long long version = strtoll(value->text, &end, 10);
+    return end == value->text || *end != '\0'
+               ? "must be a whole number"
+               : group_error(value->group, actor_config_set_version(value->group->config, version));
+}
+
+const char *option_set_value(const struct option_value *value)
+{
+    return group_error(value->group, actor_config_set_value(value->group->config, value->text));
+}
+
+const char *option_set_takeover(const struct option_value *value)
+{
+    struct group_settings *group = value->group;
+    group->takeover = (enum actor_takeover)value->number;
+    return group_error(group, actor_config_set_takeover(group->config, group->takeover));
+}
+
+const char *option_set_hook(const struct option_value *value)
+{
+    struct group_settings *group = value->group;
+    size_t count = (size_t)group->hook_count;
+    struct hook *hooks = realloc(group->hooks, (count + 1) * sizeof *hooks);
+    if (hooks == NULL) {
+        return "no memory";
+    }
+    group->hooks = hooks;
+    const char *error = hook_spec_parse(value->text, &hooks[count]);
+    group->hook_count += error == NULL;
+    return error;
+}
+
+const char *option_set_check(const struct option_value *value)
+{
+    struct group_settings *group = value->group;
+    size_t count = (size_t)group->check_count;
+    struct health_check *checks = realloc(group->checks, (count + 1) * sizeof *checks);
+    if (checks == NULL) {
+        return "no memory";
+    }
+    group->checks = checks;
+    const char *error = hook_spec_parse_check(value->text, &checks[count]);
+    group->check_count += error == NULL;
+    return error;
+}
+
+const char *option_require_path(const struct option_value *value)
+{
+    return value->text[0] != '\0' ? NULL : "must be the path of a file";
+}
+
+// --- Strict groups -------------------------------------------------------------------------------
+
+static const char *strict_error(const struct group_settings *group, int error)
+{
+    return error == ACTOR_OK ? NULL : actor_strict_config_why(group->strict);
+}
+
+const char *option_set_store(const struct option_value *value)
+{
+    struct group_settings *group = value->group;
+    group->is_strict = true;
+    group->store = strcmp(value->text, "none") != 0 ? value->text : NULL;
+    return strict_error(group, actor_strict_config_set_store(group->strict, group->store));
+}
+
+const char *option_set_observer(const struct option_value *value)
+{
+    return strict_error(value->group,
+                        actor_strict_config_set_votes(value->group->strict, !value->is_on));
+}
+
+const char *option_set_memory(const struct option_value *value)
+{
+    size_t bytes = value->number > 0 ? (size_t)value->number << 20 : 0;
+    return strict_error(value->group, actor_strict_config_set_memory(value->group->strict, bytes));
+}
+
+// --- The link ------------------------------------------------------------------------------------
+
+static const char *link_error(const struct settings *settings, int error)
+{
+    return error == ACTOR_OK ? NULL : actor_link_config_why(settings->link);
+}
+
+const char *option_set_transport(const struct option_value *value)
+{
+    struct settings *settings = value->settings;
+    static char why[80];
+    char scheme[16];
+    if (actor_link_config_set_url(settings->link, value->text) != ACTOR_OK) {
+        return actor_link_config_why(settings->link);
+    }
+    snprintf(scheme, sizeof scheme, "%.*s", (int)strcspn(value->text, ":"), value->text);
+    settings->lacks_crash_detection = strcmp(scheme, "udp") == 0 || strcmp(scheme, "serf") == 0;
+    snprintf(why, sizeof why, "URL %s: this build has no such transport", scheme);
+    return actor_transport_find(scheme) != NULL ? NULL : why;
+}
+
+const char *option_set_user(const struct option_value *value)
+{
+    return link_error(value->settings,
+                      actor_link_config_set_login(value->settings->link, value->text, NULL));
+}
+
+const char *option_set_keys(const struct option_value *value)
+{
+    struct settings *settings = value->settings;
+    settings->is_encrypted = true;
+    return link_error(settings, actor_link_config_set_keys(settings->link, value->text));
+}
+
+const char *option_set_tag(const struct option_value *value)
+{
+    const char *equals = strchr(value->text, '=');
+    if (equals == NULL) {
+        return "must be KEY=TEXT";
+    }
+    char *key = strndup(value->text, (size_t)(equals - value->text));
+    if (key == NULL) {
+        return "no memory";
+    }
+    int error = actor_link_config_set_tag(value->settings->link, key, equals + 1);
+    free(key);
+    return link_error(value->settings, error);
+}
+
+// --- Listeners and outputs -----------------------------------------------------------------------
+
+const char *option_set_listen(const struct option_value *value)
+{
+    struct settings *settings = value->settings;
+    if (settings->listen_count == LISTEN_MAX) {
+        return "at most 8 places are allowed";
+    }
+    settings->listen[settings->listen_count++] = value->text;
+    return NULL;
+}
+
+const char *option_set_allowed_host(const struct option_value *value)
+{
+    struct settings *settings = value->settings;
+    if (settings->allowed_host_count == ALLOWED_HOSTS_MAX) {
+        return "at most 16 hosts are allowed";
+    }
+    settings->allowed_hosts[settings->allowed_host_count++] = value->text;
+    return NULL;
+}
+
+const char *option_check_redis(const struct option_value *value)
+{
+    struct redis_place place;
+    const char *error = redis_place_read(value->text, &place);
+    explicit_bzero(place.password, sizeof place.password);
+#ifndef HAVE_HIREDIS
+    error = "this build speaks with no Redis (it was left out with --without-hiredis)";
+#endif
+    return error;
+}
+
+const char *option_set_notify(const struct option_value *value)
+{
+    struct settings *settings = value->settings;
+    if (settings->notify_count == NOTIFY_MAX) {
+        return "at most 16 URLs are allowed";
+    }
+    settings->notify[settings->notify_count++] = value->text;
+    return hook_url_error(value->text);
+}
+
+// Fails in a build without libcurl.
+const char *option_require_http(const struct option_value *value)
+{
+    (void)value;
+    return hook_url_error("http://x");
+}
+
+const char *option_set_topics(const struct option_value *value)
+{
+    value->settings->topics = (enum topics)value->number;
+    return NULL;
+}
+
+const char *option_check_broker(const struct option_value *value)
+{
+    return strncmp(value->text, "mqtt", 4) == 0 || strncmp(value->text, "ws", 2) == 0
+               ? NULL
+               : "must be mqtt://, mqtts://, ws:// or wss://";
+}
+
+const char *option_set_log(const struct option_value *value)
+{
+    value->settings->log_level = (enum actor_log_level)(ACTOR_LOG_ERROR + value->number);
+    return NULL;
+}
