@@ -11,14 +11,12 @@
 //
 // A world lasts 20 s. Then all faults end, and a leader has to come, and to stay.
 #include "raft/cluster_referee.h"
+#include "util/time_units.h"
 
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-
-#define SECOND INT64_C(1000000000)
-#define MS INT64_C(1000000)
 
 enum { WORLD_S = 20, QUIET_T = 10 };
 
@@ -90,7 +88,7 @@ static void watch(void *context, const struct cluster *cluster, const struct clu
         tell(s, what);
     }
     if (s->is_aimed && s->aim_ns == INT64_MAX && is_notable(what)) {
-        s->aim_ns = cluster_now_ns(cluster) + prng_between(&s->chance, MS, 40 * MS);
+        s->aim_ns = cluster_now_ns(cluster) + prng_between(&s->chance, NS_PER_MS, 40 * NS_PER_MS);
         s->target = what->node;
     }
 }
@@ -219,20 +217,21 @@ static void deed(struct storm *s)
 
 static struct cluster_config draw_config(struct prng *chance, uint64_t seed)
 {
-    int64_t slowest = prng_between(chance, MS, 40 * MS);
+    int64_t slowest = prng_between(chance, NS_PER_MS, 40 * NS_PER_MS);
     bool is_memory = prng_bernoulli(chance, 0.2);
     return (struct cluster_config){
         .seed = seed,
         .nodes = 6,
         .founders = (uint32_t)prng_between(chance, 1, 5),
-        .election_ns = SECOND,
-        .latency = {prng_between(chance, MS / 10, slowest), slowest},
+        .election_ns = NS_PER_S,
+        .latency = {prng_between(chance, NS_PER_MS / 10, slowest), slowest},
         .loss = prng_bernoulli(chance, 0.5) ? (double)prng_below(chance, 60) / 1000 : 0,
         .twice = prng_bernoulli(chance, 0.3) ? 0.05 : 0,
         .shuffled = prng_bernoulli(chance, 0.3),
         .skew = (double)prng_below(chance, 49) / 1000,
         .flush = is_memory ? (struct span){0, 0}
-                           : (struct span){MS / 10, prng_between(chance, MS, 60 * MS)},
+                           : (struct span){NS_PER_MS / 10,
+                                           prng_between(chance, NS_PER_MS, 60 * NS_PER_MS)},
         .flushed = 0.5,
         .headers = 128,
         .bytes = 4096,
@@ -243,8 +242,8 @@ static struct cluster_config draw_config(struct prng *chance, uint64_t seed)
 
 static void weather(struct storm *s)
 {
-    while (cluster_now_ns(s->cluster) < WORLD_S * SECOND) {
-        int64_t next_ns = cluster_now_ns(s->cluster) + prng_between(&s->chance, 0, 80 * MS);
+    while (cluster_now_ns(s->cluster) < WORLD_S * NS_PER_S) {
+        int64_t next_ns = cluster_now_ns(s->cluster) + prng_between(&s->chance, 0, 80 * NS_PER_MS);
         if (s->aim_ns <= next_ns) {
             cluster_run(s->cluster, s->aim_ns);
             fault(s, s->target);

@@ -2,11 +2,12 @@
 #include "prng.h"
 
 #include "core/base/name.h"
+#include "util/hash.h"
 
 // SplitMix64: a counter that advances by the golden ratio, followed by a mixing function.
 uint64_t prng_bits(struct prng *chance)
 {
-    chance->state += UINT64_C(0x9e3779b97f4a7c15);
+    chance->state += SPLITMIX_GAMMA;
     return hash_mix(chance->state);
 }
 
