@@ -1,51 +1,12 @@
 // SPDX-License-Identifier: MIT
 #include "world.h"
 
-#include "event_heap.h"
-#include "sim_packet.h"
+#include "sim_network.h"
 #include "xalloc.h"
 
 #include <assert.h>
 #include <stdio.h>
 #include <string.h>
-
-// Incarnations count from 1, so these values are free to mark queue entries of the network itself.
-#define LIFE_OF_CHECKS 0u
-#define LIFE_OF_BROKER UINT32_MAX
-
-struct member {
-    char name[NAME_MAX_BYTES + 1];
-    uint64_t nonce;
-    bool *told; // H1: by peer: the peer's last notification said that this node is present
-    int told_room;
-    bool dropped;          // H1: timed out by the network; the node will find its link down
-    void *memory;          // of the engine
-    struct engine *engine; // NULL while not running
-    uint8_t value[2];
-    struct preference wish;
-    struct params params; // used at the next start
-    bool has_index;
-    uint64_t works; // S4: number of indexes that the node has lost
-    bool enabled, frozen, cut, deaf, up;
-    int island, part;
-    int skew_ppm;
-    uint32_t life;               // incarnation; packets for an earlier incarnation are dropped
-    int64_t timer_ns;            // earliest queued timer of this incarnation, or NEVER
-    struct sim_packet **waiting; // packets that arrived while frozen
-    size_t waiting_count, waiting_room;
-};
-
-struct world {
-    struct world_config config;
-    struct prng chance, view_chance; // separate, so that views do not alter the rest of a run
-    struct event_heap queue;
-    int64_t now_ns;
-    struct member *nodes;
-    int count, room;
-    uint64_t deliveries;
-    int64_t broker_free_ns; // when the broker's queue will be empty
-    struct effects effects; // of the last step; too large for a deep call stack
-};
 
 static void tell(struct world *w, enum world_event_type type, int node, const struct effect *effect)
 {
@@ -56,12 +17,6 @@ static void tell(struct world *w, enum world_event_type type, int node, const st
 }
 
 // --- Clocks ------------------------------------------------------------------------------------
-
-static int64_t local_ns(const struct member *member, int64_t world_ns)
-{
-    return world_ns + world_ns / 1000000 * member->skew_ppm +
-           world_ns % 1000000 * member->skew_ppm / 1000000;
-}
 
 // Returns the earliest world time at which the node's clock shows at least `wanted_ns`.
 static int64_t world_ns(const struct member *member, int64_t wanted_ns)
@@ -85,94 +40,6 @@ int64_t world_time_of(const struct world *w, int node, int64_t ns)
 }
 
 // --- Steps -------------------------------------------------------------------------------------
-
-static int64_t draw_latency(struct world *w, struct prng *chance, int from, int to)
-{
-    const struct latency *latency = &w->config.latency;
-    if (w->config.choose_latency != NULL) {
-        return w->config.choose_latency(w->config.choose_context, from, to);
-    }
-    if (from >= 0 && from != to && prng_bernoulli(chance, w->config.loss)) {
-        return -1;
-    }
-    int64_t span_ns = latency->max_ns - latency->min_ns;
-    if (latency->tailed) {
-        // Halves the span 0 to 4 times: most latencies are short, and about one in ten exceeds half
-        // the span.
-        span_ns >>= (int)prng_below(chance, 5);
-    }
-    return latency->min_ns + prng_between(chance, 0, span_ns);
-}
-
-static void deliver(struct world *w, struct prng *chance, int from, int to,
-                    struct sim_packet *packet)
-{
-    int64_t latency_ns = draw_latency(w, chance, from, to);
-    if (latency_ns < 0) {
-        return;
-    }
-    w->deliveries++;
-    event_heap_push(&w->queue, (struct heap_entry){.at_ns = w->now_ns + latency_ns,
-                                                   .packet = sim_packet_ref(packet),
-                                                   .node = (uint32_t)to,
-                                                   .life = w->nodes[to].life});
-}
-
-static bool is_parted(const struct world *w, int from, int to, enum message_type type)
-{
-    return message_uses_view_channel(type) && from >= 0 && w->nodes[from].part != w->nodes[to].part;
-}
-
-static void pass_on(struct world *w, int from, int island, struct sim_packet *packet)
-{
-    enum message_type type = sim_packet_input(packet).message->type;
-    struct prng *chance = message_uses_view_channel(type) ? &w->view_chance : &w->chance;
-    for (int to = 0; to < w->count; to++) {
-        const struct member *member = &w->nodes[to];
-        bool hears = member->engine != NULL && member->up && !member->cut &&
-                     member->island == island && (to != from || w->config.echoes) &&
-                     !is_parted(w, from, to, type);
-        if (!hears) {
-            continue;
-        }
-        deliver(w, chance, from, to, packet);
-        if (w->config.duplicates > 0 && prng_bernoulli(chance, w->config.duplicates)) {
-            deliver(w, chance, from, to, packet);
-        }
-    }
-}
-
-// Returns a packet's delay in the broker: queueing plus service time. A packet that is only
-// acknowledged, not forwarded, takes no service time.
-static int64_t queue_at_broker(struct world *w, bool is_for_all)
-{
-    int64_t from_ns = w->broker_free_ns > w->now_ns ? w->broker_free_ns : w->now_ns;
-    w->broker_free_ns = from_ns + (is_for_all ? w->config.broker_ns : 0);
-    return w->broker_free_ns - w->now_ns;
-}
-
-// The broker forwards packets in FIFO order and acknowledges each packet when forwarding it.
-static void give_to_broker(struct world *w, int from, struct sim_packet *packet)
-{
-    sim_packet_set_sent_ns(packet, local_ns(&w->nodes[from], w->now_ns));
-    bool is_for_all = sim_packet_input(packet).type == INPUT_MESSAGE;
-    event_heap_push(&w->queue,
-                    (struct heap_entry){.at_ns = w->now_ns + queue_at_broker(w, is_for_all),
-                                        .packet = sim_packet_ref(packet),
-                                        .node = (uint32_t)from,
-                                        .life = LIFE_OF_BROKER});
-}
-
-static void broadcast(struct world *w, int from, int island, const struct message *message)
-{
-    struct sim_packet *packet = sim_packet_new(message);
-    if (w->config.broker_ns > 0 && from >= 0) {
-        give_to_broker(w, from, packet);
-    } else {
-        pass_on(w, from, island, packet);
-    }
-    sim_packet_unref(packet);
-}
 
 static void arm(struct world *w, int index)
 {
@@ -212,7 +79,7 @@ static void prove(struct world *w, int index, bool is_asked)
         tell_proof(w, index, local_ns(&w->nodes[index], w->now_ns));
     } else if (is_asked) {
         struct sim_packet *packet = sim_packet_new_control(INPUT_ACK);
-        give_to_broker(w, index, packet);
+        network_send_to_broker(w, index, packet);
         sim_packet_unref(packet);
     }
 }
@@ -253,7 +120,7 @@ static void carry(struct world *w, int index, const struct effect *effect, bool 
     switch (effect->type) {
     case EFFECT_SEND:
         if (member->up && !member->cut) {
-            broadcast(w, index, member->island, &effect->send);
+            network_broadcast(w, index, member->island, &effect->send);
         }
         *proves = true;
         break;
@@ -286,122 +153,22 @@ static void step(struct world *w, int index, struct input input)
     arm(w, index);
 }
 
-// --- Presence notifications (H1) -----------------------------------------------------------------
-
-static bool has_hints(const struct world *w)
-{
-    return w->config.hints.given;
-}
-
-static bool *told(struct world *w, int about, int to)
-{
-    struct member *member = &w->nodes[about];
-    if (to >= member->told_room) {
-        bool *more = xcalloc((size_t)w->room, sizeof *more);
-        if (member->told_room > 0) {
-            memcpy(more, member->told, (size_t)member->told_room * sizeof *more);
-        }
-        xfree(member->told);
-        member->told = more;
-        member->told_room = w->room;
-    }
-    return &member->told[to];
-}
-
-static int64_t draw_hint(struct world *w, int about, int to)
-{
-    const struct presence_model *hints = &w->config.hints;
-    if (w->config.choose_presence_latency != NULL) {
-        return w->config.choose_presence_latency(w->config.choose_context, about, to);
-    }
-    if (prng_bernoulli(&w->chance, hints->loss)) {
-        return -1;
-    }
-    return prng_between(&w->chance, hints->latency.min_ns, hints->latency.max_ns);
-}
-
-static void hint(struct world *w, int about, int to, bool is_here, int64_t queued_ns)
-{
-    struct member *member = &w->nodes[to];
-    *told(w, about, to) = is_here;
-    int64_t under_way_ns = draw_hint(w, about, to);
-    if (under_way_ns < 0) {
-        return;
-    }
-    const struct peer peer = {name_of(w->nodes[about].name), w->nodes[about].nonce};
-    event_heap_push(&w->queue,
-                    (struct heap_entry){.at_ns = w->now_ns + queued_ns + under_way_ns,
-                                        .packet = sim_packet_new_presence(&peer, is_here),
-                                        .node = (uint32_t)to,
-                                        .life = member->life});
-}
-
-static bool is_connected(const struct member *member)
-{
-    return member->engine != NULL && member->up && !member->dropped;
-}
-
-// Notifies the peers of a change in one node's presence, and notifies that node of its peers. A new
-// link starts without any presence information.
-static void hint_changes(struct world *w, int index)
-{
-    const struct member *member = &w->nodes[index];
-    int64_t queued_ns = has_hints(w) && w->config.broker_ns > 0 ? queue_at_broker(w, true) : 0;
-    for (int other = 0; has_hints(w) && other < w->count; other++) {
-        const struct member *peer = &w->nodes[other];
-        bool here = is_connected(member) && peer->island == member->island;
-        if (other == index) {
-            continue;
-        }
-        if (is_connected(peer) && *told(w, index, other) != here) {
-            hint(w, index, other, here, queued_ns);
-        }
-        if (is_connected(member)) {
-            bool peer_is_here = here && is_connected(peer);
-            if (peer_is_here || *told(w, other, index)) {
-                hint(w, other, index, peer_is_here, queued_ns);
-            }
-        } else {
-            *told(w, other, index) = false;
-        }
-    }
-}
+// --- Links ---------------------------------------------------------------------------------------
 
 // A slow broker delivers the presence of the peers before the link comes up.
 static void find_link_up(struct world *w, int index)
 {
     if (w->config.broker_ns == 0) {
         step(w, index, (struct input){.type = INPUT_LINK_UP});
-        hint_changes(w, index);
+        network_update_presence(w, index);
         return;
     }
-    hint_changes(w, index);
-    int64_t under_way_ns = queue_at_broker(w, false) + w->config.hints.latency.max_ns;
+    network_update_presence(w, index);
+    int64_t under_way_ns = network_queue_at_broker(w, false) + w->config.hints.latency.max_ns;
     event_heap_push(&w->queue, (struct heap_entry){.at_ns = w->now_ns + under_way_ns,
                                                    .packet = sim_packet_new_control(INPUT_LINK_UP),
                                                    .node = (uint32_t)index,
                                                    .life = w->nodes[index].life});
-}
-
-// Schedules the detection of a silent node. Without presence notifications there is no detection.
-static void look_later(struct world *w, int index)
-{
-    if (has_hints(w)) {
-        event_heap_push(&w->queue,
-                        (struct heap_entry){.at_ns = w->now_ns + w->config.hints.silence_ns,
-                                            .node = (uint32_t)index,
-                                            .life = LIFE_OF_CHECKS});
-    }
-}
-
-// Checks whether a node is still silent or has changed partition, and notifies its peers.
-static void look(struct world *w, int index)
-{
-    struct member *member = &w->nodes[index];
-    if (member->cut || member->frozen) {
-        member->dropped = true;
-    }
-    hint_changes(w, index);
 }
 
 // If the network timed the node out meanwhile, the node now loses its link and reconnects.
@@ -438,7 +205,7 @@ static void read_packet(struct world *w, int index, const struct sim_packet *pac
 void world_notify_presence(struct world *w, int about, int to, bool here)
 {
     tell(w, WORLD_PRESENCE_INJECTED, about, NULL);
-    hint(w, about, to, here, 0);
+    network_notify_presence(w, about, to, here, 0);
 }
 
 // --- Nodes -------------------------------------------------------------------------------------
@@ -575,7 +342,7 @@ void world_kill(struct world *w, int index)
     begin_life(member);
     member->engine = NULL;
     tell(w, WORLD_KILLED, index, NULL);
-    hint_changes(w, index);
+    network_update_presence(w, index);
 }
 
 void world_stop(struct world *w, int index)
@@ -588,7 +355,7 @@ void world_freeze(struct world *w, int index)
 {
     w->nodes[index].frozen = true;
     tell(w, WORLD_FROZEN, index, NULL);
-    look_later(w, index);
+    network_schedule_check(w, index);
 }
 
 // Returns whether the node was frozen past its deadline by more than the slack. On a thaw, queued
@@ -625,7 +392,7 @@ void world_cut(struct world *w, int index, bool cut)
     w->nodes[index].cut = cut;
     tell(w, cut ? WORLD_CUT : WORLD_RECONNECTED, index, NULL);
     if (cut) {
-        look_later(w, index);
+        network_schedule_check(w, index);
     } else {
         find_dropped(w, index);
     }
@@ -654,7 +421,7 @@ void world_link(struct world *w, int index, bool up)
         find_link_up(w, index);
     } else {
         step(w, index, (struct input){.type = INPUT_LINK_DOWN});
-        hint_changes(w, index);
+        network_update_presence(w, index);
     }
 }
 
@@ -662,7 +429,7 @@ void world_set_partition(struct world *w, int index, int island)
 {
     w->nodes[index].island = island;
     tell(w, WORLD_MOVED, index, NULL);
-    look_later(w, index);
+    network_schedule_check(w, index);
 }
 
 void world_enable(struct world *w, int index, bool enabled)
@@ -712,7 +479,7 @@ void world_set_params(struct world *w, int index, const struct params *params)
 
 void world_inject(struct world *w, const struct message *message)
 {
-    broadcast(w, -1, 0, message);
+    network_broadcast(w, -1, 0, message);
 }
 
 // --- Event loop ----------------------------------------------------------------------------------
@@ -768,7 +535,7 @@ static void run_broker(struct world *w, int from, struct sim_packet *packet)
 {
     const struct member *member = &w->nodes[from];
     if (sim_packet_input(packet).type == INPUT_MESSAGE) {
-        pass_on(w, from, member->island, packet);
+        network_forward(w, from, member->island, packet);
     }
     if (member->engine != NULL && !member->frozen) {
         tell_proof(w, from, sim_packet_sent_ns(packet));
@@ -786,7 +553,7 @@ static void happen(struct world *w, struct heap_entry entry)
     }
     if (entry.packet == NULL && entry.life == LIFE_OF_CHECKS) {
         w->now_ns = entry.at_ns;
-        look(w, (int)entry.node);
+        network_check_silence(w, (int)entry.node);
         return;
     }
     bool counts = member->engine != NULL && entry.life == member->life;

@@ -1,0 +1,28 @@
+// SPDX-License-Identifier: MIT
+// The simulated network: latency, loss, the broker's queue and presence notifications. The
+// functions only queue events; the event loop in world.c delivers them.
+#ifndef SIM_WORLD_SIM_NETWORK_H
+#define SIM_WORLD_SIM_NETWORK_H
+
+#include "world_state.h"
+
+// Queues a delivery to every reachable node of the partition. `from` is -1 for an injected packet.
+void network_forward(struct world *w, int from, int island, struct sim_packet *packet);
+// Returns a packet's delay in the broker: queueing plus service time. A packet that is only
+// acknowledged, not forwarded, takes no service time.
+int64_t network_queue_at_broker(struct world *w, bool is_for_all);
+// The broker forwards packets in FIFO order and acknowledges each packet when forwarding it.
+void network_send_to_broker(struct world *w, int from, struct sim_packet *packet);
+// Sends a message, through the broker if the world has one.
+void network_broadcast(struct world *w, int from, int island, const struct message *message);
+// H1: queues one presence notification, which may be lost.
+void network_notify_presence(struct world *w, int about, int to, bool is_here, int64_t queued_ns);
+// Notifies the peers of a change in one node's presence, and notifies that node of its peers. A new
+// link starts without any presence information.
+void network_update_presence(struct world *w, int index);
+// Schedules the detection of a silent node. Without presence notifications there is no detection.
+void network_schedule_check(struct world *w, int index);
+// Checks whether a node is still silent or has changed partition, and notifies its peers.
+void network_check_silence(struct world *w, int index);
+
+#endif
