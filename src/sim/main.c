@@ -133,7 +133,7 @@ static int play_scenario(const struct sim_options *options)
 {
     struct scenario scenario;
     if (scenario_parse_file(&scenario, options->scenario) != 0) {
-        fprintf(stderr, "actor-sim: %s: %s\n", options->scenario, scenario.why);
+        fprintf(stderr, "actor-sim: %s: %s\n", options->scenario, scenario.error);
         scenario_free(&scenario);
         return STATUS_USAGE;
     }
@@ -147,7 +147,7 @@ static int play_scenario(const struct sim_options *options)
         .trace = options->trace ? stdout : NULL,
     };
     struct outcome outcome;
-    bool kept = play(&scenario, options->scenario, &observers, stderr, &outcome);
+    bool passed = play(&scenario, options->scenario, &observers, stderr, &outcome);
     report_play(options, &scenario, &observers, &outcome);
     const char *slash = strrchr(options->scenario, '/');
     const struct html_head head = {slash != NULL ? slash + 1 : options->scenario, scenario.seed,
@@ -157,7 +157,7 @@ static int play_scenario(const struct sim_options *options)
     plot_free(observers.plot);
     html_free(observers.html);
     scenario_free(&scenario);
-    return !is_written ? STATUS_USAGE : kept ? STATUS_OK : STATUS_BROKEN;
+    return !is_written ? STATUS_USAGE : passed ? STATUS_OK : STATUS_BROKEN;
 }
 
 // --- Replaying a record --------------------------------------------------------------------------
@@ -189,7 +189,7 @@ int main(int argc, char **argv)
 {
     struct sim_options options;
     if (sim_options_parse(&options, argc, argv) != 0) {
-        fprintf(stderr, "actor-sim: %s\n", options.why);
+        fprintf(stderr, "actor-sim: %s\n", options.error);
         return STATUS_USAGE;
     }
     if (options.help) {

@@ -45,7 +45,7 @@ static void print_input(const struct player *player, FILE *out)
 }
 
 // Prints each line of `did` after the prefix `before`, which is a time or a diff marker.
-static void print_did(const char *before, const char *did, size_t len, FILE *out)
+static void print_effects(const char *before, const char *did, size_t len, FILE *out)
 {
     const char *end = did + len, *stop;
     for (; did < end && (stop = memchr(did, '\n', (size_t)(end - did))) != NULL; did = stop + 1) {
@@ -57,10 +57,10 @@ static void print_difference(const struct player *player, size_t len, FILE *out)
 {
     const struct step *step = &player->step;
     fprintf(out, "DIFFERENCE at line %d. Recorded:\n", player->reader.number);
-    print_did("  -", step->did, step->effects_len, out);
+    print_effects("  -", step->did, step->effects_len, out);
     fprintf(out, "  - %zu numbers drawn, the next timer at %" PRId64 " ns\nPlayed again:\n",
             step->random_count, step->next_ns);
-    print_did("  +", player->did, len, out);
+    print_effects("  +", player->did, len, out);
     fprintf(out, "  + %zu numbers drawn, the next timer at %" PRId64 " ns\n", player->drawn,
             engine_deadline_ns(player->reader.engine));
 }
@@ -76,7 +76,7 @@ static bool play_step(struct player *player, FILE *out)
     size_t len = trace_text_effects(player->did, &player->effects);
     snprintf(time, sizeof time, "%.6f", (double)player->input.now_ns / 1e9);
     print_input(player, out);
-    print_did(time, step->did, step->effects_len, out);
+    print_effects(time, step->did, step->effects_len, out);
     if (len != step->effects_len || memcmp(player->did, step->did, len) != 0 ||
         player->drawn != step->random_count ||
         engine_deadline_ns(player->reader.engine) != step->next_ns) {
@@ -124,7 +124,7 @@ static enum replay play_all(struct player *player, FILE *out)
     return more == 0 ? REPLAY_SAME : REPLAY_UNREADABLE;
 }
 
-enum replay replay(FILE *file, const char *path, FILE *out, FILE *complaints)
+enum replay replay(FILE *file, const char *path, FILE *out, FILE *errors)
 {
     static struct player player;
     player = (struct player){0};
@@ -135,7 +135,7 @@ enum replay replay(FILE *file, const char *path, FILE *out, FILE *complaints)
         fprintf(out, "%s in group %s: %" PRId64 " inputs, and the same decisions\n",
                 player.reader.node, player.reader.group, player.reader.steps_read);
     } else if (result == REPLAY_UNREADABLE) {
-        fprintf(complaints, "actor-sim: %s: %s\n", path, player.reader.why);
+        fprintf(errors, "actor-sim: %s: %s\n", path, player.reader.why);
     }
     record_reader_close(&player.reader);
     return result;

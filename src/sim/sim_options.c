@@ -20,12 +20,12 @@ typedef const char *set_fn(struct sim_options *options, const char *text);
 
 // --- Parsing values ------------------------------------------------------------------------------
 
-static const char *read_count(const char *text, uint64_t most, uint64_t *count)
+static const char *read_count(const char *text, uint64_t max, uint64_t *count)
 {
     char *end;
     errno = 0;
     unsigned long long value = strtoull(text, &end, 10);
-    if (end == text || *end != '\0' || errno != 0 || *text == '-' || value > most) {
+    if (end == text || *end != '\0' || errno != 0 || *text == '-' || value > max) {
         return "must be a whole number within bounds";
     }
     *count = value;
@@ -45,14 +45,14 @@ static const char *read_seconds(const char **text, char stop, int64_t *ns)
     return NULL;
 }
 
-static const char *read_share(const char *text, double *share)
+static const char *read_probability(const char *text, double *probability)
 {
     char *end;
     double value = strtod(text, &end);
     if (end == text || *end != '\0' || !(value >= 0 && value < 1)) {
         return "must be a share from 0 to 1";
     }
-    *share = value;
+    *probability = value;
     return NULL;
 }
 
@@ -61,15 +61,15 @@ static const char *read_share(const char *text, double *share)
 static const char *set_nodes(struct sim_options *options, const char *text)
 {
     uint64_t count = 0;
-    const char *fault = read_count(text, 10000, &count);
+    const char *error = read_count(text, 10000, &count);
     options->plan.nodes = (int)count;
-    return fault != NULL || count == 0 ? "must be 1 to 10000" : NULL;
+    return error != NULL || count == 0 ? "must be 1 to 10000" : NULL;
 }
 
 static const char *set_cycles(struct sim_options *options, const char *text)
 {
-    const char *fault = read_count(text, 10000000, &options->plan.cycles);
-    return fault != NULL || options->plan.cycles == 0 ? "must be 1 to 10000000" : NULL;
+    const char *error = read_count(text, 10000000, &options->plan.cycles);
+    return error != NULL || options->plan.cycles == 0 ? "must be 1 to 10000000" : NULL;
 }
 
 static const char *set_cycle(struct sim_options *options, const char *text)
@@ -85,23 +85,23 @@ static const char *set_gap(struct sim_options *options, const char *text)
 static const char *set_ring(struct sim_options *options, const char *text)
 {
     uint64_t size = 0;
-    const char *fault = read_count(text, RING_MAX, &size);
+    const char *error = read_count(text, RING_MAX, &size);
     options->plan.params.nodes = (int32_t)size;
-    return fault != NULL || size == 0 ? "must be 1 to 64" : NULL;
+    return error != NULL || size == 0 ? "must be 1 to 64" : NULL;
 }
 
 // A single number sets both the minimum and the maximum.
 static const char *read_latency(const char *text, struct latency *latency)
 {
-    const char *fault = read_seconds(&text, ':', &latency->min_ns);
+    const char *error = read_seconds(&text, ':', &latency->min_ns);
     latency->max_ns = latency->min_ns;
-    if (fault == NULL && *text != '\0') {
-        fault = read_seconds(&text, '\0', &latency->max_ns);
+    if (error == NULL && *text != '\0') {
+        error = read_seconds(&text, '\0', &latency->max_ns);
     }
-    if (fault == NULL && latency->max_ns < latency->min_ns) {
-        fault = "must be the shortest and the longest, in this order";
+    if (error == NULL && latency->max_ns < latency->min_ns) {
+        error = "must be the shortest and the longest, in this order";
     }
-    return fault;
+    return error;
 }
 
 static const char *set_latency(struct sim_options *options, const char *text)
@@ -111,20 +111,20 @@ static const char *set_latency(struct sim_options *options, const char *text)
 
 static const char *set_loss(struct sim_options *options, const char *text)
 {
-    return read_share(text, &options->plan.loss);
+    return read_probability(text, &options->plan.loss);
 }
 
 static const char *set_duplicates(struct sim_options *options, const char *text)
 {
-    return read_share(text, &options->plan.duplicates);
+    return read_probability(text, &options->plan.duplicates);
 }
 
 static const char *set_broker(struct sim_options *options, const char *text)
 {
     uint64_t rate = 0;
-    const char *fault = read_count(text, 1000000, &rate);
+    const char *error = read_count(text, 1000000, &rate);
     options->plan.broker_ns = rate > 0 ? NS_PER_S / (int64_t)rate : 0;
-    return fault != NULL || rate == 0 ? "must be 1 to 1000000 messages a second" : NULL;
+    return error != NULL || rate == 0 ? "must be 1 to 1000000 messages a second" : NULL;
 }
 
 static const char *set_hints(struct sim_options *options, const char *text)
@@ -135,7 +135,7 @@ static const char *set_hints(struct sim_options *options, const char *text)
 
 static const char *set_hint_loss(struct sim_options *options, const char *text)
 {
-    return read_share(text, &options->plan.hints.loss);
+    return read_probability(text, &options->plan.hints.loss);
 }
 
 static const char *set_takeover(struct sim_options *options, const char *text)
@@ -147,22 +147,22 @@ static const char *set_takeover(struct sim_options *options, const char *text)
 static const char *set_settle(struct sim_options *options, const char *text)
 {
     int64_t *settle_ns = &options->plan.settle_ns;
-    const char *fault = read_seconds(&text, '\0', settle_ns);
+    const char *error = read_seconds(&text, '\0', settle_ns);
     options->plan.has_roster = true;
-    return fault != NULL || *settle_ns > SETTLE_MAX_S * NS_PER_S ? "must be 0 to 604800 s" : NULL;
+    return error != NULL || *settle_ns > SETTLE_MAX_S * NS_PER_S ? "must be 0 to 604800 s" : NULL;
 }
 
 static const char *set_drain(struct sim_options *options, const char *text)
 {
     int64_t *drain_ns = &options->plan.drain_ns;
-    const char *fault = read_seconds(&text, '\0', drain_ns);
-    return fault != NULL || *drain_ns > DRAIN_MAX_S * NS_PER_S ? "must be 0 to 86400 s" : NULL;
+    const char *error = read_seconds(&text, '\0', drain_ns);
+    return error != NULL || *drain_ns > DRAIN_MAX_S * NS_PER_S ? "must be 0 to 86400 s" : NULL;
 }
 
 static const char *set_kill(struct sim_options *options, const char *text)
 {
-    const char *fault = read_count(text, 1000000, &options->plan.kill_every);
-    return fault != NULL || options->plan.kill_every == 0 ? "must be 1 to 1000000 cycles" : NULL;
+    const char *error = read_count(text, 1000000, &options->plan.kill_every);
+    return error != NULL || options->plan.kill_every == 0 ? "must be 1 to 1000000 cycles" : NULL;
 }
 
 static const char *set_kill_steady(struct sim_options *options, const char *text)
@@ -194,8 +194,8 @@ static const char *set_seed(struct sim_options *options, const char *text)
 
 static const char *set_runs(struct sim_options *options, const char *text)
 {
-    const char *fault = read_count(text, 1000000000, &options->runs);
-    return fault != NULL || options->runs == 0 ? "must be 1 to 1000000000" : NULL;
+    const char *error = read_count(text, 1000000000, &options->runs);
+    return error != NULL || options->runs == 0 ? "must be 1 to 1000000000" : NULL;
 }
 
 static const char *set_scenario(struct sim_options *options, const char *text)
@@ -302,9 +302,9 @@ static const struct spec specs[] = {
 
 enum { SPECS = sizeof specs / sizeof *specs, FIRST_LONG = 256 };
 
-static int fail(struct sim_options *options, const char *word, const char *fault)
+static int fail(struct sim_options *options, const char *word, const char *error)
 {
-    snprintf(options->why, sizeof options->why, "%s: %s", word, fault);
+    snprintf(options->error, sizeof options->error, "%s: %s", word, error);
     return -1;
 }
 
@@ -317,14 +317,14 @@ static int set_option(struct sim_options *options, int option, const char *word)
         return fail(options, word, "no such option (see --help)");
     }
     const struct spec *spec = &specs[option - FIRST_LONG];
-    const char *fault = spec->set(options, optarg);
-    if (fault == NULL) {
+    const char *error = spec->set(options, optarg);
+    if (error == NULL) {
         options->planned = spec->plans ? spec->name : options->planned;
         return 0;
     }
     char name[64];
     snprintf(name, sizeof name, "--%s %.40s", spec->name, optarg != NULL ? optarg : "");
-    return fail(options, name, fault);
+    return fail(options, name, error);
 }
 
 static int read_all(struct sim_options *options, int argc, char **argv)
@@ -359,7 +359,7 @@ int sim_options_parse(struct sim_options *options, int argc, char **argv)
         return -1;
     }
     if (options->scenario != NULL && options->planned != NULL) {
-        snprintf(options->why, sizeof options->why, "--%s: a scenario settles that itself",
+        snprintf(options->error, sizeof options->error, "--%s: a scenario settles that itself",
                  options->planned);
         return -1;
     }
@@ -373,8 +373,8 @@ int sim_options_parse(struct sim_options *options, int argc, char **argv)
     if (plan->nodes > MEMBERS_MAX && plan->has_roster) {
         return fail(options, "--settle", "is for at most 512 nodes");
     }
-    const char *fault = params_validate(&plan->params);
-    return fault == NULL ? 0 : fail(options, "the parameters", fault);
+    const char *error = params_validate(&plan->params);
+    return error == NULL ? 0 : fail(options, "the parameters", error);
 }
 
 void sim_options_print_help(void)

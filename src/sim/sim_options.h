@@ -15,10 +15,10 @@ struct sim_options {
     const char *html;     // output file for the HTML page, or NULL
     const char *replay;   // record file, or NULL
     const char *planned;  // last option given that conflicts with --scenario, or NULL
-    char why[256];
+    char error[256];
 };
 
-// Returns 0, or -1 with an error message in `why`.
+// Returns 0, or -1 with an error message in `error`.
 int sim_options_parse(struct sim_options *options, int argc, char **argv);
 void sim_options_print_help(void);
 

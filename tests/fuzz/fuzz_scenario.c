@@ -58,7 +58,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t len)
 {
     struct scenario scenario;
     if (scenario_parse(&scenario, (const char *)bytes, len) != 0) {
-        assert(strncmp(scenario.why, "line ", 5) == 0 || len > SCENARIO_BYTES);
+        assert(strncmp(scenario.error, "line ", 5) == 0 || len > SCENARIO_BYTES);
     } else {
         check_deeds(&scenario);
         if (is_short(&scenario)) {

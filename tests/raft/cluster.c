@@ -21,7 +21,7 @@ struct parcel {
 };
 
 // A pending call or read.
-struct asked {
+struct requests {
     uint64_t number, at; // `at`: log index of a call, or ticket of a read
     bool is_read;
 };
@@ -34,7 +34,7 @@ struct held { // a message delayed until transaction `after` is durable
 struct member {
     struct raft *raft; // NULL while down
     void *memory, *headers, *bytes;
-    uint32_t life;
+    uint32_t incarnation;
     bool is_frozen, was_up;
     uint64_t id, led_term;
     int64_t offset_ns; // clock reading at true time 0
@@ -51,20 +51,20 @@ struct member {
 
     uint64_t applied, state;
     uint64_t ticket;
-    struct asked *asked;
-    size_t asked_count, asked_room;
+    struct requests *requests;
+    size_t request_count, request_capacity;
     struct held *held;
-    size_t held_count, held_room;
+    size_t held_count, held_capacity;
     struct parcel **inbox; // items that arrived while frozen
-    size_t inbox_count, inbox_room;
+    size_t inbox_count, inbox_capacity;
     int64_t armed_ns;
 };
 
 struct cluster {
     struct cluster_config config;
-    cluster_event_fn *tell;
+    cluster_event_fn *emit;
     void *context;
-    struct prng chance;
+    struct prng prng;
     int64_t now_ns;
     struct event_heap queue;
     struct member members[CLUSTER_NODES_MAX];
@@ -76,9 +76,9 @@ struct cluster {
     uint32_t drawing; // the node that draw() serves
 };
 
-static void tell(struct cluster *c, struct cluster_event what)
+static void emit(struct cluster *c, struct cluster_event what)
 {
-    c->tell(c->context, c, &what);
+    c->emit(c->context, c, &what);
 }
 
 // --- Clocks --------------------------------------------------------------------------------------
@@ -97,14 +97,14 @@ static int64_t true_ns(const struct member *m, int64_t at_ns)
 
 static int64_t drawn(struct cluster *c, struct span span)
 {
-    return prng_between(&c->chance, span.min_ns, span.max_ns);
+    return prng_between(&c->prng, span.min_ns, span.max_ns);
 }
 
 static uint32_t random_u32(void *context)
 {
     struct cluster *c = context;
     double patience = c->members[c->drawing].patience;
-    return patience < 0 ? (uint32_t)prng_bits(&c->chance) : (uint32_t)(patience * 4294967295.0);
+    return patience < 0 ? (uint32_t)prng_bits(&c->prng) : (uint32_t)(patience * 4294967295.0);
 }
 
 static void arm(struct cluster *c, uint32_t node)
@@ -114,8 +114,9 @@ static void arm(struct cluster *c, uint32_t node)
     at_ns = at_ns > c->now_ns ? at_ns : c->now_ns;
     if (at_ns < m->armed_ns) {
         m->armed_ns = at_ns;
-        event_heap_push(&c->queue,
-                        (struct heap_entry){.at_ns = at_ns, .node = node, .life = m->life});
+        event_heap_push(
+            &c->queue,
+            (struct heap_entry){.at_ns = at_ns, .node = node, .incarnation = m->incarnation});
     }
 }
 
@@ -125,7 +126,7 @@ static void post(struct cluster *c, struct parcel *parcel)
 {
     uint32_t from = (uint32_t)parcel->message.from - 1, to = (uint32_t)parcel->message.to - 1;
     int64_t at_ns = c->now_ns + drawn(c, c->config.latency) + c->delay_ns[from][to];
-    if (c->cut[from][to] || prng_bernoulli(&c->chance, c->config.loss)) {
+    if (c->cut[from][to] || prng_bernoulli(&c->prng, c->config.loss)) {
         xfree(parcel);
         return;
     }
@@ -134,7 +135,7 @@ static void post(struct cluster *c, struct parcel *parcel)
     }
     c->last_ns[from][to] = at_ns;
     struct heap_entry entry = {
-        .at_ns = at_ns, .packet = parcel, .node = to, .life = c->members[to].life};
+        .at_ns = at_ns, .packet = parcel, .node = to, .incarnation = c->members[to].incarnation};
     event_heap_push(&c->queue, entry);
 }
 
@@ -148,8 +149,8 @@ static struct parcel *copy_of(const struct parcel *parcel)
 
 static void leave(struct cluster *c, uint32_t node, struct parcel *parcel)
 {
-    tell(c, (struct cluster_event){CLUSTER_EVENT_SEND, .node = node, .message = &parcel->message});
-    if (prng_bernoulli(&c->chance, c->config.twice)) {
+    emit(c, (struct cluster_event){CLUSTER_EVENT_SEND, .node = node, .message = &parcel->message});
+    if (prng_bernoulli(&c->prng, c->config.twice)) {
         post(c, copy_of(parcel));
     }
     post(c, parcel);
@@ -170,9 +171,9 @@ static void send(struct cluster *c, uint32_t node, const struct raft_effect *eff
         leave(c, node, parcel);
         return;
     }
-    if (m->held_count == m->held_room) {
-        m->held_room = m->held_room * 2 + 8;
-        m->held = xreallocarray(m->held, m->held_room, sizeof *m->held);
+    if (m->held_count == m->held_capacity) {
+        m->held_capacity = m->held_capacity * 2 + 8;
+        m->held = xreallocarray(m->held, m->held_capacity, sizeof *m->held);
     }
     m->held[m->held_count++] = (struct held){parcel, effect->send.after};
 }
@@ -226,31 +227,31 @@ static uint64_t call_of(const struct raft_entry *entry)
     return call;
 }
 
-static void add_asked(struct member *m, struct asked asked)
+static void add_request(struct member *m, struct requests requests)
 {
-    if (m->asked_count == m->asked_room) {
-        m->asked_room = m->asked_room * 2 + 16;
-        m->asked = xreallocarray(m->asked, m->asked_room, sizeof *m->asked);
+    if (m->request_count == m->request_capacity) {
+        m->request_capacity = m->request_capacity * 2 + 16;
+        m->requests = xreallocarray(m->requests, m->request_capacity, sizeof *m->requests);
     }
-    m->asked[m->asked_count++] = asked;
+    m->requests[m->request_count++] = requests;
 }
 
 // Completes the calls whose entry was applied, and drops calls whose entry was overwritten.
-static void answer_calls(struct cluster *c, uint32_t node, uint64_t index,
-                         const struct raft_entry *entry)
+static void complete_calls(struct cluster *c, uint32_t node, uint64_t index,
+                           const struct raft_entry *entry)
 {
     struct member *m = &c->members[node];
     size_t kept = 0;
-    for (size_t i = 0; i < m->asked_count; i++) {
-        struct asked asked = m->asked[i];
-        if (asked.is_read || asked.at != index) {
-            m->asked[kept++] = asked;
-        } else if (call_of(entry) == asked.number) {
-            tell(c, (struct cluster_event){CLUSTER_EVENT_CALL_DONE, .node = node,
-                                           .number = asked.number, .index = index});
+    for (size_t i = 0; i < m->request_count; i++) {
+        struct requests requests = m->requests[i];
+        if (requests.is_read || requests.at != index) {
+            m->requests[kept++] = requests;
+        } else if (call_of(entry) == requests.number) {
+            emit(c, (struct cluster_event){CLUSTER_EVENT_CALL_DONE, .node = node,
+                                           .number = requests.number, .index = index});
         }
     }
-    m->asked_count = kept;
+    m->request_count = kept;
 }
 
 static void apply(struct cluster *c, uint32_t node)
@@ -260,27 +261,27 @@ static void apply(struct cluster *c, uint32_t node)
         struct raft_entry entry = raft_entry(m->raft, m->applied + 1);
         m->applied++;
         m->state = cluster_hash_entry(m->state, &entry);
-        tell(c, (struct cluster_event){CLUSTER_EVENT_APPLY, .node = node, .number = m->applied,
+        emit(c, (struct cluster_event){CLUSTER_EVENT_APPLY, .node = node, .number = m->applied,
                                        .entry = &entry});
-        answer_calls(c, node, m->applied, &entry);
+        complete_calls(c, node, m->applied, &entry);
     }
 }
 
 // Completes the reads up to `ticket`. Ticket 0 drops all pending reads.
-static void answer_reads(struct cluster *c, uint32_t node, uint64_t ticket)
+static void complete_reads(struct cluster *c, uint32_t node, uint64_t ticket)
 {
     struct member *m = &c->members[node];
     size_t kept = 0;
-    for (size_t i = 0; i < m->asked_count; i++) {
-        struct asked asked = m->asked[i];
-        if (!asked.is_read || (ticket != 0 && asked.at > ticket)) {
-            m->asked[kept++] = asked;
+    for (size_t i = 0; i < m->request_count; i++) {
+        struct requests requests = m->requests[i];
+        if (!requests.is_read || (ticket != 0 && requests.at > ticket)) {
+            m->requests[kept++] = requests;
         } else if (ticket != 0) {
-            tell(c, (struct cluster_event){CLUSTER_EVENT_READ_DONE, .node = node,
-                                           .number = asked.number, .index = m->applied});
+            emit(c, (struct cluster_event){CLUSTER_EVENT_READ_DONE, .node = node,
+                                           .number = requests.number, .index = m->applied});
         }
     }
-    m->asked_count = kept;
+    m->request_count = kept;
 }
 
 static void install(struct cluster *c, uint32_t node, const struct disk_snapshot *snapshot)
@@ -291,7 +292,7 @@ static void install(struct cluster *c, uint32_t node, const struct disk_snapshot
     m->has_snapshot = true;
     m->is_own = false;
     m->snapshot = *snapshot;
-    tell(c, (struct cluster_event){CLUSTER_EVENT_INSTALL, .node = node, .number = m->applied});
+    emit(c, (struct cluster_event){CLUSTER_EVENT_INSTALL, .node = node, .number = m->applied});
 }
 
 void cluster_compact(struct cluster *c, uint32_t node)
@@ -340,11 +341,12 @@ static void write_begin_of(struct cluster *c, uint32_t node)
     struct parcel *parcel = xcalloc(1, sizeof *parcel);
     parcel->is_stored = true;
     int64_t at_ns = c->now_ns + drawn(c, m->flush);
-    struct heap_entry entry = {.at_ns = at_ns, .packet = parcel, .node = node, .life = m->life};
+    struct heap_entry entry = {
+        .at_ns = at_ns, .packet = parcel, .node = node, .incarnation = m->incarnation};
     event_heap_push(&c->queue, entry);
 }
 
-static void carry_out(struct cluster *c, uint32_t node, const struct disk_snapshot *snapshot)
+static void apply_effects(struct cluster *c, uint32_t node, const struct disk_snapshot *snapshot)
 {
     const struct raft_effects *fx = &c->effects;
     for (uint32_t i = 0; i < fx->count; i++) {
@@ -361,11 +363,11 @@ static void carry_out(struct cluster *c, uint32_t node, const struct disk_snapsh
         } else if (effect->type == RAFT_SEND_SNAPSHOT) {
             send_snapshot(c, node, effect->id);
         } else if (effect->type == RAFT_READS_READY) {
-            answer_reads(c, node, effect->ticket);
+            complete_reads(c, node, effect->ticket);
         } else if (effect->type == RAFT_READS_FAILED) {
-            answer_reads(c, node, 0);
+            complete_reads(c, node, 0);
         } else {
-            tell(c, (struct cluster_event){CLUSTER_EVENT_EFFECT, .node = node, .effect = effect});
+            emit(c, (struct cluster_event){CLUSTER_EVENT_EFFECT, .node = node, .effect = effect});
         }
     }
 }
@@ -389,15 +391,15 @@ static void step(struct cluster *c, uint32_t node, struct raft_input input,
     raft_step(m->raft, &input, &c->effects);
     if (raft_is_leader(m->raft) && m->led_term != raft_term(m->raft)) {
         m->led_term = raft_term(m->raft);
-        tell(c, (struct cluster_event){CLUSTER_EVENT_ELECTED, .node = node, .number = m->led_term});
+        emit(c, (struct cluster_event){CLUSTER_EVENT_ELECTED, .node = node, .number = m->led_term});
     }
-    tell(c, (struct cluster_event){CLUSTER_EVENT_STEP, .node = node});
+    emit(c, (struct cluster_event){CLUSTER_EVENT_STEP, .node = node});
     for (uint32_t i = 0; i < c->effects.count; i++) {
         if (c->effects.items[i].type == RAFT_SEND_SNAPSHOT) {
             offered[offers++] = c->effects.items[i].id;
         }
     }
-    carry_out(c, node, snapshot);
+    apply_effects(c, node, snapshot);
     end_offers(c, node, offered, offers);
 }
 
@@ -441,9 +443,9 @@ static void arrive(struct cluster *c, uint32_t node, struct parcel *parcel)
 {
     struct member *m = &c->members[node];
     if (m->is_frozen) {
-        if (m->inbox_count == m->inbox_room) {
-            m->inbox_room = m->inbox_room * 2 + 16;
-            m->inbox = xreallocarray(m->inbox, m->inbox_room, sizeof(struct parcel *));
+        if (m->inbox_count == m->inbox_capacity) {
+            m->inbox_capacity = m->inbox_capacity * 2 + 16;
+            m->inbox = xreallocarray(m->inbox, m->inbox_capacity, sizeof(struct parcel *));
         }
         m->inbox[m->inbox_count++] = parcel;
         return;
@@ -453,11 +455,11 @@ static void arrive(struct cluster *c, uint32_t node, struct parcel *parcel)
     settle(c, node);
 }
 
-static void happen(struct cluster *c, const struct heap_entry *entry)
+static void dispatch(struct cluster *c, const struct heap_entry *entry)
 {
     struct member *m = &c->members[entry->node];
     struct parcel *parcel = entry->packet;
-    if (m->raft == NULL || m->life != entry->life) {
+    if (m->raft == NULL || m->incarnation != entry->incarnation) {
         xfree(parcel);
     } else if (parcel != NULL) {
         arrive(c, entry->node, parcel);
@@ -474,7 +476,7 @@ void cluster_run(struct cluster *c, int64_t until_ns)
     while (c->queue.count > 0 && c->queue.entries[0].at_ns <= until_ns) {
         struct heap_entry entry = event_heap_pop(&c->queue);
         c->now_ns = entry.at_ns;
-        happen(c, &entry);
+        dispatch(c, &entry);
     }
     c->now_ns = until_ns > c->now_ns ? until_ns : c->now_ns;
 }
@@ -511,7 +513,7 @@ void cluster_start(struct cluster *c, uint32_t node)
     m->state = m->disk.snapshot.state;
     m->led_term = m->stored_seq = m->ticket = 0;
     m->armed_ns = RAFT_NEVER;
-    tell(c, (struct cluster_event){CLUSTER_EVENT_START, .node = node});
+    emit(c, (struct cluster_event){CLUSTER_EVENT_START, .node = node});
     settle(c, node);
 }
 
@@ -523,7 +525,7 @@ static void empty(struct member *m)
     for (size_t i = 0; i < m->inbox_count; i++) {
         xfree(m->inbox[i]);
     }
-    m->held_count = m->inbox_count = m->asked_count = 0;
+    m->held_count = m->inbox_count = m->request_count = 0;
     m->has_snapshot = m->is_writing = m->is_frozen = false;
 }
 
@@ -535,13 +537,13 @@ void cluster_stop(struct cluster *c, uint32_t node)
 void cluster_kill(struct cluster *c, uint32_t node)
 {
     struct member *m = &c->members[node];
-    if (m->is_writing && prng_bernoulli(&c->chance, c->config.flushed)) {
+    if (m->is_writing && prng_bernoulli(&c->prng, c->config.flushed)) {
         disk_write_end(&m->write, &m->disk);
     }
     empty(m);
     m->raft = NULL;
-    m->life++;
-    tell(c, (struct cluster_event){CLUSTER_EVENT_KILLED, .node = node});
+    m->incarnation++;
+    emit(c, (struct cluster_event){CLUSTER_EVENT_KILLED, .node = node});
 }
 
 void cluster_freeze(struct cluster *c, uint32_t node)
@@ -557,7 +559,7 @@ void cluster_thaw(struct cluster *c, uint32_t node)
     struct parcel **inbox = m->inbox;
     m->is_frozen = false;
     m->inbox = NULL;
-    m->inbox_count = m->inbox_room = 0;
+    m->inbox_count = m->inbox_capacity = 0;
     for (size_t i = 0; i < count; i++) {
         receive(c, node, inbox[i]);
         xfree(inbox[i]);
@@ -600,11 +602,11 @@ enum raft_result cluster_call(struct cluster *c, uint32_t node, uint64_t call)
     }
     struct raft_input input = {.type = RAFT_IN_PROPOSE,
                                .entry = {.len = sizeof call, .data = (const uint8_t *)&call}};
-    tell(c, (struct cluster_event){CLUSTER_EVENT_CALL, .node = node, .number = call});
+    emit(c, (struct cluster_event){CLUSTER_EVENT_CALL, .node = node, .number = call});
     step(c, node, input, NULL);
     enum raft_result result = c->effects.result;
     if (result == RAFT_ACCEPTED) {
-        add_asked(m, (struct asked){.number = call, .at = c->effects.index});
+        add_request(m, (struct requests){.number = call, .at = c->effects.index});
     }
     settle(c, node);
     return result;
@@ -614,14 +616,14 @@ void cluster_read(struct cluster *c, uint32_t node, uint64_t read)
 {
     struct member *m = &c->members[node];
     if (is_able(m)) {
-        tell(c, (struct cluster_event){CLUSTER_EVENT_READ, .node = node, .number = read});
-        add_asked(m, (struct asked){.number = read, .at = ++m->ticket, .is_read = true});
+        emit(c, (struct cluster_event){CLUSTER_EVENT_READ, .node = node, .number = read});
+        add_request(m, (struct requests){.number = read, .at = ++m->ticket, .is_read = true});
         step(c, node, (struct raft_input){.type = RAFT_IN_READ, .ticket = m->ticket}, NULL);
         settle(c, node);
     }
 }
 
-static enum raft_result ask(struct cluster *c, uint32_t node, struct raft_input input)
+static enum raft_result submit(struct cluster *c, uint32_t node, struct raft_input input)
 {
     if (!is_able(&c->members[node])) {
         return RAFT_NOT_LEADER;
@@ -634,17 +636,17 @@ static enum raft_result ask(struct cluster *c, uint32_t node, struct raft_input 
 
 enum raft_result cluster_change(struct cluster *c, uint32_t node, uint64_t id, enum raft_role role)
 {
-    return ask(c, node, (struct raft_input){.type = RAFT_IN_CHANGE, .change = {id, role}});
+    return submit(c, node, (struct raft_input){.type = RAFT_IN_CHANGE, .change = {id, role}});
 }
 
 enum raft_result cluster_transfer(struct cluster *c, uint32_t node, uint64_t to)
 {
-    return ask(c, node, (struct raft_input){.type = RAFT_IN_TRANSFER, .id = to});
+    return submit(c, node, (struct raft_input){.type = RAFT_IN_TRANSFER, .id = to});
 }
 
 void cluster_hint_gone(struct cluster *c, uint32_t node, uint64_t id)
 {
-    ask(c, node, (struct raft_input){.type = RAFT_IN_PEER_DOWN, .id = id});
+    submit(c, node, (struct raft_input){.type = RAFT_IN_PEER_DOWN, .id = id});
 }
 
 // --- Queries -------------------------------------------------------------------------------------
@@ -700,7 +702,7 @@ int cluster_leader(const struct cluster *c)
 
 // --- Lifecycle -----------------------------------------------------------------------------------
 
-static void found(const struct cluster_config *config, struct disk *disk)
+static void bootstrap(const struct cluster_config *config, struct disk *disk)
 {
     struct raft_snapshot *first = &disk->snapshot.about;
     disk->term = first->index = first->term = 1;
@@ -715,21 +717,21 @@ struct cluster *cluster_new(const struct cluster_config *config, cluster_event_f
     struct cluster *c = xcalloc(1, sizeof *c);
     assert(config->nodes > 0 && config->nodes <= CLUSTER_NODES_MAX);
     c->config = *config;
-    c->tell = tell_fn;
+    c->emit = tell_fn;
     c->context = context;
-    c->chance.state = config->seed;
+    c->prng.state = config->seed;
     for (uint32_t i = 0; i < config->nodes; i++) {
         struct member *m = &c->members[i];
         m->id = i + 1;
         m->memory = xcalloc(1, raft_bytes());
         m->headers = xcalloc(config->headers, raft_header_bytes());
         m->bytes = xcalloc(config->bytes, 1);
-        m->offset_ns = prng_between(&c->chance, 1000000000, 1000000000000);
-        m->rate = 1 + config->skew * ((double)prng_between(&c->chance, -1000, 1000) / 1000);
+        m->offset_ns = prng_between(&c->prng, 1000000000, 1000000000000);
+        m->rate = 1 + config->skew * ((double)prng_between(&c->prng, -1000, 1000) / 1000);
         m->flush = config->flush;
         m->patience = -1;
         if (i < config->founders) {
-            found(config, &m->disk);
+            bootstrap(config, &m->disk);
         }
     }
     return c;
@@ -749,7 +751,7 @@ void cluster_free(struct cluster *c)
         xfree(m->memory);
         xfree(m->headers);
         xfree(m->bytes);
-        xfree(m->asked);
+        xfree(m->requests);
         xfree(m->held);
         xfree(m->inbox);
     }

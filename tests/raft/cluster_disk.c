@@ -24,9 +24,9 @@ struct raft_entry disk_entry_borrow(const struct disk_entry *kept)
 
 void disk_entries_add(struct disk_entries *entries, const struct disk_entry *entry)
 {
-    if (entries->count == entries->room) {
-        entries->room = entries->room * 2 + 16;
-        entries->items = xreallocarray(entries->items, entries->room, sizeof *entry);
+    if (entries->count == entries->capacity) {
+        entries->capacity = entries->capacity * 2 + 16;
+        entries->items = xreallocarray(entries->items, entries->capacity, sizeof *entry);
     }
     entries->items[entries->count++] = *entry;
 }

@@ -17,7 +17,7 @@ struct disk_entry {
 
 struct disk_entries {
     struct disk_entry *items;
-    size_t count, room;
+    size_t count, capacity;
 };
 
 struct disk_snapshot {

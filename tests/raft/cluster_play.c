@@ -1,20 +1,20 @@
 // SPDX-License-Identifier: MIT
-// Plays a written schedule of a strict group (tests/raft/schedules): who is cut off, killed or
-// asked, and when. Says whether all went as it expects, and whether a promise was broken.
+// Runs a schedule of faults and requests for a Raft cluster (tests/raft/schedules). Reports unmet
+// expectations and violated invariants.
 //
-//   cluster_play [-t] FILE      -t: tells what happens
+//   cluster_play [-t] FILE      -t: prints a trace
 //
-// First come settings:
+// Settings come first:
 //
-//   nodes N        so many members, all of which vote; voters N: the first so many do
+//   nodes N        number of members, all voters; voters N: only the first N vote
 //   election S     latency S     flush S
 //   append N       bytes of entries in a message, with 16 for each; 0: one after the other
 //
-// Then deeds, in the order of their times, "at S DEED":
+// Actions follow in order of time, as "at S ACTION":
 //
 //   start N...     stop N...     kill N...     freeze N...     thaw N...     compact N...
 //   cut N... | N...     cut N > N...     heal     delay S N > N...
-//   flush S N...     patience SHARE N...     gone N (all others are told)
+//   flush S N...     patience SHARE N...     gone N (notifies all others)
 //   call N     read N     change N ID voter|observer|none     transfer N ID
 //   expect leader N|tagged N|nobody tagged|done COUNT|seen COUNT|applied N INDEX
 //   expect term N TERM|voters N ID...|refused|taken
@@ -32,15 +32,15 @@ struct play {
     struct cluster *cluster;
     struct cluster_referee *referee;
     struct lexer lines;
-    bool is_told;
+    bool is_traced;
     uint64_t number, done, seen;
     enum raft_result result;
     int unmet;
 };
 
-// --- What is told --------------------------------------------------------------------------------
+// --- Trace ---------------------------------------------------------------------------------------
 
-static void tell(const struct play *p, const struct cluster_event *what)
+static void print_event(const struct play *p, const struct cluster_event *what)
 {
     static const char *const texts[] = {
         [CLUSTER_EVENT_START] = "starts",       [CLUSTER_EVENT_KILLED] = "ends",
@@ -69,8 +69,8 @@ static void watch(void *context, const struct cluster *cluster, const struct clu
     cluster_referee_observe(p->referee, cluster, what);
     p->done += what->type == CLUSTER_EVENT_CALL_DONE;
     p->seen += what->type == CLUSTER_EVENT_READ_DONE;
-    if (p->is_told) {
-        tell(p, what);
+    if (p->is_traced) {
+        print_event(p, what);
     }
 }
 
@@ -91,7 +91,7 @@ static uint64_t count_at(const struct play *p, int i)
 {
     uint64_t count;
     if (!lexer_parse_count(word(p, i), 1000000, &count)) {
-        refuse(p, "a whole number is wanted");
+        refuse(p, "expected an integer");
     }
     return count;
 }
@@ -100,7 +100,7 @@ static uint32_t node_at(const struct play *p, int i)
 {
     uint64_t id = count_at(p, i);
     if (id == 0 || id > p->config.nodes) {
-        refuse(p, "there is no such node");
+        refuse(p, "unknown node");
     }
     return (uint32_t)id - 1;
 }
@@ -109,12 +109,12 @@ static int64_t time_at(const struct play *p, int i)
 {
     int64_t ns;
     if (!lexer_parse_time(word(p, i), &ns)) {
-        refuse(p, "seconds are wanted");
+        refuse(p, "expected seconds");
     }
     return ns;
 }
 
-// --- Deeds ---------------------------------------------------------------------------------------
+// --- Actions -------------------------------------------------------------------------------------
 
 static void cut(struct play *p, int first)
 {
@@ -150,7 +150,7 @@ static void delay(struct play *p, int first)
     }
 }
 
-static void tell_gone(struct play *p, uint32_t who)
+static void notify_gone(struct play *p, uint32_t who)
 {
     for (uint32_t i = 0; i < p->config.nodes; i++) {
         if (i != who) {
@@ -167,23 +167,24 @@ static enum raft_role role_at(const struct play *p, int i)
             return (enum raft_role)role;
         }
     }
-    refuse(p, "voter, observer or none is wanted");
+    refuse(p, "expected voter, observer or none");
 }
 
-typedef void node_deed(struct cluster *cluster, uint32_t node);
+typedef void node_action(struct cluster *cluster, uint32_t node);
 
-// Deeds that are done to each node of a list.
+// Actions that apply to each node of a list.
 static bool do_to_each(struct play *p, const char *name, int first)
 {
     static const struct {
         const char *name;
-        node_deed *deed;
-    } deeds[] = {{"start", cluster_start},   {"stop", cluster_stop}, {"kill", cluster_kill},
-                 {"freeze", cluster_freeze}, {"thaw", cluster_thaw}, {"compact", cluster_compact}};
-    for (size_t i = 0; i < sizeof deeds / sizeof deeds[0]; i++) {
-        if (strcmp(name, deeds[i].name) == 0) {
+        node_action *action;
+    } actions[] = {{"start", cluster_start}, {"stop", cluster_stop},
+                   {"kill", cluster_kill},   {"freeze", cluster_freeze},
+                   {"thaw", cluster_thaw},   {"compact", cluster_compact}};
+    for (size_t i = 0; i < sizeof actions / sizeof actions[0]; i++) {
+        if (strcmp(name, actions[i].name) == 0) {
             for (int j = first; j < p->lines.count; j++) {
-                deeds[i].deed(p->cluster, node_at(p, j));
+                actions[i].action(p->cluster, node_at(p, j));
             }
             return true;
         }
@@ -225,7 +226,7 @@ static bool ask(struct play *p, const char *name, int first)
     return true;
 }
 
-// --- What is expected ----------------------------------------------------------------------------
+// --- Expectations --------------------------------------------------------------------------------
 
 static int tagged(const struct play *p)
 {
@@ -284,7 +285,7 @@ static bool is_met(const struct play *p, int first)
     if (strcmp(what, "refused") == 0 || strcmp(what, "taken") == 0) {
         return (p->result == RAFT_ACCEPTED) == (strcmp(what, "taken") == 0);
     }
-    refuse(p, "nothing like that can be expected");
+    refuse(p, "unknown expectation");
 }
 
 static void expect(struct play *p, int first)
@@ -297,7 +298,7 @@ static void expect(struct play *p, int first)
 
 // --- The file ------------------------------------------------------------------------------------
 
-static void deed(struct play *p)
+static void action(struct play *p)
 {
     const char *name = word(p, 2);
     cluster_run(p->cluster, time_at(p, 1));
@@ -308,11 +309,11 @@ static void deed(struct play *p)
     } else if (strcmp(name, "delay") == 0) {
         delay(p, 3);
     } else if (strcmp(name, "gone") == 0) {
-        tell_gone(p, node_at(p, 3));
+        notify_gone(p, node_at(p, 3));
     } else if (strcmp(name, "expect") == 0) {
         expect(p, 3);
     } else if (!do_to_each(p, name, 3) && !do_to_disks(p, name, 3) && !ask(p, name, 3)) {
-        refuse(p, "there is no such deed");
+        refuse(p, "unknown action");
     }
 }
 
@@ -333,7 +334,7 @@ static void setting(struct play *p)
         } else if (strcmp(name, "flush") == 0) {
             p->config.flush.min_ns = p->config.flush.max_ns = time_at(p, i + 1);
         } else {
-            refuse(p, "there is no such setting");
+            refuse(p, "unknown setting");
         }
     }
 }
@@ -348,10 +349,10 @@ static void play(struct play *p)
         if (p->cluster == NULL) {
             p->cluster = cluster_new(&p->config, watch, p);
         }
-        deed(p);
+        action(p);
     }
-    if (p->lines.fault != NULL) {
-        refuse(p, p->lines.fault);
+    if (p->lines.error != NULL) {
+        refuse(p, p->lines.error);
     }
 }
 
@@ -379,7 +380,7 @@ int main(int argc, char **argv)
                                 .headers = 128,
                                 .bytes = 4096,
                                 .append = 4096},
-                     .is_told = argc == 3};
+                     .is_traced = argc == 3};
     enum raft_invariant ruling;
     int64_t at_ns;
     p.lines.at = read_file(argv[argc - 1], text, sizeof text);

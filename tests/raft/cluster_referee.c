@@ -10,7 +10,7 @@
 // A growable array whose unset elements read as 0.
 struct list {
     uint64_t *items;
-    size_t room;
+    size_t capacity;
 };
 
 // The hash of a log prefix, keyed by the index and term of its last entry.
@@ -38,16 +38,16 @@ struct cluster_referee {
 
 static uint64_t get(const struct list *list, uint64_t i)
 {
-    return i < list->room ? list->items[i] : 0;
+    return i < list->capacity ? list->items[i] : 0;
 }
 
 static void set(struct list *list, uint64_t i, uint64_t value)
 {
-    if (i >= list->room) {
-        size_t room = (size_t)i * 2 + 64;
-        list->items = xreallocarray(list->items, room, sizeof *list->items);
-        memset(list->items + list->room, 0, (room - list->room) * sizeof *list->items);
-        list->room = room;
+    if (i >= list->capacity) {
+        size_t capacity = (size_t)i * 2 + 64;
+        list->items = xreallocarray(list->items, capacity, sizeof *list->items);
+        memset(list->items + list->capacity, 0, (capacity - list->capacity) * sizeof *list->items);
+        list->capacity = capacity;
     }
     list->items[i] = value;
 }

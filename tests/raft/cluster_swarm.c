@@ -1,15 +1,14 @@
 // SPDX-License-Identifier: MIT
-// A swarm of strict groups that everything happens to, each with its referee.
+// Runs Raft clusters under random faults, and checks the invariants of each.
 //
-//   cluster_swarm [WORLDS [FIRST]]       so many random worlds, and so many aimed ones (500), from
-//   seed
-//                                        FIRST (1) on
-//   cluster_swarm -t random|aimed SEED   tells what happens in one of them
+//   cluster_swarm [WORLDS [FIRST]]
+//       runs WORLDS (500) random and WORLDS aimed worlds, from seed FIRST (1)
+//   cluster_swarm -t random|aimed SEED
+//       prints the trace of one world
 //   cluster_swarm -r RULING random|aimed [WORLDS [FIRST]]
-//       tells the first world in which that promise is the first to be broken; fails if there is
-//       none
+//       prints the first world whose first violation is of that invariant; fails if there is none
 //
-// A world lasts 20 s. Then all faults end, and a leader has to come, and to stay.
+// A world lasts 20 s. Then all faults end, and a leader must be elected and remain.
 #include "raft/cluster_referee.h"
 #include "util/time_units.h"
 
@@ -23,15 +22,15 @@ enum { WORLD_S = 20, QUIET_T = 10 };
 struct storm {
     struct cluster *cluster;
     struct cluster_referee *referee;
-    struct prng chance;
-    bool is_aimed, is_told;
+    struct prng prng;
+    bool is_aimed, is_traced;
     uint64_t number;    // of calls and reads
     int64_t aim_ns;     // when a fault is to hit
-    uint32_t target;    // whom
+    uint32_t target;    // the member that the fault hits
     uint64_t elections; // counted
 };
 
-// --- What is told --------------------------------------------------------------------------------
+// --- Trace ---------------------------------------------------------------------------------------
 
 static const char *effect_text(enum raft_effect_type type)
 {
@@ -44,7 +43,7 @@ static const char *effect_text(enum raft_effect_type type)
     return texts[type] != NULL ? texts[type] : "?";
 }
 
-static void tell(const struct storm *s, const struct cluster_event *what)
+static void print_event(const struct storm *s, const struct cluster_event *what)
 {
     static const char *const texts[] = {
         [CLUSTER_EVENT_START] = "starts",       [CLUSTER_EVENT_KILLED] = "ends",
@@ -71,7 +70,7 @@ static void tell(const struct storm *s, const struct cluster_event *what)
 
 // --- Aim -----------------------------------------------------------------------------------------
 
-// What is worth a fault a moment later: an election, a list of members, a snapshot.
+// Returns whether the event attracts an aimed fault: an election, a configuration or a snapshot.
 static bool is_notable(const struct cluster_event *what)
 {
     return what->type == CLUSTER_EVENT_ELECTED || what->type == CLUSTER_EVENT_INSTALL ||
@@ -84,27 +83,27 @@ static void watch(void *context, const struct cluster *cluster, const struct clu
     struct storm *s = context;
     cluster_referee_observe(s->referee, cluster, what);
     s->elections += what->type == CLUSTER_EVENT_ELECTED;
-    if (s->is_told) {
-        tell(s, what);
+    if (s->is_traced) {
+        print_event(s, what);
     }
     if (s->is_aimed && s->aim_ns == INT64_MAX && is_notable(what)) {
-        s->aim_ns = cluster_now_ns(cluster) + prng_between(&s->chance, NS_PER_MS, 40 * NS_PER_MS);
+        s->aim_ns = cluster_now_ns(cluster) + prng_between(&s->prng, NS_PER_MS, 40 * NS_PER_MS);
         s->target = what->node;
     }
 }
 
-// --- Deeds ---------------------------------------------------------------------------------------
+// --- Actions -------------------------------------------------------------------------------------
 
 static uint32_t any(struct storm *s)
 {
-    return (uint32_t)prng_below(&s->chance, cluster_size(s->cluster));
+    return (uint32_t)prng_below(&s->prng, cluster_size(s->cluster));
 }
 
-// The leader mostly, since most happens there.
-static uint32_t someone(struct storm *s)
+// Prefers the leader, whose faults matter most.
+static uint32_t pick_target(struct storm *s)
 {
     int leader = cluster_leader(s->cluster);
-    return leader >= 0 && prng_bernoulli(&s->chance, 0.7) ? (uint32_t)leader : any(s);
+    return leader >= 0 && prng_bernoulli(&s->prng, 0.7) ? (uint32_t)leader : any(s);
 }
 
 static void heal(struct storm *s)
@@ -116,11 +115,11 @@ static void heal(struct storm *s)
     }
 }
 
-// Some are cut off from the others, in one direction or both.
+// Cuts some members off from the others, in one direction or both.
 static void split(struct storm *s)
 {
-    uint64_t side = prng_bits(&s->chance);
-    bool one_way = prng_bernoulli(&s->chance, 0.3);
+    uint64_t side = prng_bits(&s->prng);
+    bool one_way = prng_bernoulli(&s->prng, 0.3);
     for (uint32_t i = 0; i < cluster_size(s->cluster); i++) {
         for (uint32_t j = 0; j < cluster_size(s->cluster); j++) {
             bool differ = (side >> i & 1) != (side >> j & 1);
@@ -131,7 +130,7 @@ static void split(struct storm *s)
 
 static void isolate(struct storm *s, uint32_t node)
 {
-    bool out = prng_bernoulli(&s->chance, 0.8), in = !out || prng_bernoulli(&s->chance, 0.7);
+    bool out = prng_bernoulli(&s->prng, 0.8), in = !out || prng_bernoulli(&s->prng, 0.7);
     for (uint32_t i = 0; i < cluster_size(s->cluster); i++) {
         cluster_cut(s->cluster, node, i, out && i != node);
         cluster_cut(s->cluster, i, node, in && i != node);
@@ -147,7 +146,7 @@ static void toggle(struct storm *s, uint32_t node, bool freezes)
     } else if (freezes) {
         cluster_freeze(s->cluster, node);
     } else {
-        if (prng_bernoulli(&s->chance, 0.3)) {
+        if (prng_bernoulli(&s->prng, 0.3)) {
             cluster_stop(s->cluster, node);
         }
         cluster_kill(s->cluster, node);
@@ -156,8 +155,8 @@ static void toggle(struct storm *s, uint32_t node, bool freezes)
 
 static void change(struct storm *s)
 {
-    uint64_t role = prng_below(&s->chance, 5);
-    cluster_change(s->cluster, someone(s), any(s) + 1,
+    uint64_t role = prng_below(&s->prng, 5);
+    cluster_change(s->cluster, pick_target(s), any(s) + 1,
                    role < 3    ? RAFT_VOTER
                    : role == 3 ? RAFT_OBSERVER
                                : RAFT_NO_MEMBER);
@@ -165,7 +164,7 @@ static void change(struct storm *s)
 
 static void hint(struct storm *s)
 {
-    uint32_t about = someone(s);
+    uint32_t about = pick_target(s);
     for (uint32_t i = 0; i < cluster_size(s->cluster); i++) {
         cluster_hint_gone(s->cluster, i, about + 1);
     }
@@ -173,7 +172,7 @@ static void hint(struct storm *s)
 
 static void fault(struct storm *s, uint32_t node)
 {
-    switch (prng_below(&s->chance, 8)) {
+    switch (prng_below(&s->prng, 8)) {
     case 0:
     case 1:
         toggle(s, node, false);
@@ -193,70 +192,70 @@ static void fault(struct storm *s, uint32_t node)
     }
 }
 
-static void deed(struct storm *s)
+static void action(struct storm *s)
 {
-    uint64_t which = prng_below(&s->chance, 40);
+    uint64_t which = prng_below(&s->prng, 40);
     if (which < 18) {
-        cluster_call(s->cluster, someone(s), ++s->number);
+        cluster_call(s->cluster, pick_target(s), ++s->number);
     } else if (which < 26) {
-        cluster_read(s->cluster, someone(s), ++s->number);
+        cluster_read(s->cluster, pick_target(s), ++s->number);
     } else if (which < 30) {
         change(s);
     } else if (which == 30) {
-        cluster_transfer(s->cluster, someone(s), prng_below(&s->chance, 3) == 0 ? 0 : any(s) + 1);
+        cluster_transfer(s->cluster, pick_target(s), prng_below(&s->prng, 3) == 0 ? 0 : any(s) + 1);
     } else if (which == 31) {
         cluster_compact(s->cluster, any(s));
     } else if (which == 32) {
         hint(s);
     } else if (which < 37) {
-        fault(s, someone(s));
+        fault(s, pick_target(s));
     }
 }
 
 // --- A world -------------------------------------------------------------------------------------
 
-static struct cluster_config draw_config(struct prng *chance, uint64_t seed)
+static struct cluster_config draw_config(struct prng *prng, uint64_t seed)
 {
-    int64_t slowest = prng_between(chance, NS_PER_MS, 40 * NS_PER_MS);
-    bool is_memory = prng_bernoulli(chance, 0.2);
+    int64_t slowest = prng_between(prng, NS_PER_MS, 40 * NS_PER_MS);
+    bool is_memory = prng_bernoulli(prng, 0.2);
     return (struct cluster_config){
         .seed = seed,
         .nodes = 6,
-        .founders = (uint32_t)prng_between(chance, 1, 5),
+        .founders = (uint32_t)prng_between(prng, 1, 5),
         .election_ns = NS_PER_S,
-        .latency = {prng_between(chance, NS_PER_MS / 10, slowest), slowest},
-        .loss = prng_bernoulli(chance, 0.5) ? (double)prng_below(chance, 60) / 1000 : 0,
-        .twice = prng_bernoulli(chance, 0.3) ? 0.05 : 0,
-        .shuffled = prng_bernoulli(chance, 0.3),
-        .skew = (double)prng_below(chance, 49) / 1000,
-        .flush = is_memory ? (struct span){0, 0}
-                           : (struct span){NS_PER_MS / 10,
-                                           prng_between(chance, NS_PER_MS, 60 * NS_PER_MS)},
+        .latency = {prng_between(prng, NS_PER_MS / 10, slowest), slowest},
+        .loss = prng_bernoulli(prng, 0.5) ? (double)prng_below(prng, 60) / 1000 : 0,
+        .twice = prng_bernoulli(prng, 0.3) ? 0.05 : 0,
+        .shuffled = prng_bernoulli(prng, 0.3),
+        .skew = (double)prng_below(prng, 49) / 1000,
+        .flush = is_memory
+                     ? (struct span){0, 0}
+                     : (struct span){NS_PER_MS / 10, prng_between(prng, NS_PER_MS, 60 * NS_PER_MS)},
         .flushed = 0.5,
         .headers = 128,
         .bytes = 4096,
-        .append = prng_bernoulli(chance, 0.5) ? 0 : 4096,
-        .compact = prng_bernoulli(chance, 0.8) ? (uint32_t)prng_between(chance, 5, 60) : 60,
+        .append = prng_bernoulli(prng, 0.5) ? 0 : 4096,
+        .compact = prng_bernoulli(prng, 0.8) ? (uint32_t)prng_between(prng, 5, 60) : 60,
     };
 }
 
-static void weather(struct storm *s)
+static void run_faults(struct storm *s)
 {
     while (cluster_now_ns(s->cluster) < WORLD_S * NS_PER_S) {
-        int64_t next_ns = cluster_now_ns(s->cluster) + prng_between(&s->chance, 0, 80 * NS_PER_MS);
+        int64_t next_ns = cluster_now_ns(s->cluster) + prng_between(&s->prng, 0, 80 * NS_PER_MS);
         if (s->aim_ns <= next_ns) {
             cluster_run(s->cluster, s->aim_ns);
             fault(s, s->target);
             s->aim_ns = INT64_MAX;
         } else {
             cluster_run(s->cluster, next_ns);
-            deed(s);
+            action(s);
         }
     }
 }
 
-// RA12. All faults have ended: a leader comes, everybody has all, and nothing changes any longer.
-static void calm(struct storm *s, int64_t election_ns)
+// RA12: after the last fault, a leader is elected and remains, and all members catch up.
+static void check_recovery(struct storm *s, int64_t election_ns)
 {
     heal(s);
     s->is_aimed = false;
@@ -283,28 +282,28 @@ static void calm(struct storm *s, int64_t election_ns)
     }
 }
 
-// Lossy links may lose elections for long.
+// On lossy links, elections may fail for a long time.
 static bool is_reliable(const struct cluster_config *config)
 {
     return config->loss == 0;
 }
 
-// Returns whether a promise was broken, which is then told in `why`.
-static bool play(bool is_aimed, uint64_t seed, bool is_told, enum raft_invariant *ruling, char *why,
-                 size_t size)
+// Returns whether an invariant was violated, and describes the violation in `why`.
+static bool play(bool is_aimed, uint64_t seed, bool is_traced, enum raft_invariant *ruling,
+                 char *why, size_t size)
 {
-    struct storm s = {.chance = {seed * 2 + is_aimed}, .is_aimed = is_aimed, .aim_ns = INT64_MAX};
-    struct cluster_config config = draw_config(&s.chance, seed);
+    struct storm s = {.prng = {seed * 2 + is_aimed}, .is_aimed = is_aimed, .aim_ns = INT64_MAX};
+    struct cluster_config config = draw_config(&s.prng, seed);
     int64_t at_ns;
-    s.is_told = is_told;
+    s.is_traced = is_traced;
     s.referee = cluster_referee_new();
     s.cluster = cluster_new(&config, watch, &s);
     for (uint32_t i = 0; i < config.nodes; i++) {
         cluster_start(s.cluster, i);
     }
-    weather(&s);
+    run_faults(&s);
     if (is_reliable(&config)) {
-        calm(&s, config.election_ns);
+        check_recovery(&s, config.election_ns);
     }
     const char *text = cluster_referee_first_violation(s.referee, ruling, &at_ns);
     if (text != NULL) {

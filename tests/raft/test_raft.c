@@ -44,7 +44,7 @@ START_TEST(log_keeps_its_entries)
     static struct copy copies[20001];
     static uint8_t bytes[BYTES];
     void *headers = calloc(HEADS, raft_header_bytes());
-    struct prng chance = {7};
+    struct prng prng = {7};
     struct raft_log log;
     raft_log_init(
         &log, &(struct raft_config){
@@ -52,8 +52,8 @@ START_TEST(log_keeps_its_entries)
     uint32_t refused = 0;
     while (log.last < 20000) {
         uint8_t data[200];
-        struct copy copy = {log.last / 50 + 1, (uint32_t)prng_below(&chance, 200),
-                            (uint8_t)prng_bits(&chance)};
+        struct copy copy = {log.last / 50 + 1, (uint32_t)prng_below(&prng, 200),
+                            (uint8_t)prng_bits(&prng)};
         for (uint32_t j = 0; j < copy.len; j++) {
             data[j] = (uint8_t)(copy.first + j);
         }
@@ -62,10 +62,10 @@ START_TEST(log_keeps_its_entries)
             copies[log.last] = copy;
         } else {
             refused++;
-            raft_log_compact(&log, log.base + 1 + prng_below(&chance, log.last - log.base));
+            raft_log_compact(&log, log.base + 1 + prng_below(&prng, log.last - log.base));
         }
-        if (prng_below(&chance, 20) == 0) {
-            raft_log_truncate(&log, log.base + prng_below(&chance, log.last - log.base + 1));
+        if (prng_below(&prng, 20) == 0) {
+            raft_log_truncate(&log, log.base + prng_below(&prng, log.last - log.base + 1));
         }
         ck_assert(is_kept(&log, copies));
     }
@@ -147,7 +147,7 @@ END_TEST
 struct alone {
     void *memory, *headers;
     uint8_t bytes[BYTES];
-    struct prng chance;
+    struct prng prng;
     struct raft *raft;
     struct raft_effects fx;
 };
@@ -167,7 +167,7 @@ static void begin(struct alone *a, uint32_t members)
                                  .bytes_max = BYTES,
                                  .append_max = BYTES,
                                  .random_u32 = random_u32,
-                                 .random_context = &a->chance};
+                                 .random_context = &a->prng};
     a->raft = raft_init(a->memory, &config, &saved, 0);
 }
 
@@ -175,7 +175,7 @@ static void setup(struct alone *a)
 {
     a->memory = malloc(raft_bytes());
     a->headers = calloc(HEADS, raft_header_bytes());
-    a->chance.state = 3;
+    a->prng.state = 3;
 }
 
 static void teardown(struct alone *a)
@@ -290,28 +290,28 @@ END_TEST
 // --- A stranger ----------------------------------------------------------------------------------
 
 // Fields that are near what could be true do most.
-static struct raft_message draw_message(struct prng *chance, const struct raft *raft,
+static struct raft_message draw_message(struct prng *prng, const struct raft *raft,
                                         struct raft_entry *entries, uint8_t *data)
 {
     uint64_t term = raft_term(raft), last = raft_last(raft);
-    struct raft_message m = {.type = (enum raft_message_type)prng_below(chance, RAFT_MESSAGE_TYPES),
-                             .from = prng_below(chance, 5),
+    struct raft_message m = {.type = (enum raft_message_type)prng_below(prng, RAFT_MESSAGE_TYPES),
+                             .from = prng_below(prng, 5),
                              .to = 1,
-                             .term = term + prng_below(chance, 4) - (prng_below(chance, 9) == 0),
-                             .index = prng_below(chance, last + 3),
-                             .index_term = prng_below(chance, term + 2),
-                             .index_hint = prng_below(chance, last + 3),
-                             .commit = prng_below(chance, last + 3),
-                             .round_ns = (int64_t)prng_below(chance, 3000),
-                             .ok = prng_below(chance, 2) == 0,
-                             .is_pre_vote = prng_below(chance, 3) == 0,
-                             .by_transfer = prng_below(chance, 9) == 0,
-                             .count = (uint32_t)prng_below(chance, 4),
+                             .term = term + prng_below(prng, 4) - (prng_below(prng, 9) == 0),
+                             .index = prng_below(prng, last + 3),
+                             .index_term = prng_below(prng, term + 2),
+                             .index_hint = prng_below(prng, last + 3),
+                             .commit = prng_below(prng, last + 3),
+                             .round_ns = (int64_t)prng_below(prng, 3000),
+                             .ok = prng_below(prng, 2) == 0,
+                             .is_pre_vote = prng_below(prng, 3) == 0,
+                             .by_transfer = prng_below(prng, 9) == 0,
+                             .count = (uint32_t)prng_below(prng, 4),
                              .entries = entries};
     for (uint32_t i = 0; i < m.count; i++) {
-        entries[i] = (struct raft_entry){.term = prng_below(chance, term + 3),
-                                         .type = (enum raft_entry_type)prng_below(chance, 3),
-                                         .len = (uint32_t)prng_below(chance, 40),
+        entries[i] = (struct raft_entry){.term = prng_below(prng, term + 3),
+                                         .type = (enum raft_entry_type)prng_below(prng, 3),
+                                         .len = (uint32_t)prng_below(prng, 40),
                                          .data = data};
     }
     return m;
@@ -329,9 +329,9 @@ START_TEST(nothing_that_is_heard_ends_a_member)
     for (int i = 0; i < 100000; i++) {
         now_ns++;
         for (size_t j = 0; j < sizeof data; j++) {
-            data[j] = (uint8_t)(j % 9 == 7 ? 1 + prng_below(&a.chance, 4) : j % 9 == 8);
+            data[j] = (uint8_t)(j % 9 == 7 ? 1 + prng_below(&a.prng, 4) : j % 9 == 8);
         }
-        struct raft_message m = draw_message(&a.chance, a.raft, entries, data);
+        struct raft_message m = draw_message(&a.prng, a.raft, entries, data);
         step(&a, (struct raft_input){.type = RAFT_IN_MESSAGE, .now_ns = now_ns, .message = &m});
         if (has_effect(&a, RAFT_SAFETY_VIOLATION)) { // so it ends itself
             paradoxes++;

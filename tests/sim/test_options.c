@@ -33,7 +33,7 @@ static int read_line(struct sim_options *options, char text[LINE_MAX_BYTES], con
 
 static void ck_read(struct sim_options *options, char text[LINE_MAX_BYTES], const char *line)
 {
-    ck_assert_msg(read_line(options, text, line) == 0, "%s", options->why);
+    ck_assert_msg(read_line(options, text, line) == 0, "%s", options->error);
 }
 
 START_TEST(without_options_five_nodes_live_for_500_cycles)
@@ -186,7 +186,7 @@ END_TEST
 #define RUNS "must be 1 to 1000000000"
 
 static const struct {
-    const char *line, *why;
+    const char *line, *error;
 } bad[] = {
     {"--colour", "--colour: no such option (see --help)"},
     {"-x", "-x: no such option (see --help)"},
@@ -262,7 +262,7 @@ START_TEST(what_is_wrong_is_said_with_the_option)
     struct sim_options options;
     char text[LINE_MAX_BYTES];
     ck_assert_int_eq(read_line(&options, text, bad[_i].line), -1);
-    ck_assert_str_eq(options.why, bad[_i].why);
+    ck_assert_str_eq(options.error, bad[_i].error);
 }
 END_TEST
 
@@ -272,7 +272,7 @@ START_TEST(a_long_argument_is_shown_in_part)
     char text[LINE_MAX_BYTES];
     ck_assert_int_eq(
         read_line(&options, text, "--seed 0123456789012345678901234567890123456789012345"), -1);
-    ck_assert_str_eq(options.why, "--seed 0123456789012345678901234567890123456789: " SEED);
+    ck_assert_str_eq(options.error, "--seed 0123456789012345678901234567890123456789: " SEED);
 }
 END_TEST
 

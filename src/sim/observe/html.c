@@ -27,7 +27,7 @@ struct html *html_new(void)
     return html;
 }
 
-static void forget_events(struct html *html)
+static void clear_events(struct html *html)
 {
     for (int i = 0; i < HTML_EVENTS_MAX; i++) {
         free(html->events[i]);
@@ -39,7 +39,7 @@ static void forget_events(struct html *html)
 void html_free(struct html *html)
 {
     if (html != NULL) {
-        forget_events(html);
+        clear_events(html);
         json_decref(html->notes);
     }
     xfree(html);
@@ -47,7 +47,7 @@ void html_free(struct html *html)
 
 void html_begin(struct html *html, const struct world *world)
 {
-    forget_events(html);
+    clear_events(html);
     json_object_clear(html->notes);
     html->world = world;
 }
@@ -65,23 +65,24 @@ static json_t *name_json(struct name name)
 }
 
 // Stores an event with its name, node, time and `details`. Takes ownership of `details`.
-static void keep(struct html *html, const struct world_event *news, const char *name,
-                 json_t *details)
+static void store(struct html *html, const struct world_event *world_event, const char *name,
+                  json_t *details)
 {
-    json_t *event = json_pack("{s:s, s:s, s:f}", "event", name, "node",
-                              world_name(html->world, news->node), "mono", seconds(news->now_ns));
-    char **place = &html->events[html->count++ % HTML_EVENTS_MAX];
+    json_t *event =
+        json_pack("{s:s, s:s, s:f}", "event", name, "node",
+                  world_name(html->world, world_event->node), "mono", seconds(world_event->now_ns));
+    char **entry = &html->events[html->count++ % HTML_EVENTS_MAX];
     json_object_update(event, details);
-    free(*place);
-    *place = json_dumps(event, JSON_COMPACT | JSON_REAL_PRECISION(12));
+    free(*entry);
+    *entry = json_dumps(event, JSON_COMPACT | JSON_REAL_PRECISION(12));
     json_decref(event);
     json_decref(details);
 }
 
-static void note(struct html *html, const struct world_event *news)
+static void note(struct html *html, const struct world_event *world_event)
 {
-    const char *node = world_name(html->world, news->node);
-    const struct name who = news->effect->noted.who;
+    const char *node = world_name(html->world, world_event->node);
+    const struct name who = world_event->effect->noted.who;
     json_t *notes = json_object_get(html->notes, node);
     if (notes == NULL) {
         notes = json_array();
@@ -91,22 +92,22 @@ static void note(struct html *html, const struct world_event *news)
         json_array_remove(notes, 0);
     }
     json_array_append_new(
-        notes, json_pack("{s:f, s:o}", "mono", seconds(news->now_ns), "sentence",
-                         json_sprintf("%s%s%.*s%s", note_text(news->effect->noted.note),
+        notes, json_pack("{s:f, s:o}", "mono", seconds(world_event->now_ns), "sentence",
+                         json_sprintf("%s%s%.*s%s", note_text(world_event->effect->noted.note),
                                       who.len > 0 ? " (" : "", (int)who.len,
                                       who.len > 0 ? who.text : "", who.len > 0 ? ")" : "")));
 }
 
 // Returns the event's details for the page, or NULL if the page omits this type of event.
-static json_t *details_of(const struct html *html, const struct world_event *news)
+static json_t *details_of(const struct html *html, const struct world_event *world_event)
 {
-    const struct event *event = &news->effect->event;
+    const struct event *event = &world_event->effect->event;
     switch (event->type) {
     case EVENT_TAG:
     case EVENT_RENEW:
     case EVENT_STEADY:
         return json_pack("{s:f}", "until",
-                         seconds(world_time_of(html->world, news->node, event->until_ns)));
+                         seconds(world_time_of(html->world, world_event->node, event->until_ns)));
     case EVENT_UNTAG:
     case EVENT_UNSTEADY:
         return json_pack("{s:s}", "reason", untag_text(event->reason));
@@ -135,33 +136,33 @@ static json_t *details_of(const struct html *html, const struct world_event *new
     return NULL;
 }
 
-static void keep_event(struct html *html, const struct world_event *news)
+static void store_event(struct html *html, const struct world_event *world_event)
 {
     char text[TRACE_TEXT_MAX];
-    json_t *details = details_of(html, news);
+    json_t *details = details_of(html, world_event);
     if (details == NULL) {
         return;
     }
-    trace_text_effect(text, news->effect);
+    trace_text_effect(text, world_event->effect);
     json_object_set_new(details, "says", json_string(text));
-    const char *node = world_name(html->world, news->node);
+    const char *node = world_name(html->world, world_event->node);
     json_object_set(details, "because", json_object_get(html->notes, node));
     text[strcspn(text, " ")] = '\0'; // the first word is the event name
-    keep(html, news, text, details);
+    store(html, world_event, text, details);
     json_object_del(html->notes, node);
 }
 
-void html_observe(struct html *html, const struct world_event *news)
+void html_observe(struct html *html, const struct world_event *world_event)
 {
-    html->end_ns = news->now_ns;
-    if (news->type == WORLD_EFFECT && news->effect->type == EFFECT_EVENT) {
-        keep_event(html, news);
-    } else if (news->type == WORLD_EFFECT && news->effect->type == EFFECT_NOTE) {
-        note(html, news);
-    } else if (news->type != WORLD_EFFECT && news->type != WORLD_NOTIFIED_GONE) {
+    html->end_ns = world_event->now_ns;
+    if (world_event->type == WORLD_EFFECT && world_event->effect->type == EFFECT_EVENT) {
+        store_event(html, world_event);
+    } else if (world_event->type == WORLD_EFFECT && world_event->effect->type == EFFECT_NOTE) {
+        note(html, world_event);
+    } else if (world_event->type != WORLD_EFFECT && world_event->type != WORLD_NOTIFIED_GONE) {
         char action[TRACE_ACTION_MAX];
-        trace_describe_action(html->world, news, action);
-        keep(html, news, "deed", json_pack("{s:s}", "deed", action));
+        trace_describe_action(html->world, world_event, action);
+        store(html, world_event, "deed", json_pack("{s:s}", "deed", action));
     }
 }
 

@@ -15,7 +15,7 @@ struct html;
 struct html *html_new(void);
 void html_free(struct html *html);
 void html_begin(struct html *html, const struct world *world); // discards the previous run
-void html_observe(struct html *html, const struct world_event *news);
+void html_observe(struct html *html, const struct world_event *world_event);
 
 // Metadata of the run, shown on the page.
 struct html_head {

@@ -37,14 +37,14 @@ struct measure {
 
 // --- Message sizes (M1) --------------------------------------------------------------------------
 
-static uint64_t head_bytes(uint64_t argument)
+static uint64_t header_bytes(uint64_t argument)
 {
     return argument < 24 ? 1 : argument < 256 ? 2 : argument < 65536 ? 3 : 5;
 }
 
 static uint64_t text_bytes(size_t len)
 {
-    return head_bytes(len) + len;
+    return header_bytes(len) + len;
 }
 
 // Returns the size of a key with its list of per-member numbers. Trailing zeros are omitted.
@@ -53,9 +53,9 @@ static uint64_t list_bytes(const char *key, const uint32_t *numbers, size_t coun
     while (count > 0 && (numbers == NULL || numbers[count - 1] == 0)) {
         count--;
     }
-    uint64_t bytes = numbers != NULL ? text_bytes(strlen(key)) + head_bytes(count) : 0;
+    uint64_t bytes = numbers != NULL ? text_bytes(strlen(key)) + header_bytes(count) : 0;
     for (size_t i = 0; i < count; i++) {
-        bytes += head_bytes(numbers[i]);
+        bytes += header_bytes(numbers[i]);
     }
     return bytes;
 }
@@ -63,7 +63,7 @@ static uint64_t list_bytes(const char *key, const uint32_t *numbers, size_t coun
 // Returns the size of the fields that are specific to a view.
 static uint64_t view_bytes(const struct message *m)
 {
-    uint64_t bytes = 5 + head_bytes((uint64_t)m->view) + 9 + 8 + head_bytes(m->members.count);
+    uint64_t bytes = 5 + header_bytes((uint64_t)m->view) + 9 + 8 + header_bytes(m->members.count);
     for (size_t i = 0; i < m->members.count; i++) {
         bytes += text_bytes(m->members.names[i].len);
     }
@@ -71,14 +71,14 @@ static uint64_t view_bytes(const struct message *m)
     bytes += (m->rules > 0 ? 7U : 0) + (m->epoch > 0 ? 15U : 0);
     return bytes + list_bytes("wishes", members->wishes, members->count) +
            list_bytes("waits", members->waits, members->count + 1) + (m->shared ? 8 : 0) +
-           (m->turn > 0 ? 5 + head_bytes(m->turn) : 0) +
-           (m->steady > 0 ? 7 + head_bytes(m->steady) : 0) +
+           (m->turn > 0 ? 5 + header_bytes(m->turn) : 0) +
+           (m->steady > 0 ? 7 + header_bytes(m->steady) : 0) +
            list_bytes("away", members->away_s, members->count);
 }
 
-static uint64_t wish_bytes(const struct preference *wish)
+static uint64_t preference_bytes(const struct preference *wish)
 {
-    return (wish->prefer > 0 ? 7 + head_bytes(wish->prefer) : 0) + (wish->never ? 7 : 0) +
+    return (wish->prefer > 0 ? 7 + header_bytes(wish->prefer) : 0) + (wish->never ? 7 : 0) +
            (wish->preempt ? 9 : 0);
 }
 
@@ -89,11 +89,11 @@ static uint64_t lease_bytes(const struct message *m)
     return (m->type == MESSAGE_RELEASE ? 3U
             : m->type == MESSAGE_CLAIM ? 1U
                                        : 0) +
-           15 + 15 + 4 + head_bytes((uint64_t)lease->seq) +
-           (lease->for_ms > 0 ? 4 + head_bytes(lease->for_ms) : 0) +
+           15 + 15 + 4 + header_bytes((uint64_t)lease->seq) +
+           (lease->for_ms > 0 ? 4 + header_bytes(lease->for_ms) : 0) +
            (lease->deputy.len > 0 ? 7 + text_bytes(lease->deputy.len) : 0) +
            (m->heir.len > 0 ? 5 + text_bytes(m->heir.len) : 0) +
-           (lease->heard > 0 ? 6 + head_bytes((uint64_t)lease->heard) : 0) +
+           (lease->heard > 0 ? 6 + header_bytes((uint64_t)lease->heard) : 0) +
            (lease->forced ? 8 : 0) + (lease->confirm ? 6 : 0) + (lease->offer ? 7 : 0);
 }
 
@@ -102,7 +102,7 @@ static uint64_t lease_bytes(const struct message *m)
 static uint64_t message_bytes(const struct message *m)
 {
     uint64_t bytes = 1 + 7, node = 5 + text_bytes(m->node.len);
-    uint64_t turn = 6 + (m->value.len > 0 ? m->value.len : 1) + 8 + head_bytes(m->history.count);
+    uint64_t turn = 6 + (m->value.len > 0 ? m->value.len : 1) + 8 + header_bytes(m->history.count);
     for (size_t i = 0; i < m->history.count; i++) {
         turn += text_bytes(m->history.names[i].len);
     }
@@ -110,13 +110,13 @@ static uint64_t message_bytes(const struct message *m)
     case MESSAGE_INIT:
         return bytes + node;
     case MESSAGE_VERS:
-        return bytes + node + 8 + head_bytes((uint64_t)m->params.version) + 6 +
+        return bytes + node + 8 + header_bytes((uint64_t)m->params.version) + 6 +
                (uint64_t)params_float_bytes((double)m->params.cycle_ns / 1e9) + 1 + 4 +
                (uint64_t)params_float_bytes((double)m->params.gap_ns / 1e9) + 1 + 7 + 8 + 8 + 2 +
                10 + 15 + (m->epoch > 0 ? 15 : 0) + (m->unready ? 7 : 0) + (m->left ? 6 : 0) +
                (m->resigns ? 8 : 0) + (m->heir.len > 0 ? 5 + text_bytes(m->heir.len) : 0) +
-               (m->follows.len > 0 ? 8 + text_bytes(m->follows.len) : 0) + wish_bytes(&m->wish) +
-               (m->away_s > 0 ? 5 + head_bytes(m->away_s) : 0);
+               (m->follows.len > 0 ? 8 + text_bytes(m->follows.len) : 0) +
+               preference_bytes(&m->wish) + (m->away_s > 0 ? 5 + header_bytes(m->away_s) : 0);
     case MESSAGE_PING:
         return bytes + node + turn;
     case MESSAGE_HIST:
@@ -124,7 +124,7 @@ static uint64_t message_bytes(const struct message *m)
     case MESSAGE_VIEW:
         return bytes + node + view_bytes(m);
     case MESSAGE_DRAINED:
-        return bytes + 3 + node + 5 + head_bytes((uint64_t)m->view);
+        return bytes + 3 + node + 5 + header_bytes((uint64_t)m->view);
     case MESSAGE_CLAIM:
     case MESSAGE_BEAT:
     case MESSAGE_RELEASE:
@@ -187,11 +187,11 @@ static bool is_full(const struct run *run, const struct history *ring)
     return ring->count >= (ready < size ? ready : size);
 }
 
-static void see_slot(struct measure *m, const struct world_event *news)
+static void on_slot(struct measure *m, const struct world_event *world_event)
 {
     struct run *run = &m->run;
-    const struct event *event = &news->effect->event;
-    struct node_stats *node_stats = &run->nodes[news->node];
+    const struct event *event = &world_event->effect->event;
+    struct node_stats *node_stats = &run->nodes[world_event->node];
     node_stats->head = name_hash(event->ring.names[0]);
     if (run->ring_full_slots == 0) {
         node_stats->full = is_full(run, &event->ring);
@@ -201,18 +201,18 @@ static void see_slot(struct measure *m, const struct world_event *news)
         }
     }
     if (run->healed_ns != NEVER && is_one_ring(run, node_stats->head)) {
-        samples_add(&m->heals, seconds(news->now_ns - run->healed_ns));
+        samples_add(&m->heals, seconds(world_event->now_ns - run->healed_ns));
         run->healed_ns = NEVER;
     }
 }
 
 // --- Indexes -------------------------------------------------------------------------------------
 
-static size_t count_up(const struct run *run, int island)
+static size_t count_up(const struct run *run, int partition)
 {
     size_t count = 0;
     for (int i = 0; i < run->node_count; i++) {
-        count += world_is_up(run->world, i) && world_partition(run->world, i) == island;
+        count += world_is_up(run->world, i) && world_partition(run->world, i) == partition;
     }
     return count;
 }
@@ -221,15 +221,15 @@ static size_t count_up(const struct run *run, int island)
 // that are up in its partition.
 static bool have_all_an_index(const struct run *run)
 {
-    int island = -1;
+    int partition = -1;
     size_t count = 0;
     for (int i = 0; i < run->node_count; i++) {
         if (!world_is_up(run->world, i)) {
             continue;
         }
-        if (world_partition(run->world, i) != island) {
-            island = world_partition(run->world, i);
-            count = count_up(run, island);
+        if (world_partition(run->world, i) != partition) {
+            partition = world_partition(run->world, i);
+            count = count_up(run, partition);
         }
         if (run->nodes[i].total != count) {
             return false;
@@ -238,44 +238,46 @@ static bool have_all_an_index(const struct run *run)
     return true;
 }
 
-static void observe_settled(struct measure *m, const struct world_event *news)
+static void observe_settled(struct measure *m, const struct world_event *world_event)
 {
     struct run *run = &m->run;
-    run->nodes[news->node].total = news->effect->event.roster.count;
+    run->nodes[world_event->node].total = world_event->effect->event.roster.count;
     if (run->changed_ns != NEVER && have_all_an_index(run)) {
-        samples_add(&m->settled, seconds(news->now_ns - run->changed_ns));
+        samples_add(&m->settled, seconds(world_event->now_ns - run->changed_ns));
         run->changed_ns = NEVER;
     }
 }
 
 // --- Events --------------------------------------------------------------------------------------
 
-static void see_event(struct measure *m, const struct world_event *news)
+static void on_event(struct measure *m, const struct world_event *world_event)
 {
-    switch (news->effect->event.type) {
+    switch (world_event->effect->event.type) {
     case EVENT_TAG:
     case EVENT_RENEW:
-        m->run.nodes[news->node].turns++;
-        role_stats_acquired(&m->tags, news->node, news->now_ns, news->effect->event.until_ns);
+        m->run.nodes[world_event->node].turns++;
+        role_stats_acquired(&m->tags, world_event->node, world_event->now_ns,
+                            world_event->effect->event.until_ns);
         break;
     case EVENT_UNTAG:
     case EVENT_DETAG:
-        role_stats_released(&m->tags, news->node);
+        role_stats_released(&m->tags, world_event->node);
         break;
     case EVENT_SLOT:
-        see_slot(m, news);
+        on_slot(m, world_event);
         break;
     case EVENT_SETTLED:
-        observe_settled(m, news);
+        observe_settled(m, world_event);
         break;
     case EVENT_STEADY:
-        role_stats_acquired(&m->steady, news->node, news->now_ns, news->effect->event.until_ns);
+        role_stats_acquired(&m->steady, world_event->node, world_event->now_ns,
+                            world_event->effect->event.until_ns);
         break;
     case EVENT_UNSTEADY:
-        role_stats_released(&m->steady, news->node);
+        role_stats_released(&m->steady, world_event->node);
         break;
     case EVENT_SETTLING:
-        m->run.nodes[news->node].total = 0;
+        m->run.nodes[world_event->node].total = 0;
         break;
     case EVENT_SETUP:
     case EVENT_PING:
@@ -292,39 +294,40 @@ static void see_event(struct measure *m, const struct world_event *news)
     }
 }
 
-static void see_end(struct measure *m, const struct world_event *news)
+static void on_end(struct measure *m, const struct world_event *world_event)
 {
-    m->run.nodes[news->node].total = 0;
-    role_stats_node_exited(&m->steady, news->node, news->now_ns);
-    if (role_stats_node_exited(&m->tags, news->node, news->now_ns)) {
+    m->run.nodes[world_event->node].total = 0;
+    role_stats_node_exited(&m->steady, world_event->node, world_event->now_ns);
+    if (role_stats_node_exited(&m->tags, world_event->node, world_event->now_ns)) {
         slots_end(&m->run.slots);
     }
 }
 
-void measure_observe(struct measure *m, const struct world_event *news)
+void measure_observe(struct measure *m, const struct world_event *world_event)
 {
     struct run *run = &m->run;
     grow_nodes(run);
-    role_stats_advance(&m->tags, news->now_ns);
-    role_stats_advance(&m->steady, news->now_ns);
-    if (news->type == WORLD_KILLED || news->type == WORLD_STARTED || news->type == WORLD_MOVED) {
-        run->changed_ns = news->now_ns;
+    role_stats_advance(&m->tags, world_event->now_ns);
+    role_stats_advance(&m->steady, world_event->now_ns);
+    if (world_event->type == WORLD_KILLED || world_event->type == WORLD_STARTED ||
+        world_event->type == WORLD_MOVED) {
+        run->changed_ns = world_event->now_ns;
     }
-    if (news->type == WORLD_KILLED) {
-        see_end(m, news);
-    } else if (news->type == WORLD_STARTED) {
-        role_stats_node_started(&m->tags, news->now_ns);
-        role_stats_node_started(&m->steady, news->now_ns);
+    if (world_event->type == WORLD_KILLED) {
+        on_end(m, world_event);
+    } else if (world_event->type == WORLD_STARTED) {
+        role_stats_node_started(&m->tags, world_event->now_ns);
+        role_stats_node_started(&m->steady, world_event->now_ns);
     }
-    if (news->type != WORLD_EFFECT) {
+    if (world_event->type != WORLD_EFFECT) {
         return;
     }
-    if (news->effect->type == EFFECT_EVENT) {
-        see_event(m, news);
-    } else if (news->effect->type == EFFECT_SEND) {
-        m->bytes += message_bytes(&news->effect->send);
-        if (news->effect->send.type == MESSAGE_PING) {
-            slots_beacon(&run->slots, &run->params, news->now_ns);
+    if (world_event->effect->type == EFFECT_EVENT) {
+        on_event(m, world_event);
+    } else if (world_event->effect->type == EFFECT_SEND) {
+        m->bytes += message_bytes(&world_event->effect->send);
+        if (world_event->effect->send.type == MESSAGE_PING) {
+            slots_beacon(&run->slots, &run->params, world_event->now_ns);
         }
     }
 }

@@ -32,7 +32,7 @@ void measure_free(struct measure *measure);
 void measure_begin(struct measure *measure, const struct world *world, const struct params *params);
 void measure_end(struct measure *measure, int64_t now_ns);
 
-void measure_observe(struct measure *measure, const struct world_event *news);
+void measure_observe(struct measure *measure, const struct world_event *world_event);
 void measure_heal(struct measure *measure, int64_t now_ns); // a partition has healed
 
 void measure_stats(struct measure *measure, struct run_stats *figures);

@@ -19,7 +19,7 @@ struct plot {
     int nodes;
     int64_t column_ns, end_ns;
     struct span *spans;
-    size_t count, room;
+    size_t count, capacity;
 };
 
 struct plot *plot_new(const struct params *params)
@@ -45,7 +45,7 @@ void plot_begin(struct plot *plot, const struct world *world)
     plot->count = 0;
 }
 
-static void know_nodes(struct plot *plot)
+static void grow_nodes(struct plot *plot)
 {
     int count = world_count(plot->world);
     if (count > plot->nodes) {
@@ -67,41 +67,44 @@ static struct span *open_span(struct plot *plot, int node)
     return NULL;
 }
 
-static void begin_span(struct plot *plot, const struct world_event *news)
+static void begin_span(struct plot *plot, const struct world_event *world_event)
 {
-    struct span *span = open_span(plot, news->node);
+    struct span *span = open_span(plot, world_event->node);
     if (span == NULL) {
-        if (plot->count == plot->room) {
-            plot->room = plot->room * 2 + 64;
-            plot->spans = xreallocarray(plot->spans, plot->room, sizeof *span);
+        if (plot->count == plot->capacity) {
+            plot->capacity = plot->capacity * 2 + 64;
+            plot->spans = xreallocarray(plot->spans, plot->capacity, sizeof *span);
         }
         span = &plot->spans[plot->count++];
-        *span = (struct span){.node = news->node, .open = true, .from_ns = news->now_ns};
+        *span =
+            (struct span){.node = world_event->node, .open = true, .from_ns = world_event->now_ns};
     }
-    span->until_ns = world_time_of(plot->world, news->node, news->effect->event.until_ns);
+    span->until_ns =
+        world_time_of(plot->world, world_event->node, world_event->effect->event.until_ns);
 }
 
-static void end_span(struct plot *plot, const struct world_event *news)
+static void end_span(struct plot *plot, const struct world_event *world_event)
 {
-    struct span *span = open_span(plot, news->node);
+    struct span *span = open_span(plot, world_event->node);
     if (span != NULL) {
         span->open = false;
-        span->until_ns = news->now_ns < span->until_ns ? news->now_ns : span->until_ns;
+        span->until_ns =
+            world_event->now_ns < span->until_ns ? world_event->now_ns : span->until_ns;
     }
 }
 
-void plot_observe(struct plot *plot, const struct world_event *news)
+void plot_observe(struct plot *plot, const struct world_event *world_event)
 {
-    plot->end_ns = news->now_ns;
-    know_nodes(plot);
-    if (news->type == WORLD_KILLED) {
-        end_span(plot, news);
-    } else if (news->type == WORLD_EFFECT && news->effect->type == EFFECT_EVENT) {
-        enum event_type type = news->effect->event.type;
+    plot->end_ns = world_event->now_ns;
+    grow_nodes(plot);
+    if (world_event->type == WORLD_KILLED) {
+        end_span(plot, world_event);
+    } else if (world_event->type == WORLD_EFFECT && world_event->effect->type == EFFECT_EVENT) {
+        enum event_type type = world_event->effect->event.type;
         if (type == EVENT_TAG || type == EVENT_RENEW) {
-            begin_span(plot, news);
+            begin_span(plot, world_event);
         } else if (type == EVENT_UNTAG || type == EVENT_DETAG) {
-            end_span(plot, news);
+            end_span(plot, world_event);
         }
     }
 }

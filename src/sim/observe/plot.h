@@ -12,7 +12,7 @@ struct plot;
 struct plot *plot_new(const struct params *params);
 void plot_free(struct plot *plot);
 void plot_begin(struct plot *plot, const struct world *world); // discards the previous run
-void plot_observe(struct plot *plot, const struct world_event *news);
+void plot_observe(struct plot *plot, const struct world_event *world_event);
 // Prints the last cycles of the run: one row per node, and one row for the whole group.
 void plot_print(struct plot *plot, FILE *out);
 

@@ -30,10 +30,10 @@ static void count_span(struct role_stats *t, int64_t until_ns)
     t->counted_ns = until_ns > t->counted_ns ? until_ns : t->counted_ns;
 }
 
-static void drop_holder(struct role_stats *t, int place)
+static void drop_holder(struct role_stats *t, int position)
 {
-    t->nodes[t->holders[place]].holds = false;
-    t->holders[place] = t->holders[--t->holder_count];
+    t->nodes[t->holders[position]].holds = false;
+    t->holders[position] = t->holders[--t->holder_count];
 }
 
 static int first_to_end(const struct role_stats *t)

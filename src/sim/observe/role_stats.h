@@ -24,22 +24,22 @@ struct role_stats { // zero-initialize before use
     struct samples firsts, takeovers;
 };
 
-void role_stats_begin(struct role_stats *terms, const struct world *world); // starts a run
-void role_stats_end(struct role_stats *terms);
-void role_stats_free(struct role_stats *terms);
+void role_stats_begin(struct role_stats *stats, const struct world *world); // starts a run
+void role_stats_end(struct role_stats *stats);
+void role_stats_free(struct role_stats *stats);
 
 // Call first for every event. A term expires by the clock, even if the leader is frozen and cannot
 // report that.
-void role_stats_advance(struct role_stats *terms, int64_t now_ns);
-void role_stats_node_started(struct role_stats *terms, int64_t now_ns); // a node has started
+void role_stats_advance(struct role_stats *stats, int64_t now_ns);
+void role_stats_node_started(struct role_stats *stats, int64_t now_ns); // a node has started
 // Records that the node acquired or renewed the role until `until_ns` on its own clock.
-void role_stats_acquired(struct role_stats *terms, int node, int64_t now_ns, int64_t until_ns);
-void role_stats_released(struct role_stats *terms, int node); // the node gave up the role
+void role_stats_acquired(struct role_stats *stats, int node, int64_t now_ns, int64_t until_ns);
+void role_stats_released(struct role_stats *stats, int node); // the node gave up the role
 // Records that the node has exited. Returns whether it had the role.
-bool role_stats_node_exited(struct role_stats *terms, int node, int64_t now_ns);
+bool role_stats_node_exited(struct role_stats *stats, int node, int64_t now_ns);
 
 // Computes the fractions of time since the first leader with zero, one and several leaders. All are
 // 0 if there never was a leader.
-void role_stats_shares(const struct role_stats *terms, double shares[3]);
+void role_stats_shares(const struct role_stats *stats, double shares[3]);
 
 #endif

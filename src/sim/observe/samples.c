@@ -8,9 +8,9 @@
 
 void samples_add(struct samples *samples, double sample)
 {
-    if (samples->count == samples->room) {
-        samples->room = samples->room * 2 + 16;
-        samples->items = xreallocarray(samples->items, (size_t)samples->room, sizeof sample);
+    if (samples->count == samples->capacity) {
+        samples->capacity = samples->capacity * 2 + 16;
+        samples->items = xreallocarray(samples->items, (size_t)samples->capacity, sizeof sample);
     }
     samples->items[samples->count++] = sample;
 }

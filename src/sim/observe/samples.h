@@ -7,7 +7,7 @@
 
 struct samples { // zero-initialize before use
     double *items;
-    uint64_t count, room;
+    uint64_t count, capacity;
 };
 
 struct distribution { // the statistics are valid only if count > 0

@@ -14,7 +14,7 @@ struct trace {
     FILE *out;
     crypto_hash_sha256_state hash;
     uint64_t lines;
-    char kept[TRACE_LAST_LINES][DISK_ENTRY_BYTES]; // long lines are truncated
+    char recent[TRACE_LAST_LINES][DISK_ENTRY_BYTES]; // long lines are truncated
     char line[LINE_MAX_BYTES];
 };
 
@@ -49,11 +49,11 @@ static size_t put_time(char *to, int64_t now_ns)
     return sizeof digits - used;
 }
 
-static size_t put_head(char *to, int64_t now_ns, const char *who)
+static size_t put_prefix(char *to, int64_t now_ns, const char *node_name)
 {
-    size_t used = put_time(to, now_ns), len = strlen(who);
+    size_t used = put_time(to, now_ns), len = strlen(node_name);
     to[used++] = ' ';
-    memcpy(to + used, who, len); // NOLINT(bugprone-not-null-terminated-result): more follows
+    memcpy(to + used, node_name, len); // NOLINT(bugprone-not-null-terminated-result): more follows
     used += len;
     to[used++] = ' ';
     return used;
@@ -61,10 +61,10 @@ static size_t put_head(char *to, int64_t now_ns, const char *who)
 
 static void end_line(struct trace *trace, size_t len)
 {
-    char *kept = trace->kept[trace->lines++ % TRACE_LAST_LINES];
-    size_t keep = len < DISK_ENTRY_BYTES - 1 ? len : DISK_ENTRY_BYTES - 1;
-    memcpy(kept, trace->line, keep);
-    kept[keep] = '\0';
+    char *recent = trace->recent[trace->lines++ % TRACE_LAST_LINES];
+    size_t copy_len = len < DISK_ENTRY_BYTES - 1 ? len : DISK_ENTRY_BYTES - 1;
+    memcpy(recent, trace->line, copy_len);
+    recent[copy_len] = '\0';
     trace->line[len] = '\n';
     crypto_hash_sha256_update(&trace->hash, (const unsigned char *)trace->line, len + 1);
     if (trace->out != NULL) {
@@ -72,9 +72,9 @@ static void end_line(struct trace *trace, size_t len)
     }
 }
 
-void trace_add_line(struct trace *trace, int64_t now_ns, const char *who, const char *text)
+void trace_add_line(struct trace *trace, int64_t now_ns, const char *node_name, const char *text)
 {
-    size_t used = put_head(trace->line, now_ns, who), len = strlen(text);
+    size_t used = put_prefix(trace->line, now_ns, node_name), len = strlen(text);
     if (len > TRACE_TEXT_MAX) {
         len = TRACE_TEXT_MAX;
     }
@@ -82,7 +82,7 @@ void trace_add_line(struct trace *trace, int64_t now_ns, const char *who, const 
     end_line(trace, used + len);
 }
 
-static const char *words(enum world_event_type type)
+static const char *action_text(enum world_event_type type)
 {
     switch (type) {
     case WORLD_EFFECT:
@@ -133,26 +133,26 @@ static const char *words(enum world_event_type type)
     return "";
 }
 
-void trace_describe_action(const struct world *world, const struct world_event *news,
+void trace_describe_action(const struct world *world, const struct world_event *world_event,
                            char text[TRACE_ACTION_MAX])
 {
-    if (news->type == WORLD_MOVED) {
-        snprintf(text, TRACE_ACTION_MAX, "island %d", world_partition(world, news->node));
+    if (world_event->type == WORLD_MOVED) {
+        snprintf(text, TRACE_ACTION_MAX, "island %d", world_partition(world, world_event->node));
     } else {
-        snprintf(text, TRACE_ACTION_MAX, "%s", words(news->type));
+        snprintf(text, TRACE_ACTION_MAX, "%s", action_text(world_event->type));
     }
 }
 
-void trace_observe(struct trace *trace, const struct world_event *news)
+void trace_observe(struct trace *trace, const struct world_event *world_event)
 {
-    const char *who = world_name(trace->world, news->node);
-    if (news->type == WORLD_EFFECT) {
-        size_t used = put_head(trace->line, news->now_ns, who);
-        end_line(trace, used + trace_text_effect(trace->line + used, news->effect));
-    } else if (news->type != WORLD_NOTIFIED_GONE) { // only the node's reaction is traced
+    const char *node_name = world_name(trace->world, world_event->node);
+    if (world_event->type == WORLD_EFFECT) {
+        size_t used = put_prefix(trace->line, world_event->now_ns, node_name);
+        end_line(trace, used + trace_text_effect(trace->line + used, world_event->effect));
+    } else if (world_event->type != WORLD_NOTIFIED_GONE) { // only the node's reaction is traced
         char text[2 + TRACE_ACTION_MAX] = "* ";
-        trace_describe_action(trace->world, news, text + 2);
-        trace_add_line(trace, news->now_ns, who, text);
+        trace_describe_action(trace->world, world_event, text + 2);
+        trace_add_line(trace, world_event->now_ns, node_name, text);
     }
 }
 
@@ -168,6 +168,6 @@ void trace_print_last(const struct trace *trace, FILE *out)
 {
     uint64_t first = trace->lines > TRACE_LAST_LINES ? trace->lines - TRACE_LAST_LINES : 0;
     for (uint64_t i = first; i < trace->lines; i++) {
-        fprintf(out, "%s\n", trace->kept[i % TRACE_LAST_LINES]);
+        fprintf(out, "%s\n", trace->recent[i % TRACE_LAST_LINES]);
     }
 }

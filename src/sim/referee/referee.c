@@ -24,15 +24,15 @@ static void grow_nodes(struct referee *r)
     r->holders = xreallocarray(r->holders, (size_t)count, sizeof *r->holders);
     for (; r->node_count < count; r->node_count++) {
         r->nodes[r->node_count] =
-            (struct node_state){.ready_ns = NEVER, .cut_ns = NEVER, .owes_ns = NEVER};
+            (struct node_state){.ready_ns = NEVER, .cut_ns = NEVER, .drain_start_ns = NEVER};
     }
 }
 
-static void make_islands(struct referee *r, int island)
+static void grow_partitions(struct referee *r, int partition)
 {
-    for (; r->partition_count <= island && r->partition_count < PARTITIONS_MAX;
+    for (; r->partition_count <= partition && r->partition_count < PARTITIONS_MAX;
          r->partition_count++) {
-        r->islands[r->partition_count] = (struct partition){
+        r->partitions[r->partition_count] = (struct partition){
             .turn_ns = NEVER,
             .disturbed_ns = r->now_ns,
             .moved_ns = NEVER,
@@ -41,9 +41,9 @@ static void make_islands(struct referee *r, int island)
             .overlap_ns = NEVER,
             .settles_ns = NEVER,
             .converge_by_ns = NEVER,
-            .two_ns = NEVER,
+            .steady_overlap_ns = NEVER,
             .failover_by_ns = NEVER,
-            .speaker = NOBODY,
+            .last_sender = NOBODY,
             .handover = {.holder = NOBODY},
         };
     }
@@ -86,15 +86,15 @@ static void check_ring(struct referee *r, int node, const struct event *event)
     }
 }
 
-static void disturb(struct referee *r, struct partition *island, bool moved)
+static void disturb(struct referee *r, struct partition *partition, bool moved)
 {
-    if (!moved && island->merge_by_ns != NEVER) {
-        end_merge(r, island);
+    if (!moved && partition->merge_by_ns != NEVER) {
+        end_merge(r, partition);
     }
-    island->disturbed_ns = r->now_ns;
-    island->handover.holder = NOBODY;
-    expect_turn(r, island);
-    expect_settled(r, island);
+    partition->disturbed_ns = r->now_ns;
+    partition->handover.holder = NOBODY;
+    expect_turn(r, partition);
+    expect_settled(r, partition);
     for (int i = 0; i < r->node_count; i++) {
         r->nodes[i].slots_seen = partition_of(r, i)->slots.count;
     }
@@ -102,7 +102,7 @@ static void disturb(struct referee *r, struct partition *island, bool moved)
 
 // V1. The guarantees hold between nodes with the same cycle and gap. A node that changes either
 // must converge with the other nodes again.
-static void see_setup(struct referee *r, int node, const struct params *params)
+static void on_params(struct referee *r, int node, const struct params *params)
 {
     struct node_state *node_state = &r->nodes[node];
     bool changes = node_state->gap_ns > 0 && (node_state->cycle_ns != params->cycle_ns ||
@@ -112,15 +112,15 @@ static void see_setup(struct referee *r, int node, const struct params *params)
     node_state->gap_ns = params->gap_ns;
     if (changes) {
         node_state->met_ns = r->now_ns + merge_bound_ns(r);
-        r->look_ns = node_state->met_ns;
+        r->index_check_ns = node_state->met_ns;
         disturb(r, partition_of(r, node), false);
     }
 }
 
-static void see_tag(struct referee *r, int node, const struct event *event)
+static void on_tag(struct referee *r, int node, const struct event *event)
 {
     struct node_state *node_state = &r->nodes[node];
-    struct partition *island = partition_of(r, node);
+    struct partition *partition = partition_of(r, node);
     bool renews = event->type == EVENT_RENEW;
     if (node_state->tagged != renews) {
         add_violation(r, INVARIANT_I5, "%s reports a %s while it is%s tagged", name_at(r, node),
@@ -130,17 +130,17 @@ static void see_tag(struct referee *r, int node, const struct event *event)
         add_tagged(r, node);
     }
     node_state->until_ns = world_time_of(r->world, node, event->until_ns);
-    node_state->slots_seen = island->slots.count;
+    node_state->slots_seen = partition->slots.count;
     node_state->led_ns = r->now_ns;
-    island->handover.holder = node_state->deaf ? island->handover.holder : NOBODY;
-    if (!node_state->deaf) {
-        island->turn_ns = r->now_ns;
-        island->turns++;
-        expect_turn(r, island);
+    partition->handover.holder = node_state->send_only ? partition->handover.holder : NOBODY;
+    if (!node_state->send_only) {
+        partition->turn_ns = r->now_ns;
+        partition->turns++;
+        expect_turn(r, partition);
     }
 }
 
-static void see_untag(struct referee *r, int node)
+static void on_untag(struct referee *r, int node)
 {
     if (!r->nodes[node].tagged) {
         add_violation(r, INVARIANT_I5, "%s gives up a tag that it does not hold", name_at(r, node));
@@ -148,10 +148,10 @@ static void see_untag(struct referee *r, int node)
     remove_tagged(r, node);
 }
 
-static void see_slot(struct referee *r, int node, const struct event *event)
+static void on_slot(struct referee *r, int node, const struct event *event)
 {
     struct node_state *node_state = &r->nodes[node];
-    struct partition *island = partition_of(r, node);
+    struct partition *partition = partition_of(r, node);
     uint64_t ring = ring_hash(&event->ring);
     // The same slot with a different ring is a correction after a collision that was detected late.
     if (event->slot < node_state->slot ||
@@ -163,23 +163,23 @@ static void see_slot(struct referee *r, int node, const struct event *event)
     node_state->head = name_hash(event->ring.names[0]) | 1;
     node_state->on_ring = is_among(&event->ring, name_of(name_at(r, node)));
     check_ring(r, node, event);
-    check_merge(r, island);
+    check_merge(r, partition);
 }
 
-static void see_event(struct referee *r, int node, const struct event *event)
+static void on_event(struct referee *r, int node, const struct event *event)
 {
     check_first_event(r, node, event);
     switch (event->type) {
     case EVENT_TAG:
     case EVENT_RENEW:
-        see_tag(r, node, event);
+        on_tag(r, node, event);
         break;
     case EVENT_UNTAG:
     case EVENT_DETAG:
-        see_untag(r, node);
+        on_untag(r, node);
         break;
     case EVENT_SLOT:
-        see_slot(r, node, event);
+        on_slot(r, node, event);
         break;
     case EVENT_RECOVER:
         r->nodes[node].recovered = true;
@@ -199,7 +199,7 @@ static void see_event(struct referee *r, int node, const struct event *event)
         expect_settled(r, partition_of(r, node));
         break;
     case EVENT_SETUP:
-        see_setup(r, node, event->params);
+        on_params(r, node, event->params);
         break;
     case EVENT_STEADY:
         observe_steady(r, node, world_time_of(r->world, node, event->until_ns), event->epoch);
@@ -221,7 +221,7 @@ static void see_event(struct referee *r, int node, const struct event *event)
 // --- Injected faults and actions -----------------------------------------------------------------
 
 // Records whether the node is eligible to lead from now on.
-static void see_readiness(struct referee *r, int node)
+static void on_readiness(struct referee *r, int node)
 {
     bool ready = is_present(r, node) && world_is_ready(r->world, node);
     r->nodes[node].ready_ns = ready ? r->now_ns : NEVER;
@@ -229,20 +229,20 @@ static void see_readiness(struct referee *r, int node)
                             !world_is_frozen(r->world, node);
 }
 
-static void begin_anew(struct referee *r, int node)
+static void reset_node(struct referee *r, int node)
 {
     struct node_state *node_state = &r->nodes[node];
     int64_t cut_ns = world_is_cut(r->world, node) ? r->now_ns : NEVER;
     *node_state = (struct node_state){.counts_ns = r->now_ns,
                                       .cut_ns = cut_ns,
-                                      .deaf = node_state->deaf,
+                                      .send_only = node_state->send_only,
                                       .cycle_ns = node_state->cycle_ns,
                                       .gap_ns = node_state->gap_ns,
                                       .params = node_state->params,
                                       .at = node_state->at,
                                       .side = node_state->side,
                                       .shares = node_state->shares,
-                                      .owes_ns = node_state->owes_ns,
+                                      .drain_start_ns = node_state->drain_start_ns,
                                       .settled_ns = node_state->settled_ns,
                                       .began_ns = node_state->began_ns,
                                       .gone_ns = node_state->gone_ns,
@@ -255,19 +255,19 @@ static void begin_anew(struct referee *r, int node)
 
 // A node that dies stops working at once, but the other nodes cannot know that and must still wait
 // for it to drain.
-static void see_process(struct referee *r, int node, bool starts)
+static void on_process(struct referee *r, int node, bool starts)
 {
     struct node_state *node_state = &r->nodes[node];
     if (starts) {
-        node_state->owes_ns = NEVER;
+        node_state->drain_start_ns = NEVER;
         node_state->began_ns = r->now_ns;
         node_state->cycle_ns = node_state->gap_ns = 0;
     } else if (node_state->index > 0) {
-        node_state->owes_ns = r->now_ns;
+        node_state->drain_start_ns = r->now_ns;
     }
 }
 
-static void see_freeze(struct referee *r, int node, bool frozen)
+static void on_freeze(struct referee *r, int node, bool frozen)
 {
     struct node_state *node_state = &r->nodes[node];
     node_state->untag_is_overdue =
@@ -275,12 +275,12 @@ static void see_freeze(struct referee *r, int node, bool frozen)
     *(frozen ? &node_state->frozen_ns : &node_state->thawed_ns) = r->now_ns;
     node_state->counts_ns =
         frozen ? NEVER : r->now_ns; // queued input is read at the instant of the thaw
-    r->look_ns = r->now_ns;
+    r->index_check_ns = r->now_ns;
 }
 
 // Records whether the node can receive and send. After a change the node must converge with the
 // other nodes again.
-static void see_hearing(struct referee *r, int node)
+static void on_send_only(struct referee *r, int node)
 {
     struct node_state *node_state = &r->nodes[node];
     if (!world_is_cut(r->world, node)) {
@@ -290,28 +290,28 @@ static void see_hearing(struct referee *r, int node)
     }
     // F6: the other nodes treat this node as send-only until its beacon names one of them, which
     // may take another turn.
-    int64_t trusted_ns = node_state->deaf ? r->config.params.cycle_ns + gaps_ns(r, 25) : 0;
-    node_state->deaf = world_is_send_only(r->world, node);
+    int64_t trusted_ns = node_state->send_only ? r->config.params.cycle_ns + gaps_ns(r, 25) : 0;
+    node_state->send_only = world_is_send_only(r->world, node);
     node_state->met_ns = r->now_ns + merge_bound_ns(r) + trusted_ns;
-    r->look_ns = node_state->met_ns;
+    r->index_check_ns = node_state->met_ns;
 }
 
 // Returns whether a partition has taken enough turns to be recognized as one. With fewer turns, it
 // looks as if it had only missed the other side's turns.
-static bool has_past(const struct referee *r, const struct partition *island)
+static bool has_past(const struct referee *r, const struct partition *partition)
 {
-    return island->turns > 4 && island->turns > (uint64_t)r->config.params.splits;
+    return partition->turns > 4 && partition->turns > (uint64_t)r->config.params.splits;
 }
 
 // Moves at the same instant count as one change.
 static void change_members(struct referee *r, struct partition *from, struct partition *to)
 {
     if (to->moved_ns != r->now_ns) {
-        to->tells = has_past(r, from) && has_past(r, to);
+        to->can_detect_merge = has_past(r, from) && has_past(r, to);
     }
     if (from->moved_ns != r->now_ns) {
         end_merge(r, from);
-        from->tells = false; // nodes that return at once need not report a merge
+        from->can_detect_merge = false; // nodes that return at once need not report a merge
     }
     from->moved_ns = to->moved_ns = r->now_ns;
     from->failover_by_ns = NEVER;
@@ -322,63 +322,63 @@ static void change_members(struct referee *r, struct partition *from, struct par
 }
 
 // I4 applies only if both partitions had a ring, merged at one instant, and see no further faults.
-static void see_move(struct referee *r, int node)
+static void on_move(struct referee *r, int node)
 {
-    struct partition *island = partition_of(r, node);
+    struct partition *partition = partition_of(r, node);
     struct node_state *node_state = &r->nodes[node];
     bool meets = false;
-    change_members(r, &r->islands[node_state->at], island);
+    change_members(r, &r->partitions[node_state->at], partition);
     node_state->met_ns = r->now_ns + merge_bound_ns(r);
-    r->look_ns = node_state->met_ns;
+    r->index_check_ns = node_state->met_ns;
     node_state->side = node_state->at;
     node_state->at = world_partition(r->world, node);
     for (int i = 0; i < r->node_count; i++) {
-        if (is_on(r, i, island)) {
+        if (is_on(r, i, partition)) {
             r->nodes[i].recovered = false;
             meets |= i != node && has_ring(r, i) && r->nodes[i].side != r->nodes[node].side;
         }
     }
-    island->merge_by_ns = meets && has_ring(r, node)
-                              ? r->now_ns + 2 * r->config.params.cycle_ns + gaps_ns(r, 25) +
-                                    r->config.latency_max_ns + tolerance_ns(r)
-                              : NEVER;
+    partition->merge_by_ns = meets && has_ring(r, node)
+                                 ? r->now_ns + 2 * r->config.params.cycle_ns + gaps_ns(r, 25) +
+                                       r->config.latency_max_ns + tolerance_ns(r)
+                                 : NEVER;
 }
 
-static void see_change(struct referee *r, const struct world_event *news)
+static void on_change(struct referee *r, const struct world_event *world_event)
 {
-    const struct handover handover = handover_after(r, news);
-    make_islands(r, world_partition(r->world, news->node));
-    expect_failover(r, news->node);
-    switch (news->type) {
+    const struct handover handover = handover_after(r, world_event);
+    grow_partitions(r, world_partition(r->world, world_event->node));
+    expect_failover(r, world_event->node);
+    switch (world_event->type) {
     case WORLD_STARTED:
     case WORLD_KILLED:
-        remove_tagged(r, news->node);
-        see_process(r, news->node, news->type == WORLD_STARTED);
-        begin_anew(r, news->node);
+        remove_tagged(r, world_event->node);
+        on_process(r, world_event->node, world_event->type == WORLD_STARTED);
+        reset_node(r, world_event->node);
         break;
     case WORLD_LINK_UP:
-        r->nodes[news->node].linked_ns = r->now_ns;
-        if (!r->nodes[news->node].tagged) { // a tagged node has yet to report its untag
-            begin_anew(r, news->node);
+        r->nodes[world_event->node].linked_ns = r->now_ns;
+        if (!r->nodes[world_event->node].tagged) { // a tagged node has yet to report its untag
+            reset_node(r, world_event->node);
         }
         break;
     case WORLD_LINK_DOWN:
         break;
     case WORLD_FROZEN:
     case WORLD_THAWED:
-        see_freeze(r, news->node, news->type == WORLD_FROZEN);
+        on_freeze(r, world_event->node, world_event->type == WORLD_FROZEN);
         break;
     case WORLD_CUT:
     case WORLD_RECONNECTED:
     case WORLD_SEND_ONLY:
     case WORLD_RECEIVES_AGAIN:
-        see_hearing(r, news->node);
+        on_send_only(r, world_event->node);
         break;
     case WORLD_VIEW_CHANNEL_SPLIT:
-        expect_settled(r, partition_of(r, news->node));
+        expect_settled(r, partition_of(r, world_event->node));
         break;
     case WORLD_MOVED:
-        see_move(r, news->node);
+        on_move(r, world_event->node);
         break;
     case WORLD_VALUE:
     case WORLD_ENABLED:
@@ -392,14 +392,15 @@ static void see_change(struct referee *r, const struct world_event *news)
     case WORLD_EFFECT:
         break;
     }
-    if (!is_present(r, news->node) || !world_is_ready(r->world, news->node)) {
-        partition_of(r, news->node)->left_slot = partition_of(r, news->node)->slots.count + 1;
+    if (!is_present(r, world_event->node) || !world_is_ready(r->world, world_event->node)) {
+        partition_of(r, world_event->node)->left_slot =
+            partition_of(r, world_event->node)->slots.count + 1;
     }
-    r->nodes[news->node].touched_ns = r->now_ns;
-    see_readiness(r, news->node);
-    disturb(r, partition_of(r, news->node), news->type == WORLD_MOVED);
-    expect_params_convergence(r, partition_of(r, news->node));
-    partition_of(r, news->node)->handover = handover;
+    r->nodes[world_event->node].touched_ns = r->now_ns;
+    on_readiness(r, world_event->node);
+    disturb(r, partition_of(r, world_event->node), world_event->type == WORLD_MOVED);
+    expect_params_convergence(r, partition_of(r, world_event->node));
+    partition_of(r, world_event->node)->handover = handover;
 }
 
 // --- Public interface ----------------------------------------------------------------------------
@@ -409,9 +410,9 @@ struct referee *referee_new(const struct world *world, const struct referee_conf
     struct referee *r = xcalloc(1, sizeof *r);
     r->world = world;
     r->config = *config;
-    make_islands(r, 0);
-    r->islands[0].disturbed_ns = r->begin_ns = world_now_ns(world);
-    r->look_ns = NEVER;
+    grow_partitions(r, 0);
+    r->partitions[0].disturbed_ns = r->begin_ns = world_now_ns(world);
+    r->index_check_ns = NEVER;
     r->views = views_new(world);
     return r;
 }
@@ -441,50 +442,51 @@ void referee_check_deadlines(struct referee *r, int64_t now_ns)
         check_lease(r, r->tagged[i]);
     }
     for (int i = 0; i < r->partition_count; i++) {
-        check_leaderless(r, &r->islands[i]);
-        check_settled(r, &r->islands[i]);
-        check_handover(r, &r->islands[i]);
-        check_failover(r, &r->islands[i]);
-        check_params_convergence(r, &r->islands[i]);
-        if (now_ns > r->islands[i].merge_by_ns) {
-            check_merge(r, &r->islands[i]);
+        check_leaderless(r, &r->partitions[i]);
+        check_settled(r, &r->partitions[i]);
+        check_handover(r, &r->partitions[i]);
+        check_failover(r, &r->partitions[i]);
+        check_params_convergence(r, &r->partitions[i]);
+        if (now_ns > r->partitions[i].merge_by_ns) {
+            check_merge(r, &r->partitions[i]);
         }
     }
 }
 
-static void see_send(struct referee *r, int node, const struct message *message)
+static void on_send(struct referee *r, int node, const struct message *message)
 {
     if (message->type == MESSAGE_PING) {
         if (!is_apart(r, node)) {
             observe_beacon(r, partition_of(r, node));
-            partition_of(r, node)->speaker = node;
-            r->nodes[node].spoke_ns = r->now_ns;
+            partition_of(r, node)->last_sender = node;
+            r->nodes[node].beacon_ns = r->now_ns;
         }
         check_turns(r, partition_of(r, node));
     } else if (message->type == MESSAGE_VIEW) {
         observe_view(r, node, message);
     } else if (message->type == MESSAGE_VERS) {
         if (message->left) {
-            r->nodes[node].owes_ns = NEVER; // S4: a leaving node has finished draining
+            r->nodes[node].drain_start_ns = NEVER; // S4: a leaving node has finished draining
         }
         observe_vers(r, node, message);
     }
 }
 
-void referee_observe(struct referee *r, const struct world_event *news)
+void referee_observe(struct referee *r, const struct world_event *world_event)
 {
     grow_nodes(r);
-    referee_check_deadlines(r, news->now_ns);
-    if (news->type == WORLD_DRAINED) {
-        r->nodes[news->node].owes_ns = NEVER; // invisible to other nodes, so not a disturbance
-    } else if (news->type == WORLD_NOTIFIED_GONE) {
-        observe_gone_notification(r, news->node, news->about);
-    } else if (news->type != WORLD_EFFECT) {
-        see_change(r, news);
-    } else if (news->effect->type == EFFECT_EVENT) {
-        see_event(r, news->node, &news->effect->event);
-    } else if (news->effect->type == EFFECT_SEND) {
-        see_send(r, news->node, &news->effect->send);
+    referee_check_deadlines(r, world_event->now_ns);
+    if (world_event->type == WORLD_DRAINED) {
+        r->nodes[world_event->node].drain_start_ns =
+            NEVER; // invisible to other nodes, so not a disturbance
+    } else if (world_event->type == WORLD_NOTIFIED_GONE) {
+        observe_gone_notification(r, world_event->node, world_event->about);
+    } else if (world_event->type != WORLD_EFFECT) {
+        on_change(r, world_event);
+    } else if (world_event->effect->type == EFFECT_EVENT) {
+        on_event(r, world_event->node, &world_event->effect->event);
+    } else if (world_event->effect->type == EFFECT_SEND) {
+        on_send(r, world_event->node, &world_event->effect->send);
     }
 }
 

@@ -63,7 +63,7 @@ struct referee;
 struct referee *referee_new(const struct world *world, const struct referee_config *config);
 void referee_free(struct referee *referee);
 
-void referee_observe(struct referee *referee, const struct world_event *news);
+void referee_observe(struct referee *referee, const struct world_event *world_event);
 // Checks the invariants that the passage of time alone can violate. Call at the end of a run and
 // before reading the violations.
 void referee_check_deadlines(struct referee *referee, int64_t now_ns);

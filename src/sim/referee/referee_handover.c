@@ -7,10 +7,10 @@ static bool may_lead(const struct referee *r, int node)
     return is_present(r, node) && world_is_ready(r->world, node);
 }
 
-static bool has_another(const struct referee *r, const struct partition *island, int node)
+static bool has_another(const struct referee *r, const struct partition *partition, int node)
 {
     int i = 0;
-    while (i < r->node_count && (i == node || !is_on(r, i, island) || !may_lead(r, i))) {
+    while (i < r->node_count && (i == node || !is_on(r, i, partition) || !may_lead(r, i))) {
         i++;
     }
     return i < r->node_count;
@@ -20,22 +20,22 @@ static bool has_another(const struct referee *r, const struct partition *island,
 // Only then do all nodes agree on the election order.
 static struct handover begin_handover(struct referee *r, int node)
 {
-    const struct partition *island = partition_of(r, node);
-    bool is_asked = island->speaker == node && !island->slots.is_collided && !r->config.lossy &&
-                    r->config.takeover == TAKEOVER_AT_ONCE && is_steady(r, island) &&
-                    has_another(r, island, node);
+    const struct partition *partition = partition_of(r, node);
+    bool is_asked = partition->last_sender == node && !partition->slots.is_collided &&
+                    !r->config.lossy && r->config.takeover == TAKEOVER_AT_ONCE &&
+                    is_steady(r, partition) && has_another(r, partition, node);
     for (int i = 0; i < r->node_count; i++) {
-        r->nodes[i].told_ns = NEVER;
+        r->nodes[i].notified_ns = NEVER;
     }
-    return (struct handover){is_asked ? node : NOBODY, r->nodes[node].spoke_ns, NEVER, false};
+    return (struct handover){is_asked ? node : NOBODY, r->nodes[node].beacon_ns, NEVER, false};
 }
 
-struct handover handover_after(struct referee *r, const struct world_event *news)
+struct handover handover_after(struct referee *r, const struct world_event *world_event)
 {
     static const struct handover none = {.holder = NOBODY};
-    int node = news->node;
+    int node = world_event->node;
     const struct handover *present = &partition_of(r, node)->handover;
-    switch (news->type) {
+    switch (world_event->type) {
     case WORLD_KILLED:
         return present->holder == node ? *present : begin_handover(r, node);
     case WORLD_VALUE:
@@ -67,7 +67,7 @@ struct handover handover_after(struct referee *r, const struct world_event *news
 }
 
 // An absent successor cannot take over at once.
-static bool is_heir_there(const struct referee *r, struct name heir)
+static bool is_successor_present(const struct referee *r, struct name heir)
 {
     int i = 0;
     while (i < r->node_count && !name_equal(name_of(name_at(r, i)), heir)) {
@@ -81,7 +81,7 @@ static bool is_heir_there(const struct referee *r, struct name heir)
 static bool may_be_overtaken(const struct referee *r, const struct handover *handover,
                              const struct message *vers)
 {
-    return !vers->left && r->now_ns <= handover->spoke_ns + r->config.latency_max_ns;
+    return !vers->left && r->now_ns <= handover->beacon_ns + r->config.latency_max_ns;
 }
 
 void observe_vers(struct referee *r, int node, const struct message *vers)
@@ -91,11 +91,11 @@ void observe_vers(struct referee *r, int node, const struct message *vers)
         *handover = begin_handover(r, node);
     }
     bool ends = vers->left || vers->unready || vers->heir.len > 0;
-    if (handover->holder == node && ends && handover->said_ns == NEVER) {
-        bool counts = is_heir_there(r, vers->heir) && !may_be_overtaken(r, handover, vers);
-        handover->said_ns = r->now_ns;
+    if (handover->holder == node && ends && handover->resigned_ns == NEVER) {
+        bool counts = is_successor_present(r, vers->heir) && !may_be_overtaken(r, handover, vers);
+        handover->resigned_ns = r->now_ns;
         handover->holder = counts ? node : NOBODY;
-        handover->has_heir = vers->heir.len > 0;
+        handover->has_successor = vers->heir.len > 0;
     }
 }
 
@@ -105,8 +105,8 @@ void observe_gone_notification(struct referee *r, int node, int about)
         r->nodes[about].gone_ns = r->now_ns;
     }
     if (about >= 0 && partition_of(r, about)->handover.holder == about &&
-        r->nodes[node].told_ns == NEVER) {
-        r->nodes[node].told_ns = r->now_ns;
+        r->nodes[node].notified_ns == NEVER) {
+        r->nodes[node].notified_ns = r->now_ns;
     }
 }
 
@@ -119,13 +119,13 @@ static int64_t later(int64_t a, int64_t b)
 // `last_ns`. The first node in the election order sends its beacon once notified, but not within a
 // gap of the last beacon. The second node waits a gap longer. If the second node was notified that
 // much earlier, the two beacons may collide, and the better beacon wins.
-static int64_t followed_by_ns(const struct referee *r, int64_t spoke_ns, int64_t first_ns,
-                              int64_t last_ns)
+static int64_t successor_deadline_ns(const struct referee *r, int64_t beacon_ns, int64_t first_ns,
+                                     int64_t last_ns)
 {
     const struct params *params = &r->config.params;
     int64_t gap_ns = params->gap_ns, latency_ns = r->config.latency_max_ns;
-    int64_t early_ns = later(first_ns, spoke_ns + gap_ns);
-    int64_t late_ns = later(last_ns, spoke_ns + latency_ns + gap_ns);
+    int64_t early_ns = later(first_ns, beacon_ns + gap_ns);
+    int64_t late_ns = later(last_ns, beacon_ns + latency_ns + gap_ns);
     int64_t by_ns = late_ns + gap_ns;
     if (late_ns - early_ns + tolerance_ns(r) > gap_ns - latency_ns) {
         by_ns += latency_ns;
@@ -136,46 +136,47 @@ static int64_t followed_by_ns(const struct referee *r, int64_t spoke_ns, int64_t
 
 // Returns the deadline that follows from presence notifications, or NEVER if a candidate has not
 // been notified or no candidate remains.
-static int64_t hinted_by_ns(const struct referee *r, const struct partition *island)
+static int64_t notified_deadline_ns(const struct referee *r, const struct partition *partition)
 {
     int64_t first_ns = NEVER, last_ns = 0;
     for (int i = 0; i < r->node_count; i++) {
-        if (i != island->handover.holder && is_on(r, i, island) && may_lead(r, i)) {
-            int64_t told_ns = r->nodes[i].told_ns;
-            first_ns = told_ns < first_ns ? told_ns : first_ns;
-            last_ns = later(last_ns, told_ns);
+        if (i != partition->handover.holder && is_on(r, i, partition) && may_lead(r, i)) {
+            int64_t notified_ns = r->nodes[i].notified_ns;
+            first_ns = notified_ns < first_ns ? notified_ns : first_ns;
+            last_ns = later(last_ns, notified_ns);
         }
     }
     return first_ns == NEVER || last_ns == NEVER
                ? NEVER
-               : followed_by_ns(r, island->handover.spoke_ns, first_ns, last_ns);
+               : successor_deadline_ns(r, partition->handover.beacon_ns, first_ns, last_ns);
 }
 
 // Returns the deadline that follows from the leader's own announcement. A named successor leads as
 // soon as it may send, a gap earlier than any other node, unless another node sends its regular
 // beacon before receiving the announcement.
-static int64_t said_by_ns(const struct referee *r, const struct partition *island)
+static int64_t resigned_deadline_ns(const struct referee *r, const struct partition *partition)
 {
-    const struct handover *handover = &island->handover;
-    if (handover->said_ns == NEVER) {
+    const struct handover *handover = &partition->handover;
+    if (handover->resigned_ns == NEVER) {
         return NEVER;
     }
-    int64_t heard_ns = handover->said_ns + r->config.latency_max_ns;
-    int64_t by_ns = followed_by_ns(r, handover->spoke_ns, handover->said_ns, heard_ns);
-    bool leads_at_once = handover->has_heir && island->speaker == handover->holder;
+    int64_t heard_ns = handover->resigned_ns + r->config.latency_max_ns;
+    int64_t by_ns = successor_deadline_ns(r, handover->beacon_ns, handover->resigned_ns, heard_ns);
+    bool leads_at_once = handover->has_successor && partition->last_sender == handover->holder;
     return by_ns - (leads_at_once ? r->config.params.gap_ns : 0);
 }
 
-void check_handover(struct referee *r, struct partition *island)
+void check_handover(struct referee *r, struct partition *partition)
 {
-    struct handover *handover = &island->handover;
+    struct handover *handover = &partition->handover;
     if (handover->holder == NOBODY) {
         return;
     }
-    int64_t by_ns = hinted_by_ns(r, island), said_by = said_by_ns(r, island);
+    int64_t by_ns = notified_deadline_ns(r, partition),
+            said_by = resigned_deadline_ns(r, partition);
     if (r->now_ns > (said_by < by_ns ? said_by : by_ns)) {
         add_violation(r, INVARIANT_I15, "nobody has followed %s, which spoke at %.3f",
-                      name_at(r, handover->holder), (double)handover->spoke_ns / 1e9);
+                      name_at(r, handover->holder), (double)handover->beacon_ns / 1e9);
         handover->holder = NOBODY;
     }
 }

@@ -3,7 +3,7 @@
 // (I16).
 #include "referee_state.h"
 
-static bool has_set(const struct referee *r, int node, const struct params *params)
+static bool has_params(const struct referee *r, int node, const struct params *params)
 {
     return r->nodes[node].gap_ns > 0 && params_compare(&r->nodes[node].params, params) == 0;
 }
@@ -31,7 +31,7 @@ static bool is_in_group(const struct referee *r, int node)
 {
     for (int i = 0; i < r->node_count && is_settled_in(r, node); i++) {
         if (i != node && r->nodes[i].at == r->nodes[node].at && is_settled_in(r, i) &&
-            has_set(r, i, &r->nodes[node].params)) {
+            has_params(r, i, &r->nodes[node].params)) {
             return true;
         }
     }
@@ -41,7 +41,7 @@ static bool is_in_group(const struct referee *r, int node)
 static bool is_of_newcomers(const struct referee *r, const struct params *params)
 {
     for (int i = 0; i < r->node_count; i++) {
-        if (has_set(r, i, params) && !is_newcomer(r, i)) {
+        if (has_params(r, i, params) && !is_newcomer(r, i)) {
             return false;
         }
     }
@@ -60,27 +60,27 @@ void observe_params(struct referee *r, int node, const struct params *params)
     node_state->params = *params;
 }
 
-void expect_params_convergence(struct referee *r, struct partition *island)
+void expect_params_convergence(struct referee *r, struct partition *partition)
 {
-    island->converge_by_ns = r->now_ns + 2 * r->config.params.cycle_ns + gaps_ns(r, 25) +
-                             r->config.latency_max_ns + tolerance_ns(r);
+    partition->converge_by_ns = r->now_ns + 2 * r->config.params.cycle_ns + gaps_ns(r, 25) +
+                                r->config.latency_max_ns + tolerance_ns(r);
 }
 
-void check_params_convergence(struct referee *r, struct partition *island)
+void check_params_convergence(struct referee *r, struct partition *partition)
 {
     int first = NOBODY;
-    if (r->config.lossy || r->now_ns <= island->converge_by_ns) {
+    if (r->config.lossy || r->now_ns <= partition->converge_by_ns) {
         return;
     }
     for (int i = 0; i < r->node_count; i++) {
-        if (!is_on(r, i, island) || !takes_part(r, i)) {
+        if (!is_on(r, i, partition) || !takes_part(r, i)) {
             continue;
         }
         first = first == NOBODY ? i : first;
-        if (!has_set(r, i, &r->nodes[first].params)) {
+        if (!has_params(r, i, &r->nodes[first].params)) {
             add_violation(r, INVARIANT_I16, "%s and %s have different parameters",
                           name_at(r, first), name_at(r, i));
         }
     }
-    island->converge_by_ns = r->now_ns + r->config.params.cycle_ns;
+    partition->converge_by_ns = r->now_ns + r->config.params.cycle_ns;
 }

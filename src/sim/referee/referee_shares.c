@@ -9,15 +9,15 @@
 static int64_t settling_ns(const struct referee *r)
 {
     const struct params *params = &r->config.params;
-    int64_t least_ns = params->cycle_ns + gaps_ns(r, 45) + 2 * params_slack_ns(params);
-    int64_t settle_ns = r->config.settle_ns > least_ns ? r->config.settle_ns : least_ns;
+    int64_t min_ns = params->cycle_ns + gaps_ns(r, 45) + 2 * params_slack_ns(params);
+    int64_t settle_ns = r->config.settle_ns > min_ns ? r->config.settle_ns : min_ns;
     return settle_ns + r->config.drain_ns + leaderless_bound_ns(r, 2) + gaps_ns(r, 40);
 }
 
-void expect_settled(struct referee *r, struct partition *island)
+void expect_settled(struct referee *r, struct partition *partition)
 {
     if (r->config.has_roster && !r->config.lossy) {
-        island->settles_ns = r->now_ns + settling_ns(r);
+        partition->settles_ns = r->now_ns + settling_ns(r);
     }
 }
 
@@ -30,14 +30,14 @@ static bool shares(const struct referee *r, int node)
            r->now_ns >= node_state->met_ns;
 }
 
-static void check_indices_on(struct referee *r, const struct partition *island)
+static void check_indices_on(struct referee *r, const struct partition *partition)
 {
     for (int i = 0; i < r->node_count; i++) {
         r->holders[i] = -1;
     }
     for (int i = 0; i < r->node_count; i++) {
         uint32_t index = r->nodes[i].index;
-        if (!shares(r, i) || !is_on(r, i, island) || index > (uint32_t)r->node_count) {
+        if (!shares(r, i) || !is_on(r, i, partition) || index > (uint32_t)r->node_count) {
             continue;
         }
         int other = r->holders[index - 1];
@@ -52,12 +52,12 @@ static void check_indices_on(struct referee *r, const struct partition *island)
 
 void check_indices(struct referee *r)
 {
-    if (r->config.lossy || r->now_ns < r->look_ns) {
+    if (r->config.lossy || r->now_ns < r->index_check_ns) {
         return;
     }
-    r->look_ns = NEVER;
+    r->index_check_ns = NEVER;
     for (int i = 0; i < r->partition_count; i++) {
-        check_indices_on(r, &r->islands[i]);
+        check_indices_on(r, &r->partitions[i]);
     }
 }
 
@@ -65,11 +65,11 @@ void check_indices(struct referee *r)
 
 // Checks that index 1 respects the preferences. Called once all nodes have an index and the group
 // is stable.
-static void check_first(struct referee *r, const struct partition *island, int64_t since_ns)
+static void check_first(struct referee *r, const struct partition *partition, int64_t since_ns)
 {
     int first = 0;
     while (first < r->node_count &&
-           !(is_on(r, first, island) && is_present(r, first) && r->nodes[first].index == 1)) {
+           !(is_on(r, first, partition) && is_present(r, first) && r->nodes[first].index == 1)) {
         first++;
     }
     if (first == r->node_count || !world_is_ready(r->world, first)) {
@@ -79,7 +79,7 @@ static void check_first(struct referee *r, const struct partition *island, int64
     for (int i = 0; i < r->node_count; i++) {
         struct preference wish = world_preference(r->world, i);
         bool outranks = wish.preempt && wish.prefer > leader.prefer;
-        bool told = is_on(r, i, island) && is_present(r, i) && world_is_ready(r->world, i) &&
+        bool told = is_on(r, i, partition) && is_present(r, i) && world_is_ready(r->world, i) &&
                     r->nodes[i].ready_ns <= since_ns;
         if (told && r->nodes[i].index > 0 && (leader.never || outranks)) {
             add_violation(r, INVARIANT_I13, "%s has index 1, and wishes are not heeded",
@@ -94,15 +94,15 @@ static void check_first(struct referee *r, const struct partition *island, int64
 void observe_view(struct referee *r, int node, const struct message *view)
 {
     int64_t since_ns = 0;
-    int robbed = views_observe(r->views, view, r->now_ns, &since_ns);
-    if (robbed < 0 || !world_is_ready(r->world, robbed)) {
+    int displaced = views_observe(r->views, view, r->now_ns, &since_ns);
+    if (displaced < 0 || !world_is_ready(r->world, displaced)) {
         return;
     }
-    const struct node_state *node_state = &r->nodes[robbed];
+    const struct node_state *node_state = &r->nodes[displaced];
     if (node_state->touched_ns < since_ns && node_state->left_ns < since_ns &&
         r->nodes[node].touched_ns < since_ns) {
         add_violation(r, INVARIANT_I13, "%s tells a view that takes index 1 from %s",
-                      name_at(r, node), name_at(r, robbed));
+                      name_at(r, node), name_at(r, displaced));
     }
 }
 
@@ -127,12 +127,13 @@ static uint64_t shares_hash(const struct members *members)
 }
 
 // Returns whether partitions have merged, or a node has rejoined this partition, since `since_ns`.
-static bool has_met_since(const struct referee *r, const struct partition *island, int64_t since_ns)
+static bool has_met_since(const struct referee *r, const struct partition *partition,
+                          int64_t since_ns)
 {
-    bool met = island->moved_ns != NEVER && island->moved_ns >= since_ns;
+    bool met = partition->moved_ns != NEVER && partition->moved_ns >= since_ns;
     for (int i = 0; i < r->node_count; i++) {
         const struct node_state *node_state = &r->nodes[i];
-        met |= is_on(r, i, island) &&
+        met |= is_on(r, i, partition) &&
                (node_state->met_ns > since_ns || node_state->linked_ns > since_ns);
     }
     return met;
@@ -143,12 +144,13 @@ static bool has_met_since(const struct referee *r, const struct partition *islan
 // that died before it started, is disabled, or died during its initial listening period (J1).
 static bool knows_of(const struct referee *r, int node, int owner)
 {
-    const struct node_state *node_state = &r->nodes[owner], *knower = &r->nodes[node];
-    bool was_there =
-        world_is_ready(r->world, owner) || node_state->settled_ns > knower->began_ns ||
-        (!world_is_up(r->world, owner) && node_state->owes_ns > knower->began_ns + gaps_ns(r, 35));
-    return node_state->at == knower->at && !is_apart(r, node) && was_there &&
-           !has_met_since(r, &r->islands[node_state->at], node_state->settled_ns);
+    const struct node_state *node_state = &r->nodes[owner], *observer = &r->nodes[node];
+    bool was_there = world_is_ready(r->world, owner) ||
+                     node_state->settled_ns > observer->began_ns ||
+                     (!world_is_up(r->world, owner) &&
+                      node_state->drain_start_ns > observer->began_ns + gaps_ns(r, 35));
+    return node_state->at == observer->at && !is_apart(r, node) && was_there &&
+           !has_met_since(r, &r->partitions[node_state->at], node_state->settled_ns);
 }
 
 // A frozen or cut-off node gives up its index by timeout, so it is not waited for.
@@ -157,13 +159,14 @@ static void check_drained(struct referee *r, int node, const struct event *event
     bool is_claimed = !r->config.lossy && r->now_ns > r->nodes[node].thawed_ns;
     for (int i = 0; i < r->node_count && is_claimed; i++) {
         const struct node_state *node_state = &r->nodes[i];
-        bool owes = node_state->owes_ns != NEVER && !is_apart(r, i) &&
+        bool owes = node_state->drain_start_ns != NEVER && !is_apart(r, i) &&
                     node_state->counts_ns != NEVER &&
                     node_state->shares != shares_hash(&event->roster);
         if (owes && knows_of(r, node, i) &&
-            r->now_ns - node_state->owes_ns < r->config.drain_ns - tolerance_ns(r)) {
+            r->now_ns - node_state->drain_start_ns < r->config.drain_ns - tolerance_ns(r)) {
             add_violation(r, INVARIANT_I14, "%s gets an index, and %s has not stopped since %.3f",
-                          name_at(r, node), name_at(r, i), (double)node_state->owes_ns / 1e9);
+                          name_at(r, node), name_at(r, i),
+                          (double)node_state->drain_start_ns / 1e9);
             return;
         }
     }
@@ -172,11 +175,11 @@ static void check_drained(struct referee *r, int node, const struct event *event
 // --- I12: an index in time -----------------------------------------------------------------------
 
 // If no node is eligible for index 1, no node gets an index. An unready node may be forgotten (H4).
-static bool may_lead_any(const struct referee *r, const struct partition *island)
+static bool may_lead_any(const struct referee *r, const struct partition *partition)
 {
     bool any = false;
     for (int i = 0; i < r->node_count; i++) {
-        any |= is_on(r, i, island) && is_present(r, i) && world_is_ready(r->world, i) &&
+        any |= is_on(r, i, partition) && is_present(r, i) && world_is_ready(r->world, i) &&
                !world_preference(r->world, i).never;
     }
     return any;
@@ -184,35 +187,35 @@ static bool may_lead_any(const struct referee *r, const struct partition *island
 
 // Returns whether a node that should have an index has none. A node that was never enabled sends
 // nothing, so without presence it is unknown to the group.
-static bool lacks_index(const struct referee *r, int node, const struct partition *island,
+static bool lacks_index(const struct referee *r, int node, const struct partition *partition,
                         int64_t since_ns)
 {
-    return is_on(r, node, island) && is_present(r, node) && r->nodes[node].ready_ns <= since_ns &&
-           r->nodes[node].index == 0;
+    return is_on(r, node, partition) && is_present(r, node) &&
+           r->nodes[node].ready_ns <= since_ns && r->nodes[node].index == 0;
 }
 
-void check_settled(struct referee *r, struct partition *island)
+void check_settled(struct referee *r, struct partition *partition)
 {
-    if (r->now_ns <= island->settles_ns) {
+    if (r->now_ns <= partition->settles_ns) {
         return;
     }
-    int64_t since_ns = island->settles_ns - settling_ns(r);
-    if (!r->config.has_presence && !is_steady(r, island)) {
-        expect_settled(r, island); // the membership is not yet known to all nodes
+    int64_t since_ns = partition->settles_ns - settling_ns(r);
+    if (!r->config.has_presence && !is_steady(r, partition)) {
+        expect_settled(r, partition); // the membership is not yet known to all nodes
         return;
     }
-    island->settles_ns = NEVER;
-    if (!had_leader(r, island, since_ns) || !may_lead_any(r, island)) {
+    partition->settles_ns = NEVER;
+    if (!had_leader(r, partition, since_ns) || !may_lead_any(r, partition)) {
         return;
     }
     for (int i = 0; i < r->node_count; i++) {
-        if (lacks_index(r, i, island, since_ns)) {
+        if (lacks_index(r, i, partition, since_ns)) {
             add_violation(r, INVARIANT_I12, "%s has no index, though nothing changed since %.3f",
                           name_at(r, i), (double)since_ns / 1e9);
             return;
         }
     }
-    check_first(r, island, since_ns);
+    check_first(r, partition, since_ns);
 }
 
 void observe_settled(struct referee *r, int node, const struct event *event)
@@ -220,7 +223,7 @@ void observe_settled(struct referee *r, int node, const struct event *event)
     struct node_state *node_state = &r->nodes[node];
     check_drained(r, node, event);
     node_state->shares = shares_hash(&event->roster);
-    node_state->owes_ns = NEVER; // a node with an index has nothing to drain
+    node_state->drain_start_ns = NEVER; // a node with an index has nothing to drain
     node_state->settled_ns = r->now_ns;
     if (node_state->index > 0 || event->index == 0 || event->index > event->roster.count) {
         add_violation(r, INVARIANT_I5, "%s reports index %u of %d, and had %u", name_at(r, node),
@@ -228,7 +231,7 @@ void observe_settled(struct referee *r, int node, const struct event *event)
     }
     node_state->index = event->index;
     node_state->settling = false;
-    r->look_ns = r->now_ns;
+    r->index_check_ns = r->now_ns;
 }
 
 void observe_settling(struct referee *r, int node)
@@ -238,7 +241,7 @@ void observe_settling(struct referee *r, int node)
     }
     if (r->nodes[node].index > 0) {
         bool slept = r->nodes[node].thawed_ns == r->now_ns; // work stopped at the freeze
-        r->nodes[node].owes_ns = slept ? r->nodes[node].frozen_ns : r->now_ns;
+        r->nodes[node].drain_start_ns = slept ? r->nodes[node].frozen_ns : r->now_ns;
     }
     r->nodes[node].settling = true;
     r->nodes[node].index = 0;

@@ -30,7 +30,7 @@ const char *name_at(const struct referee *r, int node)
 
 struct partition *partition_of(struct referee *r, int node)
 {
-    return &r->islands[world_partition(r->world, node)];
+    return &r->partitions[world_partition(r->world, node)];
 }
 
 // --- Time bounds ---------------------------------------------------------------------------------
@@ -68,7 +68,7 @@ int64_t merge_bound_ns(const struct referee *r)
 // each other.
 bool is_apart(const struct referee *r, int node)
 {
-    return r->nodes[node].cut_ns != NEVER || r->nodes[node].deaf;
+    return r->nodes[node].cut_ns != NEVER || r->nodes[node].send_only;
 }
 
 // Returns whether the node is running and can both send and receive.
@@ -78,16 +78,16 @@ bool is_present(const struct referee *r, int node)
            !world_is_cut(r->world, node) && !world_is_send_only(r->world, node);
 }
 
-bool is_on(const struct referee *r, int node, const struct partition *island)
+bool is_on(const struct referee *r, int node, const struct partition *partition)
 {
-    return r->nodes[node].at == island - r->islands;
+    return r->nodes[node].at == partition - r->partitions;
 }
 
-int count_ready(const struct referee *r, const struct partition *island)
+int count_ready(const struct referee *r, const struct partition *partition)
 {
     int count = 0;
     for (int i = 0; i < r->node_count; i++) {
-        count += is_on(r, i, island) && is_present(r, i) && world_is_ready(r->world, i);
+        count += is_on(r, i, partition) && is_present(r, i) && world_is_ready(r->world, i);
     }
     return count;
 }

@@ -20,15 +20,15 @@ struct node_state {
     int64_t ready_ns;         // eligible to lead since this time, or NEVER
     bool unable;              // running, but not eligible to lead
     int64_t cut_ns;           // cut off since this time, or NEVER
-    bool deaf;                // send-only: receives nothing
+    bool send_only;           // send-only: receives nothing
     bool untag_is_overdue;    // was frozen past the end of its tag
     uint64_t ring, head;      // hashes from the last slot event, or 0
     int64_t cycle_ns, gap_ns; // current values; 0 until reported
     struct params params;     // all current parameters
     uint64_t slots_seen;      // partition's slot count at the last tag or disturbance
     int64_t led_ns;           // time of the last tag
-    int64_t spoke_ns;         // time of the last beacon
-    int64_t told_ns;          // when notified that the last leader is gone, or NEVER
+    int64_t beacon_ns;        // time of the last beacon
+    int64_t notified_ns;      // when notified that the last leader is gone, or NEVER
     bool on_ring;             // according to the node itself
     int at, side;             // current and previous partition
     bool recovered;           // reported `recover` since joining this partition
@@ -43,41 +43,41 @@ struct node_state {
     int64_t began_ns;         // start of the process
     int64_t linked_ns;        // when the link last came up
     int64_t frozen_ns, thawed_ns;
-    int64_t left_ns;    // when a peer last reported that this node left
-    int64_t gone_ns;    // when a transport last reported this node gone, or 0
-    int64_t touched_ns; // time of the last fault or action on this node
-    int64_t owes_ns;    // start of the node's drain period; NEVER if it has nothing to drain
+    int64_t left_ns;        // when a peer last reported that this node left
+    int64_t gone_ns;        // when a transport last reported this node gone, or 0
+    int64_t touched_ns;     // time of the last fault or action on this node
+    int64_t drain_start_ns; // start of the node's drain period; NEVER if it has nothing to drain
 };
 
 // I15: a turn that ends early.
 struct handover {
-    int holder;       // the outgoing leader; NOBODY if no handover is expected
-    int64_t spoke_ns; // time of its beacon
-    int64_t said_ns;  // when it announced the end of its turn, or NEVER
-    bool has_heir;    // the announcement named a successor
+    int holder;          // the outgoing leader; NOBODY if no handover is expected
+    int64_t beacon_ns;   // time of its beacon
+    int64_t resigned_ns; // when it announced the end of its turn, or NEVER
+    bool has_successor;  // the announcement named a successor
 };
 
 // A network partition: a set of nodes that can reach each other.
 struct partition {
-    int64_t turn_ns;      // time of the last tag or renewal, or NEVER
-    int64_t disturbed_ns; // time of the last fault or action on a node
-    int64_t check_ns;     // I2: time of the next check
-    int64_t merge_by_ns;  // I4: deadline for forming one ring, or NEVER
-    int64_t moved_ns;     // when nodes last entered or left the partition
-    uint64_t turns;       // turns since moved_ns
-    bool tells;           // I4: both sides took enough turns to detect the merge
-    int64_t overlap_ns;   // I8: two nodes are tagged since this time, or NEVER
-    uint64_t left_slot;   // slot in which a node last dropped out
-    int speaker;          // sender of the last beacon, or NOBODY
+    int64_t turn_ns;       // time of the last tag or renewal, or NEVER
+    int64_t disturbed_ns;  // time of the last fault or action on a node
+    int64_t check_ns;      // I2: time of the next check
+    int64_t merge_by_ns;   // I4: deadline for forming one ring, or NEVER
+    int64_t moved_ns;      // when nodes last entered or left the partition
+    uint64_t turns;        // turns since moved_ns
+    bool can_detect_merge; // I4: both sides took enough turns to detect the merge
+    int64_t overlap_ns;    // I8: two nodes are tagged since this time, or NEVER
+    uint64_t left_slot;    // slot in which a node last dropped out
+    int last_sender;       // sender of the last beacon, or NOBODY
     struct handover handover;
-    struct slots slots;     // all slots
-    struct slots steady;    // slots of the current undisturbed period
-    bool is_late;           // the current slot began late because a node stayed silent
-    int64_t settles_ns;     // I12: deadline for all nodes to have an index
-    int64_t converge_by_ns; // I16: deadline for the parameters to converge
-    int64_t two_ns;         // I17: two steady leaders since this time, or NEVER
-    int64_t led_ns;         // I19: when a steady leader last reported its role, or the end of it
-    int64_t failover_by_ns; // I19: deadline for the next steady leader, or NEVER
+    struct slots slots;        // all slots
+    struct slots steady;       // slots of the current undisturbed period
+    bool is_late;              // the current slot began late because a node stayed silent
+    int64_t settles_ns;        // I12: deadline for all nodes to have an index
+    int64_t converge_by_ns;    // I16: deadline for the parameters to converge
+    int64_t steady_overlap_ns; // I17: two steady leaders since this time, or NEVER
+    int64_t led_ns;            // I19: when a steady leader last reported its role, or the end of it
+    int64_t failover_by_ns;    // I19: deadline for the next steady leader, or NEVER
 };
 
 struct referee {
@@ -85,9 +85,9 @@ struct referee {
     struct referee_config config;
     struct node_state *nodes;
     int node_count;
-    struct partition islands[PARTITIONS_MAX];
+    struct partition partitions[PARTITIONS_MAX];
     int partition_count;
-    int64_t look_ns; // I10: time of the next check for duplicate indexes
+    int64_t index_check_ns; // I10: time of the next check for duplicate indexes
     struct views *views;
     bool steady_check_is_due; // I17: a node has become the steady leader
     int *holders;             // scratch array: the owner of each index
@@ -111,47 +111,47 @@ int64_t leaderless_bound_ns(const struct referee *r, int cycles);
 int64_t merge_bound_ns(const struct referee *r);
 bool is_apart(const struct referee *r, int node);
 bool is_present(const struct referee *r, int node);
-bool is_on(const struct referee *r, int node, const struct partition *island);
-int count_ready(const struct referee *r, const struct partition *island);
+bool is_on(const struct referee *r, int node, const struct partition *partition);
+int count_ready(const struct referee *r, const struct partition *partition);
 
 // --- referee_turns.c ---
 void add_tagged(struct referee *r, int node);
 void remove_tagged(struct referee *r, int node);
 void check_tagged(struct referee *r);
 void check_ready(struct referee *r);
-void expect_turn(struct referee *r, struct partition *island);
-bool had_leader(const struct referee *r, const struct partition *island, int64_t since_ns);
+void expect_turn(struct referee *r, struct partition *partition);
+bool had_leader(const struct referee *r, const struct partition *partition, int64_t since_ns);
 void check_first_leader(struct referee *r);
-void check_leaderless(struct referee *r, struct partition *island);
-bool is_steady(const struct referee *r, const struct partition *island);
-void observe_beacon(struct referee *r, struct partition *island);
+void check_leaderless(struct referee *r, struct partition *partition);
+bool is_steady(const struct referee *r, const struct partition *partition);
+void observe_beacon(struct referee *r, struct partition *partition);
 bool has_ring(const struct referee *r, int node);
-void end_merge(struct referee *r, struct partition *island);
-void check_merge(struct referee *r, struct partition *island);
-void check_turns(struct referee *r, const struct partition *island);
+void end_merge(struct referee *r, struct partition *partition);
+void check_merge(struct referee *r, struct partition *partition);
+void check_turns(struct referee *r, const struct partition *partition);
 void check_lease(struct referee *r, int node);
 void check_first_event(struct referee *r, int node, const struct event *event);
 
 // --- referee_handover.c ---
 // Returns the handover expected after this event, which replaces any earlier expectation. Call
 // before the event is applied.
-struct handover handover_after(struct referee *r, const struct world_event *news);
+struct handover handover_after(struct referee *r, const struct world_event *world_event);
 void observe_vers(struct referee *r, int node, const struct message *vers);
 void observe_gone_notification(struct referee *r, int node, int about);
-void check_handover(struct referee *r, struct partition *island);
+void check_handover(struct referee *r, struct partition *partition);
 
 // --- referee_params.c ---
 // Records the node's new parameters.
 void observe_params(struct referee *r, int node, const struct params *params);
-void expect_params_convergence(struct referee *r, struct partition *island);
-void check_params_convergence(struct referee *r, struct partition *island);
+void expect_params_convergence(struct referee *r, struct partition *partition);
+void check_params_convergence(struct referee *r, struct partition *partition);
 
 // --- referee_shares.c ---
-void expect_settled(struct referee *r, struct partition *island);
+void expect_settled(struct referee *r, struct partition *partition);
 void check_indices(struct referee *r);
 void observe_view(struct referee *r, int node, const struct message *view);
 void observe_leave(struct referee *r, struct name name);
-void check_settled(struct referee *r, struct partition *island);
+void check_settled(struct referee *r, struct partition *partition);
 void observe_settled(struct referee *r, int node, const struct event *event);
 void observe_settling(struct referee *r, int node);
 
@@ -160,7 +160,7 @@ void observe_steady(struct referee *r, int node, int64_t until_ns, int64_t epoch
 void observe_unsteady(struct referee *r, int node);
 // Call after a fault or action on the node, before its partition is marked as disturbed.
 void expect_failover(struct referee *r, int node);
-void check_failover(struct referee *r, struct partition *island);
+void check_failover(struct referee *r, struct partition *partition);
 void check_steady_leaders(struct referee *r);
 
 #endif

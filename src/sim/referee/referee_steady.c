@@ -22,7 +22,7 @@ static bool is_reliable(const struct referee *r)
 static bool has_met(const struct referee *r, int node, int64_t by_ns)
 {
     const struct node_state *node_state = &r->nodes[node];
-    int64_t moved_ns = r->islands[node_state->at].moved_ns;
+    int64_t moved_ns = r->partitions[node_state->at].moved_ns;
     return !is_apart(r, node) && by_ns >= node_state->met_ns + leaderless_bound_ns(r, 1) &&
            (moved_ns == NEVER || by_ns >= moved_ns + merge_bound_ns(r) + leaderless_bound_ns(r, 1));
 }
@@ -67,25 +67,26 @@ static void check_until(struct referee *r, int successor)
 }
 
 // Returns the next steady leader after node `after`, or NOBODY.
-static int find_leader(const struct referee *r, const struct partition *island, int after)
+static int find_leader(const struct referee *r, const struct partition *partition, int after)
 {
     int i = after + 1;
-    while (i < r->node_count && !(is_on(r, i, island) && counts(r, i))) {
+    while (i < r->node_count && !(is_on(r, i, partition) && counts(r, i))) {
         i++;
     }
     return i < r->node_count ? i : NOBODY;
 }
 
-static void check_island(struct referee *r, struct partition *island)
+static void check_partition(struct referee *r, struct partition *partition)
 {
-    int first = find_leader(r, island, NOBODY);
-    int second = first != NOBODY ? find_leader(r, island, first) : NOBODY;
+    int first = find_leader(r, partition, NOBODY);
+    int second = first != NOBODY ? find_leader(r, partition, first) : NOBODY;
     if (second == NOBODY) {
-        island->two_ns = NEVER;
+        partition->steady_overlap_ns = NEVER;
         return;
     }
-    island->two_ns = island->two_ns != NEVER ? island->two_ns : r->now_ns;
-    if (r->now_ns - island->two_ns >=
+    partition->steady_overlap_ns =
+        partition->steady_overlap_ns != NEVER ? partition->steady_overlap_ns : r->now_ns;
+    if (r->now_ns - partition->steady_overlap_ns >=
         r->config.tolerated_overlap_turns * r->config.params.cycle_ns) {
         add_violation(r, INVARIANT_I17, "%s and %s are both the steady leader", name_at(r, first),
                       name_at(r, second));
@@ -96,7 +97,7 @@ static void check_island(struct referee *r, struct partition *island)
 void check_steady_leaders(struct referee *r)
 {
     for (int i = 0; i < r->partition_count && r->steady_check_is_due && !r->config.lossy; i++) {
-        check_island(r, &r->islands[i]);
+        check_partition(r, &r->partitions[i]);
     }
 }
 
@@ -164,36 +165,36 @@ static int64_t election_ns(const struct referee *r)
 // Candidates that failed unnoticed cost their quarter gap.
 void expect_failover(struct referee *r, int node)
 {
-    struct partition *island = partition_of(r, node);
+    struct partition *partition = partition_of(r, node);
     bool has_successor = false, has_absent = false;
     for (int i = 0; i < r->node_count; i++) {
-        if (i != node && is_on(r, i, island)) {
+        if (i != node && is_on(r, i, partition)) {
             has_successor |= may_lead(r, i) && r->nodes[i].index > 0;
             has_absent |= r->nodes[i].began_ns > 0 && !may_lead(r, i);
         } else if (i != node) {
             has_absent |= r->nodes[i].began_ns > 0; // beyond a partition, and maybe still listed
         }
     }
-    bool was_calm = r->now_ns - island->disturbed_ns > election_ns(r);
+    bool was_calm = r->now_ns - partition->disturbed_ns > election_ns(r);
     bool has_failed = r->nodes[node].steady_ns > r->now_ns && !may_lead(r, node);
-    island->failover_by_ns =
+    partition->failover_by_ns =
         has_failed && has_successor && was_calm ? r->now_ns + failover_ns(r, has_absent) : NEVER;
 }
 
-void check_failover(struct referee *r, struct partition *island)
+void check_failover(struct referee *r, struct partition *partition)
 {
-    int64_t since_ns = latest(island->led_ns, island->disturbed_ns);
-    bool is_late = r->now_ns > island->failover_by_ns || r->now_ns - since_ns > election_ns(r);
+    int64_t since_ns = latest(partition->led_ns, partition->disturbed_ns);
+    bool is_late = r->now_ns > partition->failover_by_ns || r->now_ns - since_ns > election_ns(r);
     if (!is_late || !r->config.has_roster || !is_reliable(r)) {
         return;
     }
     for (int i = 0; i < r->node_count; i++) {
-        if (is_on(r, i, island) && r->nodes[i].ready_ns != NEVER && may_lead(r, i)) {
+        if (is_on(r, i, partition) && r->nodes[i].ready_ns != NEVER && may_lead(r, i)) {
             add_violation(r, INVARIANT_I19, "%s could be the steady leader, and nobody is",
                           name_at(r, i));
             break;
         }
     }
-    island->led_ns = r->now_ns;
-    island->failover_by_ns = NEVER;
+    partition->led_ns = r->now_ns;
+    partition->failover_by_ns = NEVER;
 }

@@ -21,17 +21,17 @@ static bool overlaps(const struct referee *r, int a, int b)
 
 static void check_overlap(struct referee *r, int a, int b)
 {
-    struct partition *island = partition_of(r, a);
+    struct partition *partition = partition_of(r, a);
     if (!r->config.lossy) {
         add_violation(r, INVARIANT_I1, "%s and %s are tagged at once", name_at(r, a),
                       name_at(r, b));
         r->nodes[a].until_ns = r->now_ns; // report only once
-    } else if (island->overlap_ns == NEVER) {
-        island->overlap_ns = r->now_ns;
-    } else if (r->now_ns - island->overlap_ns > r->config.params.cycle_ns) {
+    } else if (partition->overlap_ns == NEVER) {
+        partition->overlap_ns = r->now_ns;
+    } else if (r->now_ns - partition->overlap_ns > r->config.params.cycle_ns) {
         add_violation(r, INVARIANT_I8, "%s and %s have both been tagged for more than a cycle",
                       name_at(r, a), name_at(r, b));
-        island->overlap_ns = r->now_ns;
+        partition->overlap_ns = r->now_ns;
     }
 }
 
@@ -47,7 +47,7 @@ void check_tagged(struct referee *r)
         }
     }
     for (int i = 0; i < r->partition_count && !found; i++) {
-        r->islands[i].overlap_ns = NEVER;
+        r->partitions[i].overlap_ns = NEVER;
     }
 }
 
@@ -85,51 +85,51 @@ void check_ready(struct referee *r)
 
 // Returns the extra turns allowed for send-only nodes. Such a node takes three turns before its
 // peers detect the condition, and the next such node may start right afterwards.
-static int turns_of_the_deaf(const struct referee *r, const struct partition *island)
+static int send_only_turns(const struct referee *r, const struct partition *partition)
 {
     int count = 0;
     for (int i = 0; i < r->node_count; i++) {
-        count += is_on(r, i, island) && r->nodes[i].deaf && world_is_up(r->world, i);
+        count += is_on(r, i, partition) && r->nodes[i].send_only && world_is_up(r->world, i);
     }
     return count == 0 ? 0 : 4 * count + 2;
 }
 
-void expect_turn(struct referee *r, struct partition *island)
+void expect_turn(struct referee *r, struct partition *partition)
 {
-    bool quiet = island->turn_ns != NEVER && island->turn_ns > island->disturbed_ns;
-    int more = turns_of_the_deaf(r, island);
-    island->check_ns = quiet ? island->turn_ns + leaderless_bound_ns(r, 1 + more)
-                             : island->disturbed_ns + leaderless_bound_ns(r, 2 + more);
-    if (island->merge_by_ns != NEVER &&
-        island->check_ns < island->merge_by_ns + leaderless_bound_ns(r, 1)) {
-        island->check_ns =
-            island->merge_by_ns + leaderless_bound_ns(r, 1); // wait for the I4 deadline first
+    bool quiet = partition->turn_ns != NEVER && partition->turn_ns > partition->disturbed_ns;
+    int more = send_only_turns(r, partition);
+    partition->check_ns = quiet ? partition->turn_ns + leaderless_bound_ns(r, 1 + more)
+                                : partition->disturbed_ns + leaderless_bound_ns(r, 2 + more);
+    if (partition->merge_by_ns != NEVER &&
+        partition->check_ns < partition->merge_by_ns + leaderless_bound_ns(r, 1)) {
+        partition->check_ns =
+            partition->merge_by_ns + leaderless_bound_ns(r, 1); // wait for the I4 deadline first
     }
 }
 
 // Returns whether some node has been eligible to lead continuously since `since_ns`.
-bool had_leader(const struct referee *r, const struct partition *island, int64_t since_ns)
+bool had_leader(const struct referee *r, const struct partition *partition, int64_t since_ns)
 {
     for (int i = 0; i < r->node_count; i++) {
-        if (is_on(r, i, island) && is_present(r, i) && r->nodes[i].ready_ns <= since_ns) {
+        if (is_on(r, i, partition) && is_present(r, i) && r->nodes[i].ready_ns <= since_ns) {
             return true;
         }
     }
     return false;
 }
 
-void check_leaderless(struct referee *r, struct partition *island)
+void check_leaderless(struct referee *r, struct partition *partition)
 {
-    if (r->config.lossy || r->now_ns <= island->check_ns) {
+    if (r->config.lossy || r->now_ns <= partition->check_ns) {
         return;
     }
-    int64_t since_ns = r->now_ns - leaderless_bound_ns(r, 2 + turns_of_the_deaf(r, island));
-    if (had_leader(r, island, since_ns)) {
+    int64_t since_ns = r->now_ns - leaderless_bound_ns(r, 2 + send_only_turns(r, partition));
+    if (had_leader(r, partition, since_ns)) {
         add_violation(r, INVARIANT_I2, "nobody has been tagged on island %d since %.3f",
-                      (int)(island - r->islands),
-                      (double)(island->turn_ns != NEVER ? island->turn_ns : 0) / 1e9);
+                      (int)(partition - r->partitions),
+                      (double)(partition->turn_ns != NEVER ? partition->turn_ns : 0) / 1e9);
     }
-    island->check_ns = r->now_ns + leaderless_bound_ns(r, 2);
+    partition->check_ns = r->now_ns + leaderless_bound_ns(r, 2);
 }
 
 // --- I18: the first leader after a mass start ----------------------------------------------------
@@ -146,7 +146,7 @@ static int64_t first_leader_ns(const struct referee *r)
 
 void check_first_leader(struct referee *r)
 {
-    bool has_led = r->islands[0].turn_ns != NEVER;
+    bool has_led = r->partitions[0].turn_ns != NEVER;
     if (r->config.is_crowded && !has_led && r->now_ns > first_leader_ns(r)) {
         add_violation(r, INVARIANT_I18, "nobody of %d has led yet", world_count(r->world));
         r->config.is_crowded = false; // report only once
@@ -156,9 +156,9 @@ void check_first_leader(struct referee *r)
 // --- I3: one beacon per slot ---------------------------------------------------------------------
 
 // Collisions are allowed only if latency can exceed half a gap, and then in under 3% of slots.
-static void check_steady(struct referee *r, const struct partition *island)
+static void check_steady(struct referee *r, const struct partition *partition)
 {
-    const struct slots *steady = &island->steady;
+    const struct slots *steady = &partition->steady;
     bool quick = r->config.latency_max_ns <= r->config.params.gap_ns / 2;
     if (r->config.lossy || steady->collided == 0) {
         return;
@@ -172,49 +172,49 @@ static void check_steady(struct referee *r, const struct partition *island)
 // Returns whether the group is stable. Every ready node has had a turn since the last disturbance,
 // because without presence only a turn reveals a node outside the ring. Every node that left
 // silently has missed its turn twice.
-bool is_steady(const struct referee *r, const struct partition *island)
+bool is_steady(const struct referee *r, const struct partition *partition)
 {
     uint64_t ring_size = (uint64_t)params_ring_size(&r->config.params);
     uint64_t rounds = 2 * (uint64_t)r->node_count * ring_size;
-    if (count_ready(r, island) == 0 ||
-        (island->left_slot > 0 && island->slots.count < island->left_slot + rounds)) {
+    if (count_ready(r, partition) == 0 ||
+        (partition->left_slot > 0 && partition->slots.count < partition->left_slot + rounds)) {
         return false;
     }
     for (int i = 0; i < r->node_count; i++) {
-        bool leads = is_on(r, i, island) && is_present(r, i) && world_is_ready(r->world, i);
-        if (leads && r->nodes[i].led_ns <= island->disturbed_ns) {
+        bool leads = is_on(r, i, partition) && is_present(r, i) && world_is_ready(r->world, i);
+        if (leads && r->nodes[i].led_ns <= partition->disturbed_ns) {
             return false;
         }
     }
-    return r->now_ns - island->disturbed_ns > merge_bound_ns(r);
+    return r->now_ns - partition->disturbed_ns > merge_bound_ns(r);
 }
 
-void observe_beacon(struct referee *r, struct partition *island)
+void observe_beacon(struct referee *r, struct partition *partition)
 {
-    int64_t late_ns = island->slots.begun_ns + r->config.params.cycle_ns +
+    int64_t late_ns = partition->slots.begun_ns + r->config.params.cycle_ns +
                       r->config.latency_max_ns + tolerance_ns(r);
-    if (slots_beacon(&island->slots, &r->config.params, r->now_ns)) {
-        island->is_late = r->now_ns > late_ns;
+    if (slots_beacon(&partition->slots, &r->config.params, r->now_ns)) {
+        partition->is_late = r->now_ns > late_ns;
     }
-    if (island->is_late || !is_steady(r, island)) {
-        island->steady = (struct slots){0};
+    if (partition->is_late || !is_steady(r, partition)) {
+        partition->steady = (struct slots){0};
         return;
     }
-    slots_beacon(&island->steady, &r->config.params, r->now_ns);
-    check_steady(r, island);
-    if (island->steady.count >= 10 * STEADY_SLOTS) {
-        island->steady = (struct slots){0};
+    slots_beacon(&partition->steady, &r->config.params, r->now_ns);
+    check_steady(r, partition);
+    if (partition->steady.count >= 10 * STEADY_SLOTS) {
+        partition->steady = (struct slots){0};
     }
 }
 
 // --- I4: two partitions merge --------------------------------------------------------------------
 
 // Returns whether all nodes follow the same head.
-static bool is_one_ring(const struct referee *r, const struct partition *island)
+static bool is_one_ring(const struct referee *r, const struct partition *partition)
 {
     uint64_t head = 0;
     for (int i = 0; i < r->node_count; i++) {
-        if (!is_on(r, i, island) || !is_present(r, i) || r->nodes[i].head == 0) {
+        if (!is_on(r, i, partition) || !is_present(r, i) || r->nodes[i].head == 0) {
             continue;
         }
         if (head != 0 && r->nodes[i].head != head) {
@@ -233,11 +233,11 @@ bool has_ring(const struct referee *r, int node)
 
 // Returns whether a node has reported the merge, or one side has no node left that could. A node
 // that reported may have dropped off the ring since.
-static bool is_meeting_told(const struct referee *r, const struct partition *island)
+static bool is_merge_reported(const struct referee *r, const struct partition *partition)
 {
     int sides[2] = {-1, -1};
     for (int i = 0; i < r->node_count; i++) {
-        if (!is_on(r, i, island)) {
+        if (!is_on(r, i, partition)) {
             continue;
         }
         if (r->nodes[i].recovered) {
@@ -250,49 +250,48 @@ static bool is_meeting_told(const struct referee *r, const struct partition *isl
     return sides[1] < 0;
 }
 
-void end_merge(struct referee *r, struct partition *island)
+void end_merge(struct referee *r, struct partition *partition)
 {
-    island->merge_by_ns = NEVER;
+    partition->merge_by_ns = NEVER;
     for (int i = 0; i < r->node_count; i++) {
-        if (is_on(r, i, island)) {
+        if (is_on(r, i, partition)) {
             r->nodes[i].side = r->nodes[i].at;
         }
     }
 }
 
-void check_merge(struct referee *r, struct partition *island)
+void check_merge(struct referee *r, struct partition *partition)
 {
-    if (island->merge_by_ns == NEVER || r->config.lossy) {
+    if (partition->merge_by_ns == NEVER || r->config.lossy) {
         return;
     }
-    if (r->now_ns > island->merge_by_ns) {
+    if (r->now_ns > partition->merge_by_ns) {
         add_violation(r, INVARIANT_I4, "island %d is not one ring in time",
-                      (int)(island - r->islands));
-        end_merge(r, island);
-    } else if (is_one_ring(r, island)) {
-        if (!island->tells || is_meeting_told(r, island)) {
-            end_merge(r, island);
+                      (int)(partition - r->partitions));
+        end_merge(r, partition);
+    } else if (is_one_ring(r, partition)) {
+        if (!partition->can_detect_merge || is_merge_reported(r, partition)) {
+            end_merge(r, partition);
         }
     }
 }
 
 // --- I11: every node gets a turn -----------------------------------------------------------------
 
-void check_turns(struct referee *r, const struct partition *island)
+void check_turns(struct referee *r, const struct partition *partition)
 {
-    uint64_t ready = (uint64_t)count_ready(r, island);
+    uint64_t ready = (uint64_t)count_ready(r, partition);
     // Nodes that a newcomer has not heard yet wait longer.
-    uint64_t rounds = is_steady(r, island) ? 2 : 6;
-    uint64_t most = rounds * ready * (uint64_t)params_ring_size(&r->config.params) + 2;
+    uint64_t rounds = is_steady(r, partition) ? 2 : 6;
+    uint64_t max = rounds * ready * (uint64_t)params_ring_size(&r->config.params) + 2;
     if (r->config.lossy) {
         return;
     }
     for (int i = 0; i < r->node_count; i++) {
-        if (is_on(r, i, island) && is_present(r, i) && world_is_ready(r->world, i) &&
-            island->slots.count - r->nodes[i].slots_seen > most) {
-            add_violation(r, INVARIANT_I11, "%s had no turn for %d slots", name_at(r, i),
-                          (int)most);
-            r->nodes[i].slots_seen = island->slots.count;
+        if (is_on(r, i, partition) && is_present(r, i) && world_is_ready(r->world, i) &&
+            partition->slots.count - r->nodes[i].slots_seen > max) {
+            add_violation(r, INVARIANT_I11, "%s had no turn for %d slots", name_at(r, i), (int)max);
+            r->nodes[i].slots_seen = partition->slots.count;
         }
     }
 }

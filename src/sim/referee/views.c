@@ -3,9 +3,9 @@
 
 #include "sim/world/xalloc.h"
 
-enum { KEPT = 64 }; // more views than a group publishes before one reaches all nodes
+enum { VIEWS_MAX = 64 }; // more views than a group publishes before one reaches all nodes
 
-struct told {
+struct published {
     int64_t view; // 0 for an unused entry
     uint64_t publisher;
     int first; // the node with index 1
@@ -14,7 +14,7 @@ struct told {
 
 struct views {
     const struct world *world;
-    struct told told[KEPT];
+    struct published published[VIEWS_MAX];
     int next;
 };
 
@@ -58,39 +58,39 @@ static bool may_follow(const struct views *views, int first, int second)
 
 // Several views may have the preceding number, and the actual predecessor is unknown. The change is
 // legal if any of them allows it.
-static int find_robbed(const struct views *views, const struct message *view, int first,
-                       int64_t *since_ns)
+static int find_displaced(const struct views *views, const struct message *view, int first,
+                          int64_t *since_ns)
 {
-    int robbed = -1;
-    for (int i = 0; i < KEPT; i++) {
-        const struct told *told = &views->told[i];
-        if (told->view == 0 || told->view != view->view - 1) {
+    int displaced = -1;
+    for (int i = 0; i < VIEWS_MAX; i++) {
+        const struct published *published = &views->published[i];
+        if (published->view == 0 || published->view != view->view - 1) {
             continue;
         }
-        if (told->first < 0 || !names(views, &view->members, told->first) ||
-            may_follow(views, told->first, first)) {
+        if (published->first < 0 || !names(views, &view->members, published->first) ||
+            may_follow(views, published->first, first)) {
             return -1;
         }
-        robbed = told->first;
-        *since_ns = told->at_ns;
+        displaced = published->first;
+        *since_ns = published->at_ns;
     }
-    return robbed;
+    return displaced;
 }
 
 int views_observe(struct views *views, const struct message *view, int64_t now_ns,
                   int64_t *since_ns)
 {
-    const struct told now = {view->view, name_hash(view->node),
-                             find_node(views, view->members.names[0]), now_ns};
-    for (int i = 0; i < KEPT; i++) {
-        const struct told *told = &views->told[i];
-        if (told->view == now.view && told->publisher == now.publisher &&
-            told->first == now.first) {
+    const struct published now = {view->view, name_hash(view->node),
+                                  find_node(views, view->members.names[0]), now_ns};
+    for (int i = 0; i < VIEWS_MAX; i++) {
+        const struct published *published = &views->published[i];
+        if (published->view == now.view && published->publisher == now.publisher &&
+            published->first == now.first) {
             return -1;
         }
     }
-    int robbed = now.first >= 0 ? find_robbed(views, view, now.first, since_ns) : -1;
-    views->told[views->next] = now;
-    views->next = (views->next + 1) % KEPT;
-    return robbed;
+    int displaced = now.first >= 0 ? find_displaced(views, view, now.first, since_ns) : -1;
+    views->published[views->next] = now;
+    views->next = (views->next + 1) % VIEWS_MAX;
+    return displaced;
 }

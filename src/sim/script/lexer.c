@@ -49,14 +49,14 @@ static const char *read_line(struct lexer *lines, char *text, size_t len)
 bool lexer_next_line(struct lexer *lines)
 {
     lines->count = 0;
-    while (lines->count == 0 && lines->at < lines->end && lines->fault == NULL) {
+    while (lines->count == 0 && lines->at < lines->end && lines->error == NULL) {
         char *text = lines->at, *stop = memchr(text, '\n', (size_t)(lines->end - text));
         stop = stop != NULL ? stop : lines->end;
         *stop = '\0';
         lines->at = stop < lines->end ? stop + 1 : stop;
-        lines->fault = read_line(lines, text, (size_t)(stop - text));
+        lines->error = read_line(lines, text, (size_t)(stop - text));
     }
-    return lines->count > 0 && lines->fault == NULL;
+    return lines->count > 0 && lines->error == NULL;
 }
 
 char *lexer_join(struct lexer *lines, int first)
@@ -73,13 +73,13 @@ char *lexer_join(struct lexer *lines, int first)
 
 // --- Words -------------------------------------------------------------------------------------
 
-bool lexer_parse_count(const char *word, uint64_t most, uint64_t *count)
+bool lexer_parse_count(const char *word, uint64_t max, uint64_t *count)
 {
     char *end;
     errno = 0;
     unsigned long long value = strtoull(word, &end, 10);
     *count = value;
-    return *word >= '0' && *word <= '9' && *end == '\0' && errno == 0 && value <= most;
+    return *word >= '0' && *word <= '9' && *end == '\0' && errno == 0 && value <= max;
 }
 
 static bool read_time(const char *word, char **end, int64_t *ns)

@@ -15,7 +15,7 @@ struct lexer {
     int number;     // current line number, from 1
     char *words[LEXER_WORDS_MAX];
     int count;
-    const char *fault; // error message, or NULL
+    const char *error; // error message, or NULL
 };
 
 // Advances to the next line that has words. Returns false at the end of the text or on an error.
@@ -25,7 +25,7 @@ bool lexer_next_line(struct lexer *lines);
 char *lexer_join(struct lexer *lines, int first);
 
 // Parse one word. Return false if the word is not valid for the type.
-bool lexer_parse_count(const char *word, uint64_t most, uint64_t *count);
+bool lexer_parse_count(const char *word, uint64_t max, uint64_t *count);
 bool lexer_parse_time(const char *word, int64_t *ns); // seconds below 1e6
 bool lexer_parse_range(const char *word, int64_t *shortest_ns, int64_t *longest_ns); // S or S:S
 

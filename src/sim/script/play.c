@@ -10,7 +10,7 @@
 #include <string.h>
 
 // Limit on the events of a scenario. A healthy group of 64 nodes stays below it for 1000 cycles.
-#define NEWS_ENOUGH 20000000
+#define EVENTS_MAX 20000000
 
 enum { USUAL = -2, SLICES_A_CYCLE = 8, RING_TEXT = HISTORY_MAX * (NAME_MAX_BYTES + 1) };
 
@@ -18,7 +18,7 @@ struct play {
     const struct scenario *scenario;
     const char *name;
     const struct observers *observers;
-    FILE *complaints;
+    FILE *errors;
     struct world *world;
     struct referee *referee;
     struct trace *trace;
@@ -28,7 +28,7 @@ struct play {
     int done;                                          // number of actions executed
     int first, last; // half-open range of the next expectations, which see the same events
     bool seen[LEXER_LINE_MAX]; // by action: the expected event has occurred
-    uint64_t news;
+    uint64_t event_count;
     bool failed;
     char text[TRACE_TEXT_MAX];
 };
@@ -37,15 +37,15 @@ __attribute__((format(printf, 2, 3))) static void fail(struct play *p, const cha
 {
     int line = p->done > 0 ? p->scenario->actions[p->done - 1].line : 1;
     p->failed = true;
-    if (p->complaints != NULL) {
+    if (p->errors != NULL) {
         va_list args;
-        fprintf(p->complaints, "%s: line %d, %.6f s: ", p->name, line,
+        fprintf(p->errors, "%s: line %d, %.6f s: ", p->name, line,
                 (double)world_now_ns(p->world) / 1e9);
         va_start(args, format);
-        vfprintf(p->complaints, format, args);
+        vfprintf(p->errors, format, args);
         va_end(args);
-        fprintf(p->complaints, "; the last lines:\n");
-        trace_print_last(p->trace, p->complaints);
+        fprintf(p->errors, "; the last lines:\n");
+        trace_print_last(p->trace, p->errors);
     }
 }
 
@@ -68,14 +68,14 @@ static void look_ahead(struct play *p)
 }
 
 // Matches whole words: "ping a" is not a prefix of "ping ab".
-static bool begins(const char *line, const char *text)
+static bool starts_with(const char *line, const char *text)
 {
     size_t len = strlen(text);
     line += strspn(line, " ");
     return strncmp(line, text, len) == 0 && strchr(" :", line[len]) != NULL;
 }
 
-static void see_line(struct play *p, int node, const struct effect *effect)
+static void match_event(struct play *p, int node, const struct effect *effect)
 {
     p->text[0] = '\0';
     for (int i = p->first; i < p->last; i++) {
@@ -86,11 +86,11 @@ static void see_line(struct play *p, int node, const struct effect *effect)
         if (p->text[0] == '\0') {
             trace_text_effect(p->text, effect);
         }
-        p->seen[i] = begins(p->text, action->text);
+        p->seen[i] = starts_with(p->text, action->text);
     }
 }
 
-static void see_ring(struct play *p, int node, const struct history *ring)
+static void record_ring(struct play *p, int node, const struct history *ring)
 {
     char *to = p->rings[node];
     for (size_t i = 0; i < ring->count; i++) {
@@ -100,20 +100,20 @@ static void see_ring(struct play *p, int node, const struct history *ring)
     }
 }
 
-static void see(struct play *p, const struct world_event *news)
+static void track_expectations(struct play *p, const struct world_event *world_event)
 {
-    const struct effect *effect = news->effect;
-    if (news->type == WORLD_STARTED) {
-        p->rings[news->node][0] = '\0';
-    } else if (news->type == WORLD_EFFECT) {
-        see_line(p, news->node, effect);
+    const struct effect *effect = world_event->effect;
+    if (world_event->type == WORLD_STARTED) {
+        p->rings[world_event->node][0] = '\0';
+    } else if (world_event->type == WORLD_EFFECT) {
+        match_event(p, world_event->node, effect);
         if (effect->type == EFFECT_EVENT && effect->event.type == EVENT_SLOT) {
-            see_ring(p, news->node, &effect->event.ring);
+            record_ring(p, world_event->node, &effect->event.ring);
         }
     }
 }
 
-static void check_promises(struct play *p)
+static void check_invariants(struct play *p)
 {
     const struct violation *violation = referee_first(p->referee);
     if (violation != NULL && !p->failed) {
@@ -121,23 +121,23 @@ static void check_promises(struct play *p)
     }
 }
 
-static void watch(void *context, const struct world_event *news)
+static void watch(void *context, const struct world_event *world_event)
 {
     struct play *p = context;
-    p->news++;
-    trace_observe(p->trace, news);
-    referee_observe(p->referee, news);
+    p->event_count++;
+    trace_observe(p->trace, world_event);
+    referee_observe(p->referee, world_event);
     if (p->observers->measure != NULL) {
-        measure_observe(p->observers->measure, news);
+        measure_observe(p->observers->measure, world_event);
     }
     if (p->observers->plot != NULL) {
-        plot_observe(p->observers->plot, news);
+        plot_observe(p->observers->plot, world_event);
     }
     if (p->observers->html != NULL) {
-        html_observe(p->observers->html, news);
+        html_observe(p->observers->html, world_event);
     }
-    see(p, news);
-    check_promises(p);
+    track_expectations(p, world_event);
+    check_invariants(p);
 }
 
 // --- Expectations --------------------------------------------------------------------------------
@@ -213,7 +213,7 @@ static void heal(struct play *p)
 }
 
 // Injects a message. The sender need not be a node of the simulation.
-static void hear(struct play *p, const struct action *action)
+static void inject(struct play *p, const struct action *action)
 {
     struct message message = {
         .type = action->message, .params = action->params, .nonce = action->nonce};
@@ -331,7 +331,7 @@ static void act(struct play *p, const struct action *action)
         heal(p);
         break;
     case ACTION_INJECT:
-        hear(p, action);
+        inject(p, action);
         break;
     case ACTION_LATENCY:
         p->latency = action->latency;
@@ -357,27 +357,27 @@ static void act(struct play *p, const struct action *action)
 // --- Running a scenario --------------------------------------------------------------------------
 
 // Advances time in slices, so that the event limit can stop a runaway group.
-static void pass(struct play *p, int64_t until_ns)
+static void advance(struct play *p, int64_t until_ns)
 {
     int64_t slice_ns = p->scenario->params.cycle_ns / SLICES_A_CYCLE;
     while (!p->failed && world_now_ns(p->world) < until_ns) {
         int64_t left_ns = until_ns - world_now_ns(p->world);
         world_run(p->world, world_now_ns(p->world) + (left_ns < slice_ns ? left_ns : slice_ns));
         referee_check_deadlines(p->referee, world_now_ns(p->world));
-        check_promises(p);
-        if (p->news > NEWS_ENOUGH && !p->failed) {
+        check_invariants(p);
+        if (p->event_count > EVENTS_MAX && !p->failed) {
             fail(p, "too much happens");
         }
     }
 }
 
-static void live(struct play *p)
+static void run_actions(struct play *p)
 {
     const struct scenario *s = p->scenario;
     look_ahead(p);
     while (p->done < s->action_count && !p->failed) {
         const struct action *action = &s->actions[p->done];
-        pass(p, action->at_ns);
+        advance(p, action->at_ns);
         if (p->failed) {
             return;
         }
@@ -387,7 +387,7 @@ static void live(struct play *p)
             look_ahead(p);
         }
     }
-    pass(p, s->until_ns);
+    advance(p, s->until_ns);
 }
 
 static int64_t longer_ns(int64_t a_ns, int64_t b_ns)
@@ -458,7 +458,7 @@ static void begin(struct play *p)
     for (int i = 0; i < s->node_count; i++) {
         world_add(p->world, s->nodes[i].name, s->nodes[i].value);
         world_enable(p->world, i, s->nodes[i].enabled);
-        world_set_preference(p->world, i, s->nodes[i].wish);
+        world_set_preference(p->world, i, s->nodes[i].preference);
         if (s->nodes[i].cycle_ns > 0) {
             struct params params = s->params;
             params.cycle_ns = s->nodes[i].cycle_ns;
@@ -495,17 +495,17 @@ static void end(struct play *p, struct outcome *outcome)
 }
 
 bool play(const struct scenario *scenario, const char *name, const struct observers *observers,
-          FILE *complaints, struct outcome *outcome)
+          FILE *errors, struct outcome *outcome)
 {
     struct play *p = xcalloc(1, sizeof *p);
     p->scenario = scenario;
     p->name = name;
     p->observers = observers;
-    p->complaints = complaints;
+    p->errors = errors;
     begin(p);
-    live(p);
+    run_actions(p);
     end(p, outcome);
-    bool kept = !p->failed;
+    bool passed = !p->failed;
     xfree(p);
-    return kept;
+    return passed;
 }

@@ -8,8 +8,8 @@
 
 // Returns true if all expectations were met and no invariant was violated. Otherwise stops at the
 // first failure and writes `name`, the line number, the reason and the end of the trace to
-// `complaints`, unless that is NULL.
+// `errors`, unless that is NULL.
 bool play(const struct scenario *scenario, const char *name, const struct observers *observers,
-          FILE *complaints, struct outcome *outcome);
+          FILE *errors, struct outcome *outcome);
 
 #endif

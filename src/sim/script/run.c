@@ -20,33 +20,33 @@ struct run {
     struct world *world;
     struct referee *referee;
     struct trace *trace;
-    bool told; // the first violation was printed
+    bool is_reported; // the first violation was printed
 };
 
-static void tell_violation(struct run *r, const struct violation *violation)
+static void print_violation(struct run *r, const struct violation *violation)
 {
     fprintf(stderr, "seed %" PRIu64 ", %.6f s: %s is broken: %s; the last lines:\n", r->seed,
             (double)violation->at_ns / 1e9, invariant_name(violation->invariant), violation->text);
     trace_print_last(r->trace, stderr);
-    r->told = true;
+    r->is_reported = true;
 }
 
-static void watch(void *context, const struct world_event *news)
+static void watch(void *context, const struct world_event *world_event)
 {
     struct run *r = context;
-    trace_observe(r->trace, news);
-    referee_observe(r->referee, news);
+    trace_observe(r->trace, world_event);
+    referee_observe(r->referee, world_event);
     if (r->observers->measure != NULL) {
-        measure_observe(r->observers->measure, news);
+        measure_observe(r->observers->measure, world_event);
     }
     if (r->observers->plot != NULL) {
-        plot_observe(r->observers->plot, news);
+        plot_observe(r->observers->plot, world_event);
     }
     if (r->observers->html != NULL) {
-        html_observe(r->observers->html, news);
+        html_observe(r->observers->html, world_event);
     }
-    if (!r->told && referee_first(r->referee) != NULL) {
-        tell_violation(r, referee_first(r->referee));
+    if (!r->is_reported && referee_first(r->referee) != NULL) {
+        print_violation(r, referee_first(r->referee));
     }
 }
 
@@ -61,13 +61,13 @@ static void start_all(struct run *r)
 {
     const struct plan *plan = r->plan;
     char name[NAME_MAX_BYTES + 1];
-    int64_t pause_ns = plan->broker_ns > 0            ? plan->broker_ns // at the broker's rate
+    int64_t delay_ns = plan->broker_ns > 0            ? plan->broker_ns // at the broker's rate
                        : plan->nodes > STARTS_AT_ONCE ? plan->params.cycle_ns / STARTS_AT_ONCE
                                                       : 0;
     for (int i = 0; i < plan->nodes; i++) {
         snprintf(name, sizeof name, plan->nodes < 1000 ? "n%03d" : "n%05d", i);
         int node = world_add(r->world, name, (int)prng_below(world_prng(r->world), 24));
-        world_run(r->world, world_now_ns(r->world) + pause_ns);
+        world_run(r->world, world_now_ns(r->world) + delay_ns);
         world_start(r->world, node);
     }
 }
@@ -108,7 +108,7 @@ static void split(struct run *r, bool apart)
     }
 }
 
-static void live(struct run *r)
+static void run_cycles(struct run *r)
 {
     const struct plan *plan = r->plan;
     int killed = -1;
@@ -210,6 +210,6 @@ void run(const struct plan *plan, uint64_t seed, const struct observers *observe
         html_begin(observers->html, r.world);
     }
     start_all(&r);
-    live(&r);
+    run_cycles(&r);
     end(&r, outcome);
 }

@@ -34,22 +34,22 @@ struct reader {
 __attribute__((format(printf, 2, 3))) static bool fail(struct reader *r, const char *format, ...)
 {
     va_list args;
-    size_t room = sizeof r->scenario->why;
-    int used = snprintf(r->scenario->why, room, "line %d: ", r->lines.number);
+    size_t capacity = sizeof r->scenario->error;
+    int used = snprintf(r->scenario->error, capacity, "line %d: ", r->lines.number);
     va_start(args, format);
-    vsnprintf(r->scenario->why + used, room - (size_t)used, format, args);
+    vsnprintf(r->scenario->error + used, capacity - (size_t)used, format, args);
     va_end(args);
     return false;
 }
 
 // --- Words of a line ---------------------------------------------------------------------------
 
-static char *take(struct reader *r)
+static char *next_word(struct reader *r)
 {
     return r->next < r->lines.count ? r->lines.words[r->next++] : NULL;
 }
 
-static bool take_if(struct reader *r, const char *word)
+static bool accept_word(struct reader *r, const char *word)
 {
     bool found = r->next < r->lines.count && strcmp(r->lines.words[r->next], word) == 0;
     r->next += found;
@@ -58,38 +58,38 @@ static bool take_if(struct reader *r, const char *word)
 
 static bool read_time(struct reader *r, int64_t *ns)
 {
-    const char *word = take(r);
+    const char *word = next_word(r);
     return (word != NULL && lexer_parse_time(word, ns)) ||
            fail(r, "seconds are wanted, 0 to 1000000, not \"%.64s\"", word != NULL ? word : "");
 }
 
 static bool read_range(struct reader *r, struct latency *latency)
 {
-    const char *word = take(r);
+    const char *word = next_word(r);
     return (word != NULL && lexer_parse_range(word, &latency->min_ns, &latency->max_ns)) ||
            fail(r, "seconds are wanted, or the shortest:the longest, not \"%.64s\"",
                 word != NULL ? word : "");
 }
 
-static bool read_count(struct reader *r, uint64_t most, uint64_t *count)
+static bool read_count(struct reader *r, uint64_t max, uint64_t *count)
 {
-    const char *word = take(r);
-    return (word != NULL && lexer_parse_count(word, most, count)) ||
-           fail(r, "a whole number is wanted, at most %llu, not \"%.64s\"",
-                (unsigned long long)most, word != NULL ? word : "");
+    const char *word = next_word(r);
+    return (word != NULL && lexer_parse_count(word, max, count)) ||
+           fail(r, "a whole number is wanted, at most %llu, not \"%.64s\"", (unsigned long long)max,
+                word != NULL ? word : "");
 }
 
-static bool read_int(struct reader *r, int most, int *number)
+static bool read_int(struct reader *r, int max, int *number)
 {
     uint64_t count = 0;
-    bool read = read_count(r, (uint64_t)most, &count);
+    bool read = read_count(r, (uint64_t)max, &count);
     *number = (int)count;
     return read;
 }
 
 static bool read_value(struct reader *r, int *value)
 {
-    const char *word = take(r);
+    const char *word = next_word(r);
     uint64_t count = 0;
     if (word != NULL && strcmp(word, "null") == 0) {
         *value = -1;
@@ -112,7 +112,7 @@ static int find_node(const struct scenario *s, const char *name)
 // Parses the next node of an action. A duplicate node is an error.
 static bool read_node(struct reader *r, struct action *action)
 {
-    const char *word = take(r);
+    const char *word = next_word(r);
     int node = word != NULL ? find_node(r->scenario, word) : -1;
     if (node < 0) {
         return fail(r, "there is no node \"%.64s\"", word != NULL ? word : "");
@@ -214,7 +214,7 @@ static bool set_hints(struct reader *r)
 
 static bool set_takeover(struct reader *r)
 {
-    const char *word = take(r);
+    const char *word = next_word(r);
     return (word != NULL && takeover_parse(word, &r->scenario->takeover)) ||
            fail(r, "takeover is at-once, after-lease or slot, not \"%.64s\"",
                 word != NULL ? word : "");
@@ -265,16 +265,16 @@ static bool end_line(struct reader *r, const char *usage)
            fail(r, "\"%.64s\" is too much: %s", r->lines.words[r->next], usage);
 }
 
-static bool read_setting(struct reader *r, int place)
+static bool read_setting(struct reader *r, int position)
 {
-    const struct setting *setting = &settings[place];
+    const struct setting *setting = &settings[position];
     if (r->now_ns > 0 || r->scenario->node_count > 0) {
         return fail(r, "%s: settings stand before the first node", setting->name);
     }
-    if (r->settings >> place & 1) {
+    if (r->settings >> position & 1) {
         return fail(r, "%s is set already", setting->name);
     }
-    r->settings |= 1U << place;
+    r->settings |= 1U << position;
     return setting->read(r) && end_line(r, setting->usage);
 }
 
@@ -283,11 +283,11 @@ static bool check_hints(struct reader *r)
 {
     struct scenario *s = r->scenario;
     struct presence_model *hints = &s->hints;
-    int64_t most_ns = SCENARIO_DELAY_CYCLES * s->params.cycle_ns;
+    int64_t max_ns = SCENARIO_DELAY_CYCLES * s->params.cycle_ns;
     if (hints->given && hints->silence_ns < 0) {
         hints->silence_ns = s->lease_ns > 0 ? s->lease_ns / 2 * 3 : s->params.cycle_ns;
     }
-    return (hints->latency.max_ns <= most_ns && hints->silence_ns <= most_ns) ||
+    return (hints->latency.max_ns <= max_ns && hints->silence_ns <= max_ns) ||
            fail(r, "the settings above: hints and their silence must be at most 10 cycles");
 }
 
@@ -298,9 +298,9 @@ static bool check_cycles(struct reader *r)
     for (int i = 0; i < s->node_count; i++) {
         struct params params = s->params;
         params.cycle_ns = s->nodes[i].cycle_ns > 0 ? s->nodes[i].cycle_ns : params.cycle_ns;
-        const char *fault = params_validate(&params);
-        if (fault != NULL) {
-            return fail(r, "node %s above: %s", s->nodes[i].name, fault);
+        const char *error = params_validate(&params);
+        if (error != NULL) {
+            return fail(r, "node %s above: %s", s->nodes[i].name, error);
         }
         r->cycle_min_ns = params.cycle_ns < r->cycle_min_ns ? params.cycle_ns : r->cycle_min_ns;
     }
@@ -310,9 +310,9 @@ static bool check_cycles(struct reader *r)
 static bool check_settings(struct reader *r)
 {
     struct scenario *s = r->scenario;
-    const char *fault = params_validate(&s->params);
-    if (fault != NULL) {
-        return fail(r, "the settings above: %s", fault);
+    const char *error = params_validate(&s->params);
+    if (error != NULL) {
+        return fail(r, "the settings above: %s", error);
     }
     if (s->latency.max_ns < 0) {
         s->latency = (struct latency){.max_ns = s->params.gap_ns / 20};
@@ -326,8 +326,8 @@ static bool check_settings(struct reader *r)
     if (s->lease_ns != 0 && s->lease_ns < 2 * s->params.gap_ns) {
         return fail(r, "the settings above: lease must be 0, or at least 2 gap");
     }
-    int64_t most_ns = SCENARIO_DELAY_CYCLES * s->params.cycle_ns;
-    if (s->settle_ns > most_ns || s->drain_ns > most_ns) {
+    int64_t max_ns = SCENARIO_DELAY_CYCLES * s->params.cycle_ns;
+    if (s->settle_ns > max_ns || s->drain_ns > max_ns) {
         return fail(r, "the settings above: settle and drain must be at most 10 cycles");
     }
     r->params = s->params;
@@ -336,19 +336,19 @@ static bool check_settings(struct reader *r)
 }
 
 // S3: parses the preference keywords, in any order, up to the end of the line.
-static bool read_wish(struct reader *r, struct preference *wish)
+static bool read_preference(struct reader *r, struct preference *preference)
 {
     while (r->next < r->lines.count) {
         int prefer = 0;
-        if (take_if(r, "prefer")) {
+        if (accept_word(r, "prefer")) {
             if (!read_int(r, PREFER_MAX, &prefer)) {
                 return false;
             }
-            wish->prefer = (uint8_t)prefer;
-        } else if (take_if(r, "never")) {
-            wish->never = true;
-        } else if (take_if(r, "preempt")) {
-            wish->preempt = true;
+            preference->prefer = (uint8_t)prefer;
+        } else if (accept_word(r, "never")) {
+            preference->never = true;
+        } else if (accept_word(r, "preempt")) {
+            preference->preempt = true;
         } else {
             return true; // end_line() reports the unknown word
         }
@@ -372,7 +372,7 @@ static bool add_node(struct reader *r)
     static const char usage[] =
         "node NAME [VALUE|null] [disabled] [cycle S] [prefer N] [never] [preempt]";
     struct scenario *s = r->scenario;
-    const char *name = take(r);
+    const char *name = next_word(r);
     int value = 0;
     int64_t cycle_ns = 0;
     if (name == NULL || !name_is_valid(name_of(name))) {
@@ -385,17 +385,17 @@ static bool add_node(struct reader *r)
         return s->node_count == SCENARIO_NODES ? fail(r, "at most %d nodes", SCENARIO_NODES)
                                                : fail(r, "%s is there already", name);
     }
-    struct preference wish = {0};
+    struct preference preference = {0};
     if (value_is_next(r) && !read_value(r, &value)) {
         return false;
     }
-    bool disabled = take_if(r, "disabled");
-    if ((take_if(r, "cycle") && !read_time(r, &cycle_ns)) || !read_wish(r, &wish)) {
+    bool disabled = accept_word(r, "disabled");
+    if ((accept_word(r, "cycle") && !read_time(r, &cycle_ns)) || !read_preference(r, &preference)) {
         return false;
     }
     snprintf(s->nodes[s->node_count].name, sizeof s->nodes->name, "%s", name);
     s->nodes[s->node_count].value = value;
-    s->nodes[s->node_count].wish = wish;
+    s->nodes[s->node_count].preference = preference;
     s->nodes[s->node_count].cycle_ns = cycle_ns;
     s->nodes[s->node_count++].enabled = !disabled;
     return end_line(r, usage);
@@ -415,7 +415,7 @@ static bool read_set(struct reader *r, struct action *action)
     return read_node(r, action) && read_value(r, &action->value);
 }
 
-// Parses a node that is an argument of the action, not a target, into deed->value.
+// Parses a node that is an argument of the action, not a target, into action->value.
 static bool read_other(struct reader *r, struct action *action)
 {
     bool read = read_node(r, action);
@@ -423,7 +423,7 @@ static bool read_other(struct reader *r, struct action *action)
     return read;
 }
 
-static bool read_give(struct reader *r, struct action *action)
+static bool read_hand_over(struct reader *r, struct action *action)
 {
     return read_node(r, action) && read_other(r, action);
 }
@@ -434,11 +434,11 @@ static bool read_away(struct reader *r, struct action *action)
            (action->span_ns <= AWAY_MAX_S * NS_PER_S || fail(r, "that is over a week"));
 }
 
-static bool read_hint(struct reader *r, struct action *action)
+static bool read_presence(struct reader *r, struct action *action)
 {
-    if (!take_if(r, "gone")) {
+    if (!accept_word(r, "gone")) {
         action->type = ACTION_NOTIFY_PRESENT;
-        if (!take_if(r, "here")) {
+        if (!accept_word(r, "here")) {
             return fail(r, "which hint? There are gone and here");
         }
     }
@@ -449,18 +449,18 @@ static bool read_param(struct reader *r, struct action *action)
 {
     struct params *params = &r->params;
     bool read = read_node(r, action);
-    if (read && take_if(r, "cycle")) {
+    if (read && accept_word(r, "cycle")) {
         read = read_time(r, &params->cycle_ns);
-    } else if (read && take_if(r, "gap")) {
+    } else if (read && accept_word(r, "gap")) {
         read = read_time(r, &params->gap_ns);
-    } else if (read && take_if(r, "nodes")) {
+    } else if (read && accept_word(r, "nodes")) {
         read = read_int(r, RING_MAX, &params->nodes);
     } else if (read) {
         return fail(r, "which parameter? There are cycle, gap and nodes");
     }
-    const char *fault = params_validate(params);
-    if (!read || fault != NULL) {
-        return read && fail(r, "%s", fault);
+    const char *error = params_validate(params);
+    if (!read || error != NULL) {
+        return read && fail(r, "%s", error);
     }
     params->version++;
     action->params = *params;
@@ -469,12 +469,12 @@ static bool read_param(struct reader *r, struct action *action)
 }
 
 // The message carries the group's current parameters. Without a nonce, it imitates a Python node.
-static bool read_hear_vers(struct reader *r, struct action *action)
+static bool read_inject_vers(struct reader *r, struct action *action)
 {
     action->message = MESSAGE_VERS;
     action->params = r->params;
-    bool of_ours = r->lines.count - r->next == 2;
-    if (of_ours) {
+    bool has_nonce = r->lines.count - r->next == 2;
+    if (has_nonce) {
         const char *nonce = r->lines.words[--r->lines.count]; // makes the name the last word
         if (!lexer_parse_count(nonce, NONCE_MAX, &action->nonce) || action->nonce == 0) {
             return fail(r, "a nonce is 1 to 2^53 - 1, not \"%.64s\"", nonce);
@@ -484,19 +484,19 @@ static bool read_hear_vers(struct reader *r, struct action *action)
                                          : fail(r, "hear vers NAME [NONCE]");
 }
 
-static bool read_hear(struct reader *r, struct action *action)
+static bool read_inject(struct reader *r, struct action *action)
 {
-    if (take_if(r, "vers")) {
-        return read_hear_vers(r, action);
+    if (accept_word(r, "vers")) {
+        return read_inject_vers(r, action);
     }
-    if (take_if(r, "init")) {
+    if (accept_word(r, "init")) {
         action->message = MESSAGE_INIT;
         return r->lines.count - r->next == 1 ? read_names(r, action) : fail(r, "hear init NAME");
     }
     action->message = MESSAGE_PING;
-    if (!take_if(r, "ping")) {
+    if (!accept_word(r, "ping")) {
         action->message = MESSAGE_HIST;
-        if (!take_if(r, "hist")) {
+        if (!accept_word(r, "hist")) {
             return fail(r, "which message? There are init, vers, ping and hist");
         }
     }
@@ -542,7 +542,8 @@ static bool read_tagged(struct reader *r, struct action *action)
 static bool read_ring(struct reader *r, struct action *action)
 {
     action->type = ACTION_EXPECT_RING;
-    return read_node(r, action) && (take_if(r, "is") || fail(r, "expect ring NAME is NAME...")) &&
+    return read_node(r, action) &&
+           (accept_word(r, "is") || fail(r, "expect ring NAME is NAME...")) &&
            read_names(r, action);
 }
 
@@ -559,15 +560,16 @@ static bool read_event(struct reader *r, struct action *action)
 
 static bool read_expect(struct reader *r, struct action *action)
 {
-    if (take_if(r, "nobody")) {
+    if (accept_word(r, "nobody")) {
         action->type = ACTION_EXPECT_TAGGED;
-        return take_if(r, "tagged") || fail(r, "expect nobody tagged");
+        return accept_word(r, "tagged") || fail(r, "expect nobody tagged");
     }
-    action->not = take_if(r, "not");
-    return take_if(r, "tagged")  ? read_tagged(r, action)
-           : take_if(r, "ring")  ? read_ring(r, action)
-           : take_if(r, "event") ? read_event(r, action)
-                                 : fail(r, "what? There are tagged, nobody tagged, ring and event");
+    action->not = accept_word(r, "not");
+    return accept_word(r, "tagged") ? read_tagged(r, action)
+           : accept_word(r, "ring") ? read_ring(r, action)
+           : accept_word(r, "event")
+               ? read_event(r, action)
+               : fail(r, "what? There are tagged, nobody tagged, ring and event");
 }
 
 // --- Lines with a time -------------------------------------------------------------------------
@@ -576,7 +578,7 @@ static const struct verb {
     const char *name, *usage;
     bool (*read)(struct reader *r, struct action *action);
     enum action_type type;
-    unsigned wanted, unwanted; // node states that are required and forbidden
+    unsigned required, forbidden; // node states that are required and forbidden
     unsigned sets, clears;
 } verbs[] = {
     {"start", "start NAME...", read_nodes, ACTION_START, 0, RUNNING, RUNNING, 0},
@@ -595,11 +597,12 @@ static const struct verb {
     {"enable", "enable NAME...", read_nodes, ACTION_ENABLE, 0, FROZEN, 0, 0},
     {"disable", "disable NAME...", read_nodes, ACTION_DISABLE, 0, FROZEN, 0, 0},
     {"param", "param NAME cycle|gap|nodes N", read_param, ACTION_PARAM, RUNNING, FROZEN, 0, 0},
-    {"give", "give NAME HEIR", read_give, ACTION_HAND_OVER, RUNNING, FROZEN, 0, 0},
+    {"give", "give NAME HEIR", read_hand_over, ACTION_HAND_OVER, RUNNING, FROZEN, 0, 0},
     {"away", "away NAME S", read_away, ACTION_AWAY, RUNNING, FROZEN, 0, 0},
     {"drained", "drained NAME...", read_nodes, ACTION_DRAINED, RUNNING, FROZEN, 0, 0},
-    {"hint", "hint gone|here ABOUT TO...", read_hint, ACTION_NOTIFY_GONE, RUNNING, UNLINKED, 0, 0},
-    {"hear", "hear ping|hist VALUE NAME...", read_hear, ACTION_INJECT, 0, 0, 0, 0},
+    {"hint", "hint gone|here ABOUT TO...", read_presence, ACTION_NOTIFY_GONE, RUNNING, UNLINKED, 0,
+     0},
+    {"hear", "hear ping|hist VALUE NAME...", read_inject, ACTION_INJECT, 0, 0, 0, 0},
     {"latency", "latency S[:S]", read_latency, ACTION_LATENCY, 0, 0, 0, 0},
     {"delay", "delay S FROM TO...", read_delay, ACTION_DELAY, 0, 0, 0, 0},
     {"lose", "lose FROM TO...", read_lose, ACTION_DELAY, 0, 0, 0, 0},
@@ -622,11 +625,11 @@ static bool change_states(struct reader *r, const struct verb *verb, const struc
 {
     for (int i = 0; i < action->count; i++) {
         unsigned *state = &r->states[action->nodes[i]];
-        unsigned missing = verb->wanted & ~*state, unwanted = verb->unwanted & *state;
+        unsigned missing = verb->required & ~*state, forbidden = verb->forbidden & *state;
         const char *name = r->scenario->nodes[action->nodes[i]].name;
-        if (missing != 0 || unwanted != 0) {
+        if (missing != 0 || forbidden != 0) {
             return fail(r, "%s: %s is %s%s", verb->name, name, missing != 0 ? "not " : "",
-                        state_word(missing != 0 ? missing : unwanted));
+                        state_word(missing != 0 ? missing : forbidden));
         }
         *state = (*state | verb->sets) & ~verb->clears;
     }
@@ -634,7 +637,7 @@ static bool change_states(struct reader *r, const struct verb *verb, const struc
 }
 
 // Parses the time of a line. The first timed line also ends and validates the settings and nodes.
-static bool read_moment(struct reader *r)
+static bool read_line_time(struct reader *r)
 {
     int64_t at_ns = 0;
     if (r->now_ns == 0 && !check_settings(r)) {
@@ -663,13 +666,13 @@ static const struct verb *find_verb(const char *word)
     return i < VERBS ? &verbs[i] : NULL;
 }
 
-static bool add_deed(struct reader *r)
+static bool add_action(struct reader *r)
 {
     struct scenario *s = r->scenario;
-    if (!read_moment(r)) {
+    if (!read_line_time(r)) {
         return false;
     }
-    const char *word = take(r);
+    const char *word = next_word(r);
     const struct verb *verb = find_verb(word);
     if (verb == NULL) {
         return fail(r, "at S does not know \"%.64s\"; actor-sim(1) lists what it knows",
@@ -683,7 +686,7 @@ static bool add_deed(struct reader *r)
 static bool end(struct reader *r)
 {
     struct scenario *s = r->scenario;
-    if (!read_moment(r) || !end_line(r, "until S")) {
+    if (!read_line_time(r) || !end_line(r, "until S")) {
         return false;
     }
     if (s->node_count == 0) {
@@ -701,12 +704,12 @@ static bool end(struct reader *r)
 static bool read_line(struct reader *r)
 {
     r->next = 0;
-    const char *word = take(r);
+    const char *word = next_word(r);
     if (r->scenario->until_ns > 0) {
         return fail(r, "until is the last line");
     }
     if (strcmp(word, "at") == 0) {
-        return add_deed(r);
+        return add_action(r);
     }
     if (strcmp(word, "node") == 0) {
         return add_node(r);
@@ -729,8 +732,8 @@ static bool read_lines(struct reader *r)
             return false;
         }
     }
-    if (r->lines.fault != NULL) {
-        return fail(r, "%s", r->lines.fault);
+    if (r->lines.error != NULL) {
+        return fail(r, "%s", r->lines.error);
     }
     return r->scenario->until_ns > 0 || fail(r, "the end is missing: until S");
 }
@@ -739,7 +742,7 @@ int scenario_parse(struct scenario *s, const char *bytes, size_t len)
 {
     *s = (struct scenario){.params = params_default, .latency.max_ns = -1, .seed = 1};
     if (len > SCENARIO_BYTES) {
-        snprintf(s->why, sizeof s->why, "a scenario has at most %d bytes", SCENARIO_BYTES);
+        snprintf(s->error, sizeof s->error, "a scenario has at most %d bytes", SCENARIO_BYTES);
         return -1;
     }
     s->text = xcalloc(len + 1, 1);
@@ -760,7 +763,7 @@ int scenario_parse_file(struct scenario *s, const char *path)
         result = scenario_parse(s, bytes, len);
     } else {
         *s = (struct scenario){0};
-        snprintf(s->why, sizeof s->why, "%s", strerror(errno));
+        snprintf(s->error, sizeof s->error, "%s", strerror(errno));
     }
     if (file != NULL) {
         fclose(file);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// A scenario: a script of faults, actions ("deeds") and expectations for a group. actor-sim(1)
+// A scenario: a script of faults, actions and expectations for a group. actor-sim(1)
 // describes the file format. Parsing validates all bounds and the order of actions, so every parsed
 // scenario can be run.
 #ifndef SIM_SCRIPT_SCENARIO_H
@@ -78,7 +78,7 @@ struct scenario {
         char name[NAME_MAX_BYTES + 1];
         int value;
         bool enabled;
-        struct preference wish;
+        struct preference preference;
         int64_t cycle_ns; // the node's initial cycle; 0 uses the scenario's setting
     } nodes[SCENARIO_NODES];
     int node_count;
@@ -86,10 +86,10 @@ struct scenario {
     int action_count;
     int64_t until_ns;
     char *text; // owns the strings that the actions point to
-    char why[256];
+    char error[256];
 };
 
-// Return 0, or -1 with an error message in `why`. Call scenario_free() in both cases.
+// Return 0, or -1 with an error message in `error`. Call scenario_free() in both cases.
 int scenario_parse(struct scenario *scenario, const char *bytes, size_t len);
 int scenario_parse_file(struct scenario *scenario, const char *path);
 void scenario_free(struct scenario *scenario);

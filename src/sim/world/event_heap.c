@@ -10,9 +10,9 @@ static int is_before(const struct heap_entry *a, const struct heap_entry *b)
 
 void event_heap_push(struct event_heap *queue, struct heap_entry entry)
 {
-    if (queue->count == queue->room) {
-        queue->room = queue->room * 2 + 64;
-        queue->entries = xreallocarray(queue->entries, queue->room, sizeof entry);
+    if (queue->count == queue->capacity) {
+        queue->capacity = queue->capacity * 2 + 64;
+        queue->entries = xreallocarray(queue->entries, queue->capacity, sizeof entry);
     }
     entry.order = queue->order++;
     size_t i = queue->count++;

@@ -12,12 +12,12 @@ struct heap_entry {
     uint64_t order;
     void *packet; // NULL for a timer
     uint32_t node;
-    uint32_t life; // the node's incarnation; entries of an earlier incarnation are stale
+    uint32_t incarnation; // the node's incarnation; entries of an earlier incarnation are stale
 };
 
 struct event_heap {
     struct heap_entry *entries; // a binary heap
-    size_t count, room;
+    size_t count, capacity;
     uint64_t order;
 };
 

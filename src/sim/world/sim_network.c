@@ -7,28 +7,27 @@
 
 // --- Messages ------------------------------------------------------------------------------------
 
-static int64_t draw_latency(struct world *w, struct prng *chance, int from, int to)
+static int64_t draw_latency(struct world *w, struct prng *prng, int from, int to)
 {
     const struct latency *latency = &w->config.latency;
     if (w->config.choose_latency != NULL) {
         return w->config.choose_latency(w->config.choose_context, from, to);
     }
-    if (from >= 0 && from != to && prng_bernoulli(chance, w->config.loss)) {
+    if (from >= 0 && from != to && prng_bernoulli(prng, w->config.loss)) {
         return -1;
     }
     int64_t span_ns = latency->max_ns - latency->min_ns;
     if (latency->tailed) {
         // Halves the span 0 to 4 times: most latencies are short, and about one in ten exceeds half
         // the span.
-        span_ns >>= (int)prng_below(chance, 5);
+        span_ns >>= (int)prng_below(prng, 5);
     }
-    return latency->min_ns + prng_between(chance, 0, span_ns);
+    return latency->min_ns + prng_between(prng, 0, span_ns);
 }
 
-static void deliver(struct world *w, struct prng *chance, int from, int to,
-                    struct sim_packet *packet)
+static void deliver(struct world *w, struct prng *prng, int from, int to, struct sim_packet *packet)
 {
-    int64_t latency_ns = draw_latency(w, chance, from, to);
+    int64_t latency_ns = draw_latency(w, prng, from, to);
     if (latency_ns < 0) {
         return;
     }
@@ -36,110 +35,110 @@ static void deliver(struct world *w, struct prng *chance, int from, int to,
     event_heap_push(&w->queue, (struct heap_entry){.at_ns = w->now_ns + latency_ns,
                                                    .packet = sim_packet_ref(packet),
                                                    .node = (uint32_t)to,
-                                                   .life = w->nodes[to].life});
+                                                   .incarnation = w->nodes[to].incarnation});
 }
 
-static bool is_parted(const struct world *w, int from, int to, enum message_type type)
+static bool is_view_channel_split(const struct world *w, int from, int to, enum message_type type)
 {
     return message_uses_view_channel(type) && from >= 0 && w->nodes[from].part != w->nodes[to].part;
 }
 
-void network_forward(struct world *w, int from, int island, struct sim_packet *packet)
+void network_forward(struct world *w, int from, int partition, struct sim_packet *packet)
 {
     enum message_type type = sim_packet_input(packet).message->type;
-    struct prng *chance = message_uses_view_channel(type) ? &w->view_chance : &w->chance;
+    struct prng *prng = message_uses_view_channel(type) ? &w->view_prng : &w->prng;
     for (int to = 0; to < w->count; to++) {
         const struct member *member = &w->nodes[to];
-        bool hears = member->engine != NULL && member->up && !member->cut &&
-                     member->island == island && (to != from || w->config.echoes) &&
-                     !is_parted(w, from, to, type);
-        if (!hears) {
+        bool receives = member->engine != NULL && member->up && !member->cut &&
+                        member->partition == partition && (to != from || w->config.echoes) &&
+                        !is_view_channel_split(w, from, to, type);
+        if (!receives) {
             continue;
         }
-        deliver(w, chance, from, to, packet);
-        if (w->config.duplicates > 0 && prng_bernoulli(chance, w->config.duplicates)) {
-            deliver(w, chance, from, to, packet);
+        deliver(w, prng, from, to, packet);
+        if (w->config.duplicates > 0 && prng_bernoulli(prng, w->config.duplicates)) {
+            deliver(w, prng, from, to, packet);
         }
     }
 }
 
-int64_t network_queue_at_broker(struct world *w, bool is_for_all)
+int64_t network_queue_at_broker(struct world *w, bool is_forwarded)
 {
     int64_t from_ns = w->broker_free_ns > w->now_ns ? w->broker_free_ns : w->now_ns;
-    w->broker_free_ns = from_ns + (is_for_all ? w->config.broker_ns : 0);
+    w->broker_free_ns = from_ns + (is_forwarded ? w->config.broker_ns : 0);
     return w->broker_free_ns - w->now_ns;
 }
 
 void network_send_to_broker(struct world *w, int from, struct sim_packet *packet)
 {
     sim_packet_set_sent_ns(packet, local_ns(&w->nodes[from], w->now_ns));
-    bool is_for_all = sim_packet_input(packet).type == INPUT_MESSAGE;
-    event_heap_push(&w->queue,
-                    (struct heap_entry){.at_ns = w->now_ns + network_queue_at_broker(w, is_for_all),
-                                        .packet = sim_packet_ref(packet),
-                                        .node = (uint32_t)from,
-                                        .life = LIFE_OF_BROKER});
+    bool is_forwarded = sim_packet_input(packet).type == INPUT_MESSAGE;
+    event_heap_push(&w->queue, (struct heap_entry){
+                                   .at_ns = w->now_ns + network_queue_at_broker(w, is_forwarded),
+                                   .packet = sim_packet_ref(packet),
+                                   .node = (uint32_t)from,
+                                   .incarnation = INCARNATION_BROKER});
 }
 
-void network_broadcast(struct world *w, int from, int island, const struct message *message)
+void network_broadcast(struct world *w, int from, int partition, const struct message *message)
 {
     struct sim_packet *packet = sim_packet_new(message);
     if (w->config.broker_ns > 0 && from >= 0) {
         network_send_to_broker(w, from, packet);
     } else {
-        network_forward(w, from, island, packet);
+        network_forward(w, from, partition, packet);
     }
     sim_packet_unref(packet);
 }
 
 // --- Presence notifications (H1) -----------------------------------------------------------------
 
-static bool has_hints(const struct world *w)
+static bool has_presence(const struct world *w)
 {
     return w->config.hints.given;
 }
 
-static bool *told(struct world *w, int about, int to)
+static bool *notified(struct world *w, int about, int to)
 {
     struct member *member = &w->nodes[about];
-    if (to >= member->told_room) {
-        bool *more = xcalloc((size_t)w->room, sizeof *more);
-        if (member->told_room > 0) {
-            memcpy(more, member->told, (size_t)member->told_room * sizeof *more);
+    if (to >= member->notified_capacity) {
+        bool *more = xcalloc((size_t)w->capacity, sizeof *more);
+        if (member->notified_capacity > 0) {
+            memcpy(more, member->notified, (size_t)member->notified_capacity * sizeof *more);
         }
-        xfree(member->told);
-        member->told = more;
-        member->told_room = w->room;
+        xfree(member->notified);
+        member->notified = more;
+        member->notified_capacity = w->capacity;
     }
-    return &member->told[to];
+    return &member->notified[to];
 }
 
-static int64_t draw_hint(struct world *w, int about, int to)
+static int64_t draw_presence_latency(struct world *w, int about, int to)
 {
     const struct presence_model *hints = &w->config.hints;
     if (w->config.choose_presence_latency != NULL) {
         return w->config.choose_presence_latency(w->config.choose_context, about, to);
     }
-    if (prng_bernoulli(&w->chance, hints->loss)) {
+    if (prng_bernoulli(&w->prng, hints->loss)) {
         return -1;
     }
-    return prng_between(&w->chance, hints->latency.min_ns, hints->latency.max_ns);
+    return prng_between(&w->prng, hints->latency.min_ns, hints->latency.max_ns);
 }
 
-void network_notify_presence(struct world *w, int about, int to, bool is_here, int64_t queued_ns)
+void network_notify_presence(struct world *w, int about, int to, bool is_present, int64_t queued_ns)
 {
     struct member *member = &w->nodes[to];
-    *told(w, about, to) = is_here;
-    int64_t under_way_ns = draw_hint(w, about, to);
-    if (under_way_ns < 0) {
+    *notified(w, about, to) = is_present;
+    int64_t latency_ns = draw_presence_latency(w, about, to);
+    if (latency_ns < 0) {
         return;
     }
     const struct peer peer = {name_of(w->nodes[about].name), w->nodes[about].nonce};
     event_heap_push(&w->queue,
-                    (struct heap_entry){.at_ns = w->now_ns + queued_ns + under_way_ns,
-                                        .packet = sim_packet_new_presence(&peer, is_here),
+                    (struct heap_entry){.at_ns = w->now_ns + queued_ns + latency_ns,
+                                        .packet = sim_packet_new_presence(&peer, is_present),
                                         .node = (uint32_t)to,
-                                        .life = member->life});
+                                        .incarnation = member->incarnation});
 }
 
 static bool is_connected(const struct member *member)
@@ -151,34 +150,34 @@ void network_update_presence(struct world *w, int index)
 {
     const struct member *member = &w->nodes[index];
     int64_t queued_ns =
-        has_hints(w) && w->config.broker_ns > 0 ? network_queue_at_broker(w, true) : 0;
-    for (int other = 0; has_hints(w) && other < w->count; other++) {
+        has_presence(w) && w->config.broker_ns > 0 ? network_queue_at_broker(w, true) : 0;
+    for (int other = 0; has_presence(w) && other < w->count; other++) {
         const struct member *peer = &w->nodes[other];
-        bool here = is_connected(member) && peer->island == member->island;
+        bool present = is_connected(member) && peer->partition == member->partition;
         if (other == index) {
             continue;
         }
-        if (is_connected(peer) && *told(w, index, other) != here) {
-            network_notify_presence(w, index, other, here, queued_ns);
+        if (is_connected(peer) && *notified(w, index, other) != present) {
+            network_notify_presence(w, index, other, present, queued_ns);
         }
         if (is_connected(member)) {
-            bool peer_is_here = here && is_connected(peer);
-            if (peer_is_here || *told(w, other, index)) {
-                network_notify_presence(w, other, index, peer_is_here, queued_ns);
+            bool peer_is_present = present && is_connected(peer);
+            if (peer_is_present || *notified(w, other, index)) {
+                network_notify_presence(w, other, index, peer_is_present, queued_ns);
             }
         } else {
-            *told(w, other, index) = false;
+            *notified(w, other, index) = false;
         }
     }
 }
 
 void network_schedule_check(struct world *w, int index)
 {
-    if (has_hints(w)) {
+    if (has_presence(w)) {
         event_heap_push(&w->queue,
                         (struct heap_entry){.at_ns = w->now_ns + w->config.hints.silence_ns,
                                             .node = (uint32_t)index,
-                                            .life = LIFE_OF_CHECKS});
+                                            .incarnation = INCARNATION_CHECK});
     }
 }
 

@@ -7,16 +7,17 @@
 #include "world_state.h"
 
 // Queues a delivery to every reachable node of the partition. `from` is -1 for an injected packet.
-void network_forward(struct world *w, int from, int island, struct sim_packet *packet);
+void network_forward(struct world *w, int from, int partition, struct sim_packet *packet);
 // Returns a packet's delay in the broker: queueing plus service time. A packet that is only
 // acknowledged, not forwarded, takes no service time.
-int64_t network_queue_at_broker(struct world *w, bool is_for_all);
+int64_t network_queue_at_broker(struct world *w, bool is_forwarded);
 // The broker forwards packets in FIFO order and acknowledges each packet when forwarding it.
 void network_send_to_broker(struct world *w, int from, struct sim_packet *packet);
 // Sends a message, through the broker if the world has one.
-void network_broadcast(struct world *w, int from, int island, const struct message *message);
+void network_broadcast(struct world *w, int from, int partition, const struct message *message);
 // H1: queues one presence notification, which may be lost.
-void network_notify_presence(struct world *w, int about, int to, bool is_here, int64_t queued_ns);
+void network_notify_presence(struct world *w, int about, int to, bool is_present,
+                             int64_t queued_ns);
 // Notifies the peers of a change in one node's presence, and notifies that node of its peers. A new
 // link starts without any presence information.
 void network_update_presence(struct world *w, int index);

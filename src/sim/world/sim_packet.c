@@ -18,14 +18,14 @@ struct sim_packet {
     char names[];                      // storage for all node names in the message
 };
 
-static struct name keep(char **at, struct name name)
+static struct name copy_name(char **at, struct name name)
 {
-    struct name kept = {*at, name.len};
+    struct name copy = {*at, name.len};
     if (name.len > 0) {
         memcpy(*at, name.text, name.len);
     }
     *at += name.len;
-    return kept;
+    return copy;
 }
 
 static size_t names_len(const struct message *m)
@@ -40,26 +40,26 @@ static size_t names_len(const struct message *m)
     return len;
 }
 
-static uint32_t *keep_numbers(const uint32_t *numbers, size_t count)
+static uint32_t *copy_numbers(const uint32_t *numbers, size_t count)
 {
-    uint32_t *kept = numbers != NULL ? xcalloc(count, sizeof *kept) : NULL;
-    if (kept != NULL) {
-        memcpy(kept, numbers, count * sizeof *kept);
+    uint32_t *copy = numbers != NULL ? xcalloc(count, sizeof *copy) : NULL;
+    if (copy != NULL) {
+        memcpy(copy, numbers, count * sizeof *copy);
     }
-    return kept;
+    return copy;
 }
 
-static void keep_members(struct sim_packet *packet, char **at)
+static void copy_members(struct sim_packet *packet, char **at)
 {
     struct members *members = &packet->message.members;
     packet->members = members->count > 0 ? xcalloc(members->count, sizeof *packet->members) : NULL;
     for (size_t i = 0; i < members->count; i++) {
-        packet->members[i] = keep(at, members->names[i]);
+        packet->members[i] = copy_name(at, members->names[i]);
     }
     members->names = packet->members;
-    members->wishes = packet->wishes = keep_numbers(members->wishes, members->count);
-    members->waits = packet->waits = keep_numbers(members->waits, members->count + 1);
-    members->away_s = packet->away_s = keep_numbers(members->away_s, members->count);
+    members->wishes = packet->wishes = copy_numbers(members->wishes, members->count);
+    members->waits = packet->waits = copy_numbers(members->waits, members->count + 1);
+    members->away_s = packet->away_s = copy_numbers(members->away_s, members->count);
 }
 
 struct sim_packet *sim_packet_new(const struct message *m)
@@ -69,14 +69,14 @@ struct sim_packet *sim_packet_new(const struct message *m)
     packet->references = 1;
     packet->type = INPUT_MESSAGE;
     packet->message = *m;
-    packet->message.node = keep(&at, m->node);
-    packet->message.heir = keep(&at, m->heir);
-    packet->message.follows = keep(&at, m->follows);
-    packet->message.lease.deputy = keep(&at, m->lease.deputy);
+    packet->message.node = copy_name(&at, m->node);
+    packet->message.heir = copy_name(&at, m->heir);
+    packet->message.follows = copy_name(&at, m->follows);
+    packet->message.lease.deputy = copy_name(&at, m->lease.deputy);
     for (size_t i = 0; i < m->history.count; i++) {
-        packet->message.history.names[i] = keep(&at, m->history.names[i]);
+        packet->message.history.names[i] = copy_name(&at, m->history.names[i]);
     }
-    keep_members(packet, &at);
+    copy_members(packet, &at);
     if (m->value.len > 0) {
         memcpy(packet->value, m->value.cbor, m->value.len);
     }

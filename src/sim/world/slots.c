@@ -8,7 +8,7 @@ void slots_end(struct slots *slots)
 
 // Returns the minimum time between the starts of two slots. A lone node sends its beacon a gap and
 // two slacks before its cycle ends, which exceeds two gaps in a long cycle (D1).
-static int64_t least_ns(const struct params *params)
+static int64_t min_ns(const struct params *params)
 {
     int64_t gap_ns = params->gap_ns, lone_ns = gap_ns + 3 * params_slack_ns(params);
     return params->cycle_ns - (lone_ns > 2 * gap_ns ? lone_ns : 2 * gap_ns);
@@ -16,8 +16,7 @@ static int64_t least_ns(const struct params *params)
 
 bool slots_beacon(struct slots *slots, const struct params *params, int64_t now_ns)
 {
-    bool begins =
-        slots->count == 0 || slots->is_over || now_ns - slots->begun_ns >= least_ns(params);
+    bool begins = slots->count == 0 || slots->is_over || now_ns - slots->begun_ns >= min_ns(params);
     slots->beacons++;
     if (begins) {
         slots->count++;

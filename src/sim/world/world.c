@@ -8,11 +8,11 @@
 #include <stdio.h>
 #include <string.h>
 
-static void tell(struct world *w, enum world_event_type type, int node, const struct effect *effect)
+static void emit(struct world *w, enum world_event_type type, int node, const struct effect *effect)
 {
     if (w->config.watch != NULL) {
-        const struct world_event news = {type, w->now_ns, node, effect, -1};
-        w->config.watch(w->config.watch_context, &news);
+        const struct world_event world_event = {type, w->now_ns, node, effect, -1};
+        w->config.watch(w->config.watch_context, &world_event);
     }
 }
 
@@ -41,7 +41,7 @@ int64_t world_time_of(const struct world *w, int node, int64_t ns)
 
 // --- Steps -------------------------------------------------------------------------------------
 
-static void arm(struct world *w, int index)
+static void arm_timer(struct world *w, int index)
 {
     struct member *member = &w->nodes[index];
     int64_t deadline_ns = engine_deadline_ns(member->engine);
@@ -51,33 +51,34 @@ static void arm(struct world *w, int index)
     int64_t at_ns = world_ns(member, deadline_ns);
     at_ns = at_ns > w->now_ns ? at_ns : w->now_ns;
     if (w->config.late_ns > 0) {
-        at_ns += prng_between(&w->chance, 0, w->config.late_ns);
+        at_ns += prng_between(&w->prng, 0, w->config.late_ns);
     }
     if (at_ns >= member->timer_ns) {
         return; // rearmed when the earlier timer fires
     }
     member->timer_ns = at_ns;
-    event_heap_push(&w->queue, (struct heap_entry){
-                                   .at_ns = at_ns, .node = (uint32_t)index, .life = member->life});
+    event_heap_push(&w->queue, (struct heap_entry){.at_ns = at_ns,
+                                                   .node = (uint32_t)index,
+                                                   .incarnation = member->incarnation});
 }
 
 static void step(struct world *w, int index, struct input input);
 
-static void tell_proof(struct world *w, int index, int64_t sent_ns)
+static void deliver_ack(struct world *w, int index, int64_t sent_ns)
 {
     const struct member *member = &w->nodes[index];
-    if (w->config.lease_ns > 0 && !member->cut && !member->deaf && member->up) {
+    if (w->config.lease_ns > 0 && !member->cut && !member->send_only && member->up) {
         step(w, index, (struct input){.type = INPUT_ACK, .sent_ns = sent_ns});
     }
 }
 
 // Without a slow broker, packets are acknowledged at once, because a round trip is short compared
 // with the lease.
-static void prove(struct world *w, int index, bool is_asked)
+static void acknowledge(struct world *w, int index, bool is_requested)
 {
     if (w->config.broker_ns == 0) {
-        tell_proof(w, index, local_ns(&w->nodes[index], w->now_ns));
-    } else if (is_asked) {
+        deliver_ack(w, index, local_ns(&w->nodes[index], w->now_ns));
+    } else if (is_requested) {
         struct sim_packet *packet = sim_packet_new_control(INPUT_ACK);
         network_send_to_broker(w, index, packet);
         sim_packet_unref(packet);
@@ -85,22 +86,23 @@ static void prove(struct world *w, int index, bool is_asked)
 }
 
 // S4: starts draining the application of a node that has lost its index.
-static void stop_work(struct world *w, int index)
+static void start_drain(struct world *w, int index)
 {
     struct member *member = &w->nodes[index];
     const struct drain_model *work = &w->config.work;
-    member->works++;
-    if (!work->given || prng_bernoulli(&w->view_chance, work->silent)) {
+    member->drain_id++;
+    if (!work->given || prng_bernoulli(&w->view_prng, work->silent)) {
         return;
     }
-    int64_t span_ns = prng_between(&w->view_chance, work->span.min_ns, work->span.max_ns);
-    event_heap_push(&w->queue, (struct heap_entry){.at_ns = w->now_ns + span_ns,
-                                                   .packet = sim_packet_new_drained(member->works),
-                                                   .node = (uint32_t)index,
-                                                   .life = member->life});
+    int64_t span_ns = prng_between(&w->view_prng, work->span.min_ns, work->span.max_ns);
+    event_heap_push(&w->queue,
+                    (struct heap_entry){.at_ns = w->now_ns + span_ns,
+                                        .packet = sim_packet_new_drained(member->drain_id),
+                                        .node = (uint32_t)index,
+                                        .incarnation = member->incarnation});
 }
 
-static void see_event(struct world *w, int index, const struct event *event)
+static void track_index(struct world *w, int index, const struct event *event)
 {
     struct member *member = &w->nodes[index];
     bool had_index = member->has_index;
@@ -108,27 +110,27 @@ static void see_event(struct world *w, int index, const struct event *event)
         member->has_index = event->type == EVENT_SETTLED;
     }
     if (had_index && !member->has_index) {
-        stop_work(w, index);
+        start_drain(w, index);
     }
 }
 
-static void carry(struct world *w, int index, const struct effect *effect, bool *proves,
-                  bool *is_asked)
+static void apply_effect(struct world *w, int index, const struct effect *effect, bool *needs_ack,
+                         bool *is_requested)
 {
     const struct member *member = &w->nodes[index];
-    tell(w, WORLD_EFFECT, index, effect);
+    emit(w, WORLD_EFFECT, index, effect);
     switch (effect->type) {
     case EFFECT_SEND:
         if (member->up && !member->cut) {
-            network_broadcast(w, index, member->island, &effect->send);
+            network_broadcast(w, index, member->partition, &effect->send);
         }
-        *proves = true;
+        *needs_ack = true;
         break;
     case EFFECT_REQUEST_ACK:
-        *proves = *is_asked = true;
+        *needs_ack = *is_requested = true;
         break;
     case EFFECT_EVENT:
-        see_event(w, index, &effect->event);
+        track_index(w, index, &effect->event);
         break;
     case EFFECT_NOTE:
     case EFFECT_DROP:
@@ -140,23 +142,23 @@ static void step(struct world *w, int index, struct input input)
 {
     struct member *member = &w->nodes[index];
     struct effects *effects = &w->effects;
-    bool proves = false, is_asked = false;
+    bool needs_ack = false, is_requested = false;
     assert(!member->frozen);
     input.now_ns = local_ns(member, w->now_ns);
     engine_step(member->engine, &input, effects);
     for (uint32_t i = 0; i < effects->count; i++) {
-        carry(w, index, &effects->items[i], &proves, &is_asked);
+        apply_effect(w, index, &effects->items[i], &needs_ack, &is_requested);
     }
-    if (proves) {
-        prove(w, index, is_asked);
+    if (needs_ack) {
+        acknowledge(w, index, is_requested);
     }
-    arm(w, index);
+    arm_timer(w, index);
 }
 
 // --- Links ---------------------------------------------------------------------------------------
 
 // A slow broker delivers the presence of the peers before the link comes up.
-static void find_link_up(struct world *w, int index)
+static void raise_link(struct world *w, int index)
 {
     if (w->config.broker_ns == 0) {
         step(w, index, (struct input){.type = INPUT_LINK_UP});
@@ -164,15 +166,15 @@ static void find_link_up(struct world *w, int index)
         return;
     }
     network_update_presence(w, index);
-    int64_t under_way_ns = network_queue_at_broker(w, false) + w->config.hints.latency.max_ns;
-    event_heap_push(&w->queue, (struct heap_entry){.at_ns = w->now_ns + under_way_ns,
+    int64_t latency_ns = network_queue_at_broker(w, false) + w->config.hints.latency.max_ns;
+    event_heap_push(&w->queue, (struct heap_entry){.at_ns = w->now_ns + latency_ns,
                                                    .packet = sim_packet_new_control(INPUT_LINK_UP),
                                                    .node = (uint32_t)index,
-                                                   .life = w->nodes[index].life});
+                                                   .incarnation = w->nodes[index].incarnation});
 }
 
 // If the network timed the node out meanwhile, the node now loses its link and reconnects.
-static void find_dropped(struct world *w, int index)
+static void reconnect_if_dropped(struct world *w, int index)
 {
     struct member *member = &w->nodes[index];
     if (member->dropped && member->engine != NULL && !member->cut && !member->frozen) {
@@ -195,17 +197,17 @@ static void read_packet(struct world *w, int index, const struct sim_packet *pac
 {
     const struct input input = sim_packet_input(packet);
     if (input.type == INPUT_PEER_GONE && w->config.watch != NULL) {
-        const struct world_event news = {WORLD_NOTIFIED_GONE, w->now_ns, index, NULL,
-                                         find_node(w, input.peer.name)};
-        w->config.watch(w->config.watch_context, &news);
+        const struct world_event world_event = {WORLD_NOTIFIED_GONE, w->now_ns, index, NULL,
+                                                find_node(w, input.peer.name)};
+        w->config.watch(w->config.watch_context, &world_event);
     }
     step(w, index, input);
 }
 
-void world_notify_presence(struct world *w, int about, int to, bool here)
+void world_notify_presence(struct world *w, int about, int to, bool present)
 {
-    tell(w, WORLD_PRESENCE_INJECTED, about, NULL);
-    network_notify_presence(w, about, to, here, 0);
+    emit(w, WORLD_PRESENCE_INJECTED, about, NULL);
+    network_notify_presence(w, about, to, present, 0);
 }
 
 // --- Nodes -------------------------------------------------------------------------------------
@@ -214,8 +216,8 @@ struct world *world_new(const struct world_config *config)
 {
     struct world *w = xcalloc(1, sizeof *w);
     w->config = *config;
-    w->chance.state = config->seed;
-    w->view_chance.state = ~config->seed;
+    w->prng.state = config->seed;
+    w->view_prng.state = ~config->seed;
     w->now_ns = config->begin_ns > 0 ? config->begin_ns : NS_PER_S;
     if (w->config.capacity == 0) {
         w->config.capacity = ENGINE_NODES_MIN;
@@ -223,7 +225,7 @@ struct world *world_new(const struct world_config *config)
     return w;
 }
 
-static void forget_waiting(struct member *member)
+static void clear_waiting(struct member *member)
 {
     for (size_t i = 0; i < member->waiting_count; i++) {
         sim_packet_unref(member->waiting[i]);
@@ -237,9 +239,9 @@ void world_free(struct world *w)
         sim_packet_unref(event_heap_pop(&w->queue).packet);
     }
     for (int i = 0; i < w->count; i++) {
-        forget_waiting(&w->nodes[i]);
+        clear_waiting(&w->nodes[i]);
         xfree(w->nodes[i].waiting);
-        xfree(w->nodes[i].told);
+        xfree(w->nodes[i].notified);
         xfree(w->nodes[i].memory);
     }
     event_heap_free(&w->queue);
@@ -249,15 +251,15 @@ void world_free(struct world *w)
 
 int world_add(struct world *w, const char *name, int value)
 {
-    if (w->count == w->room) {
-        w->room = w->room * 2 + 8;
-        w->nodes = xreallocarray(w->nodes, (size_t)w->room, sizeof *w->nodes);
+    if (w->count == w->capacity) {
+        w->capacity = w->capacity * 2 + 8;
+        w->nodes = xreallocarray(w->nodes, (size_t)w->capacity, sizeof *w->nodes);
     }
     struct member *member = &w->nodes[w->count];
     *member = (struct member){.enabled = true, .timer_ns = NEVER, .params = w->config.params};
     snprintf(member->name, sizeof member->name, "%s", name);
     if (w->config.skew_ppm > 0) {
-        member->skew_ppm = (int)prng_between(&w->chance, -w->config.skew_ppm, w->config.skew_ppm);
+        member->skew_ppm = (int)prng_between(&w->prng, -w->config.skew_ppm, w->config.skew_ppm);
     }
     world_set_value(w, w->count, value);
     return w->count++;
@@ -274,14 +276,14 @@ void world_set_value(struct world *w, int index, int value)
     member->value[0] = value < 0 ? 0xf6 : value < 24 ? (uint8_t)value : 0x18;
     member->value[1] = (uint8_t)value;
     if (member->engine != NULL) {
-        tell(w, WORLD_VALUE, index, NULL);
+        emit(w, WORLD_VALUE, index, NULL);
         step(w, index, (struct input){.type = INPUT_VALUE, .value = value_of(member)});
     }
 }
 
-void world_set_preference(struct world *w, int index, struct preference wish)
+void world_set_preference(struct world *w, int index, struct preference preference)
 {
-    w->nodes[index].wish = wish;
+    w->nodes[index].preference = preference;
 }
 
 void world_set_initial_params(struct world *w, int index, const struct params *params)
@@ -292,21 +294,21 @@ void world_set_initial_params(struct world *w, int index, const struct params *p
 static uint32_t draw(void *world)
 {
     struct world *w = world;
-    return (uint32_t)(prng_bits(&w->chance) >> 32);
+    return (uint32_t)(prng_bits(&w->prng) >> 32);
 }
 
-static void begin_life(struct member *member)
+static void begin_incarnation(struct member *member)
 {
-    member->life++;
+    member->incarnation++;
     member->timer_ns = NEVER;
     member->frozen = member->has_index = false;
-    forget_waiting(member);
+    clear_waiting(member);
 }
 
 void world_start(struct world *w, int index)
 {
     struct member *member = &w->nodes[index];
-    member->nonce = prng_below(&w->chance, NONCE_MAX) + 1;
+    member->nonce = prng_below(&w->prng, NONCE_MAX) + 1;
     const struct engine_config config = {
         .name = name_of(member->name),
         .nonce = member->nonce,
@@ -319,7 +321,7 @@ void world_start(struct world *w, int index)
         .steady_lease_ns = w->config.steady_lease_ns > 0 ? w->config.steady_lease_ns : 1,
         .has_roster = w->config.has_roster,
         .settle_ns = w->config.settle_ns,
-        .wish = member->wish,
+        .wish = member->preference,
         .drain_ns = w->config.drain_ns,
         .capacity = w->config.capacity,
         .draw = draw,
@@ -328,20 +330,20 @@ void world_start(struct world *w, int index)
     if (member->memory == NULL) {
         member->memory = xcalloc(1, engine_bytes(w->config.capacity));
     }
-    begin_life(member);
+    begin_incarnation(member);
     member->engine = engine_init(member->memory, &config);
     member->up = true;
     member->dropped = false;
-    tell(w, WORLD_STARTED, index, NULL);
-    find_link_up(w, index);
+    emit(w, WORLD_STARTED, index, NULL);
+    raise_link(w, index);
 }
 
 void world_kill(struct world *w, int index)
 {
     struct member *member = &w->nodes[index];
-    begin_life(member);
+    begin_incarnation(member);
     member->engine = NULL;
-    tell(w, WORLD_KILLED, index, NULL);
+    emit(w, WORLD_KILLED, index, NULL);
     network_update_presence(w, index);
 }
 
@@ -354,14 +356,14 @@ void world_stop(struct world *w, int index)
 void world_freeze(struct world *w, int index)
 {
     w->nodes[index].frozen = true;
-    tell(w, WORLD_FROZEN, index, NULL);
+    emit(w, WORLD_FROZEN, index, NULL);
     network_schedule_check(w, index);
 }
 
 // Returns whether the node was frozen past its deadline by more than the slack. On a thaw, queued
 // messages normally precede the timer (A2). After such an oversleep the order is random, so that a
 // timer that fires first exercises J4.
-static bool has_slept(const struct world *w, const struct member *member)
+static bool has_overslept(const struct world *w, const struct member *member)
 {
     int64_t due_ns = engine_deadline_ns(member->engine);
     return due_ns < local_ns(member, w->now_ns) - params_slack_ns(engine_params(member->engine));
@@ -370,11 +372,11 @@ static bool has_slept(const struct world *w, const struct member *member)
 void world_thaw(struct world *w, int index)
 {
     struct member *member = &w->nodes[index];
-    size_t count = member->waiting_count, timer_at = (size_t)prng_below(&w->chance, 2) * count;
-    timer_at = has_slept(w, member) ? timer_at : count;
+    size_t count = member->waiting_count, timer_at = (size_t)prng_below(&w->prng, 2) * count;
+    timer_at = has_overslept(w, member) ? timer_at : count;
     member->frozen = false;
     member->waiting_count = 0;
-    tell(w, WORLD_THAWED, index, NULL);
+    emit(w, WORLD_THAWED, index, NULL);
     for (size_t i = 0; i <= count; i++) {
         if (i == timer_at) {
             step(w, index, (struct input){.type = INPUT_TIMER});
@@ -384,51 +386,51 @@ void world_thaw(struct world *w, int index)
             sim_packet_unref(member->waiting[i]);
         }
     }
-    find_dropped(w, index);
+    reconnect_if_dropped(w, index);
 }
 
 void world_cut(struct world *w, int index, bool cut)
 {
     w->nodes[index].cut = cut;
-    tell(w, cut ? WORLD_CUT : WORLD_RECONNECTED, index, NULL);
+    emit(w, cut ? WORLD_CUT : WORLD_RECONNECTED, index, NULL);
     if (cut) {
         network_schedule_check(w, index);
     } else {
-        find_dropped(w, index);
+        reconnect_if_dropped(w, index);
     }
 }
 
-void world_set_send_only(struct world *w, int index, bool deaf)
+void world_set_send_only(struct world *w, int index, bool send_only)
 {
-    w->nodes[index].deaf = deaf;
-    tell(w, deaf ? WORLD_SEND_ONLY : WORLD_RECEIVES_AGAIN, index, NULL);
+    w->nodes[index].send_only = send_only;
+    emit(w, send_only ? WORLD_SEND_ONLY : WORLD_RECEIVES_AGAIN, index, NULL);
 }
 
 void world_split_view_channel(struct world *w, int index, int part)
 {
     w->nodes[index].part = part;
-    tell(w, WORLD_VIEW_CHANNEL_SPLIT, index, NULL);
+    emit(w, WORLD_VIEW_CHANNEL_SPLIT, index, NULL);
 }
 
 void world_link(struct world *w, int index, bool up)
 {
     struct member *member = &w->nodes[index];
-    begin_life(member); // packets in flight to the node are lost
+    begin_incarnation(member); // packets in flight to the node are lost
     member->up = up;
     member->dropped = false;
-    tell(w, up ? WORLD_LINK_UP : WORLD_LINK_DOWN, index, NULL);
+    emit(w, up ? WORLD_LINK_UP : WORLD_LINK_DOWN, index, NULL);
     if (up) {
-        find_link_up(w, index);
+        raise_link(w, index);
     } else {
         step(w, index, (struct input){.type = INPUT_LINK_DOWN});
         network_update_presence(w, index);
     }
 }
 
-void world_set_partition(struct world *w, int index, int island)
+void world_set_partition(struct world *w, int index, int partition)
 {
-    w->nodes[index].island = island;
-    tell(w, WORLD_MOVED, index, NULL);
+    w->nodes[index].partition = partition;
+    emit(w, WORLD_MOVED, index, NULL);
     network_schedule_check(w, index);
 }
 
@@ -436,28 +438,28 @@ void world_enable(struct world *w, int index, bool enabled)
 {
     w->nodes[index].enabled = enabled;
     if (w->nodes[index].engine != NULL) {
-        tell(w, enabled ? WORLD_ENABLED : WORLD_DISABLED, index, NULL);
+        emit(w, enabled ? WORLD_ENABLED : WORLD_DISABLED, index, NULL);
         step(w, index, (struct input){.type = enabled ? INPUT_ENABLE : INPUT_DISABLE});
     }
 }
 
 void world_away(struct world *w, int index, int64_t span_ns)
 {
-    tell(w, WORLD_AWAY, index, NULL);
+    emit(w, WORLD_AWAY, index, NULL);
     step(w, index, (struct input){.type = INPUT_AWAY, .span_ns = span_ns});
 }
 
 void world_drained(struct world *w, int index)
 {
-    tell(w, WORLD_DRAINED, index, NULL);
+    emit(w, WORLD_DRAINED, index, NULL);
     step(w, index, (struct input){.type = INPUT_DRAINED});
 }
 
-void world_hand_over_turn(struct world *w, int index, int heir)
+void world_hand_over_turn(struct world *w, int index, int successor)
 {
-    const struct name name = name_of(w->nodes[heir].name);
+    const struct name name = name_of(w->nodes[successor].name);
     if (engine_may_hand_over_turn(w->nodes[index].engine, name)) {
-        tell(w, WORLD_HANDS_OVER, index, NULL);
+        emit(w, WORLD_HANDS_OVER, index, NULL);
     }
     step(w, index, (struct input){.type = INPUT_HAND_OVER_TURN, .name = name});
 }
@@ -466,14 +468,14 @@ void world_hand_over_steady(struct world *w, int index, int successor)
 {
     const struct name name = name_of(w->nodes[successor].name);
     if (engine_may_hand_over_steady(w->nodes[index].engine, name)) {
-        tell(w, WORLD_HANDS_OVER, index, NULL);
+        emit(w, WORLD_HANDS_OVER, index, NULL);
         step(w, index, (struct input){.type = INPUT_HAND_OVER_STEADY, .name = name});
     }
 }
 
 void world_set_params(struct world *w, int index, const struct params *params)
 {
-    tell(w, WORLD_PARAMS, index, NULL);
+    emit(w, WORLD_PARAMS, index, NULL);
     step(w, index, (struct input){.type = INPUT_PARAMS, .params = params});
 }
 
@@ -484,34 +486,34 @@ void world_inject(struct world *w, const struct message *message)
 
 // --- Event loop ----------------------------------------------------------------------------------
 
-static void keep_waiting(struct member *member, struct sim_packet *packet)
+static void defer_packet(struct member *member, struct sim_packet *packet)
 {
-    if (member->waiting_count == member->waiting_room) {
-        member->waiting_room = member->waiting_room * 2 + 16;
+    if (member->waiting_count == member->waiting_capacity) {
+        member->waiting_capacity = member->waiting_capacity * 2 + 16;
         member->waiting =
-            xreallocarray(member->waiting, member->waiting_room, sizeof *member->waiting);
+            xreallocarray(member->waiting, member->waiting_capacity, sizeof *member->waiting);
     }
     member->waiting[member->waiting_count++] = sim_packet_ref(packet);
 }
 
 // The report is dropped if the application is frozen, has an index again, or has started a newer
 // drain.
-static void say_drained(struct world *w, int index, uint64_t works)
+static void report_drained(struct world *w, int index, uint64_t drain_id)
 {
     const struct member *member = &w->nodes[index];
-    if (!member->frozen && !member->has_index && works == member->works) {
+    if (!member->frozen && !member->has_index && drain_id == member->drain_id) {
         world_drained(w, index);
     }
 }
 
-static void hear(struct world *w, int index, struct sim_packet *packet)
+static void receive(struct world *w, int index, struct sim_packet *packet)
 {
     struct member *member = &w->nodes[index];
     if (sim_packet_drain_id(packet) > 0) {
-        say_drained(w, index, sim_packet_drain_id(packet));
-    } else if (member->frozen && !member->deaf) {
-        keep_waiting(member, packet);
-    } else if (!member->cut && !member->deaf) {
+        report_drained(w, index, sim_packet_drain_id(packet));
+    } else if (member->frozen && !member->send_only) {
+        defer_packet(member, packet);
+    } else if (!member->cut && !member->send_only) {
         read_packet(w, index, packet);
     }
 }
@@ -524,7 +526,7 @@ static void run_timer(struct world *w, int index)
         return; // world_thaw() runs the timer
     }
     if (engine_deadline_ns(member->engine) > local_ns(member, w->now_ns)) {
-        arm(w, index); // the deadline was postponed
+        arm_timer(w, index); // the deadline was postponed
         return;
     }
     step(w, index, (struct input){.type = INPUT_TIMER});
@@ -535,32 +537,32 @@ static void run_broker(struct world *w, int from, struct sim_packet *packet)
 {
     const struct member *member = &w->nodes[from];
     if (sim_packet_input(packet).type == INPUT_MESSAGE) {
-        network_forward(w, from, member->island, packet);
+        network_forward(w, from, member->partition, packet);
     }
     if (member->engine != NULL && !member->frozen) {
-        tell_proof(w, from, sim_packet_sent_ns(packet));
+        deliver_ack(w, from, sim_packet_sent_ns(packet));
     }
 }
 
-static void happen(struct world *w, struct heap_entry entry)
+static void dispatch(struct world *w, struct heap_entry entry)
 {
     const struct member *member = &w->nodes[entry.node];
-    if (entry.life == LIFE_OF_BROKER) {
+    if (entry.incarnation == INCARNATION_BROKER) {
         w->now_ns = entry.at_ns;
         run_broker(w, (int)entry.node, entry.packet);
         sim_packet_unref(entry.packet);
         return;
     }
-    if (entry.packet == NULL && entry.life == LIFE_OF_CHECKS) {
+    if (entry.packet == NULL && entry.incarnation == INCARNATION_CHECK) {
         w->now_ns = entry.at_ns;
         network_check_silence(w, (int)entry.node);
         return;
     }
-    bool counts = member->engine != NULL && entry.life == member->life;
+    bool is_current = member->engine != NULL && entry.incarnation == member->incarnation;
     w->now_ns = entry.at_ns;
-    if (counts && entry.packet != NULL) {
-        hear(w, (int)entry.node, entry.packet);
-    } else if (counts && entry.at_ns == member->timer_ns) {
+    if (is_current && entry.packet != NULL) {
+        receive(w, (int)entry.node, entry.packet);
+    } else if (is_current && entry.at_ns == member->timer_ns) {
         run_timer(w, (int)entry.node);
     }
     sim_packet_unref(entry.packet);
@@ -570,7 +572,7 @@ void world_run(struct world *w, int64_t until_ns)
 {
     assert(until_ns >= w->now_ns);
     while (w->queue.count > 0 && w->queue.entries[0].at_ns <= until_ns) {
-        happen(w, event_heap_pop(&w->queue));
+        dispatch(w, event_heap_pop(&w->queue));
     }
     w->now_ns = until_ns;
 }
@@ -594,7 +596,7 @@ const char *world_name(const struct world *w, int node)
 
 int world_partition(const struct world *w, int node)
 {
-    return w->nodes[node].island;
+    return w->nodes[node].partition;
 }
 
 bool world_is_running(const struct world *w, int node)
@@ -614,7 +616,7 @@ bool world_is_cut(const struct world *w, int node)
 
 bool world_is_send_only(const struct world *w, int node)
 {
-    return w->nodes[node].deaf;
+    return w->nodes[node].send_only;
 }
 
 bool world_is_up(const struct world *w, int node)
@@ -629,7 +631,7 @@ bool world_is_ready(const struct world *w, int node)
 
 struct preference world_preference(const struct world *w, int node)
 {
-    return preference_normalize(w->nodes[node].wish);
+    return preference_normalize(w->nodes[node].preference);
 }
 
 static int64_t until_of(const struct world *w, int node,
@@ -657,7 +659,7 @@ uint64_t world_deliveries(const struct world *w)
 
 struct prng *world_prng(struct world *w)
 {
-    return &w->chance;
+    return &w->prng;
 }
 
 bool takeover_parse(const char *name, enum takeover *takeover)

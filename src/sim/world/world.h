@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
 // The simulated world: engines with their own clocks, and the network between them, in virtual
-// time. The world only reports events ("news"); referee.h, measure.h and trace.h observe them.
+// time. The world only reports events; referee.h, measure.h and trace.h observe them.
 #ifndef SIM_WORLD_WORLD_H
 #define SIM_WORLD_WORLD_H
 
@@ -43,7 +43,7 @@ enum world_event_type {
                               // world_split_view_channel()
     WORLD_LINK_UP,
     WORLD_LINK_DOWN,
-    WORLD_MOVED, // to another partition ("island")
+    WORLD_MOVED, // to another partition
     WORLD_VALUE,
     WORLD_ENABLED,
     WORLD_DISABLED,
@@ -63,7 +63,7 @@ struct world_event {
     int about; // for WORLD_NOTIFIED_GONE
 };
 
-typedef void world_watch_fn(void *context, const struct world_event *news);
+typedef void world_watch_fn(void *context, const struct world_event *world_event);
 // Lets an adversary choose a message's latency. A negative result drops the message.
 typedef int64_t world_latency_fn(void *context, int from, int to);
 
@@ -111,23 +111,23 @@ void world_thaw(struct world *world, int node);
 void world_cut(struct world *world, int node, bool cut);
 // Makes a node send-only: it receives nothing, not even presence notifications, but its messages
 // are delivered.
-void world_set_send_only(struct world *world, int node, bool deaf);
+void world_set_send_only(struct world *world, int node, bool send_only);
 // Partitions only the side channel (GROUP/@): its packets pass only between nodes of the same part.
 // All nodes start in part 0.
 void world_split_view_channel(struct world *world, int node, int part);
 void world_link(struct world *world, int node, bool up);
 // Moves a node to a network partition. Nodes in different partitions cannot communicate. All nodes
 // start in partition 0.
-void world_set_partition(struct world *world, int node, int island);
+void world_set_partition(struct world *world, int node, int partition);
 void world_set_value(struct world *world, int node, int value);
 void world_set_preference(struct world *world, int node,
-                          struct preference wish); // S3: applies at next start
+                          struct preference preference); // S3: applies at next start
 // V1: sets the node's initial parameters, which apply at its next start.
 void world_set_initial_params(struct world *world, int node, const struct params *params);
 void world_enable(struct world *world, int node, bool enabled);
 void world_away(struct world *world, int node, int64_t span_ns); // S5
 void world_drained(struct world *world, int node);               // S4: the application has drained
-void world_hand_over_turn(struct world *world, int node, int heir);        // H2
+void world_hand_over_turn(struct world *world, int node, int successor);   // H2
 void world_hand_over_steady(struct world *world, int node, int successor); // L5
 // Sends a presence notification, true or false, to one node.
 void world_notify_presence(struct world *world, int about, int to, bool here);

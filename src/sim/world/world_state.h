@@ -8,38 +8,38 @@
 #include "world.h"
 
 // Incarnations count from 1, so these values are free to mark queue entries of the network itself.
-#define LIFE_OF_CHECKS 0u
-#define LIFE_OF_BROKER UINT32_MAX
+#define INCARNATION_CHECK 0u
+#define INCARNATION_BROKER UINT32_MAX
 
 struct member {
     char name[NAME_MAX_BYTES + 1];
     uint64_t nonce;
-    bool *told; // H1: by peer: the peer's last notification said that this node is present
-    int told_room;
+    bool *notified; // H1: by peer: the peer's last notification said that this node is present
+    int notified_capacity;
     bool dropped;          // H1: timed out by the network; the node will find its link down
     void *memory;          // of the engine
     struct engine *engine; // NULL while not running
     uint8_t value[2];
-    struct preference wish;
+    struct preference preference;
     struct params params; // used at the next start
     bool has_index;
-    uint64_t works; // S4: number of indexes that the node has lost
-    bool enabled, frozen, cut, deaf, up;
-    int island, part;
+    uint64_t drain_id; // S4: number of indexes that the node has lost
+    bool enabled, frozen, cut, send_only, up;
+    int partition, part;
     int skew_ppm;
-    uint32_t life;               // incarnation; packets for an earlier incarnation are dropped
+    uint32_t incarnation;        // incarnation; packets for an earlier incarnation are dropped
     int64_t timer_ns;            // earliest queued timer of this incarnation, or NEVER
     struct sim_packet **waiting; // packets that arrived while frozen
-    size_t waiting_count, waiting_room;
+    size_t waiting_count, waiting_capacity;
 };
 
 struct world {
     struct world_config config;
-    struct prng chance, view_chance; // separate, so that views do not alter the rest of a run
+    struct prng prng, view_prng; // separate, so that views do not alter the rest of a run
     struct event_heap queue;
     int64_t now_ns;
     struct member *nodes;
-    int count, room;
+    int count, capacity;
     uint64_t deliveries;
     int64_t broker_free_ns; // when the broker's queue will be empty
     struct effects effects; // of the last step; too large for a deep call stack
