@@ -165,7 +165,7 @@ static int play_scenario(const struct sim_options *options)
 // A record with an impossible state trips an assertion in the engine.
 static void on_abort(int signal)
 {
-    static const char words[] = "actor-sim: the record has a state that no node can have\n";
+    static const char words[] = "actor-sim: the record contains an invalid node state\n";
     (void)signal;
     _exit(write(STDERR_FILENO, words, sizeof words - 1) > 0 ? STATUS_USAGE : STATUS_BROKEN);
 }

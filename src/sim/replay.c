@@ -58,10 +58,10 @@ static void print_difference(const struct player *player, size_t len, FILE *out)
     const struct step *step = &player->step;
     fprintf(out, "DIFFERENCE at line %d. Recorded:\n", player->reader.number);
     print_effects("  -", step->did, step->effects_len, out);
-    fprintf(out, "  - %zu numbers drawn, the next timer at %" PRId64 " ns\nPlayed again:\n",
+    fprintf(out, "  - %zu random numbers drawn, next timer at %" PRId64 " ns\nReplayed:\n",
             step->random_count, step->next_ns);
     print_effects("  +", player->did, len, out);
-    fprintf(out, "  + %zu numbers drawn, the next timer at %" PRId64 " ns\n", player->drawn,
+    fprintf(out, "  + %zu random numbers drawn, next timer at %" PRId64 " ns\n", player->drawn,
             engine_deadline_ns(player->reader.engine));
 }
 

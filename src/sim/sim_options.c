@@ -26,7 +26,7 @@ static const char *read_count(const char *text, uint64_t max, uint64_t *count)
     errno = 0;
     unsigned long long value = strtoull(text, &end, 10);
     if (end == text || *end != '\0' || errno != 0 || *text == '-' || value > max) {
-        return "must be a whole number within bounds";
+        return "must be an integer in range";
     }
     *count = value;
     return NULL;
@@ -50,7 +50,7 @@ static const char *read_probability(const char *text, double *probability)
     char *end;
     double value = strtod(text, &end);
     if (end == text || *end != '\0' || !(value >= 0 && value < 1)) {
-        return "must be a share from 0 to 1";
+        return "must be a probability from 0 to below 1";
     }
     *probability = value;
     return NULL;
@@ -99,7 +99,7 @@ static const char *read_latency(const char *text, struct latency *latency)
         error = read_seconds(&text, '\0', &latency->max_ns);
     }
     if (error == NULL && latency->max_ns < latency->min_ns) {
-        error = "must be the shortest and the longest, in this order";
+        error = "must be MIN:MAX with MIN at most MAX";
     }
     return error;
 }
@@ -124,7 +124,7 @@ static const char *set_broker(struct sim_options *options, const char *text)
     uint64_t rate = 0;
     const char *error = read_count(text, 1000000, &rate);
     options->plan.broker_ns = rate > 0 ? NS_PER_S / (int64_t)rate : 0;
-    return error != NULL || rate == 0 ? "must be 1 to 1000000 messages a second" : NULL;
+    return error != NULL || rate == 0 ? "must be 1 to 1000000 messages per second" : NULL;
 }
 
 static const char *set_hints(struct sim_options *options, const char *text)
@@ -181,7 +181,7 @@ static const char *set_split(struct sim_options *options, const char *text)
     }
     if (read_count(at, SPLIT_MAX, &plan->split_at) != NULL || plan->split_at == 0 ||
         read_count(text + len + 1, SPLIT_MAX, &plan->split_for) != NULL || plan->split_for == 0) {
-        return "must be AT:FOR, both in cycles from 1 on";
+        return "must be AT:FOR, both in cycles and at least 1";
     }
     return NULL;
 }
@@ -262,42 +262,42 @@ struct spec {
 };
 
 static const struct spec specs[] = {
-    {"nodes", "N", set_nodes, "how many nodes, 1 to 10000 (5)", true},
-    {"cycles", "N", set_cycles, "how long, in cycles (500)", true},
-    {"cycle", "S", set_cycle, "a turn plus gap, 0.1 to 86400 s, at least 3 gap (10)", true},
-    {"gap", "S", set_gap, "longest time under way of a message, 0.01 to 3600 s (1.5)", true},
+    {"nodes", "N", set_nodes, "number of nodes, 1 to 10000 (5)", true},
+    {"cycles", "N", set_cycles, "duration in cycles (500)", true},
+    {"cycle", "S", set_cycle, "length of a turn plus the gap, 0.1 to 86400 s, at least 3 gap (10)",
+     true},
+    {"gap", "S", set_gap, "maximum message latency, 0.01 to 3600 s (1.5)", true},
     {"ring", "N", set_ring, "size of the ring, 1 to 64 (5)", true},
-    {"latency", "S[:S]", set_latency,
-     "how long messages are under way: always, or evenly from : to (0:gap/20)", true},
-    {"loss", "P", set_loss, "share of deliveries that never come (0)", true},
-    {"dup", "P", set_duplicates, "share that come twice (0)", true},
+    {"latency", "S[:S]", set_latency, "message latency: constant, or uniform in MIN:MAX (0:gap/20)",
+     true},
+    {"loss", "P", set_loss, "probability that a delivery is lost (0)", true},
+    {"dup", "P", set_duplicates, "probability that a delivery is duplicated (0)", true},
     {"broker", "N", set_broker,
-     "messages pass a broker that takes N a second; all nodes start at once (none)", true},
-    {"hints", "S[:S]", set_hints,
-     "the channel tells who has come or gone, after so long (it does not)", true},
-    {"hint-loss", "P", set_hint_loss, "share of these hints that never come (0)", true},
+     "broker throughput in messages per second; all nodes start at once (none)", true},
+    {"hints", "S[:S]", set_hints, "enable presence notifications with this latency (off)", true},
+    {"hint-loss", "P", set_hint_loss, "probability that a presence notification is lost (0)", true},
     {"takeover", "MODE", set_takeover,
-     "a holder that has gone is followed at-once, after-lease or by slot (at-once)", true},
+     "when a departed leader is replaced: at-once, after-lease or slot (at-once)", true},
     {"settle", "S", set_settle,
-     "members get an index when nothing has changed for S, or as long as it needs (none)", true},
-    {"drain", "S", set_drain, "how long whoever loses an index may take to stop (0)", true},
-    {"kill", "EVERY", set_kill,
-     "the holder is killed every so many cycles, and is back three later", true},
-    {"kill-steady", "EVERY", set_kill_steady, "the same of the steady leader; needs --settle",
+     "assign indexes once the membership is stable for at least S (none)", true},
+    {"drain", "S", set_drain, "time that a node may take to stop after losing its index (0)", true},
+    {"kill", "EVERY", set_kill, "kill the leader every EVERY cycles and restart it 3 cycles later",
      true},
-    {"split", "AT:FOR", set_split, "every second node is cut off, from cycle AT for FOR cycles",
+    {"kill-steady", "EVERY", set_kill_steady,
+     "like --kill, for the steady leader; requires --settle", true},
+    {"split", "AT:FOR", set_split, "partition off every second node from cycle AT for FOR cycles",
      true},
-    {"seed", "N", set_seed, "of all chance; the same seed, the same run (by chance)", false},
-    {"runs", "N", set_runs, "so many runs, with this seed and those that follow it (1)", true},
-    {"scenario", "FILE", set_scenario, "do what a file says instead; see actor-sim(1)", false},
+    {"seed", "N", set_seed, "random seed; the same seed repeats a run (random)", false},
+    {"runs", "N", set_runs, "number of runs, with consecutive seeds (1)", true},
+    {"scenario", "FILE", set_scenario, "run a scenario file; see actor-sim(1)", false},
     {"replay", "FILE", set_replay,
-     "play what `actorctl record` has written again, and compare the decisions", false},
-    {"json", NULL, set_json, "the figures as one JSON object", false},
-    {"trace", NULL, set_trace, "print everything that happens", false},
-    {"plot", NULL, set_plot, "show who was tagged when", false},
-    {"html", "FILE", set_html, "write a page that shows the (last) run on a timeline", false},
+     "replay a record from `actorctl record` and compare the decisions", false},
+    {"json", NULL, set_json, "print the statistics as one JSON object", false},
+    {"trace", NULL, set_trace, "print every event", false},
+    {"plot", NULL, set_plot, "plot which node was tagged (the leader) over time", false},
+    {"html", "FILE", set_html, "write a web page with a timeline of the last run", false},
     {"version", NULL, set_version, "print the version", false},
-    {"help", NULL, set_help, "print this", false},
+    {"help", NULL, set_help, "print this help", false},
 };
 
 enum { SPECS = sizeof specs / sizeof *specs, FIRST_LONG = 256 };
@@ -359,7 +359,7 @@ int sim_options_parse(struct sim_options *options, int argc, char **argv)
         return -1;
     }
     if (options->scenario != NULL && options->planned != NULL) {
-        snprintf(options->error, sizeof options->error, "--%s: a scenario settles that itself",
+        snprintf(options->error, sizeof options->error, "--%s: cannot be combined with --scenario",
                  options->planned);
         return -1;
     }
@@ -368,28 +368,28 @@ int sim_options_parse(struct sim_options *options, int argc, char **argv)
     }
     plan->hints.silence_ns = plan->params.cycle_ns; // as for a scenario without a lease
     if (plan->drain_ns > 0 && !plan->has_roster) {
-        return fail(options, "--drain", "is of indexes, which --settle asks for");
+        return fail(options, "--drain", "requires --settle");
     }
     if (plan->nodes > MEMBERS_MAX && plan->has_roster) {
-        return fail(options, "--settle", "is for at most 512 nodes");
+        return fail(options, "--settle", "supports at most 512 nodes");
     }
     const char *error = params_validate(&plan->params);
-    return error == NULL ? 0 : fail(options, "the parameters", error);
+    return error == NULL ? 0 : fail(options, "invalid parameters", error);
 }
 
 void sim_options_print_help(void)
 {
     printf("Usage: actor-sim [OPTION]...\n"
-           "Runs a group in virtual time, watches what PROTOCOL.md promises, and says what it was\n"
-           "like. Defaults in brackets.\n\n");
+           "Runs a group in virtual time, checks the invariants of PROTOCOL.md and prints\n"
+           "statistics. Defaults are in parentheses.\n\n");
     for (int i = 0; i < SPECS; i++) {
         char left[32];
         snprintf(left, sizeof left, "--%s%s%s", specs[i].name, specs[i].argument != NULL ? " " : "",
                  specs[i].argument != NULL ? specs[i].argument : "");
         printf("  %-18s %s\n", left, specs[i].help);
     }
-    printf("\nEnds with status 0 when all promises were kept, 1 when one was broken, an "
-           "expectation not\n"
-           "met or a decision another one, 2 when the command line or a file is bad. See "
+    printf("\nExit status: 0 on success; 1 for a violated invariant, an unmet "
+           "expectation or a\n"
+           "replay difference; 2 for an invalid command line or file. See "
            "actor-sim(1).\n");
 }

@@ -177,11 +177,11 @@ END_TEST
 #define CYCLES "must be 1 to 10000000"
 #define SECONDS "must be a number of seconds"
 #define RING "must be 1 to 64"
-#define SHARE "must be a share from 0 to 1"
+#define SHARE "must be a probability from 0 to below 1"
 #define SETTLE "must be 0 to 604800 s"
 #define DRAIN "must be 0 to 86400 s"
 #define KILL "must be 1 to 1000000 cycles"
-#define SPLIT "must be AT:FOR, both in cycles from 1 on"
+#define SPLIT "must be AT:FOR, both in cycles and at least 1"
 #define SEED "must be 0 to 2^53"
 #define RUNS "must be 1 to 1000000000"
 
@@ -206,36 +206,36 @@ static const struct {
     {"--cycle inf", "--cycle inf: " SECONDS},
     {"--cycle=", "--cycle : " SECONDS},
     {"--cycle -1", "--cycle -1: " SECONDS},
-    {"--cycle 0.09 --gap 0.01", "the parameters: cycle must be 0.1 to 86400 s"},
-    {"--cycle 86401", "the parameters: cycle must be 0.1 to 86400 s"},
+    {"--cycle 0.09 --gap 0.01", "invalid parameters: cycle must be 0.1 to 86400 s"},
+    {"--cycle 86401", "invalid parameters: cycle must be 0.1 to 86400 s"},
     {"--gap one", "--gap one: " SECONDS},
-    {"--gap 0.009", "the parameters: gap must be 0.01 to 3600 s"},
-    {"--gap 3601", "the parameters: gap must be 0.01 to 3600 s"},
-    {"--gap 3.4", "the parameters: cycle must be at least 3 gap"},
+    {"--gap 0.009", "invalid parameters: gap must be 0.01 to 3600 s"},
+    {"--gap 3601", "invalid parameters: gap must be 0.01 to 3600 s"},
+    {"--gap 3.4", "invalid parameters: cycle must be at least 3 gap"},
     {"--ring 0", "--ring 0: " RING},
     {"--ring 65", "--ring 65: " RING},
     {"--latency soon", "--latency soon: " SECONDS},
     {"--latency 1:late", "--latency 1:late: " SECONDS},
     {"--latency 1:2:3", "--latency 1:2:3: " SECONDS},
-    {"--latency 2:1", "--latency 2:1: must be the shortest and the longest, in this order"},
+    {"--latency 2:1", "--latency 2:1: must be MIN:MAX with MIN at most MAX"},
     {"--loss 1", "--loss 1: " SHARE},
     {"--loss -0.1", "--loss -0.1: " SHARE},
     {"--loss 5%", "--loss 5%: " SHARE},
     {"--dup 1", "--dup 1: " SHARE},
     {"--dup some", "--dup some: " SHARE},
-    {"--broker 0", "--broker 0: must be 1 to 1000000 messages a second"},
-    {"--broker 1000001", "--broker 1000001: must be 1 to 1000000 messages a second"},
+    {"--broker 0", "--broker 0: must be 1 to 1000000 messages per second"},
+    {"--broker 1000001", "--broker 1000001: must be 1 to 1000000 messages per second"},
     {"--hints soon", "--hints soon: " SECONDS},
-    {"--hints 2:1", "--hints 2:1: must be the shortest and the longest, in this order"},
+    {"--hints 2:1", "--hints 2:1: must be MIN:MAX with MIN at most MAX"},
     {"--hint-loss 1", "--hint-loss 1: " SHARE},
     {"--takeover never", "--takeover never: must be at-once, after-lease or slot"},
     {"--settle soon", "--settle soon: " SETTLE},
     {"--settle 604801", "--settle 604801: " SETTLE},
-    {"--settle 1 --nodes 513", "--settle: is for at most 512 nodes"},
+    {"--settle 1 --nodes 513", "--settle: supports at most 512 nodes"},
     {"--settle 1 --drain -1", "--drain -1: " DRAIN},
     {"--settle 1 --drain 86401", "--drain 86401: " DRAIN},
-    {"--drain 1", "--drain: is of indexes, which --settle asks for"},
-    {"--hints 1 --scenario file", "--hints: a scenario settles that itself"},
+    {"--drain 1", "--drain: requires --settle"},
+    {"--hints 1 --scenario file", "--hints: cannot be combined with --scenario"},
     {"--kill 0", "--kill 0: " KILL},
     {"--kill 1000001", "--kill 1000001: " KILL},
     {"--split 5", "--split 5: " SPLIT},
@@ -251,8 +251,8 @@ static const struct {
     {"--seed -1", "--seed -1: " SEED},
     {"--seed 9007199254740993", "--seed 9007199254740993: " SEED},
     {"--seed 99999999999999999999", "--seed 99999999999999999999: " SEED},
-    {"--runs 3 --scenario file", "--runs: a scenario settles that itself"},
-    {"--scenario file --nodes 3", "--nodes: a scenario settles that itself"},
+    {"--runs 3 --scenario file", "--runs: cannot be combined with --scenario"},
+    {"--scenario file --nodes 3", "--nodes: cannot be combined with --scenario"},
     {"--runs 0", "--runs 0: " RUNS},
     {"--runs 1000000001", "--runs 1000000001: " RUNS},
 };

@@ -143,7 +143,7 @@ static void on_tag(struct referee *r, int node, const struct event *event)
 static void on_untag(struct referee *r, int node)
 {
     if (!r->nodes[node].tagged) {
-        add_violation(r, INVARIANT_I5, "%s gives up a tag that it does not hold", name_at(r, node));
+        add_violation(r, INVARIANT_I5, "%s releases a tag that it does not hold", name_at(r, node));
     }
     remove_tagged(r, node);
 }

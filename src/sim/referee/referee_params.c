@@ -54,7 +54,8 @@ void observe_params(struct referee *r, int node, const struct params *params)
     bool is_replaced = node_state->gap_ns > 0 && params_compare(&node_state->params, params) != 0;
     if (is_replaced && node_state->params.version == params->version && !r->config.lossy &&
         is_in_group(r, node) && is_of_newcomers(r, params)) {
-        add_violation(r, INVARIANT_I16, "%s is in a group, and takes a newcomer's parameters",
+        add_violation(r, INVARIANT_I16,
+                      "%s is in an established group but adopts a newcomer's parameters",
                       name_at(r, node));
     }
     node_state->params = *params;

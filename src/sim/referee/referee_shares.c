@@ -82,7 +82,7 @@ static void check_first(struct referee *r, const struct partition *partition, in
         bool told = is_on(r, i, partition) && is_present(r, i) && world_is_ready(r->world, i) &&
                     r->nodes[i].ready_ns <= since_ns;
         if (told && r->nodes[i].index > 0 && (leader.never || outranks)) {
-            add_violation(r, INVARIANT_I13, "%s has index 1, and wishes are not heeded",
+            add_violation(r, INVARIANT_I13, "%s has index 1 against the preferences",
                           name_at(r, first));
             return;
         }
@@ -101,7 +101,7 @@ void observe_view(struct referee *r, int node, const struct message *view)
     const struct node_state *node_state = &r->nodes[displaced];
     if (node_state->touched_ns < since_ns && node_state->left_ns < since_ns &&
         r->nodes[node].touched_ns < since_ns) {
-        add_violation(r, INVARIANT_I13, "%s tells a view that takes index 1 from %s",
+        add_violation(r, INVARIANT_I13, "%s publishes a view that takes index 1 from %s",
                       name_at(r, node), name_at(r, displaced));
     }
 }

@@ -190,7 +190,7 @@ void check_failover(struct referee *r, struct partition *partition)
     }
     for (int i = 0; i < r->node_count; i++) {
         if (is_on(r, i, partition) && r->nodes[i].ready_ns != NEVER && may_lead(r, i)) {
-            add_violation(r, INVARIANT_I19, "%s could be the steady leader, and nobody is",
+            add_violation(r, INVARIANT_I19, "%s is eligible, but there is no steady leader",
                           name_at(r, i));
             break;
         }

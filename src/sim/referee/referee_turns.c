@@ -75,7 +75,8 @@ void check_ready(struct referee *r)
     for (int i = 0; i < r->tagged_count; i++) {
         int node = r->tagged[i];
         if (r->nodes[node].unable) {
-            add_violation(r, INVARIANT_I5, "%s is tagged, and cannot lead", name_at(r, node));
+            add_violation(r, INVARIANT_I5, "%s is tagged but not eligible to lead",
+                          name_at(r, node));
             r->nodes[node].unable = false; // report only once
         }
     }
@@ -125,7 +126,7 @@ void check_leaderless(struct referee *r, struct partition *partition)
     }
     int64_t since_ns = r->now_ns - leaderless_bound_ns(r, 2 + send_only_turns(r, partition));
     if (had_leader(r, partition, since_ns)) {
-        add_violation(r, INVARIANT_I2, "nobody has been tagged on island %d since %.3f",
+        add_violation(r, INVARIANT_I2, "no node has been tagged in partition %d since %.3f",
                       (int)(partition - r->partitions),
                       (double)(partition->turn_ns != NEVER ? partition->turn_ns : 0) / 1e9);
     }
@@ -148,7 +149,7 @@ void check_first_leader(struct referee *r)
 {
     bool has_led = r->partitions[0].turn_ns != NEVER;
     if (r->config.is_crowded && !has_led && r->now_ns > first_leader_ns(r)) {
-        add_violation(r, INVARIANT_I18, "nobody of %d has led yet", world_count(r->world));
+        add_violation(r, INVARIANT_I18, "none of %d nodes has led yet", world_count(r->world));
         r->config.is_crowded = false; // report only once
     }
 }
@@ -266,7 +267,7 @@ void check_merge(struct referee *r, struct partition *partition)
         return;
     }
     if (r->now_ns > partition->merge_by_ns) {
-        add_violation(r, INVARIANT_I4, "island %d is not one ring in time",
+        add_violation(r, INVARIANT_I4, "partition %d did not form one ring in time",
                       (int)(partition - r->partitions));
         end_merge(r, partition);
     } else if (is_one_ring(r, partition)) {
@@ -311,7 +312,7 @@ void check_lease(struct referee *r, int node)
     if (r->config.lease_ns > 0 && node_state->cut_ns != NEVER && is_awake(r, node) &&
         node_state->until_ns > r->now_ns &&
         r->now_ns - node_state->cut_ns > r->config.lease_ns + tolerance_ns(r)) {
-        add_violation(r, INVARIANT_I6, "%s is tagged, and its link has long been cut",
+        add_violation(r, INVARIANT_I6, "%s is still tagged long after its link was cut",
                       name_at(r, node));
         r->nodes[node].until_ns = r->now_ns;
     }
@@ -322,7 +323,8 @@ void check_first_event(struct referee *r, int node, const struct event *event)
     struct node_state *node_state = &r->nodes[node];
     bool gives_up = event->type == EVENT_UNTAG || event->type == EVENT_DETAG;
     if (node_state->untag_is_overdue && !gives_up) {
-        add_violation(r, INVARIANT_I6, "%s slept past its tag, and reports something else first",
+        add_violation(r, INVARIANT_I6,
+                      "%s was frozen past the end of its tag, but reports another event first",
                       name_at(r, node));
     }
     node_state->untag_is_overdue = false;

@@ -27,7 +27,7 @@ static const char *cut(struct lexer *lines, char *text)
     char *rest, *word = strtok_r(text, " ", &rest);
     for (; word != NULL; word = strtok_r(NULL, " ", &rest)) {
         if (lines->count == LEXER_WORDS_MAX) {
-            return "a line has at most 72 words";
+            return "the line has more than 72 words";
         }
         lines->words[lines->count++] = word;
     }
@@ -37,7 +37,7 @@ static const char *cut(struct lexer *lines, char *text)
 static const char *read_line(struct lexer *lines, char *text, size_t len)
 {
     if (++lines->number > LEXER_LINE_MAX) {
-        return "a file has at most 1000 lines";
+        return "the file has more than 1000 lines";
     }
     make_blank(text, len);
     if (len > 0 && !text_is_plain(text, len)) {

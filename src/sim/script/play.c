@@ -117,7 +117,7 @@ static void check_invariants(struct play *p)
 {
     const struct violation *violation = referee_first(p->referee);
     if (violation != NULL && !p->failed) {
-        fail(p, "%s is broken: %s", invariant_name(violation->invariant), violation->text);
+        fail(p, "%s is violated: %s", invariant_name(violation->invariant), violation->text);
     }
 }
 
@@ -366,7 +366,7 @@ static void advance(struct play *p, int64_t until_ns)
         referee_check_deadlines(p->referee, world_now_ns(p->world));
         check_invariants(p);
         if (p->event_count > EVENTS_MAX && !p->failed) {
-            fail(p, "too much happens");
+            fail(p, "the event limit is exceeded");
         }
     }
 }

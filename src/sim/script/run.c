@@ -25,7 +25,7 @@ struct run {
 
 static void print_violation(struct run *r, const struct violation *violation)
 {
-    fprintf(stderr, "seed %" PRIu64 ", %.6f s: %s is broken: %s; the last lines:\n", r->seed,
+    fprintf(stderr, "seed %" PRIu64 ", %.6f s: %s is violated: %s; the last lines:\n", r->seed,
             (double)violation->at_ns / 1e9, invariant_name(violation->invariant), violation->text);
     trace_print_last(r->trace, stderr);
     r->is_reported = true;

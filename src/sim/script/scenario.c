@@ -60,22 +60,21 @@ static bool read_time(struct reader *r, int64_t *ns)
 {
     const char *word = next_word(r);
     return (word != NULL && lexer_parse_time(word, ns)) ||
-           fail(r, "seconds are wanted, 0 to 1000000, not \"%.64s\"", word != NULL ? word : "");
+           fail(r, "expected 0 to 1000000 seconds, not \"%.64s\"", word != NULL ? word : "");
 }
 
 static bool read_range(struct reader *r, struct latency *latency)
 {
     const char *word = next_word(r);
     return (word != NULL && lexer_parse_range(word, &latency->min_ns, &latency->max_ns)) ||
-           fail(r, "seconds are wanted, or the shortest:the longest, not \"%.64s\"",
-                word != NULL ? word : "");
+           fail(r, "expected seconds or MIN:MAX, not \"%.64s\"", word != NULL ? word : "");
 }
 
 static bool read_count(struct reader *r, uint64_t max, uint64_t *count)
 {
     const char *word = next_word(r);
     return (word != NULL && lexer_parse_count(word, max, count)) ||
-           fail(r, "a whole number is wanted, at most %llu, not \"%.64s\"", (unsigned long long)max,
+           fail(r, "expected an integer of at most %llu, not \"%.64s\"", (unsigned long long)max,
                 word != NULL ? word : "");
 }
 
@@ -97,7 +96,7 @@ static bool read_value(struct reader *r, int *value)
     }
     *value = word != NULL && lexer_parse_count(word, UINT8_MAX, &count) ? (int)count : -1;
     return *value >= 0 ||
-           fail(r, "a value is 0 to 255, or null, not \"%.64s\"", word != NULL ? word : "");
+           fail(r, "expected a value of 0 to 255 or null, not \"%.64s\"", word != NULL ? word : "");
 }
 
 static int find_node(const struct scenario *s, const char *name)
@@ -115,11 +114,11 @@ static bool read_node(struct reader *r, struct action *action)
     const char *word = next_word(r);
     int node = word != NULL ? find_node(r->scenario, word) : -1;
     if (node < 0) {
-        return fail(r, "there is no node \"%.64s\"", word != NULL ? word : "");
+        return fail(r, "unknown node \"%.64s\"", word != NULL ? word : "");
     }
     for (int i = 0; i < action->count; i++) {
         if (action->nodes[i] == node) {
-            return fail(r, "%s stands there twice", word);
+            return fail(r, "%s is listed twice", word);
         }
     }
     action->nodes[action->count++] = (uint8_t)node;
@@ -142,15 +141,15 @@ static bool read_names(struct reader *r, struct action *action)
     char **words = r->lines.words;
     int first = r->next, count = r->lines.count - first;
     if (count < 1 || count > HISTORY_MAX) {
-        return fail(r, "1 to 64 names are wanted");
+        return fail(r, "expected 1 to 64 names");
     }
     for (int i = first; i < r->lines.count; i++) {
         if (!name_is_valid(name_of(words[i]))) {
-            return fail(r, "\"%.64s\" is no name", words[i]);
+            return fail(r, "\"%.64s\" is not a valid name", words[i]);
         }
         for (int j = first; j < i; j++) {
             if (strcmp(words[i], words[j]) == 0) {
-                return fail(r, "%s stands there twice", words[i]);
+                return fail(r, "%s is listed twice", words[i]);
             }
         }
     }
@@ -216,7 +215,7 @@ static bool set_takeover(struct reader *r)
 {
     const char *word = next_word(r);
     return (word != NULL && takeover_parse(word, &r->scenario->takeover)) ||
-           fail(r, "takeover is at-once, after-lease or slot, not \"%.64s\"",
+           fail(r, "takeover must be at-once, after-lease or slot, not \"%.64s\"",
                 word != NULL ? word : "");
 }
 
@@ -262,17 +261,17 @@ enum { SETTINGS = sizeof settings / sizeof *settings };
 static bool end_line(struct reader *r, const char *usage)
 {
     return r->next == r->lines.count ||
-           fail(r, "\"%.64s\" is too much: %s", r->lines.words[r->next], usage);
+           fail(r, "\"%.64s\" is unexpected; usage: %s", r->lines.words[r->next], usage);
 }
 
 static bool read_setting(struct reader *r, int position)
 {
     const struct setting *setting = &settings[position];
     if (r->now_ns > 0 || r->scenario->node_count > 0) {
-        return fail(r, "%s: settings stand before the first node", setting->name);
+        return fail(r, "%s: settings must precede the first node", setting->name);
     }
     if (r->settings >> position & 1) {
-        return fail(r, "%s is set already", setting->name);
+        return fail(r, "%s is already set", setting->name);
     }
     r->settings |= 1U << position;
     return setting->read(r) && end_line(r, setting->usage);
@@ -288,7 +287,7 @@ static bool check_hints(struct reader *r)
         hints->silence_ns = s->lease_ns > 0 ? s->lease_ns / 2 * 3 : s->params.cycle_ns;
     }
     return (hints->latency.max_ns <= max_ns && hints->silence_ns <= max_ns) ||
-           fail(r, "the settings above: hints and their silence must be at most 10 cycles");
+           fail(r, "invalid settings: the latency and silence of hints must be at most 10 cycles");
 }
 
 // Validates each node's initial cycle (V1).
@@ -300,7 +299,7 @@ static bool check_cycles(struct reader *r)
         params.cycle_ns = s->nodes[i].cycle_ns > 0 ? s->nodes[i].cycle_ns : params.cycle_ns;
         const char *error = params_validate(&params);
         if (error != NULL) {
-            return fail(r, "node %s above: %s", s->nodes[i].name, error);
+            return fail(r, "invalid settings of node %s: %s", s->nodes[i].name, error);
         }
         r->cycle_min_ns = params.cycle_ns < r->cycle_min_ns ? params.cycle_ns : r->cycle_min_ns;
     }
@@ -312,23 +311,23 @@ static bool check_settings(struct reader *r)
     struct scenario *s = r->scenario;
     const char *error = params_validate(&s->params);
     if (error != NULL) {
-        return fail(r, "the settings above: %s", error);
+        return fail(r, "invalid settings: %s", error);
     }
     if (s->latency.max_ns < 0) {
         s->latency = (struct latency){.max_ns = s->params.gap_ns / 20};
     }
     if (s->latency.max_ns > SCENARIO_DELAY_CYCLES * s->params.cycle_ns) {
-        return fail(r, "the settings above: latency must be at most 10 cycles");
+        return fail(r, "invalid settings: latency must be at most 10 cycles");
     }
     if (s->late_ns > s->params.cycle_ns) {
-        return fail(r, "the settings above: late must be at most a cycle");
+        return fail(r, "invalid settings: late must be at most a cycle");
     }
     if (s->lease_ns != 0 && s->lease_ns < 2 * s->params.gap_ns) {
-        return fail(r, "the settings above: lease must be 0, or at least 2 gap");
+        return fail(r, "invalid settings: lease must be 0, or at least 2 gap");
     }
     int64_t max_ns = SCENARIO_DELAY_CYCLES * s->params.cycle_ns;
     if (s->settle_ns > max_ns || s->drain_ns > max_ns) {
-        return fail(r, "the settings above: settle and drain must be at most 10 cycles");
+        return fail(r, "invalid settings: settle and drain must be at most 10 cycles");
     }
     r->params = s->params;
     r->cycle_min_ns = s->params.cycle_ns;
@@ -376,14 +375,15 @@ static bool add_node(struct reader *r)
     int value = 0;
     int64_t cycle_ns = 0;
     if (name == NULL || !name_is_valid(name_of(name))) {
-        return fail(r, "\"%.64s\" is no name: %s", name != NULL ? name : "", usage);
+        return fail(r, "\"%.64s\" is not a valid name: %s", name != NULL ? name : "", usage);
     }
     if (r->now_ns > 0) {
-        return fail(r, "%s: nodes stand before the first deed", name);
+        return fail(r, "%s: nodes must precede the first action", name);
     }
     if (s->node_count == SCENARIO_NODES || find_node(s, name) >= 0) {
-        return s->node_count == SCENARIO_NODES ? fail(r, "at most %d nodes", SCENARIO_NODES)
-                                               : fail(r, "%s is there already", name);
+        return s->node_count == SCENARIO_NODES
+                   ? fail(r, "too many nodes; the limit is %d", SCENARIO_NODES)
+                   : fail(r, "%s is already declared", name);
     }
     struct preference preference = {0};
     if (value_is_next(r) && !read_value(r, &value)) {
@@ -431,7 +431,8 @@ static bool read_hand_over(struct reader *r, struct action *action)
 static bool read_away(struct reader *r, struct action *action)
 {
     return read_node(r, action) && read_time(r, &action->span_ns) &&
-           (action->span_ns <= AWAY_MAX_S * NS_PER_S || fail(r, "that is over a week"));
+           (action->span_ns <= AWAY_MAX_S * NS_PER_S ||
+            fail(r, "the absence must be at most a week"));
 }
 
 static bool read_presence(struct reader *r, struct action *action)
@@ -439,7 +440,7 @@ static bool read_presence(struct reader *r, struct action *action)
     if (!accept_word(r, "gone")) {
         action->type = ACTION_NOTIFY_PRESENT;
         if (!accept_word(r, "here")) {
-            return fail(r, "which hint? There are gone and here");
+            return fail(r, "expected gone or here after hint");
         }
     }
     return read_other(r, action) && read_nodes(r, action);
@@ -456,7 +457,7 @@ static bool read_param(struct reader *r, struct action *action)
     } else if (read && accept_word(r, "nodes")) {
         read = read_int(r, RING_MAX, &params->nodes);
     } else if (read) {
-        return fail(r, "which parameter? There are cycle, gap and nodes");
+        return fail(r, "expected a parameter: cycle, gap or nodes");
     }
     const char *error = params_validate(params);
     if (!read || error != NULL) {
@@ -477,11 +478,11 @@ static bool read_inject_vers(struct reader *r, struct action *action)
     if (has_nonce) {
         const char *nonce = r->lines.words[--r->lines.count]; // makes the name the last word
         if (!lexer_parse_count(nonce, NONCE_MAX, &action->nonce) || action->nonce == 0) {
-            return fail(r, "a nonce is 1 to 2^53 - 1, not \"%.64s\"", nonce);
+            return fail(r, "the nonce must be 1 to 2^53 - 1, not \"%.64s\"", nonce);
         }
     }
     return r->lines.count - r->next == 1 ? read_names(r, action)
-                                         : fail(r, "hear vers NAME [NONCE]");
+                                         : fail(r, "usage: hear vers NAME [NONCE]");
 }
 
 static bool read_inject(struct reader *r, struct action *action)
@@ -491,13 +492,14 @@ static bool read_inject(struct reader *r, struct action *action)
     }
     if (accept_word(r, "init")) {
         action->message = MESSAGE_INIT;
-        return r->lines.count - r->next == 1 ? read_names(r, action) : fail(r, "hear init NAME");
+        return r->lines.count - r->next == 1 ? read_names(r, action)
+                                             : fail(r, "usage: hear init NAME");
     }
     action->message = MESSAGE_PING;
     if (!accept_word(r, "ping")) {
         action->message = MESSAGE_HIST;
         if (!accept_word(r, "hist")) {
-            return fail(r, "which message? There are init, vers, ping and hist");
+            return fail(r, "expected a message type: init, vers, ping or hist");
         }
     }
     return read_value(r, &action->value) && read_names(r, action);
@@ -506,7 +508,7 @@ static bool read_inject(struct reader *r, struct action *action)
 static bool check_delay(struct reader *r, const struct latency *latency)
 {
     return latency->max_ns <= SCENARIO_DELAY_CYCLES * r->scenario->params.cycle_ns ||
-           fail(r, "that is over 10 cycles");
+           fail(r, "the latency must be at most 10 cycles");
 }
 
 static bool read_latency(struct reader *r, struct action *action)
@@ -543,7 +545,7 @@ static bool read_ring(struct reader *r, struct action *action)
 {
     action->type = ACTION_EXPECT_RING;
     return read_node(r, action) &&
-           (accept_word(r, "is") || fail(r, "expect ring NAME is NAME...")) &&
+           (accept_word(r, "is") || fail(r, "usage: expect ring NAME is NAME...")) &&
            read_names(r, action);
 }
 
@@ -551,7 +553,7 @@ static bool read_event(struct reader *r, struct action *action)
 {
     action->type = ACTION_EXPECT_EVENT;
     if (!read_node(r, action) || r->next == r->lines.count) {
-        return action->count > 0 && fail(r, "which event? expect event NAME TEXT");
+        return action->count > 0 && fail(r, "missing event text; usage: expect event NAME TEXT");
     }
     action->text = lexer_join(&r->lines, r->next);
     r->next = r->lines.count;
@@ -562,14 +564,13 @@ static bool read_expect(struct reader *r, struct action *action)
 {
     if (accept_word(r, "nobody")) {
         action->type = ACTION_EXPECT_TAGGED;
-        return accept_word(r, "tagged") || fail(r, "expect nobody tagged");
+        return accept_word(r, "tagged") || fail(r, "usage: expect nobody tagged");
     }
     action->not = accept_word(r, "not");
-    return accept_word(r, "tagged") ? read_tagged(r, action)
-           : accept_word(r, "ring") ? read_ring(r, action)
-           : accept_word(r, "event")
-               ? read_event(r, action)
-               : fail(r, "what? There are tagged, nobody tagged, ring and event");
+    return accept_word(r, "tagged")  ? read_tagged(r, action)
+           : accept_word(r, "ring")  ? read_ring(r, action)
+           : accept_word(r, "event") ? read_event(r, action)
+                                     : fail(r, "expected tagged, nobody tagged, ring or event");
 }
 
 // --- Lines with a time -------------------------------------------------------------------------
@@ -647,10 +648,10 @@ static bool read_line_time(struct reader *r)
         return false;
     }
     if (at_ns < BEGIN_NS) {
-        return fail(r, "time begins at 1");
+        return fail(r, "the time must be at least 1");
     }
     if (at_ns < r->now_ns) {
-        return fail(r, "time does not go back: the line before has %g",
+        return fail(r, "the time must not decrease; the previous line has %g",
                     (double)r->now_ns / NS_PER_S);
     }
     r->now_ns = at_ns;
@@ -675,8 +676,7 @@ static bool add_action(struct reader *r)
     const char *word = next_word(r);
     const struct verb *verb = find_verb(word);
     if (verb == NULL) {
-        return fail(r, "at S does not know \"%.64s\"; actor-sim(1) lists what it knows",
-                    word != NULL ? word : "");
+        return fail(r, "unknown action \"%.64s\"; see actor-sim(1)", word != NULL ? word : "");
     }
     struct action *action = &s->actions[s->action_count++];
     *action = (struct action){.type = verb->type, .line = r->lines.number, .at_ns = r->now_ns};
@@ -690,10 +690,10 @@ static bool end(struct reader *r)
         return false;
     }
     if (s->node_count == 0) {
-        return fail(r, "there is no node");
+        return fail(r, "no node is declared");
     }
     if (r->now_ns > SCENARIO_CYCLES * r->cycle_min_ns) {
-        return fail(r, "that is over %d cycles", SCENARIO_CYCLES);
+        return fail(r, "the scenario must end within %d cycles", SCENARIO_CYCLES);
     }
     s->until_ns = r->now_ns;
     return true;
@@ -706,7 +706,7 @@ static bool read_line(struct reader *r)
     r->next = 0;
     const char *word = next_word(r);
     if (r->scenario->until_ns > 0) {
-        return fail(r, "until is the last line");
+        return fail(r, "until must be the last line");
     }
     if (strcmp(word, "at") == 0) {
         return add_action(r);
@@ -722,7 +722,7 @@ static bool read_line(struct reader *r)
             return read_setting(r, i);
         }
     }
-    return fail(r, "\"%.64s\" is no setting, and not node, at or until", word);
+    return fail(r, "\"%.64s\" is an unknown keyword; expected a setting, node, at or until", word);
 }
 
 static bool read_lines(struct reader *r)
@@ -735,14 +735,14 @@ static bool read_lines(struct reader *r)
     if (r->lines.error != NULL) {
         return fail(r, "%s", r->lines.error);
     }
-    return r->scenario->until_ns > 0 || fail(r, "the end is missing: until S");
+    return r->scenario->until_ns > 0 || fail(r, "missing last line: until S");
 }
 
 int scenario_parse(struct scenario *s, const char *bytes, size_t len)
 {
     *s = (struct scenario){.params = params_default, .latency.max_ns = -1, .seed = 1};
     if (len > SCENARIO_BYTES) {
-        snprintf(s->error, sizeof s->error, "a scenario has at most %d bytes", SCENARIO_BYTES);
+        snprintf(s->error, sizeof s->error, "the scenario is longer than %d bytes", SCENARIO_BYTES);
         return -1;
     }
     s->text = xcalloc(len + 1, 1);

@@ -8,7 +8,7 @@
 static void *check(void *block)
 {
     if (block == NULL) {
-        fprintf(stderr, "actor-sim: no memory left\n");
+        fprintf(stderr, "actor-sim: out of memory\n");
         exit(1);
     }
     return block;
