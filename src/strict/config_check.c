@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Checks the configuration of a strict member without opening its store or listening.
+#include "os/endpoint.h"
 #include "strict/net/mesh.h"
-#include "strict/net/strict_place.h"
 #include "strict/storage/store.h"
 #include "strict_config.h"
 
@@ -10,7 +10,7 @@
 
 int actor_strict_config_check(struct actor_strict_config *config)
 {
-    struct place place;
+    struct endpoint place;
     char *why = config->why;
     if (config->store[0] != '\0' && !store_check(config->store, why, sizeof config->why)) {
         return ACTOR_EIO;
@@ -21,7 +21,7 @@ int actor_strict_config_check(struct actor_strict_config *config)
     if (!mesh_parse_endpoint(&place, config->listen, config->has_key, why, sizeof config->why)) {
         return ACTOR_EINVAL;
     }
-    int error = place_probe(&place);
+    int error = endpoint_probe(&place);
     if (error != 0) {
         snprintf(why, sizeof config->why, "cannot listen at %s: %s", config->listen,
                  strerror(error));

@@ -4,6 +4,7 @@
 
 #include "admin.h"
 #include "strict/replica/raft_codec.h"
+#include "util/time_units.h"
 
 #include <arpa/inet.h>
 #include <cbor.h>
@@ -13,8 +14,6 @@
 #include <string.h>
 #include <sys/eventfd.h>
 #include <unistd.h>
-
-#define NS_PER_S INT64_C(1000000000)
 
 static struct raft_members members_of(const struct actor_strict *s)
 {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 // The public setters of a strict member's configuration, with their defaults and bounds.
 #include "strict_config.h"
+#include "util/time_units.h"
 
 #include <errno.h>
 #include <sodium.h>
@@ -9,7 +10,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define NS_PER_S INT64_C(1000000000)
 #define MIB ((size_t)1024 * 1024)
 
 struct actor_strict_config *actor_strict_config_new(void)

@@ -2,14 +2,15 @@
 // Queues, sends and retries replicated calls within a session, and accepts them on the leader.
 #include "calls.h"
 
-#include "strict/number.h"
 #include "strict/replica/raft_codec.h"
+#include "util/byte_order.h"
+#include "util/time_units.h"
 
 #include <sodium.h>
 #include <stdlib.h>
 #include <string.h>
 
-#define PAUSE_NS INT64_C(10000000) // backoff after a call was rejected or could not be sent
+#define PAUSE_NS (10 * NS_PER_MS) // backoff after a call was rejected or could not be sent
 
 enum {
     // Each call acknowledges all calls before the oldest pending call, so this limit also bounds
@@ -291,9 +292,9 @@ bool calls_receive_rejection(struct calls *c, const uint8_t *body, size_t len)
     if (len != 8) {
         return false;
     }
-    struct pending_call *p = find(&c->active, number_get(body, 8));
+    struct pending_call *p = find(&c->active, be_load(body, 8));
     c->next = p != NULL ? p : STAILQ_FIRST(&c->active);
-    c->must_resend_waiting |= number_get(body, 8) == 0;
+    c->must_resend_waiting |= be_load(body, 8) == 0;
     c->backoff_until_ns = replica_now_ns() + PAUSE_NS;
     replica_schedule_poll(c->member, c->backoff_until_ns);
     return true;
@@ -338,9 +339,9 @@ static bool hand_over(struct calls *c, uint64_t number, const uint8_t *command, 
         return false;
     }
     if (head > 0) {
-        number_put(to, number, 8);
+        be_store(to, number, 8);
     }
-    number_put(to + head, len, 4);
+    be_store(to + head, len, 4);
     memcpy(to + head + 4, command, len);
     return c->frame.to < FRAME_BYTES || send_frame(c);
 }
@@ -448,7 +449,7 @@ static void send_all(struct calls *c, int64_t now_ns)
 static void withdraw(struct calls *c, struct pending_call *p)
 {
     uint8_t number[10] = {0x81, 0x1b}; // CBOR: an array of one 64-bit integer
-    number_put(number + 2, p->number, 8);
+    be_store(number + 2, p->number, 8);
     p->until_ns = INT64_MAX;
     calls_submit(c, &(struct calls_request){.object = (const char *)p->bytes,
                                             .operation = "withdraw",
@@ -543,19 +544,19 @@ static void refuse(struct replica *member, uint64_t to, uint64_t number)
 {
     uint8_t from[8];
     uv_buf_t body = uv_buf_init((char *)from, sizeof from);
-    number_put(from, number, sizeof from);
+    be_store(from, number, sizeof from);
     mesh_send(replica_mesh(member), to, FRAME_CALLS_REJECTED, &body, 1);
 }
 
 // Proposes the calls in order, and stops at the first refusal.
 bool calls_serve(struct replica *member, uint64_t from, const uint8_t *body, size_t len)
 {
-    uint64_t index, number = len >= 8 ? number_get(body, 8) : 0;
+    uint64_t index, number = len >= 8 ? be_load(body, 8) : 0;
     if (len < 8) {
         return false;
     }
     for (body += 8, len -= 8; len >= 4;) {
-        size_t command = (size_t)number_get(body, 4);
+        size_t command = (size_t)be_load(body, 4);
         if (command > len - 4) {
             return false;
         }

@@ -2,8 +2,8 @@
 // Sends requests to the leader, and serves them on the leader.
 #include "leader_rpc.h"
 
-#include "strict/number.h"
 #include "strict/replica/raft_codec.h"
+#include "util/byte_order.h"
 
 enum { QUESTION_BYTES = 18, REPLY_BYTES = 18 };
 
@@ -26,8 +26,8 @@ static void answer(struct leader_rpc *a, const struct rpc_pending *asked, enum r
         a->on_reply(a->context, &reply);
         return;
     }
-    number_put(bytes + 2, reply.ticket, 8);
-    number_put(bytes + 10, reply.index, 8);
+    be_store(bytes + 2, reply.ticket, 8);
+    be_store(bytes + 10, reply.index, 8);
     mesh_send(replica_mesh(a->member), asked->from, FRAME_RPC_RESPONSE, &body, 1);
 }
 
@@ -168,8 +168,8 @@ bool leader_rpc_send(struct leader_rpc *a, const struct rpc_request *request)
         serve(a, replica_id(a->member), request);
         return true;
     }
-    number_put(bytes + 2, request->ticket, 8);
-    number_put(bytes + 10, request->id, 8);
+    be_store(bytes + 2, request->ticket, 8);
+    be_store(bytes + 10, request->id, 8);
     uv_buf_t body = uv_buf_init((char *)bytes, sizeof bytes);
     return raft_leader(raft) != 0 &&
            mesh_send(replica_mesh(a->member), raft_leader(raft), FRAME_RPC_REQUEST, &body, 1);
@@ -184,8 +184,8 @@ bool leader_rpc_receive_request(struct leader_rpc *a, uint64_t from, const uint8
     serve(a, from,
           &(struct rpc_request){.rpc_type = (enum rpc_type)body[0],
                                 .role = (enum raft_role)body[1],
-                                .ticket = number_get(body + 2, 8),
-                                .id = number_get(body + 10, 8)});
+                                .ticket = be_load(body + 2, 8),
+                                .id = be_load(body + 10, 8)});
     return true;
 }
 
@@ -196,7 +196,7 @@ bool leader_rpc_receive_response(struct leader_rpc *a, const uint8_t *body, size
     }
     a->on_reply(a->context, &(struct rpc_response){.rpc_type = (enum rpc_type)body[0],
                                                    .result = (enum raft_result)body[1],
-                                                   .ticket = number_get(body + 2, 8),
-                                                   .index = number_get(body + 10, 8)});
+                                                   .ticket = be_load(body + 2, 8),
+                                                   .index = be_load(body + 10, 8)});
     return true;
 }

@@ -2,13 +2,12 @@
 // Acquires and releases locks, and renews them with session keepalives.
 #include "locks.h"
 
-#include "strict/number.h"
+#include "util/byte_order.h"
+#include "util/time_units.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-
-#define NS_PER_S INT64_C(1000000000)
 
 enum { NAME_BYTES = OBJECTS_KEY_MAX + 1 };
 
@@ -161,7 +160,7 @@ static size_t write_options(uint8_t *to, int64_t ttl_ns, bool waits)
     uint64_t bits;
     memcpy(&bits, &seconds, sizeof bits);
     memcpy(to, ttl, sizeof ttl);
-    number_put(to + sizeof ttl, bits, 8);
+    be_store(to + sizeof ttl, bits, 8);
     memcpy(to + sizeof ttl + 8, wait, sizeof wait);
     to[sizeof ttl + 8 + sizeof wait] = waits ? 0xf5 : 0xf4;
     return sizeof ttl + 8 + sizeof wait + 1;

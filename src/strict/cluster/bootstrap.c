@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Chooses the member list for a bootstrap and counts the votes for it.
 #include "bootstrap.h"
+#include "util/hash.h"
 
 #include <stddef.h>
 #include <string.h>
@@ -12,12 +13,9 @@ void bootstrap_init(struct bootstrap *f, uint64_t id, uint32_t expect)
 
 uint64_t bootstrap_cluster_id(const uint64_t *list, uint32_t count)
 {
-    uint64_t hash = UINT64_C(0x9e3779b97f4a7c15) * (count + 1);
-    for (uint32_t i = 0; i < count; i++) { // the SplitMix64 mixing function
-        hash ^= list[i] + UINT64_C(0x9e3779b97f4a7c15);
-        hash = (hash ^ hash >> 30) * UINT64_C(0xbf58476d1ce4e5b9);
-        hash = (hash ^ hash >> 27) * UINT64_C(0x94d049bb133111eb);
-        hash ^= hash >> 31;
+    uint64_t hash = SPLITMIX_GAMMA * (count + 1);
+    for (uint32_t i = 0; i < count; i++) {
+        hash = splitmix_mix(hash ^ (list[i] + SPLITMIX_GAMMA));
     }
     return hash != 0 ? hash : 1;
 }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 // The text format of hellos, and the table of discovered nodes.
 #include "discovery.h"
+#include "util/hex.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -30,7 +31,7 @@ static bool take_number(char **rest, int base, uint64_t most, uint64_t *number)
 {
     const char *word = strsep(rest, " ");
     char *end;
-    if (word == NULL || strspn(word, "0123456789abcdef") != strlen(word) || word[0] == '\0') {
+    if (word == NULL || strspn(word, HEX_DIGITS) != strlen(word) || word[0] == '\0') {
         return false;
     }
     *number = strtoull(word, &end, base);

@@ -3,15 +3,14 @@
 #include "membership.h"
 
 #include "promotion.h"
-#include "strict/number.h"
 #include "strict/replica/raft_codec.h"
+#include "util/byte_order.h"
+#include "util/time_units.h"
 
 #include <inttypes.h>
 #include <sodium.h>
 #include <stdio.h>
 #include <string.h>
-
-#define NS_PER_S INT64_C(1000000000)
 
 enum {
     HELLO_S = 20,       // the interval between periodic hellos
@@ -178,7 +177,7 @@ static void send_promise(const struct membership *c)
 {
     uint8_t cluster[8];
     uv_buf_t body = uv_buf_init((char *)cluster, sizeof cluster);
-    number_put(cluster, c->bootstrap.cluster, sizeof cluster);
+    be_store(cluster, c->bootstrap.cluster, sizeof cluster);
     for (uint32_t i = 0; i < c->bootstrap.expect; i++) {
         if (c->bootstrap.list[i] != replica_id(member_of(c))) {
             mesh_send(replica_mesh(member_of(c)), c->bootstrap.list[i], FRAME_BOOTSTRAP_VOTE, &body,
@@ -191,7 +190,7 @@ bool membership_receive_bootstrap_vote(struct membership *c, uint64_t from, cons
                                        size_t len)
 {
     if (len == 8) {
-        bootstrap_record_vote(&c->bootstrap, from, number_get(body, 8));
+        bootstrap_record_vote(&c->bootstrap, from, be_load(body, 8));
         replica_schedule_poll(member_of(c), replica_now_ns());
     }
     return len == 8;

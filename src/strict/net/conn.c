@@ -312,7 +312,7 @@ static void tune(int fd)
     setsockopt(fd, IPPROTO_TCP, TCP_KEEPCNT, &times, sizeof times);
 }
 
-static struct conn *new_conn(struct conn_host *host, int fd, const struct place *place)
+static struct conn *new_conn(struct conn_host *host, int fd, const struct endpoint *place)
 {
     struct conn *c = calloc(1, sizeof *c);
     int error = c == NULL ? UV_ENOMEM : uv_poll_init(host->loop, &c->poll, fd);
@@ -323,7 +323,7 @@ static struct conn *new_conn(struct conn_host *host, int fd, const struct place 
         return NULL;
     }
     tune(fd);
-    place_print(place, c->place);
+    endpoint_format(place, c->place);
     c->host = host;
     c->fd = fd;
     c->poll.data = c;
@@ -332,7 +332,7 @@ static struct conn *new_conn(struct conn_host *host, int fd, const struct place 
     return c;
 }
 
-struct conn *conn_accept(struct conn_host *host, int fd, const struct place *place,
+struct conn *conn_accept(struct conn_host *host, int fd, const struct endpoint *place,
                          uint32_t limit_ms)
 {
     struct conn *c = new_conn(host, fd, place);
@@ -344,14 +344,13 @@ struct conn *conn_accept(struct conn_host *host, int fd, const struct place *pla
     return c;
 }
 
-struct conn *conn_dial(struct conn_host *host, const struct place *place, uint64_t wanted)
+struct conn *conn_dial(struct conn_host *host, const struct endpoint *place, uint64_t wanted)
 {
     int fd = socket(place->address.ss_family, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
     if (fd < 0) {
         return NULL;
     }
-    if (connect(fd, (const struct sockaddr *)&place->address, place->len) != 0 &&
-        errno != EINPROGRESS) {
+    if (connect(fd, &place->any, place->len) != 0 && errno != EINPROGRESS) {
         int error = errno;
         close(fd);
         errno = error;

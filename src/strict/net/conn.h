@@ -4,8 +4,9 @@
 #define STRICT_NET_CONN_H
 
 #include "framing.h"
+#include "os/endpoint.h"
 #include "secure_channel.h"
-#include "strict_place.h"
+#include "util/time_units.h"
 
 #include <sys/queue.h>
 
@@ -46,7 +47,7 @@ struct conn {
     uint64_t wanted;      // the id of the dialled member; 0: any
     uint64_t deadline_ms; // when to call conn_on_deadline()
     struct identity remote;
-    char place[PLACE_MAX]; // the peer's endpoint
+    char place[ENDPOINT_TEXT_MAX]; // the peer's endpoint
     int fd, events;
     uv_poll_t poll;
     struct secure_channel channel;
@@ -60,13 +61,13 @@ struct conn {
 // The clock for deadlines. The loop's cached time may be stale in a call from outside the loop.
 static inline uint64_t conn_now_ms(void)
 {
-    return uv_hrtime() / 1000000;
+    return uv_hrtime() / NS_PER_MS;
 }
 
 // These functions create a connection, which the caller adds to its list. On failure they return
 // NULL and set errno.
-struct conn *conn_dial(struct conn_host *host, const struct place *place, uint64_t wanted);
-struct conn *conn_accept(struct conn_host *host, int fd, const struct place *place,
+struct conn *conn_dial(struct conn_host *host, const struct endpoint *place, uint64_t wanted);
+struct conn *conn_accept(struct conn_host *host, int fd, const struct endpoint *place,
                          uint32_t limit_ms); // takes ownership of `fd`
 
 bool conn_send(struct conn *conn, uint8_t type, const uv_buf_t *parts, size_t count);

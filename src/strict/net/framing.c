@@ -2,7 +2,7 @@
 // Splits a byte stream into frames, and writes frames.
 #include "framing.h"
 #include "mesh.h"
-#include "strict/number.h"
+#include "util/byte_order.h"
 
 #include <string.h>
 
@@ -14,7 +14,7 @@ static size_t size_of_frame(void *context, const uint8_t *bytes, size_t len)
     if (len < LENGTH_BYTES) {
         return FRAME_HEADER_BYTES;
     }
-    uint64_t body = number_get(bytes, LENGTH_BYTES);
+    uint64_t body = be_load(bytes, LENGTH_BYTES);
     return body <= MESH_FRAME_MAX ? FRAME_HEADER_BYTES + (size_t)body : 0;
 }
 
@@ -37,7 +37,7 @@ bool framing_write(struct buffer *to, uint8_t type, const uv_buf_t *parts, size_
     if (frame == NULL) {
         return false;
     }
-    number_put(frame, len, LENGTH_BYTES);
+    be_store(frame, len, LENGTH_BYTES);
     frame[LENGTH_BYTES] = type;
     frame += FRAME_HEADER_BYTES;
     for (size_t i = 0; i < count; i++) {

@@ -2,8 +2,8 @@
 // The connection mesh: listens, dials with backoff, and resolves duplicate connections.
 #include "mesh.h"
 #include "conn.h"
-#include "drops.h"
 #include "mesh_peers.h"
+#include "os/ratelimit.h"
 
 #include <errno.h>
 #include <inttypes.h>
@@ -22,6 +22,7 @@ enum {
     PAUSE_MS = 50,        // the initial reconnect backoff
     ACCEPTS_A_ROUND = 16, // limits accepts per loop iteration, for fairness
     FULL_PAUSE_MS = 1000, // the listener's pause when descriptors run out
+    BACKLOG = 512,
     OWN_HANDLES = 3,
 };
 
@@ -29,8 +30,8 @@ struct mesh {
     struct conn_host host;     // must be first: callbacks cast it to the wire
     struct mesh_config config; // `key` and `listen` belong to the caller and may dangle
     bool has_key;
-    struct place place;
-    char place_text[PLACE_MAX];
+    struct endpoint place;
+    char place_text[ENDPOINT_TEXT_MAX];
     int fd; // the listening socket
     uv_poll_t listener;
     uint64_t listen_ms; // when the paused listener resumes; CONN_NEVER: not paused
@@ -39,7 +40,8 @@ struct mesh {
     uv_idle_t sender;
     int open_handles;
     struct mesh_peers peers;
-    struct mesh_drops drops;
+    uint64_t drop_counts[MESH_DROPS]; // rejected connections, by reason
+    struct ratelimit drop_logs[MESH_DROPS];
     LIST_HEAD(conns, conn) conns;
     LIST_HEAD(unsent, conn) unsent;
     void (*on_freed)(void *context); // non-NULL once mesh_free() has been called
@@ -56,12 +58,40 @@ __attribute__((format(printf, 3, 4))) static void tell(const struct mesh *w, int
     w->config.log(w->config.context, level, line);
 }
 
-static void drop(struct mesh *w, enum mesh_drop why, const char *place)
+// --- Rejected connections ------------------------------------------------------------------------
+
+static const struct {
+    const char *name, *why;
+} reasons[MESH_DROPS] = {
+    [MESH_DROP_KEY] = {"key", "it has another key, or none"},
+    [MESH_DROP_FOREIGN] = {"foreign", "it is of another cluster"},
+    [MESH_DROP_VERSION] = {"version", "it speaks another version of the protocol"},
+    [MESH_DROP_BROKEN] = {"broken", "what came is not from a member, or was changed on its way"},
+    [MESH_DROP_SLOW] = {"slow", "it has not proven its key in time"},
+    [MESH_DROP_MANY] = {"many", "too many others are there that have proven no key"},
+};
+
+const char *mesh_drop_name(enum mesh_drop drop)
 {
-    char line[256];
-    if (mesh_count_drop(&w->drops, why, place, conn_now_ms(), line, sizeof line)) {
-        tell(w, LOG_WARNING, "%s", line);
+    return reasons[drop].name;
+}
+
+// Counts a rejection, and logs each reason at most once a minute.
+static void drop(struct mesh *w, enum mesh_drop reason, const char *place)
+{
+    struct ratelimit *limit = &w->drop_logs[reason];
+    char others[64] = "";
+    w->drop_counts[reason]++;
+    if (!ratelimit_allow(limit, (int64_t)conn_now_ms() * NS_PER_MS)) {
+        return;
     }
+    if (limit->count > 1) {
+        snprintf(others, sizeof others, " (as were %" PRIu64 " others since the last line)",
+                 limit->count - 1);
+    }
+    limit->count = 0;
+    tell(w, LOG_WARNING, "the connection with %s was closed: %s%s", place, reasons[reason].why,
+         others);
 }
 
 // --- Dialling ------------------------------------------------------------------------------------
@@ -94,14 +124,14 @@ static void set_timer(struct mesh *w)
 // only that direction.
 static uint64_t pause_before(const struct mesh *w, const struct mesh_peer *peer)
 {
-    return w->host.local.id < peer->id ? peer->backoff_ms : 2 * w->host.ack_timeout_ms;
+    return w->host.local.id < peer->id ? peer->backoff.next_ms : 2 * w->host.ack_timeout_ms;
 }
 
 // Resets the backoff and schedules the first attempt.
 static void expect(const struct mesh *w, struct mesh_peer *peer)
 {
     peer->next = 0;
-    peer->backoff_ms = PAUSE_MS;
+    peer->backoff = backoff_make(PAUSE_MS, w->host.ack_timeout_ms / 2);
     peer->is_failure_logged = false;
     peer->dial_ms = peer->count > 0 ? conn_now_ms() + pause_before(w, peer) : CONN_NEVER;
 }
@@ -115,7 +145,7 @@ static void expect_elsewhere(const struct mesh *w, struct mesh_peer *peer)
     if (peer->next >= peer->count) {
         peer->next = 0;
         peer->dial_ms = peer->dialled_ms + pause_before(w, peer);
-        peer->backoff_ms = (uint32_t)earlier(2 * peer->backoff_ms, w->host.ack_timeout_ms / 2);
+        backoff_take_ms(&peer->backoff);
     }
 }
 
@@ -131,7 +161,7 @@ static void complain(const struct mesh *w, struct mesh_peer *peer, const char *p
 
 static void dial(struct mesh *w, struct mesh_peer *peer)
 {
-    const struct place *place = &peer->endpoints[peer->next];
+    const struct endpoint *place = &peer->endpoints[peer->next];
     peer->dial_ms = CONN_NEVER;
     peer->dialled_ms = conn_now_ms();
     peer->dialling = conn_dial(&w->host, place, peer->id);
@@ -140,9 +170,9 @@ static void dial(struct mesh *w, struct mesh_peer *peer)
         w->open_handles++;
         return;
     }
-    char text[PLACE_MAX];
+    char text[ENDPOINT_TEXT_MAX];
     const char *why = strerror(errno);
-    place_print(place, text);
+    endpoint_format(place, text);
     complain(w, peer, text, why);
     expect_elsewhere(w, peer);
 }
@@ -265,12 +295,12 @@ static void make_room(struct mesh *w)
     }
 }
 
-static void admit(struct mesh *w, int fd, const struct place *from)
+static void admit(struct mesh *w, int fd, const struct endpoint *from)
 {
-    if (!w->has_key && !place_is_local(from)) {
-        char text[PLACE_MAX];
+    if (!w->has_key && !endpoint_is_local(&from->any)) {
+        char text[ENDPOINT_TEXT_MAX];
         close(fd);
-        place_print(from, text);
+        endpoint_format(from, text);
         drop(w, MESH_DROP_KEY, text);
         return;
     }
@@ -300,9 +330,8 @@ static void on_caller(uv_poll_t *poll, int status, int events)
     (void)status;
     (void)events;
     for (int i = 0; i < ACCEPTS_A_ROUND; i++) {
-        struct place from = {.len = sizeof from.address};
-        int fd = accept4(w->fd, (struct sockaddr *)&from.address, &from.len,
-                         SOCK_NONBLOCK | SOCK_CLOEXEC);
+        struct endpoint from = {.len = sizeof from.address};
+        int fd = accept4(w->fd, &from.any, &from.len, SOCK_NONBLOCK | SOCK_CLOEXEC);
         if (fd >= 0) {
             w->is_full = false;
             admit(w, fd, &from);
@@ -405,13 +434,13 @@ size_t mesh_queued_bytes(const struct mesh *w, uint64_t to)
 // Parses endpoints into `to`, which has capacity for `count`. Returns the number of usable
 // endpoints.
 static size_t read_places(const struct mesh *w, const char *const *endpoints, size_t count,
-                          struct place *to)
+                          struct endpoint *to)
 {
     size_t good = 0;
     for (size_t i = 0; i < count; i++) {
-        if (!place_read(&to[good], endpoints[i])) {
+        if (!endpoint_parse(&to[good], endpoints[i])) {
             tell(w, LOG_WARNING, "%s is no place of a member", endpoints[i]);
-        } else if (!w->has_key && !place_is_local(&to[good])) {
+        } else if (!w->has_key && !endpoint_is_local(&to[good].any)) {
             tell(w, LOG_WARNING,
                  "%s is on another host, and without a key only this one is allowed", endpoints[i]);
         } else {
@@ -423,7 +452,7 @@ static size_t read_places(const struct mesh *w, const char *const *endpoints, si
 
 void mesh_set_endpoints(struct mesh *w, uint64_t id, const char *const *endpoints, size_t count)
 {
-    struct place *read = calloc(count + 1, sizeof *read); // + 1 avoids calloc(0)
+    struct endpoint *read = calloc(count + 1, sizeof *read); // + 1 avoids calloc(0)
     struct mesh_peer *peer =
         id != w->host.local.id && read != NULL ? mesh_peers_add(&w->peers, id) : NULL;
     if (peer == NULL) {
@@ -502,20 +531,20 @@ const char *mesh_endpoint(const struct mesh *w)
 
 uint64_t mesh_dropped(const struct mesh *w, enum mesh_drop why)
 {
-    return w->drops.counts[why];
+    return w->drop_counts[why];
 }
 
-bool mesh_parse_endpoint(struct place *place, const char *text, bool has_key, char *why,
+bool mesh_parse_endpoint(struct endpoint *place, const char *text, bool has_key, char *why,
                          size_t why_size)
 {
-    if (!place_read(place, text)) {
+    if (!endpoint_parse(place, text)) {
         snprintf(
             why, why_size,
             "%s is no place; allowed: ADDRESS:PORT, [IPV6]:PORT, unix:PATH, with numeric addresses",
             text);
         return false;
     }
-    if (!has_key && !place_is_local(place)) {
+    if (!has_key && !endpoint_is_local(&place->any)) {
         snprintf(
             why, why_size,
             "%s can be reached from other hosts, for which the group needs a key; allowed without: "
@@ -532,12 +561,16 @@ static bool open_place(struct mesh *w, char *why, size_t why_size)
     if (!mesh_parse_endpoint(&w->place, text, w->has_key, why, why_size)) {
         return false;
     }
-    w->fd = place_open(&w->place);
+    w->fd = endpoint_listen(&w->place, BACKLOG);
+    if (w->fd < 0 && errno == EADDRINUSE) { // a killed process may have left its Unix socket
+        w->fd = endpoint_unlink_stale(&w->place) ? endpoint_listen(&w->place, BACKLOG) : -1;
+        errno = EADDRINUSE;
+    }
     if (w->fd < 0) {
         snprintf(why, why_size, "cannot listen at %s: %s", text, strerror(errno));
         return false;
     }
-    place_print(&w->place, w->place_text);
+    endpoint_format(&w->place, w->place_text);
     return true;
 }
 
@@ -612,5 +645,5 @@ void mesh_free(struct mesh *w, void (*on_freed)(void *context))
     uv_close((uv_handle_t *)&w->timer, on_closed);
     uv_close((uv_handle_t *)&w->sender, on_closed);
     close(w->fd);
-    place_close(&w->place);
+    endpoint_unlink(&w->place);
 }

@@ -91,10 +91,10 @@ const char *mesh_drop_name(enum mesh_drop drop); // a one-word name for status o
 // once all handles are closed.
 void mesh_free(struct mesh *mesh, void (*on_closed)(void *context));
 
-struct place;
+struct endpoint;
 // Parses a listening endpoint. Returns false, with a message in `why`, if the endpoint is invalid
 // or requires a key.
-bool mesh_parse_endpoint(struct place *place, const char *text, bool has_key, char *why,
+bool mesh_parse_endpoint(struct endpoint *place, const char *text, bool has_key, char *why,
                          size_t why_size);
 
 #endif

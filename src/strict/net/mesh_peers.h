@@ -3,7 +3,8 @@
 #ifndef STRICT_NET_MESH_PEERS_H
 #define STRICT_NET_MESH_PEERS_H
 
-#include "strict_place.h"
+#include "os/backoff.h"
+#include "os/endpoint.h"
 
 #include <stddef.h>
 #include <stdint.h>
@@ -13,11 +14,11 @@ enum { MESH_PEERS_MAX = 1024 }; // 71 members, plus client-only nodes
 struct mesh_peer {
     uint64_t id;
     struct conn *up, *dialling; // the established and the pending connection; NULL: none
-    struct place *endpoints;    // the peer's endpoints
+    struct endpoint *endpoints; // the peer's endpoints
     size_t count, next;         // the number of endpoints, and the next to try
     uint64_t dial_ms;           // the time of the next attempt; CONN_NEVER: none
     uint64_t dialled_ms;        // the start of the last attempt
-    uint32_t backoff_ms;        // the backoff after all endpoints have failed
+    struct backoff backoff;     // the delay after all endpoints have failed
     bool is_failure_logged;     // the current connection failure has been logged
 };
 

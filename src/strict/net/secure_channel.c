@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 // The handshake and record encryption of the secure channel; secure_channel.h describes the format.
 #include "secure_channel.h"
-#include "strict/number.h"
+#include "util/byte_order.h"
 
 #include <string.h>
 
@@ -30,9 +30,9 @@ void secure_channel_write_hello(struct secure_channel *c, const struct identity 
     uint8_t *hello = c->hello;
     memcpy(hello, magic, MAGIC_BYTES);
     hello[VERSION_AT] = THIS_VERSION;
-    number_put(hello + CLUSTER_AT, local->cluster, 8);
-    number_put(hello + ID_AT, local->id, 8);
-    number_put(hello + LIFE_AT, local->incarnation, 8);
+    be_store(hello + CLUSTER_AT, local->cluster, 8);
+    be_store(hello + ID_AT, local->id, 8);
+    be_store(hello + LIFE_AT, local->incarnation, 8);
     crypto_box_keypair(hello + KEY_AT, c->secret);
     crypto_generichash(hello + TAG_AT, TAG_BYTES, hello, TAG_AT, key, MESH_KEY_BYTES);
 }
@@ -54,9 +54,9 @@ enum mesh_drop secure_channel_read_hello(const uint8_t *hello, const uint8_t *ke
         return MESH_DROP_KEY;
     }
     *remote = (struct identity){
-        .cluster = number_get(hello + CLUSTER_AT, 8),
-        .id = number_get(hello + ID_AT, 8),
-        .incarnation = number_get(hello + LIFE_AT, 8),
+        .cluster = be_load(hello + CLUSTER_AT, 8),
+        .id = be_load(hello + ID_AT, 8),
+        .incarnation = be_load(hello + LIFE_AT, 8),
     };
     return remote->id != 0 ? MESH_DROPS : MESH_DROP_BROKEN;
 }
@@ -111,14 +111,14 @@ size_t secure_channel_record_size(const uint8_t *bytes, size_t len)
     if (len < LENGTH_BYTES) {
         return RECORD_OVERHEAD;
     }
-    uint64_t size = LENGTH_BYTES + number_get(bytes, LENGTH_BYTES);
+    uint64_t size = LENGTH_BYTES + be_load(bytes, LENGTH_BYTES);
     return size >= RECORD_OVERHEAD && size <= RECORD_MAX ? (size_t)size : 0;
 }
 
 void secure_channel_encrypt(struct secure_channel *c, const uint8_t *bytes, size_t len,
                             uint8_t *record)
 {
-    number_put(record, len + RECORD_OVERHEAD - LENGTH_BYTES, LENGTH_BYTES);
+    be_store(record, len + RECORD_OVERHEAD - LENGTH_BYTES, LENGTH_BYTES);
     crypto_secretstream_xchacha20poly1305_push(&c->out, record + LENGTH_BYTES, NULL, bytes, len,
                                                NULL, 0, 0);
 }

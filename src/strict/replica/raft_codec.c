@@ -2,7 +2,7 @@
 // Encodes and decodes Raft messages and member lists. All integers are big-endian.
 #include "raft_codec.h"
 
-#include "strict/number.h"
+#include "util/byte_order.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -17,9 +17,9 @@ static void write_head(uint8_t *to, const struct raft_message *m)
     to[1] = (uint8_t)((m->ok ? FLAG_OK : 0) | (m->is_pre_vote ? FLAG_PRE : 0) |
                       (m->by_transfer ? FLAG_BY_TRANSFER : 0));
     for (int i = 0; i < 7; i++) {
-        number_put(to + 2 + 8 * i, numbers[i], 8);
+        be_store(to + 2 + 8 * i, numbers[i], 8);
     }
-    number_put(to + 2 + 7 * 8, m->count, 4);
+    be_store(to + 2 + 7 * 8, m->count, 4);
 }
 
 static bool write_entry(struct buffer *to, const struct raft_entry *entry)
@@ -28,9 +28,9 @@ static bool write_entry(struct buffer *to, const struct raft_entry *entry)
     if (at == NULL) {
         return false;
     }
-    number_put(at, entry->term, 8);
+    be_store(at, entry->term, 8);
     at[8] = (uint8_t)entry->type;
-    number_put(at + 9, entry->len, 4);
+    be_store(at + 9, entry->len, 4);
     if (entry->len > 0) {
         memcpy(at + RAFT_CODEC_ENTRY_BYTES, entry->data, entry->len);
     }
@@ -59,7 +59,7 @@ static void read_head(struct raft_message *m, const uint8_t *bytes)
 {
     uint64_t numbers[7];
     for (int i = 0; i < 7; i++) {
-        numbers[i] = number_get(bytes + 2 + 8 * i, 8);
+        numbers[i] = be_load(bytes + 2 + 8 * i, 8);
     }
     *m = (struct raft_message){
         .type = (enum raft_message_type)bytes[0],
@@ -96,19 +96,19 @@ bool raft_codec_decode(struct raft_message *message, struct raft_entry **entries
         return false;
     }
     read_head(message, bytes);
-    uint64_t count = number_get(bytes + HEAD_BYTES - 4, 4);
+    uint64_t count = be_load(bytes + HEAD_BYTES - 4, 4);
     bytes += HEAD_BYTES;
     len -= HEAD_BYTES;
     if (count > len / RAFT_CODEC_ENTRY_BYTES || !has_room(entries, capacity, (uint32_t)count)) {
         return false;
     }
     for (uint32_t i = 0; i < count; i++) {
-        uint64_t data = len >= RAFT_CODEC_ENTRY_BYTES ? number_get(bytes + 9, 4) : UINT64_MAX;
+        uint64_t data = len >= RAFT_CODEC_ENTRY_BYTES ? be_load(bytes + 9, 4) : UINT64_MAX;
         if (len < RAFT_CODEC_ENTRY_BYTES || data > len - RAFT_CODEC_ENTRY_BYTES ||
             bytes[8] > RAFT_MEMBERS) {
             return false;
         }
-        (*entries)[i] = (struct raft_entry){.term = number_get(bytes, 8),
+        (*entries)[i] = (struct raft_entry){.term = be_load(bytes, 8),
                                             .type = (enum raft_entry_type)bytes[8],
                                             .len = (uint32_t)data,
                                             .data = bytes + RAFT_CODEC_ENTRY_BYTES};
@@ -123,7 +123,7 @@ bool raft_codec_decode(struct raft_message *message, struct raft_entry **entries
 size_t raft_codec_encode_members(const struct raft_members *members, uint8_t *bytes)
 {
     for (uint32_t i = 0; i < members->count; i++) {
-        number_put(bytes + 9 * i, members->list[i].id, 8);
+        be_store(bytes + 9 * i, members->list[i].id, 8);
         bytes[9 * i + 8] = members->list[i].votes;
     }
     return 9 * (size_t)members->count;
@@ -137,7 +137,7 @@ bool raft_codec_decode_members(struct raft_members *members, const uint8_t *byte
     }
     for (size_t i = 0; i < len / 9; i++) {
         members->list[members->count++] =
-            (struct raft_member){number_get(bytes + 9 * i, 8), bytes[9 * i + 8] == 1};
+            (struct raft_member){be_load(bytes + 9 * i, 8), bytes[9 * i + 8] == 1};
     }
     return true;
 }

@@ -3,9 +3,9 @@
 // snapshots and routes frames.
 #include "replica.h"
 
+#include "os/timer.h"
 #include "raft_codec.h"
 #include "snapshots.h"
-#include "strict/boot_timer.h"
 
 #include <assert.h>
 #include <sodium.h>
@@ -62,7 +62,9 @@ struct replica {
     uint32_t entries_room;
     struct store_entry *to_store;
 
-    struct boot_timer timer;
+    int timer_fd; // on CLOCK_BOOTTIME: libuv's timers stop while the host is suspended
+    uv_poll_t timer;
+    int64_t timer_ns; // the expiry that the timer is set to
     uv_check_t after_reading;
     uv_idle_t stay_awake;
     int64_t wake_ns;
@@ -73,7 +75,7 @@ struct replica {
 
 int64_t replica_now_ns(void)
 {
-    return boot_now_ns();
+    return clock_boottime_ns();
 }
 
 static void do_nothing(uv_idle_t *idle)
@@ -159,7 +161,7 @@ static void apply(struct replica *m)
     if (m->applied == raft_committed(m->raft)) {
         return;
     }
-    objects_set_time(m->objects, boot_now_ns());
+    objects_set_time(m->objects, clock_boottime_ns());
     while (m->applied < raft_committed(m->raft)) {
         struct raft_entry entry = raft_entry(m->raft, ++m->applied);
         if (entry.type == RAFT_COMMAND) {
@@ -203,7 +205,7 @@ static void carry_out(struct replica *m, const struct raft_effect *effect)
         fail(m, effect->text);
         return;
     case RAFT_LEASE_ACQUIRED:
-        objects_become_leader(m->objects, raft_term(m->raft), boot_now_ns());
+        objects_become_leader(m->objects, raft_term(m->raft), clock_boottime_ns());
         break;
     case RAFT_LEASE_ENDED:
         objects_become_follower(m->objects);
@@ -225,7 +227,7 @@ static void step(struct replica *m, struct raft_input input)
     if (m->has_failed) {
         return;
     }
-    input.now_ns = boot_now_ns();
+    input.now_ns = clock_boottime_ns();
     raft_step(m->raft, &input, &m->effects);
     for (uint32_t i = 0; i < m->effects.count; i++) {
         if (m->effects.items[i].type == RAFT_INSTALL_SNAPSHOT) {
@@ -398,7 +400,7 @@ static void expire(struct replica *m)
     uint8_t command[COMMAND_BYTES];
     size_t len;
     uint64_t index;
-    int64_t now_ns = boot_now_ns();
+    int64_t now_ns = clock_boottime_ns();
     while (objects_due_ns(m->objects) <= now_ns &&
            (len = objects_expire(m->objects, now_ns, command, sizeof command)) > 0) {
         replica_propose(m, command, len, &index);
@@ -419,13 +421,17 @@ static void arm(struct replica *m)
     int64_t at_ns = raft_deadline_ns(m->raft), due_ns = objects_due_ns(m->objects);
     at_ns = due_ns < at_ns ? due_ns : at_ns;
     at_ns = m->wake_ns < at_ns ? m->wake_ns : at_ns;
-    boot_timer_set(&m->timer, m->has_failed ? INT64_MAX : at_ns);
+    at_ns = m->has_failed ? TIMER_NEVER : at_ns;
+    if (at_ns != m->timer_ns) {
+        m->timer_ns = at_ns;
+        timer_set_at(m->timer_fd, at_ns);
+    }
 }
 
 static void run(struct replica *m)
 {
     m->snapshots.term = raft_term(m->raft);
-    for (int i = 0; i < ROUNDS_MAX && raft_deadline_ns(m->raft) <= boot_now_ns(); i++) {
+    for (int i = 0; i < ROUNDS_MAX && raft_deadline_ns(m->raft) <= clock_boottime_ns(); i++) {
         step(m, (struct raft_input){.type = RAFT_IN_TIMER});
     }
     look_at_arrival(m);
@@ -440,7 +446,7 @@ static void run(struct replica *m)
     m->wake_ns = INT64_MAX;
     if (!m->is_closing && !m->has_failed) {
         send_held(m);
-        m->config.callbacks->round(m->config.context, boot_now_ns());
+        m->config.callbacks->round(m->config.context, clock_boottime_ns());
     }
     if (goes_on) {
         be_due(m);
@@ -468,9 +474,15 @@ static void after_reading(uv_check_t *check)
     }
 }
 
-static void on_due(void *context)
+static void on_timer(uv_poll_t *poll, int status, int events)
 {
-    be_due(context);
+    struct replica *m = poll->data;
+    (void)status;
+    (void)events;
+    if (timer_take_expiry(m->timer_fd)) {
+        m->timer_ns = TIMER_NEVER;
+        be_due(m);
+    }
 }
 
 void replica_schedule_poll(struct replica *m, int64_t at_ns)
@@ -478,7 +490,7 @@ void replica_schedule_poll(struct replica *m, int64_t at_ns)
     if (at_ns < m->wake_ns) {
         m->wake_ns = at_ns;
     }
-    if (at_ns <= boot_now_ns()) {
+    if (at_ns <= clock_boottime_ns()) {
         be_due(m);
     }
 }
@@ -585,7 +597,7 @@ static void begin_raft(struct replica *m, const struct raft_snapshot *snapshot, 
                                  .random_u32 = random_u32};
     struct raft_saved saved = {
         .term = m->me.term, .vote = m->me.vote, .snapshot = *snapshot, .is_new = is_new};
-    m->raft = raft_init(m->raft, &config, &saved, boot_now_ns());
+    m->raft = raft_init(m->raft, &config, &saved, clock_boottime_ns());
     m->applied = m->stored_snapshot = snapshot->index;
     m->stored_seq = 0;
 }
@@ -662,7 +674,7 @@ static int open_wire(struct replica *m, char *why, size_t why_size)
                                  .cluster = m->me.cluster,
                                  .key = m->config.key,
                                  .listen = m->config.listen,
-                                 .ack_timeout_ms = (uint32_t)(m->config.election_ns / 1000000),
+                                 .ack_timeout_ms = (uint32_t)(m->config.election_ns / NS_PER_MS),
                                  .context = m,
                                  .on_up = on_up,
                                  .on_down = on_down,
@@ -738,12 +750,16 @@ static void free_parts(struct replica *m)
 
 static bool open_handles(struct replica *m)
 {
-    if (!boot_timer_open(&m->timer, m->config.loop, on_due, m)) {
+    m->timer_ns = TIMER_NEVER;
+    m->timer_fd = timer_open(CLOCK_BOOTTIME);
+    if (m->timer_fd < 0) {
         return false;
     }
+    uv_poll_init(m->config.loop, &m->timer, m->timer_fd);
+    uv_poll_start(&m->timer, UV_READABLE, on_timer);
     uv_check_init(m->config.loop, &m->after_reading);
     uv_idle_init(m->config.loop, &m->stay_awake);
-    m->after_reading.data = m->stay_awake.data = m->timer.poll.data = m;
+    m->after_reading.data = m->stay_awake.data = m->timer.data = m;
     uv_check_start(&m->after_reading, after_reading);
     m->open_handles = HANDLES;
     return true;
@@ -809,7 +825,7 @@ static void on_handle_closed(uv_handle_t *handle)
 
 void replica_leave(struct replica *m)
 {
-    for (int i = 0; i < ROUNDS_MAX && raft_deadline_ns(m->raft) <= boot_now_ns(); i++) {
+    for (int i = 0; i < ROUNDS_MAX && raft_deadline_ns(m->raft) <= clock_boottime_ns(); i++) {
         step(m, (struct raft_input){.type = RAFT_IN_TIMER});
     }
     step(m, (struct raft_input){.type = RAFT_IN_STOP});
@@ -828,7 +844,9 @@ void replica_close(struct replica *m, void (*on_closed)(void *context), void *co
         m->open_handles++;
         store_close(m->store, on_part_closed, m);
     }
-    boot_timer_close(&m->timer, on_handle_closed);
+    uv_poll_stop(&m->timer);
+    close(m->timer_fd);
+    uv_close((uv_handle_t *)&m->timer, on_handle_closed);
     uv_close((uv_handle_t *)&m->after_reading, on_handle_closed);
     uv_close((uv_handle_t *)&m->stay_awake, on_handle_closed);
 }

@@ -3,7 +3,7 @@
 #include "snapshots.h"
 
 #include "raft_codec.h"
-#include "strict/number.h"
+#include "util/byte_order.h"
 
 #include <assert.h>
 #include <string.h>
@@ -173,8 +173,8 @@ bool snapshots_receive_ack(struct snapshots *s, uint64_t id, const uint8_t *body
 {
     for (uint32_t i = 0; i < s->count && len == 8; i++) {
         struct snapshots_receiver *to = &s->receivers[i];
-        if (to->id == id && number_get(body, 8) <= to->sent) {
-            to->acked = number_get(body, 8);
+        if (to->id == id && be_load(body, 8) <= to->sent) {
+            to->acked = be_load(body, 8);
             if (s->is_complete && to->acked == buffer_len(&s->bytes)) {
                 forget(s, i);
                 return true;
@@ -189,10 +189,10 @@ static size_t write_about(const struct snapshots *s, uint64_t to, uint8_t *head)
 {
     const uint64_t numbers[] = {s->term, s->metadata.index, s->metadata.term, s->id, to};
     for (int i = 0; i < 5; i++) {
-        number_put(head + 8 * i, numbers[i], 8);
+        be_store(head + 8 * i, numbers[i], 8);
     }
     size_t len = raft_codec_encode_members(&s->metadata.members, head + ABOUT_BYTES);
-    number_put(head + 40, len, 2);
+    be_store(head + 40, len, 2);
     return ABOUT_BYTES + len;
 }
 
@@ -201,8 +201,8 @@ static bool send_part(struct snapshots *s, struct snapshots_receiver *to)
     uint8_t head[PART_HEAD_BYTES + ABOUT_BYTES + 9 * RAFT_MEMBERS_MAX];
     size_t total = buffer_len(&s->bytes), head_len = PART_HEAD_BYTES;
     size_t len = total - to->sent < PART_BYTES ? (size_t)(total - to->sent) : PART_BYTES;
-    number_put(head, to->sent, 8);
-    number_put(head + 8, total, 8);
+    be_store(head, to->sent, 8);
+    be_store(head + 8, total, 8);
     if (to->sent == 0) {
         head_len += write_about(s, to->id, head + PART_HEAD_BYTES);
     }
@@ -240,16 +240,16 @@ bool snapshots_run(struct snapshots *s)
 
 static size_t read_about(struct snapshots_incoming *a, const uint8_t *bytes, size_t len)
 {
-    if (len < ABOUT_BYTES || number_get(bytes + 40, 2) > len - ABOUT_BYTES) {
+    if (len < ABOUT_BYTES || be_load(bytes + 40, 2) > len - ABOUT_BYTES) {
         return 0;
     }
-    size_t members = (size_t)number_get(bytes + 40, 2);
-    a->metadata.index = number_get(bytes + 8, 8);
-    a->metadata.term = number_get(bytes + 16, 8);
+    size_t members = (size_t)be_load(bytes + 40, 2);
+    a->metadata.index = be_load(bytes + 8, 8);
+    a->metadata.term = be_load(bytes + 16, 8);
     a->message = (struct raft_message){.type = RAFT_APPEND,
-                                       .from = number_get(bytes + 24, 8),
-                                       .to = number_get(bytes + 32, 8),
-                                       .term = number_get(bytes, 8),
+                                       .from = be_load(bytes + 24, 8),
+                                       .to = be_load(bytes + 32, 8),
+                                       .term = be_load(bytes, 8),
                                        .index = a->metadata.index,
                                        .index_term = a->metadata.term};
     return raft_codec_decode_members(&a->metadata.members, bytes + ABOUT_BYTES, members)
@@ -278,7 +278,7 @@ static bool begin_arrival(struct snapshots *s, uint64_t from, uint64_t total, co
 static void say_taken(const struct snapshots *s)
 {
     uint8_t acked[8];
-    number_put(acked, buffer_len(&s->incoming.bytes), sizeof acked);
+    be_store(acked, buffer_len(&s->incoming.bytes), sizeof acked);
     uv_buf_t body = uv_buf_init((char *)acked, sizeof acked);
     mesh_send(s->mesh, s->incoming.from, FRAME_SNAPSHOT_ACK, &body, 1);
 }
@@ -286,8 +286,8 @@ static void say_taken(const struct snapshots *s)
 bool snapshots_receive_chunk(struct snapshots *s, uint64_t from, const uint8_t *body, size_t len)
 {
     struct snapshots_incoming *a = &s->incoming;
-    uint64_t offset = len >= PART_HEAD_BYTES ? number_get(body, 8) : UINT64_MAX;
-    uint64_t total = len >= PART_HEAD_BYTES ? number_get(body + 8, 8) : 0;
+    uint64_t offset = len >= PART_HEAD_BYTES ? be_load(body, 8) : UINT64_MAX;
+    uint64_t total = len >= PART_HEAD_BYTES ? be_load(body + 8, 8) : 0;
     if (total == 0) {
         return false;
     }
