@@ -1,68 +1,93 @@
 // SPDX-License-Identifier: MIT
-// Deletes a store file for a reset, and copies a backup into its place for a restore.
-#include "admin.h"
+// Administrative requests to the leader: changes of a member's role and of the command version.
+#include "strict_internal.h"
 
-#include <errno.h>
-#include <stdio.h>
-#include <string.h>
-#include <unistd.h>
-
-static bool remove_part(const char *store, const char *part)
+static void answer_admin(struct admin_request *admin, int result)
 {
-    char path[STRICT_PATH_MAX + 8];
-    snprintf(path, sizeof path, "%s%s", store, part);
-    return unlink(path) == 0 || errno == ENOENT;
+    struct admin_request last = *admin;
+    admin->ticket = 0;
+    if (last.on_answer != NULL) {
+        last.on_answer(last.context, result, NULL, 0, 0);
+    }
 }
 
-static bool copy_bytes(FILE *from, FILE *to)
+void admin_poll(struct actor_strict *s, int64_t now_ns)
 {
-    char block[65536];
-    size_t len;
-    while ((len = fread(block, 1, sizeof block, from)) > 0) {
-        if (fwrite(block, 1, len, to) != len) {
-            return false;
+    for (int i = 0; i < ADMIN_MAX; i++) {
+        if (s->admin[i].ticket != 0 && now_ns >= s->admin[i].until_ns) {
+            answer_admin(&s->admin[i], ACTOR_UNKNOWN);
+        } else if (s->admin[i].ticket != 0) {
+            replica_schedule_poll(s->member, s->admin[i].until_ns);
         }
     }
-    return ferror(from) == 0;
 }
 
-static bool copy_file(const char *from, const char *to)
+void admin_abort_all(struct actor_strict *s)
 {
-    FILE *in = fopen(from, "re"), *out = in != NULL ? fopen(to, "wxe") : NULL;
-    bool is_good = out != NULL && copy_bytes(in, out);
-    int error = errno;
-    if (in != NULL) {
-        fclose(in);
+    for (int i = 0; i < ADMIN_MAX; i++) {
+        if (s->admin[i].ticket != 0) {
+            answer_admin(&s->admin[i], ACTOR_UNKNOWN);
+        }
     }
-    if (out != NULL && fclose(out) != 0) {
-        return false;
-    }
-    errno = error;
-    return is_good;
 }
 
-// SQLite's -wal and -shm files must be deleted together with the store.
-bool admin_prepare_store(const struct actor_strict_config *config, char *why, size_t why_size)
+void admin_on_response(struct actor_strict *s, const struct rpc_response *reply)
 {
-    const char *store = config->store, *backup = config->backup;
-    bool is_good = true;
-    if (!config->is_reset || (store[0] == '\0' && backup[0] == '\0')) {
-        return true;
+    int result = reply->result == RAFT_ACCEPTED     ? ACTOR_DONE
+                 : reply->result == RAFT_NO_CHANGE  ? ACTOR_EXISTS
+                 : reply->result == RAFT_NOT_LEADER ? ACTOR_NO_LEADER
+                 : reply->result == RAFT_CHANGING   ? ACTOR_BUSY
+                 : reply->result == RAFT_BUSY       ? ACTOR_BUSY
+                 : reply->result == RAFT_LAST_VOTER ? ACTOR_BAD
+                                                    : ACTOR_FULL;
+    for (int i = 0; i < ADMIN_MAX; i++) {
+        if (reply->ticket != 0 && s->admin[i].ticket == reply->ticket) {
+            answer_admin(&s->admin[i], result);
+        }
     }
-    if (store[0] == '\0') {
-        snprintf(why, why_size, "a backup needs a store to go to: this member has none");
-        return false;
+}
+
+static bool rpc_type(struct actor_strict *s, struct rpc_request request, int64_t timeout_ns,
+                     actor_answer_fn *on_done, void *context)
+{
+    for (int i = 0; i < ADMIN_MAX; i++) {
+        if (s->admin[i].ticket == 0) {
+            request.ticket = ++s->ticket;
+            s->admin[i] = (struct admin_request){request.ticket, replica_now_ns() + timeout_ns,
+                                                 on_done, context};
+            if (!leader_rpc_send(&s->rpc, &request)) {
+                answer_admin(&s->admin[i], ACTOR_NO_LEADER);
+            }
+            replica_schedule_poll(s->member, replica_now_ns());
+            return true;
+        }
     }
-    if (backup[0] != '\0' && access(backup, R_OK) != 0) {
-        snprintf(why, why_size, "%s cannot be read: %s", backup, strerror(errno));
-        return false;
+    return false;
+}
+
+int actor_strict_change(struct actor_strict *s, const char *node, enum actor_role role,
+                        int64_t timeout_ns, actor_answer_fn *on_done, void *context)
+{
+    STRICT_LOCK_SCOPE(s);
+    uint64_t id = membership_id(&s->membership, node);
+    if (id == 0) {
+        return ACTOR_EINVAL;
     }
-    is_good = remove_part(store, "") && remove_part(store, "-wal") && remove_part(store, "-shm");
-    if (is_good && backup[0] != '\0') {
-        is_good = copy_file(backup, store);
+    struct rpc_request request = {
+        .rpc_type = RPC_RECONFIGURE, .id = id, .role = (enum raft_role)role};
+    return rpc_type(s, request, timeout_ns, on_done, context) ? ACTOR_OK : ACTOR_ESTATE;
+}
+
+int actor_strict_set_version(struct actor_strict *s, unsigned version, int64_t timeout_ns,
+                             actor_answer_fn *on_done, void *context)
+{
+    STRICT_LOCK_SCOPE(s);
+    struct raft_members members = strict_members(s);
+    for (uint32_t i = 0; i < members.count; i++) {
+        if (membership_version(&s->membership, members.list[i].id) < version) {
+            return ACTOR_EINVAL;
+        }
     }
-    if (!is_good) {
-        snprintf(why, why_size, "%s cannot be made anew: %s", store, strerror(errno));
-    }
-    return is_good;
+    struct rpc_request request = {.rpc_type = RPC_VERSION, .id = version};
+    return rpc_type(s, request, timeout_ns, on_done, context) ? ACTOR_OK : ACTOR_ESTATE;
 }

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: MIT
-// The state behind the public handle of a strict group: the replica and its clients.
+// The state behind the public handle of a strict group, and the functions that the files of this
+// folder share.
 #ifndef STRICT_STRICT_INTERNAL_H
 #define STRICT_STRICT_INTERNAL_H
 
@@ -23,7 +24,6 @@ struct actor_strict {
     struct actor *actor;
     struct actor_strict_config config;
     struct objects_custom_ops custom_ops[CUSTOM_OBJECTS_MAX];
-    char file[STRICT_PATH_MAX];
     struct replica *member;
     struct calls calls;
     struct leader_rpc rpc;
@@ -43,7 +43,7 @@ struct actor_strict {
     struct actor_link *closing_on; // for the time after the actor has been freed
     uint64_t leader;               // the other member last reported as leader; 0: none
     int64_t heard_ns, ping_ns;
-    bool is_tagged, is_ready, is_lost, has_failed, is_in_callback;
+    bool is_tagged, is_ready, is_lost, is_in_callback;
     bool has_created;     // the requested bootstrap has taken place
     bool is_disabled;     // the actor is disabled, so a leader must hand over
     bool is_handing_over; // a hand-over to `successor` was requested
@@ -51,5 +51,48 @@ struct actor_strict {
     bool is_stopping;     // L7: the role has ended, but the lease is retained
     bool is_released;     // the application has released that lease
 };
+
+// Takes the link's lock, because any thread may call after actor_link_start(), and wakes the loop
+// so that it sees the changes.
+#define STRICT_LOCK_SCOPE(s)           \
+    LINK_LOCK_SCOPE((s)->actor->link); \
+    link_wake(held)
+
+// strict_events.c
+struct raft_members strict_members(const struct actor_strict *s);
+void strict_log(void *context, int level, const char *text);
+void strict_emit(struct actor_strict *s, struct actor_event event); // adds the term
+void strict_emit_untag(struct actor_strict *s, const char *reason);
+void strict_emit_stopping(struct actor_strict *s, int64_t until_ns); // 0: the lease has ended
+void strict_end_role(struct actor_strict *s, const char *reason);
+void strict_poll_leader(struct actor_strict *s, int64_t now_ns);
+void strict_on_effect(void *context, const struct raft_effect *effect);
+void strict_on_failed(void *context, const char *why);
+void strict_on_foreign(void *context, uint64_t id, uint64_t cluster);
+void strict_on_change(void *context, const char *object, const char *key, uint64_t index);
+
+// strict_election.c
+extern const struct election_ops strict_election_ops;
+void strict_poll_handover(struct actor_strict *s);
+
+// strict_locks.c
+lock_fn strict_on_lock;
+
+// strict_bootstrap.c
+void strict_poll_create(struct actor_strict *s, int64_t now_ns);
+
+// strict_store.c
+// If a reset was requested, deletes the store and copies the backup, if any, into its place. The
+// store must be closed. Returns false on failure, with a message in `why`.
+bool strict_prepare_store(const struct actor_strict_config *config, char *why, size_t why_size);
+
+// admin.c
+void admin_poll(struct actor_strict *s, int64_t now_ns); // completes the requests that timed out
+void admin_on_response(struct actor_strict *s, const struct rpc_response *reply);
+void admin_abort_all(struct actor_strict *s);
+
+// member_address.c
+const char *member_address_listen(const struct actor_strict_config *config);
+void member_address_advertise(struct actor_strict *s, struct membership_config *to);
 
 #endif

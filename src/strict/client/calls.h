@@ -10,11 +10,10 @@
 
 #include <sys/queue.h>
 
-// Results of a call in addition to those of objects.h.
+// Results of a call in addition to those of objects.h. The values are those of the public API.
 enum calls_result {
     CALLS_NO_LEADER = -1, // no leader within the timeout; not applied
     CALLS_BUSY = -2,      // too many calls in progress; not applied
-    CALLS_DENIED = -3,    // this node is not a member; not applied
     CALLS_UNKNOWN = -4,   // timed out; the call may have been applied, or may be later
 };
 
@@ -43,8 +42,7 @@ struct calls {
     struct replica *member;
     const char *name;        // the name of this node
     uint64_t session, nonce; // the session id, and the random tag of its open request; 0: none
-    int64_t requested_ns;
-    uint64_t number; // the sequence number of the last call sent
+    uint64_t number;         // the sequence number of the last call sent
     // Blocked calls that have completed. Each must be acknowledged by one later call.
     uint64_t late_ack[OBJECTS_WAITING_MAX];
     uint32_t late_ack_count;

@@ -1,12 +1,11 @@
 // SPDX-License-Identifier: MIT
-// Cluster membership: announces this member, discovers the others, bootstraps the cluster, and on
-// the leader assigns the members' roles.
+// Cluster membership: announces this member, discovers the others, and on the leader assigns
+// the members' roles.
 #ifndef STRICT_CLUSTER_MEMBERSHIP_H
 #define STRICT_CLUSTER_MEMBERSHIP_H
 
 #include "bootstrap.h"
 #include "discovery.h"
-#include "strict/client/leader_rpc.h"
 #include "strict/replica/replica.h"
 
 enum { REMOVED_MAX = 32 };
@@ -21,7 +20,6 @@ struct membership_config {
     char endpoints[HELLO_ENDPOINTS_MAX][HELLO_ENDPOINT_TEXT_MAX];
     // Broadcasts a message to the group. Returns false if that is currently impossible.
     bool (*tell)(void *context, const char *text, size_t len);
-    void (*log)(void *context, int level, const char *text);
     void *context;
 };
 
@@ -55,23 +53,14 @@ bool membership_receive_hello(struct membership *membership, const char *name, c
                               size_t len);
 void membership_on_connection(struct membership *membership, uint64_t id, uint64_t cluster,
                               bool is_up);
-// Handles FRAME_BOOTSTRAP_VOTE, a bootstrap vote. Returns false for a malformed frame.
-bool membership_receive_bootstrap_vote(struct membership *membership, uint64_t from,
-                                       const uint8_t *body, size_t len);
-void membership_on_link_up(
-    struct membership *membership); // restarts discovery; hellos may have been lost
-void membership_schedule_hello(struct membership *membership); // schedules a new hello
+// Restarts discovery, because hellos may have been lost.
+void membership_on_link_up(struct membership *membership);
+void membership_schedule_hello(struct membership *membership);
 void membership_on_configuration(struct membership *membership, const struct raft_members *members);
 void membership_poll(struct membership *membership, int64_t now_ns);
-
-// Bootstraps a single-member cluster after one second of discovery. Call it in each loop iteration
-// until it returns false, which means that this node has a cluster, has voted for one, or sees one.
-bool membership_bootstrap_alone(struct membership *membership, int64_t now_ns);
 
 const char *membership_name(const struct membership *membership, uint64_t id); // NULL: unknown
 uint64_t membership_id(const struct membership *membership, const char *name); // 0: unknown
 uint32_t membership_version(const struct membership *membership, uint64_t id); // 0 if unknown
-// Returns whether another node of the group has announced a cluster.
-bool membership_sees_cluster(const struct membership *membership);
 
 #endif

@@ -3,11 +3,25 @@
 #ifndef STRICT_NET_FRAMING_H
 #define STRICT_NET_FRAMING_H
 
-#include "pieces.h"
+#include "os/buffer.h"
 
 #include <uv.h>
 
 enum { FRAME_HEADER_BYTES = 5 };
+
+// Splits a byte stream into self-delimiting pieces, such as frames or encrypted records. Each piece
+// is delivered whole, and is copied only if it spans several reads.
+struct framing_splitter {
+    // Returns the length of the piece that starts with `bytes`: more than `len` if more bytes are
+    // needed to tell, or 0 if the bytes are invalid.
+    size_t (*size)(void *context, const uint8_t *bytes, size_t len);
+    bool (*take)(void *context, const uint8_t *piece, size_t len); // false: stop reading
+};
+
+// Consumes bytes and stores an incomplete last piece in `partial`. Returns false if the stream must
+// end: a piece is invalid, `take` has returned false, or memory has run out.
+bool framing_split(const struct framing_splitter *pieces, void *context, struct buffer *partial,
+                   const uint8_t *bytes, size_t len);
 
 typedef bool frame_fn(void *context, uint8_t type, const uint8_t *body, size_t len);
 

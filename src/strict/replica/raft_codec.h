@@ -15,7 +15,6 @@ enum frame_type {
     FRAME_RPC_REQUEST,    // a request to the leader, with a ticket
     FRAME_RPC_RESPONSE,   // the leader's response
     FRAME_BOOTSTRAP_VOTE, // a bootstrap vote
-    FRAME_BOOTSTRAP_VOTED,
 };
 
 enum { RAFT_CODEC_ENTRY_BYTES = 13 }; // the size of an encoded entry without its payload

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Copies a database with SQLite's backup API into a temporary file, then renames the file.
 #include "backup.h"
-#include "fault.h"
+#include "database.h"
 
 #include <errno.h>
 #include <fcntl.h>

@@ -35,6 +35,10 @@ bool database_write_snapshot_chunk(struct database *database, const uint8_t *byt
 bool database_needs_checkpoint(const struct database *database);
 bool database_checkpoint(struct database *database);
 
+// Writes an explanation followed by SQLite's own message. `code` is the result of a call on
+// `handle`.
+void database_format_error(sqlite3 *handle, int code, char *why, size_t why_size);
+
 const char *database_error(const struct database *database);
 sqlite3 *database_handle(const struct database *database); // for backups
 void database_close(struct database *database);

@@ -1,0 +1,83 @@
+// SPDX-License-Identifier: MIT
+// The replica's state, and the functions that the files of this folder share.
+#ifndef STRICT_REPLICA_REPLICA_INTERNAL_H
+#define STRICT_REPLICA_REPLICA_INTERNAL_H
+
+#include "replica.h"
+#include "snapshots.h"
+
+#include <sys/queue.h>
+
+enum {
+    LOG_BYTES = 6 * 1024 * 1024,
+    LOG_ENTRIES = 128 * 1024,
+    STORE_ENTRIES = 8192, // the maximum of entries per transaction
+    COMPACT_BYTES = 1024 * 1024,
+};
+
+// A frame that must wait until the state that it reveals is durable (doc/strict.md, Q1).
+struct held {
+    STAILQ_ENTRY(held) next;
+    uint64_t after, to;
+    size_t len;
+    uint8_t body[];
+};
+
+struct replica {
+    struct replica_config config;
+    struct store_metadata me;
+    struct raft *raft;
+    void *headers;
+    uint8_t *log;
+    struct raft_effects effects;
+    struct objects *objects;
+    uint64_t applied;
+    struct store *store;
+    struct mesh *mesh;
+    struct snapshots snapshots;
+
+    bool is_writing, has_failed, is_closing, wants_snapshot;
+    char why[256]; // the failure message; "" once reported
+    struct raft_save save;
+    uint64_t stored_seq, stored_promise;
+    bool has_news_of_me;      // `me` has changes that are not in the file
+    uint64_t stored_snapshot; // the index of the snapshot in the file
+    STAILQ_HEAD(held_list, held) held;
+    struct raft_effect *news; // effects queued for the `told` callback
+    size_t news_count, news_room;
+
+    struct buffer letter;
+    struct raft_entry *entries;
+    uint32_t entries_room;
+    struct store_entry *to_store;
+
+    int timer_fd; // on CLOCK_BOOTTIME: libuv's timers stop while the host is suspended
+    uv_poll_t timer;
+    int64_t timer_ns; // the expiry that the timer is set to
+    uv_check_t after_reading;
+    uv_idle_t stay_awake;
+    int64_t wake_ns;
+    int open_handles;
+    void (*on_closed)(void *context);
+    void *closed_context;
+};
+
+// raft_driver.c
+void replica_wake(struct replica *m);
+void replica_fail(struct replica *m, const char *why);
+void raft_driver_init(struct replica *m, const struct raft_snapshot *snapshot, bool is_new);
+void raft_driver_step(struct replica *m, struct raft_input input);
+void raft_driver_apply(struct replica *m, uint64_t index); // applies the log up to `index`
+void raft_driver_send_held(struct replica *m); // sends the frames whose state is now durable
+
+// persist.c
+// Opens and reads the store, if any, and starts Raft. Returns 0, or -1 with a message in `why`.
+int persist_open(struct replica *m, char *why, size_t why_size);
+void persist_save(struct replica *m); // starts a transaction if there are unsaved changes
+void persist_poll_compaction(struct replica *m); // takes a snapshot or compacts the log when due
+void persist_poll_incoming(struct replica *m);
+
+// replica_bootstrap.c
+bool replica_join_cluster(struct replica *m, uint64_t from);
+
+#endif

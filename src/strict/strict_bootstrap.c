@@ -1,0 +1,37 @@
+// SPDX-License-Identifier: MIT
+// The public API that creates a cluster: a first one, or a new one after a loss of quorum.
+#include "strict/cluster/bootstrap_driver.h"
+#include "strict_internal.h"
+
+int actor_strict_create(struct actor_strict *s, actor_answer_fn *on_done, void *context)
+{
+    STRICT_LOCK_SCOPE(s);
+    if (s->on_created != NULL) {
+        return ACTOR_ESTATE;
+    }
+    s->on_created = on_done;
+    s->created_context = context;
+    s->has_created = false;
+    replica_schedule_poll(s->member, replica_now_ns());
+    return ACTOR_OK;
+}
+
+void strict_poll_create(struct actor_strict *s, int64_t now_ns)
+{
+    actor_answer_fn *on_created = s->on_created;
+    if (on_created != NULL && !bootstrap_driver_create_alone(&s->membership, now_ns)) {
+        s->on_created = NULL;
+        on_created(s->created_context, s->has_created ? ACTOR_DONE : ACTOR_EXISTS, NULL, 0, 0);
+    }
+    s->has_created |= s->on_created != NULL && replica_cluster(s->member) != 0;
+}
+
+int actor_strict_solo(struct actor_strict *s)
+{
+    STRICT_LOCK_SCOPE(s);
+    if (!replica_force_new_cluster(s->member)) {
+        return ACTOR_ESTATE;
+    }
+    strict_end_role(s, "lease"); // the role belonged to the old cluster
+    return ACTOR_OK;
+}

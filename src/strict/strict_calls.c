@@ -1,0 +1,177 @@
+// SPDX-License-Identifier: MIT
+// The public API for calls and reads.
+#include "strict_internal.h"
+
+#include <stdlib.h>
+#include <string.h>
+#include <sys/eventfd.h>
+#include <unistd.h>
+
+// The application's callback for a pending call.
+struct answering {
+    actor_answer_fn *on_answer;
+    void *context;
+};
+
+static void pass_on(void *context, const struct calls_response *answer)
+{
+    struct answering last = *(struct answering *)context;
+    free(context);
+    last.on_answer(last.context, answer->result, answer->value, answer->len, answer->index);
+}
+
+static struct calls_request prepare(const char *object, const char *operation,
+                                    const void *arguments, size_t len, int64_t timeout_ns,
+                                    actor_answer_fn *on_done, void *context)
+{
+    struct answering *answering = malloc(sizeof *answering);
+    if (answering != NULL) {
+        *answering = (struct answering){on_done, context};
+    }
+    return (struct calls_request){.object = object,
+                                  .operation = operation,
+                                  .arguments = arguments,
+                                  .len = arguments != NULL ? len : 0,
+                                  .timeout_ns = timeout_ns,
+                                  .on_answer = pass_on,
+                                  .context = answering};
+}
+
+int actor_call(struct actor_strict *s, const char *object, const char *operation,
+               const void *arguments, size_t len, int64_t timeout_ns, actor_answer_fn *on_done,
+               void *context)
+{
+    STRICT_LOCK_SCOPE(s);
+    struct calls_request call =
+        prepare(object, operation, arguments, len, timeout_ns, on_done, context);
+    if (call.context == NULL) {
+        return ACTOR_ENOMEM;
+    }
+    if (!calls_submit(&s->calls, &call)) {
+        free(call.context);
+        return ACTOR_EINVAL;
+    }
+    return ACTOR_OK;
+}
+
+static bool is_of(const void *answering, const void *context)
+{
+    return ((const struct answering *)answering)->context == context;
+}
+
+void actor_call_cancel(struct actor_strict *s, const void *context)
+{
+    STRICT_LOCK_SCOPE(s);
+    calls_expire_matching(&s->calls, pass_on, is_of, context);
+}
+
+int actor_read(struct actor_strict *s, enum actor_read level, const char *object,
+               const char *operation, const void *arguments, size_t len, int64_t timeout_ns,
+               actor_answer_fn *on_done, void *context)
+{
+    STRICT_LOCK_SCOPE(s);
+    struct calls_request call =
+        prepare(object, operation, arguments, len, timeout_ns, on_done, context);
+    if (call.context == NULL || !reads_submit(&s->reads, (enum read_consistency)level, &call)) {
+        free(call.context);
+        return ACTOR_ENOMEM;
+    }
+    return ACTOR_OK;
+}
+
+int64_t actor_strict_age(const struct actor_strict *s)
+{
+    STRICT_LOCK_SCOPE(s);
+    const struct raft *raft = replica_raft(s->member);
+    return raft_is_leader(raft) ? 0 : s->heard_ns != 0 ? replica_now_ns() - s->heard_ns : -1;
+}
+
+void actor_strict_watch(struct actor_strict *s, actor_change_fn *on_change_fn, void *context)
+{
+    STRICT_LOCK_SCOPE(s);
+    s->on_change = on_change_fn;
+    s->change_context = context;
+}
+
+const char *actor_result_name(int result)
+{
+    static const char *const above[] = {"done", "none", "exists", "full", "held", "bad"};
+    static const char *const below[] = {"", "no-leader", "busy", "denied", "unknown"};
+    if (result >= 0) {
+        return result <= ACTOR_BAD ? above[result] : "bad";
+    }
+    return result >= ACTOR_UNKNOWN ? below[-result] : "unknown";
+}
+
+// --- Blocking calls ------------------------------------------------------------------------------
+
+struct waiting {
+    int fd; // an eventfd that signals completion; -1: this thread runs the loop
+    bool is_over;
+    int result;
+    uint8_t *to;
+    size_t size, len;
+    uint64_t index;
+};
+
+static void end_waiting(void *context, int result, const void *answer, size_t len, uint64_t index)
+{
+    struct waiting *waiting = context;
+    waiting->is_over = true;
+    waiting->result = result;
+    waiting->index = index;
+    if (len <= waiting->size && len > 0) {
+        memcpy(waiting->to, answer, len);
+        waiting->len = len;
+    }
+    if (waiting->fd >= 0) {
+        eventfd_write(waiting->fd, 1);
+    }
+}
+
+static void wait_for_answer(struct actor_link *link, const struct waiting *waiting)
+{
+    eventfd_t over;
+    while (waiting->fd >= 0 && eventfd_read(waiting->fd, &over) != 0) {
+    }
+    while (waiting->fd < 0 && !waiting->is_over) {
+        uv_run(&link->loop, UV_RUN_ONCE);
+    }
+}
+
+static bool is_within_callback(const struct actor_strict *s)
+{
+    STRICT_LOCK_SCOPE(s);
+    return s->is_in_callback || held->busy || held->runs;
+}
+
+int actor_call_wait(struct actor_strict *s, const char *object, const char *operation,
+                    const void *arguments, size_t len, int64_t timeout_ns, void *answer,
+                    size_t *answer_len, uint64_t *index)
+{
+    struct actor_link *link = s->actor->link;
+    struct waiting waiting = {.fd = -1,
+                              .result = ACTOR_UNKNOWN,
+                              .to = answer,
+                              .size = answer_len != NULL ? *answer_len : 0};
+    if (is_within_callback(s)) {
+        return ACTOR_ESTATE;
+    }
+    if (link->has_thread && (waiting.fd = eventfd(0, EFD_CLOEXEC)) < 0) {
+        return ACTOR_ENOMEM;
+    }
+    int error = actor_call(s, object, operation, arguments, len, timeout_ns, end_waiting, &waiting);
+    if (error == ACTOR_OK) {
+        wait_for_answer(link, &waiting);
+    }
+    if (waiting.fd >= 0) {
+        close(waiting.fd);
+    }
+    if (answer_len != NULL) {
+        *answer_len = waiting.len;
+    }
+    if (index != NULL) {
+        *index = waiting.index;
+    }
+    return error == ACTOR_OK ? waiting.result : error;
+}

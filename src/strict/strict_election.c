@@ -1,0 +1,101 @@
+// SPDX-License-Identifier: MIT
+// Implements a group's election interface with Raft: the lease, hand-over and disabling.
+#include "strict_internal.h"
+
+// Ends the role gracefully. While the lease is retained (L7), this member remains the Raft leader.
+void strict_poll_handover(struct actor_strict *s)
+{
+    int64_t end_ns = raft_lease_until_ns(replica_raft(s->member));
+    if ((!s->is_disabled && !s->is_handing_over && !s->is_stopping) || end_ns == 0) {
+        return;
+    }
+    if (s->is_tagged) {
+        s->is_stopping = s->actor->retains_lease;
+        strict_emit_untag(s, "handover");
+        if (s->is_stopping) {
+            strict_emit_stopping(s, end_ns);
+        }
+    }
+    if (s->is_stopping && !s->is_released) {
+        return;
+    }
+    uint64_t successor = s->is_handing_over ? s->successor : 0;
+    s->is_handing_over = false;
+    replica_input(s->member, (struct raft_input){.type = RAFT_IN_TRANSFER, .id = successor});
+    if (s->is_stopping) {
+        strict_emit_stopping(s, 0);
+    }
+}
+
+static bool hear_told(void *context, const char *who, const void *bytes, size_t len)
+{
+    struct actor_strict *s = context;
+    return membership_receive_hello(&s->membership, who, bytes, len);
+}
+
+static void hear_link(void *context, bool up)
+{
+    struct actor_strict *s = context;
+    if (up) {
+        membership_on_link_up(&s->membership);
+    }
+}
+
+static int64_t until_ns(const void *context)
+{
+    const struct actor_strict *s = context;
+    return !s->is_tagged || s->is_disabled ? 0 : raft_lease_until_ns(replica_raft(s->member));
+}
+
+// An `id` of 0 matches any other voter.
+static bool is_other_voter(const struct actor_strict *s, uint64_t id)
+{
+    struct raft_members members = strict_members(s);
+    bool is_found = false;
+    for (uint32_t i = 0; i < members.count; i++) {
+        is_found |= members.list[i].votes && members.list[i].id != replica_id(s->member) &&
+                    (id == 0 || members.list[i].id == id);
+    }
+    return is_found;
+}
+
+static int hand_over(void *context, const char *node)
+{
+    struct actor_strict *s = context;
+    uint64_t id = node[0] != '\0' ? membership_id(&s->membership, node) : 0;
+    if (until_ns(s) == 0) {
+        return ACTOR_ESTATE;
+    }
+    if (id == 0 && node[0] != '\0') {
+        return ACTOR_EINVAL;
+    }
+    if (s->actor->retains_lease && is_other_voter(s, id)) {
+        s->is_handing_over = true;
+        s->successor = id;
+        replica_schedule_poll(s->member, replica_now_ns());
+        return ACTOR_OK;
+    }
+    struct raft_input input = {.type = RAFT_IN_TRANSFER, .id = id};
+    return replica_input(s->member, input) == RAFT_ACCEPTED ? ACTOR_OK : ACTOR_EINVAL;
+}
+
+static void enable(void *context, bool enabled)
+{
+    struct actor_strict *s = context;
+    s->is_disabled = !enabled;
+    replica_schedule_poll(s->member, replica_now_ns());
+}
+
+static void release(void *context)
+{
+    struct actor_strict *s = context;
+    s->is_released = s->is_stopping;
+    replica_schedule_poll(s->member, replica_now_ns());
+}
+
+const struct election_ops strict_election_ops = {.told = hear_told,
+                                                 .link_changed = hear_link,
+                                                 .until_ns = until_ns,
+                                                 .hand_over = hand_over,
+                                                 .enable = enable,
+                                                 .release = release};

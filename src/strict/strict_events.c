@@ -1,0 +1,238 @@
+// SPDX-License-Identifier: MIT
+// Translates Raft state into the events of a group.
+#include "strict_internal.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+
+struct raft_members strict_members(const struct actor_strict *s)
+{
+    bool is_committed;
+    return *raft_members(replica_raft(s->member), &is_committed);
+}
+
+void strict_log(void *context, int level, const char *text)
+{
+    const struct actor_strict *s = context;
+    link_log(s->actor->link, (enum actor_log_level)level, "%s: %s", s->actor->group, text);
+}
+
+void strict_emit(struct actor_strict *s, struct actor_event event)
+{
+    event.term = raft_term(replica_raft(s->member));
+    event.slot = event.term;
+    group_emit(s->actor, &event);
+}
+
+// --- This member's role --------------------------------------------------------------------------
+
+// The Raft leader holds both the turn and the steady role.
+static void tell_tag(struct actor_strict *s, bool is_new, int64_t until_ns)
+{
+    strict_emit(s, (struct actor_event){.type = is_new ? ACTOR_EVENT_TAG : ACTOR_EVENT_RENEW,
+                                        .value = "null",
+                                        .until_ns = until_ns});
+    strict_emit(s, (struct actor_event){.type = ACTOR_EVENT_STEADY, .until_ns = until_ns});
+}
+
+static const char *reason_of(enum raft_lease_end why)
+{
+    switch (why) {
+    case RAFT_END_TRANSFER:
+    case RAFT_END_TERM:
+        return "handover";
+    case RAFT_END_REMOVED:
+        return "disabled";
+    case RAFT_END_NONE:
+    case RAFT_END_LEASE:
+        break;
+    }
+    return "lease";
+}
+
+void strict_emit_untag(struct actor_strict *s, const char *reason)
+{
+    if (s->is_tagged) {
+        s->is_tagged = false;
+        strict_emit(s, (struct actor_event){.type = ACTOR_EVENT_UNSTEADY, .reason = reason});
+        strict_emit(s, (struct actor_event){.type = ACTOR_EVENT_UNTAG, .reason = reason});
+    }
+}
+
+void strict_emit_stopping(struct actor_strict *s, int64_t until_ns)
+{
+    s->is_stopping = until_ns != 0;
+    s->is_released &= s->is_stopping;
+    strict_emit(s, (struct actor_event){.type = ACTOR_EVENT_STOPPING, .until_ns = until_ns});
+}
+
+// Raft may elect a member whose actor is disabled. The application gets no events for that term.
+static void extend_role(struct actor_strict *s, int64_t until_ns)
+{
+    bool is_new = !s->is_tagged;
+    if (s->is_stopping) {
+        strict_emit_stopping(s, until_ns);
+    } else if (!s->is_disabled && raft_lease_until_ns(replica_raft(s->member)) != 0) {
+        s->is_tagged = true;
+        tell_tag(s, is_new, until_ns);
+    }
+}
+
+void strict_end_role(struct actor_strict *s, const char *reason)
+{
+    s->is_handing_over = false;
+    strict_emit_untag(s, reason);
+    if (s->is_stopping) {
+        strict_emit_stopping(s, 0);
+    }
+}
+
+// --- The cluster ---------------------------------------------------------------------------------
+
+// A member's name, or its id if it has not announced a name yet.
+struct name_text {
+    char text[NODE_NAME_MAX];
+};
+
+static struct name_text name_of_member(const struct actor_strict *s, uint64_t id)
+{
+    struct name_text name;
+    const char *known = membership_name(&s->membership, id);
+    if (known != NULL) {
+        snprintf(name.text, sizeof name.text, "%s", known);
+    } else {
+        snprintf(name.text, sizeof name.text, "%016" PRIx64, id);
+    }
+    return name;
+}
+
+static void tell_leader(struct actor_strict *s, int64_t now_ns)
+{
+    struct name_text name = name_of_member(s, s->leader);
+    s->ping_ns = now_ns + engine_params(s->actor->engine)->cycle_ns / 2;
+    strict_emit(
+        s, (struct actor_event){.type = ACTOR_EVENT_PING, .leader = name.text, .value = "null"});
+    strict_emit(s, (struct actor_event){.type = ACTOR_EVENT_STEADY_PING, .leader = name.text});
+}
+
+static void tell_members(struct actor_strict *s)
+{
+    struct raft_members members = strict_members(s);
+    struct name_text names[RAFT_MEMBERS_MAX];
+    const char *voters[RAFT_MEMBERS_MAX], *observers[RAFT_MEMBERS_MAX];
+    struct actor_event event = {.type = ACTOR_EVENT_STRICT_MEMBERS};
+    membership_on_configuration(&s->membership, &members);
+    for (uint32_t i = 0; i < members.count; i++) {
+        names[i] = name_of_member(s, members.list[i].id);
+        if (members.list[i].votes) {
+            voters[event.voters.count++] = names[i].text;
+        } else {
+            observers[event.roster.count++] = names[i].text;
+        }
+    }
+    event.voters.names = voters;
+    event.roster.names = observers;
+    strict_emit(s, event);
+}
+
+static void follow_leader(struct actor_strict *s, uint64_t id)
+{
+    s->leader = id == replica_id(s->member) ? 0 : id;
+    calls_resend_all(&s->calls);
+    if (s->leader != 0) {
+        s->heard_ns = replica_now_ns();
+        tell_leader(s, s->heard_ns);
+    }
+}
+
+// Emits `strict-ready`, `strict-lost` and the periodic `ping`.
+void strict_poll_leader(struct actor_strict *s, int64_t now_ns)
+{
+    const struct raft *raft = replica_raft(s->member);
+    bool has_leader = raft_leader(raft) != 0;
+    if (has_leader) {
+        s->heard_ns = now_ns;
+        s->is_lost = false;
+        if (!s->is_ready && raft_committed(raft) > 0) {
+            s->is_ready = true;
+            strict_emit(s, (struct actor_event){.type = ACTOR_EVENT_STRICT_READY});
+        }
+    } else if (!s->is_lost && s->is_ready && now_ns - s->heard_ns >= 4 * s->config.election_ns) {
+        s->is_lost = true;
+        strict_emit(s, (struct actor_event){.type = ACTOR_EVENT_STRICT_LOST});
+    }
+    if (s->leader != 0 && has_leader && now_ns >= s->ping_ns) {
+        tell_leader(s, now_ns);
+    }
+    if (s->leader != 0 || !has_leader) {
+        replica_schedule_poll(s->member, has_leader ? s->ping_ns : now_ns + s->config.election_ns);
+    }
+}
+
+// --- Callbacks of the replica --------------------------------------------------------------------
+
+void strict_on_effect(void *context, const struct raft_effect *effect)
+{
+    struct actor_strict *s = context;
+    switch (effect->type) {
+    case RAFT_LEASE_ACQUIRED:
+    case RAFT_LEASE_RENEWED:
+        extend_role(s, effect->until_ns);
+        return;
+    case RAFT_LEASE_ENDED:
+        strict_end_role(s, reason_of(effect->why));
+        return;
+    case RAFT_LEADER:
+        follow_leader(s, effect->id);
+        return;
+    case RAFT_READS_READY:
+    case RAFT_READS_FAILED:
+        leader_rpc_on_effect(&s->rpc, effect);
+        return;
+    case RAFT_MEMBERS_CHANGED:
+        tell_members(s);
+        return;
+    case RAFT_REMOVED:
+        s->membership.is_removed = true;
+        membership_schedule_hello(&s->membership);
+        return;
+    case RAFT_INSTALL_SNAPSHOT:
+        calls_resend_all(&s->calls); // the snapshot may have skipped responses
+        return;
+    case RAFT_SEND:
+    case RAFT_SEND_SNAPSHOT:
+    case RAFT_SAFETY_VIOLATION:
+        return;
+    }
+}
+
+void strict_on_failed(void *context, const char *why)
+{
+    struct actor_strict *s = context;
+    strict_log(s, ACTOR_LOG_ERROR, why);
+    strict_end_role(s, "stop");
+    strict_emit(s, (struct actor_event){.type = ACTOR_EVENT_STRICT_FAILED, .reason = why});
+}
+
+void strict_on_foreign(void *context, uint64_t id, uint64_t cluster)
+{
+    struct actor_strict *s = context;
+    struct name_text name = name_of_member(s, id);
+    char text[160];
+    snprintf(text, sizeof text, "%s is of another cluster, %016" PRIx64, name.text, cluster);
+    strict_log(s, ACTOR_LOG_WARNING, text);
+    strict_emit(s, (struct actor_event){.type = ACTOR_EVENT_STRICT_FOREIGN, .member = name.text});
+}
+
+void strict_on_change(void *context, const char *object, const char *key, uint64_t index)
+{
+    struct actor_strict *s = context;
+    if (s->config.changes) {
+        strict_emit(s,
+                    (struct actor_event){
+                        .type = ACTOR_EVENT_CHANGE, .object = object, .key = key, .entry = index});
+    }
+    if (s->on_change != NULL) {
+        s->on_change(s->change_context, object, key, index);
+    }
+}
