@@ -6,29 +6,29 @@
 #include <string.h>
 
 enum {
-    ROOM_LEAST = 4096, // the minimum capacity, which buffer_trim() never frees
-    CALM_MAX = 32,     // light uses, such as heartbeats, before memory is freed
+    CAPACITY_MIN = 4096, // the minimum capacity, which buffer_trim() never frees
+    UNDERUSED_MAX = 32,  // light uses, such as heartbeats, before memory is freed
 };
 
 // Makes space by moving the contents to the front. Requires the move to free a quarter of the
 // capacity, so that no byte is moved often.
-static bool has_room_moved(struct buffer *buffer, size_t len)
+static bool move_to_front(struct buffer *buffer, size_t len)
 {
-    size_t there = buffer_len(buffer);
-    if (there + len > buffer->capacity || (there > 0 && buffer->from < buffer->capacity / 4)) {
+    size_t used = buffer_len(buffer);
+    if (used + len > buffer->capacity || (used > 0 && buffer->from < buffer->capacity / 4)) {
         return false;
     }
-    if (there > 0) {
-        memmove(buffer->bytes, buffer->bytes + buffer->from, there);
+    if (used > 0) {
+        memmove(buffer->bytes, buffer->bytes + buffer->from, used);
     }
     buffer->from = 0;
-    buffer->to = there;
+    buffer->to = used;
     return true;
 }
 
 static bool grow(struct buffer *buffer, size_t needed)
 {
-    size_t capacity = buffer->capacity < ROOM_LEAST ? ROOM_LEAST : buffer->capacity;
+    size_t capacity = buffer->capacity < CAPACITY_MIN ? CAPACITY_MIN : buffer->capacity;
     while (capacity < needed) {
         capacity *= 2;
     }
@@ -43,7 +43,7 @@ static bool grow(struct buffer *buffer, size_t needed)
 
 uint8_t *buffer_extend(struct buffer *buffer, size_t len)
 {
-    if (buffer->to + len > buffer->capacity && !has_room_moved(buffer, len) &&
+    if (buffer->to + len > buffer->capacity && !move_to_front(buffer, len) &&
         !grow(buffer, buffer->to + len)) {
         return NULL;
     }
@@ -79,7 +79,8 @@ void buffer_trim(struct buffer *buffer)
 {
     buffer->underused_count = buffer->peak < buffer->capacity / 4 ? buffer->underused_count + 1 : 0;
     buffer->peak = buffer_len(buffer);
-    if (buffer->underused_count >= CALM_MAX && buffer->peak == 0 && buffer->capacity > ROOM_LEAST) {
+    if (buffer->underused_count >= UNDERUSED_MAX && buffer->peak == 0 &&
+        buffer->capacity > CAPACITY_MIN) {
         buffer_free(buffer);
     }
 }

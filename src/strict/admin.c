@@ -2,12 +2,12 @@
 // Administrative requests to the leader: changes of a member's role and of the command version.
 #include "strict_internal.h"
 
-static void answer_admin(struct admin_request *admin, int result)
+static void complete_request(struct admin_request *admin, int result)
 {
     struct admin_request last = *admin;
     admin->ticket = 0;
-    if (last.on_answer != NULL) {
-        last.on_answer(last.context, result, NULL, 0, 0);
+    if (last.on_response != NULL) {
+        last.on_response(last.context, result, NULL, 0, 0);
     }
 }
 
@@ -15,9 +15,9 @@ void admin_poll(struct actor_strict *s, int64_t now_ns)
 {
     for (int i = 0; i < ADMIN_MAX; i++) {
         if (s->admin[i].ticket != 0 && now_ns >= s->admin[i].until_ns) {
-            answer_admin(&s->admin[i], ACTOR_UNKNOWN);
+            complete_request(&s->admin[i], ACTOR_UNKNOWN);
         } else if (s->admin[i].ticket != 0) {
-            replica_schedule_poll(s->member, s->admin[i].until_ns);
+            replica_schedule_poll(s->replica, s->admin[i].until_ns);
         }
     }
 }
@@ -26,29 +26,29 @@ void admin_abort_all(struct actor_strict *s)
 {
     for (int i = 0; i < ADMIN_MAX; i++) {
         if (s->admin[i].ticket != 0) {
-            answer_admin(&s->admin[i], ACTOR_UNKNOWN);
+            complete_request(&s->admin[i], ACTOR_UNKNOWN);
         }
     }
 }
 
-void admin_on_response(struct actor_strict *s, const struct rpc_response *reply)
+void admin_on_response(struct actor_strict *s, const struct rpc_response *response)
 {
-    int result = reply->result == RAFT_ACCEPTED     ? ACTOR_DONE
-                 : reply->result == RAFT_NO_CHANGE  ? ACTOR_EXISTS
-                 : reply->result == RAFT_NOT_LEADER ? ACTOR_NO_LEADER
-                 : reply->result == RAFT_CHANGING   ? ACTOR_BUSY
-                 : reply->result == RAFT_BUSY       ? ACTOR_BUSY
-                 : reply->result == RAFT_LAST_VOTER ? ACTOR_BAD
-                                                    : ACTOR_FULL;
+    int result = response->result == RAFT_ACCEPTED     ? ACTOR_DONE
+                 : response->result == RAFT_NO_CHANGE  ? ACTOR_EXISTS
+                 : response->result == RAFT_NOT_LEADER ? ACTOR_NO_LEADER
+                 : response->result == RAFT_CHANGING   ? ACTOR_BUSY
+                 : response->result == RAFT_BUSY       ? ACTOR_BUSY
+                 : response->result == RAFT_LAST_VOTER ? ACTOR_BAD
+                                                       : ACTOR_FULL;
     for (int i = 0; i < ADMIN_MAX; i++) {
-        if (reply->ticket != 0 && s->admin[i].ticket == reply->ticket) {
-            answer_admin(&s->admin[i], result);
+        if (response->ticket != 0 && s->admin[i].ticket == response->ticket) {
+            complete_request(&s->admin[i], result);
         }
     }
 }
 
-static bool rpc_type(struct actor_strict *s, struct rpc_request request, int64_t timeout_ns,
-                     actor_answer_fn *on_done, void *context)
+static bool send_request(struct actor_strict *s, struct rpc_request request, int64_t timeout_ns,
+                         actor_answer_fn *on_done, void *context)
 {
     for (int i = 0; i < ADMIN_MAX; i++) {
         if (s->admin[i].ticket == 0) {
@@ -56,9 +56,9 @@ static bool rpc_type(struct actor_strict *s, struct rpc_request request, int64_t
             s->admin[i] = (struct admin_request){request.ticket, replica_now_ns() + timeout_ns,
                                                  on_done, context};
             if (!leader_rpc_send(&s->rpc, &request)) {
-                answer_admin(&s->admin[i], ACTOR_NO_LEADER);
+                complete_request(&s->admin[i], ACTOR_NO_LEADER);
             }
-            replica_schedule_poll(s->member, replica_now_ns());
+            replica_schedule_poll(s->replica, replica_now_ns());
             return true;
         }
     }
@@ -73,9 +73,8 @@ int actor_strict_change(struct actor_strict *s, const char *node, enum actor_rol
     if (id == 0) {
         return ACTOR_EINVAL;
     }
-    struct rpc_request request = {
-        .rpc_type = RPC_RECONFIGURE, .id = id, .role = (enum raft_role)role};
-    return rpc_type(s, request, timeout_ns, on_done, context) ? ACTOR_OK : ACTOR_ESTATE;
+    struct rpc_request request = {.type = RPC_RECONFIGURE, .id = id, .role = (enum raft_role)role};
+    return send_request(s, request, timeout_ns, on_done, context) ? ACTOR_OK : ACTOR_ESTATE;
 }
 
 int actor_strict_set_version(struct actor_strict *s, unsigned version, int64_t timeout_ns,
@@ -88,6 +87,6 @@ int actor_strict_set_version(struct actor_strict *s, unsigned version, int64_t t
             return ACTOR_EINVAL;
         }
     }
-    struct rpc_request request = {.rpc_type = RPC_VERSION, .id = version};
-    return rpc_type(s, request, timeout_ns, on_done, context) ? ACTOR_OK : ACTOR_ESTATE;
+    struct rpc_request request = {.type = RPC_VERSION, .id = version};
+    return send_request(s, request, timeout_ns, on_done, context) ? ACTOR_OK : ACTOR_ESTATE;
 }

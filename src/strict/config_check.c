@@ -10,20 +10,21 @@
 
 int actor_strict_config_check(struct actor_strict_config *config)
 {
-    struct endpoint place;
-    char *why = config->why;
-    if (config->store[0] != '\0' && !store_check(config->store, why, sizeof config->why)) {
+    struct endpoint endpoint;
+    char *errmsg = config->errmsg;
+    if (config->store[0] != '\0' && !store_check(config->store, errmsg, sizeof config->errmsg)) {
         return ACTOR_EIO;
     }
     if (config->listen[0] == '\0') {
         return ACTOR_OK;
     }
-    if (!mesh_parse_endpoint(&place, config->listen, config->has_key, why, sizeof config->why)) {
+    if (!mesh_parse_endpoint(&endpoint, config->listen, config->has_key, errmsg,
+                             sizeof config->errmsg)) {
         return ACTOR_EINVAL;
     }
-    int error = endpoint_probe(&place);
+    int error = endpoint_probe(&endpoint);
     if (error != 0) {
-        snprintf(why, sizeof config->why, "cannot listen at %s: %s", config->listen,
+        snprintf(errmsg, sizeof config->errmsg, "cannot listen at %s: %s", config->listen,
                  strerror(error));
     }
     return error == 0 ? ACTOR_OK : ACTOR_EIO;

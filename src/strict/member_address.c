@@ -18,13 +18,13 @@ const char *member_address_listen(const struct actor_strict_config *config)
 // host's IPv4 addresses with the bound port.
 void member_address_advertise(struct actor_strict *s, struct membership_config *to)
 {
-    const char *place = mesh_endpoint(replica_mesh(s->member)), *port = strrchr(place, ':');
+    const char *endpoint = mesh_endpoint(replica_mesh(s->replica)), *port = strrchr(endpoint, ':');
     uv_interface_address_t *list;
     int count, used = 0;
-    if (s->config.address[0] != '\0' || strncmp(place, "unix:", 5) == 0 ||
-        (strncmp(place, "0.0.0.0:", 8) != 0 && strncmp(place, "[::]:", 5) != 0)) {
+    if (s->config.address[0] != '\0' || strncmp(endpoint, "unix:", 5) == 0 ||
+        (strncmp(endpoint, "0.0.0.0:", 8) != 0 && strncmp(endpoint, "[::]:", 5) != 0)) {
         snprintf(to->endpoints[0], HELLO_ENDPOINT_TEXT_MAX, "%s",
-                 s->config.address[0] != '\0' ? s->config.address : place);
+                 s->config.address[0] != '\0' ? s->config.address : endpoint);
         return;
     }
     if (uv_interface_addresses(&list, &count) != 0) {

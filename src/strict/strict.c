@@ -9,7 +9,7 @@
 
 // --- Callbacks of the replica --------------------------------------------------------------------
 
-static void on_round(void *context, int64_t now_ns)
+static void on_poll(void *context, int64_t now_ns)
 {
     struct actor_strict *s = context;
     s->is_in_callback = true;
@@ -31,7 +31,7 @@ static bool on_frame(void *context, uint64_t from, uint8_t type, const uint8_t *
     struct actor_strict *s = context;
     switch (type) {
     case FRAME_CALLS:
-        return calls_serve(s->member, from, body, len);
+        return calls_serve(s->replica, from, body, len);
     case FRAME_CALLS_REJECTED:
         return calls_receive_rejection(&s->calls, body, len);
     case FRAME_RPC_REQUEST:
@@ -52,23 +52,23 @@ static void on_connected(void *context, uint64_t id, uint64_t cluster, bool is_u
     struct actor_strict *s = context;
     membership_on_connection(&s->membership, id, cluster, is_up);
     if (!is_up) {
-        replica_input(s->member, (struct raft_input){.type = RAFT_IN_PEER_DOWN, .id = id});
-    } else if (id == raft_leader(replica_raft(s->member))) {
+        replica_input(s->replica, (struct raft_input){.type = RAFT_IN_PEER_DOWN, .id = id});
+    } else if (id == raft_leader(replica_raft(s->replica))) {
         calls_resend_all(&s->calls);
     }
 }
 
-static void on_answer(void *context, const struct objects_response *answer)
+static void on_response(void *context, const struct objects_response *response)
 {
     struct actor_strict *s = context;
-    calls_on_response(&s->calls, answer);
+    calls_on_response(&s->calls, response);
 }
 
 static const struct replica_callbacks callbacks = {
-    .answer = on_answer,
+    .response = on_response,
     .change = strict_on_change,
-    .told = strict_on_effect,
-    .round = on_round,
+    .effect = strict_on_effect,
+    .poll = on_poll,
     .frame = on_frame,
     .connected = on_connected,
     .foreign = strict_on_foreign,
@@ -76,21 +76,21 @@ static const struct replica_callbacks callbacks = {
     .log = strict_log,
 };
 
-static bool tell_group(void *context, const char *text, size_t len)
+static bool broadcast(void *context, const char *text, size_t len)
 {
     const struct actor_strict *s = context;
     return actor_tell(s->actor, text, len) == ACTOR_OK;
 }
 
-static void on_reply(void *context, const struct rpc_response *reply)
+static void on_rpc_response(void *context, const struct rpc_response *response)
 {
     struct actor_strict *s = context;
-    if (reply->rpc_type == RPC_READ_INDEX || reply->rpc_type == RPC_LEASE_READ) {
-        reads_on_response(&s->reads, reply);
-    } else if (reply->rpc_type == RPC_KEEPALIVE) {
-        locks_on_response(&s->locks, reply);
-    } else if (reply->rpc_type >= RPC_RECONFIGURE) {
-        admin_on_response(s, reply);
+    if (response->type == RPC_READ_INDEX || response->type == RPC_LEASE_READ) {
+        reads_on_response(&s->reads, response);
+    } else if (response->type == RPC_KEEPALIVE) {
+        locks_on_response(&s->locks, response);
+    } else if (response->type >= RPC_RECONFIGURE) {
+        admin_on_response(s, response);
     }
 }
 
@@ -114,7 +114,7 @@ static struct objects *make_objects(void *context, const struct objects_config *
 }
 
 // Returns the highest command version among the custom objects.
-static uint32_t own_version(const struct actor_strict_config *config)
+static uint32_t custom_version(const struct actor_strict_config *config)
 {
     int version = 0;
     for (int i = 0; i < config->custom_count; i++) {
@@ -124,7 +124,7 @@ static uint32_t own_version(const struct actor_strict_config *config)
     return (uint32_t)version;
 }
 
-static int open_member(struct actor_strict *s, char *why, size_t why_size)
+static int open_replica(struct actor_strict *s, char *errmsg, size_t errmsg_size)
 {
     struct replica_config to = {.loop = &s->actor->link->loop,
                                 .file = s->config.store[0] != '\0' ? s->config.store : NULL,
@@ -136,34 +136,34 @@ static int open_member(struct actor_strict *s, char *why, size_t why_size)
                                 .make_objects = make_objects,
                                 .callbacks = &callbacks,
                                 .context = s};
-    return replica_open(&s->member, &to, why, why_size);
+    return replica_open(&s->replica, &to, errmsg, errmsg_size);
 }
 
-static void open_company(struct actor_strict *s)
+static void init_membership(struct actor_strict *s)
 {
-    struct membership_config config = {.member = s->member,
+    struct membership_config config = {.replica = s->replica,
                                        .name = actor_link_name(s->actor->link),
                                        .election_ns = s->config.election_ns,
                                        .replace_ns = s->config.replace_ns,
                                        .voters = (uint32_t)s->config.voters,
                                        .expect = (uint32_t)s->config.expect,
                                        .votes = s->config.votes,
-                                       .version = own_version(&s->config),
-                                       .tell = tell_group,
+                                       .version = custom_version(&s->config),
+                                       .broadcast = broadcast,
                                        .context = s};
     member_address_advertise(s, &config);
     membership_init(&s->membership, &config);
 }
 
 // Initializes the modules that depend on the member.
-static void stand_on_member(struct actor_strict *s)
+static void init_modules(struct actor_strict *s)
 {
     int64_t response_timeout_ns = 2 * s->config.election_ns;
-    open_company(s);
-    calls_init(&s->calls, s->member, actor_link_name(s->actor->link), response_timeout_ns);
-    leader_rpc_init(&s->rpc, s->member, on_reply, s);
-    reads_init(&s->reads, s->member, &s->rpc, response_timeout_ns);
-    locks_init(&s->locks, s->member, &s->rpc, &s->calls);
+    init_membership(s);
+    calls_init(&s->calls, s->replica, actor_link_name(s->actor->link), response_timeout_ns);
+    leader_rpc_init(&s->rpc, s->replica, on_rpc_response, s);
+    reads_init(&s->reads, s->replica, &s->rpc, response_timeout_ns);
+    locks_init(&s->locks, s->replica, &s->rpc, &s->calls);
     locks_set_observer(&s->locks, strict_on_lock, s);
 }
 
@@ -180,14 +180,14 @@ int actor_strict_new(struct actor_strict **result, struct actor *actor,
     s->config = *config;
     config->is_reset = false;
     config->backup[0] = '\0';
-    if (!strict_prepare_store(&s->config, config->why, sizeof config->why) ||
-        open_member(s, config->why, sizeof config->why) != 0) {
+    if (!strict_prepare_store(&s->config, config->errmsg, sizeof config->errmsg) ||
+        open_replica(s, config->errmsg, sizeof config->errmsg) != 0) {
         free(s);
         return ACTOR_EIO;
     }
-    stand_on_member(s);
+    init_modules(s);
     if (s->config.backup[0] != '\0') {
-        replica_force_new_cluster(s->member);
+        replica_force_new_cluster(s->replica);
     }
     actor_disable(actor); // the beacon engine only listens from now on
     actor->election_ops = &strict_election_ops;
@@ -214,7 +214,7 @@ void actor_strict_on_closed(struct actor_strict *s, void (*on_closed_fn)(void *c
     s->closed_context = context;
 }
 
-static void answer_all(struct actor_strict *s)
+static void abort_requests(struct actor_strict *s)
 {
     actor_answer_fn *on_created = s->on_created;
     s->on_created = NULL;
@@ -230,14 +230,14 @@ static void answer_all(struct actor_strict *s)
 // protect may continue briefly.
 static void leave(struct actor_strict *s)
 {
-    answer_all(s);
+    abort_requests(s);
     bool holds_locks = s->locks.count > 0;
     locks_free(&s->locks);
     if (!holds_locks) {
         calls_end_session(&s->calls);
     }
     strict_end_role(s, "stop"); // before a successor can lead
-    replica_leave(s->member);
+    replica_leave(s->replica);
     reads_free(&s->reads);
     calls_close(&s->calls);
     membership_free(&s->membership);
@@ -253,5 +253,5 @@ void actor_strict_free(struct actor_strict *s)
     s->actor->election_ops = NULL;
     s->closing_on = s->actor->link;
     s->closing_on->closing_members++;
-    replica_close(s->member, on_closed, s);
+    replica_close(s->replica, on_closed, s);
 }

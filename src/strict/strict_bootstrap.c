@@ -12,7 +12,7 @@ int actor_strict_create(struct actor_strict *s, actor_answer_fn *on_done, void *
     s->on_created = on_done;
     s->created_context = context;
     s->has_created = false;
-    replica_schedule_poll(s->member, replica_now_ns());
+    replica_schedule_poll(s->replica, replica_now_ns());
     return ACTOR_OK;
 }
 
@@ -23,13 +23,13 @@ void strict_poll_create(struct actor_strict *s, int64_t now_ns)
         s->on_created = NULL;
         on_created(s->created_context, s->has_created ? ACTOR_DONE : ACTOR_EXISTS, NULL, 0, 0);
     }
-    s->has_created |= s->on_created != NULL && replica_cluster(s->member) != 0;
+    s->has_created |= s->on_created != NULL && replica_cluster(s->replica) != 0;
 }
 
 int actor_strict_solo(struct actor_strict *s)
 {
     STRICT_LOCK_SCOPE(s);
-    if (!replica_force_new_cluster(s->member)) {
+    if (!replica_force_new_cluster(s->replica)) {
         return ACTOR_ESTATE;
     }
     strict_end_role(s, "lease"); // the role belonged to the old cluster

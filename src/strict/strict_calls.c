@@ -8,33 +8,33 @@
 #include <unistd.h>
 
 // The application's callback for a pending call.
-struct answering {
-    actor_answer_fn *on_answer;
+struct call_context {
+    actor_answer_fn *on_response;
     void *context;
 };
 
-static void pass_on(void *context, const struct calls_response *answer)
+static void forward_response(void *context, const struct calls_response *answer)
 {
-    struct answering last = *(struct answering *)context;
+    struct call_context last = *(struct call_context *)context;
     free(context);
-    last.on_answer(last.context, answer->result, answer->value, answer->len, answer->index);
+    last.on_response(last.context, answer->result, answer->value, answer->len, answer->index);
 }
 
 static struct calls_request prepare(const char *object, const char *operation,
                                     const void *arguments, size_t len, int64_t timeout_ns,
                                     actor_answer_fn *on_done, void *context)
 {
-    struct answering *answering = malloc(sizeof *answering);
-    if (answering != NULL) {
-        *answering = (struct answering){on_done, context};
+    struct call_context *call_context = malloc(sizeof *call_context);
+    if (call_context != NULL) {
+        *call_context = (struct call_context){on_done, context};
     }
     return (struct calls_request){.object = object,
                                   .operation = operation,
                                   .arguments = arguments,
                                   .len = arguments != NULL ? len : 0,
                                   .timeout_ns = timeout_ns,
-                                  .on_answer = pass_on,
-                                  .context = answering};
+                                  .on_response = forward_response,
+                                  .context = call_context};
 }
 
 int actor_call(struct actor_strict *s, const char *object, const char *operation,
@@ -54,15 +54,15 @@ int actor_call(struct actor_strict *s, const char *object, const char *operation
     return ACTOR_OK;
 }
 
-static bool is_of(const void *answering, const void *context)
+static bool has_context(const void *call_context, const void *context)
 {
-    return ((const struct answering *)answering)->context == context;
+    return ((const struct call_context *)call_context)->context == context;
 }
 
 void actor_call_cancel(struct actor_strict *s, const void *context)
 {
     STRICT_LOCK_SCOPE(s);
-    calls_expire_matching(&s->calls, pass_on, is_of, context);
+    calls_expire_matching(&s->calls, forward_response, has_context, context);
 }
 
 int actor_read(struct actor_strict *s, enum actor_read level, const char *object,
@@ -82,7 +82,7 @@ int actor_read(struct actor_strict *s, enum actor_read level, const char *object
 int64_t actor_strict_age(const struct actor_strict *s)
 {
     STRICT_LOCK_SCOPE(s);
-    const struct raft *raft = replica_raft(s->member);
+    const struct raft *raft = replica_raft(s->replica);
     return raft_is_leader(raft) ? 0 : s->heard_ns != 0 ? replica_now_ns() - s->heard_ns : -1;
 }
 
@@ -107,17 +107,17 @@ const char *actor_result_name(int result)
 
 struct waiting {
     int fd; // an eventfd that signals completion; -1: this thread runs the loop
-    bool is_over;
+    bool is_done;
     int result;
     uint8_t *to;
     size_t size, len;
     uint64_t index;
 };
 
-static void end_waiting(void *context, int result, const void *answer, size_t len, uint64_t index)
+static void on_wait_done(void *context, int result, const void *answer, size_t len, uint64_t index)
 {
     struct waiting *waiting = context;
-    waiting->is_over = true;
+    waiting->is_done = true;
     waiting->result = result;
     waiting->index = index;
     if (len <= waiting->size && len > 0) {
@@ -129,12 +129,12 @@ static void end_waiting(void *context, int result, const void *answer, size_t le
     }
 }
 
-static void wait_for_answer(struct actor_link *link, const struct waiting *waiting)
+static void wait_for_response(struct actor_link *link, const struct waiting *waiting)
 {
     eventfd_t over;
     while (waiting->fd >= 0 && eventfd_read(waiting->fd, &over) != 0) {
     }
-    while (waiting->fd < 0 && !waiting->is_over) {
+    while (waiting->fd < 0 && !waiting->is_done) {
         uv_run(&link->loop, UV_RUN_ONCE);
     }
 }
@@ -160,9 +160,10 @@ int actor_call_wait(struct actor_strict *s, const char *object, const char *oper
     if (link->has_thread && (waiting.fd = eventfd(0, EFD_CLOEXEC)) < 0) {
         return ACTOR_ENOMEM;
     }
-    int error = actor_call(s, object, operation, arguments, len, timeout_ns, end_waiting, &waiting);
+    int error =
+        actor_call(s, object, operation, arguments, len, timeout_ns, on_wait_done, &waiting);
     if (error == ACTOR_OK) {
-        wait_for_answer(link, &waiting);
+        wait_for_response(link, &waiting);
     }
     if (waiting.fd >= 0) {
         close(waiting.fd);

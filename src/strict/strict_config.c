@@ -35,25 +35,25 @@ void actor_strict_config_free(struct actor_strict_config *config)
 
 const char *actor_strict_config_why(const struct actor_strict_config *config)
 {
-    return config->why;
+    return config->errmsg;
 }
 
-__attribute__((format(printf, 2, 3))) static int refuse(struct actor_strict_config *config,
-                                                        const char *format, ...)
+__attribute__((format(printf, 2, 3))) static int set_error(struct actor_strict_config *config,
+                                                           const char *format, ...)
 {
     va_list args;
     va_start(args, format);
-    vsnprintf(config->why, sizeof config->why, format, args);
+    vsnprintf(config->errmsg, sizeof config->errmsg, format, args);
     va_end(args);
     return ACTOR_EINVAL;
 }
 
-static int take_text(struct actor_strict_config *config, const char *name, char *to, size_t size,
-                     const char *text)
+static int set_text(struct actor_strict_config *config, const char *name, char *to, size_t size,
+                    const char *text)
 {
     text = text != NULL ? text : "";
     if (strlen(text) >= size) {
-        return refuse(config, "%s must have at most %zu bytes", name, size - 1);
+        return set_error(config, "%s must have at most %zu bytes", name, size - 1);
     }
     memcpy(to, text, strlen(text) + 1);
     return ACTOR_OK;
@@ -61,27 +61,26 @@ static int take_text(struct actor_strict_config *config, const char *name, char 
 
 int actor_strict_config_set_store(struct actor_strict_config *config, const char *file)
 {
-    return take_text(config, "the store's path", config->store, sizeof config->store, file);
+    return set_text(config, "the store's path", config->store, sizeof config->store, file);
 }
 
 int actor_strict_config_reset(struct actor_strict_config *config, const char *backup)
 {
     config->is_reset = true;
-    return take_text(config, "the backup's path", config->backup, sizeof config->backup, backup);
+    return set_text(config, "the backup's path", config->backup, sizeof config->backup, backup);
 }
 
 int actor_strict_config_set_listen(struct actor_strict_config *config, const char *place)
 {
-    return take_text(config, "the place to listen at", config->listen, sizeof config->listen,
-                     place);
+    return set_text(config, "the place to listen at", config->listen, sizeof config->listen, place);
 }
 
 int actor_strict_config_set_address(struct actor_strict_config *config, const char *place)
 {
     if (place != NULL && strchr(place, ' ') != NULL) {
-        return refuse(config, "an address must be HOST:PORT, without blanks");
+        return set_error(config, "an address must be HOST:PORT, without blanks");
     }
-    return take_text(config, "an address", config->address, sizeof config->address, place);
+    return set_text(config, "an address", config->address, sizeof config->address, place);
 }
 
 int actor_strict_config_set_key(struct actor_strict_config *config, const unsigned char key[32])
@@ -128,17 +127,17 @@ int actor_strict_config_set_key_file(struct actor_strict_config *config, const c
     }
     sodium_memzero(key, sizeof key);
     if (error > 0) {
-        return refuse(config, "cannot read %s: %s", path, strerror(error));
+        return set_error(config, "cannot read %s: %s", path, strerror(error));
     }
     return error == 0
                ? ACTOR_OK
-               : refuse(config, "%s: its first line must be a key, 64 hexadecimal digits", path);
+               : set_error(config, "%s: its first line must be a key, 64 hexadecimal digits", path);
 }
 
 int actor_strict_config_set_election(struct actor_strict_config *config, int64_t election_ns)
 {
     if (election_ns < NS_PER_S / 10 || election_ns > 60 * NS_PER_S) {
-        return refuse(config, "the time of an election must be 0.1 to 60 s");
+        return set_error(config, "the time of an election must be 0.1 to 60 s");
     }
     config->election_ns = election_ns;
     return ACTOR_OK;
@@ -147,7 +146,7 @@ int actor_strict_config_set_election(struct actor_strict_config *config, int64_t
 int actor_strict_config_set_voters(struct actor_strict_config *config, int voters)
 {
     if (voters != 1 && voters != 3 && voters != 5 && voters != 7) {
-        return refuse(config, "there can be 1, 3, 5 or 7 voters");
+        return set_error(config, "there can be 1, 3, 5 or 7 voters");
     }
     config->voters = voters;
     return ACTOR_OK;
@@ -162,7 +161,7 @@ int actor_strict_config_set_votes(struct actor_strict_config *config, bool votes
 int actor_strict_config_set_expect(struct actor_strict_config *config, int expect)
 {
     if (expect < 0 || expect > 7) {
-        return refuse(config, "0 to 7 nodes can be expected");
+        return set_error(config, "0 to 7 nodes can be expected");
     }
     config->expect = expect;
     return ACTOR_OK;
@@ -171,7 +170,7 @@ int actor_strict_config_set_expect(struct actor_strict_config *config, int expec
 int actor_strict_config_set_replace(struct actor_strict_config *config, int64_t replace_ns)
 {
     if (replace_ns != 0 && (replace_ns < NS_PER_S || replace_ns > 366 * 86400 * NS_PER_S)) {
-        return refuse(config, "a voter is replaced after 1 s to a year, or never (0)");
+        return set_error(config, "a voter is replaced after 1 s to a year, or never (0)");
     }
     config->replace_ns = replace_ns;
     return ACTOR_OK;
@@ -180,7 +179,7 @@ int actor_strict_config_set_replace(struct actor_strict_config *config, int64_t 
 int actor_strict_config_set_memory(struct actor_strict_config *config, size_t bytes)
 {
     if (bytes < MIB || bytes > 1024 * MIB) {
-        return refuse(config, "objects may take 1 to 1024 MiB");
+        return set_error(config, "objects may take 1 to 1024 MiB");
     }
     config->memory = bytes;
     return ACTOR_OK;
@@ -196,10 +195,10 @@ int actor_strict_config_add_object(struct actor_strict_config *config, const cha
                                    const struct actor_object_ops *ops, void *object)
 {
     if (config->custom_count == CUSTOM_OBJECTS_MAX) {
-        return refuse(config, "there can be %d objects of a program's own", CUSTOM_OBJECTS_MAX);
+        return set_error(config, "there can be %d objects of a program's own", CUSTOM_OBJECTS_MAX);
     }
     if (strlen(name) == 0 || strlen(name) > 64 || strchr(name, '/') != NULL) {
-        return refuse(config, "the name of an object has 1 to 64 bytes, and no slash");
+        return set_error(config, "the name of an object has 1 to 64 bytes, and no slash");
     }
     struct custom_object *custom = &config->custom[config->custom_count++];
     memcpy(custom->name, name, strlen(name) + 1);

@@ -26,7 +26,7 @@ struct actor_strict_config {
     size_t memory;
     struct custom_object custom[CUSTOM_OBJECTS_MAX];
     int custom_count;
-    char why[STRICT_ERROR_MAX];
+    char errmsg[STRICT_ERROR_MAX];
 };
 
 #endif

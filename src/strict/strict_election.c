@@ -5,7 +5,7 @@
 // Ends the role gracefully. While the lease is retained (L7), this member remains the Raft leader.
 void strict_poll_handover(struct actor_strict *s)
 {
-    int64_t end_ns = raft_lease_until_ns(replica_raft(s->member));
+    int64_t end_ns = raft_lease_until_ns(replica_raft(s->replica));
     if ((!s->is_disabled && !s->is_handing_over && !s->is_stopping) || end_ns == 0) {
         return;
     }
@@ -21,19 +21,19 @@ void strict_poll_handover(struct actor_strict *s)
     }
     uint64_t successor = s->is_handing_over ? s->successor : 0;
     s->is_handing_over = false;
-    replica_input(s->member, (struct raft_input){.type = RAFT_IN_TRANSFER, .id = successor});
+    replica_input(s->replica, (struct raft_input){.type = RAFT_IN_TRANSFER, .id = successor});
     if (s->is_stopping) {
         strict_emit_stopping(s, 0);
     }
 }
 
-static bool hear_told(void *context, const char *who, const void *bytes, size_t len)
+static bool on_message(void *context, const char *sender, const void *bytes, size_t len)
 {
     struct actor_strict *s = context;
-    return membership_receive_hello(&s->membership, who, bytes, len);
+    return membership_receive_hello(&s->membership, sender, bytes, len);
 }
 
-static void hear_link(void *context, bool up)
+static void on_link_changed(void *context, bool up)
 {
     struct actor_strict *s = context;
     if (up) {
@@ -44,7 +44,7 @@ static void hear_link(void *context, bool up)
 static int64_t until_ns(const void *context)
 {
     const struct actor_strict *s = context;
-    return !s->is_tagged || s->is_disabled ? 0 : raft_lease_until_ns(replica_raft(s->member));
+    return !s->is_tagged || s->is_disabled ? 0 : raft_lease_until_ns(replica_raft(s->replica));
 }
 
 // An `id` of 0 matches any other voter.
@@ -53,7 +53,7 @@ static bool is_other_voter(const struct actor_strict *s, uint64_t id)
     struct raft_members members = strict_members(s);
     bool is_found = false;
     for (uint32_t i = 0; i < members.count; i++) {
-        is_found |= members.list[i].votes && members.list[i].id != replica_id(s->member) &&
+        is_found |= members.list[i].votes && members.list[i].id != replica_id(s->replica) &&
                     (id == 0 || members.list[i].id == id);
     }
     return is_found;
@@ -72,29 +72,29 @@ static int hand_over(void *context, const char *node)
     if (s->actor->retains_lease && is_other_voter(s, id)) {
         s->is_handing_over = true;
         s->successor = id;
-        replica_schedule_poll(s->member, replica_now_ns());
+        replica_schedule_poll(s->replica, replica_now_ns());
         return ACTOR_OK;
     }
     struct raft_input input = {.type = RAFT_IN_TRANSFER, .id = id};
-    return replica_input(s->member, input) == RAFT_ACCEPTED ? ACTOR_OK : ACTOR_EINVAL;
+    return replica_input(s->replica, input) == RAFT_ACCEPTED ? ACTOR_OK : ACTOR_EINVAL;
 }
 
 static void enable(void *context, bool enabled)
 {
     struct actor_strict *s = context;
     s->is_disabled = !enabled;
-    replica_schedule_poll(s->member, replica_now_ns());
+    replica_schedule_poll(s->replica, replica_now_ns());
 }
 
 static void release(void *context)
 {
     struct actor_strict *s = context;
     s->is_released = s->is_stopping;
-    replica_schedule_poll(s->member, replica_now_ns());
+    replica_schedule_poll(s->replica, replica_now_ns());
 }
 
-const struct election_ops strict_election_ops = {.told = hear_told,
-                                                 .link_changed = hear_link,
+const struct election_ops strict_election_ops = {.told = on_message,
+                                                 .link_changed = on_link_changed,
                                                  .until_ns = until_ns,
                                                  .hand_over = hand_over,
                                                  .enable = enable,

@@ -8,7 +8,7 @@
 struct raft_members strict_members(const struct actor_strict *s)
 {
     bool is_committed;
-    return *raft_members(replica_raft(s->member), &is_committed);
+    return *raft_members(replica_raft(s->replica), &is_committed);
 }
 
 void strict_log(void *context, int level, const char *text)
@@ -19,7 +19,7 @@ void strict_log(void *context, int level, const char *text)
 
 void strict_emit(struct actor_strict *s, struct actor_event event)
 {
-    event.term = raft_term(replica_raft(s->member));
+    event.term = raft_term(replica_raft(s->replica));
     event.slot = event.term;
     group_emit(s->actor, &event);
 }
@@ -27,7 +27,7 @@ void strict_emit(struct actor_strict *s, struct actor_event event)
 // --- This member's role --------------------------------------------------------------------------
 
 // The Raft leader holds both the turn and the steady role.
-static void tell_tag(struct actor_strict *s, bool is_new, int64_t until_ns)
+static void emit_tag(struct actor_strict *s, bool is_new, int64_t until_ns)
 {
     strict_emit(s, (struct actor_event){.type = is_new ? ACTOR_EVENT_TAG : ACTOR_EVENT_RENEW,
                                         .value = "null",
@@ -35,9 +35,9 @@ static void tell_tag(struct actor_strict *s, bool is_new, int64_t until_ns)
     strict_emit(s, (struct actor_event){.type = ACTOR_EVENT_STEADY, .until_ns = until_ns});
 }
 
-static const char *reason_of(enum raft_lease_end why)
+static const char *reason_of(enum raft_lease_end cause)
 {
-    switch (why) {
+    switch (cause) {
     case RAFT_END_TRANSFER:
     case RAFT_END_TERM:
         return "handover";
@@ -72,9 +72,9 @@ static void extend_role(struct actor_strict *s, int64_t until_ns)
     bool is_new = !s->is_tagged;
     if (s->is_stopping) {
         strict_emit_stopping(s, until_ns);
-    } else if (!s->is_disabled && raft_lease_until_ns(replica_raft(s->member)) != 0) {
+    } else if (!s->is_disabled && raft_lease_until_ns(replica_raft(s->replica)) != 0) {
         s->is_tagged = true;
-        tell_tag(s, is_new, until_ns);
+        emit_tag(s, is_new, until_ns);
     }
 }
 
@@ -106,7 +106,7 @@ static struct name_text name_of_member(const struct actor_strict *s, uint64_t id
     return name;
 }
 
-static void tell_leader(struct actor_strict *s, int64_t now_ns)
+static void emit_ping(struct actor_strict *s, int64_t now_ns)
 {
     struct name_text name = name_of_member(s, s->leader);
     s->ping_ns = now_ns + engine_params(s->actor->engine)->cycle_ns / 2;
@@ -115,7 +115,7 @@ static void tell_leader(struct actor_strict *s, int64_t now_ns)
     strict_emit(s, (struct actor_event){.type = ACTOR_EVENT_STEADY_PING, .leader = name.text});
 }
 
-static void tell_members(struct actor_strict *s)
+static void emit_members(struct actor_strict *s)
 {
     struct raft_members members = strict_members(s);
     struct name_text names[RAFT_MEMBERS_MAX];
@@ -137,18 +137,18 @@ static void tell_members(struct actor_strict *s)
 
 static void follow_leader(struct actor_strict *s, uint64_t id)
 {
-    s->leader = id == replica_id(s->member) ? 0 : id;
+    s->leader = id == replica_id(s->replica) ? 0 : id;
     calls_resend_all(&s->calls);
     if (s->leader != 0) {
         s->heard_ns = replica_now_ns();
-        tell_leader(s, s->heard_ns);
+        emit_ping(s, s->heard_ns);
     }
 }
 
 // Emits `strict-ready`, `strict-lost` and the periodic `ping`.
 void strict_poll_leader(struct actor_strict *s, int64_t now_ns)
 {
-    const struct raft *raft = replica_raft(s->member);
+    const struct raft *raft = replica_raft(s->replica);
     bool has_leader = raft_leader(raft) != 0;
     if (has_leader) {
         s->heard_ns = now_ns;
@@ -162,10 +162,10 @@ void strict_poll_leader(struct actor_strict *s, int64_t now_ns)
         strict_emit(s, (struct actor_event){.type = ACTOR_EVENT_STRICT_LOST});
     }
     if (s->leader != 0 && has_leader && now_ns >= s->ping_ns) {
-        tell_leader(s, now_ns);
+        emit_ping(s, now_ns);
     }
     if (s->leader != 0 || !has_leader) {
-        replica_schedule_poll(s->member, has_leader ? s->ping_ns : now_ns + s->config.election_ns);
+        replica_schedule_poll(s->replica, has_leader ? s->ping_ns : now_ns + s->config.election_ns);
     }
 }
 
@@ -190,7 +190,7 @@ void strict_on_effect(void *context, const struct raft_effect *effect)
         leader_rpc_on_effect(&s->rpc, effect);
         return;
     case RAFT_MEMBERS_CHANGED:
-        tell_members(s);
+        emit_members(s);
         return;
     case RAFT_REMOVED:
         s->membership.is_removed = true;
@@ -206,12 +206,12 @@ void strict_on_effect(void *context, const struct raft_effect *effect)
     }
 }
 
-void strict_on_failed(void *context, const char *why)
+void strict_on_failed(void *context, const char *errmsg)
 {
     struct actor_strict *s = context;
-    strict_log(s, ACTOR_LOG_ERROR, why);
+    strict_log(s, ACTOR_LOG_ERROR, errmsg);
     strict_end_role(s, "stop");
-    strict_emit(s, (struct actor_event){.type = ACTOR_EVENT_STRICT_FAILED, .reason = why});
+    strict_emit(s, (struct actor_event){.type = ACTOR_EVENT_STRICT_FAILED, .reason = errmsg});
 }
 
 void strict_on_foreign(void *context, uint64_t id, uint64_t cluster)

@@ -16,7 +16,7 @@ enum { ADMIN_MAX = 16 };
 struct admin_request {
     uint64_t ticket; // 0: the slot is free
     int64_t until_ns;
-    actor_answer_fn *on_answer;
+    actor_answer_fn *on_response;
     void *context;
 };
 
@@ -24,7 +24,7 @@ struct actor_strict {
     struct actor *actor;
     struct actor_strict_config config;
     struct objects_custom_ops custom_ops[CUSTOM_OBJECTS_MAX];
-    struct replica *member;
+    struct replica *replica;
     struct calls calls;
     struct leader_rpc rpc;
     struct reads reads;
@@ -67,7 +67,7 @@ void strict_emit_stopping(struct actor_strict *s, int64_t until_ns); // 0: the l
 void strict_end_role(struct actor_strict *s, const char *reason);
 void strict_poll_leader(struct actor_strict *s, int64_t now_ns);
 void strict_on_effect(void *context, const struct raft_effect *effect);
-void strict_on_failed(void *context, const char *why);
+void strict_on_failed(void *context, const char *errmsg);
 void strict_on_foreign(void *context, uint64_t id, uint64_t cluster);
 void strict_on_change(void *context, const char *object, const char *key, uint64_t index);
 
@@ -83,12 +83,13 @@ void strict_poll_create(struct actor_strict *s, int64_t now_ns);
 
 // strict_store.c
 // If a reset was requested, deletes the store and copies the backup, if any, into its place. The
-// store must be closed. Returns false on failure, with a message in `why`.
-bool strict_prepare_store(const struct actor_strict_config *config, char *why, size_t why_size);
+// store must be closed. Returns false on failure, with a message in `errmsg`.
+bool strict_prepare_store(const struct actor_strict_config *config, char *errmsg,
+                          size_t errmsg_size);
 
 // admin.c
 void admin_poll(struct actor_strict *s, int64_t now_ns); // completes the requests that timed out
-void admin_on_response(struct actor_strict *s, const struct rpc_response *reply);
+void admin_on_response(struct actor_strict *s, const struct rpc_response *response);
 void admin_abort_all(struct actor_strict *s);
 
 // member_address.c

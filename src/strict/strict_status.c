@@ -30,13 +30,13 @@ static json_t *member_json(const struct actor_strict *s, const struct raft_membe
 {
     uint64_t match = 0;
     int64_t heard_ns = 0;
-    bool is_me = member->id == replica_id(s->member);
-    bool is_known = raft_progress(replica_raft(s->member), member->id, &match, &heard_ns);
+    bool is_me = member->id == replica_id(s->replica);
+    bool is_known = raft_progress(replica_raft(s->replica), member->id, &match, &heard_ns);
     json_t *json =
         json_pack("{s:o, s:s, s:s, s:b}", "name", name_or_null(s, member->id), "id",
                   id_text(member->id).text, "role", member->votes ? "voter" : "observer", "here",
                   is_me || (is_known ? now_ns - heard_ns < s->config.election_ns
-                                     : mesh_is_up(replica_mesh(s->member), member->id)));
+                                     : mesh_is_up(replica_mesh(s->replica), member->id)));
     if (is_known) {
         json_object_set_new(json, "match", json_integer((json_int_t)match));
     }
@@ -46,7 +46,7 @@ static json_t *member_json(const struct actor_strict *s, const struct raft_membe
 static json_t *members_json(const struct actor_strict *s)
 {
     bool is_committed;
-    const struct raft_members *members = raft_members(replica_raft(s->member), &is_committed);
+    const struct raft_members *members = raft_members(replica_raft(s->replica), &is_committed);
     json_t *list = json_array();
     for (uint32_t i = 0; i < members->count; i++) {
         json_array_append_new(list, member_json(s, &members->list[i], replica_now_ns()));
@@ -58,7 +58,7 @@ static json_t *drops_json(const struct actor_strict *s)
 {
     json_t *drops = json_object();
     for (int i = 0; i < MESH_DROPS; i++) {
-        uint64_t count = mesh_dropped(replica_mesh(s->member), (enum mesh_drop)i);
+        uint64_t count = mesh_dropped(replica_mesh(s->replica), (enum mesh_drop)i);
         if (count > 0) {
             json_object_set_new(drops, mesh_drop_name((enum mesh_drop)i),
                                 json_integer((json_int_t)count));
@@ -69,11 +69,11 @@ static json_t *drops_json(const struct actor_strict *s)
 
 static const char *role_of(const struct actor_strict *s)
 {
-    const struct raft *raft = replica_raft(s->member);
+    const struct raft *raft = replica_raft(s->replica);
     bool is_committed;
     const struct raft_members *members = raft_members(raft, &is_committed);
     for (uint32_t i = 0; i < members->count; i++) {
-        if (members->list[i].id == replica_id(s->member)) {
+        if (members->list[i].id == replica_id(s->replica)) {
             return raft_is_leader(raft) ? "leader" : members->list[i].votes ? "voter" : "observer";
         }
     }
@@ -83,17 +83,17 @@ static const char *role_of(const struct actor_strict *s)
 int actor_strict_status(const struct actor_strict *s, char *text, size_t size)
 {
     LINK_LOCK_SCOPE(s->actor->link);
-    const struct raft *raft = replica_raft(s->member);
-    uint64_t cluster = replica_cluster(s->member);
+    const struct raft *raft = replica_raft(s->replica);
+    uint64_t cluster = replica_cluster(s->replica);
     json_t *json = json_pack(
         "{s:s, s:o, s:s, s:o, s:I, s:o, s:{s:I, s:I, s:I, s:I, s:I}, s:I, s:s, s:o}", "id",
-        id_text(replica_id(s->member)).text, "cluster",
+        id_text(replica_id(s->replica)).text, "cluster",
         cluster != 0 ? json_string(id_text(cluster).text) : json_null(), "role", role_of(s),
         "leader", name_or_null(s, raft_leader(raft)), "term", (json_int_t)raft_term(raft),
         "members", members_json(s), "log", "first", (json_int_t)raft_first(raft), "last",
         (json_int_t)raft_last(raft), "committed", (json_int_t)raft_committed(raft), "applied",
-        (json_int_t)replica_applied(s->member), "bytes", (json_int_t)raft_bytes_used(raft),
-        "objects", (json_int_t)objects_bytes(replica_objects(s->member)), "store",
+        (json_int_t)replica_applied(s->replica), "bytes", (json_int_t)raft_bytes_used(raft),
+        "objects", (json_int_t)objects_bytes(replica_objects(s->replica)), "store",
         s->config.store[0] != '\0' ? s->config.store : "none", "drops", drops_json(s));
     size_t len = json_dumpb(json, text, size, 0);
     json_decref(json);

@@ -8,7 +8,7 @@
 #include <string.h>
 #include <unistd.h>
 
-static bool remove_part(const char *store, const char *part)
+static bool remove_file(const char *store, const char *part)
 {
     char path[STRICT_PATH_MAX + 8];
     snprintf(path, sizeof path, "%s%s", store, part);
@@ -30,7 +30,7 @@ static bool copy_bytes(FILE *from, FILE *to)
 static bool copy_file(const char *from, const char *to)
 {
     FILE *in = fopen(from, "re"), *out = in != NULL ? fopen(to, "wxe") : NULL;
-    bool is_good = out != NULL && copy_bytes(in, out);
+    bool ok = out != NULL && copy_bytes(in, out);
     int error = errno;
     if (in != NULL) {
         fclose(in);
@@ -39,42 +39,42 @@ static bool copy_file(const char *from, const char *to)
         return false;
     }
     errno = error;
-    return is_good;
+    return ok;
 }
 
 // SQLite's -wal and -shm files must be deleted together with the store.
-bool strict_prepare_store(const struct actor_strict_config *config, char *why, size_t why_size)
+bool strict_prepare_store(const struct actor_strict_config *config, char *errmsg,
+                          size_t errmsg_size)
 {
     const char *store = config->store, *backup = config->backup;
     if (!config->is_reset || (store[0] == '\0' && backup[0] == '\0')) {
         return true;
     }
     if (store[0] == '\0') {
-        snprintf(why, why_size, "a backup needs a store to go to: this member has none");
+        snprintf(errmsg, errmsg_size, "a backup needs a store to go to: this member has none");
         return false;
     }
     if (backup[0] != '\0' && access(backup, R_OK) != 0) {
-        snprintf(why, why_size, "%s cannot be read: %s", backup, strerror(errno));
+        snprintf(errmsg, errmsg_size, "%s cannot be read: %s", backup, strerror(errno));
         return false;
     }
-    bool is_good =
-        remove_part(store, "") && remove_part(store, "-wal") && remove_part(store, "-shm");
-    if (is_good && backup[0] != '\0') {
-        is_good = copy_file(backup, store);
+    bool ok = remove_file(store, "") && remove_file(store, "-wal") && remove_file(store, "-shm");
+    if (ok && backup[0] != '\0') {
+        ok = copy_file(backup, store);
     }
-    if (!is_good) {
-        snprintf(why, why_size, "%s cannot be made anew: %s", store, strerror(errno));
+    if (!ok) {
+        snprintf(errmsg, errmsg_size, "%s cannot be made anew: %s", store, strerror(errno));
     }
-    return is_good;
+    return ok;
 }
 
 void actor_strict_snapshot(struct actor_strict *s)
 {
     STRICT_LOCK_SCOPE(s);
-    replica_compact(s->member);
+    replica_compact(s->replica);
 }
 
-static void on_copied(void *context, int error)
+static void on_backup_done(void *context, int error)
 {
     struct actor_strict *s = context;
     actor_answer_fn *on_backup = s->on_backup;
@@ -84,11 +84,12 @@ static void on_copied(void *context, int error)
         return;
     }
     uint8_t text[STRICT_ERROR_MAX + 9];
-    char why[STRICT_ERROR_MAX];
-    snprintf(why, sizeof why, "cannot write the backup: %s", replica_backup_error(s->member));
-    size_t len = strlen(why);
+    char errmsg[STRICT_ERROR_MAX];
+    snprintf(errmsg, sizeof errmsg, "cannot write the backup: %s",
+             replica_backup_error(s->replica));
+    size_t len = strlen(errmsg);
     size_t head = cbor_encode_string_start(len, text, sizeof text);
-    memcpy(text + head, why, len + 1);
+    memcpy(text + head, errmsg, len + 1);
     on_backup(s->backup_context, ACTOR_BAD, text, head + len, 0);
 }
 
@@ -101,6 +102,6 @@ int actor_strict_backup(struct actor_strict *s, const char *file, actor_answer_f
     }
     s->on_backup = on_over;
     s->backup_context = context;
-    replica_backup(s->member, file, on_copied, s);
+    replica_backup(s->replica, file, on_backup_done, s);
     return ACTOR_OK;
 }

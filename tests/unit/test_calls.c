@@ -113,7 +113,7 @@ bool mesh_send(struct mesh *mesh, uint64_t to, uint8_t type, const uv_buf_t *par
 bool leader_rpc_send(struct leader_rpc *rpc, const struct rpc_request *request)
 {
     (void)rpc;
-    ck_assert_int_eq(request->rpc_type, RPC_KEEPALIVE);
+    ck_assert_int_eq(request->type, RPC_KEEPALIVE);
     member.ticket = request->ticket;
     return true;
 }
@@ -180,7 +180,7 @@ static void call(const char *operation, const void *arguments, size_t len, int *
                                                            .operation = operation,
                                                            .arguments = arguments,
                                                            .len = len,
-                                                           .on_answer = count_done,
+                                                           .on_response = count_done,
                                                            .context = done}));
 }
 
@@ -237,7 +237,7 @@ START_TEST(nobody_stands_in_line_who_has_given_up)
                                                            .arguments = wait,
                                                            .len = sizeof wait,
                                                            .timeout_ns = NS_PER_S,
-                                                           .on_answer = count_done,
+                                                           .on_response = count_done,
                                                            .context = &taken}));
     calls_poll(&calls, member.now_ns);
     member.now_ns += 2 * NS_PER_S;

@@ -10,7 +10,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define PAUSE_NS (10 * NS_PER_MS) // backoff after a call was rejected or could not be sent
+#define BACKOFF_NS (10 * NS_PER_MS) // backoff after a call was rejected or could not be sent
 
 enum {
     // Each call acknowledges all calls before the oldest pending call, so this limit also bounds
@@ -25,7 +25,7 @@ struct pending_call {
     uint64_t number;   // the sequence number; 0: never sent
     uint64_t late_ack; // the blocked call that this call acknowledges; unchanged on resend
     int64_t until_ns;
-    calls_response_fn *on_answer; // NULL: the result is not wanted
+    calls_response_fn *on_response; // NULL: the result is not wanted
     void *context;
     int result;
     uint64_t index;
@@ -35,10 +35,10 @@ struct pending_call {
     uint8_t bytes[];
 };
 
-void calls_init(struct calls *c, struct replica *member, const char *name,
+void calls_init(struct calls *c, struct replica *replica, const char *name,
                 int64_t response_timeout_ns)
 {
-    *c = (struct calls){.member = member,
+    *c = (struct calls){.replica = replica,
                         .name = name,
                         .response_timeout_ns = response_timeout_ns,
                         .due_ns = INT64_MAX};
@@ -76,14 +76,14 @@ static void finish(struct calls *c, struct pending_call *p, int result)
 }
 
 // Runs the callbacks of completed calls. A callback may append to the list.
-static void tell_over(struct calls *c)
+static void run_callbacks(struct calls *c)
 {
     struct pending_call *p;
     while ((p = STAILQ_FIRST(&c->completed)) != NULL) {
-        struct calls_response answer = {p->result, p->value, p->value_len, p->index, p->number};
+        struct calls_response response = {p->result, p->value, p->value_len, p->index, p->number};
         STAILQ_REMOVE_HEAD(&c->completed, next);
-        if (p->on_answer != NULL) {
-            p->on_answer(p->context, &answer);
+        if (p->on_response != NULL) {
+            p->on_response(p->context, &response);
         }
         free(p->value);
         free(p);
@@ -91,7 +91,7 @@ static void tell_over(struct calls *c)
 }
 
 // Unlinks a call and keeps `next` valid.
-static void take_out(struct calls *c, struct pending_list *list, struct pending_call *p)
+static void unlink_call(struct calls *c, struct pending_list *list, struct pending_call *p)
 {
     c->next = c->next == p ? STAILQ_NEXT(p, next) : c->next;
     STAILQ_REMOVE(list, p, pending_call, next);
@@ -104,7 +104,7 @@ static void finish_all(struct calls *c, struct pending_list *list, bool are_sent
     for (struct pending_call *p = STAILQ_FIRST(list); p != NULL; p = after) {
         after = STAILQ_NEXT(p, next);
         if ((p->number != 0) == are_sent) {
-            take_out(c, list, p);
+            unlink_call(c, list, p);
             finish(c, p, result);
         }
     }
@@ -115,7 +115,7 @@ void calls_abort_all(struct calls *c)
     finish_all(c, &c->active, false, CALLS_NO_LEADER);
     finish_all(c, &c->active, true, CALLS_UNKNOWN);
     finish_all(c, &c->waiting, true, CALLS_UNKNOWN);
-    tell_over(c);
+    run_callbacks(c);
 }
 
 // --- New calls -----------------------------------------------------------------------------------
@@ -125,7 +125,7 @@ static struct pending_call *new_pending(const struct calls_request *call)
     size_t object_len = strlen(call->object) + 1, operation_len = strlen(call->operation) + 1;
     struct pending_call *p = calloc(1, sizeof *p + object_len + operation_len + call->len);
     if (p != NULL) {
-        p->on_answer = call->on_answer;
+        p->on_response = call->on_response;
         p->context = call->context;
         p->object_len = object_len;
         p->operation_len = operation_len;
@@ -182,7 +182,7 @@ bool calls_submit(struct calls *c, const struct calls_request *call)
         c->next = c->next != NULL ? c->next : p;
         c->due_ns = p->until_ns < c->due_ns ? p->until_ns : c->due_ns;
     }
-    replica_schedule_poll(c->member, now_ns);
+    replica_schedule_poll(c->replica, now_ns);
     return true;
 }
 
@@ -208,74 +208,74 @@ static void end_session(struct calls *c)
     c->next = STAILQ_FIRST(&c->active);
 }
 
-static void take_session(struct calls *c, const struct objects_response *answer)
+static void on_session_response(struct calls *c, const struct objects_response *response)
 {
-    if (answer->result == OBJECTS_DONE && answer->nonce == c->nonce && c->nonce != 0) {
-        c->session = answer->session;
-    } else if (answer->result == OBJECTS_FULL && answer->nonce == c->nonce && c->nonce != 0) {
+    if (response->result == OBJECTS_DONE && response->nonce == c->nonce && c->nonce != 0) {
+        c->session = response->session;
+    } else if (response->result == OBJECTS_FULL && response->nonce == c->nonce && c->nonce != 0) {
         c->nonce = 0;
         finish_all(c, &c->active, false, CALLS_BUSY);
-    } else if (answer->result == OBJECTS_ENDED && answer->session == c->session &&
+    } else if (response->result == OBJECTS_ENDED && response->session == c->session &&
                c->session != 0) {
         end_session(c);
     }
 }
 
-static void keep_value(struct pending_call *p, const struct objects_response *answer)
+static void copy_value(struct pending_call *p, const struct objects_response *response)
 {
-    p->index = answer->index;
-    p->value = answer->len > 0 ? malloc(answer->len) : NULL;
+    p->index = response->index;
+    p->value = response->len > 0 ? malloc(response->len) : NULL;
     if (p->value != NULL) {
-        memcpy(p->value, answer->value, answer->len);
-        p->value_len = answer->len;
+        memcpy(p->value, response->value, response->len);
+        p->value_len = response->len;
     }
 }
 
 // All members cache a blocked call's response until a later call acknowledges it.
-static void note_heard(struct calls *c, uint64_t number)
+static void queue_late_ack(struct calls *c, uint64_t number)
 {
     if (c->late_ack_count < OBJECTS_WAITING_MAX) {
         c->late_ack[c->late_ack_count++] = number;
     }
 }
 
-void calls_on_response(struct calls *c, const struct objects_response *answer)
+void calls_on_response(struct calls *c, const struct objects_response *response)
 {
-    if (answer->number == 0) {
-        take_session(c, answer);
+    if (response->number == 0) {
+        on_session_response(c, response);
         return;
     }
-    if (answer->session != c->session || c->session == 0) {
+    if (response->session != c->session || c->session == 0) {
         return;
     }
-    if (answer->result == OBJECTS_ENDED) {
+    if (response->result == OBJECTS_ENDED) {
         end_session(c);
         return;
     }
-    if (answer->result == OBJECTS_ORDER) {
+    if (response->result == OBJECTS_ORDER) {
         calls_resend_all(c);
         return;
     }
-    struct pending_call *p = find(&c->active, answer->number);
+    struct pending_call *p = find(&c->active, response->number);
     if (p != NULL) {
-        take_out(c, &c->active, p);
-        if (answer->result == OBJECTS_WAITING) {
+        unlink_call(c, &c->active, p);
+        if (response->result == OBJECTS_WAITING) {
             STAILQ_INSERT_TAIL(&c->waiting, p, next);
-            if (p->on_answer == NULL) { // the call has already timed out, so withdraw it
+            if (p->on_response == NULL) { // the call has already timed out, so withdraw it
                 p->until_ns = c->due_ns = 0;
             }
             return;
         }
-    } else if (answer->result != OBJECTS_WAITING) {
-        p = find(&c->waiting, answer->number);
+    } else if (response->result != OBJECTS_WAITING) {
+        p = find(&c->waiting, response->number);
         if (p != NULL) {
-            take_out(c, &c->waiting, p);
-            note_heard(c, p->number);
+            unlink_call(c, &c->waiting, p);
+            queue_late_ack(c, p->number);
         }
     }
     if (p != NULL) {
-        keep_value(p, answer);
-        finish(c, p, answer->result);
+        copy_value(p, response);
+        finish(c, p, response->result);
     }
 }
 
@@ -283,7 +283,7 @@ void calls_resend_all(struct calls *c)
 {
     c->next = STAILQ_FIRST(&c->active);
     c->must_resend_waiting = true;
-    replica_schedule_poll(c->member, replica_now_ns());
+    replica_schedule_poll(c->replica, replica_now_ns());
 }
 
 // The body is the number of the first call to resend; 0 means all calls.
@@ -295,43 +295,43 @@ bool calls_receive_rejection(struct calls *c, const uint8_t *body, size_t len)
     struct pending_call *p = find(&c->active, be_load(body, 8));
     c->next = p != NULL ? p : STAILQ_FIRST(&c->active);
     c->must_resend_waiting |= be_load(body, 8) == 0;
-    c->backoff_until_ns = replica_now_ns() + PAUSE_NS;
-    replica_schedule_poll(c->member, c->backoff_until_ns);
+    c->backoff_until_ns = replica_now_ns() + BACKOFF_NS;
+    replica_schedule_poll(c->replica, c->backoff_until_ns);
     return true;
 }
 
 // --- Sending -------------------------------------------------------------------------------------
 
-static bool leads(const struct calls *c)
+static bool is_leader(const struct calls *c)
 {
-    return raft_is_leader(replica_raft(c->member));
+    return raft_is_leader(replica_raft(c->replica));
 }
 
 static bool has_leader(const struct calls *c)
 {
-    uint64_t leader = raft_leader(replica_raft(c->member));
-    return leader != 0 && (leads(c) || mesh_is_up(replica_mesh(c->member), leader));
+    uint64_t leader = raft_leader(replica_raft(c->replica));
+    return leader != 0 && (is_leader(c) || mesh_is_up(replica_mesh(c->replica), leader));
 }
 
 // A frame starts with the number of its first call, or with 0 for session commands and resent
 // blocked calls.
 static bool send_frame(struct calls *c)
 {
-    uint64_t leader = raft_leader(replica_raft(c->member));
+    uint64_t leader = raft_leader(replica_raft(c->replica));
     uv_buf_t body = uv_buf_init((char *)c->frame.bytes, (unsigned)c->frame.to);
     bool is_sent =
-        c->frame.to == 0 || mesh_send(replica_mesh(c->member), leader, FRAME_CALLS, &body, 1);
+        c->frame.to == 0 || mesh_send(replica_mesh(c->replica), leader, FRAME_CALLS, &body, 1);
     c->frame.to = 0;
     return is_sent;
 }
 
 // Proposes a command locally, or appends it to the frame that send_frame() sends to the leader.
 // Returns false if the command cannot be submitted now.
-static bool hand_over(struct calls *c, uint64_t number, const uint8_t *command, size_t len)
+static bool submit_command(struct calls *c, uint64_t number, const uint8_t *command, size_t len)
 {
     uint64_t index;
-    if (leads(c)) {
-        return replica_propose(c->member, command, len, &index) == RAFT_ACCEPTED;
+    if (is_leader(c)) {
+        return replica_propose(c->replica, command, len, &index) == RAFT_ACCEPTED;
     }
     size_t head = c->frame.to == 0 ? 8 : 0;
     uint8_t *to = buffer_extend(&c->frame, head + 4 + len);
@@ -349,17 +349,17 @@ static bool hand_over(struct calls *c, uint64_t number, const uint8_t *command, 
 static bool send_call(struct calls *c, const struct pending_call *p, uint64_t number)
 {
     uint8_t command[OBJECTS_COMMAND_MAX];
-    return hand_over(c, number, command, write_call(c, p, command, sizeof command));
+    return submit_command(c, number, command, write_call(c, p, command, sizeof command));
 }
 
-static void pause_sending(struct calls *c, int64_t now_ns)
+static void back_off(struct calls *c, int64_t now_ns)
 {
     c->frame.to = 0;
-    c->backoff_until_ns = now_ns + PAUSE_NS;
+    c->backoff_until_ns = now_ns + BACKOFF_NS;
 }
 
 // Assigns the number and the acknowledgement once, so that a resent call repeats them.
-static void give_number(struct calls *c, struct pending_call *p)
+static void assign_number(struct calls *c, struct pending_call *p)
 {
     if (p->number == 0) {
         p->number = ++c->number;
@@ -372,16 +372,16 @@ static void send_calls(struct calls *c, int64_t now_ns)
 {
     struct pending_call *first = c->next;
     while (c->next != NULL) {
-        give_number(c, c->next);
+        assign_number(c, c->next);
         if (!send_call(c, c->next, c->next->number)) {
-            pause_sending(c, now_ns);
+            back_off(c, now_ns);
             return;
         }
         c->next = STAILQ_NEXT(c->next, next);
     }
     if (!send_frame(c)) {
         c->next = first;
-        pause_sending(c, now_ns);
+        back_off(c, now_ns);
     }
     c->sent_ns = now_ns;
 }
@@ -396,7 +396,7 @@ static void send_waiting(struct calls *c, int64_t now_ns)
     }
     if (!send_frame(c) || c->must_resend_waiting) {
         c->must_resend_waiting = true;
-        pause_sending(c, now_ns);
+        back_off(c, now_ns);
     }
 }
 
@@ -412,16 +412,16 @@ static void open_session(struct calls *c, int64_t now_ns)
     }
     c->sent_ns = now_ns;
     size_t len = objects_command_open(command, sizeof command, c->name, c->nonce);
-    if (!hand_over(c, 0, command, len) || !send_frame(c)) {
+    if (!submit_command(c, 0, command, len) || !send_frame(c)) {
         c->sent_ns = now_ns - c->response_timeout_ns;
-        pause_sending(c, now_ns);
+        back_off(c, now_ns);
     }
 }
 
 static void send_all(struct calls *c, int64_t now_ns)
 {
-    bool is_late = !STAILQ_EMPTY(&c->active) && c->next == NULL &&
-                   now_ns >= c->sent_ns + c->response_timeout_ns;
+    bool is_overdue = !STAILQ_EMPTY(&c->active) && c->next == NULL &&
+                      now_ns >= c->sent_ns + c->response_timeout_ns;
     if (now_ns < c->backoff_until_ns || !has_leader(c)) {
         return;
     }
@@ -431,7 +431,7 @@ static void send_all(struct calls *c, int64_t now_ns)
         }
         return;
     }
-    if (is_late) {
+    if (is_overdue) {
         calls_resend_all(c);
     }
     if (c->must_resend_waiting) {
@@ -459,18 +459,18 @@ static void withdraw(struct calls *c, struct pending_call *p)
 
 // Reports a timeout for a call that was already sent. The call keeps its number and is still resent
 // if necessary, but its result is discarded.
-static void tell_unknown(struct pending_call *p)
+static void report_unknown(struct pending_call *p)
 {
-    struct calls_response answer = {.result = CALLS_UNKNOWN, .number = p->number};
-    calls_response_fn *on_answer = p->on_answer;
+    struct calls_response response = {.result = CALLS_UNKNOWN, .number = p->number};
+    calls_response_fn *on_response = p->on_response;
     p->until_ns = INT64_MAX;
-    p->on_answer = NULL;
-    if (on_answer != NULL) {
-        on_answer(p->context, &answer);
+    p->on_response = NULL;
+    if (on_response != NULL) {
+        on_response(p->context, &response);
     }
 }
 
-static void look_at_time(struct calls *c, int64_t now_ns)
+static void expire_calls(struct calls *c, int64_t now_ns)
 {
     struct pending_call *p, *after;
     c->due_ns = INT64_MAX;
@@ -486,17 +486,17 @@ static void look_at_time(struct calls *c, int64_t now_ns)
         if (p->until_ns > now_ns) {
             c->due_ns = p->until_ns < c->due_ns ? p->until_ns : c->due_ns;
         } else if (p->number == 0) {
-            take_out(c, &c->active, p);
+            unlink_call(c, &c->active, p);
             finish(c, p, CALLS_NO_LEADER);
         } else {
-            tell_unknown(p);
+            report_unknown(p);
         }
     }
 }
 
 // cppcheck-suppress constParameter ; a function cannot be const
-void calls_expire_matching(struct calls *c, calls_response_fn *on_answer,
-                           bool (*is_it)(const void *context, const void *wanted),
+void calls_expire_matching(struct calls *c, calls_response_fn *on_response,
+                           bool (*matches)(const void *context, const void *wanted),
                            const void *wanted)
 {
     struct pending_list *const lists[] = {&c->active, &c->waiting};
@@ -504,19 +504,19 @@ void calls_expire_matching(struct calls *c, calls_response_fn *on_answer,
         struct pending_call *p;
         STAILQ_FOREACH(p, lists[i], next)
         {
-            if (p->on_answer == on_answer && is_it(p->context, wanted)) {
+            if (p->on_response == on_response && matches(p->context, wanted)) {
                 p->until_ns = c->due_ns = 0;
             }
         }
     }
-    replica_schedule_poll(c->member, replica_now_ns());
+    replica_schedule_poll(c->replica, replica_now_ns());
 }
 
 void calls_poll(struct calls *c, int64_t now_ns)
 {
-    tell_over(c);
+    run_callbacks(c);
     if (now_ns >= c->due_ns) {
-        look_at_time(c, now_ns);
+        expire_calls(c, now_ns);
     }
     send_all(c, now_ns);
     int64_t wake_ns = STAILQ_EMPTY(&c->completed) ? c->due_ns : now_ns;
@@ -526,30 +526,30 @@ void calls_poll(struct calls *c, int64_t now_ns)
         poll_ns = poll_ns > now_ns ? poll_ns : now_ns + c->response_timeout_ns;
         wake_ns = poll_ns < wake_ns ? poll_ns : wake_ns;
     }
-    replica_schedule_poll(c->member, wake_ns);
+    replica_schedule_poll(c->replica, wake_ns);
 }
 
 void calls_end_session(struct calls *c)
 {
     if (c->session != 0 && has_leader(c)) {
         uint8_t command[64];
-        hand_over(c, 0, command, objects_command_end(command, sizeof command, c->session));
+        submit_command(c, 0, command, objects_command_end(command, sizeof command, c->session));
         send_frame(c);
     }
 }
 
 // --- Serving calls on the leader -----------------------------------------------------------------
 
-static void refuse(struct replica *member, uint64_t to, uint64_t number)
+static void send_rejection(struct replica *replica, uint64_t to, uint64_t number)
 {
     uint8_t from[8];
     uv_buf_t body = uv_buf_init((char *)from, sizeof from);
     be_store(from, number, sizeof from);
-    mesh_send(replica_mesh(member), to, FRAME_CALLS_REJECTED, &body, 1);
+    mesh_send(replica_mesh(replica), to, FRAME_CALLS_REJECTED, &body, 1);
 }
 
 // Proposes the calls in order, and stops at the first refusal.
-bool calls_serve(struct replica *member, uint64_t from, const uint8_t *body, size_t len)
+bool calls_serve(struct replica *replica, uint64_t from, const uint8_t *body, size_t len)
 {
     uint64_t index, number = len >= 8 ? be_load(body, 8) : 0;
     if (len < 8) {
@@ -560,8 +560,8 @@ bool calls_serve(struct replica *member, uint64_t from, const uint8_t *body, siz
         if (command > len - 4) {
             return false;
         }
-        if (replica_propose(member, body + 4, command, &index) != RAFT_ACCEPTED) {
-            refuse(member, from, number);
+        if (replica_propose(replica, body + 4, command, &index) != RAFT_ACCEPTED) {
+            send_rejection(replica, from, number);
             return true;
         }
         number += number != 0;

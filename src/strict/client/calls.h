@@ -24,14 +24,14 @@ struct calls_response {
     size_t len;
     uint64_t index, number;
 };
-typedef void calls_response_fn(void *context, const struct calls_response *answer);
+typedef void calls_response_fn(void *context, const struct calls_response *response);
 
 struct calls_request {
     const char *object, *operation;
     const uint8_t *arguments; // a CBOR array; copied
     size_t len;
     int64_t timeout_ns; // 0: no timeout
-    calls_response_fn *on_answer;
+    calls_response_fn *on_response;
     void *context;
 };
 
@@ -39,7 +39,7 @@ struct pending_call;
 STAILQ_HEAD(pending_list, pending_call);
 
 struct calls {
-    struct replica *member;
+    struct replica *replica;
     const char *name;        // the name of this node
     uint64_t session, nonce; // the session id, and the random tag of its open request; 0: none
     uint64_t number;         // the sequence number of the last call sent
@@ -60,7 +60,7 @@ struct calls {
 };
 
 // `response_timeout_ns` is the time to wait for the leader's response before resending.
-void calls_init(struct calls *calls, struct replica *member, const char *name,
+void calls_init(struct calls *calls, struct replica *replica, const char *name,
                 int64_t response_timeout_ns);
 // Completes all pending calls: with CALLS_UNKNOWN if sent, else with CALLS_NO_LEADER.
 void calls_abort_all(struct calls *calls);
@@ -69,12 +69,13 @@ void calls_close(struct calls *calls); // frees all calls without running their 
 // Queues a call. Returns false, and runs no callback, if the call is malformed or memory runs out.
 bool calls_submit(struct calls *calls, const struct calls_request *call);
 
-// Expires the timeout of each call whose callback is `on_answer` and whose context matches `is_it`.
-void calls_expire_matching(struct calls *calls, calls_response_fn *on_answer,
-                           bool (*is_it)(const void *context, const void *wanted),
+// Expires the timeout of each call whose callback is `on_response` and whose context matches
+// `matches`.
+void calls_expire_matching(struct calls *calls, calls_response_fn *on_response,
+                           bool (*matches)(const void *context, const void *wanted),
                            const void *wanted);
 
-void calls_on_response(struct calls *calls, const struct objects_response *answer);
+void calls_on_response(struct calls *calls, const struct objects_response *response);
 void calls_resend_all(struct calls *calls); // resends all calls, after a possible loss
 // Handles FRAME_CALLS_REJECTED: the receiver has rejected calls or is not the leader. Returns false
 // for a malformed frame.
@@ -84,6 +85,6 @@ void calls_poll(struct calls *calls, int64_t now_ns);
 void calls_end_session(struct calls *calls);
 
 // Handles FRAME_CALLS from another node. Returns false for a malformed frame.
-bool calls_serve(struct replica *member, uint64_t from, const uint8_t *body, size_t len);
+bool calls_serve(struct replica *replica, uint64_t from, const uint8_t *body, size_t len);
 
 #endif

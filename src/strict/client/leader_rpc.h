@@ -19,13 +19,13 @@ enum rpc_type {
 };
 
 struct rpc_request {
-    enum rpc_type rpc_type;
+    enum rpc_type type;
     uint64_t ticket, id;
     enum raft_role role;
 };
 
 struct rpc_response {
-    enum rpc_type rpc_type;
+    enum rpc_type type;
     uint64_t ticket;
     enum raft_result result; // RAFT_ACCEPTED: success
     uint64_t index;          // reads: the log index that must be applied first
@@ -35,23 +35,23 @@ enum { RPC_PENDING_MAX = 256 };
 
 // A request that is pending on the leader.
 struct rpc_pending {
-    enum rpc_type rpc_type;
+    enum rpc_type type;
     uint64_t from, ticket;
     uint64_t at; // the leader's own read ticket, or the log index to commit
 };
 
 struct leader_rpc {
-    struct replica *member;
+    struct replica *replica;
     // May also be called from within leader_rpc_send().
-    void (*on_reply)(void *context, const struct rpc_response *reply);
+    void (*on_response)(void *context, const struct rpc_response *response);
     void *context;
     uint64_t ticket; // the last read ticket that this member gave to Raft as leader
     struct rpc_pending list[RPC_PENDING_MAX];
     uint32_t count;
 };
 
-void leader_rpc_init(struct leader_rpc *rpc, struct replica *member,
-                     void (*on_reply)(void *context, const struct rpc_response *reply),
+void leader_rpc_init(struct leader_rpc *rpc, struct replica *replica,
+                     void (*on_response)(void *context, const struct rpc_response *response),
                      void *context);
 
 // Sends a request to the leader. Returns false if no leader is reachable.

@@ -21,15 +21,15 @@ struct lock_request {
     void *context;
 };
 
-static const char *name_of(const struct lock_request *hold)
+static const char *name_of(const struct lock_request *lock)
 {
-    return hold->object + strlen("lock/");
+    return lock->object + strlen("lock/");
 }
 
-void locks_init(struct locks *l, struct replica *member, struct leader_rpc *rpc,
+void locks_init(struct locks *l, struct replica *replica, struct leader_rpc *rpc,
                 struct calls *calls)
 {
-    *l = (struct locks){.member = member, .rpc = rpc, .calls = calls};
+    *l = (struct locks){.replica = replica, .rpc = rpc, .calls = calls};
 }
 
 void locks_set_observer(struct locks *l, lock_fn *observer, void *context)
@@ -48,20 +48,20 @@ static struct lock_request *find(const struct locks *l, const char *name)
     return NULL;
 }
 
-static void forget(struct lock_request *hold)
+static void remove_lock(struct lock_request *lock)
 {
-    struct locks *l = hold->locks;
+    struct locks *l = lock->locks;
     for (uint32_t i = 0; i < l->count; i++) {
-        if (l->list[i] == hold) {
+        if (l->list[i] == lock) {
             l->list[i] = l->list[--l->count];
-            free(hold);
+            free(lock);
             return;
         }
     }
 }
 
 // Notifies the observer that a lock has ended, if the lock was ever held.
-static void tell_end(const struct lock_request *last, const char *reason)
+static void notify_end(const struct lock_request *last, const char *reason)
 {
     const struct locks *l = last->locks;
     if (last->until_ns != 0 && l->observer != NULL) {
@@ -69,11 +69,11 @@ static void tell_end(const struct lock_request *last, const char *reason)
     }
 }
 
-static void lose(struct lock_request *hold, const char *reason)
+static void lose(struct lock_request *lock, const char *reason)
 {
-    struct lock_request last = *hold;
-    forget(hold);
-    tell_end(&last, reason);
+    struct lock_request last = *lock;
+    remove_lock(lock);
+    notify_end(&last, reason);
     last.on_lock(last.context, name_of(&last), 0, last.token, reason);
 }
 
@@ -85,25 +85,25 @@ void locks_free(struct locks *l)
 }
 
 // The observer runs first and may release the lock, so the lock is looked up again.
-static void confirm(struct lock_request *hold, int64_t until_ns)
+static void confirm(struct lock_request *lock, int64_t until_ns)
 {
-    struct locks *l = hold->locks;
-    bool is_new = hold->until_ns == 0;
-    hold->until_ns = until_ns;
-    struct lock_request now = *hold;
+    struct locks *l = lock->locks;
+    bool is_new = lock->until_ns == 0;
+    lock->until_ns = until_ns;
+    struct lock_request now = *lock;
     if (l->observer != NULL) {
         l->observer(l->observer_context, name_of(&now), until_ns, now.token,
                     is_new ? "new" : "renewed");
-        hold = find(l, name_of(&now));
+        lock = find(l, name_of(&now));
     }
-    if (hold != NULL && hold->token == now.token) {
+    if (lock != NULL && lock->token == now.token) {
         now.on_lock(now.context, name_of(&now), until_ns, now.token, NULL);
     }
 }
 
 // --- Acquiring and releasing ---------------------------------------------------------------------
 
-static void give_back(struct locks *l, const char *object)
+static void submit_release(struct locks *l, const char *object)
 {
     calls_submit(l->calls, &(struct calls_request){.object = object, .operation = "release"});
 }
@@ -129,26 +129,26 @@ static const char *reason_of(int result)
 
 // A granted lock becomes usable only when a keepalive is counted after this response. That
 // keepalive may have been sent earlier.
-static void on_answer(void *context, const struct calls_response *answer)
+static void on_response(void *context, const struct calls_response *response)
 {
-    struct lock_request *hold = context;
-    struct locks *l = hold->locks;
-    if (answer->result != OBJECTS_DONE) {
-        if (hold->is_unwanted) {
-            forget(hold);
+    struct lock_request *lock = context;
+    struct locks *l = lock->locks;
+    if (response->result != OBJECTS_DONE) {
+        if (lock->is_unwanted) {
+            remove_lock(lock);
         } else {
-            lose(hold, reason_of(answer->result));
+            lose(lock, reason_of(response->result));
         }
         return;
     }
-    if (hold->is_unwanted) {
-        give_back(l, hold->object);
-        forget(hold);
+    if (lock->is_unwanted) {
+        submit_release(l, lock->object);
+        remove_lock(lock);
         return;
     }
-    hold->token = answer->index;
+    lock->token = response->index;
     l->is_keepalive_due = true;
-    replica_schedule_poll(l->member, replica_now_ns());
+    replica_schedule_poll(l->replica, replica_now_ns());
 }
 
 // Encodes the arguments [{"ttl": SECONDS, "wait": WAITS}] as CBOR.
@@ -170,52 +170,52 @@ bool locks_acquire(struct locks *l, const char *name, int64_t ttl_ns, bool waits
                    void *context)
 {
     uint8_t options[32];
-    struct lock_request *hold = calloc(1, sizeof *hold);
-    if (hold == NULL || l->count == LOCKS_MAX || strlen(name) >= NAME_BYTES ||
+    struct lock_request *lock = calloc(1, sizeof *lock);
+    if (lock == NULL || l->count == LOCKS_MAX || strlen(name) >= NAME_BYTES ||
         find(l, name) != NULL) {
-        free(hold);
+        free(lock);
         return false;
     }
-    hold->locks = l;
-    hold->ttl_ns = ttl_ns;
-    hold->on_lock = on_lock;
-    hold->context = context;
-    snprintf(hold->object, sizeof hold->object, "lock/%s", name);
+    lock->locks = l;
+    lock->ttl_ns = ttl_ns;
+    lock->on_lock = on_lock;
+    lock->context = context;
+    snprintf(lock->object, sizeof lock->object, "lock/%s", name);
     if (!calls_submit(l->calls,
-                      &(struct calls_request){.object = hold->object,
+                      &(struct calls_request){.object = lock->object,
                                               .operation = "take",
                                               .arguments = options,
                                               .len = write_options(options, ttl_ns, waits),
-                                              .on_answer = on_answer,
-                                              .context = hold})) {
-        free(hold);
+                                              .on_response = on_response,
+                                              .context = lock})) {
+        free(lock);
         return false;
     }
-    l->list[l->count++] = hold;
+    l->list[l->count++] = lock;
     return true;
 }
 
 bool locks_release(struct locks *l, const char *name)
 {
-    struct lock_request *hold = find(l, name);
-    if (hold == NULL || hold->is_unwanted) {
+    struct lock_request *lock = find(l, name);
+    if (lock == NULL || lock->is_unwanted) {
         return false;
     }
-    if (hold->token == 0) {
-        hold->is_unwanted = true; // on_answer() releases the lock once it is granted
+    if (lock->token == 0) {
+        lock->is_unwanted = true; // on_response() releases the lock once it is granted
         return true;
     }
-    struct lock_request last = *hold;
-    forget(hold);
-    tell_end(&last, "released");
-    give_back(l, last.object);
+    struct lock_request last = *lock;
+    remove_lock(lock);
+    notify_end(&last, "released");
+    submit_release(l, last.object);
     return true;
 }
 
 int64_t locks_until_ns(const struct locks *l, const char *name)
 {
-    const struct lock_request *hold = find(l, name);
-    return hold != NULL && hold->until_ns > replica_now_ns() ? hold->until_ns : 0;
+    const struct lock_request *lock = find(l, name);
+    return lock != NULL && lock->until_ns > replica_now_ns() ? lock->until_ns : 0;
 }
 
 // --- Keepalives ----------------------------------------------------------------------------------
@@ -224,33 +224,33 @@ int64_t locks_until_ns(const struct locks *l, const char *name)
 // node that was partitioned while it waited may learn of a grant after the lock has passed to
 // another node. A keepalive therefore counts only once this member has reached the leader's applied
 // index, and only for locks whose token still matches.
-static void count_sign(struct locks *l)
+static void apply_keepalive(struct locks *l)
 {
-    if (!l->is_confirmed || l->is_counted || replica_applied(l->member) < l->index) {
+    if (!l->is_confirmed || l->is_counted || replica_applied(l->replica) < l->index) {
         return;
     }
     l->is_counted = true;
     for (uint32_t i = l->count; i-- > 0 && i < l->count;) {
-        struct lock_request *hold = l->list[i];
-        if (hold->token == 0) {
+        struct lock_request *lock = l->list[i];
+        if (lock->token == 0) {
             continue;
         }
-        if (objects_token(replica_objects(l->member), hold->object) != hold->token) {
-            lose(hold, "lease");
+        if (objects_token(replica_objects(l->replica), lock->object) != lock->token) {
+            lose(lock, "lease");
             continue;
         }
-        confirm(hold, l->keepalive_sent_ns + hold->ttl_ns * 9 / 10);
+        confirm(lock, l->keepalive_sent_ns + lock->ttl_ns * 9 / 10);
     }
 }
 
-void locks_on_response(struct locks *l, const struct rpc_response *reply)
+void locks_on_response(struct locks *l, const struct rpc_response *response)
 {
-    if (reply->ticket != l->ticket || l->is_confirmed || reply->result != RAFT_ACCEPTED) {
+    if (response->ticket != l->ticket || l->is_confirmed || response->result != RAFT_ACCEPTED) {
         return;
     }
     l->is_confirmed = true;
-    l->index = reply->index;
-    count_sign(l);
+    l->index = response->index;
+    apply_keepalive(l);
 }
 
 // The keepalive interval: a third of the shortest TTL, and at most one second for the session's
@@ -264,15 +264,15 @@ static int64_t interval_ns(const struct locks *l)
     return l->is_confirmed ? interval : interval / 4;
 }
 
-static void sign(struct locks *l, int64_t now_ns)
+static void send_keepalive(struct locks *l, int64_t now_ns)
 {
     l->keepalive_sent_ns = now_ns;
     l->is_keepalive_due = false;
     l->is_confirmed = l->is_counted = false;
     l->ticket++;
-    leader_rpc_send(l->rpc, &(struct rpc_request){.rpc_type = RPC_KEEPALIVE,
-                                                  .ticket = l->ticket,
-                                                  .id = l->calls->session});
+    leader_rpc_send(
+        l->rpc,
+        &(struct rpc_request){.type = RPC_KEEPALIVE, .ticket = l->ticket, .id = l->calls->session});
 }
 
 // Reports expired locks before doing anything else.
@@ -280,21 +280,21 @@ void locks_poll(struct locks *l, int64_t now_ns)
 {
     int64_t next_ns = INT64_MAX;
     for (uint32_t i = l->count; i-- > 0 && i < l->count;) {
-        struct lock_request *hold = l->list[i];
-        if (hold->until_ns != 0 && hold->until_ns <= now_ns) {
-            give_back(l, hold->object); // the cluster may still consider the lock held
-            lose(hold, "lease");
-        } else if (hold->until_ns != 0 && hold->until_ns < next_ns) {
-            next_ns = hold->until_ns;
+        struct lock_request *lock = l->list[i];
+        if (lock->until_ns != 0 && lock->until_ns <= now_ns) {
+            submit_release(l, lock->object); // the cluster may still consider the lock held
+            lose(lock, "lease");
+        } else if (lock->until_ns != 0 && lock->until_ns < next_ns) {
+            next_ns = lock->until_ns;
         }
     }
-    count_sign(l);
+    apply_keepalive(l);
     if (l->calls->session != 0) {
         if (l->is_keepalive_due || now_ns >= l->keepalive_sent_ns + interval_ns(l)) {
-            sign(l, now_ns);
+            send_keepalive(l, now_ns);
         }
-        int64_t sign_ns = l->keepalive_sent_ns + interval_ns(l);
-        next_ns = sign_ns < next_ns ? sign_ns : next_ns;
+        int64_t keepalive_ns = l->keepalive_sent_ns + interval_ns(l);
+        next_ns = keepalive_ns < next_ns ? keepalive_ns : next_ns;
     }
-    replica_schedule_poll(l->member, next_ns);
+    replica_schedule_poll(l->replica, next_ns);
 }

@@ -17,7 +17,7 @@ typedef void lock_fn(void *context, const char *name, int64_t until_ns, uint64_t
 struct lock_request;
 
 struct locks {
-    struct replica *member;
+    struct replica *replica;
     struct leader_rpc *rpc;
     struct calls *calls;
     struct lock_request *list[LOCKS_MAX];
@@ -32,7 +32,7 @@ struct locks {
     void *observer_context;
 };
 
-void locks_init(struct locks *locks, struct replica *member, struct leader_rpc *rpc,
+void locks_init(struct locks *locks, struct replica *replica, struct leader_rpc *rpc,
                 struct calls *calls);
 // Sets an observer that sees each lock's acquisition, renewal and end before the lock's own
 // callback does. Failed requests are not reported. The observer may acquire and release locks.
@@ -47,7 +47,7 @@ bool locks_acquire(struct locks *locks, const char *name, int64_t ttl_ns, bool w
 bool locks_release(struct locks *locks, const char *name);           // false: no such request
 int64_t locks_until_ns(const struct locks *locks, const char *name); // 0: not held
 
-void locks_on_response(struct locks *locks, const struct rpc_response *reply);
+void locks_on_response(struct locks *locks, const struct rpc_response *response);
 void locks_poll(struct locks *locks, int64_t now_ns);
 
 #endif

@@ -10,174 +10,177 @@ struct pending_read {
     enum read_consistency level;
     uint64_t ticket, index;
     int64_t until_ns;
-    calls_response_fn *on_answer;
+    calls_response_fn *on_response;
     void *context;
     size_t object_len, operation_len, len;
     uint8_t bytes[];
 };
 
-void reads_init(struct reads *q, struct replica *member, struct leader_rpc *rpc,
+void reads_init(struct reads *r, struct replica *replica, struct leader_rpc *rpc,
                 int64_t response_timeout_ns)
 {
-    *q = (struct reads){.member = member, .rpc = rpc, .response_timeout_ns = response_timeout_ns};
-    STAILQ_INIT(&q->fresh);
-    STAILQ_INIT(&q->asked);
-    STAILQ_INIT(&q->waiting);
+    *r = (struct reads){.replica = replica, .rpc = rpc, .response_timeout_ns = response_timeout_ns};
+    STAILQ_INIT(&r->unsent);
+    STAILQ_INIT(&r->requested);
+    STAILQ_INIT(&r->waiting);
 }
 
 // Detaches the list first, because callbacks may queue new reads. Such reads are never served.
 static void free_list(struct pending_read_list *list)
 {
     struct pending_read_list last = STAILQ_HEAD_INITIALIZER(last);
-    struct pending_read *query;
+    struct pending_read *pending;
     STAILQ_CONCAT(&last, list);
-    while ((query = STAILQ_FIRST(&last)) != NULL) {
+    while ((pending = STAILQ_FIRST(&last)) != NULL) {
         STAILQ_REMOVE_HEAD(&last, next);
-        query->on_answer(query->context, &(struct calls_response){.result = CALLS_NO_LEADER});
-        free(query);
+        pending->on_response(pending->context, &(struct calls_response){.result = CALLS_NO_LEADER});
+        free(pending);
     }
 }
 
-void reads_free(struct reads *q)
+void reads_free(struct reads *r)
 {
-    free_list(&q->fresh);
-    free_list(&q->asked);
-    free_list(&q->waiting);
+    free_list(&r->unsent);
+    free_list(&r->requested);
+    free_list(&r->waiting);
 }
 
-bool reads_submit(struct reads *q, enum read_consistency level, const struct calls_request *call)
+bool reads_submit(struct reads *r, enum read_consistency level, const struct calls_request *call)
 {
     size_t object_len = strlen(call->object) + 1, operation_len = strlen(call->operation) + 1;
-    struct pending_read *query = calloc(1, sizeof *query + object_len + operation_len + call->len);
-    if (query == NULL) {
+    struct pending_read *pending =
+        calloc(1, sizeof *pending + object_len + operation_len + call->len);
+    if (pending == NULL) {
         return false;
     }
     int64_t now_ns = replica_now_ns();
-    query->level = level;
-    query->until_ns = call->timeout_ns > 0 ? now_ns + call->timeout_ns : INT64_MAX;
-    query->on_answer = call->on_answer;
-    query->context = call->context;
-    query->object_len = object_len;
-    query->operation_len = operation_len;
-    query->len = call->len;
-    memcpy(query->bytes, call->object, object_len);
-    memcpy(query->bytes + object_len, call->operation, operation_len);
+    pending->level = level;
+    pending->until_ns = call->timeout_ns > 0 ? now_ns + call->timeout_ns : INT64_MAX;
+    pending->on_response = call->on_response;
+    pending->context = call->context;
+    pending->object_len = object_len;
+    pending->operation_len = operation_len;
+    pending->len = call->len;
+    memcpy(pending->bytes, call->object, object_len);
+    memcpy(pending->bytes + object_len, call->operation, operation_len);
     if (call->len > 0) {
-        memcpy(query->bytes + object_len + operation_len, call->arguments, call->len);
+        memcpy(pending->bytes + object_len + operation_len, call->arguments, call->len);
     }
     if (level == READ_LOCAL) {
-        STAILQ_INSERT_TAIL(&q->waiting, query, next);
+        STAILQ_INSERT_TAIL(&r->waiting, pending, next);
     } else {
-        STAILQ_INSERT_TAIL(&q->fresh, query, next);
+        STAILQ_INSERT_TAIL(&r->unsent, pending, next);
     }
-    replica_schedule_poll(q->member, now_ns);
+    replica_schedule_poll(r->replica, now_ns);
     return true;
 }
 
 // --- Responses -----------------------------------------------------------------------------------
 
 // The value is borrowed from the objects, and the next read reuses its buffer.
-static void answer(struct reads *q, struct pending_read *query)
+static void serve_read(struct reads *r, struct pending_read *pending)
 {
-    struct calls_response answer = {.index = replica_applied(q->member)};
-    const char *object = (const char *)query->bytes;
-    const uint8_t *arguments = query->bytes + query->object_len + query->operation_len;
-    answer.result =
-        objects_peek(replica_objects(q->member), object, object + query->object_len,
-                     query->len > 0 ? arguments : NULL, query->len, &answer.value, &answer.len);
-    query->on_answer(query->context, &answer);
-    free(query);
+    struct calls_response response = {.index = replica_applied(r->replica)};
+    const char *object = (const char *)pending->bytes;
+    const uint8_t *arguments = pending->bytes + pending->object_len + pending->operation_len;
+    response.result = objects_peek(
+        replica_objects(r->replica), object, object + pending->object_len,
+        pending->len > 0 ? arguments : NULL, pending->len, &response.value, &response.len);
+    pending->on_response(pending->context, &response);
+    free(pending);
 }
 
-static void answer_ready(struct reads *q)
+static void serve_ready(struct reads *r)
 {
-    struct pending_read *query, *after;
+    struct pending_read *pending, *after;
     struct pending_read_list ready = STAILQ_HEAD_INITIALIZER(ready);
-    for (query = STAILQ_FIRST(&q->waiting); query != NULL; query = after) {
-        after = STAILQ_NEXT(query, next);
-        if (query->index <= replica_applied(q->member)) {
-            STAILQ_REMOVE(&q->waiting, query, pending_read, next);
-            STAILQ_INSERT_TAIL(&ready, query, next);
+    for (pending = STAILQ_FIRST(&r->waiting); pending != NULL; pending = after) {
+        after = STAILQ_NEXT(pending, next);
+        if (pending->index <= replica_applied(r->replica)) {
+            STAILQ_REMOVE(&r->waiting, pending, pending_read, next);
+            STAILQ_INSERT_TAIL(&ready, pending, next);
         }
     }
-    while ((query = STAILQ_FIRST(&ready)) != NULL) {
+    while ((pending = STAILQ_FIRST(&ready)) != NULL) {
         STAILQ_REMOVE_HEAD(&ready, next);
-        answer(q, query);
+        serve_read(r, pending);
     }
 }
 
-void reads_on_response(struct reads *q, const struct rpc_response *reply)
+void reads_on_response(struct reads *r, const struct rpc_response *response)
 {
-    struct pending_read *query, *after;
-    for (query = STAILQ_FIRST(&q->asked); query != NULL; query = after) {
-        after = STAILQ_NEXT(query, next);
-        if (query->ticket > reply->ticket) {
+    struct pending_read *pending, *after;
+    for (pending = STAILQ_FIRST(&r->requested); pending != NULL; pending = after) {
+        after = STAILQ_NEXT(pending, next);
+        if (pending->ticket > response->ticket) {
             continue;
         }
-        STAILQ_REMOVE(&q->asked, query, pending_read, next);
-        query->index = reply->index;
-        if (reply->result == RAFT_ACCEPTED) {
-            STAILQ_INSERT_TAIL(&q->waiting, query, next);
+        STAILQ_REMOVE(&r->requested, pending, pending_read, next);
+        pending->index = response->index;
+        if (response->result == RAFT_ACCEPTED) {
+            STAILQ_INSERT_TAIL(&r->waiting, pending, next);
         } else {
-            STAILQ_INSERT_TAIL(&q->fresh, query, next);
+            STAILQ_INSERT_TAIL(&r->unsent, pending, next);
         }
     }
-    replica_schedule_poll(q->member, replica_now_ns());
+    replica_schedule_poll(r->replica, replica_now_ns());
 }
 
 // --- Requests to the leader ----------------------------------------------------------------------
 
 // Sends one request for all new reads, at the strictest level among them.
-static void rpc_type(struct reads *q, int64_t now_ns)
+static void request_index(struct reads *r, int64_t now_ns)
 {
-    struct rpc_request request = {.rpc_type = RPC_LEASE_READ, .ticket = ++q->ticket};
-    struct pending_read *query;
-    STAILQ_FOREACH(query, &q->fresh, next)
+    struct rpc_request request = {.type = RPC_LEASE_READ, .ticket = ++r->ticket};
+    struct pending_read *pending;
+    STAILQ_FOREACH(pending, &r->unsent, next)
     {
-        query->ticket = request.ticket;
-        request.rpc_type = query->level == READ_LINEARIZABLE ? RPC_READ_INDEX : request.rpc_type;
+        pending->ticket = request.ticket;
+        request.type = pending->level == READ_LINEARIZABLE ? RPC_READ_INDEX : request.type;
     }
-    STAILQ_CONCAT(&q->asked, &q->fresh);
-    q->requested_ns = now_ns;
-    if (!leader_rpc_send(q->rpc, &request)) {
-        STAILQ_CONCAT(&q->fresh, &q->asked);
+    STAILQ_CONCAT(&r->requested, &r->unsent);
+    r->requested_ns = now_ns;
+    if (!leader_rpc_send(r->rpc, &request)) {
+        STAILQ_CONCAT(&r->unsent, &r->requested);
     }
 }
 
-static int64_t end_late(struct pending_read_list *list, int64_t now_ns)
+static int64_t expire_reads(struct pending_read_list *list, int64_t now_ns)
 {
     int64_t next_ns = INT64_MAX;
-    struct pending_read *query, *after;
-    for (query = STAILQ_FIRST(list); query != NULL; query = after) {
-        after = STAILQ_NEXT(query, next);
-        if (query->until_ns > now_ns) {
-            next_ns = query->until_ns < next_ns ? query->until_ns : next_ns;
+    struct pending_read *pending, *after;
+    for (pending = STAILQ_FIRST(list); pending != NULL; pending = after) {
+        after = STAILQ_NEXT(pending, next);
+        if (pending->until_ns > now_ns) {
+            next_ns = pending->until_ns < next_ns ? pending->until_ns : next_ns;
             continue;
         }
-        STAILQ_REMOVE(list, query, pending_read, next);
-        query->on_answer(query->context, &(struct calls_response){.result = CALLS_NO_LEADER});
-        free(query);
+        STAILQ_REMOVE(list, pending, pending_read, next);
+        pending->on_response(pending->context, &(struct calls_response){.result = CALLS_NO_LEADER});
+        free(pending);
     }
     return next_ns;
 }
 
-void reads_poll(struct reads *q, int64_t now_ns)
+void reads_poll(struct reads *r, int64_t now_ns)
 {
-    if (!STAILQ_EMPTY(&q->asked) && now_ns >= q->requested_ns + q->response_timeout_ns) {
-        STAILQ_CONCAT(&q->fresh, &q->asked); // the leader has changed, or the response was lost
+    if (!STAILQ_EMPTY(&r->requested) && now_ns >= r->requested_ns + r->response_timeout_ns) {
+        STAILQ_CONCAT(&r->unsent,
+                      &r->requested); // the leader has changed, or the response was lost
     }
-    if (!STAILQ_EMPTY(&q->fresh) && STAILQ_EMPTY(&q->asked) &&
-        raft_leader(replica_raft(q->member)) != 0) {
-        rpc_type(q, now_ns);
+    if (!STAILQ_EMPTY(&r->unsent) && STAILQ_EMPTY(&r->requested) &&
+        raft_leader(replica_raft(r->replica)) != 0) {
+        request_index(r, now_ns);
     }
-    answer_ready(q);
-    int64_t next_ns = end_late(&q->fresh, now_ns), late_ns = end_late(&q->asked, now_ns);
-    next_ns = late_ns < next_ns ? late_ns : next_ns;
-    late_ns = end_late(&q->waiting, now_ns);
-    next_ns = late_ns < next_ns ? late_ns : next_ns;
-    if (!STAILQ_EMPTY(&q->asked) || !STAILQ_EMPTY(&q->fresh)) {
-        int64_t poll_ns = now_ns + q->response_timeout_ns / 4;
+    serve_ready(r);
+    int64_t next_ns = expire_reads(&r->unsent, now_ns),
+            expiry_ns = expire_reads(&r->requested, now_ns);
+    next_ns = expiry_ns < next_ns ? expiry_ns : next_ns;
+    expiry_ns = expire_reads(&r->waiting, now_ns);
+    next_ns = expiry_ns < next_ns ? expiry_ns : next_ns;
+    if (!STAILQ_EMPTY(&r->requested) || !STAILQ_EMPTY(&r->unsent)) {
+        int64_t poll_ns = now_ns + r->response_timeout_ns / 4;
         next_ns = poll_ns < next_ns ? poll_ns : next_ns;
     }
-    replica_schedule_poll(q->member, next_ns);
+    replica_schedule_poll(r->replica, next_ns);
 }

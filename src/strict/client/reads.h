@@ -17,16 +17,16 @@ struct pending_read;
 STAILQ_HEAD(pending_read_list, pending_read);
 
 struct reads {
-    struct replica *member;
+    struct replica *replica;
     struct leader_rpc *rpc;
     int64_t response_timeout_ns;
     // Reads that need a read index, have requested it, or wait until it is applied.
-    struct pending_read_list fresh, asked, waiting;
+    struct pending_read_list unsent, requested, waiting;
     uint64_t ticket;
     int64_t requested_ns;
 };
 
-void reads_init(struct reads *reads, struct replica *member, struct leader_rpc *rpc,
+void reads_init(struct reads *reads, struct replica *replica, struct leader_rpc *rpc,
                 int64_t response_timeout_ns);
 void reads_free(struct reads *reads); // completes pending reads with CALLS_NO_LEADER
 
@@ -34,7 +34,7 @@ void reads_free(struct reads *reads); // completes pending reads with CALLS_NO_L
 bool reads_submit(struct reads *reads, enum read_consistency level,
                   const struct calls_request *call);
 
-void reads_on_response(struct reads *reads, const struct rpc_response *reply);
+void reads_on_response(struct reads *reads, const struct rpc_response *response);
 void reads_poll(struct reads *reads, int64_t now_ns);
 
 #endif

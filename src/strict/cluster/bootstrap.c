@@ -6,9 +6,9 @@
 #include <stddef.h>
 #include <string.h>
 
-void bootstrap_init(struct bootstrap *f, uint64_t id, uint32_t expect)
+void bootstrap_init(struct bootstrap *b, uint64_t id, uint32_t expect)
 {
-    *f = (struct bootstrap){.id = id, .expect = expect};
+    *b = (struct bootstrap){.id = id, .expect = expect};
 }
 
 uint64_t bootstrap_cluster_id(const uint64_t *list, uint32_t count)
@@ -28,19 +28,19 @@ static void insert(uint64_t *list, uint32_t count, uint64_t id)
     list[count] = id;
 }
 
-static void take_list(struct bootstrap *f, const uint64_t *list, uint64_t cluster)
+static void adopt_list(struct bootstrap *b, const uint64_t *list, uint64_t cluster)
 {
-    if (f->cluster != cluster) {
-        f->cluster = cluster;
-        f->voted_count = 0;
-        memcpy(f->list, list, f->expect * sizeof *list);
+    if (b->cluster != cluster) {
+        b->cluster = cluster;
+        b->voted_count = 0;
+        memcpy(b->list, list, b->expect * sizeof *list);
     }
 }
 
 // The store holds only the hash of the list that this node voted for. After a restart, the list is
 // recovered by trying every subset of the visible nodes.
-static bool find_promised(struct bootstrap *f, const uint64_t *all, uint32_t count,
-                          uint64_t bootstrap_vote)
+static bool find_voted_list(struct bootstrap *b, const uint64_t *all, uint32_t count,
+                            uint64_t bootstrap_vote)
 {
     for (uint32_t chosen = 1; chosen < 1U << count; chosen++) {
         uint64_t list[BOOTSTRAP_SEEN_MAX] = {0};
@@ -50,36 +50,36 @@ static bool find_promised(struct bootstrap *f, const uint64_t *all, uint32_t cou
                 list[len++] = all[i];
             }
         }
-        if (len == f->expect && bootstrap_cluster_id(list, len) == bootstrap_vote) {
-            take_list(f, list, bootstrap_vote);
+        if (len == b->expect && bootstrap_cluster_id(list, len) == bootstrap_vote) {
+            adopt_list(b, list, bootstrap_vote);
             return true;
         }
     }
     return false;
 }
 
-uint64_t bootstrap_choose_members(struct bootstrap *f, const uint64_t *others, uint32_t count,
+uint64_t bootstrap_choose_members(struct bootstrap *b, const uint64_t *others, uint32_t count,
                                   uint64_t bootstrap_vote)
 {
     uint64_t all[BOOTSTRAP_SEEN_MAX];
-    if (bootstrap_vote != 0 && f->cluster == bootstrap_vote) {
+    if (bootstrap_vote != 0 && b->cluster == bootstrap_vote) {
         return bootstrap_vote;
     }
-    if (count + 1 > BOOTSTRAP_SEEN_MAX || count + 1 < f->expect) {
+    if (count + 1 > BOOTSTRAP_SEEN_MAX || count + 1 < b->expect) {
         return 0;
     }
     for (uint32_t i = 0; i < count; i++) {
         insert(all, i, others[i]);
     }
-    insert(all, count, f->id);
+    insert(all, count, b->id);
     if (bootstrap_vote != 0) {
-        return find_promised(f, all, count + 1, bootstrap_vote) ? bootstrap_vote : 0;
+        return find_voted_list(b, all, count + 1, bootstrap_vote) ? bootstrap_vote : 0;
     }
-    if (count + 1 != f->expect) {
+    if (count + 1 != b->expect) {
         return 0;
     }
-    take_list(f, all, bootstrap_cluster_id(all, count + 1));
-    return f->cluster;
+    adopt_list(b, all, bootstrap_cluster_id(all, count + 1));
+    return b->cluster;
 }
 
 static bool has(const uint64_t *list, uint32_t count, uint64_t id)
@@ -92,15 +92,15 @@ static bool has(const uint64_t *list, uint32_t count, uint64_t id)
     return false;
 }
 
-void bootstrap_record_vote(struct bootstrap *f, uint64_t id, uint64_t cluster)
+void bootstrap_record_vote(struct bootstrap *b, uint64_t id, uint64_t cluster)
 {
-    if (cluster != 0 && cluster == f->cluster && has(f->list, f->expect, id) &&
-        !has(f->voted, f->voted_count, id)) {
-        f->voted[f->voted_count++] = id;
+    if (cluster != 0 && cluster == b->cluster && has(b->list, b->expect, id) &&
+        !has(b->voted, b->voted_count, id)) {
+        b->voted[b->voted_count++] = id;
     }
 }
 
-bool bootstrap_is_complete(const struct bootstrap *f)
+bool bootstrap_is_complete(const struct bootstrap *b)
 {
-    return f->cluster != 0 && f->voted_count == f->expect;
+    return b->cluster != 0 && b->voted_count == b->expect;
 }

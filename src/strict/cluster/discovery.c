@@ -27,7 +27,7 @@ size_t discovery_write_hello(const struct hello *hello, char *text, size_t size)
     return used;
 }
 
-static bool take_number(char **rest, int base, uint64_t most, uint64_t *number)
+static bool parse_number(char **rest, int base, uint64_t max, uint64_t *number)
 {
     const char *word = strsep(rest, " ");
     char *end;
@@ -35,7 +35,7 @@ static bool take_number(char **rest, int base, uint64_t most, uint64_t *number)
         return false;
     }
     *number = strtoull(word, &end, base);
-    return *end == '\0' && *number <= most;
+    return *end == '\0' && *number <= max;
 }
 
 bool discovery_parse_hello(struct hello *hello, const char *bytes, size_t len)
@@ -48,10 +48,10 @@ bool discovery_parse_hello(struct hello *hello, const char *bytes, size_t len)
     memcpy(text, bytes, len);
     text[len] = '\0';
     *hello = (struct hello){0};
-    if (!take_number(&rest, 16, UINT64_MAX, &hello->id) || hello->id == 0 ||
-        !take_number(&rest, 16, UINT64_MAX, &hello->cluster) ||
-        !take_number(&rest, 10, RAFT_VOTERS_MAX, &expect) ||
-        !take_number(&rest, 10, UINT32_MAX, &version) || rest == NULL) {
+    if (!parse_number(&rest, 16, UINT64_MAX, &hello->id) || hello->id == 0 ||
+        !parse_number(&rest, 16, UINT64_MAX, &hello->cluster) ||
+        !parse_number(&rest, 10, RAFT_VOTERS_MAX, &expect) ||
+        !parse_number(&rest, 10, UINT32_MAX, &version) || rest == NULL) {
         return false;
     }
     const char *flags = strsep(&rest, " ");
@@ -82,9 +82,9 @@ struct neighbour *discovery_find_by_name(const struct neighbours *all, const cha
 {
     struct neighbour *found = NULL;
     for (uint32_t i = 0; i < all->count; i++) {
-        struct neighbour *one = all->list[i];
-        if (strcmp(one->name, name) == 0 && (found == NULL || one->heard_ns > found->heard_ns)) {
-            found = one;
+        struct neighbour *peer = all->list[i];
+        if (strcmp(peer->name, name) == 0 && (found == NULL || peer->heard_ns > found->heard_ns)) {
+            found = peer;
         }
     }
     return found;
@@ -105,21 +105,21 @@ static struct neighbour *oldest(const struct neighbours *all)
 struct neighbour *discovery_record_hello(struct neighbours *all, const char *name,
                                          const struct hello *hello, int64_t now_ns)
 {
-    struct neighbour *one = discovery_find(all, hello->id);
-    if (one == NULL && all->count == NEIGHBOURS_MAX) {
-        one = oldest(all);
-        *one = (struct neighbour){0};
-    } else if (one == NULL) {
-        one = calloc(1, sizeof *one);
-        if (one == NULL) {
+    struct neighbour *peer = discovery_find(all, hello->id);
+    if (peer == NULL && all->count == NEIGHBOURS_MAX) {
+        peer = oldest(all);
+        *peer = (struct neighbour){0};
+    } else if (peer == NULL) {
+        peer = calloc(1, sizeof *peer);
+        if (peer == NULL) {
             return NULL;
         }
-        all->list[all->count++] = one;
+        all->list[all->count++] = peer;
     }
-    snprintf(one->name, sizeof one->name, "%s", name);
-    one->hello = *hello;
-    one->last_hello_ns = one->heard_ns = now_ns;
-    return one;
+    snprintf(peer->name, sizeof peer->name, "%s", name);
+    peer->hello = *hello;
+    peer->last_hello_ns = peer->heard_ns = now_ns;
+    return peer;
 }
 
 void discovery_free(struct neighbours *all)

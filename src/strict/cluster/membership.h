@@ -11,7 +11,7 @@
 enum { REMOVED_MAX = 32 };
 
 struct membership_config {
-    struct replica *member;
+    struct replica *replica;
     const char *name; // the name of this node
     int64_t election_ns, replace_ns;
     uint32_t voters, expect;
@@ -19,7 +19,7 @@ struct membership_config {
     uint32_t version; // the highest command version that this program supports
     char endpoints[HELLO_ENDPOINTS_MAX][HELLO_ENDPOINT_TEXT_MAX];
     // Broadcasts a message to the group. Returns false if that is currently impossible.
-    bool (*tell)(void *context, const char *text, size_t len);
+    bool (*broadcast)(void *context, const char *text, size_t len);
     void *context;
 };
 
@@ -35,8 +35,8 @@ struct membership {
     struct {
         uint64_t id;
         int64_t since_ns; // when the member's log caught up; INT64_MAX: it lags
-    } level[RAFT_MEMBERS_MAX];
-    uint32_t level_count;
+    } caught_up[RAFT_MEMBERS_MAX];
+    uint32_t caught_up_count;
     struct raft_members members; // the last committed configuration
     struct {
         uint64_t id;

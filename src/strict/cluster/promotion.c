@@ -5,8 +5,8 @@
 #include <stddef.h>
 
 struct counts {
-    uint32_t voters, voters_here; // all voters, and the reachable voters
-    uint32_t successors;          // observers that are eligible for promotion
+    uint32_t voters, reachable_voters; // all voters, and the reachable voters
+    uint32_t successors;               // observers that are eligible for promotion
 };
 
 static bool can_vote(const struct promotion_node *node)
@@ -21,13 +21,13 @@ static struct counts count_all(const struct promotion_node *nodes, uint32_t coun
     for (uint32_t i = 0; i < count; i++) {
         bool votes = nodes[i].role == RAFT_VOTER;
         counts.voters += votes;
-        counts.voters_here += votes && nodes[i].is_reachable;
+        counts.reachable_voters += votes && nodes[i].is_reachable;
         counts.successors += can_vote(&nodes[i]);
     }
     return counts;
 }
 
-static bool is_given_up(const struct promotion_node *node, int64_t replace_ns)
+static bool is_dead(const struct promotion_node *node, int64_t replace_ns)
 {
     return !node->is_reachable &&
            (node->is_replaced || (replace_ns > 0 && node->silent_ns >= replace_ns));
@@ -37,7 +37,7 @@ static bool is_given_up(const struct promotion_node *node, int64_t replace_ns)
 // of both the old and the new configuration.
 static bool may_lose_vote(const struct counts *counts)
 {
-    return counts->successors > 0 && 2 * counts->voters_here > counts->voters;
+    return counts->successors > 0 && 2 * counts->reachable_voters > counts->voters;
 }
 
 // An even number of voters tolerates no more failures than the odd number below it. A promotion to
@@ -48,11 +48,11 @@ static bool may_gain_vote(const struct counts *counts, uint32_t voters)
     return counts->voters < voters && counts->successors > (gets_even ? 1 : 0);
 }
 
-static const struct promotion_node *find(const struct promotion_node *nodes, uint32_t count,
-                                         enum raft_role role, int64_t replace_ns)
+static const struct promotion_node *find_dead(const struct promotion_node *nodes, uint32_t count,
+                                              enum raft_role role, int64_t replace_ns)
 {
     for (uint32_t i = 0; i < count; i++) {
-        if (nodes[i].role == role && is_given_up(&nodes[i], replace_ns)) {
+        if (nodes[i].role == role && is_dead(&nodes[i], replace_ns)) {
             return &nodes[i];
         }
     }
@@ -63,9 +63,9 @@ struct promotion_step promotion_next(const struct promotion_node *nodes, uint32_
                                      uint32_t voters, int64_t replace_ns)
 {
     struct counts counts = count_all(nodes, count);
-    const struct promotion_node *gone = find(nodes, count, RAFT_OBSERVER, replace_ns);
-    if (gone != NULL) {
-        return (struct promotion_step){gone->id, RAFT_NO_MEMBER};
+    const struct promotion_node *dead = find_dead(nodes, count, RAFT_OBSERVER, replace_ns);
+    if (dead != NULL) {
+        return (struct promotion_step){dead->id, RAFT_NO_MEMBER};
     }
     for (uint32_t i = 0; i < count; i++) {
         if (nodes[i].role == RAFT_NO_MEMBER && nodes[i].wants_to_join && nodes[i].is_reachable) {
@@ -78,9 +78,9 @@ struct promotion_step promotion_next(const struct promotion_node *nodes, uint32_
         }
     }
     // Demotion comes last, so that the previously demoted voter is replaced first.
-    gone = find(nodes, count, RAFT_VOTER, replace_ns);
-    if (gone != NULL && may_lose_vote(&counts)) {
-        return (struct promotion_step){gone->id, RAFT_OBSERVER};
+    dead = find_dead(nodes, count, RAFT_VOTER, replace_ns);
+    if (dead != NULL && may_lose_vote(&counts)) {
+        return (struct promotion_step){dead->id, RAFT_OBSERVER};
     }
     return (struct promotion_step){0};
 }

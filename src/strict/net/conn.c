@@ -10,9 +10,9 @@
 #include <unistd.h>
 
 // TCP keepalive: three probes, one second apart, after 5 s of silence.
-enum { IDLE_S = 5, IDLE_AGAIN_S = 1, IDLE_TIMES = 3 };
+enum { IDLE_S = 5, PROBE_INTERVAL_S = 1, PROBE_COUNT = 3 };
 
-enum { READS_A_ROUND = 8 }; // limits reads per loop iteration, for fairness
+enum { READS_MAX = 8 }; // limits reads per loop iteration, for fairness
 
 // --- Closing -------------------------------------------------------------------------------------
 
@@ -29,7 +29,7 @@ static void on_closed(uv_handle_t *handle)
     host->on_freed(host);
 }
 
-void conn_close(struct conn *c, enum mesh_drop drop, const char *why)
+void conn_close(struct conn *c, enum mesh_drop drop, const char *errmsg)
 {
     if (c->state == CONN_CLOSED) {
         return;
@@ -37,10 +37,10 @@ void conn_close(struct conn *c, enum mesh_drop drop, const char *why)
     c->state = CONN_CLOSED;
     uv_close((uv_handle_t *)&c->poll, on_closed);
     close(c->fd);
-    c->host->on_ended(c, drop, why);
+    c->host->on_ended(c, drop, errmsg);
 }
 
-static void break_off(struct conn *c)
+static void close_broken(struct conn *c)
 {
     conn_close(c, MESH_DROP_BROKEN, "");
 }
@@ -72,7 +72,7 @@ bool conn_send(struct conn *c, uint8_t type, const uv_buf_t *parts, size_t count
            framing_write(&c->plain, type, parts, count, len);
 }
 
-static bool seal(struct conn *c, size_t len)
+static bool encrypt_record(struct conn *c, size_t len)
 {
     uint8_t *record = buffer_extend(&c->encrypted, len + RECORD_OVERHEAD);
     if (record == NULL) {
@@ -105,8 +105,8 @@ static bool push(struct conn *c)
 void conn_flush(struct conn *c)
 {
     while (c->state != CONN_CLOSED && push(c) && buffer_len(&c->plain) > 0) {
-        size_t len = buffer_len(&c->plain), most = RECORD_MAX - RECORD_OVERHEAD;
-        if (!seal(c, len < most ? len : most)) {
+        size_t len = buffer_len(&c->plain), max = RECORD_MAX - RECORD_OVERHEAD;
+        if (!encrypt_record(c, len < max ? len : max)) {
             return;
         }
     }
@@ -119,7 +119,7 @@ void conn_flush(struct conn *c)
 
 // Detects a dead host with TCP_INFO. TCP_USER_TIMEOUT is unsuitable, because it would also close
 // the connection to a process that merely does not read.
-static void look_for_host(struct conn *c)
+static void check_host(struct conn *c)
 {
     struct tcp_info info = {0}; // stays zero for a Unix socket
     socklen_t size = sizeof info;
@@ -140,7 +140,7 @@ static void look_for_host(struct conn *c)
 void conn_on_deadline(struct conn *c)
 {
     if (c->state == CONN_ESTABLISHED) {
-        look_for_host(c);
+        check_host(c);
     } else {
         conn_close(c, c->is_initiator ? MESH_DROPS : MESH_DROP_SLOW, "no answer");
     }
@@ -148,30 +148,31 @@ void conn_on_deadline(struct conn *c)
 
 // --- Handshake -----------------------------------------------------------------------------------
 
-static bool greet(struct conn *c)
+static bool queue_hello(struct conn *c)
 {
     secure_channel_write_hello(&c->channel, &c->host->local, c->host->key);
     return buffer_add(&c->encrypted, c->channel.hello, HANDSHAKE_HELLO_BYTES);
 }
 
 // Starts the outgoing stream with an empty record, which proves knowledge of the key.
-static bool prove(struct conn *c, const uint8_t *hello)
+static bool authenticate(struct conn *c, const uint8_t *hello)
 {
     uint8_t header[STREAM_HEADER_BYTES];
     return secure_channel_derive_keys(&c->channel, hello, c->is_initiator, c->host->key, header) &&
-           buffer_add(&c->encrypted, header, sizeof header) && seal(c, 0);
+           buffer_add(&c->encrypted, header, sizeof header) && encrypt_record(c, 0);
 }
 
 // A rejected peer also receives a hello, so that both ends can report the cause.
-static void take_hello(struct conn *c, const uint8_t *hello)
+static void receive_hello(struct conn *c, const uint8_t *hello)
 {
     enum mesh_drop drop = secure_channel_read_hello(hello, c->host->key, &c->remote);
     if (drop == MESH_DROPS && c->remote.id == c->host->local.id) {
         drop = MESH_DROP_BROKEN; // a reflected hello, or a peer with a copy of this store
     }
     bool is_wanted = c->wanted == 0 || c->wanted == c->remote.id;
-    if ((!c->is_initiator && !greet(c)) || (drop == MESH_DROPS && is_wanted && !prove(c, hello))) {
-        break_off(c);
+    if ((!c->is_initiator && !queue_hello(c)) ||
+        (drop == MESH_DROPS && is_wanted && !authenticate(c, hello))) {
+        close_broken(c);
         return;
     }
     conn_flush(c);
@@ -202,10 +203,10 @@ static size_t size_of_piece(void *context, const uint8_t *bytes, size_t len)
     return 0;
 }
 
-static void take_record(struct conn *c, const uint8_t *record, size_t len)
+static void receive_record(struct conn *c, const uint8_t *record, size_t len)
 {
     if (!secure_channel_decrypt(&c->channel, record, len, c->host->decrypted)) {
-        break_off(c);
+        close_broken(c);
         return;
     }
     if (c->state == CONN_AWAIT_AUTH) {
@@ -215,25 +216,25 @@ static void take_record(struct conn *c, const uint8_t *record, size_t len)
     }
     if (c->state == CONN_ESTABLISHED &&
         !framing_read(&c->frames, c->host->decrypted, len - RECORD_OVERHEAD)) {
-        break_off(c);
+        close_broken(c);
     }
 }
 
-static bool take_piece(void *context, const uint8_t *piece, size_t len)
+static bool receive_piece(void *context, const uint8_t *piece, size_t len)
 {
     struct conn *c = context;
     if (c->state == CONN_AWAIT_HELLO) {
-        take_hello(c, piece);
+        receive_hello(c, piece);
     } else if (c->state == CONN_AWAIT_HEADER) {
         secure_channel_read_header(&c->channel, piece);
         c->state = CONN_AWAIT_AUTH;
     } else {
-        take_record(c, piece, len);
+        receive_record(c, piece, len);
     }
     return c->state != CONN_CLOSED;
 }
 
-static bool take_frame(void *context, uint8_t type, const uint8_t *body, size_t len)
+static bool receive_frame(void *context, uint8_t type, const uint8_t *body, size_t len)
 {
     struct conn *c = context;
     return c->host->on_frame(c, type, body, len) && c->state == CONN_ESTABLISHED;
@@ -242,7 +243,8 @@ static bool take_frame(void *context, uint8_t type, const uint8_t *body, size_t 
 // Reads once. Returns whether more data may be available.
 static bool receive(struct conn *c)
 {
-    static const struct framing_splitter type = {.size = size_of_piece, .take = take_piece};
+    static const struct framing_splitter splitter = {.size = size_of_piece,
+                                                     .deliver = receive_piece};
     uint8_t *bytes = c->host->read;
     ssize_t len = recv(c->fd, bytes, sizeof c->host->read, MSG_DONTWAIT);
     if (len < 0 && (errno == EAGAIN || errno == EINTR)) {
@@ -252,8 +254,8 @@ static bool receive(struct conn *c)
         conn_close(c, MESH_DROPS, len == 0 ? "closed by the other end" : strerror(errno));
         return false;
     }
-    if (!framing_split(&type, c, &c->partial, bytes, (size_t)len)) {
-        break_off(c);
+    if (!framing_split(&splitter, c, &c->partial, bytes, (size_t)len)) {
+        close_broken(c);
     }
     buffer_trim(&c->partial);
     buffer_trim(&c->frames.partial);
@@ -270,11 +272,11 @@ static int error_of(const struct conn *c)
     return error;
 }
 
-static void greet_first(struct conn *c)
+static void start_handshake(struct conn *c)
 {
     c->state = CONN_AWAIT_HELLO;
     c->deadline_ms = conn_now_ms() + c->host->ack_timeout_ms;
-    if (greet(c)) {
+    if (queue_hello(c)) {
         conn_flush(c);
     } else {
         conn_close(c, MESH_DROPS, "no memory");
@@ -291,9 +293,9 @@ static void on_events(uv_poll_t *poll, int status, int events)
         }
         conn_close(c, MESH_DROPS, strerror(error));
     } else if (c->state == CONN_CONNECTING) {
-        greet_first(c);
+        start_handshake(c);
     } else if ((events & UV_READABLE) != 0) {
-        for (int i = 0; i < READS_A_ROUND && receive(c); i++) {
+        for (int i = 0; i < READS_MAX && receive(c); i++) {
         }
     }
     if ((events & UV_WRITABLE) != 0 && c->state != CONN_CLOSED) {
@@ -304,15 +306,15 @@ static void on_events(uv_poll_t *poll, int status, int events)
 // Disables Nagle's algorithm and enables keepalive. The calls fail harmlessly on a Unix socket.
 static void tune(int fd)
 {
-    const int on = 1, idle = IDLE_S, again = IDLE_AGAIN_S, times = IDLE_TIMES;
+    const int on = 1, idle = IDLE_S, interval = PROBE_INTERVAL_S, count = PROBE_COUNT;
     setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &on, sizeof on);
     setsockopt(fd, SOL_SOCKET, SO_KEEPALIVE, &on, sizeof on);
     setsockopt(fd, IPPROTO_TCP, TCP_KEEPIDLE, &idle, sizeof idle);
-    setsockopt(fd, IPPROTO_TCP, TCP_KEEPINTVL, &again, sizeof again);
-    setsockopt(fd, IPPROTO_TCP, TCP_KEEPCNT, &times, sizeof times);
+    setsockopt(fd, IPPROTO_TCP, TCP_KEEPINTVL, &interval, sizeof interval);
+    setsockopt(fd, IPPROTO_TCP, TCP_KEEPCNT, &count, sizeof count);
 }
 
-static struct conn *new_conn(struct conn_host *host, int fd, const struct endpoint *place)
+static struct conn *new_conn(struct conn_host *host, int fd, const struct endpoint *endpoint)
 {
     struct conn *c = calloc(1, sizeof *c);
     int error = c == NULL ? UV_ENOMEM : uv_poll_init(host->loop, &c->poll, fd);
@@ -323,19 +325,19 @@ static struct conn *new_conn(struct conn_host *host, int fd, const struct endpoi
         return NULL;
     }
     tune(fd);
-    endpoint_format(place, c->place);
+    endpoint_format(endpoint, c->endpoint);
     c->host = host;
     c->fd = fd;
     c->poll.data = c;
-    c->frames.on_frame = take_frame;
+    c->frames.on_frame = receive_frame;
     c->frames.context = c;
     return c;
 }
 
-struct conn *conn_accept(struct conn_host *host, int fd, const struct endpoint *place,
+struct conn *conn_accept(struct conn_host *host, int fd, const struct endpoint *endpoint,
                          uint32_t limit_ms)
 {
-    struct conn *c = new_conn(host, fd, place);
+    struct conn *c = new_conn(host, fd, endpoint);
     if (c != NULL) {
         c->state = CONN_AWAIT_HELLO;
         c->deadline_ms = conn_now_ms() + limit_ms;
@@ -344,19 +346,19 @@ struct conn *conn_accept(struct conn_host *host, int fd, const struct endpoint *
     return c;
 }
 
-struct conn *conn_dial(struct conn_host *host, const struct endpoint *place, uint64_t wanted)
+struct conn *conn_dial(struct conn_host *host, const struct endpoint *endpoint, uint64_t wanted)
 {
-    int fd = socket(place->address.ss_family, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
+    int fd = socket(endpoint->address.ss_family, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
     if (fd < 0) {
         return NULL;
     }
-    if (connect(fd, &place->any, place->len) != 0 && errno != EINPROGRESS) {
+    if (connect(fd, &endpoint->any, endpoint->len) != 0 && errno != EINPROGRESS) {
         int error = errno;
         close(fd);
         errno = error;
         return NULL;
     }
-    struct conn *c = new_conn(host, fd, place);
+    struct conn *c = new_conn(host, fd, endpoint);
     if (c != NULL) {
         c->state = CONN_CONNECTING;
         c->is_initiator = true;

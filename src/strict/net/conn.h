@@ -28,11 +28,11 @@ struct conn_host {
     struct identity local;
     uint8_t key[MESH_KEY_BYTES];
     uint32_t ack_timeout_ms;
-    void (*on_authenticated)(struct conn *conn); // conn->who is now authenticated
+    void (*on_authenticated)(struct conn *conn); // conn->remote is now authenticated
     bool (*on_frame)(struct conn *conn, uint8_t type, const uint8_t *body, size_t len);
-    // `drop` is the reason why this end rejected the peer. If it is MESH_DROPS, `why` has the
+    // `drop` is the reason why this end rejected the peer. If it is MESH_DROPS, `errmsg` has the
     // cause.
-    void (*on_ended)(struct conn *conn, enum mesh_drop drop, const char *why);
+    void (*on_ended)(struct conn *conn, enum mesh_drop drop, const char *errmsg);
     void (*on_freed)(struct conn_host *host);
     uint8_t read[RECORD_MAX], decrypted[RECORD_MAX]; // scratch buffers for the current read
 };
@@ -47,7 +47,7 @@ struct conn {
     uint64_t wanted;      // the id of the dialled member; 0: any
     uint64_t deadline_ms; // when to call conn_on_deadline()
     struct identity remote;
-    char place[ENDPOINT_TEXT_MAX]; // the peer's endpoint
+    char endpoint[ENDPOINT_TEXT_MAX]; // the peer's endpoint
     int fd, events;
     uv_poll_t poll;
     struct secure_channel channel;
@@ -66,8 +66,8 @@ static inline uint64_t conn_now_ms(void)
 
 // These functions create a connection, which the caller adds to its list. On failure they return
 // NULL and set errno.
-struct conn *conn_dial(struct conn_host *host, const struct endpoint *place, uint64_t wanted);
-struct conn *conn_accept(struct conn_host *host, int fd, const struct endpoint *place,
+struct conn *conn_dial(struct conn_host *host, const struct endpoint *endpoint, uint64_t wanted);
+struct conn *conn_accept(struct conn_host *host, int fd, const struct endpoint *endpoint,
                          uint32_t limit_ms); // takes ownership of `fd`
 
 bool conn_send(struct conn *conn, uint8_t type, const uv_buf_t *parts, size_t count);
@@ -80,6 +80,6 @@ size_t conn_queued_bytes(const struct conn *conn);
 void conn_on_deadline(struct conn *conn);
 
 // Closes a connection; idempotent. The struct stays valid until the next loop iteration.
-void conn_close(struct conn *conn, enum mesh_drop drop, const char *why);
+void conn_close(struct conn *conn, enum mesh_drop drop, const char *errmsg);
 
 #endif

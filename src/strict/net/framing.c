@@ -14,21 +14,21 @@ static size_t smaller(size_t a, size_t b)
 }
 
 // Appends the missing bytes to the partial piece, and delivers the piece once it is complete.
-static bool complete(const struct framing_splitter *pieces, void *context, struct buffer *partial,
+static bool complete(const struct framing_splitter *splitter, void *context, struct buffer *partial,
                      const uint8_t **bytes, size_t *len)
 {
     for (;;) {
-        size_t there = buffer_len(partial);
-        size_t size = pieces->size(context, buffer_front(partial), there);
+        size_t buffered = buffer_len(partial);
+        size_t size = splitter->size(context, buffer_front(partial), buffered);
         if (size == 0) {
             return false;
         }
-        if (size <= there) {
-            bool goes_on = pieces->take(context, buffer_front(partial), size);
+        if (size <= buffered) {
+            bool ok = splitter->deliver(context, buffer_front(partial), size);
             buffer_consume(partial, size);
-            return goes_on;
+            return ok;
         }
-        size_t more = smaller(size - there, *len);
+        size_t more = smaller(size - buffered, *len);
         if (more == 0) {
             return true;
         }
@@ -40,18 +40,18 @@ static bool complete(const struct framing_splitter *pieces, void *context, struc
     }
 }
 
-bool framing_split(const struct framing_splitter *pieces, void *context, struct buffer *partial,
+bool framing_split(const struct framing_splitter *splitter, void *context, struct buffer *partial,
                    const uint8_t *bytes, size_t len)
 {
-    if (buffer_len(partial) > 0 && !complete(pieces, context, partial, &bytes, &len)) {
+    if (buffer_len(partial) > 0 && !complete(splitter, context, partial, &bytes, &len)) {
         return false;
     }
     while (len > 0) {
-        size_t size = pieces->size(context, bytes, len);
+        size_t size = splitter->size(context, bytes, len);
         if (size > len) {
             return buffer_add(partial, bytes, len);
         }
-        if (size == 0 || !pieces->take(context, bytes, size)) {
+        if (size == 0 || !splitter->deliver(context, bytes, size)) {
             return false;
         }
         bytes += size;
@@ -70,7 +70,7 @@ static size_t size_of_frame(void *context, const uint8_t *bytes, size_t len)
     return body <= MESH_FRAME_MAX ? FRAME_HEADER_BYTES + (size_t)body : 0;
 }
 
-static bool take_frame(void *context, const uint8_t *frame, size_t len)
+static bool deliver_frame(void *context, const uint8_t *frame, size_t len)
 {
     const struct frame_reader *frames = context;
     return frames->on_frame(frames->context, frame[LENGTH_BYTES], frame + FRAME_HEADER_BYTES,
@@ -79,8 +79,9 @@ static bool take_frame(void *context, const uint8_t *frame, size_t len)
 
 bool framing_read(struct frame_reader *frames, const uint8_t *bytes, size_t len)
 {
-    static const struct framing_splitter type = {.size = size_of_frame, .take = take_frame};
-    return framing_split(&type, frames, &frames->partial, bytes, len);
+    static const struct framing_splitter splitter = {.size = size_of_frame,
+                                                     .deliver = deliver_frame};
+    return framing_split(&splitter, frames, &frames->partial, bytes, len);
 }
 
 bool framing_write(struct buffer *to, uint8_t type, const uv_buf_t *parts, size_t count, size_t len)

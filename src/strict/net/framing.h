@@ -15,12 +15,12 @@ struct framing_splitter {
     // Returns the length of the piece that starts with `bytes`: more than `len` if more bytes are
     // needed to tell, or 0 if the bytes are invalid.
     size_t (*size)(void *context, const uint8_t *bytes, size_t len);
-    bool (*take)(void *context, const uint8_t *piece, size_t len); // false: stop reading
+    bool (*deliver)(void *context, const uint8_t *piece, size_t len); // false: stop reading
 };
 
 // Consumes bytes and stores an incomplete last piece in `partial`. Returns false if the stream must
-// end: a piece is invalid, `take` has returned false, or memory has run out.
-bool framing_split(const struct framing_splitter *pieces, void *context, struct buffer *partial,
+// end: a piece is invalid, `deliver` has returned false, or memory has run out.
+bool framing_split(const struct framing_splitter *splitter, void *context, struct buffer *partial,
                    const uint8_t *bytes, size_t len);
 
 typedef bool frame_fn(void *context, uint8_t type, const uint8_t *body, size_t len);

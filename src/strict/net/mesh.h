@@ -54,8 +54,9 @@ struct mesh_config {
     void (*log)(void *context, int level, const char *text);
 };
 
-// Starts listening. Returns 0, or -1 with a message in `why`.
-int mesh_new(struct mesh **mesh, const struct mesh_config *config, char *why, size_t why_size);
+// Starts listening. Returns 0, or -1 with a message in `errmsg`.
+int mesh_new(struct mesh **mesh, const struct mesh_config *config, char *errmsg,
+             size_t errmsg_size);
 
 // Returns the listening endpoint, with the port that was actually bound.
 const char *mesh_endpoint(const struct mesh *mesh);
@@ -92,9 +93,9 @@ const char *mesh_drop_name(enum mesh_drop drop); // a one-word name for status o
 void mesh_free(struct mesh *mesh, void (*on_closed)(void *context));
 
 struct endpoint;
-// Parses a listening endpoint. Returns false, with a message in `why`, if the endpoint is invalid
-// or requires a key.
-bool mesh_parse_endpoint(struct endpoint *place, const char *text, bool has_key, char *why,
-                         size_t why_size);
+// Parses a listening endpoint. Returns false, with a message in `errmsg`, if the endpoint is
+// invalid or requires a key.
+bool mesh_parse_endpoint(struct endpoint *endpoint, const char *text, bool has_key, char *errmsg,
+                         size_t errmsg_size);
 
 #endif

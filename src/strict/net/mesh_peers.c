@@ -7,7 +7,7 @@
 #include <string.h>
 
 // Binary search. Returns the position of `id`, or the position at which to insert it.
-static size_t find_place(const struct mesh_peers *peers, uint64_t id)
+static size_t find_position(const struct mesh_peers *peers, uint64_t id)
 {
     size_t from = 0, to = peers->count;
     while (from < to) {
@@ -23,7 +23,7 @@ static size_t find_place(const struct mesh_peers *peers, uint64_t id)
 
 struct mesh_peer *mesh_peers_find(const struct mesh_peers *peers, uint64_t id)
 {
-    size_t at = find_place(peers, id);
+    size_t at = find_position(peers, id);
     return at < peers->count && peers->list[at]->id == id ? peers->list[at] : NULL;
 }
 
@@ -37,7 +37,7 @@ struct mesh_peer *mesh_peers_add(struct mesh_peers *peers, uint64_t id)
     if (peer == NULL) {
         return NULL;
     }
-    size_t at = find_place(peers, id);
+    size_t at = find_position(peers, id);
     struct mesh_peer **list = peers->list;
     memmove(list + at + 1, list + at, (peers->count - at) * sizeof *list);
     peers->list[at] = peer;
@@ -55,7 +55,7 @@ static void free_peer(struct mesh_peer *peer)
 
 void mesh_peers_remove(struct mesh_peers *peers, const struct mesh_peer *peer)
 {
-    size_t at = find_place(peers, peer->id);
+    size_t at = find_position(peers, peer->id);
     struct mesh_peer **list = peers->list;
     free_peer(list[at]);
     peers->count--;

@@ -11,7 +11,7 @@ enum {
     VERSION_AT = 7,
     CLUSTER_AT = 8,
     ID_AT = 16,
-    LIFE_AT = 24,
+    INCARNATION_AT = 24,
     KEY_AT = 32,
     TAG_AT = 64,
     TAG_BYTES = HANDSHAKE_HELLO_BYTES - TAG_AT,
@@ -32,7 +32,7 @@ void secure_channel_write_hello(struct secure_channel *c, const struct identity 
     hello[VERSION_AT] = THIS_VERSION;
     be_store(hello + CLUSTER_AT, local->cluster, 8);
     be_store(hello + ID_AT, local->id, 8);
-    be_store(hello + LIFE_AT, local->incarnation, 8);
+    be_store(hello + INCARNATION_AT, local->incarnation, 8);
     crypto_box_keypair(hello + KEY_AT, c->secret);
     crypto_generichash(hello + TAG_AT, TAG_BYTES, hello, TAG_AT, key, MESH_KEY_BYTES);
 }
@@ -56,7 +56,7 @@ enum mesh_drop secure_channel_read_hello(const uint8_t *hello, const uint8_t *ke
     *remote = (struct identity){
         .cluster = be_load(hello + CLUSTER_AT, 8),
         .id = be_load(hello + ID_AT, 8),
-        .incarnation = be_load(hello + LIFE_AT, 8),
+        .incarnation = be_load(hello + INCARNATION_AT, 8),
     };
     return remote->id != 0 ? MESH_DROPS : MESH_DROP_BROKEN;
 }

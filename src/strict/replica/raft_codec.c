@@ -76,7 +76,7 @@ static void read_head(struct raft_message *m, const uint8_t *bytes)
     };
 }
 
-static bool has_room(struct raft_entry **entries, uint32_t *capacity, uint32_t count)
+static bool reserve_entries(struct raft_entry **entries, uint32_t *capacity, uint32_t count)
 {
     if (count <= *capacity) {
         return true;
@@ -99,7 +99,8 @@ bool raft_codec_decode(struct raft_message *message, struct raft_entry **entries
     uint64_t count = be_load(bytes + HEAD_BYTES - 4, 4);
     bytes += HEAD_BYTES;
     len -= HEAD_BYTES;
-    if (count > len / RAFT_CODEC_ENTRY_BYTES || !has_room(entries, capacity, (uint32_t)count)) {
+    if (count > len / RAFT_CODEC_ENTRY_BYTES ||
+        !reserve_entries(entries, capacity, (uint32_t)count)) {
         return false;
     }
     for (uint32_t i = 0; i < count; i++) {

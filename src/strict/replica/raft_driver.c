@@ -17,20 +17,20 @@ static void do_nothing(uv_idle_t *idle)
 }
 
 // Schedules run() for after the loop's next I/O phase.
-void replica_wake(struct replica *m)
+void replica_wake(struct replica *r)
 {
-    if (!m->is_closing) {
-        uv_idle_start(&m->stay_awake, do_nothing);
+    if (!r->is_closing) {
+        uv_idle_start(&r->idle, do_nothing);
     }
 }
 
-// Stops the member for good. after_reading() reports the failure.
-void replica_fail(struct replica *m, const char *why)
+// Stops the member for good. after_io() reports the failure.
+void replica_fail(struct replica *r, const char *errmsg)
 {
-    if (!m->has_failed) {
-        m->has_failed = true;
-        snprintf(m->why, sizeof m->why, "%s", why);
-        replica_wake(m);
+    if (!r->has_failed) {
+        r->has_failed = true;
+        snprintf(r->errmsg, sizeof r->errmsg, "%s", errmsg);
+        replica_wake(r);
     }
 }
 
@@ -40,38 +40,38 @@ static uint32_t random_u32(void *context)
     return randombytes_random();
 }
 
-void raft_driver_init(struct replica *m, const struct raft_snapshot *snapshot, bool is_new)
+void raft_driver_init(struct replica *r, const struct raft_snapshot *snapshot, bool is_new)
 {
-    struct raft_config config = {.id = m->me.id,
-                                 .election_ns = m->config.election_ns,
-                                 .headers = m->headers,
+    struct raft_config config = {.id = r->me.id,
+                                 .election_ns = r->config.election_ns,
+                                 .headers = r->headers,
                                  .headers_max = LOG_ENTRIES,
-                                 .bytes = m->log,
+                                 .bytes = r->log,
                                  .bytes_max = LOG_BYTES,
                                  .append_max = APPEND_BYTES,
                                  .random_u32 = random_u32};
     struct raft_saved saved = {
-        .term = m->me.term, .vote = m->me.vote, .snapshot = *snapshot, .is_new = is_new};
-    m->raft = raft_init(m->raft, &config, &saved, clock_boottime_ns());
-    m->applied = m->stored_snapshot = snapshot->index;
-    m->stored_seq = 0;
+        .term = r->me.term, .vote = r->me.vote, .snapshot = *snapshot, .is_new = is_new};
+    r->raft = raft_init(r->raft, &config, &saved, clock_boottime_ns());
+    r->applied = r->stored_snapshot = snapshot->index;
+    r->stored_seq = 0;
 }
 
 // --- Effects -------------------------------------------------------------------------------------
 
-static void send_or_hold(struct replica *m, const struct raft_effect *effect)
+static void send_or_hold(struct replica *r, const struct raft_effect *effect)
 {
     uint64_t to = effect->send.message.to;
-    m->letter.from = m->letter.to = 0;
-    if (!raft_codec_encode(&m->letter, m->raft, &effect->send.message)) {
+    r->encoded.from = r->encoded.to = 0;
+    if (!raft_codec_encode(&r->encoded, r->raft, &effect->send.message)) {
         return; // Raft treats this as a lost message
     }
-    size_t len = buffer_len(&m->letter);
+    size_t len = buffer_len(&r->encoded);
     // The successor may lead at once, so the program must first learn that its own role has ended.
     bool follows_events = effect->send.message.type == RAFT_TIMEOUT_NOW;
-    if (effect->send.after <= m->stored_seq && STAILQ_EMPTY(&m->held) && !follows_events) {
-        uv_buf_t body = uv_buf_init((char *)m->letter.bytes, (unsigned)len);
-        mesh_send(m->mesh, to, FRAME_RAFT, &body, 1);
+    if (effect->send.after <= r->stored_seq && STAILQ_EMPTY(&r->held) && !follows_events) {
+        uv_buf_t body = uv_buf_init((char *)r->encoded.bytes, (unsigned)len);
+        mesh_send(r->mesh, to, FRAME_RAFT, &body, 1);
         return;
     }
     struct held *held = malloc(sizeof *held + len);
@@ -79,86 +79,86 @@ static void send_or_hold(struct replica *m, const struct raft_effect *effect)
         held->after = effect->send.after;
         held->to = to;
         held->len = len;
-        memcpy(held->body, m->letter.bytes, len);
-        STAILQ_INSERT_TAIL(&m->held, held, next);
+        memcpy(held->body, r->encoded.bytes, len);
+        STAILQ_INSERT_TAIL(&r->held, held, next);
     }
 }
 
-void raft_driver_send_held(struct replica *m)
+void raft_driver_send_held(struct replica *r)
 {
     struct held *held;
-    while ((held = STAILQ_FIRST(&m->held)) != NULL && held->after <= m->stored_seq) {
+    while ((held = STAILQ_FIRST(&r->held)) != NULL && held->after <= r->stored_seq) {
         uv_buf_t body = uv_buf_init((char *)held->body, (unsigned)held->len);
-        mesh_send(m->mesh, held->to, FRAME_RAFT, &body, 1);
-        STAILQ_REMOVE_HEAD(&m->held, next);
+        mesh_send(r->mesh, held->to, FRAME_RAFT, &body, 1);
+        STAILQ_REMOVE_HEAD(&r->held, next);
         free(held);
     }
 }
 
-static void add_news(struct replica *m, const struct raft_effect *effect)
+static void queue_event(struct replica *r, const struct raft_effect *effect)
 {
-    if (m->news_count == m->news_room) {
-        size_t capacity = m->news_room * 2 + 16;
-        struct raft_effect *news = realloc(m->news, capacity * sizeof *news);
-        if (news == NULL) {
-            replica_fail(m, "there is no memory");
+    if (r->event_count == r->event_capacity) {
+        size_t capacity = r->event_capacity * 2 + 16;
+        struct raft_effect *events = realloc(r->events, capacity * sizeof *events);
+        if (events == NULL) {
+            replica_fail(r, "there is no memory");
             return;
         }
-        m->news = news;
-        m->news_room = capacity;
+        r->events = events;
+        r->event_capacity = capacity;
     }
-    m->news[m->news_count++] = *effect;
+    r->events[r->event_count++] = *effect;
 }
 
-void raft_driver_apply(struct replica *m, uint64_t index)
+void raft_driver_apply(struct replica *r, uint64_t index)
 {
-    while (m->applied < index) {
-        struct raft_entry entry = raft_entry(m->raft, ++m->applied);
+    while (r->applied < index) {
+        struct raft_entry entry = raft_entry(r->raft, ++r->applied);
         if (entry.type == RAFT_COMMAND) {
-            objects_apply(m->objects, m->applied, entry.data, entry.len);
+            objects_apply(r->objects, r->applied, entry.data, entry.len);
         }
     }
 }
 
-static bool load(struct replica *m, const uint8_t *bytes, size_t len)
+static bool load(struct replica *r, const uint8_t *bytes, size_t len)
 {
-    objects_load_begin(m->objects);
-    return objects_load_next(m->objects, bytes, len) && objects_load_end(m->objects);
+    objects_load_begin(r->objects);
+    return objects_load_next(r->objects, bytes, len) && objects_load_end(r->objects);
 }
 
-static void install(struct replica *m)
+static void install(struct replica *r)
 {
-    struct snapshots_incoming *incoming = &m->snapshots.incoming;
-    if (!load(m, buffer_front(&incoming->bytes), buffer_len(&incoming->bytes))) {
-        replica_fail(m, "the leader's snapshot is no state that this version knows");
+    struct snapshots_incoming *incoming = &r->snapshots.incoming;
+    if (!load(r, buffer_front(&incoming->bytes), buffer_len(&incoming->bytes))) {
+        replica_fail(r, "the leader's snapshot is no state that this version knows");
         return;
     }
-    m->applied = incoming->metadata.index;
-    snapshots_install(&m->snapshots, &incoming->metadata, &incoming->bytes);
+    r->applied = incoming->metadata.index;
+    snapshots_install(&r->snapshots, &incoming->metadata, &incoming->bytes);
 }
 
-static void carry_out(struct replica *m, const struct raft_effect *effect)
+static void execute(struct replica *r, const struct raft_effect *effect)
 {
     switch (effect->type) {
     case RAFT_SEND:
-        send_or_hold(m, effect);
+        send_or_hold(r, effect);
         return;
     case RAFT_SEND_SNAPSHOT:
-        if (m->snapshots.metadata.index + 1 < raft_first(m->raft)) {
-            snapshots_invalidate(&m->snapshots);
+        if (r->snapshots.metadata.index + 1 < raft_first(r->raft)) {
+            snapshots_invalidate(&r->snapshots);
         }
-        snapshots_schedule_send(&m->snapshots, effect->id);
+        snapshots_schedule_send(&r->snapshots, effect->id);
         return;
     case RAFT_INSTALL_SNAPSHOT: // raft_driver_step() has already installed the snapshot
         break;
     case RAFT_SAFETY_VIOLATION:
-        replica_fail(m, effect->text);
+        replica_fail(r, effect->text);
         return;
     case RAFT_LEASE_ACQUIRED:
-        objects_become_leader(m->objects, raft_term(m->raft), clock_boottime_ns());
+        objects_become_leader(r->objects, raft_term(r->raft), clock_boottime_ns());
         break;
     case RAFT_LEASE_ENDED:
-        objects_become_follower(m->objects);
+        objects_become_follower(r->objects);
         break;
     case RAFT_LEASE_RENEWED:
     case RAFT_LEADER:
@@ -168,46 +168,46 @@ static void carry_out(struct replica *m, const struct raft_effect *effect)
     case RAFT_REMOVED:
         break;
     }
-    add_news(m, effect);
+    queue_event(r, effect);
 }
 
 // --- Inputs --------------------------------------------------------------------------------------
 
 // Applies all committed entries before handling the other effects, so that they see current state.
-void raft_driver_step(struct replica *m, struct raft_input input)
+void raft_driver_step(struct replica *r, struct raft_input input)
 {
-    if (m->has_failed) {
+    if (r->has_failed) {
         return;
     }
     input.now_ns = clock_boottime_ns();
-    raft_step(m->raft, &input, &m->effects);
-    for (uint32_t i = 0; i < m->effects.count; i++) {
-        if (m->effects.items[i].type == RAFT_INSTALL_SNAPSHOT) {
-            install(m);
+    raft_step(r->raft, &input, &r->effects);
+    for (uint32_t i = 0; i < r->effects.count; i++) {
+        if (r->effects.items[i].type == RAFT_INSTALL_SNAPSHOT) {
+            install(r);
         }
     }
-    if (m->applied != raft_committed(m->raft)) {
-        objects_set_time(m->objects, clock_boottime_ns());
-        raft_driver_apply(m, raft_committed(m->raft));
+    if (r->applied != raft_committed(r->raft)) {
+        objects_set_time(r->objects, clock_boottime_ns());
+        raft_driver_apply(r, raft_committed(r->raft));
     }
-    for (uint32_t i = 0; i < m->effects.count && !m->has_failed; i++) {
-        carry_out(m, &m->effects.items[i]);
+    for (uint32_t i = 0; i < r->effects.count && !r->has_failed; i++) {
+        execute(r, &r->effects.items[i]);
     }
-    replica_wake(m);
+    replica_wake(r);
 }
 
-enum raft_result replica_input(struct replica *m, struct raft_input input)
+enum raft_result replica_input(struct replica *r, struct raft_input input)
 {
-    raft_driver_step(m, input);
-    return m->has_failed ? RAFT_NOT_LEADER : m->effects.result;
+    raft_driver_step(r, input);
+    return r->has_failed ? RAFT_NOT_LEADER : r->effects.result;
 }
 
-enum raft_result replica_propose(struct replica *m, const uint8_t *command, size_t len,
+enum raft_result replica_propose(struct replica *r, const uint8_t *command, size_t len,
                                  uint64_t *index)
 {
     struct raft_entry entry = {.len = (uint32_t)len, .data = command};
     enum raft_result result =
-        replica_input(m, (struct raft_input){.type = RAFT_IN_PROPOSE, .entry = entry});
-    *index = m->effects.index;
+        replica_input(r, (struct raft_input){.type = RAFT_IN_PROPOSE, .entry = entry});
+    *index = r->effects.index;
     return result;
 }

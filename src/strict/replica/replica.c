@@ -12,7 +12,7 @@
 #include <string.h>
 
 enum {
-    ROUNDS_MAX = 64, // the maximum of Raft timer steps per loop iteration
+    TIMER_STEPS_MAX = 64, // the maximum of Raft timer steps per loop iteration
     HANDLES = 3,
     COMMAND_BYTES = 1024, // buffer size for the member's own expiry commands
 };
@@ -24,198 +24,198 @@ int64_t replica_now_ns(void)
 
 // --- Loop iterations -----------------------------------------------------------------------------
 
-static void step_timers(struct replica *m)
+static void step_timers(struct replica *r)
 {
-    for (int i = 0; i < ROUNDS_MAX && raft_deadline_ns(m->raft) <= clock_boottime_ns(); i++) {
-        raft_driver_step(m, (struct raft_input){.type = RAFT_IN_TIMER});
+    for (int i = 0; i < TIMER_STEPS_MAX && raft_deadline_ns(r->raft) <= clock_boottime_ns(); i++) {
+        raft_driver_step(r, (struct raft_input){.type = RAFT_IN_TIMER});
     }
 }
 
-static void expire(struct replica *m)
+static void expire(struct replica *r)
 {
     uint8_t command[COMMAND_BYTES];
     size_t len;
     uint64_t index;
     int64_t now_ns = clock_boottime_ns();
-    while (objects_due_ns(m->objects) <= now_ns &&
-           (len = objects_expire(m->objects, now_ns, command, sizeof command)) > 0) {
-        replica_propose(m, command, len, &index);
+    while (objects_due_ns(r->objects) <= now_ns &&
+           (len = objects_expire(r->objects, now_ns, command, sizeof command)) > 0) {
+        replica_propose(r, command, len, &index);
     }
 }
 
-static void tell_news(struct replica *m)
+static void deliver_events(struct replica *r)
 {
-    for (size_t i = 0; i < m->news_count && !m->is_closing; i++) {
-        struct raft_effect effect = m->news[i]; // copied: the callback may grow the array
-        m->config.callbacks->told(m->config.context, &effect);
+    for (size_t i = 0; i < r->event_count && !r->is_closing; i++) {
+        struct raft_effect effect = r->events[i]; // copied: the callback may grow the array
+        r->config.callbacks->effect(r->config.context, &effect);
     }
-    m->news_count = 0;
+    r->event_count = 0;
 }
 
-static void arm(struct replica *m)
+static void arm_timer(struct replica *r)
 {
-    int64_t at_ns = raft_deadline_ns(m->raft), due_ns = objects_due_ns(m->objects);
+    int64_t at_ns = raft_deadline_ns(r->raft), due_ns = objects_due_ns(r->objects);
     at_ns = due_ns < at_ns ? due_ns : at_ns;
-    at_ns = m->wake_ns < at_ns ? m->wake_ns : at_ns;
-    at_ns = m->has_failed ? TIMER_NEVER : at_ns;
-    if (at_ns != m->timer_ns) {
-        m->timer_ns = at_ns;
-        timer_set_at(m->timer_fd, at_ns);
+    at_ns = r->wake_ns < at_ns ? r->wake_ns : at_ns;
+    at_ns = r->has_failed ? TIMER_NEVER : at_ns;
+    if (at_ns != r->timer_ns) {
+        r->timer_ns = at_ns;
+        timer_set_at(r->timer_fd, at_ns);
     }
 }
 
-static void run(struct replica *m)
+static void run(struct replica *r)
 {
-    m->snapshots.term = raft_term(m->raft);
-    step_timers(m);
-    persist_poll_incoming(m);
-    persist_poll_compaction(m);
-    bool goes_on = snapshots_run(&m->snapshots);
-    if (m->snapshots.has_failed) {
-        replica_fail(m, store_error(m->store));
+    r->snapshots.term = raft_term(r->raft);
+    step_timers(r);
+    persist_poll_incoming(r);
+    persist_poll_compaction(r);
+    bool has_more_work = snapshots_run(&r->snapshots);
+    if (r->snapshots.has_failed) {
+        replica_fail(r, store_error(r->store));
     }
-    persist_save(m);
-    expire(m);
-    tell_news(m);
-    m->wake_ns = INT64_MAX;
-    if (!m->is_closing && !m->has_failed) {
-        raft_driver_send_held(m);
-        m->config.callbacks->round(m->config.context, clock_boottime_ns());
+    persist_save(r);
+    expire(r);
+    deliver_events(r);
+    r->wake_ns = INT64_MAX;
+    if (!r->is_closing && !r->has_failed) {
+        raft_driver_send_held(r);
+        r->config.callbacks->poll(r->config.context, clock_boottime_ns());
     }
-    if (goes_on) {
-        replica_wake(m);
+    if (has_more_work) {
+        replica_wake(r);
     }
 }
 
-static void after_reading(uv_check_t *check)
+static void after_io(uv_check_t *check)
 {
-    struct replica *m = check->data;
-    if (!uv_is_active((uv_handle_t *)&m->stay_awake)) {
+    struct replica *r = check->data;
+    if (!uv_is_active((uv_handle_t *)&r->idle)) {
         return;
     }
-    uv_idle_stop(&m->stay_awake);
-    if (!m->has_failed) {
-        run(m);
+    uv_idle_stop(&r->idle);
+    if (!r->has_failed) {
+        run(r);
     }
-    if (m->has_failed && m->why[0] != '\0' && !m->is_closing) {
-        char why[sizeof m->why];
-        memcpy(why, m->why, sizeof why);
-        m->why[0] = '\0';
-        m->config.callbacks->failed(m->config.context, why);
+    if (r->has_failed && r->errmsg[0] != '\0' && !r->is_closing) {
+        char errmsg[sizeof r->errmsg];
+        memcpy(errmsg, r->errmsg, sizeof errmsg);
+        r->errmsg[0] = '\0';
+        r->config.callbacks->failed(r->config.context, errmsg);
     }
-    if (!m->is_closing) {
-        arm(m);
+    if (!r->is_closing) {
+        arm_timer(r);
     }
 }
 
 static void on_timer(uv_poll_t *poll, int status, int events)
 {
-    struct replica *m = poll->data;
+    struct replica *r = poll->data;
     (void)status;
     (void)events;
-    if (timer_take_expiry(m->timer_fd)) {
-        m->timer_ns = TIMER_NEVER;
-        replica_wake(m);
+    if (timer_take_expiry(r->timer_fd)) {
+        r->timer_ns = TIMER_NEVER;
+        replica_wake(r);
     }
 }
 
-void replica_schedule_poll(struct replica *m, int64_t at_ns)
+void replica_schedule_poll(struct replica *r, int64_t at_ns)
 {
-    if (at_ns < m->wake_ns) {
-        m->wake_ns = at_ns;
+    if (at_ns < r->wake_ns) {
+        r->wake_ns = at_ns;
     }
     if (at_ns <= clock_boottime_ns()) {
-        replica_wake(m);
+        replica_wake(r);
     }
 }
 
 // --- Connections ---------------------------------------------------------------------------------
 
-static bool hear_letter(struct replica *m, uint64_t from, const uint8_t *body, size_t len)
+static bool receive_raft_message(struct replica *r, uint64_t from, const uint8_t *body, size_t len)
 {
     struct raft_message message;
-    if (!raft_codec_decode(&message, &m->entries, &m->entries_room, body, len) ||
+    if (!raft_codec_decode(&message, &r->entries, &r->entries_capacity, body, len) ||
         message.from != from) {
         return false;
     }
-    if (!replica_join_cluster(m, from)) {
+    if (!replica_join_cluster(r, from)) {
         return true; // ignored; the sender reconnects once it has a cluster
     }
-    message.to = m->me.id;
-    raft_driver_step(m, (struct raft_input){.type = RAFT_IN_MESSAGE, .message = &message});
+    message.to = r->me.id;
+    raft_driver_step(r, (struct raft_input){.type = RAFT_IN_MESSAGE, .message = &message});
     return true;
 }
 
 static bool on_frame(void *context, uint64_t from, uint8_t type, const uint8_t *body, size_t len)
 {
-    struct replica *m = context;
-    if (m->has_failed) {
+    struct replica *r = context;
+    if (r->has_failed) {
         return true;
     }
-    replica_wake(m);
+    replica_wake(r);
     if (type == FRAME_RAFT) {
-        return hear_letter(m, from, body, len);
+        return receive_raft_message(r, from, body, len);
     }
     if (type == FRAME_SNAPSHOT_CHUNK) {
-        return !replica_join_cluster(m, from) ||
-               snapshots_receive_chunk(&m->snapshots, from, body, len);
+        return !replica_join_cluster(r, from) ||
+               snapshots_receive_chunk(&r->snapshots, from, body, len);
     }
     if (type == FRAME_SNAPSHOT_ACK) {
-        if (snapshots_receive_ack(&m->snapshots, from, body, len)) {
-            raft_driver_step(m, (struct raft_input){.type = RAFT_IN_SNAPSHOT_SENT, .id = from});
+        if (snapshots_receive_ack(&r->snapshots, from, body, len)) {
+            raft_driver_step(r, (struct raft_input){.type = RAFT_IN_SNAPSHOT_SENT, .id = from});
         }
         return len == 8;
     }
-    return m->config.callbacks->frame(m->config.context, from, type, body, len);
+    return r->config.callbacks->frame(r->config.context, from, type, body, len);
 }
 
 static void on_up(void *context, uint64_t id, uint64_t cluster)
 {
-    struct replica *m = context;
-    m->config.callbacks->connected(m->config.context, id, cluster, true);
-    replica_wake(m);
+    struct replica *r = context;
+    r->config.callbacks->connected(r->config.context, id, cluster, true);
+    replica_wake(r);
 }
 
 static void on_down(void *context, uint64_t id)
 {
-    struct replica *m = context;
-    if (snapshots_cancel_send(&m->snapshots, id)) {
-        raft_driver_step(m, (struct raft_input){.type = RAFT_IN_SNAPSHOT_SENT, .id = id});
+    struct replica *r = context;
+    if (snapshots_cancel_send(&r->snapshots, id)) {
+        raft_driver_step(r, (struct raft_input){.type = RAFT_IN_SNAPSHOT_SENT, .id = id});
     }
-    raft_driver_step(m, (struct raft_input){.type = RAFT_IN_CONNECTION_LOST, .id = id});
-    m->config.callbacks->connected(m->config.context, id, 0, false);
+    raft_driver_step(r, (struct raft_input){.type = RAFT_IN_CONNECTION_LOST, .id = id});
+    r->config.callbacks->connected(r->config.context, id, 0, false);
 }
 
 static void on_foreign(void *context, uint64_t id, uint64_t cluster)
 {
-    struct replica *m = context;
-    m->config.callbacks->foreign(m->config.context, id, cluster);
+    struct replica *r = context;
+    r->config.callbacks->foreign(r->config.context, id, cluster);
 }
 
 static void on_log(void *context, int level, const char *text)
 {
-    struct replica *m = context;
-    m->config.callbacks->log(m->config.context, level, text);
+    struct replica *r = context;
+    r->config.callbacks->log(r->config.context, level, text);
 }
 
 // --- Opening -------------------------------------------------------------------------------------
 
-static int open_wire(struct replica *m, char *why, size_t why_size)
+static int open_mesh(struct replica *r, char *errmsg, size_t errmsg_size)
 {
-    struct mesh_config config = {.loop = m->config.loop,
-                                 .id = m->me.id,
-                                 .cluster = m->me.cluster,
-                                 .key = m->config.key,
-                                 .listen = m->config.listen,
-                                 .ack_timeout_ms = (uint32_t)(m->config.election_ns / NS_PER_MS),
-                                 .context = m,
+    struct mesh_config config = {.loop = r->config.loop,
+                                 .id = r->me.id,
+                                 .cluster = r->me.cluster,
+                                 .key = r->config.key,
+                                 .listen = r->config.listen,
+                                 .ack_timeout_ms = (uint32_t)(r->config.election_ns / NS_PER_MS),
+                                 .context = r,
                                  .on_up = on_up,
                                  .on_down = on_down,
                                  .on_frame = on_frame,
                                  .on_foreign = on_foreign,
                                  .log = on_log};
     config.ack_timeout_ms = config.ack_timeout_ms < 300 ? 300 : config.ack_timeout_ms;
-    return mesh_new(&m->mesh, &config, why, why_size);
+    return mesh_new(&r->mesh, &config, errmsg, errmsg_size);
 }
 
 static void *resize(void *context, void *old, size_t len)
@@ -232,101 +232,101 @@ static void *resize(void *context, void *old, size_t len)
     return block;
 }
 
-static void on_answer(void *context, const struct objects_response *answer)
+static void on_answer(void *context, const struct objects_response *response)
 {
-    struct replica *m = context;
-    m->config.callbacks->answer(m->config.context, answer);
+    struct replica *r = context;
+    r->config.callbacks->response(r->config.context, response);
 }
 
 static void on_change(void *context, const char *object, const char *key, uint64_t index)
 {
-    struct replica *m = context;
-    m->config.callbacks->change(m->config.context, object, key, index);
+    struct replica *r = context;
+    r->config.callbacks->change(r->config.context, object, key, index);
 }
 
-static bool make_parts(struct replica *m)
+static bool allocate(struct replica *r)
 {
-    struct objects_config config = {.bytes_max = m->config.memory,
+    struct objects_config config = {.bytes_max = r->config.memory,
                                     .resize = resize,
                                     .on_answer = on_answer,
                                     .on_change = on_change,
-                                    .context = m};
-    m->raft = malloc(raft_bytes());
-    m->headers = calloc(LOG_ENTRIES, raft_header_bytes()); // unused pages stay unmapped
-    m->log = malloc(LOG_BYTES);
-    m->to_store = malloc(STORE_ENTRIES * sizeof *m->to_store);
-    m->objects = m->config.make_objects(m->config.context, &config);
-    return m->raft != NULL && m->headers != NULL && m->log != NULL && m->to_store != NULL &&
-           m->objects != NULL;
+                                    .context = r};
+    r->raft = malloc(raft_bytes());
+    r->headers = calloc(LOG_ENTRIES, raft_header_bytes()); // unused pages stay unmapped
+    r->log = malloc(LOG_BYTES);
+    r->to_store = malloc(STORE_ENTRIES * sizeof *r->to_store);
+    r->objects = r->config.make_objects(r->config.context, &config);
+    return r->raft != NULL && r->headers != NULL && r->log != NULL && r->to_store != NULL &&
+           r->objects != NULL;
 }
 
-static void free_parts(void *replica)
+static void free_replica(void *replica)
 {
-    struct replica *m = replica;
+    struct replica *r = replica;
     struct held *held;
-    while ((held = STAILQ_FIRST(&m->held)) != NULL) {
-        STAILQ_REMOVE_HEAD(&m->held, next);
+    while ((held = STAILQ_FIRST(&r->held)) != NULL) {
+        STAILQ_REMOVE_HEAD(&r->held, next);
         free(held);
     }
-    if (m->objects != NULL) {
-        objects_free(m->objects);
+    if (r->objects != NULL) {
+        objects_free(r->objects);
     }
-    snapshots_free(&m->snapshots);
-    buffer_free(&m->letter);
-    free(m->news);
-    free(m->entries);
-    free(m->to_store);
-    free(m->log);
-    free(m->headers);
-    free(m->raft);
-    free(m);
+    snapshots_free(&r->snapshots);
+    buffer_free(&r->encoded);
+    free(r->events);
+    free(r->entries);
+    free(r->to_store);
+    free(r->log);
+    free(r->headers);
+    free(r->raft);
+    free(r);
 }
 
-static bool open_handles(struct replica *m)
+static bool open_handles(struct replica *r)
 {
-    m->timer_ns = TIMER_NEVER;
-    m->timer_fd = timer_open(CLOCK_BOOTTIME);
-    if (m->timer_fd < 0) {
+    r->timer_ns = TIMER_NEVER;
+    r->timer_fd = timer_open(CLOCK_BOOTTIME);
+    if (r->timer_fd < 0) {
         return false;
     }
-    uv_poll_init(m->config.loop, &m->timer, m->timer_fd);
-    uv_poll_start(&m->timer, UV_READABLE, on_timer);
-    uv_check_init(m->config.loop, &m->after_reading);
-    uv_idle_init(m->config.loop, &m->stay_awake);
-    m->after_reading.data = m->stay_awake.data = m->timer.data = m;
-    uv_check_start(&m->after_reading, after_reading);
-    m->open_handles = HANDLES;
+    uv_poll_init(r->config.loop, &r->timer, r->timer_fd);
+    uv_poll_start(&r->timer, UV_READABLE, on_timer);
+    uv_check_init(r->config.loop, &r->after_io);
+    uv_idle_init(r->config.loop, &r->idle);
+    r->after_io.data = r->idle.data = r->timer.data = r;
+    uv_check_start(&r->after_io, after_io);
+    r->open_handles = HANDLES;
     return true;
 }
 
-int replica_open(struct replica **result, const struct replica_config *config, char *why,
-                 size_t why_size)
+int replica_open(struct replica **result, const struct replica_config *config, char *errmsg,
+                 size_t errmsg_size)
 {
-    struct replica *m = calloc(1, sizeof *m);
-    if (m == NULL || sodium_init() < 0) {
-        free(m);
-        snprintf(why, why_size, "there is no memory");
+    struct replica *r = calloc(1, sizeof *r);
+    if (r == NULL || sodium_init() < 0) {
+        free(r);
+        snprintf(errmsg, errmsg_size, "there is no memory");
         return -1;
     }
-    m->config = *config;
-    m->wake_ns = INT64_MAX;
-    STAILQ_INIT(&m->held);
-    snprintf(why, why_size, "there is no memory, or no descriptor left");
-    if (!make_parts(m) || persist_open(m, why, why_size) != 0 || open_wire(m, why, why_size) != 0 ||
-        !open_handles(m)) {
-        if (m->store != NULL) {
-            store_close(m->store, free_parts, m);
+    r->config = *config;
+    r->wake_ns = INT64_MAX;
+    STAILQ_INIT(&r->held);
+    snprintf(errmsg, errmsg_size, "there is no memory, or no descriptor left");
+    if (!allocate(r) || persist_open(r, errmsg, errmsg_size) != 0 ||
+        open_mesh(r, errmsg, errmsg_size) != 0 || !open_handles(r)) {
+        if (r->store != NULL) {
+            store_close(r->store, free_replica, r);
         } else {
-            free_parts(m);
+            free_replica(r);
         }
         return -1;
     }
-    m->snapshots.objects = m->objects;
-    m->snapshots.mesh = m->mesh;
-    m->snapshots.id = m->me.id;
-    m->snapshots.bytes_max = 2 * config->memory + COMPACT_BYTES;
-    *result = m;
-    replica_wake(m);
+    r->snapshots.objects = r->objects;
+    r->snapshots.mesh = r->mesh;
+    r->snapshots.id = r->me.id;
+    r->snapshots.bytes_max = 2 * config->memory + COMPACT_BYTES;
+    *result = r;
+    replica_wake(r);
     return 0;
 }
 
@@ -334,11 +334,11 @@ int replica_open(struct replica **result, const struct replica_config *config, c
 
 static void count_closed(void *replica)
 {
-    struct replica *m = replica;
-    if (--m->open_handles == 0) {
-        void (*on_closed)(void *context) = m->on_closed;
-        void *context = m->closed_context;
-        free_parts(m);
+    struct replica *r = replica;
+    if (--r->open_handles == 0) {
+        void (*on_closed)(void *context) = r->on_closed;
+        void *context = r->closed_context;
+        free_replica(r);
         on_closed(context);
     }
 }
@@ -348,60 +348,60 @@ static void on_handle_closed(uv_handle_t *handle)
     count_closed(handle->data);
 }
 
-void replica_leave(struct replica *m)
+void replica_leave(struct replica *r)
 {
-    step_timers(m);
-    raft_driver_step(m, (struct raft_input){.type = RAFT_IN_STOP});
-    raft_driver_send_held(m);
-    mesh_flush(m->mesh);
+    step_timers(r);
+    raft_driver_step(r, (struct raft_input){.type = RAFT_IN_STOP});
+    raft_driver_send_held(r);
+    mesh_flush(r->mesh);
 }
 
-void replica_close(struct replica *m, void (*on_closed)(void *context), void *context)
+void replica_close(struct replica *r, void (*on_closed)(void *context), void *context)
 {
-    m->is_closing = true;
-    m->on_closed = on_closed;
-    m->closed_context = context;
-    m->open_handles++; // for the connection mesh
-    mesh_free(m->mesh, count_closed);
-    if (m->store != NULL) {
-        m->open_handles++;
-        store_close(m->store, count_closed, m);
+    r->is_closing = true;
+    r->on_closed = on_closed;
+    r->closed_context = context;
+    r->open_handles++; // for the connection mesh
+    mesh_free(r->mesh, count_closed);
+    if (r->store != NULL) {
+        r->open_handles++;
+        store_close(r->store, count_closed, r);
     }
-    uv_poll_stop(&m->timer);
-    close(m->timer_fd);
-    uv_close((uv_handle_t *)&m->timer, on_handle_closed);
-    uv_close((uv_handle_t *)&m->after_reading, on_handle_closed);
-    uv_close((uv_handle_t *)&m->stay_awake, on_handle_closed);
+    uv_poll_stop(&r->timer);
+    close(r->timer_fd);
+    uv_close((uv_handle_t *)&r->timer, on_handle_closed);
+    uv_close((uv_handle_t *)&r->after_io, on_handle_closed);
+    uv_close((uv_handle_t *)&r->idle, on_handle_closed);
 }
 
 // --- Getters -------------------------------------------------------------------------------------
 
-uint64_t replica_id(const struct replica *m)
+uint64_t replica_id(const struct replica *r)
 {
-    return m->me.id;
+    return r->me.id;
 }
 
-uint64_t replica_cluster(const struct replica *m)
+uint64_t replica_cluster(const struct replica *r)
 {
-    return m->me.cluster;
+    return r->me.cluster;
 }
 
-const struct raft *replica_raft(const struct replica *m)
+const struct raft *replica_raft(const struct replica *r)
 {
-    return m->raft;
+    return r->raft;
 }
 
-struct objects *replica_objects(struct replica *m)
+struct objects *replica_objects(struct replica *r)
 {
-    return m->objects;
+    return r->objects;
 }
 
-struct mesh *replica_mesh(struct replica *m)
+struct mesh *replica_mesh(struct replica *r)
 {
-    return m->mesh;
+    return r->mesh;
 }
 
-uint64_t replica_applied(const struct replica *m)
+uint64_t replica_applied(const struct replica *r)
 {
-    return m->applied;
+    return r->applied;
 }

@@ -12,23 +12,23 @@
 
 struct replica;
 
-// Callbacks to the member's owner. `answer` and `change` run while entries are being applied, so
+// Callbacks to the member's owner. `response` and `change` run while entries are being applied, so
 // they must not propose commands or feed input to the member.
 struct replica_callbacks {
-    // Delivers the result of a call. `answer` is borrowed (see objects.h).
-    void (*answer)(void *context, const struct objects_response *answer);
+    // Delivers the result of a call. `response` is borrowed (see objects.h).
+    void (*response)(void *context, const struct objects_response *response);
     void (*change)(void *context, const char *object, const char *key, uint64_t index);
     // Delivers a Raft effect for the application: RAFT_INSTALL_SNAPSHOT, or RAFT_LEASE_ACQUIRED and
     // the types that follow it in raft.h.
-    void (*told)(void *context, const struct raft_effect *effect);
-    void (*round)(void *context, int64_t now_ns); // the state may have changed
+    void (*effect)(void *context, const struct raft_effect *effect);
+    void (*poll)(void *context, int64_t now_ns); // the state may have changed
     // Handles a frame type that the member does not handle itself. Returns false for an invalid
     // frame.
     bool (*frame)(void *context, uint64_t from, uint8_t type, const uint8_t *body, size_t len);
     void (*connected)(void *context, uint64_t id, uint64_t cluster, bool is_up);
     void (*foreign)(void *context, uint64_t id, uint64_t cluster);
     // The member has stopped for good: its store has failed, or another member contradicts its log.
-    void (*failed)(void *context, const char *why);
+    void (*failed)(void *context, const char *errmsg);
     void (*log)(void *context, int level, const char *text);
 };
 
@@ -45,52 +45,52 @@ struct replica_config {
     void *context;
 };
 
-// Returns 0, or -1 with a message in `why`. Blocks while the store is read.
-int replica_open(struct replica **member, const struct replica_config *config, char *why,
-                 size_t why_size);
+// Returns 0, or -1 with a message in `errmsg`. Blocks while the store is read.
+int replica_open(struct replica **replica, const struct replica_config *config, char *errmsg,
+                 size_t errmsg_size);
 // Leaves gracefully: a leader hands over at once. Call it before replica_close().
-void replica_leave(struct replica *member);
+void replica_leave(struct replica *replica);
 // Stops at once. The only later callback is `on_closed`, from the loop.
-void replica_close(struct replica *member, void (*on_closed)(void *context), void *context);
+void replica_close(struct replica *replica, void (*on_closed)(void *context), void *context);
 
-uint64_t replica_id(const struct replica *member);
-uint64_t replica_cluster(const struct replica *member);        // 0: none yet
-uint64_t replica_bootstrap_vote(const struct replica *member); // the bootstrap vote; 0: none
-const struct raft *replica_raft(const struct replica *member);
-struct objects *replica_objects(struct replica *member);
-struct mesh *replica_mesh(struct replica *member);
-uint64_t replica_applied(const struct replica *member);
+uint64_t replica_id(const struct replica *replica);
+uint64_t replica_cluster(const struct replica *replica);        // 0: none yet
+uint64_t replica_bootstrap_vote(const struct replica *replica); // the bootstrap vote; 0: none
+const struct raft *replica_raft(const struct replica *replica);
+struct objects *replica_objects(struct replica *replica);
+struct mesh *replica_mesh(struct replica *replica);
+uint64_t replica_applied(const struct replica *replica);
 int64_t replica_now_ns(void);
 
 // Appends a command to the log if this member leads. On success, `*index` is the command's log
 // index.
-enum raft_result replica_propose(struct replica *member, const uint8_t *command, size_t len,
+enum raft_result replica_propose(struct replica *replica, const uint8_t *command, size_t len,
                                  uint64_t *index);
 // Feeds Raft any input other than a message, stamped with the current time. Returns RAFT_ACCEPTED
 // or the reason for the refusal.
-enum raft_result replica_input(struct replica *member, struct raft_input input);
+enum raft_result replica_input(struct replica *replica, struct raft_input input);
 
 // Casts the bootstrap vote for `cluster`. A store votes only once in its lifetime. The vote is
 // stored asynchronously; see replica_is_bootstrap_vote_durable().
-void replica_cast_bootstrap_vote(struct replica *member, uint64_t cluster);
-bool replica_is_bootstrap_vote_durable(const struct replica *member,
+void replica_cast_bootstrap_vote(struct replica *replica, uint64_t cluster);
+bool replica_is_bootstrap_vote_durable(const struct replica *replica,
                                        uint64_t cluster); // the vote is durable
 // Bootstraps a cluster with these voters, which include this member. The member must not have a
 // cluster yet. Returns false if the store is busy; retry in a later loop iteration.
-bool replica_bootstrap(struct replica *member, uint64_t cluster, const uint64_t *ids,
+bool replica_bootstrap(struct replica *replica, uint64_t cluster, const uint64_t *ids,
                        uint32_t count);
 
 // Bootstraps a single-member cluster from the local store. Entries that were not known to be
 // committed become committed. Returns false if the member has no cluster or the store is busy.
-bool replica_force_new_cluster(struct replica *member);
+bool replica_force_new_cluster(struct replica *replica);
 
-// Requests a `round` callback by `at_ns`. Each round clears the request, so repeat it as needed.
-void replica_schedule_poll(struct replica *member, int64_t at_ns);
+// Requests a `poll` callback by `at_ns`. Each round clears the request, so repeat it as needed.
+void replica_schedule_poll(struct replica *replica, int64_t at_ns);
 
 // Requests a snapshot as soon as possible.
-void replica_compact(struct replica *member);
-void replica_backup(struct replica *member, const char *file, store_stored_fn *on_over,
+void replica_compact(struct replica *replica);
+void replica_backup(struct replica *replica, const char *file, store_stored_fn *on_complete,
                     void *context);
-const char *replica_backup_error(const struct replica *member); // the error of a failed backup
+const char *replica_backup_error(const struct replica *replica); // the error of a failed backup
 
 #endif

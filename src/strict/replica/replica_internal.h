@@ -37,25 +37,25 @@ struct replica {
     struct snapshots snapshots;
 
     bool is_writing, has_failed, is_closing, wants_snapshot;
-    char why[256]; // the failure message; "" once reported
+    char errmsg[256]; // the failure message; "" once reported
     struct raft_save save;
-    uint64_t stored_seq, stored_promise;
-    bool has_news_of_me;      // `me` has changes that are not in the file
+    uint64_t stored_seq, stored_bootstrap_vote;
+    bool is_metadata_dirty;   // `me` has changes that are not in the file
     uint64_t stored_snapshot; // the index of the snapshot in the file
     STAILQ_HEAD(held_list, held) held;
-    struct raft_effect *news; // effects queued for the `told` callback
-    size_t news_count, news_room;
+    struct raft_effect *events; // effects queued for the `effect` callback
+    size_t event_count, event_capacity;
 
-    struct buffer letter;
+    struct buffer encoded;
     struct raft_entry *entries;
-    uint32_t entries_room;
+    uint32_t entries_capacity;
     struct store_entry *to_store;
 
     int timer_fd; // on CLOCK_BOOTTIME: libuv's timers stop while the host is suspended
     uv_poll_t timer;
     int64_t timer_ns; // the expiry that the timer is set to
-    uv_check_t after_reading;
-    uv_idle_t stay_awake;
+    uv_check_t after_io;
+    uv_idle_t idle;
     int64_t wake_ns;
     int open_handles;
     void (*on_closed)(void *context);
@@ -63,21 +63,21 @@ struct replica {
 };
 
 // raft_driver.c
-void replica_wake(struct replica *m);
-void replica_fail(struct replica *m, const char *why);
-void raft_driver_init(struct replica *m, const struct raft_snapshot *snapshot, bool is_new);
-void raft_driver_step(struct replica *m, struct raft_input input);
-void raft_driver_apply(struct replica *m, uint64_t index); // applies the log up to `index`
-void raft_driver_send_held(struct replica *m); // sends the frames whose state is now durable
+void replica_wake(struct replica *r);
+void replica_fail(struct replica *r, const char *errmsg);
+void raft_driver_init(struct replica *r, const struct raft_snapshot *snapshot, bool is_new);
+void raft_driver_step(struct replica *r, struct raft_input input);
+void raft_driver_apply(struct replica *r, uint64_t index); // applies the log up to `index`
+void raft_driver_send_held(struct replica *r); // sends the frames whose state is now durable
 
 // persist.c
-// Opens and reads the store, if any, and starts Raft. Returns 0, or -1 with a message in `why`.
-int persist_open(struct replica *m, char *why, size_t why_size);
-void persist_save(struct replica *m); // starts a transaction if there are unsaved changes
-void persist_poll_compaction(struct replica *m); // takes a snapshot or compacts the log when due
-void persist_poll_incoming(struct replica *m);
+// Opens and reads the store, if any, and starts Raft. Returns 0, or -1 with a message in `errmsg`.
+int persist_open(struct replica *r, char *errmsg, size_t errmsg_size);
+void persist_save(struct replica *r); // starts a transaction if there are unsaved changes
+void persist_poll_compaction(struct replica *r); // takes a snapshot or compacts the log when due
+void persist_poll_incoming(struct replica *r);
 
 // replica_bootstrap.c
-bool replica_join_cluster(struct replica *m, uint64_t from);
+bool replica_join_cluster(struct replica *r, uint64_t from);
 
 #endif

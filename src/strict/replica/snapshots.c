@@ -10,10 +10,10 @@
 
 enum {
     SLICE_BYTES = 256 * 1024, // serialized per loop iteration, in about 1 ms
-    PART_BYTES = 64 * 1024,
-    WINDOW_BYTES = 512 * 1024, // the maximum of unacknowledged bytes per member
-    PART_HEAD_BYTES = 16,      // the chunk's offset and the total length
-    ABOUT_BYTES = 5 * 8 + 2,   // term, index, index term, sender, receiver, member list length
+    CHUNK_BYTES = 64 * 1024,
+    WINDOW_BYTES = 512 * 1024,  // the maximum of unacknowledged bytes per member
+    CHUNK_HEAD_BYTES = 16,      // the chunk's offset and the total length
+    METADATA_BYTES = 5 * 8 + 2, // term, index, index term, sender, receiver, member list length
 };
 
 void snapshots_free(struct snapshots *s)
@@ -24,7 +24,7 @@ void snapshots_free(struct snapshots *s)
 
 // --- Creating a snapshot -------------------------------------------------------------------------
 
-static void forget_bytes(struct snapshots *s)
+static void discard_bytes(struct snapshots *s)
 {
     if (s->count == 0 && s->stage == SNAPSHOTS_IDLE) {
         buffer_free(&s->bytes);
@@ -35,7 +35,7 @@ static void forget_bytes(struct snapshots *s)
 static void end(struct snapshots *s)
 {
     s->stage = SNAPSHOTS_IDLE;
-    forget_bytes(s);
+    discard_bytes(s);
 }
 
 static void begin(struct snapshots *s, const struct raft_snapshot *metadata, bool is_local)
@@ -80,15 +80,15 @@ static void prepare(struct snapshots *s)
 static void save_slice(struct snapshots *s)
 {
     for (size_t left = SLICE_BYTES; left > 0;) {
-        uint8_t *to = buffer_extend(&s->bytes, PART_BYTES);
+        uint8_t *to = buffer_extend(&s->bytes, CHUNK_BYTES);
         if (to == NULL) {
             objects_save_abort(s->objects);
             end(s);
             return;
         }
-        size_t len = objects_save_next(s->objects, to, PART_BYTES);
-        s->bytes.to -= PART_BYTES - len;
-        if (len < PART_BYTES) {
+        size_t len = objects_save_next(s->objects, to, CHUNK_BYTES);
+        s->bytes.to -= CHUNK_BYTES - len;
+        if (len < CHUNK_BYTES) {
             prepare(s);
             return;
         }
@@ -152,17 +152,17 @@ bool snapshots_are_wanted(const struct snapshots *s)
     return s->count > 0 && !s->is_complete && s->stage == SNAPSHOTS_IDLE;
 }
 
-static void forget(struct snapshots *s, uint32_t place)
+static void remove_receiver(struct snapshots *s, uint32_t position)
 {
-    s->receivers[place] = s->receivers[--s->count];
-    forget_bytes(s);
+    s->receivers[position] = s->receivers[--s->count];
+    discard_bytes(s);
 }
 
 bool snapshots_cancel_send(struct snapshots *s, uint64_t id)
 {
     for (uint32_t i = 0; i < s->count; i++) {
         if (s->receivers[i].id == id) {
-            forget(s, i);
+            remove_receiver(s, i);
             return true;
         }
     }
@@ -176,7 +176,7 @@ bool snapshots_receive_ack(struct snapshots *s, uint64_t id, const uint8_t *body
         if (to->id == id && be_load(body, 8) <= to->sent) {
             to->acked = be_load(body, 8);
             if (s->is_complete && to->acked == buffer_len(&s->bytes)) {
-                forget(s, i);
+                remove_receiver(s, i);
                 return true;
             }
         }
@@ -185,26 +185,26 @@ bool snapshots_receive_ack(struct snapshots *s, uint64_t id, const uint8_t *body
 }
 
 // Writes the metadata at the start of the first chunk.
-static size_t write_about(const struct snapshots *s, uint64_t to, uint8_t *head)
+static size_t encode_metadata(const struct snapshots *s, uint64_t to, uint8_t *head)
 {
     const uint64_t numbers[] = {s->term, s->metadata.index, s->metadata.term, s->id, to};
     for (int i = 0; i < 5; i++) {
         be_store(head + 8 * i, numbers[i], 8);
     }
-    size_t len = raft_codec_encode_members(&s->metadata.members, head + ABOUT_BYTES);
+    size_t len = raft_codec_encode_members(&s->metadata.members, head + METADATA_BYTES);
     be_store(head + 40, len, 2);
-    return ABOUT_BYTES + len;
+    return METADATA_BYTES + len;
 }
 
-static bool send_part(struct snapshots *s, struct snapshots_receiver *to)
+static bool send_chunk(struct snapshots *s, struct snapshots_receiver *to)
 {
-    uint8_t head[PART_HEAD_BYTES + ABOUT_BYTES + 9 * RAFT_MEMBERS_MAX];
-    size_t total = buffer_len(&s->bytes), head_len = PART_HEAD_BYTES;
-    size_t len = total - to->sent < PART_BYTES ? (size_t)(total - to->sent) : PART_BYTES;
+    uint8_t head[CHUNK_HEAD_BYTES + METADATA_BYTES + 9 * RAFT_MEMBERS_MAX];
+    size_t total = buffer_len(&s->bytes), head_len = CHUNK_HEAD_BYTES;
+    size_t len = total - to->sent < CHUNK_BYTES ? (size_t)(total - to->sent) : CHUNK_BYTES;
     be_store(head, to->sent, 8);
     be_store(head + 8, total, 8);
     if (to->sent == 0) {
-        head_len += write_about(s, to->id, head + PART_HEAD_BYTES);
+        head_len += encode_metadata(s, to->id, head + CHUNK_HEAD_BYTES);
     }
     uv_buf_t parts[] = {
         uv_buf_init((char *)head, (unsigned)head_len),
@@ -219,7 +219,7 @@ static bool send_part(struct snapshots *s, struct snapshots_receiver *to)
 static void send_to(struct snapshots *s, struct snapshots_receiver *to)
 {
     while (to->sent < buffer_len(&s->bytes) && to->sent - to->acked < WINDOW_BYTES) {
-        if (!send_part(s, to)) {
+        if (!send_chunk(s, to)) {
             return;
         }
     }
@@ -238,9 +238,9 @@ bool snapshots_run(struct snapshots *s)
 
 // --- Receiving a snapshot ------------------------------------------------------------------------
 
-static size_t read_about(struct snapshots_incoming *a, const uint8_t *bytes, size_t len)
+static size_t decode_metadata(struct snapshots_incoming *a, const uint8_t *bytes, size_t len)
 {
-    if (len < ABOUT_BYTES || be_load(bytes + 40, 2) > len - ABOUT_BYTES) {
+    if (len < METADATA_BYTES || be_load(bytes + 40, 2) > len - METADATA_BYTES) {
         return 0;
     }
     size_t members = (size_t)be_load(bytes + 40, 2);
@@ -252,16 +252,16 @@ static size_t read_about(struct snapshots_incoming *a, const uint8_t *bytes, siz
                                        .term = be_load(bytes, 8),
                                        .index = a->metadata.index,
                                        .index_term = a->metadata.term};
-    return raft_codec_decode_members(&a->metadata.members, bytes + ABOUT_BYTES, members)
-               ? ABOUT_BYTES + members
+    return raft_codec_decode_members(&a->metadata.members, bytes + METADATA_BYTES, members)
+               ? METADATA_BYTES + members
                : 0;
 }
 
-static bool begin_arrival(struct snapshots *s, uint64_t from, uint64_t total, const uint8_t **body,
+static bool begin_receive(struct snapshots *s, uint64_t from, uint64_t total, const uint8_t **body,
                           size_t *len)
 {
     struct snapshots_incoming *a = &s->incoming;
-    size_t head = read_about(a, *body, *len);
+    size_t head = decode_metadata(a, *body, *len);
     if (head == 0 || total > s->bytes_max || a->message.from != from) {
         return false;
     }
@@ -275,7 +275,7 @@ static bool begin_arrival(struct snapshots *s, uint64_t from, uint64_t total, co
 
 // Acknowledges the bytes received. If the connection loses the acknowledgement, the transfer
 // restarts.
-static void say_taken(const struct snapshots *s)
+static void send_ack(const struct snapshots *s)
 {
     uint8_t acked[8];
     be_store(acked, buffer_len(&s->incoming.bytes), sizeof acked);
@@ -286,14 +286,14 @@ static void say_taken(const struct snapshots *s)
 bool snapshots_receive_chunk(struct snapshots *s, uint64_t from, const uint8_t *body, size_t len)
 {
     struct snapshots_incoming *a = &s->incoming;
-    uint64_t offset = len >= PART_HEAD_BYTES ? be_load(body, 8) : UINT64_MAX;
-    uint64_t total = len >= PART_HEAD_BYTES ? be_load(body + 8, 8) : 0;
+    uint64_t offset = len >= CHUNK_HEAD_BYTES ? be_load(body, 8) : UINT64_MAX;
+    uint64_t total = len >= CHUNK_HEAD_BYTES ? be_load(body + 8, 8) : 0;
     if (total == 0) {
         return false;
     }
-    body += PART_HEAD_BYTES;
-    len -= PART_HEAD_BYTES;
-    if (offset == 0 && !begin_arrival(s, from, total, &body, &len)) {
+    body += CHUNK_HEAD_BYTES;
+    len -= CHUNK_HEAD_BYTES;
+    if (offset == 0 && !begin_receive(s, from, total, &body, &len)) {
         return false;
     }
     if (a->from != from || offset != buffer_len(&a->bytes) || len > a->total - offset) {
@@ -302,7 +302,7 @@ bool snapshots_receive_chunk(struct snapshots *s, uint64_t from, const uint8_t *
     if (!buffer_add(&a->bytes, body, len)) {
         return false;
     }
-    say_taken(s);
+    send_ack(s);
     return true;
 }
 

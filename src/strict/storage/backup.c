@@ -11,14 +11,14 @@
 #include <string.h>
 #include <unistd.h>
 
-enum { PAGES = 128, WHY_BYTES = 320 }; // 128 pages are half a MiB
+enum { PAGES = 128, ERROR_BYTES = 320 }; // 128 pages are half a MiB
 
 struct backup {
     sqlite3 *to;
     sqlite3_backup *backup;
     char *file;
     char *unfinished; // the temporary file name
-    char why[WHY_BYTES];
+    char errmsg[ERROR_BYTES];
 };
 
 struct backup *backup_new(const char *file)
@@ -38,14 +38,14 @@ struct backup *backup_new(const char *file)
 
 static int fail(struct backup *copy, int code)
 {
-    database_format_error(copy->to, code, copy->why, sizeof copy->why);
+    database_format_error(copy->to, code, copy->errmsg, sizeof copy->errmsg);
     return -1;
 }
 
 static int begin(struct backup *copy, sqlite3 *from)
 {
     if (access(copy->file, F_OK) == 0) {
-        snprintf(copy->why, sizeof copy->why, "there is such a file; allowed: a new name");
+        snprintf(copy->errmsg, sizeof copy->errmsg, "there is such a file; allowed: a new name");
         return -1;
     }
     unlink(copy->unfinished);
@@ -86,7 +86,7 @@ static int finish(struct backup *copy)
     sqlite3_close(copy->to);
     copy->to = NULL;
     if (rename(copy->unfinished, copy->file) != 0 || !flush_folder(copy)) {
-        snprintf(copy->why, sizeof copy->why, "it cannot get its name: %s", strerror(errno));
+        snprintf(copy->errmsg, sizeof copy->errmsg, "it cannot get its name: %s", strerror(errno));
         return -1;
     }
     return 0;
@@ -106,7 +106,7 @@ int backup_step(struct backup *copy, sqlite3 *from)
 
 const char *backup_error(const struct backup *copy)
 {
-    return copy != NULL ? copy->why : "";
+    return copy != NULL ? copy->errmsg : "";
 }
 
 void backup_free(struct backup *copy)

@@ -13,7 +13,7 @@ enum {
     FORMAT = 1,               // the schema version
     PART_BYTES = 256 * 1024,
     WAL_PAGES = 1000, // the checkpoint threshold; SQLite's default
-    WHY_BYTES = 320,
+    ERROR_BYTES = 320,
     // The obsolete rows that one transaction deletes. It also deletes two entries for each entry
     // that it adds, so the backlog shrinks.
     DEAD_ENTRIES = 128,
@@ -23,8 +23,8 @@ enum {
 enum statement {
     BEGIN,
     COMMIT,
-    PUT_ME,
-    CUT_LOG,
+    PUT_METADATA,
+    TRUNCATE_LOG,
     ADD_ENTRY,
     PUT_SNAPSHOT,
     ADD_PART,
@@ -36,8 +36,8 @@ enum statement {
 static const char *const texts[STATEMENTS] = {
     [BEGIN] = "BEGIN",
     [COMMIT] = "COMMIT",
-    [PUT_ME] = "UPDATE me SET id = ?1, cluster = ?2, promise = ?3, term = ?4, vote = ?5",
-    [CUT_LOG] = "DELETE FROM log WHERE i >= ?1",
+    [PUT_METADATA] = "UPDATE me SET id = ?1, cluster = ?2, promise = ?3, term = ?4, vote = ?5",
+    [TRUNCATE_LOG] = "DELETE FROM log WHERE i >= ?1",
     [ADD_ENTRY] = "INSERT INTO log VALUES (?1, ?2, ?3, ?4)",
     [PUT_SNAPSHOT] = "UPDATE snapshot SET i = ?1, term = ?2, members = ?3, first = ?4, bytes = ?5",
     [ADD_PART] = "INSERT INTO part VALUES (?1, ?2)",
@@ -66,7 +66,7 @@ struct database {
     sqlite3 *handle;
     sqlite3_stmt *statements[STATEMENTS];
     bool is_broken;
-    char why[WHY_BYTES];
+    char errmsg[ERROR_BYTES];
     int wal_pages;
     struct store_metadata me; // the values in the file
     uint64_t last;            // the index of the last log entry
@@ -81,7 +81,7 @@ struct database {
 static const struct {
     int code;
     const char *meaning;
-} faults[] = {
+} errors[] = {
     {SQLITE_BUSY, "another process has it open"},
     {SQLITE_CANTOPEN,
      "it cannot be opened; it must be a file in a folder where this program may write"},
@@ -95,23 +95,23 @@ static const struct {
 
 static const char *meaning_of(int code)
 {
-    for (size_t i = 0; i < sizeof faults / sizeof *faults; i++) {
-        if (faults[i].code == code) {
-            return faults[i].meaning;
+    for (size_t i = 0; i < sizeof errors / sizeof *errors; i++) {
+        if (errors[i].code == code) {
+            return errors[i].meaning;
         }
     }
     return "it cannot be used";
 }
 
-void database_format_error(sqlite3 *handle, int code, char *why, size_t why_size)
+void database_format_error(sqlite3 *handle, int code, char *errmsg, size_t errmsg_size)
 {
     int type = code & 0xff; // the primary code; the high bits name the failed operation
-    bool is_failure_logged =
+    bool is_from_sqlite =
         (sqlite3_errcode(handle) & 0xff) == type; // false: this program raised the error
     int error = type == SQLITE_CANTOPEN || type == SQLITE_IOERR ? sqlite3_system_errno(handle) : 0;
-    snprintf(why, why_size, "%s (SQLite: %s%s%s)", meaning_of(type),
-             is_failure_logged ? sqlite3_errmsg(handle) : sqlite3_errstr(type),
-             error != 0 ? ", " : "", error != 0 ? strerror(error) : "");
+    snprintf(errmsg, errmsg_size, "%s (SQLite: %s%s%s)", meaning_of(type),
+             is_from_sqlite ? sqlite3_errmsg(handle) : sqlite3_errstr(type), error != 0 ? ", " : "",
+             error != 0 ? strerror(error) : "");
 }
 
 // --- SQLite --------------------------------------------------------------------------------------
@@ -123,18 +123,18 @@ static bool check(struct database *d, int code)
         return true;
     }
     if (!d->is_broken) {
-        database_format_error(d->handle, code, d->why, sizeof d->why);
+        database_format_error(d->handle, code, d->errmsg, sizeof d->errmsg);
     }
     d->is_broken = true;
     return false;
 }
 
-__attribute__((format(printf, 2, 3))) static bool refuse(struct database *d, const char *format,
-                                                         ...)
+__attribute__((format(printf, 2, 3))) static bool set_error(struct database *d, const char *format,
+                                                            ...)
 {
     va_list arguments;
     va_start(arguments, format);
-    vsnprintf(d->why, sizeof d->why, format, arguments);
+    vsnprintf(d->errmsg, sizeof d->errmsg, format, arguments);
     va_end(arguments);
     d->is_broken = true;
     return false;
@@ -153,16 +153,16 @@ static bool run(struct database *d, enum statement which)
     return ran;
 }
 
-static void set_number(struct database *d, enum statement which, int place, uint64_t number)
+static void set_number(struct database *d, enum statement which, int position, uint64_t number)
 {
-    sqlite3_bind_int64(d->statements[which], place, (sqlite3_int64)number);
+    sqlite3_bind_int64(d->statements[which], position, (sqlite3_int64)number);
 }
 
 // SQLite does not copy `bytes`, which must stay valid until the statement has run.
-static void set_bytes(struct database *d, enum statement which, int place, const uint8_t *bytes,
+static void set_bytes(struct database *d, enum statement which, int position, const uint8_t *bytes,
                       size_t len)
 {
-    sqlite3_bind_blob64(d->statements[which], place, len > 0 ? (const void *)bytes : "", len,
+    sqlite3_bind_blob64(d->statements[which], position, len > 0 ? (const void *)bytes : "", len,
                         SQLITE_STATIC);
 }
 
@@ -183,16 +183,16 @@ static sqlite3_stmt *find_row(struct database *d, const char *text)
     return NULL;
 }
 
-static uint64_t column(sqlite3_stmt *row, int place)
+static uint64_t column(sqlite3_stmt *row, int position)
 {
-    return (uint64_t)sqlite3_column_int64(row, place);
+    return (uint64_t)sqlite3_column_int64(row, position);
 }
 
-static bool rpc_type(struct database *d, const char *text, uint64_t *answer)
+static bool query_number(struct database *d, const char *text, uint64_t *result)
 {
     sqlite3_stmt *row = find_row(d, text);
     if (row != NULL) {
-        *answer = column(row, 0);
+        *result = column(row, 0);
         sqlite3_finalize(row);
     }
     return row != NULL;
@@ -215,9 +215,9 @@ static bool open_file(struct database *d, const char *file)
 }
 
 // Controls the checkpoint on close, which must not modify another program's file or a failed file.
-static void leave_as_it_is(struct database *d, bool leave)
+static void skip_close_checkpoint(struct database *d, bool skip)
 {
-    sqlite3_db_config(d->handle, SQLITE_DBCONFIG_NO_CKPT_ON_CLOSE, (int)leave, (int *)NULL);
+    sqlite3_db_config(d->handle, SQLITE_DBCONFIG_NO_CKPT_ON_CLOSE, (int)skip, (int *)NULL);
 }
 
 // Takes a lock that lasts until the file is closed. The pragmas override two defaults of Debian's
@@ -225,7 +225,7 @@ static void leave_as_it_is(struct database *d, bool leave)
 // directories.
 static bool lock(struct database *d)
 {
-    leave_as_it_is(d, true);
+    skip_close_checkpoint(d, true);
     return run_text(d, "PRAGMA locking_mode = EXCLUSIVE; PRAGMA synchronous = FULL;"
                        "PRAGMA secure_delete = OFF; PRAGMA temp_store = MEMORY;"
                        "PRAGMA cache_size = -1024; BEGIN EXCLUSIVE");
@@ -234,9 +234,9 @@ static bool lock(struct database *d)
 static bool recognize(struct database *d)
 {
     uint64_t application, format, objects;
-    if (!rpc_type(d, "PRAGMA application_id", &application) ||
-        !rpc_type(d, "PRAGMA user_version", &format) ||
-        !rpc_type(d, "SELECT count(*) FROM sqlite_schema", &objects)) {
+    if (!query_number(d, "PRAGMA application_id", &application) ||
+        !query_number(d, "PRAGMA user_version", &format) ||
+        !query_number(d, "SELECT count(*) FROM sqlite_schema", &objects)) {
         return false;
     }
     if (objects == 0 && application == 0) {
@@ -244,12 +244,12 @@ static bool recognize(struct database *d)
         return run_text(d, tables);
     }
     if (application != APPLICATION) {
-        return refuse(
+        return set_error(
             d, "it is a file of another program; allowed: one of this program, or a new name");
     }
     if (format != FORMAT) {
-        return refuse(d, "it is of a newer version: its format is %d, and this version knows %d",
-                      (int)format, FORMAT);
+        return set_error(d, "it is of a newer version: its format is %d, and this version knows %d",
+                         (int)format, FORMAT);
     }
     return true;
 }
@@ -266,15 +266,15 @@ static int on_commit(void *context, sqlite3 *handle, const char *name, int pages
 // A killed process may have left unflushed entries in the WAL. They are readable, so this member
 // would acknowledge them, but a power failure could still lose them. A full checkpoint flushes
 // them.
-static bool flush_what_was_left(struct database *d)
+static bool flush_wal(struct database *d)
 {
     sqlite3_stmt *row = find_row(d, "PRAGMA journal_mode = WAL");
     bool has_wal = row != NULL && strcmp((const char *)sqlite3_column_text(row, 0), "wal") == 0;
     sqlite3_finalize(row);
     if (!has_wal) {
-        return row != NULL && refuse(d, "its file system does not let SQLite write ahead");
+        return row != NULL && set_error(d, "its file system does not let SQLite write ahead");
     }
-    leave_as_it_is(d, false);
+    skip_close_checkpoint(d, false);
     sqlite3_wal_hook(d->handle, on_commit, d); // replaces auto-checkpoints, which hide errors
     return check(
         d, sqlite3_wal_checkpoint_v2(d->handle, NULL, SQLITE_CHECKPOINT_TRUNCATE, NULL, NULL));
@@ -290,7 +290,7 @@ static bool prepare_statements(struct database *d)
     return ready;
 }
 
-static bool read_me(struct database *d, struct store_metadata *me)
+static bool read_metadata(struct database *d, struct store_metadata *me)
 {
     sqlite3_stmt *row = find_row(d, "SELECT id, cluster, promise, term, vote FROM me");
     if (row != NULL) {
@@ -306,7 +306,7 @@ static bool read_me(struct database *d, struct store_metadata *me)
     return row != NULL;
 }
 
-static bool read_about_snapshot(struct database *d, struct store_snapshot *snapshot)
+static bool read_snapshot_metadata(struct database *d, struct store_snapshot *snapshot)
 {
     sqlite3_stmt *row = find_row(d, "SELECT i, term, first, bytes, members FROM snapshot");
     if (row == NULL) {
@@ -328,23 +328,22 @@ static bool read_about_snapshot(struct database *d, struct store_snapshot *snaps
 }
 
 int database_open(struct database **database, const char *file, struct store_metadata *me,
-                  struct store_snapshot *snapshot, char *why, size_t why_size)
+                  struct store_snapshot *snapshot, char *errmsg, size_t errmsg_size)
 {
     struct database *d = calloc(1, sizeof *d);
     if (d == NULL) {
-        snprintf(why, why_size, "there is no memory");
+        snprintf(errmsg, errmsg_size, "there is no memory");
         return -1;
     }
     d->has_dead = true; // unknown until the next transaction checks
-    if (open_file(d, file) && lock(d) && recognize(d) && run_text(d, "COMMIT") &&
-        flush_what_was_left(d) && prepare_statements(d) && read_me(d, me) &&
-        read_about_snapshot(d, snapshot) &&
-        rpc_type(d, "SELECT coalesce(max(i), 0) FROM log", &d->last) &&
-        rpc_type(d, "SELECT coalesce(max(i), 0) + 1 FROM part", &d->next_part)) {
+    if (open_file(d, file) && lock(d) && recognize(d) && run_text(d, "COMMIT") && flush_wal(d) &&
+        prepare_statements(d) && read_metadata(d, me) && read_snapshot_metadata(d, snapshot) &&
+        query_number(d, "SELECT coalesce(max(i), 0) FROM log", &d->last) &&
+        query_number(d, "SELECT coalesce(max(i), 0) + 1 FROM part", &d->next_part)) {
         *database = d;
         return 0;
     }
-    snprintf(why, why_size, "%s", d->why);
+    snprintf(errmsg, errmsg_size, "%s", d->errmsg);
     database_close(d);
     return -1;
 }
@@ -355,7 +354,7 @@ void database_close(struct database *d)
         sqlite3_finalize(d->statements[i]);
     }
     if (d->is_broken && d->handle != NULL) {
-        leave_as_it_is(d, true);
+        skip_close_checkpoint(d, true);
     }
     sqlite3_close(d->handle);
     free(d);
@@ -435,7 +434,7 @@ bool database_read_snapshot(struct database *d,
 
 // --- Writing -------------------------------------------------------------------------------------
 
-static bool put_me(struct database *d, const struct store_metadata *me)
+static bool put_metadata(struct database *d, const struct store_metadata *me)
 {
     if (memcmp(me, &d->me, sizeof *me) == 0) {
         return true;
@@ -443,19 +442,19 @@ static bool put_me(struct database *d, const struct store_metadata *me)
     d->me = *me;
     const uint64_t numbers[] = {me->id, me->cluster, me->bootstrap_vote, me->term, me->vote};
     for (int i = 0; i < 5; i++) {
-        set_number(d, PUT_ME, i + 1, numbers[i]);
+        set_number(d, PUT_METADATA, i + 1, numbers[i]);
     }
-    return run(d, PUT_ME);
+    return run(d, PUT_METADATA);
 }
 
-static bool cut_log(struct database *d, uint64_t from)
+static bool truncate_log(struct database *d, uint64_t from)
 {
     if (from > d->last) {
         return true;
     }
     d->last = from - 1;
-    set_number(d, CUT_LOG, 1, from);
-    return run(d, CUT_LOG);
+    set_number(d, TRUNCATE_LOG, 1, from);
+    return run(d, TRUNCATE_LOG);
 }
 
 static bool add_entry(struct database *d, const struct store_entry *entry)
@@ -470,11 +469,11 @@ static bool add_entry(struct database *d, const struct store_entry *entry)
 
 static bool put_entries(struct database *d, const struct store_batch *batch)
 {
-    bool goes_on = batch->from == 0 || cut_log(d, batch->from);
-    for (size_t i = 0; i < batch->count && goes_on; i++) {
-        goes_on = add_entry(d, &batch->entries[i]);
+    bool ok = batch->from == 0 || truncate_log(d, batch->from);
+    for (size_t i = 0; i < batch->count && ok; i++) {
+        ok = add_entry(d, &batch->entries[i]);
     }
-    return goes_on;
+    return ok;
 }
 
 static bool put_snapshot(struct database *d, const struct store_snapshot *snapshot)
@@ -507,7 +506,7 @@ static bool trim(struct database *d, uint64_t entries)
 
 bool database_write(struct database *d, const struct store_batch *batch)
 {
-    return !d->is_broken && run(d, BEGIN) && (batch->me == NULL || put_me(d, batch->me)) &&
+    return !d->is_broken && run(d, BEGIN) && (batch->me == NULL || put_metadata(d, batch->me)) &&
            put_entries(d, batch) && (batch->snapshot == NULL || put_snapshot(d, batch->snapshot)) &&
            trim(d, DEAD_ENTRIES + 2 * batch->count) && run(d, COMMIT);
 }
@@ -546,7 +545,7 @@ bool database_checkpoint(struct database *d)
 
 const char *database_error(const struct database *d)
 {
-    return d->why;
+    return d->errmsg;
 }
 
 sqlite3 *database_handle(const struct database *d)

@@ -16,7 +16,7 @@ struct database;
 
 // See store_open().
 int database_open(struct database **database, const char *file, struct store_metadata *me,
-                  struct store_snapshot *snapshot, char *why, size_t why_size);
+                  struct store_snapshot *snapshot, char *errmsg, size_t errmsg_size);
 
 // These functions return false on error (see database_error()). After an error they always fail.
 bool database_read_log(struct database *database,
@@ -37,7 +37,7 @@ bool database_checkpoint(struct database *database);
 
 // Writes an explanation followed by SQLite's own message. `code` is the result of a call on
 // `handle`.
-void database_format_error(sqlite3 *handle, int code, char *why, size_t why_size);
+void database_format_error(sqlite3 *handle, int code, char *errmsg, size_t errmsg_size);
 
 const char *database_error(const struct database *database);
 sqlite3 *database_handle(const struct database *database); // for backups

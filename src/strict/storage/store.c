@@ -9,36 +9,36 @@
 #include <stdlib.h>
 #include <string.h>
 
-enum { ROOM_KEPT = 256 * 1024, WHY_BYTES = 320 };
+enum { SCRATCH_RETAINED = 256 * 1024, ERROR_BYTES = 320 };
 
-// Jobs for the thread pool. Pending jobs take turns, one step each. MOVE is a WAL checkpoint.
-enum job { WRITE, PREPARE, MOVE, BACKUP, JOBS };
-enum progress { OVER, MORE, FAILED };
+// Jobs for the thread pool. Pending jobs take turns, one step each.
+enum job { WRITE, PREPARE, CHECKPOINT, BACKUP, JOBS };
+enum progress { DONE, MORE, FAILED };
 
 struct store {
     uv_loop_t *loop;
     uv_work_t work;
     struct database *database;
-    char why[WHY_BYTES];
+    char errmsg[ERROR_BYTES];
     enum job job; // the running job, or the last job that ran
     enum progress progress;
-    bool works, closes;
+    bool is_running, is_closing;
     struct {
-        bool waits;
-        store_stored_fn *on_over;
+        bool is_pending;
+        store_stored_fn *on_complete;
         void *context;
     } jobs[JOBS];
-    // WRITE: a copy of the caller's batch. `room` holds the entries and their payloads.
+    // WRITE: a copy of the caller's batch. `scratch` holds the entries and their payloads.
     struct store_batch batch;
     struct store_metadata me;
     struct store_snapshot snapshot;
-    void *capacity;
-    size_t room_size;
+    void *scratch;
+    size_t scratch_size;
     // PREPARE
     const uint8_t *bytes;
     size_t len, done;
     // BACKUP
-    struct backup *copy;
+    struct backup *backup;
     void (*on_closed)(void *context);
     void *close_context;
 };
@@ -48,40 +48,42 @@ struct store {
 static enum progress write_batch(struct store *s)
 {
     bool is_copied = s->batch.count == 0 || s->batch.entries != NULL;
-    return is_copied && database_write(s->database, &s->batch) ? OVER : FAILED;
+    return is_copied && database_write(s->database, &s->batch) ? DONE : FAILED;
 }
 
-static enum progress write_part(struct store *s)
+static enum progress write_chunk(struct store *s)
 {
     if (!database_write_snapshot_chunk(s->database, s->bytes, s->len, &s->done)) {
         return FAILED;
     }
-    return s->done < s->len ? MORE : OVER;
+    return s->done < s->len ? MORE : DONE;
 }
 
-static enum progress move_wal(struct store *s)
+static enum progress checkpoint(struct store *s)
 {
-    return database_checkpoint(s->database) ? OVER : FAILED;
+    return database_checkpoint(s->database) ? DONE : FAILED;
 }
 
 static enum progress copy_pages(struct store *s)
 {
-    int more = backup_step(s->copy, database_handle(s->database));
-    return more < 0 ? FAILED : more > 0 ? MORE : OVER;
+    int more = backup_step(s->backup, database_handle(s->database));
+    return more < 0 ? FAILED : more > 0 ? MORE : DONE;
 }
 
 static void work(uv_work_t *request)
 {
-    static enum progress (*const steps[JOBS])(struct store *) = {
-        [WRITE] = write_batch, [PREPARE] = write_part, [MOVE] = move_wal, [BACKUP] = copy_pages};
+    static enum progress (*const steps[JOBS])(struct store *) = {[WRITE] = write_batch,
+                                                                 [PREPARE] = write_chunk,
+                                                                 [CHECKPOINT] = checkpoint,
+                                                                 [BACKUP] = copy_pages};
     struct store *s = request->data;
     s->progress = steps[s->job](s);
 }
 
-static void work_at_end(uv_work_t *request)
+static void close_database(uv_work_t *request)
 {
     struct store *s = request->data;
-    backup_free(s->copy);
+    backup_free(s->backup);
     database_close(s->database);
 }
 
@@ -95,7 +97,7 @@ static void on_ended(uv_work_t *request, int status)
     void (*on_closed)(void *) = s->on_closed;
     void *context = s->close_context;
     (void)status;
-    free(s->capacity);
+    free(s->scratch);
     free(s);
     on_closed(context);
 }
@@ -104,7 +106,7 @@ static bool find_job(struct store *s)
 {
     for (int i = 1; i <= JOBS; i++) {
         enum job next = (enum job)(((int)s->job + i) % JOBS);
-        if (s->jobs[next].waits) {
+        if (s->jobs[next].is_pending) {
             s->job = next;
             return true;
         }
@@ -112,16 +114,16 @@ static bool find_job(struct store *s)
     return false;
 }
 
-static void work_on(struct store *s)
+static void schedule_work(struct store *s)
 {
-    if (s->works) {
+    if (s->is_running) {
         return;
     }
-    if (s->closes) {
-        s->works = true;
-        uv_queue_work(s->loop, &s->work, work_at_end, on_ended);
+    if (s->is_closing) {
+        s->is_running = true;
+        uv_queue_work(s->loop, &s->work, close_database, on_ended);
     } else if (find_job(s)) {
-        s->works = true;
+        s->is_running = true;
         uv_queue_work(s->loop, &s->work, work, on_worked);
     }
 }
@@ -129,33 +131,33 @@ static void work_on(struct store *s)
 // Frees the batch buffer only after one of the rare large batches; small batches reuse it.
 static void release(struct store *s)
 {
-    if (s->job == WRITE && s->room_size > ROOM_KEPT) {
-        free(s->capacity);
-        s->capacity = NULL;
-        s->room_size = 0;
+    if (s->job == WRITE && s->scratch_size > SCRATCH_RETAINED) {
+        free(s->scratch);
+        s->scratch = NULL;
+        s->scratch_size = 0;
     }
     if (s->job == BACKUP) {
-        backup_free(s->copy);
-        s->copy = NULL;
+        backup_free(s->backup);
+        s->backup = NULL;
     }
 }
 
-static const char *why_failed(const struct store *s)
+static const char *job_error(const struct store *s)
 {
-    const char *why = s->job == BACKUP ? backup_error(s->copy) : database_error(s->database);
-    return why[0] != '\0' ? why : "there is no memory";
+    const char *errmsg = s->job == BACKUP ? backup_error(s->backup) : database_error(s->database);
+    return errmsg[0] != '\0' ? errmsg : "there is no memory";
 }
 
-static void tell(struct store *s)
+static void complete_job(struct store *s)
 {
     enum job job = s->job;
     if (s->progress == FAILED) {
-        snprintf(s->why, sizeof s->why, "%s", why_failed(s));
+        snprintf(s->errmsg, sizeof s->errmsg, "%s", job_error(s));
     }
     release(s);
-    s->jobs[job].waits = false;
-    if (s->jobs[job].on_over != NULL) {
-        s->jobs[job].on_over(s->jobs[job].context, s->progress == FAILED ? -1 : 0);
+    s->jobs[job].is_pending = false;
+    if (s->jobs[job].on_complete != NULL) {
+        s->jobs[job].on_complete(s->jobs[job].context, s->progress == FAILED ? -1 : 0);
     }
 }
 
@@ -163,23 +165,24 @@ static void on_worked(uv_work_t *request, int status)
 {
     struct store *s = request->data;
     (void)status;
-    s->works = false;
-    if (!s->closes) {
-        s->jobs[MOVE].waits = s->progress != FAILED && database_needs_checkpoint(s->database);
+    s->is_running = false;
+    if (!s->is_closing) {
+        s->jobs[CHECKPOINT].is_pending =
+            s->progress != FAILED && database_needs_checkpoint(s->database);
         if (s->progress != MORE) {
-            tell(s);
+            complete_job(s);
         }
     }
-    work_on(s);
+    schedule_work(s);
 }
 
-static void begin(struct store *s, enum job job, store_stored_fn *on_over, void *context)
+static void begin(struct store *s, enum job job, store_stored_fn *on_complete, void *context)
 {
-    assert(!s->jobs[job].waits && !s->closes);
-    s->jobs[job].waits = true;
-    s->jobs[job].on_over = on_over;
+    assert(!s->jobs[job].is_pending && !s->is_closing);
+    s->jobs[job].is_pending = true;
+    s->jobs[job].on_complete = on_complete;
     s->jobs[job].context = context;
-    work_on(s);
+    schedule_work(s);
 }
 
 // --- Batches -------------------------------------------------------------------------------------
@@ -193,20 +196,20 @@ static size_t size_of(const struct store_batch *batch)
     return size;
 }
 
-static bool has_room(struct store *s, size_t size)
+static bool reserve_scratch(struct store *s, size_t size)
 {
-    if (size > s->room_size) {
-        free(s->capacity);
-        s->capacity = malloc(size);
-        s->room_size = s->capacity != NULL ? size : 0;
+    if (size > s->scratch_size) {
+        free(s->scratch);
+        s->scratch = malloc(size);
+        s->scratch_size = s->scratch != NULL ? size : 0;
     }
-    return size <= s->room_size;
+    return size <= s->scratch_size;
 }
 
 // The buffer holds the entry structs first, then their payloads.
 static void copy_entries(struct store *s, const struct store_batch *batch)
 {
-    struct store_entry *entries = s->capacity;
+    struct store_entry *entries = s->scratch;
     uint8_t *bytes = (uint8_t *)(entries + batch->count);
     for (size_t i = 0; i < batch->count; i++) {
         entries[i] = batch->entries[i];
@@ -228,12 +231,12 @@ void store_write(struct store *s, const struct store_batch *batch, store_stored_
         s->batch.me = &s->me;
     }
     if (batch->snapshot != NULL) {
-        assert(!s->jobs[PREPARE].waits);
+        assert(!s->jobs[PREPARE].is_pending);
         s->snapshot = *batch->snapshot;
         s->batch.snapshot = &s->snapshot;
     }
     s->batch.entries = NULL;
-    if (batch->count > 0 && has_room(s, size_of(batch))) {
+    if (batch->count > 0 && reserve_scratch(s, size_of(batch))) {
         copy_entries(s, batch);
     }
     begin(s, WRITE, on_stored, context);
@@ -242,14 +245,14 @@ void store_write(struct store *s, const struct store_batch *batch, store_stored_
 // --- Interface -----------------------------------------------------------------------------------
 
 int store_open(struct store **store, uv_loop_t *loop, const char *file, struct store_metadata *me,
-               struct store_snapshot *snapshot, char *why, size_t why_size)
+               struct store_snapshot *snapshot, char *errmsg, size_t errmsg_size)
 {
     struct store *s = calloc(1, sizeof *s);
     if (s == NULL) {
-        snprintf(why, why_size, "there is no memory");
+        snprintf(errmsg, errmsg_size, "there is no memory");
         return -1;
     }
-    if (database_open(&s->database, file, me, snapshot, why, why_size) != 0) {
+    if (database_open(&s->database, file, me, snapshot, errmsg, errmsg_size) != 0) {
         free(s);
         return -1;
     }
@@ -259,18 +262,18 @@ int store_open(struct store **store, uv_loop_t *loop, const char *file, struct s
     return 0;
 }
 
-static int result(struct store *s, bool worked)
+static int result(struct store *s, bool ok)
 {
-    if (!worked) {
-        snprintf(s->why, sizeof s->why, "%s", database_error(s->database));
+    if (!ok) {
+        snprintf(s->errmsg, sizeof s->errmsg, "%s", database_error(s->database));
     }
-    return worked ? 0 : -1;
+    return ok ? 0 : -1;
 }
 
 int store_read_log(struct store *s,
                    void (*on_entry)(void *context, const struct store_entry *entry), void *context)
 {
-    assert(!s->works);
+    assert(!s->is_running);
     return result(s, database_read_log(s->database, on_entry, context));
 }
 
@@ -278,13 +281,13 @@ int store_read_snapshot(struct store *s,
                         void (*on_part)(void *context, const uint8_t *bytes, size_t len),
                         void *context)
 {
-    assert(!s->works);
+    assert(!s->is_running);
     return result(s, database_read_snapshot(s->database, on_part, context));
 }
 
 bool store_is_busy(const struct store *s)
 {
-    return s->jobs[WRITE].waits;
+    return s->jobs[WRITE].is_pending;
 }
 
 void store_prepare_snapshot(struct store *s, const uint8_t *bytes, size_t len,
@@ -296,22 +299,22 @@ void store_prepare_snapshot(struct store *s, const uint8_t *bytes, size_t len,
     begin(s, PREPARE, on_prepared, context);
 }
 
-void store_backup(struct store *s, const char *file, store_stored_fn *on_over, void *context)
+void store_backup(struct store *s, const char *file, store_stored_fn *on_complete, void *context)
 {
-    s->copy = backup_new(file);
-    begin(s, BACKUP, on_over, context);
+    s->backup = backup_new(file);
+    begin(s, BACKUP, on_complete, context);
 }
 
 const char *store_error(const struct store *s)
 {
-    return s->why;
+    return s->errmsg;
 }
 
 void store_close(struct store *s, void (*on_closed)(void *context), void *context)
 {
-    assert(!s->closes);
-    s->closes = true;
+    assert(!s->is_closing);
+    s->is_closing = true;
     s->on_closed = on_closed;
     s->close_context = context;
-    work_on(s);
+    schedule_work(s);
 }

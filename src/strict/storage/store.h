@@ -53,10 +53,11 @@ struct store_batch {
 typedef void store_stored_fn(void *context, int error);
 
 // Opens or creates the file, and flushes any writes that a killed process left unflushed. Blocks.
-// Returns 0, or -1 with a message in `why` if the file is a directory, belongs to another program
-// or a newer version, is open in another process, is read-only or corrupt, or the disk is full.
+// Returns 0, or -1 with a message in `errmsg` if the file is a directory, belongs to another
+// program or a newer version, is open in another process, is read-only or corrupt, or the disk is
+// full.
 int store_open(struct store **store, uv_loop_t *loop, const char *file, struct store_metadata *me,
-               struct store_snapshot *snapshot, char *why, size_t why_size);
+               struct store_snapshot *snapshot, char *errmsg, size_t errmsg_size);
 
 // These functions read the entries after the snapshot, in order, and the snapshot data. Both block
 // and must be called before the first write. They return -1 if the file is corrupt (see
@@ -81,7 +82,8 @@ void store_prepare_snapshot(struct store *store, const uint8_t *bytes, size_t le
 
 // Copies the store to a new file while transactions continue. The file appears only when complete,
 // and a failure does not affect the store. Only one backup may be in progress.
-void store_backup(struct store *store, const char *file, store_stored_fn *on_over, void *context);
+void store_backup(struct store *store, const char *file, store_stored_fn *on_complete,
+                  void *context);
 
 // Returns the last error message, which includes SQLite's own text.
 const char *store_error(const struct store *store);
@@ -90,8 +92,8 @@ const char *store_error(const struct store *store);
 // after which the store no longer uses the caller's buffers.
 void store_close(struct store *store, void (*on_closed)(void *context), void *context);
 
-// Returns whether the file is a writable SQLite database or can be created; if not, `why` has the
-// cause. Takes no lock, so another process may have the file open.
-bool store_check(const char *file, char *why, size_t why_size);
+// Returns whether the file is a writable SQLite database or can be created; if not, `errmsg` has
+// the cause. Takes no lock, so another process may have the file open.
+bool store_check(const char *file, char *errmsg, size_t errmsg_size);
 
 #endif

@@ -10,7 +10,7 @@
 #include <string.h>
 #include <unistd.h>
 
-bool store_check(const char *file, char *why, size_t why_size)
+bool store_check(const char *file, char *errmsg, size_t errmsg_size)
 {
     static const char magic[] = "SQLite format 3";
     char header[sizeof magic] = "", copy[PATH_MAX];
@@ -24,7 +24,7 @@ bool store_check(const char *file, char *why, size_t why_size)
     }
     bool is_foreign = len > 0 && memcmp(header, magic, sizeof magic) != 0;
     if (error != 0 || is_foreign) {
-        snprintf(why, why_size, "cannot open %s: %s", file,
+        snprintf(errmsg, errmsg_size, "cannot open %s: %s", file,
                  error != 0 ? strerror(error) : "it is a file of another program");
     }
     return error == 0 && !is_foreign;

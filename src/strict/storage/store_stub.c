@@ -7,14 +7,14 @@
 #include <stdlib.h>
 
 int store_open(struct store **store, uv_loop_t *loop, const char *file, struct store_metadata *me,
-               struct store_snapshot *snapshot, char *why, size_t why_size)
+               struct store_snapshot *snapshot, char *errmsg, size_t errmsg_size)
 {
     (void)store;
     (void)loop;
     (void)file;
     (void)me;
     (void)snapshot;
-    snprintf(why, why_size,
+    snprintf(errmsg, errmsg_size,
              "this build keeps nothing in files, for it has no SQLite; allowed: none");
     return -1;
 }
@@ -65,11 +65,12 @@ void store_prepare_snapshot(struct store *store, const uint8_t *bytes, size_t le
     abort();
 }
 
-void store_backup(struct store *store, const char *file, store_stored_fn *on_over, void *context)
+void store_backup(struct store *store, const char *file, store_stored_fn *on_complete,
+                  void *context)
 {
     (void)store;
     (void)file;
-    (void)on_over;
+    (void)on_complete;
     (void)context;
     abort();
 }
@@ -88,7 +89,7 @@ void store_close(struct store *store, void (*on_closed)(void *context), void *co
     abort();
 }
 
-bool store_check(const char *file, char *why, size_t why_size)
+bool store_check(const char *file, char *errmsg, size_t errmsg_size)
 {
-    return store_open(NULL, NULL, file, NULL, NULL, why, why_size) == 0;
+    return store_open(NULL, NULL, file, NULL, NULL, errmsg, errmsg_size) == 0;
 }
