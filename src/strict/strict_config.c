@@ -72,13 +72,13 @@ int actor_strict_config_reset(struct actor_strict_config *config, const char *ba
 
 int actor_strict_config_set_listen(struct actor_strict_config *config, const char *place)
 {
-    return set_text(config, "the place to listen at", config->listen, sizeof config->listen, place);
+    return set_text(config, "the listen endpoint", config->listen, sizeof config->listen, place);
 }
 
 int actor_strict_config_set_address(struct actor_strict_config *config, const char *place)
 {
     if (place != NULL && strchr(place, ' ') != NULL) {
-        return set_error(config, "an address must be HOST:PORT, without blanks");
+        return set_error(config, "an address must be HOST:PORT, without spaces");
     }
     return set_text(config, "an address", config->address, sizeof config->address, place);
 }
@@ -131,13 +131,14 @@ int actor_strict_config_set_key_file(struct actor_strict_config *config, const c
     }
     return error == 0
                ? ACTOR_OK
-               : set_error(config, "%s: its first line must be a key, 64 hexadecimal digits", path);
+               : set_error(config, "%s: the first line must be a key of 64 hexadecimal digits",
+                           path);
 }
 
 int actor_strict_config_set_election(struct actor_strict_config *config, int64_t election_ns)
 {
     if (election_ns < NS_PER_S / 10 || election_ns > 60 * NS_PER_S) {
-        return set_error(config, "the time of an election must be 0.1 to 60 s");
+        return set_error(config, "the election timeout must be 0.1 to 60 s");
     }
     config->election_ns = election_ns;
     return ACTOR_OK;
@@ -146,7 +147,7 @@ int actor_strict_config_set_election(struct actor_strict_config *config, int64_t
 int actor_strict_config_set_voters(struct actor_strict_config *config, int voters)
 {
     if (voters != 1 && voters != 3 && voters != 5 && voters != 7) {
-        return set_error(config, "there can be 1, 3, 5 or 7 voters");
+        return set_error(config, "the number of voters must be 1, 3, 5 or 7");
     }
     config->voters = voters;
     return ACTOR_OK;
@@ -161,7 +162,7 @@ int actor_strict_config_set_votes(struct actor_strict_config *config, bool votes
 int actor_strict_config_set_expect(struct actor_strict_config *config, int expect)
 {
     if (expect < 0 || expect > 7) {
-        return set_error(config, "0 to 7 nodes can be expected");
+        return set_error(config, "the number of expected nodes must be 0 to 7");
     }
     config->expect = expect;
     return ACTOR_OK;
@@ -170,7 +171,8 @@ int actor_strict_config_set_expect(struct actor_strict_config *config, int expec
 int actor_strict_config_set_replace(struct actor_strict_config *config, int64_t replace_ns)
 {
     if (replace_ns != 0 && (replace_ns < NS_PER_S || replace_ns > 366 * 86400 * NS_PER_S)) {
-        return set_error(config, "a voter is replaced after 1 s to a year, or never (0)");
+        return set_error(
+            config, "the delay before a voter is replaced must be 1 s to 1 year, or 0 for never");
     }
     config->replace_ns = replace_ns;
     return ACTOR_OK;
@@ -179,7 +181,7 @@ int actor_strict_config_set_replace(struct actor_strict_config *config, int64_t 
 int actor_strict_config_set_memory(struct actor_strict_config *config, size_t bytes)
 {
     if (bytes < MIB || bytes > 1024 * MIB) {
-        return set_error(config, "objects may take 1 to 1024 MiB");
+        return set_error(config, "the memory limit for objects must be 1 to 1024 MiB");
     }
     config->memory = bytes;
     return ACTOR_OK;
@@ -195,10 +197,10 @@ int actor_strict_config_add_object(struct actor_strict_config *config, const cha
                                    const struct actor_object_ops *ops, void *object)
 {
     if (config->custom_count == CUSTOM_OBJECTS_MAX) {
-        return set_error(config, "there can be %d objects of a program's own", CUSTOM_OBJECTS_MAX);
+        return set_error(config, "at most %d custom objects are allowed", CUSTOM_OBJECTS_MAX);
     }
     if (strlen(name) == 0 || strlen(name) > 64 || strchr(name, '/') != NULL) {
-        return set_error(config, "the name of an object has 1 to 64 bytes, and no slash");
+        return set_error(config, "an object name must have 1 to 64 bytes and no slash");
     }
     struct custom_object *custom = &config->custom[config->custom_count++];
     memcpy(custom->name, name, strlen(name) + 1);

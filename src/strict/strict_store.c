@@ -51,11 +51,11 @@ bool strict_prepare_store(const struct actor_strict_config *config, char *errmsg
         return true;
     }
     if (store[0] == '\0') {
-        snprintf(errmsg, errmsg_size, "a backup needs a store to go to: this member has none");
+        snprintf(errmsg, errmsg_size, "cannot restore a backup: this member has no store file");
         return false;
     }
     if (backup[0] != '\0' && access(backup, R_OK) != 0) {
-        snprintf(errmsg, errmsg_size, "%s cannot be read: %s", backup, strerror(errno));
+        snprintf(errmsg, errmsg_size, "cannot read the backup %s: %s", backup, strerror(errno));
         return false;
     }
     bool ok = remove_file(store, "") && remove_file(store, "-wal") && remove_file(store, "-shm");
@@ -63,7 +63,7 @@ bool strict_prepare_store(const struct actor_strict_config *config, char *errmsg
         ok = copy_file(backup, store);
     }
     if (!ok) {
-        snprintf(errmsg, errmsg_size, "%s cannot be made anew: %s", store, strerror(errno));
+        snprintf(errmsg, errmsg_size, "cannot recreate the store %s: %s", store, strerror(errno));
     }
     return ok;
 }

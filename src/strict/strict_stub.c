@@ -26,7 +26,7 @@ void actor_strict_config_free(struct actor_strict_config *config)
 const char *actor_strict_config_why(const struct actor_strict_config *config)
 {
     (void)config;
-    return "this build has no strict groups, for it has no libsodium";
+    return "this build has no libsodium and does not support strict groups";
 }
 
 int actor_strict_config_check(struct actor_strict_config *config)

@@ -473,7 +473,7 @@ START_TEST(another_key_opens_nothing)
     // Both ends are told, once: that it was closed, and that it is tried again.
     ck_assert_int_eq(a.lines, 2);
     ck_assert_int_eq(c.lines, 1);
-    ck_assert_ptr_nonnull(strstr(c.line, "it has another key, or none"));
+    ck_assert_ptr_nonnull(strstr(c.line, "wrong or missing key"));
 }
 END_TEST
 
@@ -487,7 +487,7 @@ START_TEST(without_a_key_only_this_host_is_heard)
     for (int i = 0; i < 3; i++) {
         config.listen = all[i];
         ck_assert_int_eq(mesh_new(&c.mesh, &config, why, sizeof why), -1);
-        ck_assert_ptr_nonnull(strstr(why, "for which the group needs a key"));
+        ck_assert_ptr_nonnull(strstr(why, "so the group needs a key"));
         config.listen = local[i];
         start(&c, &config);
         end(&c);
@@ -495,7 +495,7 @@ START_TEST(without_a_key_only_this_host_is_heard)
     start(&c, &config);
     const char *far = "10.0.0.1:7";
     mesh_set_endpoints(c.mesh, 1, &far, 1);
-    ck_assert_ptr_nonnull(strstr(c.line, "without a key only this one is allowed"));
+    ck_assert_ptr_nonnull(strstr(c.line, "another host needs a key"));
 }
 END_TEST
 
@@ -509,7 +509,7 @@ START_TEST(what_is_no_place_is_refused)
     for (size_t i = 0; i < sizeof bad / sizeof *bad; i++) {
         config.listen = bad[i];
         ck_assert_msg(mesh_new(&c.mesh, &config, why, sizeof why) == -1, "%s", bad[i]);
-        ck_assert_ptr_nonnull(strstr(why, "is no place; allowed: "));
+        ck_assert_ptr_nonnull(strstr(why, "is not a valid endpoint; use "));
     }
     config.listen = mesh_endpoint(a.mesh);
     ck_assert_int_eq(mesh_new(&c.mesh, &config, why, sizeof why), -1);
@@ -575,7 +575,7 @@ START_TEST(somebody_else_may_be_at_a_place_now)
     const char *place = mesh_endpoint(b.mesh);
     mesh_set_endpoints(a.mesh, 7, &place, 1);
     UNTIL(a.lines == 1)
-    ck_assert_ptr_nonnull(strstr(a.line, "another member is there"));
+    ck_assert_ptr_nonnull(strstr(a.line, "a different member listens"));
     ck_assert_int_eq(a.ups + b.ups, 0);
 }
 END_TEST
@@ -687,7 +687,7 @@ START_TEST(garbage_costs_a_count)
     int fd = call(port_of(&b));
     say(fd, garbage[_i].bytes, garbage[_i].len);
     UNTIL(b.lines == 2)
-    ck_assert_ptr_nonnull(strstr(b.line, "(as were 19 others since the last line)"));
+    ck_assert_ptr_nonnull(strstr(b.line, "(19 similar messages suppressed)"));
     close(fd);
     ck_assert_int_eq(a.downs + b.downs, 0);
 }

@@ -328,7 +328,7 @@ START_TEST(a_copy_is_made_while_writes_go_on)
     over = 1;
     store_backup(store, copy, on_over, &over);
     ck_assert_int_eq(wait_for(&over), -1);
-    ck_assert_ptr_nonnull(strstr(store_error(store), "there is such a file"));
+    ck_assert_ptr_nonnull(strstr(store_error(store), "the file already exists"));
     ck_assert_uint_eq(run_life(&c, end + 1), end + 1); // it is as good as before
     close_store();
     ck_assert_int_eq(open_store(copy), 0);
@@ -477,12 +477,14 @@ static const struct {
     void (*make)(void);
     const char *why, *sqlite;
 } bad_files[] = {
-    {make_folder, "it cannot be opened; it must be a file in a folder", "Is a directory"},
-    {make_homeless, "it cannot be opened; it must be a file in a folder", "No such file"},
-    {make_text, "it is a file of another program", "file is not a database"},
-    {make_foreign, "it is a file of another program; allowed: one of this program", ""},
-    {make_newer, "it is of a newer version: its format is 7, and this version knows 1", ""},
-    {make_unwritable, "this program may not write it", "attempt to write a readonly database"},
+    {make_folder, "cannot open the database; use a regular file", "Is a directory"},
+    {make_homeless, "cannot open the database; use a regular file", "No such file"},
+    {make_text, "the file is not a store", "file is not a database"},
+    {make_foreign, "the database belongs to another program; use an existing store", ""},
+    {make_newer, "the store is from a newer version: its format is 7, and this version supports 1",
+     ""},
+    {make_unwritable, "no permission to write the database",
+     "attempt to write a readonly database"},
 };
 
 START_TEST(a_bad_file_is_refused_with_a_sentence)
@@ -522,7 +524,7 @@ START_TEST(two_processes_never_have_one_file)
     ck_assert_int_eq(read(ready[0], &is_open, 1), 1);
     ck_assert(is_open);
     ck_assert_int_eq(open_store(path), -1);
-    ck_assert_msg(strstr(why, "another process has it open") == why, "%s", why);
+    ck_assert_msg(strstr(why, "the store is locked by another process") == why, "%s", why);
     kill(child, SIGKILL);
     ck_assert_int_eq(waitpid(child, &status, 0), child);
     ck_assert_int_eq(open_store(path), 0);
@@ -574,7 +576,8 @@ START_TEST(a_damaged_file_is_refused)
     bool is_complete = store_read_log(store, ignore_entry, NULL) == 0 &&
                        store_read_snapshot(store, ignore_part, NULL) == 0;
     ck_assert(!is_complete);
-    ck_assert_msg(strstr(store_error(store), "it is damaged") != NULL, "%s", store_error(store));
+    ck_assert_msg(strstr(store_error(store), "the store is corrupt") != NULL, "%s",
+                  store_error(store));
     ck_assert_int_eq(write_batch(&(struct store_batch){.me = &me}), -1);
     close_store();
 }
@@ -587,7 +590,7 @@ static const struct {
     const char *why;
 } failures[] = {
     {SQLITE_FULL, "the disk is full (SQLite: database or disk is full)"},
-    {SQLITE_IOERR_FSYNC, "the disk fails (SQLite: disk I/O error)"},
+    {SQLITE_IOERR_FSYNC, "cannot read or write the database (SQLite: disk I/O error)"},
 };
 
 // After a flush that has failed the next one may succeed, though what it should flush is lost.

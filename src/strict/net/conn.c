@@ -76,7 +76,7 @@ static bool encrypt_record(struct conn *c, size_t len)
 {
     uint8_t *record = buffer_extend(&c->encrypted, len + RECORD_OVERHEAD);
     if (record == NULL) {
-        conn_close(c, MESH_DROPS, "no memory");
+        conn_close(c, MESH_DROPS, "out of memory");
         return false;
     }
     secure_channel_encrypt(&c->channel, len > 0 ? buffer_front(&c->plain) : NULL, len, record);
@@ -129,7 +129,7 @@ static void check_host(struct conn *c)
         silent_ms = info.tcpi_last_ack_recv;
     }
     if (silent_ms >= ack_timeout_ms) {
-        conn_close(c, MESH_DROPS, "its host confirms nothing");
+        conn_close(c, MESH_DROPS, "the peer's host does not acknowledge data");
     } else if (info.tcpi_unacked > 0 || conn_queued_bytes(c) > 0) {
         c->deadline_ms = conn_now_ms() + ack_timeout_ms - silent_ms;
     } else {
@@ -142,7 +142,7 @@ void conn_on_deadline(struct conn *c)
     if (c->state == CONN_ESTABLISHED) {
         check_host(c);
     } else {
-        conn_close(c, c->is_initiator ? MESH_DROPS : MESH_DROP_SLOW, "no answer");
+        conn_close(c, c->is_initiator ? MESH_DROPS : MESH_DROP_SLOW, "timed out");
     }
 }
 
@@ -177,7 +177,7 @@ static void receive_hello(struct conn *c, const uint8_t *hello)
     }
     conn_flush(c);
     if (drop != MESH_DROPS || !is_wanted) {
-        conn_close(c, drop, "another member is there");
+        conn_close(c, drop, "a different member listens at this endpoint");
     } else if (c->state != CONN_CLOSED) {
         c->state = CONN_AWAIT_HEADER;
     }
@@ -251,7 +251,7 @@ static bool receive(struct conn *c)
         return false;
     }
     if (len <= 0) {
-        conn_close(c, MESH_DROPS, len == 0 ? "closed by the other end" : strerror(errno));
+        conn_close(c, MESH_DROPS, len == 0 ? "closed by the peer" : strerror(errno));
         return false;
     }
     if (!framing_split(&splitter, c, &c->partial, bytes, (size_t)len)) {
@@ -279,7 +279,7 @@ static void start_handshake(struct conn *c)
     if (queue_hello(c)) {
         conn_flush(c);
     } else {
-        conn_close(c, MESH_DROPS, "no memory");
+        conn_close(c, MESH_DROPS, "out of memory");
     }
 }
 

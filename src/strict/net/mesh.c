@@ -63,12 +63,12 @@ __attribute__((format(printf, 3, 4))) static void log_message(const struct mesh 
 static const struct {
     const char *name, *text;
 } reasons[MESH_DROPS] = {
-    [MESH_DROP_KEY] = {"key", "it has another key, or none"},
-    [MESH_DROP_FOREIGN] = {"foreign", "it is of another cluster"},
-    [MESH_DROP_VERSION] = {"version", "it speaks another version of the protocol"},
-    [MESH_DROP_BROKEN] = {"broken", "what came is not from a member, or was changed on its way"},
-    [MESH_DROP_SLOW] = {"slow", "it has not proven its key in time"},
-    [MESH_DROP_MANY] = {"many", "too many others are there that have proven no key"},
+    [MESH_DROP_KEY] = {"key", "authentication failed: wrong or missing key"},
+    [MESH_DROP_FOREIGN] = {"foreign", "the peer belongs to another cluster"},
+    [MESH_DROP_VERSION] = {"version", "the peer uses another protocol version"},
+    [MESH_DROP_BROKEN] = {"broken", "invalid handshake or corrupted frame"},
+    [MESH_DROP_SLOW] = {"slow", "the peer did not authenticate in time"},
+    [MESH_DROP_MANY] = {"many", "too many unauthenticated connections"},
 };
 
 const char *mesh_drop_name(enum mesh_drop drop)
@@ -86,11 +86,11 @@ static void count_drop(struct mesh *m, enum mesh_drop reason, const char *endpoi
         return;
     }
     if (limit->count > 1) {
-        snprintf(others, sizeof others, " (as were %" PRIu64 " others since the last line)",
+        snprintf(others, sizeof others, " (%" PRIu64 " similar messages suppressed)",
                  limit->count - 1);
     }
     limit->count = 0;
-    log_message(m, LOG_WARNING, "the connection with %s was closed: %s%s", endpoint,
+    log_message(m, LOG_WARNING, "closed the connection with %s: %s%s", endpoint,
                 reasons[reason].text, others);
 }
 
@@ -153,9 +153,8 @@ static void log_dial_failure(const struct mesh *m, struct mesh_peer *peer, const
                              const char *errmsg)
 {
     if (!peer->is_failure_logged) {
-        log_message(m, LOG_INFO,
-                    "no connection to member %016" PRIx64 " at %s: %s; it is tried again", peer->id,
-                    endpoint, errmsg);
+        log_message(m, LOG_INFO, "cannot connect to member %016" PRIx64 " at %s: %s; retrying",
+                    peer->id, endpoint, errmsg);
     }
     peer->is_failure_logged = true;
 }
@@ -213,7 +212,7 @@ static void on_authenticated(struct conn *c)
     struct mesh_peer *peer = mesh_peers_find(&m->peers, c->remote.id);
     if (peer != NULL && peer->up != NULL) {
         bool is_better = replaces(m, c, peer->up);
-        conn_close(is_better ? peer->up : c, MESH_DROPS, "another connection stays");
+        conn_close(is_better ? peer->up : c, MESH_DROPS, "duplicate connection");
     }
     if (c->state != CONN_ESTABLISHED) { // the connection lost the choice, or on_down() closed it
         return;
@@ -265,7 +264,8 @@ static void on_ended(struct conn *c, enum mesh_drop reason, const char *text)
     } else if (peer != NULL && peer->dialling == c) {
         peer->dialling = NULL;
         if (peer->up == NULL) {
-            log_dial_failure(m, peer, c->endpoint, reason == MESH_DROPS ? text : "it was refused");
+            log_dial_failure(m, peer, c->endpoint,
+                             reason == MESH_DROPS ? text : "the handshake was rejected");
             schedule_redial(m, peer);
         }
     }
@@ -318,8 +318,7 @@ static void admit(struct mesh *m, int fd, const struct endpoint *from)
 static void pause_listener(struct mesh *m, const char *errmsg)
 {
     if (!m->is_full) {
-        log_message(m, LOG_ERR, "no connections can be taken: %s; it is tried again each second",
-                    errmsg);
+        log_message(m, LOG_ERR, "cannot accept connections: %s; retrying every second", errmsg);
     }
     m->is_full = true;
     uv_poll_stop(&m->listener);
@@ -441,10 +440,10 @@ static size_t parse_endpoints(const struct mesh *m, const char *const *endpoints
     size_t good = 0;
     for (size_t i = 0; i < count; i++) {
         if (!endpoint_parse(&to[good], endpoints[i])) {
-            log_message(m, LOG_WARNING, "%s is no place of a member", endpoints[i]);
+            log_message(m, LOG_WARNING, "ignoring the invalid member endpoint %s", endpoints[i]);
         } else if (!m->has_key && !endpoint_is_local(&to[good].any)) {
             log_message(m, LOG_WARNING,
-                        "%s is on another host, and without a key only this one is allowed",
+                        "ignoring the member endpoint %s: a connection to another host needs a key",
                         endpoints[i]);
         } else {
             good++;
@@ -521,7 +520,7 @@ void mesh_set_cluster(struct mesh *m, uint64_t cluster)
     struct conn *c;
     m->host.local.cluster = cluster;
     while ((c = find_unaware(m)) != NULL) {
-        conn_close(c, MESH_DROPS, "this member is of another cluster now");
+        conn_close(c, MESH_DROPS, "this member's cluster has changed");
     }
 }
 
@@ -541,18 +540,15 @@ bool mesh_parse_endpoint(struct endpoint *endpoint, const char *text, bool has_k
                          size_t errmsg_size)
 {
     if (!endpoint_parse(endpoint, text)) {
-        snprintf(
-            errmsg, errmsg_size,
-            "%s is no place; allowed: ADDRESS:PORT, [IPV6]:PORT, unix:PATH, with numeric addresses",
-            text);
+        snprintf(errmsg, errmsg_size,
+                 "%s is not a valid endpoint; use IPV4:PORT, [IPV6]:PORT or unix:PATH", text);
         return false;
     }
     if (!has_key && !endpoint_is_local(&endpoint->any)) {
-        snprintf(
-            errmsg, errmsg_size,
-            "%s can be reached from other hosts, for which the group needs a key; allowed without: "
-            "127.0.0.1:PORT, [::1]:PORT, unix:PATH",
-            text);
+        snprintf(errmsg, errmsg_size,
+                 "%s is reachable from other hosts, so the group needs a key; set a key, or use "
+                 "127.0.0.1:PORT, [::1]:PORT or unix:PATH",
+                 text);
         return false;
     }
     return true;
@@ -613,7 +609,7 @@ int mesh_new(struct mesh **mesh, const struct mesh_config *config, char *errmsg,
 {
     struct mesh *m = sodium_init() < 0 ? NULL : calloc(1, sizeof *m);
     if (m == NULL) {
-        snprintf(errmsg, errmsg_size, "there is no memory");
+        snprintf(errmsg, errmsg_size, "out of memory");
         return -1;
     }
     m->config = *config;

@@ -219,7 +219,9 @@ static int read_store(struct replica *r, const struct store_snapshot *snapshot, 
     raft_driver_init(r, &metadata, false);
     ok = ok && store_read_log(r->store, restore_entry, &restore_state) == 0;
     if (!ok || restore_state.is_invalid) {
-        snprintf(errmsg, size, "%s holds nothing that this version can go on with", r->config.file);
+        snprintf(errmsg, size,
+                 "cannot load the store %s: its data is corrupt or from a newer version",
+                 r->config.file);
         return -1;
     }
     return 0;

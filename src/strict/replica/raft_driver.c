@@ -101,7 +101,7 @@ static void queue_event(struct replica *r, const struct raft_effect *effect)
         size_t capacity = r->event_capacity * 2 + 16;
         struct raft_effect *events = realloc(r->events, capacity * sizeof *events);
         if (events == NULL) {
-            replica_fail(r, "there is no memory");
+            replica_fail(r, "out of memory");
             return;
         }
         r->events = events;
@@ -130,7 +130,7 @@ static void install(struct replica *r)
 {
     struct snapshots_incoming *incoming = &r->snapshots.incoming;
     if (!load(r, buffer_front(&incoming->bytes), buffer_len(&incoming->bytes))) {
-        replica_fail(r, "the leader's snapshot is no state that this version knows");
+        replica_fail(r, "cannot load the leader's snapshot: it is corrupt or from a newer version");
         return;
     }
     r->applied = incoming->metadata.index;

@@ -305,13 +305,13 @@ int replica_open(struct replica **result, const struct replica_config *config, c
     struct replica *r = calloc(1, sizeof *r);
     if (r == NULL || sodium_init() < 0) {
         free(r);
-        snprintf(errmsg, errmsg_size, "there is no memory");
+        snprintf(errmsg, errmsg_size, "out of memory");
         return -1;
     }
     r->config = *config;
     r->wake_ns = INT64_MAX;
     STAILQ_INIT(&r->held);
-    snprintf(errmsg, errmsg_size, "there is no memory, or no descriptor left");
+    snprintf(errmsg, errmsg_size, "out of memory or file descriptors");
     if (!allocate(r) || persist_open(r, errmsg, errmsg_size) != 0 ||
         open_mesh(r, errmsg, errmsg_size) != 0 || !open_handles(r)) {
         if (r->store != NULL) {

@@ -45,7 +45,7 @@ static int fail(struct backup *copy, int code)
 static int begin(struct backup *copy, sqlite3 *from)
 {
     if (access(copy->file, F_OK) == 0) {
-        snprintf(copy->errmsg, sizeof copy->errmsg, "there is such a file; allowed: a new name");
+        snprintf(copy->errmsg, sizeof copy->errmsg, "the file already exists; use a new name");
         return -1;
     }
     unlink(copy->unfinished);
@@ -86,7 +86,8 @@ static int finish(struct backup *copy)
     sqlite3_close(copy->to);
     copy->to = NULL;
     if (rename(copy->unfinished, copy->file) != 0 || !flush_folder(copy)) {
-        snprintf(copy->errmsg, sizeof copy->errmsg, "it cannot get its name: %s", strerror(errno));
+        snprintf(copy->errmsg, sizeof copy->errmsg, "cannot rename the temporary file: %s",
+                 strerror(errno));
         return -1;
     }
     return 0;

@@ -82,15 +82,15 @@ static const struct {
     int code;
     const char *meaning;
 } errors[] = {
-    {SQLITE_BUSY, "another process has it open"},
-    {SQLITE_CANTOPEN,
-     "it cannot be opened; it must be a file in a folder where this program may write"},
-    {SQLITE_CORRUPT, "it is damaged; restore a backup, or remove it and join as a new member"},
+    {SQLITE_BUSY, "the store is locked by another process"},
+    {SQLITE_CANTOPEN, "cannot open the database; use a regular file in a writable directory"},
+    {SQLITE_CORRUPT,
+     "the store is corrupt; restore a backup, or delete the store and join as a new member"},
     {SQLITE_FULL, "the disk is full"},
-    {SQLITE_IOERR, "the disk fails"},
-    {SQLITE_NOMEM, "there is no memory"},
-    {SQLITE_NOTADB, "it is a file of another program"},
-    {SQLITE_READONLY, "this program may not write it"},
+    {SQLITE_IOERR, "cannot read or write the database"},
+    {SQLITE_NOMEM, "out of memory"},
+    {SQLITE_NOTADB, "the file is not a store"},
+    {SQLITE_READONLY, "no permission to write the database"},
 };
 
 static const char *meaning_of(int code)
@@ -100,7 +100,7 @@ static const char *meaning_of(int code)
             return errors[i].meaning;
         }
     }
-    return "it cannot be used";
+    return "database error";
 }
 
 void database_format_error(sqlite3 *handle, int code, char *errmsg, size_t errmsg_size)
@@ -245,11 +245,12 @@ static bool recognize(struct database *d)
     }
     if (application != APPLICATION) {
         return set_error(
-            d, "it is a file of another program; allowed: one of this program, or a new name");
+            d, "the database belongs to another program; use an existing store or a new file name");
     }
     if (format != FORMAT) {
-        return set_error(d, "it is of a newer version: its format is %d, and this version knows %d",
-                         (int)format, FORMAT);
+        return set_error(
+            d, "the store is from a newer version: its format is %d, and this version supports %d",
+            (int)format, FORMAT);
     }
     return true;
 }
@@ -272,7 +273,8 @@ static bool flush_wal(struct database *d)
     bool has_wal = row != NULL && strcmp((const char *)sqlite3_column_text(row, 0), "wal") == 0;
     sqlite3_finalize(row);
     if (!has_wal) {
-        return row != NULL && set_error(d, "its file system does not let SQLite write ahead");
+        return row != NULL &&
+               set_error(d, "the store's file system does not support SQLite's write-ahead log");
     }
     skip_close_checkpoint(d, false);
     sqlite3_wal_hook(d->handle, on_commit, d); // replaces auto-checkpoints, which hide errors
@@ -332,7 +334,7 @@ int database_open(struct database **database, const char *file, struct store_met
 {
     struct database *d = calloc(1, sizeof *d);
     if (d == NULL) {
-        snprintf(errmsg, errmsg_size, "there is no memory");
+        snprintf(errmsg, errmsg_size, "out of memory");
         return -1;
     }
     d->has_dead = true; // unknown until the next transaction checks

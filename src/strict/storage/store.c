@@ -145,7 +145,7 @@ static void release(struct store *s)
 static const char *job_error(const struct store *s)
 {
     const char *errmsg = s->job == BACKUP ? backup_error(s->backup) : database_error(s->database);
-    return errmsg[0] != '\0' ? errmsg : "there is no memory";
+    return errmsg[0] != '\0' ? errmsg : "out of memory";
 }
 
 static void complete_job(struct store *s)
@@ -249,7 +249,7 @@ int store_open(struct store **store, uv_loop_t *loop, const char *file, struct s
 {
     struct store *s = calloc(1, sizeof *s);
     if (s == NULL) {
-        snprintf(errmsg, errmsg_size, "there is no memory");
+        snprintf(errmsg, errmsg_size, "out of memory");
         return -1;
     }
     if (database_open(&s->database, file, me, snapshot, errmsg, errmsg_size) != 0) {

@@ -25,7 +25,7 @@ bool store_check(const char *file, char *errmsg, size_t errmsg_size)
     bool is_foreign = len > 0 && memcmp(header, magic, sizeof magic) != 0;
     if (error != 0 || is_foreign) {
         snprintf(errmsg, errmsg_size, "cannot open %s: %s", file,
-                 error != 0 ? strerror(error) : "it is a file of another program");
+                 error != 0 ? strerror(error) : "the file is not a store");
     }
     return error == 0 && !is_foreign;
 }

@@ -15,7 +15,7 @@ int store_open(struct store **store, uv_loop_t *loop, const char *file, struct s
     (void)me;
     (void)snapshot;
     snprintf(errmsg, errmsg_size,
-             "this build keeps nothing in files, for it has no SQLite; allowed: none");
+             "this build has no SQLite and cannot use a store file; use the store 'none'");
     return -1;
 }
 
