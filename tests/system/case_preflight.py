@@ -41,9 +41,9 @@ def check_agrees_with_start(world: World) -> None:
         "transport = serf://me@127.0.0.1:1": "no users",
         "events-to = mqtt://": "the host is missing",
         "strict = no/g.db": "No such file",
-        "strict = short": "a file of another program",
+        "strict = short": "is not a store",
         "strict = none strict-key = no/key": "no/key: No such file",
-        "strict = none strict-listen = 7000": "is no place",
+        "strict = none strict-listen = 7000": "is not a valid endpoint",
         "strict = none strict-listen = 0.0.0.0:7000": "needs a key",
         "strict = none strict-listen = unix:no/s": "No such file",
     }.items():
