@@ -19,6 +19,7 @@
 #include "listener_check.h"
 #include "os/clock.h"
 #include "page/page.h"
+#include "util/hex.h"
 
 #include <errno.h>
 #include <jansson.h>
@@ -207,29 +208,17 @@ static void get_events(void *context, const struct request *request, struct resp
     response->stream = stream;
 }
 
-// Decodes hexadecimal digits. Returns the byte count, or 0 for empty, invalid or oversized input.
-static size_t read_hex(const char *text, uint8_t *bytes, size_t size)
-{
-    size_t len = text != NULL ? strlen(text) : 1;
-    if (len % 2 != 0 || len / 2 > size || strspn(text, "0123456789abcdefABCDEF") != len) {
-        return 0;
-    }
-    for (size_t i = 0; i < len / 2; i++) {
-        const char pair[] = {text[2 * i], text[2 * i + 1], '\0'};
-        bytes[i] = (uint8_t)strtoul(pair, NULL, 16);
-    }
-    return len / 2;
-}
-
 static void decode(void *context, const struct request *request, struct response *response)
 {
     uint8_t packet[PACKET_MAX_BYTES];
     char text[ACTOR_EVENT_JSON_MAX];
     json_t *body = json_loadb(request->body, request->body_len, JSON_DECODE_ANY, NULL);
-    size_t len = read_hex(json_string_value(body), packet, sizeof packet);
+    const char *hex = json_string_value(body);
+    size_t len = hex != NULL ? hex_decode(hex, packet, sizeof packet) : 0;
     (void)context;
     json_decref(body);
-    if (len == 0 || actor_message_json(packet, len, text, sizeof text) != ACTOR_OK) {
+    if (len == 0 || len == SIZE_MAX ||
+        actor_message_json(packet, len, text, sizeof text) != ACTOR_OK) {
         response_error(
             response, 400,
             "must be a message of up to 4096 bytes, as a string of hexadecimal digits; a "

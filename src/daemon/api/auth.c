@@ -3,6 +3,7 @@
 
 #include "daemon/base/secret_file.h"
 #include "daemon/http/http_place.h"
+#include "os/endpoint.h"
 
 #include <microhttpd.h>
 #include <netinet/in.h>
@@ -58,14 +59,8 @@ static bool is_host_allowed(const struct auth *auth, const char *header)
 
 static bool is_loopback(const struct sockaddr *address)
 {
-    if (address->sa_family == AF_INET) {
-        const struct sockaddr_in *v4 = (const struct sockaddr_in *)address;
-        return ntohl(v4->sin_addr.s_addr) >> 24 == 127;
-    }
-    const struct sockaddr_in6 *v6 = (const struct sockaddr_in6 *)address;
-    return address->sa_family == AF_INET6 &&
-           (IN6_IS_ADDR_LOOPBACK(&v6->sin6_addr) ||
-            (IN6_IS_ADDR_V4MAPPED(&v6->sin6_addr) && v6->sin6_addr.s6_addr[12] == 127));
+    return (address->sa_family == AF_INET || address->sa_family == AF_INET6) &&
+           endpoint_is_local(address);
 }
 
 // Reads the token for every request, so that the file can change at run time. Returns false if

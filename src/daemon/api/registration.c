@@ -6,6 +6,7 @@
 
 #include "daemon/base/log.h"
 #include "daemon/failover/runners.h"
+#include "util/time_units.h"
 
 #include <jansson.h>
 #include <stdlib.h>
@@ -36,7 +37,7 @@ static const char *add(struct agent_group *group, const struct request *request,
         return "grace must be 0 to 86400000 ms";
     }
     const struct runner_options terms = {.id = request_query(request, "runner"),
-                                         .grace_ns = grace_ms * 1000000,
+                                         .grace_ns = grace_ms * NS_PER_MS,
                                          .is_once = request_query(request, "once") != NULL,
                                          .connection = stream,
                                          .send = send_event};

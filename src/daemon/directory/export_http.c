@@ -8,6 +8,7 @@
 #include "daemon/base/trouble.h"
 #include "daemon/http/client.h"
 #include "directory.h"
+#include "os/backoff.h"
 
 #include <jansson.h>
 #include <stdio.h>
@@ -25,7 +26,7 @@ struct notified {
     struct hook_action task; // owns the URL
     struct http_target *caller;
     uv_timer_t again;
-    uint64_t pause_ms;
+    struct backoff backoff;
     struct log_failure trouble;
     char *told, *telling; // the last delivered body and the body in flight; NULL: none
     bool is_wanted;
@@ -53,8 +54,7 @@ static void try_again(struct notified *one, const char *why)
     log_failure_warn(&one->trouble,
                      "%s is not told the address of this node: %s -> it is told again",
                      hook_action_name(&one->task).text, why);
-    uv_timer_start(&one->again, on_again, one->pause_ms, 0);
-    one->pause_ms = 2 * one->pause_ms < PAUSE_MAX_MS ? 2 * one->pause_ms : PAUSE_MAX_MS;
+    uv_timer_start(&one->again, on_again, backoff_take_ms(&one->backoff), 0);
 }
 
 static void keep_told(struct notified *one)
@@ -62,7 +62,7 @@ static void keep_told(struct notified *one)
     free(one->told);
     one->told = one->telling;
     one->telling = NULL;
-    one->pause_ms = PAUSE_MS;
+    backoff_reset(&one->backoff);
 }
 
 // A refused request is not retried, because the receiver would refuse it again.
@@ -138,8 +138,10 @@ static void add(struct notifier *notifier, const char *url)
     if (one == NULL) {
         return;
     }
-    *one = (struct notified){
-        .next = notifier->first, .owner = notifier, .task.url = strdup(url), .pause_ms = PAUSE_MS};
+    *one = (struct notified){.next = notifier->first,
+                             .owner = notifier,
+                             .task.url = strdup(url),
+                             .backoff = backoff_make(PAUSE_MS, PAUSE_MAX_MS)};
     uv_timer_init(actor_link_loop(notifier->agent->link), &one->again);
     one->again.data = one;
     one->caller = one->task.url != NULL

@@ -8,6 +8,7 @@
 #include "daemon/base/trouble.h"
 #include "daemon/redis/redis.h"
 #include "directory.h"
+#include "util/time_units.h"
 
 #include <inttypes.h>
 #include <jansson.h>
@@ -100,7 +101,7 @@ static void add_fresh(const struct store *store, const struct shelf *shelf,
                       struct resp_commands *commands)
 {
     char key[KEY_MAX], span[24];
-    int64_t interval_ms = store->agent->settings->redis.interval_ns / 1000000;
+    int64_t interval_ms = store->agent->settings->redis.interval_ns / NS_PER_MS;
     make_key(store, shelf->group, "fresh", key);
     snprintf(span, sizeof span, "%" PRId64, FRESH_INTERVALS * interval_ms);
     if (shelf->has_left) {
@@ -352,7 +353,7 @@ static enum status open_store(struct agent *agent, void **self)
 {
     static const struct redis_ops ops = {.up = on_up, .answered = on_answered, .failed = on_failed};
     const struct redis_settings *settings = &agent->settings->redis;
-    uint64_t interval_ms = (uint64_t)settings->interval_ns / 1000000;
+    uint64_t interval_ms = (uint64_t)(settings->interval_ns / NS_PER_MS);
     uv_loop_t *loop = actor_link_loop(agent->link);
     if (settings->url == NULL) {
         return STATUS_OK;

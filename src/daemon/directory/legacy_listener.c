@@ -67,7 +67,7 @@ static void hear(void *context, const struct request *request, struct response *
             "the body must be {\"uuid\": TEXT, \"ip\": ADDRESS}, with 1 to 64 bytes of text");
     } else if (ip != NULL && group != NULL &&
                directory_touch_legacy(group->directory, uuid, ip, clock_realtime_ms(),
-                                      clock_boottime_ns() / 1000000)) {
+                                      clock_boottime_ns() / NS_PER_MS)) {
         port->agent->directory_changed(group);
     }
     json_decref(body);

@@ -7,6 +7,7 @@
 #include "daemon/agent/agent.h"
 #include "daemon/http/client.h"
 #include "directory.h"
+#include "format/url.h"
 #include "os/clock.h"
 #include "os/endpoint.h"
 
@@ -42,7 +43,7 @@ struct syncer {
 
 static int64_t clock_ms(void)
 {
-    return clock_boottime_ns() / 1000000;
+    return clock_boottime_ns() / NS_PER_MS;
 }
 
 static void look(uv_timer_t *timer)
@@ -130,21 +131,18 @@ static void start_calls(struct syncer *syncer)
 // Parses "IP[:PORT]". An IPv6 address needs brackets if a port follows.
 static bool read_place(const char *text, struct call *call)
 {
-    char ip[80];
-    snprintf(ip, sizeof ip, "%s", text);
-    char *colon = strrchr(ip, ':');
-    if (!endpoint_is_ip(ip) && colon != NULL) {
-        bool is_port = colon[1] != '\0' && strspn(colon + 1, "0123456789") == strlen(colon + 1);
-        if (!is_port || strlen(colon) >= sizeof call->port) {
+    char copy[80];
+    snprintf(copy, sizeof copy, "%s", text);
+    struct url_span host = {copy, strlen(copy)};
+    const char *port = endpoint_is_ip(copy) ? NULL : url_split_port(copy, &host);
+    if (port != NULL) {
+        size_t len = strlen(port);
+        if (len == 0 || strspn(port, "0123456789") != len || len + 1 >= sizeof call->port) {
             return false;
         }
-        snprintf(call->port, sizeof call->port, "%s", colon);
-        *colon = '\0';
+        snprintf(call->port, sizeof call->port, ":%s", port);
     }
-    size_t len = strlen(ip);
-    bool is_bracketed = len > 2 && ip[0] == '[' && ip[len - 1] == ']';
-    snprintf(call->ip, sizeof call->ip, "%.*s", (int)(is_bracketed ? len - 2 : len),
-             ip + is_bracketed);
+    snprintf(call->ip, sizeof call->ip, "%.*s", (int)host.len, host.at);
     return endpoint_is_ip(call->ip);
 }
 
@@ -208,7 +206,7 @@ static enum status open_syncer(struct agent *agent, void **self)
     }
     syncer->agent = agent;
     syncer->interval_ms =
-        settings->sync_ns != 0 ? settings->sync_ns / 1000000 : STANDARD_INTERVAL_MS;
+        settings->sync_ns != 0 ? settings->sync_ns / NS_PER_MS : STANDARD_INTERVAL_MS;
     uv_timer_init(loop, &syncer->interval);
     uv_timer_init(loop, &syncer->silence);
     syncer->interval.data = syncer->silence.data = syncer;

@@ -44,8 +44,8 @@ static void set_self(struct keeper *keeper, struct agent_group *group)
 static int64_t look_at(struct keeper *keeper, struct agent_group *group)
 {
     int64_t *until_ms = &keeper->doubted_until_ms[group->number];
-    int64_t now_ms = clock_realtime_ms(), after_ms = keeper->agent->settings->forget_ns / 1000000;
-    int64_t clock_ms = clock_boottime_ns() / 1000000;
+    int64_t now_ms = clock_realtime_ms(), after_ms = keeper->agent->settings->forget_ns / NS_PER_MS;
+    int64_t clock_ms = clock_boottime_ns() / NS_PER_MS;
     if (*until_ms != 0 && clock_ms >= *until_ms) {
         *until_ms = 0;
         tell(group, directory_expire_unconfirmed(group->directory, now_ms));
@@ -97,7 +97,7 @@ static void on_link(struct keeper *keeper, struct agent_group *group, bool is_up
     int64_t *until_ms = &keeper->doubted_until_ms[group->number];
     actor_config_times(group->settings->config, &times);
     if (is_up && *until_ms != 0) {
-        *until_ms = clock_boottime_ns() / 1000000 + TOLD_WITHIN_MS + times.settle_ns / 1000000;
+        *until_ms = clock_boottime_ns() / NS_PER_MS + TOLD_WITHIN_MS + times.settle_ns / NS_PER_MS;
         look_soon(keeper);
     }
     tell(group, directory_set_link(group->directory, is_up));

@@ -1,22 +1,22 @@
 // SPDX-License-Identifier: MIT
 // The table of standbys, this node's failure backoff, and the choice of a successor.
 #include "placement.h"
+#include "util/time_units.h"
 
 #include <stddef.h>
 #include <string.h>
 #include <sys/param.h>
 
-#define SECOND_NS INT64_C(1000000000)
 // The first back-off. It doubles with each further failure, up to 160 s.
-#define BACKOFF_NS (10 * SECOND_NS)
+#define BACKOFF_NS (10 * NS_PER_S)
 // A command that has run for so long has succeeded.
-#define SUCCESS_NS (10 * SECOND_NS)
+#define SUCCESS_NS (10 * NS_PER_S)
 // A member in back-off gets the role only after this pause, which limits the rate of hand-overs
 // when the command fails everywhere.
-#define LAST_RESORT_NS SECOND_NS
+#define LAST_RESORT_NS NS_PER_S
 // Runners are often started on all hosts at once. A leader that has had no runner waits this long
 // for its own, from another member's first announcement.
-#define START_NS (2 * SECOND_NS)
+#define START_NS (2 * NS_PER_S)
 
 enum { DOUBLINGS_MAX = 4 };
 

@@ -15,7 +15,6 @@
 #include <sys/param.h>
 #include <uv.h>
 
-#define MS_NS INT64_C(1000000)
 #define NEVER INT64_MAX
 
 enum {
@@ -152,8 +151,8 @@ static void announce(struct group_runners *group_runners, const struct agent_gro
     int len =
         snprintf(text, sizeof text, "%s{\"count\":%d,\"prefer\":%d,\"backoff\":%d,\"for\":%d}",
                  mark, count, actor_config_prefer(group->settings->config),
-                 (int)(MAX(group_runners->placement.backoff_end_ns - now, 0) / MS_NS),
-                 (int)MIN(4 * (calm_ns / MS_NS), NUMBER_MAX));
+                 (int)(MAX(group_runners->placement.backoff_end_ns - now, 0) / NS_PER_MS),
+                 (int)MIN(4 * (calm_ns / NS_PER_MS), NUMBER_MAX));
     actor_tell(group->actor, text, (size_t)len);
     group_runners->announced = count;
     group_runners->sent_ns = now;
@@ -186,7 +185,7 @@ static int64_t review_runner(struct runner *runner, const struct agent_group *gr
         return NEVER;
     }
     if (runner->answer_by_ns == 0) {
-        runner->answer_by_ns = now + MAX(2 * params_of(group).gap_ns, ANSWER_MIN_MS * MS_NS);
+        runner->answer_by_ns = now + MAX(2 * params_of(group).gap_ns, ANSWER_MIN_MS * NS_PER_MS);
     } else if (now >= runner->answer_by_ns) {
         log_printf(ACTOR_LOG_WARNING,
                    "group %s: runner %s has not started its command: is it frozen?",
@@ -237,7 +236,7 @@ static int64_t review_group(struct group_runners *group_runners, const struct ag
         actor_suspend_preempt(group->actor, is_suspended);
     }
     if (placement_is_unsettled(&group_runners->placement, now)) {
-        next_ns = MIN(next_ns, now + LOOK_MS * MS_NS);
+        next_ns = MIN(next_ns, now + LOOK_MS * NS_PER_MS);
     }
     return MIN(next_ns, group_runners->announce_ns);
 }
@@ -252,7 +251,7 @@ static void review(uv_timer_t *timer)
         next_ns = MIN(next_ns, its_ns);
     }
     if (next_ns != NEVER && !uv_is_active((uv_handle_t *)timer)) {
-        uv_timer_start(timer, review, (uint64_t)(MAX(next_ns - now, 0) / MS_NS + 1), 0);
+        uv_timer_start(timer, review, (uint64_t)(MAX(next_ns - now, 0) / NS_PER_MS + 1), 0);
     }
 }
 
@@ -422,8 +421,8 @@ static void on_told(void *self, struct agent_group *group, const char *who, cons
     json_t *json = json_loadb((const char *)payload + skip, len - skip, 0, NULL);
     struct standby standby = {.runners = number_of(json, "count"),
                               .prefer = number_of(json, "prefer"),
-                              .backoff_end_ns = now + number_of(json, "backoff") * MS_NS,
-                              .expires_ns = now + number_of(json, "for") * MS_NS};
+                              .backoff_end_ns = now + number_of(json, "backoff") * NS_PER_MS,
+                              .expires_ns = now + number_of(json, "for") * NS_PER_MS};
     json_decref(json);
     snprintf(standby.node, sizeof standby.node, "%s", who);
     struct group_runners *group_runners = runners->groups[group->number];

@@ -3,6 +3,7 @@
 
 #include "daemon/base/descriptors.h"
 #include "daemon/base/proxy_variables.h"
+#include "os/thread.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -191,7 +192,7 @@ static int make_input(const char *line)
 
 static pid_t fork_program(const struct child_options *plan, int input_fd, int error_fd)
 {
-    sigset_t all, before;
+    sigset_t before;
     pid_t parent = getpid();
     struct child_options completed = *plan;
     char **environment = proxy_variables_add_to(plan->environment);
@@ -199,15 +200,14 @@ static pid_t fork_program(const struct child_options *plan, int input_fd, int er
         return -1;
     }
     completed.environment = environment;
-    sigfillset(&all);
-    pthread_sigmask(SIG_SETMASK, &all, &before);
+    thread_block_signals(&before);
     pid_t pid = fork();
     if (pid == 0) {
         become(&completed, input_fd, error_fd, parent);
     }
     int error = errno;
     free(environment);
-    pthread_sigmask(SIG_SETMASK, &before, NULL);
+    thread_restore_signals(&before);
     if (pid > 0) {
         setpgid(pid, pid); // the child does the same, since either may run first
     }

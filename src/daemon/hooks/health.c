@@ -8,6 +8,7 @@
 #include "daemon/agent/agent.h"
 #include "daemon/base/log.h"
 #include "daemon/http/client.h"
+#include "util/time_units.h"
 
 #include <jansson.h>
 #include <stdio.h>
@@ -53,7 +54,7 @@ static void on_due(uv_timer_t *timer);
 
 static void schedule(struct checker *checker)
 {
-    uint64_t due_ms = checker->begun_ms + (uint64_t)checker->check->interval_ns / 1000000;
+    uint64_t due_ms = checker->begun_ms + (uint64_t)(checker->check->interval_ns / NS_PER_MS);
     uint64_t now_ms = uv_now(checker->timer.loop);
     uv_timer_start(&checker->timer, on_due, due_ms > now_ms ? due_ms - now_ms : 0, 0);
 }
@@ -99,7 +100,7 @@ static void run_program(struct checker *checker)
     const struct child_options plan = {.words = task->words,
                                        .environment = checker->environment,
                                        .is_silent = true,
-                                       .timeout_ms = task->timeout_ns / 1000000,
+                                       .timeout_ms = task->timeout_ns / NS_PER_MS,
                                        .grace_ms = GRACE_MS};
     int error = child_start(&checker->child, checker->timer.loop, &plan, on_ended, checker);
     if (error != 0) {
@@ -168,7 +169,7 @@ static bool add_checker(struct health *health, struct agent_group *group,
         if (health->client == NULL && (health->client = http_client_open(health->loop)) == NULL) {
             return false;
         }
-        checker->caller = http_target_new(health->client, task->url, task->timeout_ns / 1000000,
+        checker->caller = http_target_new(health->client, task->url, task->timeout_ns / NS_PER_MS,
                                           on_answered, checker);
         return checker->caller != NULL;
     }

@@ -8,6 +8,7 @@
 
 #include "child.h"
 #include "daemon/base/log.h"
+#include "util/time_units.h"
 
 #include <errno.h>
 #include <inttypes.h>
@@ -73,7 +74,7 @@ static struct child_options plan(const struct hook_exec *programs)
 {
     const struct hook_action *task = &present_hook(programs)->task;
     struct child_options plan = {
-        .words = task->words, .timeout_ms = task->timeout_ns / 1000000, .grace_ms = GRACE_MS};
+        .words = task->words, .timeout_ms = task->timeout_ns / NS_PER_MS, .grace_ms = GRACE_MS};
     if (programs->ends_ms > 0) {
         int64_t left_ms =
             (int64_t)(programs->ends_ms - uv_now(programs->again.loop)) - LAST_GRACE_MS;

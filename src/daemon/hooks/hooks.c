@@ -67,7 +67,7 @@ static int64_t stop_time_ns(const struct group_settings *settings)
     int64_t sum_ns = 0, longest_ns = 0;
     for (int i = 0; i < settings->hook_count; i++) {
         const struct hook *hook = &settings->hooks[i];
-        int64_t its_ns = hook->task.timeout_ns + HOOK_EXEC_GRACE_MS * INT64_C(1000000);
+        int64_t its_ns = hook->task.timeout_ns + HOOK_EXEC_GRACE_MS * NS_PER_MS;
         sum_ns += hook_event_matches(hook->events, ACTOR_EVENT_UNSTEADY) ? its_ns : 0;
         longest_ns = its_ns > longest_ns ? its_ns : longest_ns;
     }

@@ -8,6 +8,8 @@
 
 #include "daemon/base/log.h"
 #include "daemon/http/client.h"
+#include "os/backoff.h"
+#include "util/time_units.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -26,7 +28,7 @@ struct receiver {
     struct queued_event *event; // the event in flight
     struct http_target *caller;
     uv_timer_t again;
-    uint64_t pause_ms; // the backoff; 0: the last request got a final response
+    struct backoff backoff; // inactive: the last request got a final response
     bool is_ending;
 };
 
@@ -51,14 +53,12 @@ static void on_again(uv_timer_t *timer)
 
 static void pause_telling(struct receiver *receiver, const char *why)
 {
-    if (receiver->pause_ms == 0) {
+    if (!backoff_is_active(&receiver->backoff)) {
         say(receiver, ACTOR_LOG_WARNING, why);
     }
-    receiver->pause_ms = receiver->pause_ms == 0 ? PAUSE_MS : 2 * receiver->pause_ms;
-    receiver->pause_ms = receiver->pause_ms < PAUSE_MAX_MS ? receiver->pause_ms : PAUSE_MAX_MS;
     hook_queue_requeue(&receiver->queue, receiver->event);
     receiver->event = NULL;
-    uv_timer_start(&receiver->again, on_again, receiver->pause_ms, 0);
+    uv_timer_start(&receiver->again, on_again, backoff_take_ms(&receiver->backoff), 0);
 }
 
 // Transient errors are retried. A refused event is dropped, because a retry would be refused too.
@@ -80,10 +80,10 @@ static void on_answered(void *context, int status, const char *why)
     }
     if (!is_taken) {
         say(receiver, ACTOR_LOG_WARNING, text);
-    } else if (receiver->pause_ms > 0) {
+    } else if (backoff_is_active(&receiver->backoff)) {
         say(receiver, ACTOR_LOG_NOTICE, "answers again");
     }
-    receiver->pause_ms = 0;
+    backoff_reset(&receiver->backoff);
     free(receiver->event);
     receiver->event = NULL;
     tell_next(receiver);
@@ -149,9 +149,10 @@ static struct receiver *new_receiver(uv_loop_t *loop, struct http_client *client
         return NULL;
     }
     receiver->settings = settings;
+    receiver->backoff = backoff_make(PAUSE_MS, PAUSE_MAX_MS);
     receiver->task = task;
     receiver->caller =
-        http_target_new(client, task->url, task->timeout_ns / 1000000, on_answered, receiver);
+        http_target_new(client, task->url, task->timeout_ns / NS_PER_MS, on_answered, receiver);
     hook_queue_init(&receiver->queue, true);
     uv_timer_init(loop, &receiver->again);
     receiver->again.data = receiver;

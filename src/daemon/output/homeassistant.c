@@ -5,6 +5,8 @@
 #include "events_link.h"
 
 #include "daemon/agent/agent.h"
+#include "util/hash.h"
+#include "util/time_units.h"
 
 #include <inttypes.h>
 #include <jansson.h>
@@ -34,12 +36,8 @@ static struct identifier identifier_of(const char *prefix, const char *name)
         snprintf(id.text, sizeof id.text, "%s_%s", prefix, name);
         return id;
     }
-    uint64_t hash = UINT64_C(14695981039346656037);
     snprintf(id.text, sizeof id.text, "%s+%s", prefix, name); // neither may contain a +
-    for (const char *c = id.text; *c != '\0'; c++) {
-        hash = (hash ^ (unsigned char)*c) * UINT64_C(1099511628211);
-    }
-    snprintf(id.text, sizeof id.text, "actord-%016" PRIx64, hash);
+    snprintf(id.text, sizeof id.text, "actord-%016" PRIx64, fnv1a_text(id.text));
     return id;
 }
 
@@ -133,7 +131,7 @@ static void on_event(void *self, struct agent_group *group, const struct actor_e
     json_int_t *expiry_s = &discovery->expiry_s[group->number];
     (void)json;
     if (event->type == ACTOR_EVENT_SETUP) {
-        *expiry_s = 2 * (event->cycle_ns + event->gap_ns) / 1000000000 + 1;
+        *expiry_s = 2 * (event->cycle_ns + event->gap_ns) / NS_PER_S + 1;
     }
     if ((event->type == ACTOR_EVENT_SETUP || event->type == ACTOR_EVENT_LINK_UP) && *expiry_s > 0 &&
         actor_link_is_up(link)) {

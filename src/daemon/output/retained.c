@@ -15,8 +15,6 @@ enum {
     LIFE_MIN_MS = 1000 + 2 * EARLY_MS,
 };
 
-static const int64_t ms_ns = 1000000;
-
 void retained_init(struct retained_topics *kept, struct actor_link *link, const char *group,
                    int64_t drain_ns)
 {
@@ -52,12 +50,12 @@ static int64_t seconds_within(int64_t time_ms, int64_t life_ms)
 static void publish(struct retained_topics *kept, const char *topic, json_t *object,
                     struct retained_now now, int64_t for_ns, int64_t keep_s)
 {
-    int64_t for_ms = for_ns / ms_ns;
+    int64_t for_ms = for_ns / NS_PER_MS;
     json_object_set_new(object, "until", json_string(utc_text(now.time_ms + for_ms).text));
     json_object_set_new(object, "for", json_real((double)for_ms / 1000));
     char *text = json_dumps(object, JSON_REAL_PRECISION(6));
     if (text != NULL) {
-        actor_link_keep(kept->link, topic, text, strlen(text), keep_s * 1000 * ms_ns);
+        actor_link_keep(kept->link, topic, text, strlen(text), keep_s * 1000 * NS_PER_MS);
     }
     free(text);
     json_decref(object);
@@ -79,11 +77,11 @@ static void clear(struct retained_topics *kept, const char *topic)
 // expire before the turn ends, another renewal is scheduled.
 void retained_renew(struct retained_topics *kept, struct retained_now now)
 {
-    int64_t life_ms = (kept->cycle_ns + kept->gap_ns) / ms_ns;
+    int64_t life_ms = (kept->cycle_ns + kept->gap_ns) / NS_PER_MS;
     life_ms = life_ms > LIFE_MIN_MS ? life_ms : LIFE_MIN_MS;
     int64_t keep_s = seconds_within(now.time_ms, life_ms);
     int64_t kept_ms = (now.time_ms / 1000 + keep_s) * 1000 - now.time_ms;
-    kept->renew_ns = now.mono_ns + (kept_ms - EARLY_MS) * ms_ns;
+    kept->renew_ns = now.mono_ns + (kept_ms - EARLY_MS) * NS_PER_MS;
     if (kept->renew_ns >= kept->leads_until_ns) {
         kept->renew_ns = INT64_MAX;
     }
@@ -116,7 +114,7 @@ static void publish_steady(struct retained_topics *kept, const struct actor_even
     publish(kept, kept->steady_topic,
             json_pack("{s:s, s:I, s:s}", "node", event->node, "epoch", (json_int_t)event->epoch,
                       "since", utc_text(kept->steady_since_ms).text),
-            time_of(event), for_ns, seconds_within(event->time_ms, for_ns / ms_ns + 1000));
+            time_of(event), for_ns, seconds_within(event->time_ms, for_ns / NS_PER_MS + 1000));
 }
 
 static void end_steady(struct retained_topics *kept, const struct actor_event *event)
@@ -146,7 +144,7 @@ static void publish_roster(struct retained_topics *kept, const struct actor_even
 {
     int64_t life_ns = 3 * kept->cycle_ns + more_ns;
     publish(kept, kept->roster_topic, roster, time_of(event), life_ns - kept->gap_ns,
-            seconds_within(event->time_ms, life_ns / ms_ns));
+            seconds_within(event->time_ms, life_ns / NS_PER_MS));
 }
 
 // The last turn holder republishes the roster, because its view is the most recent.

@@ -41,7 +41,7 @@ static size_t format_lost(void *context, const struct lost_lines *lost, char *li
     }
     return len + (size_t)sprintf(
                      line + len, ", \"mono\": %" PRId64 ".%09" PRId64 ", \"count\": %" PRIu64 "}",
-                     lost->last.mono_ns / 1000000000, lost->last.mono_ns % 1000000000, lost->count);
+                     lost->last.mono_ns / NS_PER_S, lost->last.mono_ns % NS_PER_S, lost->count);
 }
 
 static void refused(void *context, int error)

@@ -57,7 +57,7 @@ static void set_timer(struct publisher *publisher)
         uv_timer_stop(&publisher->timer);
     } else {
         int64_t left_ns = due_ns - clock_boottime_ns();
-        uint64_t left_ms = left_ns < 0 ? 0 : (uint64_t)left_ns / 1000000 + 1;
+        uint64_t left_ms = left_ns < 0 ? 0 : (uint64_t)(left_ns / NS_PER_MS) + 1;
         uv_timer_start(&publisher->timer, on_timer, left_ms, 0);
     }
 }
