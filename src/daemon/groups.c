@@ -19,6 +19,7 @@ static void dispatch_event(struct agent_group *agent_group, const struct actor_e
                    actor_event_name(event->type));
         return;
     }
+    group_state_event(&agent_group->state, event);
     modules_event(agent_group, event, json);
     if (event->type == ACTOR_EVENT_NAME_TAKEN) {
         log_printf(ACTOR_LOG_ERROR,
@@ -111,6 +112,7 @@ static int join_strict(struct agent_group *agent_group)
 static int join_group(struct agent_group *agent_group)
 {
     struct actor_config *config = agent_group->settings->config;
+    agent_group->state = (struct group_state){.vacant_ns = GROUP_STATE_NEVER};
     if (!modules_join(agent_group)) {
         return ACTOR_ENOMEM;
     }
@@ -125,6 +127,7 @@ static int join_group(struct agent_group *agent_group)
     }
     if (error != ACTOR_OK) {
         modules_left(agent_group);
+        agent_group->state = (struct group_state){0};
     } else if (agent_group->retains_lease) {
         actor_retain_lease(agent_group->actor, true);
     }
@@ -198,6 +201,7 @@ void groups_leave(struct agent_group *agent_group)
     actor_strict_free(strict);
     actor_free(agent_group->actor);
     modules_left(agent_group);
+    agent_group->state = (struct group_state){0};
     agent_group->actor = NULL;
 }
 

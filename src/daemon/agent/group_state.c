@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// Derives the turn holder, the member count and the vacancy deadline from events.
+// Derives the leaders, the member count and the vacancy deadline from events.
 #include "group_state.h"
 
 #include <stdio.h>
@@ -66,8 +66,63 @@ static void on_leave(struct group_state *watch, const struct actor_event *event)
     }
 }
 
+const char *group_state_reason_text(const char *reason)
+{
+    static const char *const texts[][2] = {
+        {"left", "orderly shutdown"},
+        {"lost", "connection lost"},
+        {"expired", "timed out"},
+        {"deaf", "one-way connectivity"},
+        {"end", "the group chose another leader"},
+        {"disabled", "disabled, not ready or unhealthy"},
+        {"lease", "the lease was not renewed"},
+        {"suspend", "the process was stalled"},
+        {"link", "this node is disconnected"},
+        {"stop", "shutting down"},
+    };
+    for (size_t i = 0; reason != NULL && i < sizeof texts / sizeof *texts; i++) {
+        if (strcmp(texts[i][0], reason) == 0) {
+            return texts[i][1];
+        }
+    }
+    return reason != NULL ? reason : "unknown reason";
+}
+
+static bool set_steady(struct steady_leader *steady, const char *leader, const char *cause)
+{
+    if (strcmp(steady->name, leader) == 0) {
+        return false;
+    }
+    if (steady->name[0] != '\0') {
+        memcpy(steady->previous, steady->name, sizeof steady->previous);
+        snprintf(steady->cause, sizeof steady->cause, "%s", cause);
+    }
+    snprintf(steady->name, sizeof steady->name, "%s", leader);
+    return true;
+}
+
+static bool track_steady(struct steady_leader *steady, const struct actor_event *event)
+{
+    enum actor_event_type type = event->type;
+    if (type == ACTOR_EVENT_STEADY || type == ACTOR_EVENT_STEADY_PING) {
+        return set_steady(steady, type == ACTOR_EVENT_STEADY ? event->node : event->leader,
+                          "it released the role, or its lease expired");
+    }
+    if ((type == ACTOR_EVENT_UNSTEADY && strcmp(event->node, steady->name) == 0) ||
+        (type == ACTOR_EVENT_LEAVE && strcmp(event->member, steady->name) == 0)) {
+        return set_steady(steady, "", group_state_reason_text(event->reason));
+    }
+    if (type == ACTOR_EVENT_LINK_DOWN || type == ACTOR_EVENT_STRICT_LOST) {
+        return set_steady(steady, "",
+                          type == ACTOR_EVENT_LINK_DOWN ? "this node is disconnected"
+                                                        : "no majority");
+    }
+    return false;
+}
+
 void group_state_event(struct group_state *watch, const struct actor_event *event)
 {
+    watch->steady.has_changed = track_steady(&watch->steady, event);
     if (event->type == ACTOR_EVENT_SETUP) {
         watch->cycle_ns = event->cycle_ns;
         watch->gap_ns = event->gap_ns;

@@ -1,11 +1,19 @@
 // SPDX-License-Identifier: MIT
-// Tracks a group's turn holder and member count from this node's events. Reads no clock.
+// Tracks a group's turn holder, steady leader and member count from this node's events. groups.c
+// updates the state before the modules receive the event. Reads no clock.
 #ifndef DAEMON_AGENT_GROUP_STATE_H
 #define DAEMON_AGENT_GROUP_STATE_H
 
 #include "asyncactor/actor.h"
 
 #define GROUP_STATE_NEVER INT64_MAX
+
+struct steady_leader {
+    char name[65];     // "": none is known
+    char previous[65]; // the leader before that; "": none
+    char cause[48];    // why `previous` no longer leads
+    bool has_changed;  // the last event has changed `name`
+};
 
 // Times are readings of CLOCK_BOOTTIME.
 struct group_state {
@@ -19,9 +27,10 @@ struct group_state {
     int others;             // the number of other members
     bool knows_members;     // the link has been up long enough to know the members
     int64_t vacant_ns;      // without a new turn by then, the group is vacant
+    struct steady_leader steady;
 };
 
-// Records an event. `watch` is all zero at first.
+// Records an event. Initially `vacant_ns` is GROUP_STATE_NEVER, and all other members are zero.
 void group_state_event(struct group_state *watch, const struct actor_event *event);
 
 // Restarts the vacancy timeout from `now_ns`, for example after a stall of this process.
@@ -40,5 +49,8 @@ const char *group_state_leader(const struct group_state *watch, int64_t now_ns);
 
 // Whether this node is known to be the only member.
 bool group_state_is_alone(const struct group_state *watch);
+
+// Describes the reason of a `leave` or `unsteady` event. An unknown reason is returned unchanged.
+const char *group_state_reason_text(const char *reason);
 
 #endif

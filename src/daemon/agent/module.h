@@ -5,6 +5,7 @@
 #define DAEMON_AGENT_MODULE_H
 
 #include "daemon/config/settings.h"
+#include "group_state.h"
 
 // The agent's exit status.
 enum status { STATUS_OK = 0, STATUS_ERROR = 1, STATUS_USAGE = 2 };
@@ -25,6 +26,7 @@ struct agent_group {
     bool rejoins;                // a reload is leaving the group, and will join it again
     unsigned disable_reasons;    // a bit mask of enum disable_reason
     struct directory *directory; // members and their addresses; NULL while not joined
+    struct group_state state;    // all zero while not joined
     // Stop before start (PROTOCOL.md L7).
     bool retains_lease; // the group has runners or `unsteady` hooks
     bool is_steady;     // according to the last event

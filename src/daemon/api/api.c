@@ -254,12 +254,10 @@ static void say_leader(struct response *response, bool is_me, const char *leader
 
 static void get_leader(void *context, const struct request *request, struct response *response)
 {
-    const struct api *api = context;
     const struct agent_group *agent_group =
         find_agent_group(context, request_query(request, "group"), response);
     if (agent_group != NULL) {
-        say_leader(response, agent_group_has_turn(agent_group),
-                   api_state_leader(&api->states[agent_group->number], agent_group));
+        say_leader(response, agent_group_has_turn(agent_group), api_state_leader(agent_group));
     }
 }
 

@@ -45,81 +45,40 @@ static void name_steady(struct api_state *state, const char *name)
     snprintf(state->steady, sizeof state->steady, "%s", name);
 }
 
-static void member_left(struct api_state *state, const char *member)
-{
-    json_object_del(state->members, member);
-    if (strcmp(state->steady, member) == 0) {
-        name_steady(state, "");
-    }
-}
-
 void api_state_event(struct api_state *state, const struct actor_event *event, const char *json)
 {
-    group_state_event(&state->watch, event);
-    switch (event->type) {
-    case ACTOR_EVENT_SLOT:
+    enum actor_event_type type = event->type;
+    if (type == ACTOR_EVENT_SLOT) {
         keep(&state->slot, json);
-        break;
-    case ACTOR_EVENT_SETUP:
+    } else if (type == ACTOR_EVENT_SETUP) {
         keep(&state->setup, json);
-        break;
-    case ACTOR_EVENT_SETTLED:
-        keep(&state->settled, json);
-        break;
-    case ACTOR_EVENT_SETTLING:
-        keep(&state->settled, NULL);
-        break;
-    case ACTOR_EVENT_STEADY:
+    } else if (type == ACTOR_EVENT_SETTLED || type == ACTOR_EVENT_SETTLING) {
+        keep(&state->settled, type == ACTOR_EVENT_SETTLED ? json : NULL);
+    } else if (type == ACTOR_EVENT_STEADY) {
         name_steady(state, event->node);
         state->own_epoch = event->epoch;
-        break;
-    case ACTOR_EVENT_STEADY_PING:
+    } else if (type == ACTOR_EVENT_STEADY_PING) {
         name_steady(state, event->leader);
-        break;
-    case ACTOR_EVENT_UNSTEADY:
-    case ACTOR_EVENT_LINK_DOWN:
+    } else if (type == ACTOR_EVENT_UNSTEADY || type == ACTOR_EVENT_LINK_DOWN) {
         name_steady(state, "");
-        break;
-    case ACTOR_EVENT_JOIN:
+    } else if (type == ACTOR_EVENT_JOIN) {
         json_object_set_new(state->members, event->member, seconds(event->mono_ns));
-        break;
-    case ACTOR_EVENT_LEAVE:
-        member_left(state, event->member);
-        break;
-    case ACTOR_EVENT_NAME_TAKEN:
+    } else if (type == ACTOR_EVENT_LEAVE) {
+        json_object_del(state->members, event->member);
+        if (strcmp(state->steady, event->member) == 0) {
+            name_steady(state, "");
+        }
+    } else if (type == ACTOR_EVENT_NAME_TAKEN) {
         state->is_silent = true;
-        break;
-    case ACTOR_EVENT_LINK_UP:
-    case ACTOR_EVENT_TAG:
-    case ACTOR_EVENT_RENEW:
-    case ACTOR_EVENT_UNTAG:
-    case ACTOR_EVENT_DETAG:
-    case ACTOR_EVENT_PING:
-    case ACTOR_EVENT_GOOD_NODE:
-    case ACTOR_EVENT_RECOVER:
-    case ACTOR_EVENT_DEAF:
-    case ACTOR_EVENT_ROSTER:
-    case ACTOR_EVENT_PEER:
-    case ACTOR_EVENT_RAW:
-    case ACTOR_EVENT_STRICT_READY:
-    case ACTOR_EVENT_STRICT_MEMBERS:
-    case ACTOR_EVENT_STRICT_FOREIGN:
-    case ACTOR_EVENT_STRICT_LOST:
-    case ACTOR_EVENT_STRICT_FAILED:
-    case ACTOR_EVENT_LOCK:
-    case ACTOR_EVENT_UNLOCK:
-    case ACTOR_EVENT_CHANGE:
-    case ACTOR_EVENT_STOPPING:
-        break;
     }
 }
 
 // --- Queries -------------------------------------------------------------------------------------
 
-const char *api_state_leader(const struct api_state *state, const struct agent_group *group)
+const char *api_state_leader(const struct agent_group *group)
 {
     return agent_group_has_turn(group) ? actor_link_name(group->agent->link)
-                                       : group_state_leader(&state->watch, clock_boottime_ns());
+                                       : group_state_leader(&group->state, clock_boottime_ns());
 }
 
 const char *api_state_steady(const struct api_state *state)
@@ -226,13 +185,13 @@ json_t *api_state_json(const struct api_state *state, const struct agent_group *
         "{s:s, s:s, s:o, s:s, s:s?, s:o, s:s?, s:o, s:b, s:o, s:o, s:o, s:o}", "group",
         group->settings->name, "node", actor_link_name(group->agent->link), "mono",
         seconds(clock_boottime_ns()), "role", role_of(state, group), "leader",
-        api_state_leader(state, group), "until",
-        seconds(actor != NULL ? actor_tagged_until(actor) : 0), "steady", api_state_steady(state),
-        "steady_until", seconds(actor != NULL ? actor_steady_until(actor) : 0), "enabled",
+        api_state_leader(group), "until", seconds(actor != NULL ? actor_tagged_until(actor) : 0),
+        "steady", api_state_steady(state), "steady_until",
+        seconds(actor != NULL ? actor_steady_until(actor) : 0), "enabled",
         agent_group_is_enabled(group), "value", value_of(actor), "members",
         list_members(state, group), "parameters", parameters, "drops", list_drops(actor));
     json_object_set_new(object, "ends",
-                        seconds(state->watch.holds ? state->watch.turn_ends_ns : 0));
+                        seconds(group->state.holds ? group->state.turn_ends_ns : 0));
     take_keys(object, state->slot, of_slot);
     take_keys(object, state->settled, of_settled);
     uint64_t epoch = agent_group_is_steady(group) ? state->own_epoch : actor_epoch(actor);

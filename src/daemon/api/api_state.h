@@ -3,14 +3,14 @@
 #ifndef DAEMON_API_API_STATE_H
 #define DAEMON_API_API_STATE_H
 
-#include "daemon/agent/group_state.h"
 #include "daemon/agent/module.h"
 
 struct json_t;
 
 struct api_state {
-    struct group_state watch;
-    char steady[65];        // the steady leader; "": none
+    // Unlike the leader of struct group_state, this name outlasts `strict-lost`, and any `unsteady`
+    // clears it. "": none.
+    char steady[65];
     uint64_t own_epoch;     // epoch of this node's last steady event
     char *slot;             // the last slot event as JSON, or NULL
     char *setup;            // the last setup event as JSON, or NULL
@@ -26,7 +26,7 @@ void api_state_free(struct api_state *state);
 void api_state_event(struct api_state *state, const struct actor_event *event, const char *json);
 
 // Returns the node that is known to have the turn, or NULL.
-const char *api_state_leader(const struct api_state *state, const struct agent_group *group);
+const char *api_state_leader(const struct agent_group *group);
 const char *api_state_steady(const struct api_state *state);
 
 // Returns the group object of doc/api.md as a new reference.

@@ -35,15 +35,6 @@ static void lead(struct metrics *metrics, const char *leader, int64_t now)
     snprintf(metrics->leader, sizeof metrics->leader, "%s", leader);
 }
 
-static void member_left(struct metrics *metrics, const struct actor_event *event)
-{
-    metrics->members -= metrics->members > 0;
-    if (strcmp(metrics->leader, event->member) == 0) {
-        metrics->lost_ns = event->mono_ns;
-        metrics->leader[0] = '\0';
-    }
-}
-
 void metrics_event(struct metrics *metrics, const struct actor_event *event)
 {
     metrics->events[event->type]++;
@@ -51,10 +42,9 @@ void metrics_event(struct metrics *metrics, const struct actor_event *event)
         lead(metrics, "", event->mono_ns);
     } else if (event->type == ACTOR_EVENT_PING) {
         lead(metrics, event->leader, event->mono_ns);
-    } else if (event->type == ACTOR_EVENT_JOIN) {
-        metrics->members++;
-    } else if (event->type == ACTOR_EVENT_LEAVE) {
-        member_left(metrics, event);
+    } else if (event->type == ACTOR_EVENT_LEAVE && strcmp(metrics->leader, event->member) == 0) {
+        metrics->lost_ns = event->mono_ns;
+        metrics->leader[0] = '\0';
     } else if (event->type == ACTOR_EVENT_LINK_DOWN) {
         metrics->lost_ns = 0; // a vacancy cannot be measured without the link
         metrics->leader[0] = '\0';
@@ -81,78 +71,47 @@ static void label(FILE *out, const char *name, const struct agent_group *group)
     fputc('"', out);
 }
 
-typedef double measure_fn(const struct metrics *metrics, const struct agent_group *group);
-
-static double leads(const struct metrics *metrics, const struct agent_group *group)
-{
-    (void)metrics;
-    return actor_tagged_until(group->actor) != 0;
-}
-
-static double is_steady(const struct metrics *metrics, const struct agent_group *group)
-{
-    (void)metrics;
-    return actor_steady_until(group->actor) != 0;
-}
-
-static double members(const struct metrics *metrics, const struct agent_group *group)
-{
-    (void)group;
-    return 1 + metrics->members;
-}
-
-static double place(const struct metrics *metrics, const struct agent_group *group)
-{
-    (void)group;
-    return metrics->index;
-}
-
-static double total(const struct metrics *metrics, const struct agent_group *group)
-{
-    (void)group;
-    return metrics->total;
-}
-
-static double beacons_sent(const struct metrics *metrics, const struct agent_group *group)
-{
-    (void)metrics;
-    return (double)actor_beacons_sent(group->actor);
-}
-
-static double beacons_heard(const struct metrics *metrics, const struct agent_group *group)
-{
-    (void)metrics;
-    return (double)actor_beacons_heard(group->actor);
-}
-
-static double collisions(const struct metrics *metrics, const struct agent_group *group)
-{
-    (void)group;
-    return (double)metrics->events[ACTOR_EVENT_DETAG];
-}
-
-static const struct {
+struct sample {
     const char *name, *type, *help;
-    measure_fn *measure;
-} of_groups[] = {
-    {"leader", "gauge", "Whether this node has the turn.", leads},
-    {"steady_leader", "gauge", "Whether this node is the steady leader.", is_steady},
-    {"members", "gauge", "Nodes that are there, this one included.", members},
-    {"index", "gauge", "The place of this node among the members; 0: they settle.", place},
-    {"places", "gauge", "Members that have a place; 0: they settle.", total},
-    {"beacons_sent_total", "counter", "Beacons that this node has sent.", beacons_sent},
-    {"beacons_heard_total", "counter", "Beacons that this node has heard.", beacons_heard},
-    {"collisions_total", "counter", "Turns that a better beacon took away.", collisions},
+    double value;
 };
+
+// Returns sample `i` of a group. Past the last sample the name is NULL. A NULL `group` gives the
+// name, type and help only.
+static struct sample sample_of(size_t i, const struct agent_group *group,
+                               const struct metrics *metrics)
+{
+    const struct actor *actor = group != NULL ? group->actor : NULL;
+    const struct sample samples[] = {
+        {"leader", "gauge", "Whether this node has the turn.",
+         actor != NULL && actor_tagged_until(actor) != 0},
+        {"steady_leader", "gauge", "Whether this node is the steady leader.",
+         actor != NULL && actor_steady_until(actor) != 0},
+        {"members", "gauge", "Nodes that are there, this one included.",
+         actor != NULL ? 1 + group->state.others : 0},
+        {"index", "gauge", "The place of this node among the members; 0: they settle.",
+         metrics->index},
+        {"places", "gauge", "Members that have a place; 0: they settle.", metrics->total},
+        {"beacons_sent_total", "counter", "Beacons that this node has sent.",
+         actor != NULL ? (double)actor_beacons_sent(actor) : 0},
+        {"beacons_heard_total", "counter", "Beacons that this node has heard.",
+         actor != NULL ? (double)actor_beacons_heard(actor) : 0},
+        {"collisions_total", "counter", "Turns that a better beacon took away.",
+         (double)metrics->events[ACTOR_EVENT_DETAG]},
+        {0},
+    };
+    return samples[i];
+}
 
 static void print_groups(FILE *out, struct agent *agent, const struct metrics *metrics)
 {
-    for (size_t i = 0; i < sizeof of_groups / sizeof *of_groups; i++) {
-        head(out, of_groups[i].name, of_groups[i].type, of_groups[i].help);
+    struct sample sample;
+    for (size_t i = 0; (sample = sample_of(i, NULL, metrics)).name != NULL; i++) {
+        head(out, sample.name, sample.type, sample.help);
         for (struct agent_group *group = agent_next_group(agent, NULL); group != NULL;
              group = agent_next_group(agent, group)) {
-            label(out, of_groups[i].name, group);
-            fprintf(out, "} %.15g\n", of_groups[i].measure(&metrics[group->number], group));
+            label(out, sample.name, group);
+            fprintf(out, "} %.15g\n", sample_of(i, group, &metrics[group->number]).value);
         }
     }
 }

@@ -12,7 +12,6 @@ enum { METRIC_EVENTS = ACTOR_EVENT_CHANGE + 1, TAKEOVER_BUCKETS = 7 };
 // The counters of a group. Zero-initialize before use.
 struct metrics {
     uint64_t events[METRIC_EVENTS];
-    int members; // excluding this node
     uint32_t index, total;
     char leader[65];                          // "": none, or this node
     int64_t lost_ns;                          // when the leader left; 0: no vacancy

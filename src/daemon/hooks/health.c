@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Health checks of a local service. While any check of a group fails, this node does not lead
 // there.
-#include "fitness.h"
+#include "health.h"
 #include "hook_event.h"
 
 #include "child.h"

@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: MIT
 // Logs one line for each change of the steady leader or of a member. The library logs the link.
-#include "daemon/agent/leader_track.h"
 #include "daemon/agent/module.h"
 
 #include "daemon/base/log.h"
@@ -12,16 +11,8 @@
 
 static enum status open_change_log(struct agent *agent, void **self)
 {
-    (void)agent;
-    *self = calloc(GROUPS_MAX, sizeof(struct leader_track));
-    return *self != NULL ? STATUS_OK : STATUS_ERROR;
-}
-
-static void join(void *self, struct agent_group *group, bool *has_memory)
-{
-    struct leader_track *tracks = self;
-    (void)has_memory;
-    tracks[group->number] = (struct leader_track){0};
+    *self = agent; // the module has no state, but NULL would disable it
+    return STATUS_OK;
 }
 
 static const char *mark_own(const struct actor_event *event, const char *name)
@@ -29,26 +20,26 @@ static const char *mark_own(const struct actor_event *event, const char *name)
     return strcmp(name, event->node) == 0 ? " (this node)" : "";
 }
 
-static void log_leader(const struct leader_track *track, const struct actor_event *event)
+static void log_leader(const struct steady_leader *steady, const struct actor_event *event)
 {
     char history[160] = "the first since this node joined";
-    if (track->leader[0] == '\0') {
+    if (steady->name[0] == '\0') {
         log_printf(ACTOR_LOG_NOTICE, "group %s: %s%s is no longer the steady leader: %s",
-                   event->group, track->previous, mark_own(event, track->previous), track->cause);
+                   event->group, steady->previous, mark_own(event, steady->previous),
+                   steady->cause);
         return;
     }
-    if (track->previous[0] != '\0') {
-        snprintf(history, sizeof history, "after %s (%s)", track->previous, track->cause);
+    if (steady->previous[0] != '\0') {
+        snprintf(history, sizeof history, "after %s (%s)", steady->previous, steady->cause);
     }
     log_printf(ACTOR_LOG_NOTICE, "group %s: %s%s is the steady leader, epoch %" PRIu64 ", %s",
-               event->group, track->leader, mark_own(event, track->leader), event->epoch, history);
+               event->group, steady->name, mark_own(event, steady->name), event->epoch, history);
 }
 
 static void on_event(void *self, struct agent_group *group, const struct actor_event *event,
                      const char *json)
 {
-    struct leader_track *track = (struct leader_track *)self + group->number;
-    bool has_changed = leader_track_event(track, event);
+    (void)self;
     (void)json;
     if (group->agent->settings->log_level < ACTOR_LOG_NOTICE) {
         return;
@@ -59,12 +50,11 @@ static void on_event(void *self, struct agent_group *group, const struct actor_e
                    is_back ? "returned" : "joined");
     } else if (event->type == ACTOR_EVENT_LEAVE) {
         log_printf(ACTOR_LOG_NOTICE, "group %s: member %s left: %s", event->group, event->member,
-                   leader_track_reason(event->reason));
+                   group_state_reason_text(event->reason));
     }
-    if (has_changed) {
-        log_leader(track, event);
+    if (group->state.steady.has_changed) {
+        log_leader(&group->state.steady, event);
     }
 }
 
-const struct module change_log_module = {
-    .open = open_change_log, .join = join, .event = on_event, .free = free};
+const struct module change_log_module = {.open = open_change_log, .event = on_event};

@@ -1,14 +1,17 @@
 // SPDX-License-Identifier: MIT
 // Notifies the service manager (sd_notify): readiness, a status line and watchdog keepalives.
-#include "daemon/agent/module.h"
+#include "systemd.h"
 
 #include "daemon/agent/agent.h"
-#include "daemon/agent/leader_track.h"
-#include "systemd_notify.h"
 
+#include <stdarg.h>
+#include <stddef.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/socket.h>
+#include <sys/un.h>
+#include <unistd.h>
 #include <uv.h>
 
 // After READY_AT_LAST_MS the agent reports readiness even if the broker is unreachable.
@@ -19,10 +22,41 @@ struct service {
     uv_timer_t ready; // stopped once READY=1 has been sent
     uv_timer_t watchdog;
     int open_handles;
-    struct leader_track tracks[GROUPS_MAX];
-    int others[GROUPS_MAX]; // members besides this node
     char status[STATUS_MAX];
 };
+
+// A leading @ denotes an abstract socket.
+void systemd_notify(const char *format, ...)
+{
+    const char *path = getenv("NOTIFY_SOCKET");
+    struct sockaddr_un address = {.sun_family = AF_UNIX};
+    char text[512];
+    va_list args;
+    va_start(args, format);
+    int len = vsnprintf(text, sizeof text, format, args);
+    va_end(args);
+    if (path == NULL || strlen(path) >= sizeof address.sun_path || len >= (int)sizeof text) {
+        return;
+    }
+    memcpy(address.sun_path, path, strlen(path) + 1);
+    socklen_t size = (socklen_t)(offsetof(struct sockaddr_un, sun_path) + strlen(path));
+    if (path[0] == '@') {
+        address.sun_path[0] = '\0';
+    }
+    int fd = socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
+    if (fd >= 0) {
+        (void)sendto(fd, text, (size_t)len, MSG_NOSIGNAL, (const struct sockaddr *)&address, size);
+        close(fd);
+    }
+}
+
+// Returns the watchdog timeout, or 0 if there is no watchdog.
+static uint64_t systemd_watchdog_ms(void)
+{
+    const char *time = getenv("WATCHDOG_USEC"), *pid = getenv("WATCHDOG_PID");
+    bool is_mine = pid == NULL || strtol(pid, NULL, 10) == (long)getpid();
+    return time != NULL && is_mine ? strtoull(time, NULL, 10) / 1000 : 0;
+}
 
 static void say_ready(uv_timer_t *timer)
 {
@@ -48,7 +82,7 @@ static void feed(uv_timer_t *timer)
 static enum status open_service(struct agent *agent, void **self)
 {
     uint64_t watchdog_ms = systemd_watchdog_ms();
-    struct service *service = systemd_notify_is_enabled() ? calloc(1, sizeof *service) : NULL;
+    struct service *service = getenv("NOTIFY_SOCKET") != NULL ? calloc(1, sizeof *service) : NULL;
     if (service == NULL) {
         return STATUS_OK;
     }
@@ -72,7 +106,7 @@ static const char *verdict(struct service *service)
     struct agent *agent = service->agent;
     for (const struct agent_group *group = agent_next_group(agent, NULL); group != NULL;
          group = agent_next_group(agent, group)) {
-        if (service->tracks[group->number].leader[0] == '\0') {
+        if (group->state.steady.name[0] == '\0') {
             verdict = "a group has no steady leader";
         }
         if (!agent_group_is_enabled(group)) {
@@ -92,8 +126,8 @@ static void say_status(struct service *service)
     if (group == NULL) {
         return;
     }
-    const char *group_name = group->settings->name, *leader = service->tracks[group->number].leader;
-    int members = service->others[group->number] + 1;
+    const char *group_name = group->settings->name, *leader = group->state.steady.name;
+    int members = group->state.others + 1;
     if (!actor_link_is_up(link)) {
         snprintf(status, sizeof status, "%s: steady leader unknown; link down", group_name);
     } else {
@@ -112,22 +146,12 @@ static void on_event(void *self, struct agent_group *group, const struct actor_e
                      const char *json)
 {
     struct service *service = self;
+    (void)group;
     (void)json;
     if (event->type == ACTOR_EVENT_LINK_UP) {
         say_ready(&service->ready);
     }
-    leader_track_event(&service->tracks[group->number], event);
-    service->others[group->number] +=
-        (event->type == ACTOR_EVENT_JOIN) - (event->type == ACTOR_EVENT_LEAVE);
     say_status(service);
-}
-
-static void join(void *self, struct agent_group *group, bool *has_memory)
-{
-    struct service *service = self;
-    (void)has_memory;
-    service->tracks[group->number] = (struct leader_track){0};
-    service->others[group->number] = 0;
 }
 
 static void on_closed(uv_handle_t *handle)
@@ -145,5 +169,4 @@ static void stop(void *self)
     uv_close((uv_handle_t *)&service->watchdog, on_closed);
 }
 
-const struct module systemd_module = {
-    .open = open_service, .join = join, .event = on_event, .stop = stop};
+const struct module systemd_module = {.open = open_service, .event = on_event, .stop = stop};

@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: MIT
 // Publishes events to MQTT topics: each node's events, the group's events, and the retained state.
-#include "daemon/agent/group_state.h"
 #include "daemon/agent/module.h"
 #include "daemon/agent/role_state.h"
 #include "events_link.h"
@@ -20,9 +19,9 @@ struct publisher {
     struct actor_link *link;
     enum topics topics; // also TOPICS_NONE if the transport has no topics
     bool has_left;      // the retained state is no longer updated
-    struct group_state watch;
+    struct group_state *state;
     struct retained_topics kept;
-    uv_timer_t timer;           // for `watch` and `kept`
+    uv_timer_t timer;           // for `state` and `kept`
     char *pending[PENDING_MAX]; // membership events from a time without a turn holder
     int pending_count;
     int64_t steady_due_ns;       // a repeated `steady` is not published before then
@@ -50,7 +49,7 @@ static void on_timer(uv_timer_t *timer);
 
 static void set_timer(struct publisher *publisher)
 {
-    int64_t vacant_ns = publisher->has_left ? GROUP_STATE_NEVER : publisher->watch.vacant_ns;
+    int64_t vacant_ns = publisher->has_left ? GROUP_STATE_NEVER : publisher->state->vacant_ns;
     int64_t renew_ns = publisher->kept.renew_ns;
     int64_t due_ns = vacant_ns < renew_ns ? vacant_ns : renew_ns;
     if (publisher->topics == TOPICS_NONE || due_ns == GROUP_STATE_NEVER) {
@@ -66,10 +65,10 @@ static void set_timer(struct publisher *publisher)
 // late by more than a gap indicates a stall with possibly unread messages, so the wait restarts.
 static void on_vacant(struct publisher *publisher, int64_t late_ns)
 {
-    if (late_ns > publisher->watch.gap_ns) {
-        group_state_restart_timeout(&publisher->watch, clock_boottime_ns());
+    if (late_ns > publisher->state->gap_ns) {
+        group_state_restart_timeout(publisher->state, clock_boottime_ns());
     } else {
-        group_state_mark_vacant(&publisher->watch);
+        group_state_mark_vacant(publisher->state);
         retained_clear(&publisher->kept);
     }
 }
@@ -82,8 +81,8 @@ static void on_timer(uv_timer_t *timer)
     if (now.mono_ns >= publisher->kept.renew_ns) {
         retained_renew(&publisher->kept, now);
     }
-    if (now.mono_ns >= publisher->watch.vacant_ns) {
-        on_vacant(publisher, now.mono_ns - publisher->watch.vacant_ns);
+    if (now.mono_ns >= publisher->state->vacant_ns) {
+        on_vacant(publisher, now.mono_ns - publisher->state->vacant_ns);
     }
     set_timer(publisher);
 }
@@ -117,9 +116,9 @@ static void publish_pending(struct publisher *publisher)
 static void tell_group(struct publisher *publisher, const struct actor_event *event,
                        const char *json)
 {
-    if (publisher->watch.holds) {
+    if (publisher->state->holds) {
         publish(publisher, publisher->group_topic, json);
-    } else if (event->mono_ns >= publisher->watch.led_until_ns) {
+    } else if (event->mono_ns >= publisher->state->led_until_ns) {
         keep_pending(publisher, json);
     }
 }
@@ -140,7 +139,8 @@ static bool skips_repeat(struct publisher *publisher, const struct actor_event *
         return true;
     }
     publisher->steady_epoch = event->epoch;
-    publisher->steady_due_ns = event->mono_ns + publisher->watch.cycle_ns - publisher->watch.gap_ns;
+    publisher->steady_due_ns =
+        event->mono_ns + publisher->state->cycle_ns - publisher->state->gap_ns;
     return false;
 }
 
@@ -168,7 +168,6 @@ static void on_event(void *self, struct agent_group *group, const struct actor_e
 {
     const struct publishers *publishers = self;
     struct publisher *publisher = publishers->per_group[group->number];
-    group_state_event(&publisher->watch, event);
     if (publisher->topics != TOPICS_NONE && !publisher->has_left) {
         retained_event(&publisher->kept, event);
     }
@@ -207,7 +206,7 @@ static void join(void *self, struct agent_group *group, bool *has_memory)
     actor_config_times(group->settings->config, &times);
     publisher->link = link;
     publisher->topics = group->agent->settings->topics;
-    publisher->watch.vacant_ns = GROUP_STATE_NEVER;
+    publisher->state = &group->state;
     snprintf(publisher->group_topic, TOPIC_MAX, "%s/%s/event", prefix, group_name);
     snprintf(publisher->node_topic, TOPIC_MAX, "%s/%s/event/%s", prefix, group_name,
              actor_link_name(link));
@@ -225,9 +224,9 @@ static void leave(void *self, struct agent_group *group)
         return;
     }
     publisher->has_left = true;
-    if (group_state_is_alone(&publisher->watch)) {
+    if (group_state_is_alone(publisher->state)) {
         retained_clear(&publisher->kept);
-    } else if (group_state_must_clear_leader(&publisher->watch, clock_boottime_ns())) {
+    } else if (group_state_must_clear_leader(publisher->state, clock_boottime_ns())) {
         retained_clear_leader(&publisher->kept);
     }
     retained_leave(&publisher->kept);

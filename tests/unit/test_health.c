@@ -4,7 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "daemon/hooks/fitness.h"
+#include "daemon/hooks/health.h"
 
 // Results, + and -, and the verdict after each: F fit, u unfit.
 static const struct {
@@ -31,8 +31,8 @@ END_TEST
 
 int main(void)
 {
-    Suite *suite = suite_create("fitness");
-    TCase *tests = tcase_create("fitness");
+    Suite *suite = suite_create("health");
+    TCase *tests = tcase_create("health");
     tcase_add_loop_test(tests, so_many_in_a_row_change_the_verdict, 0,
                         sizeof series / sizeof *series);
     suite_add_tcase(suite, tests);

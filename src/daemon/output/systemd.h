@@ -1,0 +1,9 @@
+// SPDX-License-Identifier: MIT
+// Notifications to the service manager (sd_notify(3)). Nothing is sent without $NOTIFY_SOCKET.
+#ifndef DAEMON_OUTPUT_SYSTEMD_H
+#define DAEMON_OUTPUT_SYSTEMD_H
+
+// Sends newline-separated variable assignments.
+__attribute__((format(printf, 1, 2))) void systemd_notify(const char *format, ...);
+
+#endif
