@@ -28,8 +28,8 @@ static void dispatch_event(struct agent_group *agent_group, const struct actor_e
                    event->group, event->node);
         agent_group->agent->end(agent_group->agent, STATUS_ERROR);
     } else if (event->type == ACTOR_EVENT_STRICT_FAILED) {
-        agent_group->agent->end(agent_group->agent,
-                                STATUS_ERROR); // the library has logged the cause
+        // The library has logged the cause.
+        agent_group->agent->end(agent_group->agent, STATUS_ERROR);
     }
 }
 
@@ -96,17 +96,6 @@ static int open_strict(struct agent_group *agent_group)
     return error;
 }
 
-static int join_strict(struct agent_group *agent_group)
-{
-    int error = open_strict(agent_group);
-    if (error != ACTOR_OK) {
-        actor_free(agent_group->actor);
-        agent_group->actor = NULL;
-        return ACTOR_EIO;
-    }
-    return ACTOR_OK;
-}
-
 // A module may disable the node from the start. If the library refuses the join, the modules
 // release their state for the group.
 static int join_group(struct agent_group *agent_group)
@@ -122,8 +111,11 @@ static int join_group(struct agent_group *agent_group)
                                          !agent_group->settings->is_strict);
     int error =
         actor_new(&agent_group->actor, agent_group->agent->link, config, on_event, agent_group);
-    if (error == ACTOR_OK && agent_group->settings->is_strict) {
-        error = join_strict(agent_group);
+    if (error == ACTOR_OK && agent_group->settings->is_strict &&
+        open_strict(agent_group) != ACTOR_OK) {
+        actor_free(agent_group->actor);
+        agent_group->actor = NULL;
+        error = ACTOR_EIO;
     }
     if (error != ACTOR_OK) {
         modules_left(agent_group);

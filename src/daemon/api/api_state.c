@@ -155,8 +155,7 @@ static json_t *list_places(const struct api_state *state)
     return places != NULL ? places : json_null();
 }
 
-// Returns the status of a strict group, or JSON null for any other group.
-static json_t *strict_json(const struct agent_group *group)
+json_t *api_state_strict_json(const struct agent_group *group)
 {
     char *text = group->strict != NULL ? malloc(STATUS_MAX) : NULL;
     bool is_told = text != NULL && actor_strict_status(group->strict, text, STATUS_MAX) > 0;
@@ -199,7 +198,7 @@ json_t *api_state_json(const struct api_state *state, const struct agent_group *
     json_object_set_new(object, "runners", json_integer(runners_count(group)));
     json_object_set_new(object, "stopping", json_boolean(group->is_stopping));
     json_object_set_new(object, "places", list_places(state));
-    json_object_set_new(object, "strict", strict_json(group));
+    json_object_set_new(object, "strict", api_state_strict_json(group));
     take_keys(parameters, state->setup, of_setup);
     return object;
 }

@@ -32,4 +32,7 @@ const char *api_state_steady(const struct api_state *state);
 // Returns the group object of doc/api.md as a new reference.
 struct json_t *api_state_json(const struct api_state *state, const struct agent_group *group);
 
+// Returns the status of a strict group as a new reference, or JSON null for any other group.
+struct json_t *api_state_strict_json(const struct agent_group *group);
+
 #endif

@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: MIT
 #include "strict_routes.h"
 
+#include "api_state.h"
 #include "daemon/http/stream.h"
+#include "event_stream.h"
 #include "format/exact_json.h"
 #include "os/clock.h"
 
@@ -39,16 +41,6 @@ void strict_routes_status(struct agent_group *group, struct response *response)
         text = NULL;
     }
     response->body = text != NULL ? text : response->body;
-}
-
-// Returns a new reference, or NULL.
-static json_t *load_status(const struct agent_group *group)
-{
-    char *text = malloc(STATUS_MAX);
-    bool is_known = text != NULL && actor_strict_status(group->strict, text, STATUS_MAX) > 0;
-    json_t *status = is_known ? json_loads(text, 0, NULL) : NULL;
-    free(text);
-    return status;
 }
 
 // --- Deferred responses --------------------------------------------------------------------------
@@ -293,7 +285,7 @@ static void on_exported(void *context, int result, const void *value, size_t len
 // private as the store. Returns the copy's path, or NULL after setting an error response.
 static char *prepare_export(const struct agent_group *group, struct response *response)
 {
-    json_t *status = load_status(group);
+    json_t *status = api_state_strict_json(group);
     const char *store = json_string_value(json_object_get(status, "store"));
     char directory[PATH_MAX], *path = NULL;
     snprintf(directory, sizeof directory, "%s-export", store != NULL ? store : "");
@@ -406,7 +398,7 @@ static void create(struct agent_group *group, struct response *response)
 // history.
 static void restore(struct agent_group *group, const char *file, struct response *response)
 {
-    json_t *status = load_status(group);
+    json_t *status = api_state_strict_json(group);
     bool is_free = json_is_null(json_object_get(status, "cluster"));
     json_decref(status);
     if (file == NULL || file[0] != '/') {
@@ -518,9 +510,7 @@ static void tell(const struct holding *holding, const char *event, int64_t until
                              (double)until_ns / 1e9, "token", (json_int_t)token, "reason", reason);
     char *text = exact_json_dumps(json, 0);
     if (text != NULL && holding->stream != NULL) {
-        stream_write(holding->stream, "data: ", 6);
-        stream_write(holding->stream, text, strlen(text));
-        stream_write(holding->stream, "\n\n", 2);
+        event_stream_send_to(holding->stream, text);
     }
     free(text);
     json_decref(json);

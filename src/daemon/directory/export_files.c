@@ -4,6 +4,7 @@
 #include "daemon/agent/file_wait.h"
 #include "daemon/agent/module.h"
 
+#include "daemon/agent/uv_handle.h"
 #include "daemon/base/atomic_file.h"
 #include "hosts_block.h"
 #include "os/clock.h"
@@ -233,11 +234,6 @@ static bool is_busy(const void *self)
     return is_busy;
 }
 
-static void on_closed(uv_handle_t *handle)
-{
-    free(handle->data);
-}
-
 static void free_sheet(struct sheet *sheet)
 {
     atomic_file_free(sheet->saver);
@@ -252,7 +248,7 @@ static void part(void *self, struct agent_group *agent_group)
     if (group != NULL) {
         free_sheet(&group->peers);
         free_sheet(&group->hosts);
-        uv_close((uv_handle_t *)&group->timer, on_closed);
+        uv_close((uv_handle_t *)&group->timer, free_handle_data);
     }
 }
 

@@ -4,6 +4,7 @@
 #include "daemon/agent/module.h"
 
 #include "daemon/agent/agent.h"
+#include "daemon/agent/uv_handle.h"
 #include "daemon/base/log.h"
 #include "daemon/base/trouble.h"
 #include "daemon/http/client.h"
@@ -105,18 +106,13 @@ static void tell(struct notified *one)
 
 // --- The list of URLs ----------------------------------------------------------------------------
 
-static void on_closed(uv_handle_t *handle)
-{
-    free(handle->data);
-}
-
 static void drop(struct notified *one)
 {
     http_target_free(one->caller);
     hook_action_free(&one->task);
     free(one->told);
     free(one->telling);
-    uv_close((uv_handle_t *)&one->again, on_closed);
+    uv_close((uv_handle_t *)&one->again, free_handle_data);
 }
 
 static struct notified *find(const struct notifier *notifier, const char *url)

@@ -13,15 +13,6 @@
 
 enum { ENTRY_MAX = 128 };
 
-static char *finish(FILE *out, char **text)
-{
-    if (out == NULL || fclose(out) != 0) {
-        free(*text);
-        return NULL;
-    }
-    return *text;
-}
-
 char *hosts_block_update(const struct directory *directory, const char *group)
 {
     char *text = NULL, *entries = render_hosts(directory);
@@ -34,7 +25,7 @@ char *hosts_block_update(const struct directory *directory, const char *group)
         }
     }
     free(entries);
-    return finish(out, &text);
+    return render_finish(out, &text);
 }
 
 static const char *next_line(const char *line)
@@ -103,5 +94,5 @@ char *hosts_block_apply(const char *old, const char *update)
     if (out != NULL && begin == NULL) {
         fprintf(out, "%s%.*s", needs_line_end ? "\n" : "", (int)(names - update), update);
     }
-    return finish(out, &text);
+    return render_finish(out, &text);
 }

@@ -12,6 +12,15 @@
 #include <string.h>
 #include <strings.h>
 
+char *render_finish(FILE *out, char **text)
+{
+    if (out == NULL || fclose(out) != 0) {
+        free(*text);
+        return NULL;
+    }
+    return *text;
+}
+
 // --- For programs --------------------------------------------------------------------------------
 
 #define WRITTEN "\"written\": \""
@@ -51,11 +60,7 @@ char *render_peers(const struct directory *directory, const char *group, int64_t
         put_node(out, directory->nodes[i], &count);
     }
     fprintf(out, "\n]}\n");
-    if (fclose(out) != 0) {
-        free(text);
-        return NULL;
-    }
-    return text;
+    return render_finish(out, &text);
 }
 
 // The strings before the "written" key cannot contain WRITTEN, because their quotes are escaped.
@@ -125,9 +130,5 @@ char *render_hosts(const struct directory *directory)
     for (size_t i = 0; i < directory->count; i++) {
         put_host(out, directory->nodes[i]);
     }
-    if (fclose(out) != 0) {
-        free(text);
-        return NULL;
-    }
-    return text;
+    return render_finish(out, &text);
 }

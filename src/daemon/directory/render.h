@@ -5,6 +5,12 @@
 
 #include "directory.h"
 
+#include <stdio.h>
+
+// Closes a stream of open_memstream(), which may be NULL, and returns its text. NULL: out of
+// memory.
+char *render_finish(FILE *out, char **text);
+
 // Returns the directory as a JSON object with one line per node, this node first. The caller frees
 // the text. NULL: out of memory.
 char *render_peers(const struct directory *directory, const char *group, int64_t now_ms);

@@ -6,6 +6,7 @@
 
 #include "child.h"
 #include "daemon/agent/agent.h"
+#include "daemon/agent/uv_handle.h"
 #include "daemon/base/log.h"
 #include "daemon/http/client.h"
 #include "util/time_units.h"
@@ -121,17 +122,12 @@ static void on_due(uv_timer_t *timer)
 
 // --- Life cycle ----------------------------------------------------------------------------------
 
-static void on_closed(uv_handle_t *handle)
-{
-    free(handle->data);
-}
-
 static void free_checker(struct checker *checker)
 {
     child_kill(checker->child);
     http_target_free(checker->caller);
     hook_event_free_environment(checker->environment);
-    uv_close((uv_handle_t *)&checker->timer, on_closed);
+    uv_close((uv_handle_t *)&checker->timer, free_handle_data);
 }
 
 static char **make_environment(const struct agent_group *group)

@@ -55,43 +55,25 @@ static char *make_variable(const char *key, const json_t *value)
     return variable;
 }
 
-static size_t inherit(char **environment)
-{
-    size_t count = 0;
-    for (char **one = environ; *one != NULL; one++) {
-        if (strncmp(*one, PREFIX, strlen(PREFIX)) != 0) {
-            environment[count++] = strdup(*one);
-        }
-    }
-    return count;
-}
-
-static size_t count_inherited(void)
-{
-    size_t count = 0;
-    while (environ[count] != NULL) {
-        count++;
-    }
-    return count;
-}
-
-static void add_variables(char **environment, json_t *event)
-{
-    const char *key;
-    json_t *value;
-    json_object_foreach(event, key, value)
-    {
-        *environment++ = make_variable(key, value);
-    }
-}
-
 char **hook_event_environment(const char *json)
 {
-    json_t *event = json_loads(json, JSON_ALLOW_NUL, NULL);
-    size_t most = count_inherited() + json_object_size(event) + 1;
-    char **environment = calloc(most, sizeof *environment);
+    json_t *event = json_loads(json, JSON_ALLOW_NUL, NULL), *value;
+    const char *key;
+    size_t inherited = 0, count = 0;
+    while (environ[inherited] != NULL) {
+        inherited++;
+    }
+    char **environment = calloc(inherited + json_object_size(event) + 1, sizeof *environment);
     if (environment != NULL) {
-        add_variables(environment + inherit(environment), event);
+        for (size_t i = 0; i < inherited; i++) {
+            if (strncmp(environ[i], PREFIX, strlen(PREFIX)) != 0) {
+                environment[count++] = strdup(environ[i]);
+            }
+        }
+        json_object_foreach(event, key, value)
+        {
+            environment[count++] = make_variable(key, value);
+        }
     }
     json_decref(event);
     return environment;

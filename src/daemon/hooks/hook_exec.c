@@ -7,6 +7,7 @@
 #include "hook_queue.h"
 
 #include "child.h"
+#include "daemon/agent/uv_handle.h"
 #include "daemon/base/log.h"
 #include "util/time_units.h"
 
@@ -15,6 +16,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 #include <uv.h>
 
 // GRACE_MS: from SIGTERM to SIGKILL. AGAIN_MS: the retry delay after a start has failed for lack of
@@ -65,11 +67,6 @@ static void on_again(uv_timer_t *timer)
     run_next(timer->data);
 }
 
-static int64_t least(int64_t a, int64_t b)
-{
-    return a < b ? a : b;
-}
-
 static struct child_options plan(const struct hook_exec *programs)
 {
     const struct hook_action *task = &present_hook(programs)->task;
@@ -79,7 +76,7 @@ static struct child_options plan(const struct hook_exec *programs)
         int64_t left_ms =
             (int64_t)(programs->ends_ms - uv_now(programs->again.loop)) - LAST_GRACE_MS;
         plan.grace_ms = LAST_GRACE_MS;
-        plan.timeout_ms = least(plan.timeout_ms, left_ms > 0 ? left_ms : 0);
+        plan.timeout_ms = MIN(plan.timeout_ms, MAX(left_ms, 0));
     }
     return plan;
 }
@@ -244,11 +241,6 @@ bool hook_exec_is_busy(const struct hook_exec *programs)
     return programs->event != NULL || programs->queue.count > 0;
 }
 
-static void on_closed(uv_handle_t *handle)
-{
-    free(handle->data);
-}
-
 void hook_exec_free(struct hook_exec *programs)
 {
     if (programs == NULL) {
@@ -257,5 +249,5 @@ void hook_exec_free(struct hook_exec *programs)
     child_kill(programs->child);
     free(programs->event);
     hook_queue_clear(&programs->queue);
-    uv_close((uv_handle_t *)&programs->again, on_closed);
+    uv_close((uv_handle_t *)&programs->again, free_handle_data);
 }

@@ -7,6 +7,7 @@
 #include "webhook.h"
 
 #include "daemon/agent/agent.h"
+#include "daemon/agent/uv_handle.h"
 #include "daemon/http/client.h"
 #include "os/clock.h"
 
@@ -253,11 +254,6 @@ static void on_reload(void *self, struct agent_group *group, const struct group_
     reassert(group_hooks, &now);
 }
 
-static void on_closed(uv_handle_t *handle)
-{
-    free(handle->data);
-}
-
 static void free_group(struct group_hooks *group_hooks)
 {
     hook_exec_free(group_hooks->programs);
@@ -265,7 +261,7 @@ static void free_group(struct group_hooks *group_hooks)
     role_state_free(&group_hooks->roles);
     free_copy(group_hooks->settings);
     free_copy(group_hooks->previous);
-    uv_close((uv_handle_t *)&group_hooks->end, on_closed);
+    uv_close((uv_handle_t *)&group_hooks->end, free_handle_data);
 }
 
 // Frees a group that was left. At shutdown the group is not in that list: the timer only wakes the

@@ -3,6 +3,7 @@
 #include "daemon/agent/module.h"
 
 #include "child.h"
+#include "daemon/agent/uv_handle.h"
 
 #include <signal.h>
 #include <stdlib.h>
@@ -24,18 +25,13 @@ static enum status open_reaper(struct agent *agent, void **self)
     uv_signal_init(actor_link_loop(agent->link), handle);
     uv_signal_start(handle, on_child, SIGCHLD);
     child_reap_all(); // children that exited while the agent restarted
-    *self = handle;
+    *self = handle->data = handle;
     return STATUS_OK;
-}
-
-static void on_closed(uv_handle_t *handle)
-{
-    free(handle);
 }
 
 static void stop(void *self)
 {
-    uv_close(self, on_closed);
+    uv_close(self, free_handle_data);
 }
 
 const struct module reaper_module = {.open = open_reaper, .stop = stop};

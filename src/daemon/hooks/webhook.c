@@ -6,6 +6,7 @@
 #include "hook_event.h"
 #include "hook_queue.h"
 
+#include "daemon/agent/uv_handle.h"
 #include "daemon/base/log.h"
 #include "daemon/http/client.h"
 #include "os/backoff.h"
@@ -127,17 +128,12 @@ static void tell(struct receiver *receiver, enum actor_event_type type, const ch
 
 // --- Life cycle ----------------------------------------------------------------------------------
 
-static void on_closed(uv_handle_t *handle)
-{
-    free(handle->data);
-}
-
 static void free_receiver(struct receiver *receiver)
 {
     http_target_free(receiver->caller);
     free(receiver->event);
     hook_queue_clear(&receiver->queue);
-    uv_close((uv_handle_t *)&receiver->again, on_closed);
+    uv_close((uv_handle_t *)&receiver->again, free_handle_data);
 }
 
 static struct receiver *new_receiver(uv_loop_t *loop, struct http_client *client,

@@ -25,15 +25,10 @@ void retained_init(struct retained_topics *kept, struct actor_link *link, const 
     snprintf(kept->steady_topic, TOPIC_MAX, "%s/%s/steady", prefix, group);
 }
 
-static void forget_roster(struct retained_topics *kept)
+void retained_forget_roster(struct retained_topics *kept)
 {
     json_decref(kept->roster);
     kept->roster = NULL;
-}
-
-void retained_free(struct retained_topics *kept)
-{
-    forget_roster(kept);
 }
 
 // --- Expiry --------------------------------------------------------------------------------------
@@ -157,7 +152,7 @@ static void renew_roster(struct retained_topics *kept, const struct actor_event 
 
 static void note_settled(struct retained_topics *kept, const struct actor_event *event)
 {
-    forget_roster(kept);
+    retained_forget_roster(kept);
     if (event->type == ACTOR_EVENT_SETTLED) {
         kept->roster = roster_of(event, true);
     }
@@ -229,5 +224,5 @@ void retained_leave(struct retained_topics *kept)
     if (kept->steady_since_ms != 0) {
         clear(kept, kept->steady_topic);
     }
-    forget_roster(kept);
+    retained_forget_roster(kept);
 }

@@ -32,7 +32,8 @@ struct retained_topics {
 
 void retained_init(struct retained_topics *kept, struct actor_link *link, const char *group,
                    int64_t drain_ns);
-void retained_free(struct retained_topics *kept);
+// Frees the settled roster, which is the only allocation.
+void retained_forget_roster(struct retained_topics *kept);
 
 // Publishes the state that an event changes, and renews state that would expire.
 void retained_event(struct retained_topics *kept, const struct actor_event *event);

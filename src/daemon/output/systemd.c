@@ -21,7 +21,6 @@ struct service {
     struct agent *agent;
     uv_timer_t ready; // stopped once READY=1 has been sent
     uv_timer_t watchdog;
-    int open_handles;
     char status[STATUS_MAX];
 };
 
@@ -87,10 +86,8 @@ static enum status open_service(struct agent *agent, void **self)
         return STATUS_OK;
     }
     service->agent = agent;
-    service->open_handles = 2;
     uv_timer_init(actor_link_loop(agent->link), &service->ready);
     uv_timer_init(actor_link_loop(agent->link), &service->watchdog);
-    service->ready.data = service->watchdog.data = service;
     uv_timer_start(&service->ready, on_late, READY_AT_LAST_MS, 0);
     if (watchdog_ms > 0) {
         feed(&service->watchdog);
@@ -154,19 +151,12 @@ static void on_event(void *self, struct agent_group *group, const struct actor_e
     say_status(service);
 }
 
-static void on_closed(uv_handle_t *handle)
-{
-    struct service *service = handle->data;
-    if (--service->open_handles == 0) {
-        free(service);
-    }
-}
-
 static void stop(void *self)
 {
     struct service *service = self;
-    uv_close((uv_handle_t *)&service->ready, on_closed);
-    uv_close((uv_handle_t *)&service->watchdog, on_closed);
+    uv_close((uv_handle_t *)&service->ready, NULL);
+    uv_close((uv_handle_t *)&service->watchdog, NULL);
 }
 
-const struct module systemd_module = {.open = open_service, .event = on_event, .stop = stop};
+const struct module systemd_module = {
+    .open = open_service, .event = on_event, .stop = stop, .free = free};

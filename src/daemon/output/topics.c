@@ -5,6 +5,7 @@
 #include "events_link.h"
 #include "retained.h"
 
+#include "daemon/agent/uv_handle.h"
 #include "os/clock.h"
 
 #include <stdio.h>
@@ -233,19 +234,14 @@ static void leave(void *self, struct agent_group *group)
     set_timer(publisher);
 }
 
-static void on_closed(uv_handle_t *handle)
-{
-    free(handle->data);
-}
-
 static void part(void *self, struct agent_group *group)
 {
     struct publishers *publishers = self;
     struct publisher *publisher = publishers->per_group[group->number];
     publishers->per_group[group->number] = NULL;
     forget_pending(publisher);
-    retained_free(&publisher->kept);
-    uv_close((uv_handle_t *)&publisher->timer, on_closed);
+    retained_forget_roster(&publisher->kept);
+    uv_close((uv_handle_t *)&publisher->timer, free_handle_data);
 }
 
 static void stop(void *self)
