@@ -11,7 +11,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-static void dispatch_event(struct agent_group *agent_group, const struct actor_event *event)
+static void dispatch_event(struct agent_group *group, const struct actor_event *event)
 {
     char json[ACTOR_EVENT_JSON_MAX];
     if (actor_event_json(event, json, sizeof json) < 0) {
@@ -19,60 +19,59 @@ static void dispatch_event(struct agent_group *agent_group, const struct actor_e
                    actor_event_name(event->type));
         return;
     }
-    group_state_event(&agent_group->state, event);
-    modules_event(agent_group, event, json);
+    group_state_event(&group->state, event);
+    modules_event(group, event, json);
     if (event->type == ACTOR_EVENT_NAME_TAKEN) {
         log_printf(ACTOR_LOG_ERROR,
                    "group %s: another process is node %s already -> this one ends (allowed: one "
                    "process for each name; see --name)",
                    event->group, event->node);
-        agent_group->agent->end(agent_group->agent, STATUS_ERROR);
+        group->agent->end(group->agent, STATUS_ERROR);
     } else if (event->type == ACTOR_EVENT_STRICT_FAILED) {
         // The library has logged the cause.
-        agent_group->agent->end(agent_group->agent, STATUS_ERROR);
+        group->agent->end(group->agent, STATUS_ERROR);
     }
 }
 
 // A departing node is disabled until its work has stopped. The event reports the real reason,
 // "stop".
-static void tell_role_end(struct agent_group *agent_group, const struct actor_event *event)
+static void dispatch_role_end(struct agent_group *group, const struct actor_event *event)
 {
-    struct actor_event told = *event;
-    const char *reason_of_disabling = agent_group->settings->is_strict ? "handover" : "disabled";
-    if ((agent_group->disable_reasons & DISABLED_BY_DEPARTURE) != 0 &&
-        strcmp(event->reason, reason_of_disabling) == 0) {
-        told.reason = "stop";
+    struct actor_event copy = *event;
+    const char *disabled_reason = group->settings->is_strict ? "handover" : "disabled";
+    if ((group->disable_reasons & DISABLED_BY_DEPARTURE) != 0 &&
+        strcmp(event->reason, disabled_reason) == 0) {
+        copy.reason = "stop";
     }
-    dispatch_event(agent_group, &told);
+    dispatch_event(group, &copy);
 }
 
 static void on_event(void *context, struct actor *actor, const struct actor_event *event)
 {
-    struct agent_group *agent_group = context;
+    struct agent_group *group = context;
     bool is_unsteady = event->type == ACTOR_EVENT_UNSTEADY;
-    agent_group->actor = actor;
-    agent_group->is_steady =
-        event->type == ACTOR_EVENT_STEADY || (agent_group->is_steady && !is_unsteady);
+    group->actor = actor;
+    group->is_steady = event->type == ACTOR_EVENT_STEADY || (group->is_steady && !is_unsteady);
     if (event->type == ACTOR_EVENT_STOPPING) {
-        agent_group->is_stopping = event->until_ns != 0;
-        if (agent_group->is_stopping) {
-            modules_retained(agent_group, event->until_ns);
+        group->is_stopping = event->until_ns != 0;
+        if (group->is_stopping) {
+            modules_retained(group, event->until_ns);
         }
     } else if (is_unsteady || event->type == ACTOR_EVENT_UNTAG) {
-        tell_role_end(agent_group, event);
+        dispatch_role_end(group, event);
     } else {
-        dispatch_event(agent_group, event);
+        dispatch_event(group, event);
     }
-    if (agent_group->retains_lease && (is_unsteady || event->type == ACTOR_EVENT_STOPPING)) {
-        agent_group->agent->await_stop(agent_group->agent);
+    if (group->retains_lease && (is_unsteady || event->type == ACTOR_EVENT_STOPPING)) {
+        group->agent->await_stop(group->agent);
     }
 }
 
-static void on_told(void *context, struct actor *actor, const char *who, const void *payload,
-                    size_t len)
+static void on_message(void *context, struct actor *actor, const char *sender, const void *payload,
+                       size_t len)
 {
     (void)actor;
-    modules_message(context, who, payload, len);
+    modules_message(context, sender, payload, len);
 }
 
 static struct agent_group *find_free(struct agent *agent)
@@ -86,42 +85,38 @@ static struct agent_group *find_free(struct agent *agent)
 }
 
 // A new strict member is enabled by default.
-static int open_strict(struct agent_group *agent_group)
+static int open_strict(struct agent_group *group)
 {
-    int error =
-        actor_strict_new(&agent_group->strict, agent_group->actor, agent_group->settings->strict);
-    if (error == ACTOR_OK && !agent_group_is_enabled(agent_group)) {
-        actor_disable(agent_group->actor);
+    int error = actor_strict_new(&group->strict, group->actor, group->settings->strict);
+    if (error == ACTOR_OK && !agent_group_is_enabled(group)) {
+        actor_disable(group->actor);
     }
     return error;
 }
 
 // A module may disable the node from the start. If the library refuses the join, the modules
 // release their state for the group.
-static int join_group(struct agent_group *agent_group)
+static int join_group(struct agent_group *group)
 {
-    struct actor_config *config = agent_group->settings->config;
-    agent_group->state = (struct group_state){.vacant_ns = GROUP_STATE_NEVER};
-    if (!modules_join(agent_group)) {
+    struct actor_config *config = group->settings->config;
+    group->state = (struct group_state){.vacant_ns = GROUP_STATE_NEVER};
+    if (!modules_join(group)) {
         return ACTOR_ENOMEM;
     }
-    actor_config_set_told(config, on_told, agent_group);
+    actor_config_set_told(config, on_message, group);
     actor_config_set_recorded(config, true);
-    actor_config_set_enabled(config, agent_group_is_enabled(agent_group) &&
-                                         !agent_group->settings->is_strict);
-    int error =
-        actor_new(&agent_group->actor, agent_group->agent->link, config, on_event, agent_group);
-    if (error == ACTOR_OK && agent_group->settings->is_strict &&
-        open_strict(agent_group) != ACTOR_OK) {
-        actor_free(agent_group->actor);
-        agent_group->actor = NULL;
+    actor_config_set_enabled(config, agent_group_is_enabled(group) && !group->settings->is_strict);
+    int error = actor_new(&group->actor, group->agent->link, config, on_event, group);
+    if (error == ACTOR_OK && group->settings->is_strict && open_strict(group) != ACTOR_OK) {
+        actor_free(group->actor);
+        group->actor = NULL;
         error = ACTOR_EIO;
     }
     if (error != ACTOR_OK) {
-        modules_left(agent_group);
-        agent_group->state = (struct group_state){0};
-    } else if (agent_group->retains_lease) {
-        actor_retain_lease(agent_group->actor, true);
+        modules_left(group);
+        group->state = (struct group_state){0};
+    } else if (group->retains_lease) {
+        actor_retain_lease(group->actor, true);
     }
     return error;
 }
@@ -135,27 +130,27 @@ static const char *join_error_text(const struct group_settings *settings, int er
 }
 
 // The group of bloc is never drained, because the bloc clients need the group.
-static void restore_participation(struct agent_group *agent_group)
+static void restore_participation(struct agent_group *group)
 {
-    const struct settings *all = agent_group->agent->settings;
-    const struct group_settings *group = agent_group->settings;
-    enum participation stored = group->participation == PARTICIPATION_UNSET
-                                    ? maintenance_load(agent_group->agent, group->name)
+    const struct settings *all = group->agent->settings;
+    const struct group_settings *settings = group->settings;
+    enum participation stored = settings->participation == PARTICIPATION_UNSET
+                                    ? maintenance_load(group->agent, settings->name)
                                     : PARTICIPATION_UNSET;
     bool is_drained =
-        stored == PARTICIPATION_DRAINED || group->participation == PARTICIPATION_DRAINED;
-    agent_group->disable_reasons =
-        stored != PARTICIPATION_UNSET || settings_is_disabled(group) ? DISABLED_BY_OPERATOR : 0;
-    agent_group->drained = is_drained && (all->bloc.place == NULL || group != &all->groups[0]);
+        stored == PARTICIPATION_DRAINED || settings->participation == PARTICIPATION_DRAINED;
+    group->disable_reasons =
+        stored != PARTICIPATION_UNSET || settings_is_disabled(settings) ? DISABLED_BY_OPERATOR : 0;
+    group->drained = is_drained && (all->bloc.place == NULL || settings != &all->groups[0]);
 }
 
 enum status groups_join(struct agent *agent, const struct group_settings *settings,
                         struct diagnostics *errors)
 {
-    struct agent_group *agent_group = find_free(agent);
-    agent_group->settings = settings;
-    restore_participation(agent_group);
-    int error = agent_group->drained ? ACTOR_OK : join_group(agent_group);
+    struct agent_group *group = find_free(agent);
+    group->settings = settings;
+    restore_participation(group);
+    int error = group->drained ? ACTOR_OK : join_group(group);
     if (error != ACTOR_OK) {
         char where[80];
         snprintf(where, sizeof where, "group %s", settings->name);
@@ -165,12 +160,12 @@ enum status groups_join(struct agent *agent, const struct group_settings *settin
     return STATUS_OK;
 }
 
-void groups_announce_leave(struct agent_group *agent_group)
+void groups_announce_leave(struct agent_group *group)
 {
-    if (agent_group->settings->away_ns > 0) {
-        actor_away(agent_group->actor, agent_group->settings->away_ns);
+    if (group->settings->away_ns > 0) {
+        actor_away(group->actor, group->settings->away_ns);
     }
-    modules_leave(agent_group);
+    modules_leave(group);
 }
 
 static void on_member_closed(void *context)
@@ -182,54 +177,54 @@ static void on_member_closed(void *context)
     }
 }
 
-void groups_leave(struct agent_group *agent_group)
+void groups_leave(struct agent_group *group)
 {
-    struct actor_strict *strict = agent_group->strict;
-    agent_group->strict = NULL;
+    struct actor_strict *strict = group->strict;
+    group->strict = NULL;
     if (strict != NULL) {
-        agent_group->agent->closing_members++;
-        actor_strict_on_closed(strict, on_member_closed, agent_group->agent);
+        group->agent->closing_members++;
+        actor_strict_on_closed(strict, on_member_closed, group->agent);
     }
     actor_strict_free(strict);
-    actor_free(agent_group->actor);
-    modules_left(agent_group);
-    agent_group->state = (struct group_state){0};
-    agent_group->actor = NULL;
+    actor_free(group->actor);
+    modules_left(group);
+    group->state = (struct group_state){0};
+    group->actor = NULL;
 }
 
-bool groups_set_drained(struct agent_group *agent_group, bool drained)
+bool groups_set_drained(struct agent_group *group, bool drained)
 {
-    agent_group->wants_drain = drained && agent_group_must_stop_first(agent_group);
-    if (drained == agent_group->drained || agent_group->wants_drain) {
+    group->wants_drain = drained && agent_group_must_stop_first(group);
+    if (drained == group->drained || group->wants_drain) {
         return true;
     }
     if (drained) {
-        actor_away(agent_group->actor, 0); // otherwise the group would reserve this node's index
-        modules_leave(agent_group);
-        groups_leave(agent_group);
+        actor_away(group->actor, 0); // otherwise the group would reserve this node's index
+        modules_leave(group);
+        groups_leave(group);
     } else {
-        int error = join_group(agent_group);
+        int error = join_group(group);
         if (error != ACTOR_OK) {
-            log_printf(ACTOR_LOG_ERROR, "group %s: %s", agent_group->settings->name,
-                       join_error_text(agent_group->settings, error));
+            log_printf(ACTOR_LOG_ERROR, "group %s: %s", group->settings->name,
+                       join_error_text(group->settings, error));
             return false;
         }
     }
-    agent_group->drained = drained;
+    group->drained = drained;
     return true;
 }
 
 bool groups_release_stopped(struct agent *agent)
 {
     bool is_waiting = false;
-    for (struct agent_group *agent_group = agent_next_group(agent, NULL); agent_group != NULL;
-         agent_group = agent_next_group(agent, agent_group)) {
-        if (agent_group->is_stopping && !modules_are_stopping(agent_group)) {
-            actor_release_lease(agent_group->actor);
+    for (struct agent_group *group = agent_next_group(agent, NULL); group != NULL;
+         group = agent_next_group(agent, group)) {
+        if (group->is_stopping && !modules_are_stopping(group)) {
+            actor_release_lease(group->actor);
         }
-        is_waiting |= agent_group->is_stopping;
-        if (agent_group->wants_drain) {
-            groups_set_drained(agent_group, true);
+        is_waiting |= group->is_stopping;
+        if (group->wants_drain) {
+            groups_set_drained(group, true);
         }
     }
     return is_waiting;
@@ -238,61 +233,61 @@ bool groups_release_stopped(struct agent *agent)
 // --- Reset and restore ---------------------------------------------------------------------------
 
 // A strict member that is closing and will be reopened.
-struct anew {
-    struct agent_group *agent_group;
+struct reset {
+    struct agent_group *group;
     struct actor *actor; // the group's actor at the time of the request
     char *backup;        // NULL: none
-    actor_answer_fn *on_over;
+    actor_answer_fn *on_done;
     void *context;
 };
 
 // After an unusable backup the node starts as a new, empty member.
-static int open_anew(const struct anew *anew)
+static int reopen_member(const struct reset *reset)
 {
-    struct actor_strict_config *config = anew->agent_group->settings->strict;
-    int error = actor_strict_config_reset(config, anew->backup);
+    struct actor_strict_config *config = reset->group->settings->strict;
+    int error = actor_strict_config_reset(config, reset->backup);
     if (error == ACTOR_OK) {
-        error = open_strict(anew->agent_group);
+        error = open_strict(reset->group);
     }
-    if (error != ACTOR_OK && anew->backup != NULL) {
-        log_printf(ACTOR_LOG_ERROR, "group %s: %s", anew->agent_group->settings->name,
+    if (error != ACTOR_OK && reset->backup != NULL) {
+        log_printf(ACTOR_LOG_ERROR, "group %s: %s", reset->group->settings->name,
                    actor_strict_config_why(config));
         actor_strict_config_reset(config, NULL);
-        open_strict(anew->agent_group);
+        open_strict(reset->group);
     }
     return error;
 }
 
 static void on_closed(void *context)
 {
-    struct anew *anew = context;
-    const struct agent_group *agent_group = anew->agent_group;
-    bool is_there = agent_group->actor == anew->actor && agent_group->strict == NULL;
-    int error = is_there ? open_anew(anew) : ACTOR_ESTATE;
-    anew->on_over(anew->context, error == ACTOR_OK ? ACTOR_DONE : ACTOR_BAD, NULL, 0, 0);
-    if (is_there && agent_group->strict == NULL) {
-        log_printf(ACTOR_LOG_ERROR, "group %s: %s", agent_group->settings->name,
-                   actor_strict_config_why(agent_group->settings->strict));
-        agent_group->agent->end(agent_group->agent, STATUS_ERROR);
+    struct reset *reset = context;
+    const struct agent_group *group = reset->group;
+    bool is_present = group->actor == reset->actor && group->strict == NULL;
+    int error = is_present ? reopen_member(reset) : ACTOR_ESTATE;
+    reset->on_done(reset->context, error == ACTOR_OK ? ACTOR_DONE : ACTOR_BAD, NULL, 0, 0);
+    if (is_present && group->strict == NULL) {
+        log_printf(ACTOR_LOG_ERROR, "group %s: %s", group->settings->name,
+                   actor_strict_config_why(group->settings->strict));
+        group->agent->end(group->agent, STATUS_ERROR);
     }
-    free(anew->backup);
-    free(anew);
+    free(reset->backup);
+    free(reset);
 }
 
-bool groups_reset_member(struct agent_group *agent_group, const char *backup,
-                         actor_answer_fn *on_over, void *context)
+bool groups_reset_member(struct agent_group *group, const char *backup, actor_answer_fn *on_done,
+                         void *context)
 {
-    struct anew *anew = calloc(1, sizeof *anew);
+    struct reset *reset = calloc(1, sizeof *reset);
     char *copy = backup != NULL ? strdup(backup) : NULL;
-    struct actor_strict *strict = agent_group->strict;
-    if (anew == NULL || (backup != NULL && copy == NULL)) {
+    struct actor_strict *strict = group->strict;
+    if (reset == NULL || (backup != NULL && copy == NULL)) {
         free(copy);
-        free(anew);
+        free(reset);
         return false;
     }
-    *anew = (struct anew){agent_group, agent_group->actor, copy, on_over, context};
-    agent_group->strict = NULL;
-    actor_strict_on_closed(strict, on_closed, anew);
+    *reset = (struct reset){group, group->actor, copy, on_done, context};
+    group->strict = NULL;
+    actor_strict_on_closed(strict, on_closed, reset);
     actor_strict_free(strict);
     return true;
 }

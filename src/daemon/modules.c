@@ -12,10 +12,10 @@ static const struct module *const modules[] = {
 };
 
 enum { MODULE_COUNT = sizeof modules / sizeof *modules };
-_Static_assert((int)MODULE_COUNT <= (int)MODULES_MAX, "an agent has room for them");
+_Static_assert((int)MODULE_COUNT <= (int)MODULES_MAX, "MODULES_MAX is too small");
 
 // Calls `function` of each open module that defines it. `self` is the module's state.
-#define TELL(agent, function, arguments)                    \
+#define CALL_MODULES(agent, function, arguments)            \
     for (int i = 0; i < MODULE_COUNT; i++) {                \
         void *self = (agent)->modules[i];                   \
         if (self != NULL && modules[i]->function != NULL) { \
@@ -35,18 +35,18 @@ enum status modules_open(struct agent *agent)
 bool modules_join(struct agent_group *group)
 {
     bool has_memory = true;
-    TELL(group->agent, join, (self, group, &has_memory))
+    CALL_MODULES(group->agent, join, (self, group, &has_memory))
     return has_memory;
 }
 
 void modules_event(struct agent_group *group, const struct actor_event *event, const char *json)
 {
-    TELL(group->agent, event, (self, group, event, json))
+    CALL_MODULES(group->agent, event, (self, group, event, json))
 }
 
 void modules_retained(struct agent_group *group, int64_t until_ns)
 {
-    TELL(group->agent, retained, (self, group, until_ns))
+    CALL_MODULES(group->agent, retained, (self, group, until_ns))
 }
 
 bool modules_are_stopping(const struct agent_group *group)
@@ -61,41 +61,41 @@ bool modules_are_stopping(const struct agent_group *group)
     return false;
 }
 
-void modules_message(struct agent_group *group, const char *who, const void *payload, size_t len)
+void modules_message(struct agent_group *group, const char *sender, const void *payload, size_t len)
 {
-    TELL(group->agent, message, (self, group, who, payload, len))
+    CALL_MODULES(group->agent, message, (self, group, sender, payload, len))
 }
 
 void modules_announced(struct agent *agent, const char *about)
 {
-    TELL(agent, announced, (self, about))
+    CALL_MODULES(agent, announced, (self, about))
 }
 
 void modules_directory_changed(struct agent_group *group)
 {
-    TELL(group->agent, directory_changed, (self, group))
+    CALL_MODULES(group->agent, directory_changed, (self, group))
 }
 
 void modules_prepare(struct agent *agent, const struct settings *next, struct diagnostics *errors)
 {
-    TELL(agent, prepare, (self, next, errors))
+    CALL_MODULES(agent, prepare, (self, next, errors))
 }
 
 bool modules_reload(struct agent_group *group, const struct group_settings *old)
 {
     bool has_memory = true;
-    TELL(group->agent, reload, (self, group, old, &has_memory))
+    CALL_MODULES(group->agent, reload, (self, group, old, &has_memory))
     return has_memory;
 }
 
 void modules_reloaded(struct agent *agent, const struct reload_report *report)
 {
-    TELL(agent, reloaded, (self, report))
+    CALL_MODULES(agent, reloaded, (self, report))
 }
 
 void modules_leave(struct agent_group *group)
 {
-    TELL(group->agent, leave, (self, group))
+    CALL_MODULES(group->agent, leave, (self, group))
 }
 
 bool modules_are_busy(const struct agent *agent)
@@ -111,15 +111,15 @@ bool modules_are_busy(const struct agent *agent)
 
 void modules_left(struct agent_group *group)
 {
-    TELL(group->agent, part, (self, group))
+    CALL_MODULES(group->agent, part, (self, group))
 }
 
 void modules_stop(struct agent *agent)
 {
-    TELL(agent, stop, (self))
+    CALL_MODULES(agent, stop, (self))
 }
 
 void modules_free(struct agent *agent)
 {
-    TELL(agent, free, (self))
+    CALL_MODULES(agent, free, (self))
 }

@@ -10,7 +10,8 @@ bool modules_join(struct agent_group *group);
 void modules_event(struct agent_group *group, const struct actor_event *event, const char *json);
 void modules_retained(struct agent_group *group, int64_t until_ns);
 bool modules_are_stopping(const struct agent_group *group);
-void modules_message(struct agent_group *group, const char *who, const void *payload, size_t len);
+void modules_message(struct agent_group *group, const char *sender, const void *payload,
+                     size_t len);
 void modules_announced(struct agent *agent, const char *about);
 void modules_directory_changed(struct agent_group *group);
 void modules_prepare(struct agent *agent, const struct settings *next, struct diagnostics *errors);

@@ -26,17 +26,15 @@ static void discard(struct settings **settings)
 }
 
 // Whether a group of `next` is new, or has changed in a way that needs a rejoin.
-static bool must_join(const struct settings *old, const struct settings *next,
-                      const char *group_settings)
+static bool must_join(const struct settings *old, const struct settings *next, const char *name)
 {
-    return settings_group(old, group_settings) == NULL ||
-           raw_values_first_difference(old->raw_values, next->raw_values, group_settings) != NULL;
+    return settings_group(old, name) == NULL ||
+           raw_values_first_difference(old->raw_values, next->raw_values, name) != NULL;
 }
 
-static bool must_leave(const struct settings *old, const struct settings *next,
-                       const char *group_settings)
+static bool must_leave(const struct settings *old, const struct settings *next, const char *name)
 {
-    return settings_group(next, group_settings) == NULL || must_join(old, next, group_settings);
+    return settings_group(next, name) == NULL || must_join(old, next, name);
 }
 
 // --- Validation ----------------------------------------------------------------------------------
@@ -161,12 +159,12 @@ void reload_carry_over(struct reload *reload)
         if (found == NULL) {
             continue;
         }
-        struct group_settings *group_settings = &reload->next->groups[found - reload->next->groups];
-        if (group_settings->is_disabled == old->is_disabled ||
+        struct group_settings *settings = &reload->next->groups[found - reload->next->groups];
+        if (settings->is_disabled == old->is_disabled ||
             old->participation == PARTICIPATION_DRAINED) {
-            group_settings->participation = old->participation;
+            settings->participation = old->participation;
         } else {
-            maintenance_store(reload->agent, group_settings->name, group_settings->participation);
+            maintenance_store(reload->agent, settings->name, settings->participation);
         }
     }
 }
@@ -205,11 +203,11 @@ static void leave_changed(struct reload *reload)
 static void update_group(struct agent_group *group, const struct group_settings *old,
                          struct diagnostics *errors)
 {
-    const struct group_settings *group_settings = group->settings;
+    const struct group_settings *settings = group->settings;
     char where[80];
-    snprintf(where, sizeof where, "group %s", group_settings->name);
-    if (strcmp(group_settings->value, old->value) != 0 &&
-        actor_set_value(group->actor, group_settings->value) != ACTOR_OK) {
+    snprintf(where, sizeof where, "group %s", settings->name);
+    if (strcmp(settings->value, old->value) != 0 &&
+        actor_set_value(group->actor, settings->value) != ACTOR_OK) {
         diagnostics_add(errors, where,
                         "the transport cannot carry the value; the log has the cause");
         return;
@@ -217,7 +215,7 @@ static void update_group(struct agent_group *group, const struct group_settings 
     if (!modules_reload(group, old)) {
         diagnostics_add(errors, where, "out of memory");
     }
-    agent_group_set_disabled(group, DISABLED_BY_OPERATOR, settings_is_disabled(group_settings));
+    agent_group_set_disabled(group, DISABLED_BY_OPERATOR, settings_is_disabled(settings));
 }
 
 static void switch_settings(struct reload *reload)

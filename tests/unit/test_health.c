@@ -19,12 +19,13 @@ static const struct {
 
 START_TEST(so_many_in_a_row_change_the_verdict)
 {
-    struct health_state fitness = {.rise = series[_i].rise, .fall = series[_i].fall};
+    struct health_state state = {.rise = series[_i].rise, .fall = series[_i].fall};
     for (size_t i = 0; i < strlen(series[_i].results); i++) {
-        bool was_fit = fitness.is_healthy;
-        bool is_new = health_state_update(&fitness, series[_i].results[i] == '+');
-        ck_assert_msg(fitness.is_healthy == (series[_i].verdicts[i] == 'F'), "result %zu", i + 1);
-        ck_assert(is_new == (i == 0 || fitness.is_healthy != was_fit)); // the first is always told
+        bool was_healthy = state.is_healthy;
+        bool is_new = health_state_update(&state, series[_i].results[i] == '+');
+        ck_assert_msg(state.is_healthy == (series[_i].verdicts[i] == 'F'), "result %zu", i + 1);
+        ck_assert(is_new ==
+                  (i == 0 || state.is_healthy != was_healthy)); // the first is always told
     }
 }
 END_TEST

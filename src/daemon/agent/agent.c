@@ -47,15 +47,15 @@ enum participation agent_group_participation(const struct agent_group *group)
                                                                 : PARTICIPATION_ENABLED;
 }
 
-void agent_group_set_disabled(struct agent_group *group, enum disable_reason by, bool is_held)
+void agent_group_set_disabled(struct agent_group *group, enum disable_reason reason, bool is_set)
 {
-    bool was_held = group->disable_reasons != 0;
+    bool was_disabled = group->disable_reasons != 0;
     group->disable_reasons =
-        is_held ? group->disable_reasons | by : group->disable_reasons & ~(unsigned)by;
-    if (group->actor == NULL || group->drained || was_held == (group->disable_reasons != 0)) {
+        is_set ? group->disable_reasons | reason : group->disable_reasons & ~(unsigned)reason;
+    if (group->actor == NULL || group->drained || was_disabled == (group->disable_reasons != 0)) {
         return;
     }
-    if (was_held) {
+    if (was_disabled) {
         actor_enable(group->actor);
     } else {
         actor_disable(group->actor);

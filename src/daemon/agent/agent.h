@@ -6,7 +6,7 @@
 
 #include "module.h"
 
-// Returns the next group after `seat` (NULL: the first) that is not drained, or NULL.
+// Returns the next group after `group` (NULL: the first) that is not drained, or NULL.
 struct agent_group *agent_next_group(struct agent *agent, const struct agent_group *group);
 
 // Like agent_next_group(), but includes drained groups, which have no actor.
@@ -18,7 +18,7 @@ struct agent_group *agent_find_group(struct agent *agent, const char *group_name
 
 // Sets or clears one reason to disable the node. While any reason is set, the node gives up the
 // turn and the steady role immediately and takes neither. May be called before the group is joined.
-void agent_group_set_disabled(struct agent_group *group, enum disable_reason by, bool is_held);
+void agent_group_set_disabled(struct agent_group *group, enum disable_reason reason, bool is_set);
 bool agent_group_is_enabled(const struct agent_group *group);
 
 // Returns the operator's choice, regardless of health checks.

@@ -7,62 +7,62 @@
 
 // The length of another node's turn after its `ping`: the cycle less the pending gap and the slack
 // (D1).
-static int64_t turn_ns(const struct group_state *watch)
+static int64_t turn_ns(const struct group_state *state)
 {
-    return watch->cycle_ns - watch->gap_ns - watch->gap_ns / 20 - watch->cycle_ns / 1000;
+    return state->cycle_ns - state->gap_ns - state->gap_ns / 20 - state->cycle_ns / 1000;
 }
 
 // A new turn begins within this time even if the holder and its successor both die.
-void group_state_restart_timeout(struct group_state *watch, int64_t now_ns)
+void group_state_restart_timeout(struct group_state *state, int64_t now_ns)
 {
-    watch->vacant_ns = now_ns + 2 * (watch->cycle_ns + watch->gap_ns);
+    state->vacant_ns = now_ns + 2 * (state->cycle_ns + state->gap_ns);
 }
 
-void group_state_mark_vacant(struct group_state *watch)
+void group_state_mark_vacant(struct group_state *state)
 {
-    watch->vacant_ns = GROUP_STATE_NEVER;
-    watch->knows_members = true;
+    state->vacant_ns = GROUP_STATE_NEVER;
+    state->knows_members = true;
 }
 
-static void on_link(struct group_state *watch, const struct actor_event *event)
+static void on_link(struct group_state *state, const struct actor_event *event)
 {
-    watch->knows_members = false;
-    watch->vacant_ns = GROUP_STATE_NEVER;
-    if (event->type == ACTOR_EVENT_LINK_UP && !watch->holds) {
-        group_state_restart_timeout(watch, event->mono_ns);
+    state->knows_members = false;
+    state->vacant_ns = GROUP_STATE_NEVER;
+    if (event->type == ACTOR_EVENT_LINK_UP && !state->has_turn) {
+        group_state_restart_timeout(state, event->mono_ns);
     }
 }
 
-static void on_own_turn(struct group_state *watch, const struct actor_event *event)
+static void on_own_turn(struct group_state *state, const struct actor_event *event)
 {
-    watch->holds = watch->knows_members = true;
-    watch->lease_until_ns = event->until_ns;
-    watch->turn_ends_ns = event->ends_ns;
-    watch->has_lost_leader = false;
-    watch->vacant_ns = GROUP_STATE_NEVER;
+    state->has_turn = state->knows_members = true;
+    state->lease_until_ns = event->until_ns;
+    state->turn_ends_ns = event->ends_ns;
+    state->has_lost_leader = false;
+    state->vacant_ns = GROUP_STATE_NEVER;
 }
 
-static void on_own_end(struct group_state *watch, const struct actor_event *event)
+static void on_own_end(struct group_state *state, const struct actor_event *event)
 {
-    watch->holds = false;
-    watch->led_until_ns = 0;
-    group_state_restart_timeout(watch, event->mono_ns);
+    state->has_turn = false;
+    state->leader_until_ns = 0;
+    group_state_restart_timeout(state, event->mono_ns);
 }
 
-static void on_turn_of_another(struct group_state *watch, const struct actor_event *event)
+static void on_ping(struct group_state *state, const struct actor_event *event)
 {
-    snprintf(watch->leader, sizeof watch->leader, "%s", event->leader);
-    watch->led_until_ns = event->mono_ns + turn_ns(watch);
-    watch->has_lost_leader = false;
-    group_state_restart_timeout(watch, watch->led_until_ns);
+    snprintf(state->leader, sizeof state->leader, "%s", event->leader);
+    state->leader_until_ns = event->mono_ns + turn_ns(state);
+    state->has_lost_leader = false;
+    group_state_restart_timeout(state, state->leader_until_ns);
 }
 
-static void on_leave(struct group_state *watch, const struct actor_event *event)
+static void on_leave(struct group_state *state, const struct actor_event *event)
 {
-    watch->others -= watch->others > 0;
-    if (strcmp(watch->leader, event->member) == 0) {
-        watch->led_until_ns = 0;
-        watch->has_lost_leader = !watch->holds;
+    state->others -= state->others > 0;
+    if (strcmp(state->leader, event->member) == 0) {
+        state->leader_until_ns = 0;
+        state->has_lost_leader = !state->has_turn;
     }
 }
 
@@ -120,43 +120,43 @@ static bool track_steady(struct steady_leader *steady, const struct actor_event 
     return false;
 }
 
-void group_state_event(struct group_state *watch, const struct actor_event *event)
+void group_state_event(struct group_state *state, const struct actor_event *event)
 {
-    watch->steady.has_changed = track_steady(&watch->steady, event);
+    state->steady.has_changed = track_steady(&state->steady, event);
     if (event->type == ACTOR_EVENT_SETUP) {
-        watch->cycle_ns = event->cycle_ns;
-        watch->gap_ns = event->gap_ns;
+        state->cycle_ns = event->cycle_ns;
+        state->gap_ns = event->gap_ns;
     } else if (event->type == ACTOR_EVENT_LINK_UP || event->type == ACTOR_EVENT_LINK_DOWN) {
-        on_link(watch, event);
+        on_link(state, event);
     } else if (event->type == ACTOR_EVENT_TAG || event->type == ACTOR_EVENT_RENEW) {
-        on_own_turn(watch, event);
+        on_own_turn(state, event);
     } else if (event->type == ACTOR_EVENT_UNTAG || event->type == ACTOR_EVENT_DETAG) {
-        on_own_end(watch, event);
+        on_own_end(state, event);
     } else if (event->type == ACTOR_EVENT_PING) {
-        on_turn_of_another(watch, event);
+        on_ping(state, event);
     } else if (event->type == ACTOR_EVENT_JOIN) {
-        watch->others++;
+        state->others++;
     } else if (event->type == ACTOR_EVENT_LEAVE) {
-        on_leave(watch, event);
+        on_leave(state, event);
     }
 }
 
-const char *group_state_leader(const struct group_state *watch, int64_t now_ns)
+const char *group_state_leader(const struct group_state *state, int64_t now_ns)
 {
-    bool leads = !watch->holds && watch->led_until_ns != 0 &&
-                 now_ns < watch->led_until_ns + watch->gap_ns * 5 / 2;
-    return leads ? watch->leader : NULL;
+    bool leads = !state->has_turn && state->leader_until_ns != 0 &&
+                 now_ns < state->leader_until_ns + state->gap_ns * 5 / 2;
+    return leads ? state->leader : NULL;
 }
 
-bool group_state_is_alone(const struct group_state *watch)
+bool group_state_is_alone(const struct group_state *state)
 {
-    return watch->knows_members && watch->others == 0;
+    return state->knows_members && state->others == 0;
 }
 
 // After this node's turn has expired, as in a stall, another node may hold the turn and own the
 // topic.
-bool group_state_must_clear_leader(const struct group_state *watch, int64_t now_ns)
+bool group_state_must_clear_leader(const struct group_state *state, int64_t now_ns)
 {
-    return watch->holds ? now_ns < watch->lease_until_ns
-                        : watch->has_lost_leader || group_state_is_alone(watch);
+    return state->has_turn ? now_ns < state->lease_until_ns
+                           : state->has_lost_leader || group_state_is_alone(state);
 }

@@ -18,37 +18,37 @@ struct steady_leader {
 // Times are readings of CLOCK_BOOTTIME.
 struct group_state {
     int64_t cycle_ns, gap_ns;
-    bool holds;             // this node holds the turn
-    int64_t lease_until_ns; // when the lease of that turn expires
-    int64_t turn_ends_ns;   // the planned end of that turn
-    char leader[65];        // the last other node that held the turn
-    int64_t led_until_ns;   // the end of that node's turn; 0: ended or unknown
-    bool has_lost_leader;   // that node has left, and no turn has begun since
-    int others;             // the number of other members
-    bool knows_members;     // the link has been up long enough to know the members
-    int64_t vacant_ns;      // without a new turn by then, the group is vacant
+    bool has_turn;           // this node holds the turn
+    int64_t lease_until_ns;  // when the lease of that turn expires
+    int64_t turn_ends_ns;    // the planned end of that turn
+    char leader[65];         // the last other node that held the turn
+    int64_t leader_until_ns; // the end of that node's turn; 0: ended or unknown
+    bool has_lost_leader;    // that node has left, and no turn has begun since
+    int others;              // the number of other members
+    bool knows_members;      // the link has been up long enough to know the members
+    int64_t vacant_ns;       // without a new turn by then, the group is vacant
     struct steady_leader steady;
 };
 
 // Records an event. Initially `vacant_ns` is GROUP_STATE_NEVER, and all other members are zero.
-void group_state_event(struct group_state *watch, const struct actor_event *event);
+void group_state_event(struct group_state *state, const struct actor_event *event);
 
 // Restarts the vacancy timeout from `now_ns`, for example after a stall of this process.
-void group_state_restart_timeout(struct group_state *watch, int64_t now_ns);
+void group_state_restart_timeout(struct group_state *state, int64_t now_ns);
 
 // Call when `vacant_ns` is reached. The timeout stays off until the next turn or reconnect.
-void group_state_mark_vacant(struct group_state *watch);
+void group_state_mark_vacant(struct group_state *state);
 
 // Whether the retained turn holder is this node or a departed node, and so must be cleared when
 // this node leaves.
-bool group_state_must_clear_leader(const struct group_state *watch, int64_t now_ns);
+bool group_state_must_clear_leader(const struct group_state *state, int64_t now_ns);
 
 // Returns the other node that holds the turn, or NULL if the holder is unknown or is this node. A
 // holder counts for about a cycle plus 1.5 gaps after its `ping`.
-const char *group_state_leader(const struct group_state *watch, int64_t now_ns);
+const char *group_state_leader(const struct group_state *state, int64_t now_ns);
 
 // Whether this node is known to be the only member.
-bool group_state_is_alone(const struct group_state *watch);
+bool group_state_is_alone(const struct group_state *state);
 
 // Describes the reason of a `leave` or `unsteady` event. An unknown reason is returned unchanged.
 const char *group_state_reason_text(const char *reason);

@@ -12,7 +12,7 @@ enum status { STATUS_OK = 0, STATUS_ERROR = 1, STATUS_USAGE = 2 };
 
 struct agent;
 
-// Reasons for which a node is disabled in a group; see seat.h.
+// Reasons for which a node is disabled in a group; see agent.h.
 enum disable_reason { DISABLED_BY_OPERATOR = 1, DISABLED_BY_HEALTH = 2, DISABLED_BY_DEPARTURE = 4 };
 
 // A group of this agent.
@@ -55,7 +55,7 @@ struct agent {
     bool (*set_drained)(struct agent_group *group, bool drained);
     // Resets a strict member, or restores the member from `backup` unless that is NULL. Returns
     // false if out of memory.
-    bool (*reset_member)(struct agent_group *group, const char *backup, actor_answer_fn *on_over,
+    bool (*reset_member)(struct agent_group *group, const char *backup, actor_answer_fn *on_done,
                          void *context);
     // Resumes a waiting shutdown, drain or reload. Called when the role of a group that retains its
     // lease has ended, or a strict member has closed.
@@ -68,7 +68,7 @@ struct agent {
     bool joins_later;    // a reload waits for those members
     struct actor_link *link;
     struct events_link *events_link;       // of --events-to; NULL: none
-    struct agent_group groups[GROUPS_MAX]; // see seat.h
+    struct agent_group groups[GROUPS_MAX]; // see agent.h
     void *modules[MODULES_MAX];            // the state of each module, in the order of modules.c
 };
 
@@ -97,7 +97,7 @@ struct module {
     // A reload has ended, with any result. Closes the resources that are no longer needed.
     void (*reloaded)(void *self, const struct reload_report *report);
     // Delivers a message from another node (actor_told_fn).
-    void (*message)(void *self, struct agent_group *group, const char *who, const void *payload,
+    void (*message)(void *self, struct agent_group *group, const char *sender, const void *payload,
                     size_t len);
     // This node's announcement has changed (actor_announced_fn).
     void (*announced)(void *self, const char *about);

@@ -9,7 +9,7 @@
 
 static const struct {
     enum actor_event_type begin, end;
-} ends[ROLE_COUNT] = {
+} role_events[ROLE_COUNT] = {
     [SUBJECT_TURN] = {ACTOR_EVENT_TAG, ACTOR_EVENT_UNTAG},
     [SUBJECT_STEADY] = {ACTOR_EVENT_STEADY, ACTOR_EVENT_UNSTEADY},
     [SUBJECT_INDEX] = {ACTOR_EVENT_SETTLED, ACTOR_EVENT_SETTLING},
@@ -91,8 +91,8 @@ void role_state_free(struct role_state *roles)
 }
 
 // Fields that a renewal omits keep their values.
-static void remember(struct role_state *roles, enum event_subject role, bool is_renewal,
-                     const char *json)
+static void store_event(struct role_state *roles, enum event_subject role, bool is_renewal,
+                        const char *json)
 {
     json_t *event = json_loads(json, JSON_ALLOW_NUL, NULL);
     if (event != NULL && is_renewal) {
@@ -119,7 +119,7 @@ bool role_state_event(struct role_state *roles, const struct actor_event *event,
         roles->epoch = event->epoch;
     }
     roles->has[subject] = has;
-    remember(roles, subject, has && is_same, json);
+    store_event(roles, subject, has && is_same, json);
     return !is_same || (event->type == ACTOR_EVENT_RENEW && !event_is_renewal(event));
 }
 
@@ -132,7 +132,7 @@ bool role_state_must_reassert(const struct role_state *roles, const struct actor
 char *role_state_reassert(const struct role_state *roles, enum event_subject role,
                           struct role_state_now now, enum actor_event_type *type)
 {
-    *type = roles->has[role] ? ends[role].begin : ends[role].end;
+    *type = roles->has[role] ? role_events[role].begin : role_events[role].end;
     json_t *event = json_copy(roles->last[role]);
     json_object_set_new(event, "event", json_string(actor_event_name(*type)));
     json_object_set_new(event, "time", json_string(now.time));

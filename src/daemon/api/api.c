@@ -28,23 +28,23 @@
 #include <string.h>
 
 enum { LISTENERS_MAX = 2 * LISTEN_MAX }; // a reload holds both the old and the new listeners
-enum { CONNECTIONS_MAX = 64, WAITING_MAX_BYTES = 65536, PACKET_MAX_BYTES = 4096 };
+enum { CONNECTIONS_MAX = 64, BACKLOG_MAX_BYTES = 65536, PACKET_MAX_BYTES = 4096 };
 
 struct listener {
     struct auth auth;
     struct site site;
     struct server *server; // NULL: unused entry
-    char place[256];
+    char endpoint[256];
 };
 
 struct api {
     struct agent *agent;
-    struct event_stream *feed;
+    struct event_stream *events;
     char *link_error; // cause of the outage; NULL: the link is up, or has not failed yet
     struct api_state states[GROUPS_MAX];
     struct metrics metrics[GROUPS_MAX];
     struct listener listeners[LISTENERS_MAX];
-    const struct listener *standard; // the listener at the default endpoint, or NULL
+    const struct listener *default_listener; // the listener at the default endpoint, or NULL
     struct reload_waiter *reload_waiters;
 };
 
@@ -56,27 +56,26 @@ static void send_json(struct response *response, json_t *json)
     json_decref(json);
 }
 
-// Returns the named group, or the first group if `group` is NULL. Sets an error response and
+// Returns the named group, or the first group if `name` is NULL. Sets an error response and
 // returns NULL if the agent has no such group.
-static struct agent_group *find_agent_group(struct api *api, const char *group,
-                                            struct response *response)
+static struct agent_group *find_group(struct api *api, const char *name, struct response *response)
 {
-    struct agent_group *agent_group = group != NULL ? agent_find_group(api->agent, group)
-                                                    : agent_next_group_or_drained(api->agent, NULL);
-    if (agent_group != NULL) {
-        return agent_group;
+    struct agent_group *group = name != NULL ? agent_find_group(api->agent, name)
+                                             : agent_next_group_or_drained(api->agent, NULL);
+    if (group != NULL) {
+        return group;
     }
-    if (group == NULL || settings_group(api->agent->settings, group) != NULL) {
+    if (name == NULL || settings_group(api->agent->settings, name) != NULL) {
         response_error(response, 503, "this agent is stopping, or has not joined the group yet");
     } else {
-        response_error(response, 404, "this agent takes no part in the group %s", group);
+        response_error(response, 404, "this agent takes no part in the group %s", name);
     }
     return NULL;
 }
 
-static json_t *agent_group_json(const struct api *api, const struct agent_group *agent_group)
+static json_t *group_json(const struct api *api, const struct agent_group *group)
 {
-    return api_state_json(&api->states[agent_group->number], agent_group);
+    return api_state_json(&api->states[group->number], group);
 }
 
 // Returns the agent's status. A non-NULL `only` limits the list to that group.
@@ -84,10 +83,10 @@ static json_t *agent_json(const struct api *api, const struct agent_group *only)
 {
     struct agent *agent = api->agent;
     json_t *groups = json_array();
-    for (struct agent_group *agent_group = agent_next_group_or_drained(agent, NULL);
-         agent_group != NULL; agent_group = agent_next_group_or_drained(agent, agent_group)) {
-        if (only == NULL || only == agent_group) {
-            json_array_append_new(groups, agent_group_json(api, agent_group));
+    for (struct agent_group *group = agent_next_group_or_drained(agent, NULL); group != NULL;
+         group = agent_next_group_or_drained(agent, group)) {
+        if (only == NULL || only == group) {
+            json_array_append_new(groups, group_json(api, group));
         }
     }
     int64_t proven_ns = actor_link_proven(agent->link);
@@ -107,19 +106,18 @@ static void get_groups(void *context, const struct request *request, struct resp
 
 static void get_group(void *context, const struct request *request, struct response *response)
 {
-    const struct agent_group *agent_group = find_agent_group(context, request->part, response);
-    if (agent_group != NULL) {
-        send_json(response, agent_group_json(context, agent_group));
+    const struct agent_group *group = find_group(context, request->part, response);
+    if (group != NULL) {
+        send_json(response, group_json(context, group));
     }
 }
 
 static void get_peers(void *context, const struct request *request, struct response *response)
 {
-    const struct agent_group *agent_group = find_agent_group(context, request->part, response);
-    if (agent_group != NULL && agent_group->directory != NULL) {
-        response->body =
-            render_peers(agent_group->directory, agent_group->settings->name, clock_realtime_ms());
-    } else if (agent_group != NULL) {
+    const struct agent_group *group = find_group(context, request->part, response);
+    if (group != NULL && group->directory != NULL) {
+        response->body = render_peers(group->directory, group->settings->name, clock_realtime_ms());
+    } else if (group != NULL) {
         response_error(response, 409, "this node has left the group");
     }
 }
@@ -133,18 +131,18 @@ static void add_reason(void *list, const struct actor_reason *reason)
 
 static void get_why(void *context, const struct request *request, struct response *response)
 {
-    const struct agent_group *agent_group = find_agent_group(context, request->part, response);
-    if (agent_group == NULL) {
+    const struct agent_group *group = find_group(context, request->part, response);
+    if (group == NULL) {
         return;
     }
-    json_t *group = agent_group_json(context, agent_group), *because = json_array();
-    actor_why(agent_group->actor, add_reason, because);
+    json_t *state = group_json(context, group), *because = json_array();
+    actor_why(group->actor, add_reason, because);
     send_json(response,
-              json_pack("{s:O, s:O, s:O, s:O, s:o}", "group", json_object_get(group, "group"),
-                        "node", json_object_get(group, "node"), "role",
-                        json_object_get(group, "role"), "leader", json_object_get(group, "leader"),
+              json_pack("{s:O, s:O, s:O, s:O, s:o}", "group", json_object_get(state, "group"),
+                        "node", json_object_get(state, "node"), "role",
+                        json_object_get(state, "role"), "leader", json_object_get(state, "leader"),
                         "because", because));
-    json_decref(group);
+    json_decref(state);
 }
 
 static void write_text(void *file, const char *text, size_t len)
@@ -154,14 +152,14 @@ static void write_text(void *file, const char *text, size_t len)
 
 static void get_record(void *context, const struct request *request, struct response *response)
 {
-    const struct agent_group *agent_group = find_agent_group(context, request->part, response);
+    const struct agent_group *group = find_group(context, request->part, response);
     char *text = NULL;
     size_t len;
-    FILE *file = agent_group != NULL ? open_memstream(&text, &len) : NULL;
+    FILE *file = group != NULL ? open_memstream(&text, &len) : NULL;
     if (file == NULL) {
         return;
     }
-    int error = actor_record(agent_group->actor, write_text, file);
+    int error = actor_record(group->actor, write_text, file);
     if (fclose(file) == 0 && error == ACTOR_OK) {
         response->type = "application/x-ndjson";
         response->body = text;
@@ -176,24 +174,24 @@ static void get_record(void *context, const struct request *request, struct resp
 static void get_events(void *context, const struct request *request, struct response *response)
 {
     struct api *api = context;
-    const char *group = request_query(request, "group");
-    struct agent_group *agent_group = group != NULL ? find_agent_group(api, group, response) : NULL;
+    const char *name = request_query(request, "group");
+    struct agent_group *group = name != NULL ? find_group(api, name, response) : NULL;
     bool has_missed = false;
-    if (group != NULL && agent_group == NULL) {
+    if (name != NULL && group == NULL) {
         return;
     }
     struct stream *stream =
-        event_stream_subscribe(api->feed, group, request_header(request, "Last-Event-ID"),
+        event_stream_subscribe(api->events, name, request_header(request, "Last-Event-ID"),
                                request_query(request, "past") != NULL, &has_missed);
     if (stream == NULL) {
         response_error(response, 503, "%d readers are there already", EVENT_STREAM_READERS_MAX);
         return;
     }
     struct agent_group *followed =
-        agent_group != NULL ? agent_group : agent_next_group_or_drained(api->agent, NULL);
+        group != NULL ? group : agent_next_group_or_drained(api->agent, NULL);
     bool is_runner = registration_open(followed, request, stream);
     if (has_missed) {
-        json_t *state = agent_json(api, agent_group);
+        json_t *state = agent_json(api, group);
         if (is_runner) {
             json_object_set_new(state, "registered", json_string(followed->settings->name));
         }
@@ -203,12 +201,12 @@ static void get_events(void *context, const struct request *request, struct resp
         free(text);
         json_decref(state);
     }
-    stream_limit(stream, WAITING_MAX_BYTES);
+    stream_limit(stream, BACKLOG_MAX_BYTES);
     response->type = "text/event-stream";
     response->stream = stream;
 }
 
-static void decode(void *context, const struct request *request, struct response *response)
+static void post_decode(void *context, const struct request *request, struct response *response)
 {
     uint8_t packet[PACKET_MAX_BYTES];
     char text[ACTOR_EVENT_JSON_MAX];
@@ -246,7 +244,7 @@ static void get_ready(void *context, const struct request *request, struct respo
     }
 }
 
-static void say_leader(struct response *response, bool is_me, const char *leader)
+static void send_leader(struct response *response, bool is_me, const char *leader)
 {
     response->status = is_me ? 200 : 503;
     send_json(response, json_pack("{s:s?}", "leader", leader));
@@ -254,21 +252,21 @@ static void say_leader(struct response *response, bool is_me, const char *leader
 
 static void get_leader(void *context, const struct request *request, struct response *response)
 {
-    const struct agent_group *agent_group =
-        find_agent_group(context, request_query(request, "group"), response);
-    if (agent_group != NULL) {
-        say_leader(response, agent_group_has_turn(agent_group), api_state_leader(agent_group));
+    const struct agent_group *group =
+        find_group(context, request_query(request, "group"), response);
+    if (group != NULL) {
+        send_leader(response, agent_group_has_turn(group), api_state_leader(group));
     }
 }
 
 static void get_steady(void *context, const struct request *request, struct response *response)
 {
     const struct api *api = context;
-    const struct agent_group *agent_group =
-        find_agent_group(context, request_query(request, "group"), response);
-    if (agent_group != NULL) {
-        say_leader(response, agent_group_is_steady(agent_group),
-                   api_state_steady(&api->states[agent_group->number]));
+    const struct agent_group *group =
+        find_group(context, request_query(request, "group"), response);
+    if (group != NULL) {
+        send_leader(response, agent_group_is_steady(group),
+                    api_state_steady(&api->states[group->number]));
     }
 }
 
@@ -283,31 +281,31 @@ static void get_metrics(void *context, const struct request *request, struct res
 
 // --- Control requests ----------------------------------------------------------------------------
 
-static void control(struct api *api, const struct request *request, control_fn *carry_out,
+static void control(struct api *api, const struct request *request, control_fn *handler,
                     struct response *response)
 {
     json_error_t error;
-    struct agent_group *agent_group = find_agent_group(api, request->part, response);
-    if (agent_group == NULL) {
+    struct agent_group *group = find_group(api, request->part, response);
+    if (group == NULL) {
         return;
     }
-    if (agent_group->drained && carry_out != control_enabled && carry_out != registration_report) {
+    if (group->drained && handler != control_enabled && handler != registration_report) {
         response_error(response, 409, "this node has left the group: enable it first");
         return;
     }
     // Values may contain U+0000. The other bodies hold names, which are used as C strings.
     bool has_value =
-        carry_out == control_value || carry_out == control_tell || carry_out == strict_routes_call;
+        handler == control_value || handler == control_tell || handler == strict_routes_call;
     json_t *body = json_loadb(request->body, request->body_len,
                               JSON_DECODE_ANY | (has_value ? JSON_ALLOW_NUL : 0), &error);
     if (body == NULL) {
         response_error(response, 400, "the body must be JSON: %s", error.text);
         return;
     }
-    carry_out(agent_group, body, response);
+    handler(group, body, response);
     json_decref(body);
     if (response->body == NULL && response->stream == NULL) {
-        send_json(response, agent_group_json(api, agent_group));
+        send_json(response, group_json(api, group));
     }
 }
 
@@ -330,17 +328,17 @@ CONTROL(tell)
 
 static void get_strict(void *context, const struct request *request, struct response *response)
 {
-    struct agent_group *agent_group = find_agent_group(context, request->part, response);
-    if (agent_group != NULL) {
-        strict_routes_status(agent_group, response);
+    struct agent_group *group = find_group(context, request->part, response);
+    if (group != NULL) {
+        strict_routes_status(group, response);
     }
 }
 
 static void get_lock(void *context, const struct request *request, struct response *response)
 {
-    struct agent_group *agent_group = find_agent_group(context, request->part, response);
-    if (agent_group != NULL) {
-        strict_routes_lock(agent_group, request, response);
+    struct agent_group *group = find_group(context, request->part, response);
+    if (group != NULL) {
+        strict_routes_lock(group, request, response);
     }
 }
 
@@ -398,7 +396,7 @@ static const struct route routes[] = {
     {"POST", "/v1/groups/*/call", post_call},
     {"GET", "/v1/groups/*/lock", get_lock},
     {"GET", "/v1/events", get_events},
-    {"POST", "/v1/decode", decode},
+    {"POST", "/v1/decode", post_decode},
     {"POST", "/v1/reload", post_reload},
     {"GET", "/metrics", get_metrics},
     {"GET", "/live", get_live},
@@ -409,13 +407,13 @@ static const struct route routes[] = {
 
 // --- Module callbacks ----------------------------------------------------------------------------
 
-static void on_join(void *self, struct agent_group *agent_group, bool *has_memory)
+static void on_join(void *self, struct agent_group *group, bool *has_memory)
 {
     struct api *api = self;
-    *has_memory &= api_state_init(&api->states[agent_group->number]);
+    *has_memory &= api_state_init(&api->states[group->number]);
 }
 
-static void note_link(struct api *api, const struct actor_event *event)
+static void update_link_error(struct api *api, const struct actor_event *event)
 {
     free(api->link_error);
     api->link_error = event->type == ACTOR_EVENT_LINK_DOWN ? strdup(event->reason) : NULL;
@@ -432,116 +430,118 @@ static bool renews_lease(const struct api_state *state, const struct actor_event
     return event->type == ACTOR_EVENT_RENEW && event->term != 0;
 }
 
-static void on_event(void *self, struct agent_group *agent_group, const struct actor_event *event,
+static void on_event(void *self, struct agent_group *group, const struct actor_event *event,
                      const char *json)
 {
     struct api *api = self;
     if (event->type == ACTOR_EVENT_LINK_UP || event->type == ACTOR_EVENT_LINK_DOWN) {
-        note_link(api, event);
+        update_link_error(api, event);
     }
-    bool is_renewal = renews_lease(&api->states[agent_group->number], event);
-    api_state_event(&api->states[agent_group->number], event, json);
-    metrics_event(&api->metrics[agent_group->number], event);
+    bool is_renewal = renews_lease(&api->states[group->number], event);
+    api_state_event(&api->states[group->number], event, json);
+    metrics_event(&api->metrics[group->number], event);
     if (is_renewal) {
-        event_stream_publish_transient(api->feed, event->group, json);
+        event_stream_publish_transient(api->events, event->group, json);
     } else {
-        event_stream_publish(api->feed, event->group, json);
+        event_stream_publish(api->events, event->group, json);
     }
 }
 
-static void on_told(void *self, struct agent_group *agent_group, const char *who,
-                    const void *payload, size_t len)
+static void on_message(void *self, struct agent_group *group, const char *sender,
+                       const void *payload, size_t len)
 {
     const struct api *api = self;
     json_t *message = control_parse_message(payload, len);
     if (message == NULL) {
         return;
     }
-    json_t *event =
-        json_pack("{s:s, s:s, s:s, s:s, s:f, s:s, s:o}", "event", "told", "group",
-                  agent_group->settings->name, "node", actor_link_name(api->agent->link), "time",
-                  utc_text(clock_realtime_ms()).text, "mono", (double)clock_boottime_ns() / 1e9,
-                  "member", who, "data", message);
+    json_t *event = json_pack("{s:s, s:s, s:s, s:s, s:f, s:s, s:o}", "event", "told", "group",
+                              group->settings->name, "node", actor_link_name(api->agent->link),
+                              "time", utc_text(clock_realtime_ms()).text, "mono",
+                              (double)clock_boottime_ns() / 1e9, "member", sender, "data", message);
     char *text = exact_json_dumps(event, 0);
     if (text != NULL) {
-        event_stream_publish(api->feed, agent_group->settings->name, text);
+        event_stream_publish(api->events, group->settings->name, text);
     }
     free(text);
     json_decref(event);
 }
 
-static void on_part(void *self, struct agent_group *agent_group)
+static void on_part(void *self, struct agent_group *group)
 {
     struct api *api = self;
-    api_state_free(&api->states[agent_group->number]);
-    api->metrics[agent_group->number] = (struct metrics){0};
+    api_state_free(&api->states[group->number]);
+    api->metrics[group->number] = (struct metrics){0};
 }
 
 // --- Listeners and lifecycle ---------------------------------------------------------------------
 
-static const struct listener *find_listener(const struct api *api, const char *place)
+static const struct listener *find_listener(const struct api *api, const char *endpoint)
 {
-    for (const struct listener *one = api->listeners; one < api->listeners + LISTENERS_MAX; one++) {
-        if (one->server != NULL && strcmp(one->place, place) == 0) {
-            return one;
+    for (const struct listener *item = api->listeners; item < api->listeners + LISTENERS_MAX;
+         item++) {
+        if (item->server != NULL && strcmp(item->endpoint, endpoint) == 0) {
+            return item;
         }
     }
     return NULL;
 }
 
-static int listen_at(struct api *api, const char *place, char *why, size_t why_size)
+static int listen_at(struct api *api, const char *endpoint, char *cause, size_t cause_size)
 {
     struct listener *listener = api->listeners;
     while (listener->server != NULL) {
         listener++;
     }
-    snprintf(listener->place, sizeof listener->place, "%s", place);
-    auth_init(&listener->auth, place, api->agent);
+    snprintf(listener->endpoint, sizeof listener->endpoint, "%s", endpoint);
+    auth_init(&listener->auth, endpoint, api->agent);
     listener->site = (struct site){.routes = routes,
                                    .route_count = sizeof routes / sizeof *routes,
                                    .admit = auth_admit,
                                    .admit_context = &listener->auth,
                                    .context = api,
                                    .connections_max = CONNECTIONS_MAX};
-    return server_open(&listener->server, actor_link_loop(api->agent->link), place, &listener->site,
-                       why, why_size);
+    return server_open(&listener->server, actor_link_loop(api->agent->link), endpoint,
+                       &listener->site, cause, cause_size);
 }
 
 // Opens the default socket for actorctl. A second agent of the same name, such as another instance
 // of actord@.service, adds its first group to the socket's name. A failure is not fatal.
-static void listen_at_standard_place(struct api *api)
+static void listen_at_default(struct api *api)
 {
-    char place[256], why[256];
+    char endpoint[256], cause[256];
     const char *node = actor_link_name(api->agent->link);
-    auth_default_endpoint(place, sizeof place, node);
-    int error = find_listener(api, place) != NULL ? 0 : listen_at(api, place, why, sizeof why);
+    auth_default_endpoint(endpoint, sizeof endpoint, node);
+    int error =
+        find_listener(api, endpoint) != NULL ? 0 : listen_at(api, endpoint, cause, sizeof cause);
     if (error == -EADDRINUSE) {
         char name[160];
         snprintf(name, sizeof name, "%s@%s", node, api->agent->settings->groups[0].name);
-        auth_default_endpoint(place, sizeof place, name);
-        error = listen_at(api, place, why, sizeof why);
+        auth_default_endpoint(endpoint, sizeof endpoint, name);
+        error = listen_at(api, endpoint, cause, sizeof cause);
     }
-    api->standard = find_listener(api, place);
+    api->default_listener = find_listener(api, endpoint);
     if (error != 0) {
-        log_printf(ACTOR_LOG_INFO, "%s: %s -> actorctl cannot ask this agent (see --listen)", place,
-                   why);
+        log_printf(ACTOR_LOG_INFO, "%s: %s -> actorctl cannot ask this agent (see --listen)",
+                   endpoint, cause);
     }
 }
 
-static enum status listen_everywhere(struct api *api)
+static enum status open_listeners(struct api *api)
 {
     const struct settings *settings = api->agent->settings;
-    char why[256];
+    char cause[256];
     for (int i = 0; i < settings->listen_count; i++) {
-        const char *place = settings->listen[i];
-        int error = strcmp(place, "none") == 0 ? 0 : listen_at(api, place, why, sizeof why);
+        const char *endpoint = settings->listen[i];
+        int error =
+            strcmp(endpoint, "none") == 0 ? 0 : listen_at(api, endpoint, cause, sizeof cause);
         if (error != 0) {
-            log_printf(ACTOR_LOG_ERROR, "--listen %s: %s", place, why);
+            log_printf(ACTOR_LOG_ERROR, "--listen %s: %s", endpoint, cause);
             return error == -EINVAL ? STATUS_USAGE : STATUS_ERROR;
         }
     }
     if (settings->listen_count == 0) {
-        listen_at_standard_place(api);
+        listen_at_default(api);
     }
     return STATUS_OK;
 }
@@ -551,30 +551,30 @@ static enum status listen_everywhere(struct api *api)
 static void prepare(void *self, const struct settings *next, struct diagnostics *errors)
 {
     struct api *api = self;
-    char why[256];
+    char cause[256];
     for (int i = 0; i < next->listen_count; i++) {
-        const char *place = next->listen[i];
-        if (strcmp(place, "none") == 0 || find_listener(api, place) != NULL) {
+        const char *endpoint = next->listen[i];
+        if (strcmp(endpoint, "none") == 0 || find_listener(api, endpoint) != NULL) {
             continue;
         }
-        int error = listen_at(api, place, why, sizeof why);
+        int error = listen_at(api, endpoint, cause, sizeof cause);
         if (error != 0 &&
-            (error != -EADDRINUSE || !listener_is_moved(api->agent->settings, next, place))) {
-            diagnostics_add(errors, raw_values_origin(next->raw_values, "listen", place), "%s: %s",
-                            printable_text(place).text, why);
+            (error != -EADDRINUSE || !listener_is_moved(api->agent->settings, next, endpoint))) {
+            diagnostics_add(errors, raw_values_origin(next->raw_values, "listen", endpoint),
+                            "%s: %s", printable_text(endpoint).text, cause);
         }
     }
     if (next->listen_count == 0 && api->agent->settings->listen_count > 0) {
-        listen_at_standard_place(api);
+        listen_at_default(api);
     }
 }
 
 static bool is_wanted(const struct api *api, const struct listener *listener)
 {
     const struct settings *settings = api->agent->settings;
-    bool is_named = settings->listen_count == 0 && listener == api->standard;
+    bool is_named = settings->listen_count == 0 && listener == api->default_listener;
     for (int i = 0; i < settings->listen_count; i++) {
-        is_named |= strcmp(settings->listen[i], listener->place) == 0;
+        is_named |= strcmp(settings->listen[i], listener->endpoint) == 0;
     }
     return is_named;
 }
@@ -583,7 +583,7 @@ static void close_listener(struct api *api, struct listener *listener)
 {
     server_close(listener->server);
     listener->server = NULL;
-    api->standard = listener != api->standard ? api->standard : NULL;
+    api->default_listener = listener != api->default_listener ? api->default_listener : NULL;
 }
 
 // Responds first, because the request's connection may belong to a listener that is about to close.
@@ -610,16 +610,16 @@ static enum status open_api(struct agent *agent, void **self)
         return STATUS_ERROR;
     }
     api->agent = agent;
-    api->feed = event_stream_new(actor_link_loop(agent->link), on_reader_left, agent);
+    api->events = event_stream_new(actor_link_loop(agent->link), on_reader_left, agent);
     *self = api;
-    return api->feed != NULL ? listen_everywhere(api) : STATUS_ERROR;
+    return api->events != NULL ? open_listeners(api) : STATUS_ERROR;
 }
 
 static void stop(void *self)
 {
     struct api *api = self;
-    if (api->feed != NULL) {
-        event_stream_close(api->feed);
+    if (api->events != NULL) {
+        event_stream_close(api->events);
     }
     reload_route_cancel(&api->reload_waiters);
     for (int i = 0; i < LISTENERS_MAX; i++) {
@@ -637,7 +637,7 @@ static void free_api(void *self)
 const struct module api_module = {.open = open_api,
                                   .join = on_join,
                                   .event = on_event,
-                                  .message = on_told,
+                                  .message = on_message,
                                   .prepare = prepare,
                                   .reloaded = on_reloaded,
                                   .part = on_part,

@@ -34,13 +34,13 @@ static json_t *seconds(int64_t ns)
 
 // --- Events --------------------------------------------------------------------------------------
 
-static void keep(char **text, const char *json)
+static void store_json(char **text, const char *json)
 {
     free(*text);
     *text = json != NULL ? strdup(json) : NULL;
 }
 
-static void name_steady(struct api_state *state, const char *name)
+static void set_steady(struct api_state *state, const char *name)
 {
     snprintf(state->steady, sizeof state->steady, "%s", name);
 }
@@ -49,24 +49,24 @@ void api_state_event(struct api_state *state, const struct actor_event *event, c
 {
     enum actor_event_type type = event->type;
     if (type == ACTOR_EVENT_SLOT) {
-        keep(&state->slot, json);
+        store_json(&state->slot, json);
     } else if (type == ACTOR_EVENT_SETUP) {
-        keep(&state->setup, json);
+        store_json(&state->setup, json);
     } else if (type == ACTOR_EVENT_SETTLED || type == ACTOR_EVENT_SETTLING) {
-        keep(&state->settled, type == ACTOR_EVENT_SETTLED ? json : NULL);
+        store_json(&state->settled, type == ACTOR_EVENT_SETTLED ? json : NULL);
     } else if (type == ACTOR_EVENT_STEADY) {
-        name_steady(state, event->node);
+        set_steady(state, event->node);
         state->own_epoch = event->epoch;
     } else if (type == ACTOR_EVENT_STEADY_PING) {
-        name_steady(state, event->leader);
+        set_steady(state, event->leader);
     } else if (type == ACTOR_EVENT_UNSTEADY || type == ACTOR_EVENT_LINK_DOWN) {
-        name_steady(state, "");
+        set_steady(state, "");
     } else if (type == ACTOR_EVENT_JOIN) {
         json_object_set_new(state->members, event->member, seconds(event->mono_ns));
     } else if (type == ACTOR_EVENT_LEAVE) {
         json_object_del(state->members, event->member);
         if (strcmp(state->steady, event->member) == 0) {
-            name_steady(state, "");
+            set_steady(state, "");
         }
     } else if (type == ACTOR_EVENT_NAME_TAKEN) {
         state->is_silent = true;
@@ -87,7 +87,7 @@ const char *api_state_steady(const struct api_state *state)
 }
 
 // Copies `keys` from an event to `to`. A missing key or a NULL event yields null.
-static void take_keys(json_t *to, const char *event, const char *const *keys)
+static void copy_keys(json_t *to, const char *event, const char *const *keys)
 {
     json_t *from = event != NULL ? json_loads(event, JSON_ALLOW_NUL, NULL) : NULL;
     for (; *keys != NULL; keys++) {
@@ -97,32 +97,32 @@ static void take_keys(json_t *to, const char *event, const char *const *keys)
     json_decref(from);
 }
 
-// Adds a member's liveness and readiness to `facts`, under the member's name.
-static void add_facts(void *facts, const struct actor_other *other)
+// Adds a member's liveness and readiness to `liveness`, under the member's name.
+static void add_liveness(void *liveness, const struct actor_other *other)
 {
-    json_object_set_new(facts, other->name,
+    json_object_set_new(liveness, other->name,
                         json_pack("{s:o, s:o, s:b}", "heard", seconds(other->heard_ns), "back_by",
                                   seconds(other->back_by_ns), "ready", !other->is_unready));
 }
 
 static json_t *list_members(const struct api_state *state, const struct agent_group *group)
 {
-    json_t *list = json_array(), *facts = json_object(), *since;
+    json_t *list = json_array(), *liveness = json_object(), *since;
     const char *name;
     char text[ABOUT_MAX];
     if (group->actor != NULL) {
-        actor_others(group->actor, add_facts, facts);
+        actor_others(group->actor, add_liveness, liveness);
     }
     json_object_foreach(state->members, name, since)
     {
-        bool is_told = actor_peer_about(group->agent->link, name, text, sizeof text) > 0;
-        json_t *about = is_told ? json_loads(text, 0, NULL) : NULL;
+        bool is_known = actor_peer_about(group->agent->link, name, text, sizeof text) > 0;
+        json_t *about = is_known ? json_loads(text, 0, NULL) : NULL;
         json_t *member =
             json_pack("{s:s, s:O, s:o*}", "name", name, "since", since, "about", about);
-        json_object_update(member, json_object_get(facts, name));
+        json_object_update(member, json_object_get(liveness, name));
         json_array_append_new(list, member);
     }
-    json_decref(facts);
+    json_decref(liveness);
     return list;
 }
 
@@ -147,19 +147,19 @@ static json_t *value_of(const struct actor *actor)
 }
 
 // Returns the member names in index order, or JSON null while the group settles.
-static json_t *list_places(const struct api_state *state)
+static json_t *list_ranks(const struct api_state *state)
 {
     json_t *settled = state->settled != NULL ? json_loads(state->settled, 0, NULL) : NULL;
-    json_t *places = json_incref(json_object_get(settled, "members"));
+    json_t *ranks = json_incref(json_object_get(settled, "members"));
     json_decref(settled);
-    return places != NULL ? places : json_null();
+    return ranks != NULL ? ranks : json_null();
 }
 
 json_t *api_state_strict_json(const struct agent_group *group)
 {
     char *text = group->strict != NULL ? malloc(STATUS_MAX) : NULL;
-    bool is_told = text != NULL && actor_strict_status(group->strict, text, STATUS_MAX) > 0;
-    json_t *strict = is_told ? json_loads(text, 0, NULL) : NULL;
+    bool is_known = text != NULL && actor_strict_status(group->strict, text, STATUS_MAX) > 0;
+    json_t *strict = is_known ? json_loads(text, 0, NULL) : NULL;
     free(text);
     return strict != NULL ? strict : json_null();
 }
@@ -174,10 +174,10 @@ static const char *role_of(const struct api_state *state, const struct agent_gro
 
 json_t *api_state_json(const struct api_state *state, const struct agent_group *group)
 {
-    static const char *const of_slot[] = {"slot", "ring", NULL};
-    static const char *const of_settled[] = {"index", "total", "view", NULL};
-    static const char *const of_setup[] = {"version", "cycle",    "gap", "nodes", "splits",
-                                           "n_hosts", "force_in", "by",  NULL};
+    static const char *const slot_keys[] = {"slot", "ring", NULL};
+    static const char *const settled_keys[] = {"index", "total", "view", NULL};
+    static const char *const setup_keys[] = {"version", "cycle",    "gap", "nodes", "splits",
+                                             "n_hosts", "force_in", "by",  NULL};
     const struct actor *actor = group->actor;
     json_t *parameters = json_object();
     json_t *object = json_pack(
@@ -190,15 +190,15 @@ json_t *api_state_json(const struct api_state *state, const struct agent_group *
         agent_group_is_enabled(group), "value", value_of(actor), "members",
         list_members(state, group), "parameters", parameters, "drops", list_drops(actor));
     json_object_set_new(object, "ends",
-                        seconds(group->state.holds ? group->state.turn_ends_ns : 0));
-    take_keys(object, state->slot, of_slot);
-    take_keys(object, state->settled, of_settled);
+                        seconds(group->state.has_turn ? group->state.turn_ends_ns : 0));
+    copy_keys(object, state->slot, slot_keys);
+    copy_keys(object, state->settled, settled_keys);
     uint64_t epoch = agent_group_is_steady(group) ? state->own_epoch : actor_epoch(actor);
     json_object_set_new(object, "epoch", json_integer((json_int_t)epoch));
     json_object_set_new(object, "runners", json_integer(runners_count(group)));
     json_object_set_new(object, "stopping", json_boolean(group->is_stopping));
-    json_object_set_new(object, "places", list_places(state));
+    json_object_set_new(object, "places", list_ranks(state));
     json_object_set_new(object, "strict", api_state_strict_json(group));
-    take_keys(parameters, state->setup, of_setup);
+    copy_keys(parameters, state->setup, setup_keys);
     return object;
 }

@@ -15,21 +15,22 @@
 
 enum { TOKEN_MAX = 4096 };
 
-void auth_init(struct auth *auth, const char *place, const struct agent *agent)
+void auth_init(struct auth *auth, const char *endpoint, const struct agent *agent)
 {
     *auth = (struct auth){.agent = agent};
-    if (!place_is_path(place)) {
-        snprintf(auth->host, sizeof auth->host, "%.*s", (int)(strrchr(place, ':') - place), place);
+    if (!place_is_path(endpoint)) {
+        snprintf(auth->host, sizeof auth->host, "%.*s", (int)(strrchr(endpoint, ':') - endpoint),
+                 endpoint);
     }
 }
 
-void auth_default_endpoint(char *place, size_t size, const char *node)
+void auth_default_endpoint(char *endpoint, size_t size, const char *node)
 {
     const char *user = getenv("XDG_RUNTIME_DIR");
     char directory[200];
     snprintf(directory, sizeof directory, "%s/actord", user != NULL ? user : "/run");
     mkdir(directory, 0750); // a failure is reported when the socket is bound
-    snprintf(place, size, "%s/%s.sock", directory, node);
+    snprintf(endpoint, size, "%s/%s.sock", directory, node);
 }
 
 // --- Host ----------------------------------------------------------------------------------------
@@ -78,7 +79,7 @@ static bool read_token(const char *path, char token[TOKEN_MAX])
 }
 
 // Compares in a time that does not depend on where the strings differ.
-static bool is_same(const char *a, const char *b)
+static bool equal_constant_time(const char *a, const char *b)
 {
     size_t a_len = strlen(a), b_len = strlen(b);
     unsigned char differs = a_len != b_len;
@@ -93,11 +94,11 @@ static bool has_token(const struct agent *agent, const struct request *request)
     static const char scheme[] = "Bearer ";
     const char *header = request_header(request, "Authorization");
     char token[TOKEN_MAX];
-    bool is_right = header != NULL && strncasecmp(header, scheme, sizeof scheme - 1) == 0 &&
+    bool is_valid = header != NULL && strncasecmp(header, scheme, sizeof scheme - 1) == 0 &&
                     read_token(agent->settings->token_file, token) &&
-                    is_same(header + sizeof scheme - 1, token);
+                    equal_constant_time(header + sizeof scheme - 1, token);
     explicit_bzero(token, sizeof token);
-    return is_right;
+    return is_valid;
 }
 
 // --- Admission -----------------------------------------------------------------------------------

@@ -13,9 +13,9 @@ struct auth {
     const struct agent *agent;
 };
 
-void auth_init(struct auth *auth, const char *place, const struct agent *agent);
+void auth_init(struct auth *auth, const char *endpoint, const struct agent *agent);
 
-// The admit() callback of a site. `guard` points to a struct auth.
+// The admit() callback of a site. `auth` points to a struct auth.
 bool auth_admit(const void *auth, const struct request *request, struct response *response);
 
 // Whether an admitted GET request may also change state.
@@ -23,6 +23,6 @@ bool auth_may_change(const struct agent *agent, const struct request *request);
 
 // Writes the default socket path, NODE.sock in the runtime directory. Creates the directory if
 // necessary.
-void auth_default_endpoint(char *place, size_t size, const char *node);
+void auth_default_endpoint(char *endpoint, size_t size, const char *node);
 
 #endif

@@ -10,16 +10,16 @@
 #include <string.h>
 
 // Prefix of messages sent through the API. Other programs use the same channel (actor_tell()).
-static const char told_mark[] = "json:";
+static const char message_prefix[] = "json:";
 
-enum { BAD = 400, CONFLICT = 409 };
+enum { BAD_REQUEST = 400, CONFLICT = 409 };
 
 static void check(int error, struct response *response)
 {
     if (error == ACTOR_ESTATE) {
         response_error(response, CONFLICT, "%s", actor_strerror(error));
     } else if (error != ACTOR_OK) {
-        response_error(response, BAD, "%s", actor_strerror(error));
+        response_error(response, BAD_REQUEST, "%s", actor_strerror(error));
     }
 }
 
@@ -28,7 +28,7 @@ void control_value(struct agent_group *group, const json_t *body, struct respons
     char *text = json_dumps(body, JSON_ENCODE_ANY);
     if (text == NULL || actor_set_value(group->actor, text) != ACTOR_OK) {
         response_error(
-            response, BAD,
+            response, BAD_REQUEST,
             "a value is null, true, false, a number, a string, or an array of these, of at "
             "most 256 bytes as CBOR");
     }
@@ -47,7 +47,7 @@ void control_enabled(struct agent_group *group, const json_t *body, struct respo
     const char *word = json_string_value(body);
     bool drained = word != NULL && strcmp(word, "drain") == 0;
     if (!json_is_boolean(body) && !drained) {
-        response_error(response, BAD, "must be true, false or \"drain\"");
+        response_error(response, BAD_REQUEST, "must be true, false or \"drain\"");
     } else if (drained && serves_bloc(group)) {
         response_error(response, CONFLICT, "clients of bloc need this group (see --bloc)");
     } else {
@@ -63,7 +63,7 @@ void control_away(struct agent_group *group, const json_t *body, struct response
 {
     double seconds = json_number_value(body);
     if (!json_is_number(body) || !(seconds >= 0 && seconds <= 604800)) {
-        response_error(response, BAD, "must be 0 to 604800 s");
+        response_error(response, BAD_REQUEST, "must be 0 to 604800 s");
     } else {
         check(actor_away(group->actor, (int64_t)(seconds * 1e9)), response);
     }
@@ -77,7 +77,7 @@ void control_handover(struct agent_group *group, const json_t *body, struct resp
         response_error(response, CONFLICT,
                        "this node does not have the turn, so it cannot give it away");
     } else if (error != ACTOR_OK) {
-        response_error(response, BAD, "must be the name of a node that may lead now");
+        response_error(response, BAD_REQUEST, "must be the name of a node that may lead now");
     }
 }
 
@@ -85,7 +85,8 @@ void control_steady(struct agent_group *group, const json_t *body, struct respon
 {
     const char *node = json_is_null(body) ? "" : json_string_value(body);
     if (node == NULL) {
-        response_error(response, BAD, "must be the name of a node, or null for the next candidate");
+        response_error(response, BAD_REQUEST,
+                       "must be the name of a node, or null for the next candidate");
         return;
     }
     if (agent_group_is_steady(group) && strcmp(node, actor_link_name(group->agent->link)) == 0) {
@@ -107,7 +108,7 @@ void control_steady(struct agent_group *group, const json_t *body, struct respon
                        "actorctl status)");
     } else if (error == ACTOR_EINVAL) {
         response_error(
-            response, BAD,
+            response, BAD_REQUEST,
             "%.64s cannot take the steady role: it is not a member, is disabled or unhealthy, or "
             "may not lead; or the group has a member of an older release (see actorctl members)",
             node[0] != '\0' ? node : "another node");
@@ -124,7 +125,8 @@ void control_epoch(struct agent_group *group, const json_t *body, struct respons
         response_error(response, CONFLICT,
                        "the epoch of a strict group is its term, and cannot be set");
     } else if (error == ACTOR_EINVAL) {
-        response_error(response, BAD, "the epoch must be a whole number from 0 to 2^53 - 1");
+        response_error(response, BAD_REQUEST,
+                       "the epoch must be a whole number from 0 to 2^53 - 1");
     } else {
         check(error, response);
     }
@@ -135,7 +137,7 @@ void control_drained(struct agent_group *group, const json_t *body, struct respo
     if (json_is_true(body)) {
         check(actor_drained(group->actor), response);
     } else {
-        response_error(response, BAD, "must be true");
+        response_error(response, BAD_REQUEST, "must be true");
     }
 }
 
@@ -189,14 +191,14 @@ static bool set_parameters(struct actor_config *config, const json_t *changes,
     json_object_foreach((json_t *)changes, key, value)
     {
         if (!set_parameter(config, key, value, &error)) {
-            response_error(response, BAD,
+            response_error(response, BAD_REQUEST,
                            "%s: there is no such parameter (allowed: cycle, gap, nodes, splits, "
                            "n_hosts, force_in, version)",
                            key);
             return false;
         }
         if (error != ACTOR_OK) {
-            response_error(response, BAD, "%s", actor_config_why(config));
+            response_error(response, BAD_REQUEST, "%s", actor_config_why(config));
             return false;
         }
     }
@@ -210,12 +212,12 @@ void control_parameters(struct agent_group *group, const json_t *body, struct re
     if (config == NULL) {
         response_error(response, 503, "no memory");
     } else if (!json_is_object(body) || json_object_size(body) == 0) {
-        response_error(response, BAD, "must be an object, such as {\"cycle\": 5}");
+        response_error(response, BAD_REQUEST, "must be an object, such as {\"cycle\": 5}");
     } else {
         actor_next_params(group->actor, config);
         if (set_parameters(config, body, response) &&
             actor_set_params(group->actor, config) != ACTOR_OK) {
-            response_error(response, BAD, "%s", actor_config_why(config));
+            response_error(response, BAD_REQUEST, "%s", actor_config_why(config));
         }
     }
     actor_config_free(config);
@@ -225,26 +227,26 @@ void control_parameters(struct agent_group *group, const json_t *body, struct re
 
 void control_tell(struct agent_group *group, const json_t *body, struct response *response)
 {
-    size_t mark = sizeof told_mark - 1, most = actor_tell_max(group->actor);
+    size_t prefix_len = sizeof message_prefix - 1, limit = actor_tell_max(group->actor);
     size_t len = json_dumpb(body, NULL, 0, JSON_ENCODE_ANY | JSON_COMPACT);
-    char *payload = len + mark <= most ? malloc(len + mark) : NULL;
+    char *payload = len + prefix_len <= limit ? malloc(len + prefix_len) : NULL;
     if (payload == NULL) {
         response_error(response, 413, "at most %zu bytes can be told here",
-                       most > mark ? most - mark : 0);
+                       limit > prefix_len ? limit - prefix_len : 0);
         return;
     }
-    memcpy(payload, told_mark, mark);
-    json_dumpb(body, payload + mark, len, JSON_ENCODE_ANY | JSON_COMPACT);
-    check(actor_tell(group->actor, payload, len + mark), response);
+    memcpy(payload, message_prefix, prefix_len);
+    json_dumpb(body, payload + prefix_len, len, JSON_ENCODE_ANY | JSON_COMPACT);
+    check(actor_tell(group->actor, payload, len + prefix_len), response);
     free(payload);
 }
 
 json_t *control_parse_message(const void *payload, size_t len)
 {
-    size_t mark = sizeof told_mark - 1;
-    if (len <= mark || memcmp(payload, told_mark, mark) != 0) {
+    size_t prefix_len = sizeof message_prefix - 1;
+    if (len <= prefix_len || memcmp(payload, message_prefix, prefix_len) != 0) {
         return NULL;
     }
-    return json_loadb((const char *)payload + mark, len - mark, JSON_DECODE_ANY | JSON_ALLOW_NUL,
-                      NULL);
+    return json_loadb((const char *)payload + prefix_len, len - prefix_len,
+                      JSON_DECODE_ANY | JSON_ALLOW_NUL, NULL);
 }

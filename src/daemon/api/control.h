@@ -8,7 +8,7 @@
 
 struct json_t;
 
-// Applies the request body. Writes to `answer` only on an error.
+// Applies the request body. Writes to `response` only on an error.
 typedef void control_fn(struct agent_group *group, const struct json_t *body,
                         struct response *response);
 

@@ -20,18 +20,19 @@ struct event_stream *event_stream_new(struct uv_loop_s *loop, event_stream_left_
                                       void *context);
 
 // Ends all streams. The feed is freed in the next loop iteration.
-void event_stream_close(struct event_stream *feed);
+void event_stream_close(struct event_stream *events);
 
 // Sends an event (a JSON object) to the group's readers and stores it in the history.
-void event_stream_publish(struct event_stream *feed, const char *group, const char *json);
+void event_stream_publish(struct event_stream *events, const char *group, const char *json);
 // Like event_stream_publish(), but does not store the event.
-void event_stream_publish_transient(struct event_stream *feed, const char *group, const char *json);
+void event_stream_publish_transient(struct event_stream *events, const char *group,
+                                    const char *json);
 
 // Adds a reader of one group, or of all groups if `group` is NULL, and replays the events after
 // `last_id`. If `last_id` is NULL, unknown or too old, `*has_missed` becomes true and the caller
 // must send the current state; `past` then replays the whole history. Returns NULL at the reader
 // limit or if out of memory.
-struct stream *event_stream_subscribe(struct event_stream *feed, const char *group,
+struct stream *event_stream_subscribe(struct event_stream *events, const char *group,
                                       const char *last_id, bool past, bool *has_missed);
 
 // Sends a message to a single reader, without an ID and without storing it.

@@ -9,11 +9,11 @@
 #include <string.h>
 #include <unistd.h>
 
-static void check_place(const char *name, const char *place, struct diagnostics *errors)
+static void check_endpoint(const char *name, const char *endpoint, struct diagnostics *errors)
 {
-    char why[256];
-    if (!place_check(place, why, sizeof why)) {
-        diagnostics_add(errors, name, "%s: %s", printable_text(place).text, why);
+    char cause[256];
+    if (!place_check(endpoint, cause, sizeof cause)) {
+        diagnostics_add(errors, name, "%s: %s", printable_text(endpoint).text, cause);
     }
 }
 
@@ -21,11 +21,11 @@ void listener_check(const struct settings *settings, struct diagnostics *errors)
 {
     for (int i = 0; i < settings->listen_count; i++) {
         if (strcmp(settings->listen[i], "none") != 0) {
-            check_place("listen", settings->listen[i], errors);
+            check_endpoint("listen", settings->listen[i], errors);
         }
     }
     if (settings->sync_listen != NULL) {
-        check_place("sync-listen", settings->sync_listen, errors);
+        check_endpoint("sync-listen", settings->sync_listen, errors);
     }
     if (settings->bloc.place != NULL) {
         bloc_check(settings, errors);
@@ -37,14 +37,14 @@ void listener_check(const struct settings *settings, struct diagnostics *errors)
 struct listeners {
     int count;
     struct use {
-        const char *setting, *place;
+        const char *setting, *endpoint;
     } all[LISTEN_MAX + GROUPS_MAX + 2];
 };
 
-static void add(struct listeners *list, const char *setting, const char *place)
+static void add(struct listeners *list, const char *setting, const char *endpoint)
 {
-    if (place != NULL && strpbrk(place, ":/") != NULL) {
-        list->all[list->count++] = (struct use){setting, place};
+    if (endpoint != NULL && strpbrk(endpoint, ":/") != NULL) {
+        list->all[list->count++] = (struct use){setting, endpoint};
     }
 }
 
@@ -67,37 +67,40 @@ static bool has_use(const struct listeners *list, const struct use *use)
     bool has = false;
     for (int i = 0; i < list->count; i++) {
         has |= strcmp(list->all[i].setting, use->setting) == 0 &&
-               strcmp(list->all[i].place, use->place) == 0;
+               strcmp(list->all[i].endpoint, use->endpoint) == 0;
     }
     return has;
 }
 
 // The part that two listeners compete for: the path, or the port at whatever address.
-static const char *resource_of(const char *place)
+static const char *resource_of(const char *endpoint)
 {
-    const char *colon = strrchr(place, ':');
-    return colon != NULL ? colon + 1 : place;
+    const char *colon = strrchr(endpoint, ':');
+    return colon != NULL ? colon + 1 : endpoint;
 }
 
-// Returns the listener of `old` that `next` closes and that has the resource of `place`, or NULL.
+// Returns the listener of `old` that `next` closes and that has the resource of `endpoint`, or
+// NULL.
 static const struct use *find_closed(const struct listeners *old, const struct listeners *next,
-                                     const char *place)
+                                     const char *endpoint)
 {
-    const char *resource = resource_of(place);
+    const char *resource = resource_of(endpoint);
     for (int i = 0; i < old->count && strcmp(resource, "0") != 0; i++) {
-        if (strcmp(resource_of(old->all[i].place), resource) == 0 && !has_use(next, &old->all[i])) {
+        if (strcmp(resource_of(old->all[i].endpoint), resource) == 0 &&
+            !has_use(next, &old->all[i])) {
             return &old->all[i];
         }
     }
     return NULL;
 }
 
-bool listener_is_moved(const struct settings *old, const struct settings *next, const char *place)
+bool listener_is_moved(const struct settings *old, const struct settings *next,
+                       const char *endpoint)
 {
     struct listeners before, after;
     list_listeners(old, &before);
     list_listeners(next, &after);
-    return find_closed(&before, &after, place) != NULL;
+    return find_closed(&before, &after, endpoint) != NULL;
 }
 
 // A strict member closes its listener before it is joined again, so its own move needs no restart.
@@ -108,7 +111,7 @@ bool listener_is_any_moved(const struct settings *old, const struct settings *ne
     list_listeners(next, &after);
     for (const struct use *use = after.all; use < after.all + after.count; use++) {
         const struct use *closed =
-            has_use(&before, use) ? NULL : find_closed(&before, &after, use->place);
+            has_use(&before, use) ? NULL : find_closed(&before, &after, use->endpoint);
         if (closed != NULL && (strcmp(use->setting, "strict-listen") != 0 ||
                                strcmp(closed->setting, use->setting) != 0)) {
             return true;
@@ -121,16 +124,17 @@ bool listener_is_any_moved(const struct settings *old, const struct settings *ne
 static void check_free(const struct settings *next, const struct use *use,
                        struct diagnostics *errors)
 {
-    char why[256], buffer[32];
-    const char *place =
-        strncmp(use->place, "unix:", 5) == 0 ? use->place + 5 : bloc_endpoint(use->place, buffer);
-    int fd = place_listen(place, why, sizeof why);
+    char cause[256], buffer[32];
+    const char *endpoint = strncmp(use->endpoint, "unix:", 5) == 0
+                               ? use->endpoint + 5
+                               : bloc_endpoint(use->endpoint, buffer);
+    int fd = place_listen(endpoint, cause, sizeof cause);
     if (fd >= 0) {
         close(fd);
-        place_leave(place);
+        place_leave(endpoint);
     } else if (fd == -EADDRINUSE) {
-        diagnostics_add(errors, raw_values_origin(next->raw_values, use->setting, use->place),
-                        "%s: %s", printable_text(use->place).text, why);
+        diagnostics_add(errors, raw_values_origin(next->raw_values, use->setting, use->endpoint),
+                        "%s: %s", printable_text(use->endpoint).text, cause);
     }
 }
 
@@ -142,7 +146,7 @@ void listener_check_free(const struct settings *old, const struct settings *next
     list_listeners(next, &after);
     for (const struct use *use = after.all; use < after.all + after.count; use++) {
         if (strcmp(use->setting, "listen") != 0 && !has_use(&before, use) &&
-            find_closed(&before, &after, use->place) == NULL) {
+            find_closed(&before, &after, use->endpoint) == NULL) {
             check_free(next, use, errors);
         }
     }

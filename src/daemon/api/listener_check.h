@@ -10,8 +10,10 @@ void listener_check(const struct settings *settings, struct diagnostics *errors)
 
 // The functions below compare the settings of the running agent with those of a reload.
 
-// Whether the port or path of `place`, a text of `next`, belongs to a listener that `next` closes.
-bool listener_is_moved(const struct settings *old, const struct settings *next, const char *place);
+// Whether the port or path of `endpoint`, a text of `next`, belongs to a listener that `next`
+// closes.
+bool listener_is_moved(const struct settings *old, const struct settings *next,
+                       const char *endpoint);
 bool listener_is_any_moved(const struct settings *old, const struct settings *next);
 
 // Adds an error for each new address of bloc, sync-listen or strict-listen that is in use.

@@ -29,7 +29,7 @@ static void end_vacancy(struct metrics *metrics, int64_t now)
     metrics->lost_ns = 0;
 }
 
-static void lead(struct metrics *metrics, const char *leader, int64_t now)
+static void set_leader(struct metrics *metrics, const char *leader, int64_t now)
 {
     end_vacancy(metrics, now);
     snprintf(metrics->leader, sizeof metrics->leader, "%s", leader);
@@ -39,9 +39,9 @@ void metrics_event(struct metrics *metrics, const struct actor_event *event)
 {
     metrics->events[event->type]++;
     if (event->type == ACTOR_EVENT_TAG) {
-        lead(metrics, "", event->mono_ns);
+        set_leader(metrics, "", event->mono_ns);
     } else if (event->type == ACTOR_EVENT_PING) {
-        lead(metrics, event->leader, event->mono_ns);
+        set_leader(metrics, event->leader, event->mono_ns);
     } else if (event->type == ACTOR_EVENT_LEAVE && strcmp(metrics->leader, event->member) == 0) {
         metrics->lost_ns = event->mono_ns;
         metrics->leader[0] = '\0';
@@ -56,13 +56,13 @@ void metrics_event(struct metrics *metrics, const struct actor_event *event)
 
 // --- Printing ------------------------------------------------------------------------------------
 
-static void head(FILE *out, const char *name, const char *type, const char *help)
+static void print_header(FILE *out, const char *name, const char *type, const char *help)
 {
     fprintf(out, "# HELP actord_%s %s\n# TYPE actord_%s %s\n", name, help, name, type);
 }
 
 // Prints the metric's name and its escaped group label. The brace stays open.
-static void label(FILE *out, const char *name, const struct agent_group *group)
+static void print_label(FILE *out, const char *name, const struct agent_group *group)
 {
     fprintf(out, "actord_%s{group=\"", name);
     for (const char *c = group->settings->name; *c != '\0'; c++) {
@@ -107,10 +107,10 @@ static void print_groups(FILE *out, struct agent *agent, const struct metrics *m
 {
     struct sample sample;
     for (size_t i = 0; (sample = sample_of(i, NULL, metrics)).name != NULL; i++) {
-        head(out, sample.name, sample.type, sample.help);
+        print_header(out, sample.name, sample.type, sample.help);
         for (struct agent_group *group = agent_next_group(agent, NULL); group != NULL;
              group = agent_next_group(agent, group)) {
-            label(out, sample.name, group);
+            print_label(out, sample.name, group);
             fprintf(out, "} %.15g\n", sample_of(i, group, &metrics[group->number]).value);
         }
     }
@@ -118,11 +118,11 @@ static void print_groups(FILE *out, struct agent *agent, const struct metrics *m
 
 static void print_events(FILE *out, struct agent *agent, const struct metrics *metrics)
 {
-    head(out, "events_total", "counter", "Events by their name, see actord(8).");
+    print_header(out, "events_total", "counter", "Events by their name, see actord(8).");
     for (struct agent_group *group = agent_next_group(agent, NULL); group != NULL;
          group = agent_next_group(agent, group)) {
         for (int type = 0; type < METRIC_EVENTS; type++) {
-            label(out, "events_total", group);
+            print_label(out, "events_total", group);
             fprintf(out, ",event=\"%s\"} %" PRIu64 "\n",
                     actor_event_name((enum actor_event_type)type),
                     metrics[group->number].events[type]);
@@ -132,11 +132,12 @@ static void print_events(FILE *out, struct agent *agent, const struct metrics *m
 
 static void print_drops(FILE *out, struct agent *agent)
 {
-    head(out, "dropped_messages_total", "counter", "Messages that were dropped, by reason.");
+    print_header(out, "dropped_messages_total", "counter",
+                 "Messages that were dropped, by reason.");
     for (struct agent_group *group = agent_next_group(agent, NULL); group != NULL;
          group = agent_next_group(agent, group)) {
         for (unsigned reason = 0; reason < actor_drop_reasons(); reason++) {
-            label(out, "dropped_messages_total", group);
+            print_label(out, "dropped_messages_total", group);
             fprintf(out, ",reason=\"%s\"} %" PRIu64 "\n", actor_drop_reason(reason),
                     actor_dropped(group->actor, reason));
         }
@@ -145,23 +146,23 @@ static void print_drops(FILE *out, struct agent *agent)
 
 static void print_takeovers(FILE *out, struct agent *agent, const struct metrics *metrics)
 {
-    head(out, "takeover_seconds", "histogram",
-         "How long nobody led after a leader was found to be gone.");
+    print_header(out, "takeover_seconds", "histogram",
+                 "How long nobody led after a leader was found to be gone.");
     for (struct agent_group *group = agent_next_group(agent, NULL); group != NULL;
          group = agent_next_group(agent, group)) {
         uint64_t count = 0;
         for (int i = 0; i <= TAKEOVER_BUCKETS; i++) {
             count += metrics[group->number].takeovers[i];
-            label(out, "takeover_seconds_bucket", group);
+            print_label(out, "takeover_seconds_bucket", group);
             if (i < TAKEOVER_BUCKETS) {
                 fprintf(out, ",le=\"%g\"} %" PRIu64 "\n", bucket_s[i], count);
             } else {
                 fprintf(out, ",le=\"+Inf\"} %" PRIu64 "\n", count);
             }
         }
-        label(out, "takeover_seconds_sum", group);
+        print_label(out, "takeover_seconds_sum", group);
         fprintf(out, "} %.9g\n", metrics[group->number].takeover_sum_s);
-        label(out, "takeover_seconds_count", group);
+        print_label(out, "takeover_seconds_count", group);
         fprintf(out, "} %" PRIu64 "\n", count);
     }
 }
@@ -169,12 +170,12 @@ static void print_takeovers(FILE *out, struct agent *agent, const struct metrics
 static void print_link(FILE *out, struct agent *agent)
 {
     int64_t proven_ns = actor_link_proven(agent->link);
-    head(out, "build_info", "gauge", "The version of this agent.");
+    print_header(out, "build_info", "gauge", "The version of this agent.");
     fprintf(out, "actord_build_info{version=\"%s\"} 1\n", actor_version());
-    head(out, "link_up", "gauge", "Whether the link is up.");
+    print_header(out, "link_up", "gauge", "Whether the link is up.");
     fprintf(out, "actord_link_up %d\n", actor_link_is_up(agent->link));
-    head(out, "link_proof_age_seconds", "gauge",
-         "Age of the last proof that the other end hears this node.");
+    print_header(out, "link_proof_age_seconds", "gauge",
+                 "Age of the last proof that the other end hears this node.");
     if (proven_ns != 0) {
         fprintf(out, "actord_link_proof_age_seconds %.6f\n",
                 (double)(clock_boottime_ns() - proven_ns) / 1e9);

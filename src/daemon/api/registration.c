@@ -36,18 +36,18 @@ static const char *add(struct agent_group *group, const struct request *request,
         (end == grace || *end != '\0' || grace_ms < 0 || grace_ms > GRACE_MAX_MS)) {
         return "grace must be 0 to 86400000 ms";
     }
-    const struct runner_options terms = {.id = request_query(request, "runner"),
-                                         .grace_ns = grace_ms * NS_PER_MS,
-                                         .is_once = request_query(request, "once") != NULL,
-                                         .connection = stream,
-                                         .send = send_event};
-    if (!is_id(terms.id)) {
+    const struct runner_options options = {.id = request_query(request, "runner"),
+                                           .grace_ns = grace_ms * NS_PER_MS,
+                                           .is_once = request_query(request, "once") != NULL,
+                                           .connection = stream,
+                                           .send = send_event};
+    if (!is_id(options.id)) {
         return "its id must be 1 to 32 letters, digits, dots or hyphens";
     }
     if (!auth_may_change(group->agent, request)) {
         return "over TCP it needs --token-file";
     }
-    return runners_add(group, &terms) ? NULL : "there are too many";
+    return runners_add(group, &options) ? NULL : "there are too many";
 }
 
 // A failed registration does not end the stream: the events suffice to keep a command within the
@@ -58,14 +58,14 @@ bool registration_open(struct agent_group *group, const struct request *request,
     if (group == NULL || request_query(request, "runner") == NULL) {
         return false;
     }
-    const char *why = add(group, request, stream);
-    if (why != NULL) {
+    const char *cause = add(group, request, stream);
+    if (cause != NULL) {
         log_printf(
             ACTOR_LOG_WARNING,
             "group %s: cannot register a runner: %s -> the role does not wait for its command",
-            group->settings->name, why);
+            group->settings->name, cause);
     }
-    return why == NULL;
+    return cause == NULL;
 }
 
 void registration_report(struct agent_group *group, const json_t *body, struct response *response)

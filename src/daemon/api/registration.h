@@ -10,7 +10,7 @@ struct json_t;
 struct stream;
 
 // Registers the reader of an event stream as a runner if the request asks for that and is
-// authorized. Returns true if the runner was registered. `seat` may be NULL.
+// authorized. Returns true if the runner was registered. `group` may be NULL.
 bool registration_open(struct agent_group *group, const struct request *request,
                        struct stream *stream);
 

@@ -12,7 +12,7 @@ struct reload_waiter {
     struct reload_waiter *next, **list;
     struct stream *stream;
     uint64_t serial; // of the awaited reload
-    bool is_answered;
+    bool has_responded;
 };
 
 static void on_closed(void *context, const struct stream *stream)
@@ -48,10 +48,10 @@ static void respond(struct reload_waiter *first, uint64_t serial, json_t *body)
 {
     char *text = json_dumps(body, 0);
     for (struct reload_waiter *waiter = first; waiter != NULL; waiter = waiter->next) {
-        if (waiter->is_answered || waiter->serial > serial) {
+        if (waiter->has_responded || waiter->serial > serial) {
             continue;
         }
-        waiter->is_answered = true;
+        waiter->has_responded = true;
         if (text != NULL) {
             stream_write(waiter->stream, text, strlen(text));
         }

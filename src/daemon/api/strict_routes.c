@@ -19,7 +19,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-enum { BAD = 400, CONFLICT = 409, UNAVAILABLE = 503, STATUS_MAX = 65536 };
+enum { BAD_REQUEST = 400, CONFLICT = 409, UNAVAILABLE = 503, STATUS_MAX = 65536 };
 
 #define TIMEOUT_S 10.0
 #define TTL_S 10.0
@@ -46,44 +46,44 @@ void strict_routes_status(struct agent_group *group, struct response *response)
 // --- Deferred responses --------------------------------------------------------------------------
 
 // A pending request. Freed once the result has arrived and the connection has closed.
-struct later {
+struct pending {
     const struct agent_group *group;
     struct stream *stream; // NULL: the connection has closed
-    bool is_answered;
+    bool has_responded;
     char *export_path; // of an export's copy, or NULL
 };
 
-static void later_free(struct later *later)
+static void pending_free(struct pending *pending)
 {
-    free(later->export_path);
-    free(later);
+    free(pending->export_path);
+    free(pending);
 }
 
-static void on_reader_gone(void *context, const struct stream *stream)
+static void on_disconnect(void *context, const struct stream *stream)
 {
-    struct later *later = context;
+    struct pending *pending = context;
     (void)stream;
-    later->stream = NULL;
-    if (later->is_answered) {
-        later_free(later);
-    } else if (later->group->strict != NULL) {
-        actor_call_cancel(later->group->strict, later); // or the call would consume an item
+    pending->stream = NULL;
+    if (pending->has_responded) {
+        pending_free(pending);
+    } else if (pending->group->strict != NULL) {
+        actor_call_cancel(pending->group->strict, pending); // or the call would consume an item
     }
 }
 
-static struct later *answer_later(const struct agent_group *group, struct response *response)
+static struct pending *defer_response(const struct agent_group *group, struct response *response)
 {
-    struct later *later = calloc(1, sizeof *later);
-    struct stream *stream = later != NULL ? stream_new(on_reader_gone, later) : NULL;
+    struct pending *pending = calloc(1, sizeof *pending);
+    struct stream *stream = pending != NULL ? stream_new(on_disconnect, pending) : NULL;
     if (stream == NULL) {
         response_error(response, UNAVAILABLE, "no memory");
-        free(later);
+        free(pending);
         return NULL;
     }
-    later->group = group;
-    later->stream = stream;
+    pending->group = group;
+    pending->stream = stream;
     response->stream = stream;
-    return later;
+    return pending;
 }
 
 // Returns the JSON text of an answer, or NULL. No value grows more than eightfold (a half float of
@@ -114,37 +114,37 @@ static void write_result(struct stream *stream, int result, const void *value, s
     free(text);
 }
 
-static void later_finish(struct later *later)
+static void pending_finish(struct pending *pending)
 {
-    later->is_answered = true;
-    if (later->stream != NULL) {
-        stream_end(later->stream); // on_reader_gone() frees `later`
+    pending->has_responded = true;
+    if (pending->stream != NULL) {
+        stream_end(pending->stream); // on_disconnect() frees `pending`
     } else {
-        later_free(later);
+        pending_free(pending);
     }
 }
 
 static void on_result(void *context, int result, const void *value, size_t len, uint64_t index)
 {
-    struct later *later = context;
-    if (later->stream != NULL) {
-        write_result(later->stream, result, value, len, index);
+    struct pending *pending = context;
+    if (pending->stream != NULL) {
+        write_result(pending->stream, result, value, len, index);
     }
-    later_finish(later);
+    pending_finish(pending);
 }
 
 // --- Calls ---------------------------------------------------------------------------------------
 
-static int64_t time_of(const json_t *body, const char *key, double otherwise)
+static int64_t time_of(const json_t *body, const char *key, double default_s)
 {
     const json_t *value = json_object_get(body, key);
-    double seconds = json_is_number(value) ? json_number_value(value) : otherwise;
+    double seconds = json_is_number(value) ? json_number_value(value) : default_s;
     return seconds >= 0 && seconds < 1e9 ? (int64_t)(seconds * 1e9) : 0;
 }
 
 // Encodes "arguments" as CBOR. Returns the length, 0 if the key is absent, or a negative value on
 // an error.
-static int read_arguments(const json_t *body, uint8_t *bytes, size_t size)
+static int parse_arguments(const json_t *body, uint8_t *bytes, size_t size)
 {
     const json_t *arguments = json_object_get(body, "arguments");
     if (arguments == NULL) {
@@ -166,13 +166,13 @@ static const char *name_of(const json_t *body, const char *key)
 }
 
 // Returns false for an unknown read level.
-static bool read_level(const json_t *body, bool *reads, enum actor_read *level)
+static bool parse_read_level(const json_t *body, bool *reads, enum actor_read *level)
 {
     static const char *const levels[] = {"sure", "lease", "here"};
-    const char *word = name_of(body, "read");
+    const char *name = name_of(body, "read");
     *reads = json_is_string(json_object_get(body, "read"));
     for (int i = 0; i < 3; i++) {
-        if (word != NULL && strcmp(word, levels[i]) == 0) {
+        if (name != NULL && strcmp(name, levels[i]) == 0) {
             *level = (enum actor_read)i;
             return true;
         }
@@ -185,31 +185,31 @@ void strict_routes_call(struct agent_group *group, const json_t *body, struct re
     uint8_t arguments[65536];
     const char *object = name_of(body, "object");
     const char *operation = name_of(body, "operation");
-    int len = read_arguments(body, arguments, sizeof arguments), error;
+    int len = parse_arguments(body, arguments, sizeof arguments), error;
     enum actor_read level = ACTOR_READ_SURE;
     bool reads;
     if (!is_strict(group, response)) {
         return;
     }
-    if (object == NULL || operation == NULL || len < 0 || !read_level(body, &reads, &level)) {
+    if (object == NULL || operation == NULL || len < 0 || !parse_read_level(body, &reads, &level)) {
         response_error(
-            response, BAD,
+            response, BAD_REQUEST,
             "must be {\"object\": \"KIND/NAME\", \"operation\": NAME, \"arguments\": [...]}, of at "
             "most 64 KiB; \"read\" is sure, lease or here");
         return;
     }
-    struct later *later = answer_later(group, response);
-    if (later == NULL) {
+    struct pending *pending = defer_response(group, response);
+    if (pending == NULL) {
         return;
     }
     int64_t timeout_ns = time_of(body, "timeout", TIMEOUT_S);
     const void *bytes = len > 0 ? arguments : NULL;
     error = reads ? actor_read(group->strict, level, object, operation, bytes, (size_t)len,
-                               timeout_ns, on_result, later)
+                               timeout_ns, on_result, pending)
                   : actor_call(group->strict, object, operation, bytes, (size_t)len, timeout_ns,
-                               on_result, later);
+                               on_result, pending);
     if (error != ACTOR_OK) {
-        on_result(later, ACTOR_BAD, NULL, 0, 0);
+        on_result(pending, ACTOR_BAD, NULL, 0, 0);
     }
 }
 
@@ -240,10 +240,10 @@ static void export_close(struct exported *copy)
 static json_t *export_open(struct exported *copy, const char *path)
 {
     static int64_t last_id;
-    struct stat about;
+    struct stat info;
     export_close(copy);
     int fd = open(path, O_RDONLY | O_CLOEXEC);
-    if (fd < 0 || fstat(fd, &about) != 0) {
+    if (fd < 0 || fstat(fd, &info) != 0) {
         json_t *error = json_sprintf("cannot open %s: %s", path, strerror(errno));
         if (fd >= 0) {
             close(fd);
@@ -252,17 +252,17 @@ static json_t *export_open(struct exported *copy, const char *path)
     }
     int64_t time_ms = clock_realtime_ms();
     last_id = time_ms > last_id ? time_ms : last_id + 1;
-    *copy = (struct exported){.id = last_id, .bytes = about.st_size, .fd = fd};
+    *copy = (struct exported){.id = last_id, .bytes = info.st_size, .fd = fd};
     return json_pack("{s:s, s:{s:I, s:I}}", "result", "done", "answer", "id", (json_int_t)copy->id,
                      "bytes", (json_int_t)copy->bytes);
 }
 
-static void respond_with_export(const struct later *later)
+static void respond_with_export(const struct pending *pending)
 {
-    json_t *response = export_open(&exports[later->group->number], later->export_path);
+    json_t *response = export_open(&exports[pending->group->number], pending->export_path);
     char *text = json_dumps(response, 0);
     if (text != NULL) {
-        stream_write(later->stream, text, strlen(text));
+        stream_write(pending->stream, text, strlen(text));
     }
     free(text);
     json_decref(response);
@@ -270,15 +270,15 @@ static void respond_with_export(const struct later *later)
 
 static void on_exported(void *context, int result, const void *value, size_t len, uint64_t index)
 {
-    struct later *later = context;
-    if (later->stream != NULL && result == ACTOR_DONE) {
-        respond_with_export(later);
-    } else if (later->stream != NULL) {
-        write_result(later->stream, result, value, len, index);
+    struct pending *pending = context;
+    if (pending->stream != NULL && result == ACTOR_DONE) {
+        respond_with_export(pending);
+    } else if (pending->stream != NULL) {
+        write_result(pending->stream, result, value, len, index);
     }
-    unlink(later->export_path);
-    rmdir(dirname(later->export_path));
-    later_finish(later);
+    unlink(pending->export_path);
+    rmdir(dirname(pending->export_path));
+    pending_finish(pending);
 }
 
 // The copy is made beside the store, where the agent has write access, in a directory that is as
@@ -304,16 +304,16 @@ static char *prepare_export(const struct agent_group *group, struct response *re
 static void export_store(struct agent_group *group, struct response *response)
 {
     char *path = prepare_export(group, response);
-    struct later *later = path != NULL ? answer_later(group, response) : NULL;
-    if (later == NULL) {
+    struct pending *pending = path != NULL ? defer_response(group, response) : NULL;
+    if (pending == NULL) {
         free(path);
         return;
     }
-    later->export_path = path;
+    pending->export_path = path;
     export_close(&exports[group->number]);
     unlink(path); // a crash may have left it
-    if (actor_strict_backup(group->strict, path, on_exported, later) != ACTOR_OK) {
-        on_result(later, ACTOR_BUSY, NULL, 0, 0);
+    if (actor_strict_backup(group->strict, path, on_exported, pending) != ACTOR_OK) {
+        on_result(pending, ACTOR_BUSY, NULL, 0, 0);
     }
 }
 
@@ -349,7 +349,7 @@ static void download(const struct agent_group *group, const json_t *body, struct
         response_error(response, CONFLICT,
                        "no such export: another backup or a restart has replaced it; try again");
     } else if (offset < 0 || offset >= copy->bytes) {
-        response_error(response, BAD, "\"offset\" must be 0 to %" PRId64, copy->bytes - 1);
+        response_error(response, BAD_REQUEST, "\"offset\" must be 0 to %" PRId64, copy->bytes - 1);
     } else {
         send_part(copy, offset, response);
     }
@@ -360,37 +360,37 @@ static void download(const struct agent_group *group, const json_t *body, struct
 static void change_role(struct agent_group *group, const char *node, enum actor_role role,
                         int64_t timeout_ns, struct response *response)
 {
-    struct later *later = answer_later(group, response);
-    if (later != NULL &&
-        actor_strict_change(group->strict, node, role, timeout_ns, on_result, later) != ACTOR_OK) {
-        on_result(later, ACTOR_NONE, NULL, 0, 0);
+    struct pending *pending = defer_response(group, response);
+    if (pending != NULL && actor_strict_change(group->strict, node, role, timeout_ns, on_result,
+                                               pending) != ACTOR_OK) {
+        on_result(pending, ACTOR_NONE, NULL, 0, 0);
     }
 }
 
 static void back_up(struct agent_group *group, const char *file, struct response *response)
 {
-    struct later *later = file != NULL ? answer_later(group, response) : NULL;
+    struct pending *pending = file != NULL ? defer_response(group, response) : NULL;
     if (file == NULL) {
-        response_error(response, BAD, "the name of a file is missing");
-    } else if (later != NULL &&
-               actor_strict_backup(group->strict, file, on_result, later) != ACTOR_OK) {
-        on_result(later, ACTOR_NONE, NULL, 0, 0);
+        response_error(response, BAD_REQUEST, "the name of a file is missing");
+    } else if (pending != NULL &&
+               actor_strict_backup(group->strict, file, on_result, pending) != ACTOR_OK) {
+        on_result(pending, ACTOR_NONE, NULL, 0, 0);
     }
 }
 
 static void reset_member(struct agent_group *group, const char *backup, struct response *response)
 {
-    struct later *later = answer_later(group, response);
-    if (later != NULL && !group->agent->reset_member(group, backup, on_result, later)) {
-        on_result(later, ACTOR_BUSY, NULL, 0, 0);
+    struct pending *pending = defer_response(group, response);
+    if (pending != NULL && !group->agent->reset_member(group, backup, on_result, pending)) {
+        on_result(pending, ACTOR_BUSY, NULL, 0, 0);
     }
 }
 
 static void create(struct agent_group *group, struct response *response)
 {
-    struct later *later = answer_later(group, response);
-    if (later != NULL && actor_strict_create(group->strict, on_result, later) != ACTOR_OK) {
-        on_result(later, ACTOR_BUSY, NULL, 0, 0);
+    struct pending *pending = defer_response(group, response);
+    if (pending != NULL && actor_strict_create(group->strict, on_result, pending) != ACTOR_OK) {
+        on_result(pending, ACTOR_BUSY, NULL, 0, 0);
     }
 }
 
@@ -402,11 +402,12 @@ static void restore(struct agent_group *group, const char *file, struct response
     bool is_free = json_is_null(json_object_get(status, "cluster"));
     json_decref(status);
     if (file == NULL || file[0] != '/') {
-        response_error(response, BAD, "the path of a backup is wanted, from / on");
+        response_error(response, BAD_REQUEST, "the path of a backup is wanted, from / on");
     } else if (!is_free) {
         response_error(response, CONFLICT, "this node is in a cluster: reset it first");
     } else if (access(file, R_OK) != 0) {
-        response_error(response, BAD, "the agent cannot read %s: %s", file, strerror(errno));
+        response_error(response, BAD_REQUEST, "the agent cannot read %s: %s", file,
+                       strerror(errno));
     } else {
         reset_member(group, file, response);
     }
@@ -417,21 +418,21 @@ static void set_version(struct agent_group *group, const json_t *body, struct re
     const json_t *version = json_object_get(body, "what");
     json_int_t number = json_integer_value(version);
     if (!json_is_integer(version) || number < 0 || number > INT32_MAX) {
-        response_error(response, BAD, "the number of a version is wanted");
+        response_error(response, BAD_REQUEST, "the number of a version is wanted");
         return;
     }
-    struct later *later = answer_later(group, response);
-    if (later != NULL && actor_strict_set_version(group->strict, (unsigned)number,
-                                                  time_of(body, "timeout", TIMEOUT_S), on_result,
-                                                  later) != ACTOR_OK) {
-        on_result(later, ACTOR_DENIED, NULL, 0, 0);
+    struct pending *pending = defer_response(group, response);
+    if (pending != NULL && actor_strict_set_version(group->strict, (unsigned)number,
+                                                    time_of(body, "timeout", TIMEOUT_S), on_result,
+                                                    pending) != ACTOR_OK) {
+        on_result(pending, ACTOR_DENIED, NULL, 0, 0);
     }
 }
 
-static void say_done(int error, const char *why_not, struct response *response)
+static void respond_done(int error, const char *message, struct response *response)
 {
     if (error != ACTOR_OK) {
-        response_error(response, CONFLICT, "%s", why_not);
+        response_error(response, CONFLICT, "%s", message);
         return;
     }
     response->body = strdup("{\"result\": \"done\"}");
@@ -440,53 +441,53 @@ static void say_done(int error, const char *why_not, struct response *response)
 void strict_routes_change(struct agent_group *group, const json_t *body, struct response *response)
 {
     static const struct {
-        const char *word;
+        const char *action;
         enum actor_role role;
     } roles[] = {{"add", ACTOR_OBSERVER},
                  {"demote", ACTOR_OBSERVER},
                  {"promote", ACTOR_VOTER},
                  {"remove", ACTOR_NO_MEMBER},
                  {"leave", ACTOR_NO_MEMBER}};
-    const char *word = json_string_value(json_object_get(body, "do"));
+    const char *action = json_string_value(json_object_get(body, "do"));
     const char *node = json_string_value(json_object_get(body, "node"));
     if (!is_strict(group, response)) {
         return;
     }
-    word = word != NULL ? word : "";
+    action = action != NULL ? action : "";
     node = node != NULL ? node : actor_link_name(group->agent->link);
     for (size_t i = 0; i < sizeof roles / sizeof *roles; i++) {
-        if (strcmp(word, roles[i].word) == 0) {
+        if (strcmp(action, roles[i].action) == 0) {
             change_role(group, node, roles[i].role, time_of(body, "timeout", TIMEOUT_S), response);
             return;
         }
     }
-    if (strcmp(word, "create") == 0) {
+    if (strcmp(action, "create") == 0) {
         create(group, response);
-    } else if (strcmp(word, "solo") == 0) {
-        say_done(actor_strict_solo(group->strict), "this node is of no cluster, or busy: try again",
-                 response);
-    } else if (strcmp(word, "handover") == 0) {
+    } else if (strcmp(action, "solo") == 0) {
+        respond_done(actor_strict_solo(group->strict),
+                     "this node is of no cluster, or busy: try again", response);
+    } else if (strcmp(action, "handover") == 0) {
         node = json_string_value(json_object_get(body, "what"));
-        say_done(actor_hand_over(group->actor, node != NULL ? node : ""),
-                 "this node does not lead, or there is no such member", response);
-    } else if (strcmp(word, "snapshot") == 0) {
+        respond_done(actor_hand_over(group->actor, node != NULL ? node : ""),
+                     "this node does not lead, or there is no such member", response);
+    } else if (strcmp(action, "snapshot") == 0) {
         actor_strict_snapshot(group->strict);
-        say_done(ACTOR_OK, "", response);
-    } else if (strcmp(word, "backup") == 0) {
+        respond_done(ACTOR_OK, "", response);
+    } else if (strcmp(action, "backup") == 0) {
         back_up(group, json_string_value(json_object_get(body, "what")), response);
-    } else if (strcmp(word, "export") == 0) {
+    } else if (strcmp(action, "export") == 0) {
         export_store(group, response);
-    } else if (strcmp(word, "download") == 0) {
+    } else if (strcmp(action, "download") == 0) {
         download(group, body, response);
-    } else if (strcmp(word, "restore") == 0) {
+    } else if (strcmp(action, "restore") == 0) {
         restore(group, json_string_value(json_object_get(body, "what")), response);
-    } else if (strcmp(word, "reset") == 0) {
+    } else if (strcmp(action, "reset") == 0) {
         reset_member(group, NULL, response);
-    } else if (strcmp(word, "version") == 0) {
+    } else if (strcmp(action, "version") == 0) {
         set_version(group, body, response);
     } else {
         response_error(
-            response, BAD,
+            response, BAD_REQUEST,
             "\"do\" is create, add, remove, promote, demote, leave, handover, solo, reset, "
             "version, snapshot, backup, export, download or restore");
     }
@@ -495,22 +496,22 @@ void strict_routes_change(struct agent_group *group, const json_t *body, struct 
 // --- Locks ---------------------------------------------------------------------------------------
 
 // A lock held on behalf of a client, and released when the client disconnects.
-struct holding {
+struct lock_client {
     struct agent_group *group;
     struct stream *stream; // NULL: the client has disconnected
     char name[264];
-    bool is_over;
+    bool is_released;
 };
 
-static void tell(const struct holding *holding, const char *event, int64_t until_ns, uint64_t token,
-                 const char *reason)
+static void send_lock_event(const struct lock_client *lock_client, const char *event,
+                            int64_t until_ns, uint64_t token, const char *reason)
 {
     json_t *json = json_pack("{s:s, s:s, s:s, s:f, s:I, s:s?}", "event", event, "group",
-                             holding->group->settings->name, "lock", holding->name, "until",
+                             lock_client->group->settings->name, "lock", lock_client->name, "until",
                              (double)until_ns / 1e9, "token", (json_int_t)token, "reason", reason);
     char *text = exact_json_dumps(json, 0);
-    if (text != NULL && holding->stream != NULL) {
-        event_stream_send_to(holding->stream, text);
+    if (text != NULL && lock_client->stream != NULL) {
+        event_stream_send_to(lock_client->stream, text);
     }
     free(text);
     json_decref(json);
@@ -519,25 +520,25 @@ static void tell(const struct holding *holding, const char *event, int64_t until
 static void on_lock(void *context, const char *lock, int64_t until_ns, uint64_t token,
                     const char *reason)
 {
-    struct holding *holding = context;
+    struct lock_client *lock_client = context;
     (void)lock;
-    tell(holding, until_ns != 0 ? "lock" : "unlock", until_ns, token, reason);
+    send_lock_event(lock_client, until_ns != 0 ? "lock" : "unlock", until_ns, token, reason);
     if (until_ns == 0) {
-        holding->is_over = true;
-        if (holding->stream != NULL) {
-            stream_end(holding->stream);
+        lock_client->is_released = true;
+        if (lock_client->stream != NULL) {
+            stream_end(lock_client->stream);
         }
     }
 }
 
-static void on_holder_gone(void *context, const struct stream *stream)
+static void on_lock_disconnect(void *context, const struct stream *stream)
 {
-    struct holding *holding = context;
+    struct lock_client *lock_client = context;
     (void)stream;
-    if (!holding->is_over && holding->group->strict != NULL) {
-        actor_unlock(holding->group->strict, holding->name);
+    if (!lock_client->is_released && lock_client->group->strict != NULL) {
+        actor_unlock(lock_client->group->strict, lock_client->name);
     }
-    free(holding);
+    free(lock_client);
 }
 
 void strict_routes_lock(struct agent_group *group, const struct request *request,
@@ -545,33 +546,34 @@ void strict_routes_lock(struct agent_group *group, const struct request *request
 {
     const char *name = request_query(request, "name"), *ttl = request_query(request, "ttl");
     double seconds = ttl != NULL ? strtod(ttl, NULL) : TTL_S;
-    struct holding *holding = is_strict(group, response) ? calloc(1, sizeof *holding) : NULL;
-    if (holding == NULL) {
+    struct lock_client *lock_client =
+        is_strict(group, response) ? calloc(1, sizeof *lock_client) : NULL;
+    if (lock_client == NULL) {
         return;
     }
-    if (name == NULL || strlen(name) >= sizeof holding->name ||
+    if (name == NULL || strlen(name) >= sizeof lock_client->name ||
         !(seconds >= 1 && seconds <= 3600)) {
-        response_error(response, BAD, "name=NAME is wanted, and a ttl of 1 to 3600 s");
-        free(holding);
+        response_error(response, BAD_REQUEST, "name=NAME is wanted, and a ttl of 1 to 3600 s");
+        free(lock_client);
         return;
     }
-    holding->group = group;
-    snprintf(holding->name, sizeof holding->name, "%s", name);
-    holding->stream = stream_new(on_holder_gone, holding);
-    if (holding->stream == NULL ||
+    lock_client->group = group;
+    snprintf(lock_client->name, sizeof lock_client->name, "%s", name);
+    lock_client->stream = stream_new(on_lock_disconnect, lock_client);
+    if (lock_client->stream == NULL ||
         actor_lock(group->strict, name, (int64_t)(seconds * 1e9),
-                   request_query(request, "wait") != NULL, on_lock, holding) != ACTOR_OK) {
-        holding->is_over = true;
+                   request_query(request, "wait") != NULL, on_lock, lock_client) != ACTOR_OK) {
+        lock_client->is_released = true;
         response_error(response, CONFLICT, "this node has the lock %s, or waits for it already",
                        name);
-        if (holding->stream != NULL) {
-            stream_free(holding->stream);
+        if (lock_client->stream != NULL) {
+            stream_free(lock_client->stream);
         } else {
-            free(holding);
+            free(lock_client);
         }
         return;
     }
-    tell(holding, "asked", 0, 0, NULL);
+    send_lock_event(lock_client, "asked", 0, 0, NULL);
     response->type = "text/event-stream";
-    response->stream = holding->stream;
+    response->stream = lock_client->stream;
 }

@@ -8,7 +8,8 @@
 
 struct json_t;
 
-// Each handler fills in `answer`, either directly or with a stream that delivers the result later.
+// Each handler fills in `response`, either directly or with a stream that delivers the result
+// later.
 void strict_routes_status(struct agent_group *group, struct response *response);
 // {"object": "KIND/NAME", "operation": OP, "arguments": [...], "timeout": S, "read":
 // "sure"|"lease"|"here"}

@@ -39,7 +39,7 @@ void directory_free(struct directory *directory)
 // --- The list ------------------------------------------------------------------------------------
 
 // Returns the position of a name, or the position at which to insert the name.
-static size_t find_place(const struct directory *directory, const char *name)
+static size_t find_position(const struct directory *directory, const char *name)
 {
     size_t from = 0, to = directory->count;
     while (from < to) {
@@ -55,21 +55,22 @@ static size_t find_place(const struct directory *directory, const char *name)
 
 static struct directory_node *find(const struct directory *directory, const char *name)
 {
-    size_t place = find_place(directory, name);
-    bool is_there = place < directory->count && strcmp(directory->nodes[place]->name, name) == 0;
-    return is_there ? directory->nodes[place] : NULL;
+    size_t position = find_position(directory, name);
+    bool is_present =
+        position < directory->count && strcmp(directory->nodes[position]->name, name) == 0;
+    return is_present ? directory->nodes[position] : NULL;
 }
 
-static void drop(struct directory *directory, size_t place)
+static void drop(struct directory *directory, size_t position)
 {
-    struct directory_node **at = &directory->nodes[place];
+    struct directory_node **at = &directory->nodes[position];
     free_node(*at);
     directory->count--;
-    memmove(at, at + 1, (directory->count - place) * sizeof *at);
+    memmove(at, at + 1, (directory->count - position) * sizeof *at);
 }
 
 // In a full list, evicts the node that has been absent longest. False: all nodes are available.
-static bool make_room(struct directory *directory)
+static bool evict_one(struct directory *directory)
 {
     size_t oldest = DIRECTORY_MAX;
     if (directory->count < DIRECTORY_MAX) {
@@ -107,11 +108,11 @@ static bool grow(struct directory *directory)
 static struct directory_node *add(struct directory *directory, const char *name)
 {
     struct directory_node *node =
-        make_room(directory) && grow(directory) ? calloc(1, sizeof *node) : NULL;
+        evict_one(directory) && grow(directory) ? calloc(1, sizeof *node) : NULL;
     if (node != NULL) {
-        size_t place = find_place(directory, name);
-        struct directory_node **at = &directory->nodes[place];
-        memmove(at + 1, at, (directory->count - place) * sizeof *at);
+        size_t position = find_position(directory, name);
+        struct directory_node **at = &directory->nodes[position];
+        memmove(at + 1, at, (directory->count - position) * sizeof *at);
         *at = node;
         directory->count++;
         snprintf(node->name, sizeof node->name, "%s", name);
@@ -170,19 +171,19 @@ static void set_available(struct directory_node *node, bool available, int64_t n
     node->is_unconfirmed = false;
 }
 
-static json_t *read_json(const char *text)
+static json_t *parse_json(const char *text)
 {
     return text != NULL ? json_loads(text, 0, NULL) : NULL;
 }
 
 // The UUID identifies a renamed node. Drops its other entries, except those of present members.
-static bool drop_earlier(struct directory *directory, const struct directory_node *node)
+static bool drop_renamed(struct directory *directory, const struct directory_node *node)
 {
     bool has_dropped = false;
     for (size_t i = directory->count; i-- > 0;) {
         const struct directory_node *other = directory->nodes[i];
-        bool is_there = other->available && other->is_member && !other->is_unconfirmed;
-        if (!is_there && other != node && strcmp(other->uuid, node->uuid) == 0) {
+        bool is_present = other->available && other->is_member && !other->is_unconfirmed;
+        if (!is_present && other != node && strcmp(other->uuid, node->uuid) == 0) {
             drop(directory, i);
             has_dropped = true;
         }
@@ -193,14 +194,14 @@ static bool drop_earlier(struct directory *directory, const struct directory_nod
 // --- Updates -------------------------------------------------------------------------------------
 
 // A previous run may have stored this node under another name or UUID.
-static bool drop_own(struct directory *directory)
+static bool drop_self(struct directory *directory)
 {
     size_t before = directory->count;
     for (size_t i = directory->count; i-- > 0;) {
         const struct directory_node *node = directory->nodes[i];
-        bool is_there = node->available && !node->is_unconfirmed;
+        bool is_present = node->available && !node->is_unconfirmed;
         if (strcmp(node->name, directory->self.name) == 0 ||
-            (strcmp(node->uuid, directory->self.uuid) == 0 && !is_there)) {
+            (strcmp(node->uuid, directory->self.uuid) == 0 && !is_present)) {
             drop(directory, i);
         }
     }
@@ -211,7 +212,7 @@ bool directory_set_self(struct directory *directory, const char *name, const cha
                         int64_t now_ms)
 {
     struct directory_node *self = &directory->self;
-    json_t *object = read_json(about);
+    json_t *object = parse_json(about);
     const char *ip = json_string_value(json_object_get(object, "ip"));
     const char *uuid = json_string_value(json_object_get(object, "uuid"));
     snprintf(self->name, sizeof self->name, "%s", name);
@@ -221,7 +222,7 @@ bool directory_set_self(struct directory *directory, const char *name, const cha
     bool has_changed = write_node(self, json_incref(json_object_get(object, "addresses")),
                                   json_incref(json_object_get(object, "tags")));
     json_decref(object);
-    return drop_own(directory) || has_changed;
+    return drop_self(directory) || has_changed;
 }
 
 bool directory_set_link(struct directory *directory, bool is_up)
@@ -232,7 +233,7 @@ bool directory_set_link(struct directory *directory, bool is_up)
 }
 
 // Discards the unauthenticated data of a legacy entry when a member with that name appears.
-static void forget_word(struct directory_node *node)
+static void clear_legacy_data(struct directory_node *node)
 {
     free(node->json);
     node->json = NULL;
@@ -242,7 +243,7 @@ static void forget_word(struct directory_node *node)
 bool directory_update_peer(struct directory *directory, const struct actor_event *peer)
 {
     struct directory_node *node = find(directory, peer->member);
-    json_t *addresses = read_json(peer->addresses), *tags = read_json(peer->tags);
+    json_t *addresses = parse_json(peer->addresses), *tags = parse_json(peer->tags);
     bool is_known =
         peer->ip != NULL || json_array_size(addresses) > 0 || json_object_size(tags) > 0;
     node = node != NULL ? node : add(directory, peer->member);
@@ -252,14 +253,14 @@ bool directory_update_peer(struct directory *directory, const struct actor_event
         return false;
     }
     if (!node->is_member) {
-        forget_word(node);
+        clear_legacy_data(node);
     }
     node->is_member = true;
     set_available(node, peer->here, peer->since_ms);
     if (is_known || node->json == NULL) {
         snprintf(node->uuid, sizeof node->uuid, "%s", peer->uuid);
         snprintf(node->ip, sizeof node->ip, "%s", peer->ip != NULL ? peer->ip : "");
-        bool has_dropped = drop_earlier(directory, node);
+        bool has_dropped = drop_renamed(directory, node);
         return write_node(node, addresses, tags) || has_dropped;
     }
     json_decref(addresses);
@@ -269,7 +270,7 @@ bool directory_update_peer(struct directory *directory, const struct actor_event
 
 // Any client can name legacy nodes, so they never evict a member. At their limit, only an absent
 // legacy node is evicted.
-static struct directory_node *add_stranger(struct directory *directory, const char *uuid)
+static struct directory_node *add_legacy_node(struct directory *directory, const char *uuid)
 {
     size_t count = 0, oldest = DIRECTORY_MAX;
     for (size_t i = 0; i < directory->count; i++) {
@@ -283,13 +284,13 @@ static struct directory_node *add_stranger(struct directory *directory, const ch
         drop(directory, oldest);
         count--;
     }
-    bool has_room = count < DIRECTORY_LEGACY_MAX && directory->count < DIRECTORY_MAX;
-    return has_room ? add(directory, uuid) : NULL;
+    bool has_capacity = count < DIRECTORY_LEGACY_MAX && directory->count < DIRECTORY_MAX;
+    return has_capacity ? add(directory, uuid) : NULL;
 }
 
 // Finds or adds a legacy node. NULL: the UUID belongs to a member, whose own agent is
 // authoritative, or the list is full.
-static struct directory_node *find_stranger(struct directory *directory, const char *uuid)
+static struct directory_node *find_legacy_node(struct directory *directory, const char *uuid)
 {
     struct directory_node *node = (struct directory_node *)directory_find(directory, uuid);
     bool is_member = (node != NULL && node->is_member && !node->is_unconfirmed) ||
@@ -298,7 +299,7 @@ static struct directory_node *find_stranger(struct directory *directory, const c
     if (is_member) {
         return NULL;
     }
-    node = node != NULL ? node : add_stranger(directory, uuid);
+    node = node != NULL ? node : add_legacy_node(directory, uuid);
     if (node != NULL) {
         node->is_member = false;
         snprintf(node->uuid, sizeof node->uuid, "%s", uuid);
@@ -309,7 +310,7 @@ static struct directory_node *find_stranger(struct directory *directory, const c
 bool directory_add_legacy(struct directory *directory, const char *uuid, const char *ip,
                           int64_t now_ms)
 {
-    struct directory_node *node = find_stranger(directory, uuid);
+    struct directory_node *node = find_legacy_node(directory, uuid);
     if (node == NULL) {
         return false;
     }
@@ -324,7 +325,7 @@ bool directory_touch_legacy(struct directory *directory, const char *uuid, const
                             int64_t now_ms, int64_t clock_ms)
 {
     bool is_new = directory_add_legacy(directory, uuid, ip, now_ms);
-    struct directory_node *node = find_stranger(directory, uuid);
+    struct directory_node *node = find_legacy_node(directory, uuid);
     if (node == NULL) {
         return false;
     }
@@ -333,7 +334,7 @@ bool directory_touch_legacy(struct directory *directory, const char *uuid, const
     return rewrite_node(node) || is_new;
 }
 
-static bool is_heard_stranger(const struct directory_node *node)
+static bool is_live_legacy_node(const struct directory_node *node)
 {
     return !node->is_member && node->available && !node->is_unconfirmed;
 }
@@ -344,7 +345,7 @@ bool directory_expire_legacy(struct directory *directory, int64_t now_ms, int64_
     bool has_changed = false;
     for (size_t i = 0; i < directory->count; i++) {
         struct directory_node *node = directory->nodes[i];
-        if (is_heard_stranger(node) && clock_ms - node->contact_ms >= after_ms) {
+        if (is_live_legacy_node(node) && clock_ms - node->contact_ms >= after_ms) {
             set_available(node, false, now_ms);
             has_changed |= rewrite_node(node);
         }
@@ -357,7 +358,7 @@ int64_t directory_legacy_due_ms(const struct directory *directory, int64_t after
     int64_t due_ms = INT64_MAX;
     for (size_t i = 0; i < directory->count; i++) {
         const struct directory_node *node = directory->nodes[i];
-        if (is_heard_stranger(node) && node->contact_ms + after_ms < due_ms) {
+        if (is_live_legacy_node(node) && node->contact_ms + after_ms < due_ms) {
             due_ms = node->contact_ms + after_ms;
         }
     }
@@ -367,7 +368,7 @@ int64_t directory_legacy_due_ms(const struct directory *directory, int64_t after
 // --- Restoring the entries of a previous run -----------------------------------------------------
 
 // Parses a time in the format of utc_text(). Returns 0 for invalid text.
-static int64_t read_time(const char *text)
+static int64_t parse_time(const char *text)
 {
     struct tm parts = {0};
     const char *rest = text != NULL ? strptime(text, "%Y-%m-%dT%H:%M:%S", &parts) : NULL;
@@ -376,18 +377,18 @@ static int64_t read_time(const char *text)
     return time_ms > 0 ? time_ms : 0;
 }
 
-static const char *read_text(const json_t *object, const char *key, size_t most)
+static const char *get_string(const json_t *object, const char *key, size_t limit)
 {
     const char *text = json_string_value(json_object_get(object, key));
-    return text != NULL && strlen(text) <= most ? text : NULL;
+    return text != NULL && strlen(text) <= limit ? text : NULL;
 }
 
 bool directory_restore(struct directory *directory, const json_t *object)
 {
-    const char *name = read_text(object, "name", sizeof directory->self.name - 1);
-    const char *uuid = read_text(object, "uuid", sizeof directory->self.uuid - 1);
-    const char *ip = read_text(object, "ip", sizeof directory->self.ip - 1);
-    int64_t since_ms = read_time(read_text(object, "since", 40));
+    const char *name = get_string(object, "name", sizeof directory->self.name - 1);
+    const char *uuid = get_string(object, "uuid", sizeof directory->self.uuid - 1);
+    const char *ip = get_string(object, "ip", sizeof directory->self.ip - 1);
+    int64_t since_ms = parse_time(get_string(object, "since", 40));
     json_t *addresses = json_object_get(object, "addresses"),
            *tags = json_object_get(object, "tags");
     if (name == NULL || name[0] == '\0' || uuid == NULL || uuid[0] == '\0' || since_ms == 0 ||
@@ -423,21 +424,21 @@ bool directory_expire_unconfirmed(struct directory *directory, int64_t now_ms)
 
 // --- Entries that programs write to Redis --------------------------------------------------------
 
-static bool take_object(json_t **place, json_t *object)
+static bool replace_object(json_t **stored, json_t *object)
 {
-    if (object == NULL || json_equal(*place, object)) {
+    if (object == NULL || json_equal(*stored, object)) {
         json_decref(object);
         return false;
     }
-    json_decref(*place);
-    *place = object;
+    json_decref(*stored);
+    *stored = object;
     return true;
 }
 
 bool directory_set_external(struct directory *directory, json_t *receivers, json_t *legacy_nodes)
 {
-    bool has_changed = take_object(&directory->receivers, receivers);
-    return take_object(&directory->legacy_nodes, legacy_nodes) || has_changed;
+    bool has_changed = replace_object(&directory->receivers, receivers);
+    return replace_object(&directory->legacy_nodes, legacy_nodes) || has_changed;
 }
 
 // --- Expiry --------------------------------------------------------------------------------------

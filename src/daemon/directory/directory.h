@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
-// The directory of a group: present and former nodes with their addresses. A "stranger" is a legacy
-// node, which runs the P2P consumer scheduler instead of actord. Pure: times are arguments.
+// The directory of a group: present and former nodes with their addresses. A legacy node
+// runs the P2P consumer scheduler instead of actord. Pure: times are arguments.
 #ifndef DAEMON_DIRECTORY_H
 #define DAEMON_DIRECTORY_H
 

@@ -18,90 +18,95 @@
 #include <unistd.h>
 #include <uv.h>
 
-// PAUSE_MS: between two writes. RETRY_MS: after a failed write. LAST_MS: the time for the final
-// writes, which are polled every LOOK_MS.
-enum { PAUSE_MS = 500, RETRY_MS = 5000, LAST_MS = 1000, LOOK_MS = 10, READ_MAX_BYTES = 32 << 20 };
-
-struct sheet {
-    struct atomic_file *saver; // NULL: the file is not configured
-    char *last;                // the text that was last written; NULL: none
+// WRITE_INTERVAL_MS: between two writes. RETRY_MS: after a failed write. SHUTDOWN_MS: the time for
+// the final writes, which are polled every POLL_MS.
+enum {
+    WRITE_INTERVAL_MS = 500,
+    RETRY_MS = 5000,
+    SHUTDOWN_MS = 1000,
+    POLL_MS = 10,
+    READ_MAX_BYTES = 32 << 20
 };
 
-struct group_sheets {
-    struct agent_group *agent_group;
-    struct sheet peers, hosts;
+struct export_file {
+    struct atomic_file *writer; // NULL: the file is not configured
+    char *last;                 // the text that was last written; NULL: none
+};
+
+struct group_files {
+    struct agent_group *group;
+    struct export_file peers, hosts;
     uv_timer_t timer;
     bool is_stale;
     uint64_t ends_ms; // the deadline of the final writes, in loop time; 0: the group is not left
 };
 
-struct sheets {
+struct exporter {
     uv_loop_t *loop;
-    struct group_sheets *per_group[GROUPS_MAX];
+    struct group_files *per_group[GROUPS_MAX];
 };
 
 // --- Writing -------------------------------------------------------------------------------------
 
 // Takes ownership of `text`. NULL, after a failed allocation, skips the write.
-static void write_sheet(struct sheet *sheet, char *text)
+static void write_file(struct export_file *file, char *text)
 {
     char *copy = text != NULL ? strdup(text) : NULL;
-    bool is_known = sheet->last != NULL && text != NULL && render_is_equal(sheet->last, text);
+    bool is_known = file->last != NULL && text != NULL && render_is_equal(file->last, text);
     if (copy == NULL || is_known) {
         free(text);
         free(copy);
         return;
     }
-    free(sheet->last);
-    sheet->last = copy;
-    atomic_file_write(sheet->saver, text);
+    free(file->last);
+    file->last = copy;
+    atomic_file_write(file->writer, text);
 }
 
-static void write_both(struct group_sheets *group)
+static void write_both(struct group_files *files)
 {
-    const struct agent_group *agent_group = group->agent_group;
-    group->is_stale = false;
-    if (group->peers.saver != NULL) {
-        write_sheet(&group->peers, render_peers(agent_group->directory, agent_group->settings->name,
-                                                clock_realtime_ms()));
+    const struct agent_group *group = files->group;
+    files->is_stale = false;
+    if (files->peers.writer != NULL) {
+        write_file(&files->peers,
+                   render_peers(group->directory, group->settings->name, clock_realtime_ms()));
     }
-    if (group->hosts.saver != NULL) {
-        write_sheet(&group->hosts,
-                    hosts_block_update(agent_group->directory, agent_group->settings->name));
+    if (files->hosts.writer != NULL) {
+        write_file(&files->hosts, hosts_block_update(group->directory, group->settings->name));
     }
 }
 
-static bool is(const struct sheet *sheet, enum atomic_file_state state)
+static bool has_state(const struct export_file *file, enum atomic_file_state state)
 {
-    return sheet->saver != NULL && atomic_file_state(sheet->saver) == state;
+    return file->writer != NULL && atomic_file_state(file->writer) == state;
 }
 
-static void forget_failed(struct sheet *sheet)
+static void forget_failed(struct export_file *file)
 {
-    if (is(sheet, ATOMIC_FILE_FAILED)) {
-        free(sheet->last);
-        sheet->last = NULL;
+    if (has_state(file, ATOMIC_FILE_FAILED)) {
+        free(file->last);
+        file->last = NULL;
     }
 }
 
 static void on_timer(uv_timer_t *timer)
 {
-    struct group_sheets *group = timer->data;
-    bool has_failed =
-        is(&group->peers, ATOMIC_FILE_FAILED) || is(&group->hosts, ATOMIC_FILE_FAILED);
-    bool is_writing =
-        is(&group->peers, ATOMIC_FILE_WRITING) || is(&group->hosts, ATOMIC_FILE_WRITING);
-    if (group->ends_ms != 0) {
-        if (!is_writing || uv_now(timer->loop) >= group->ends_ms) {
+    struct group_files *files = timer->data;
+    bool has_failed = has_state(&files->peers, ATOMIC_FILE_FAILED) ||
+                      has_state(&files->hosts, ATOMIC_FILE_FAILED);
+    bool is_writing = has_state(&files->peers, ATOMIC_FILE_WRITING) ||
+                      has_state(&files->hosts, ATOMIC_FILE_WRITING);
+    if (files->ends_ms != 0) {
+        if (!is_writing || uv_now(timer->loop) >= files->ends_ms) {
             uv_timer_stop(timer);
         }
-    } else if (group->is_stale || has_failed) {
-        forget_failed(&group->peers);
-        forget_failed(&group->hosts);
-        write_both(group);
-        uv_timer_start(timer, on_timer, has_failed ? RETRY_MS : PAUSE_MS, 0);
+    } else if (files->is_stale || has_failed) {
+        forget_failed(&files->peers);
+        forget_failed(&files->hosts);
+        write_both(files);
+        uv_timer_start(timer, on_timer, has_failed ? RETRY_MS : WRITE_INTERVAL_MS, 0);
     } else if (is_writing) {
-        uv_timer_start(timer, on_timer, PAUSE_MS, 0);
+        uv_timer_start(timer, on_timer, WRITE_INTERVAL_MS, 0);
     }
 }
 
@@ -117,19 +122,19 @@ static bool has_waiting_hook(const struct group_settings *settings)
     return has;
 }
 
-static void directory_changed(void *self, struct agent_group *agent_group)
+static void directory_changed(void *self, struct agent_group *group)
 {
-    const struct sheets *sheets = self;
-    struct group_sheets *group = sheets->per_group[agent_group->number];
-    if (group == NULL || agent_group->directory == NULL) {
+    const struct exporter *exporter = self;
+    struct group_files *files = exporter->per_group[group->number];
+    if (files == NULL || group->directory == NULL) {
         return;
     }
-    bool is_urgent = group->ends_ms == 0 && has_waiting_hook(agent_group->settings);
-    if (uv_is_active((uv_handle_t *)&group->timer) && !is_urgent) {
-        group->is_stale = true;
+    bool is_urgent = files->ends_ms == 0 && has_waiting_hook(group->settings);
+    if (uv_is_active((uv_handle_t *)&files->timer) && !is_urgent) {
+        files->is_stale = true;
     } else {
-        write_both(group);
-        uv_timer_start(&group->timer, on_timer, PAUSE_MS, 0);
+        write_both(files);
+        uv_timer_start(&files->timer, on_timer, WRITE_INTERVAL_MS, 0);
     }
 }
 
@@ -137,10 +142,10 @@ static void directory_changed(void *self, struct agent_group *agent_group)
 
 static json_t *read_old(const char *path)
 {
-    struct stat about;
+    struct stat info;
     int fd = open(path, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
-    bool is_file = fd >= 0 && fstat(fd, &about) == 0 && S_ISREG(about.st_mode) &&
-                   about.st_size <= READ_MAX_BYTES;
+    bool is_file =
+        fd >= 0 && fstat(fd, &info) == 0 && S_ISREG(info.st_mode) && info.st_size <= READ_MAX_BYTES;
     json_t *old = is_file ? json_loadfd(fd, 0, NULL) : NULL;
     if (fd >= 0) {
         close(fd);
@@ -149,16 +154,16 @@ static json_t *read_old(const char *path)
 }
 
 // A malformed file, or the file of another group, is ignored.
-static void take_over(const struct agent_group *agent_group)
+static void restore_entries(const struct agent_group *group)
 {
-    json_t *old = read_old(agent_group->settings->peers_file);
-    const char *group = json_string_value(json_object_get(old, "group"));
-    if (group != NULL && strcmp(group, agent_group->settings->name) == 0) {
+    json_t *old = read_old(group->settings->peers_file);
+    const char *name = json_string_value(json_object_get(old, "group"));
+    if (name != NULL && strcmp(name, group->settings->name) == 0) {
         size_t index;
         const json_t *node;
         json_array_foreach(json_object_get(old, "peers"), index, node)
         {
-            directory_restore(agent_group->directory, node);
+            directory_restore(group->directory, node);
         }
     }
     json_decref(old);
@@ -166,89 +171,89 @@ static void take_over(const struct agent_group *agent_group)
 
 // --- Life cycle ----------------------------------------------------------------------------------
 
-static enum status open_sheets(struct agent *agent, void **self)
+static enum status open_exporter(struct agent *agent, void **self)
 {
-    struct sheets *sheets = calloc(1, sizeof *sheets);
-    if (sheets == NULL) {
+    struct exporter *exporter = calloc(1, sizeof *exporter);
+    if (exporter == NULL) {
         return STATUS_ERROR;
     }
-    sheets->loop = actor_link_loop(agent->link);
-    *self = sheets;
+    exporter->loop = actor_link_loop(agent->link);
+    *self = exporter;
     return STATUS_OK;
 }
 
-static bool open_sheet(struct sheet *sheet, const char *path, atomic_file_merge_fn *merge)
+static bool open_file(struct export_file *file, const char *path, atomic_file_merge_fn *merge)
 {
-    sheet->saver = path != NULL ? atomic_file_new_shared(path, merge) : NULL;
-    return path == NULL || sheet->saver != NULL;
+    file->writer = path != NULL ? atomic_file_new_shared(path, merge) : NULL;
+    return path == NULL || file->writer != NULL;
 }
 
-static void open_group(struct sheets *sheets, struct agent_group *agent_group, bool *has_memory)
+static void open_group(struct exporter *exporter, struct agent_group *group, bool *has_memory)
 {
-    const struct group_settings *settings = agent_group->settings;
+    const struct group_settings *settings = group->settings;
     if ((settings->peers_file == NULL && settings->hosts_file == NULL) || !*has_memory) {
         return;
     }
-    struct group_sheets *group = calloc(1, sizeof *group);
-    sheets->per_group[agent_group->number] = group;
-    if (group == NULL) {
+    struct group_files *files = calloc(1, sizeof *files);
+    exporter->per_group[group->number] = files;
+    if (files == NULL) {
         *has_memory = false;
         return;
     }
-    group->agent_group = agent_group;
-    uv_timer_init(sheets->loop, &group->timer);
-    group->timer.data = group;
-    *has_memory = open_sheet(&group->peers, settings->peers_file, NULL) &&
-                  open_sheet(&group->hosts, settings->hosts_file, hosts_block_apply);
+    files->group = group;
+    uv_timer_init(exporter->loop, &files->timer);
+    files->timer.data = files;
+    *has_memory = open_file(&files->peers, settings->peers_file, NULL) &&
+                  open_file(&files->hosts, settings->hosts_file, hosts_block_apply);
 }
 
-static void join(void *self, struct agent_group *agent_group, bool *has_memory)
+static void join(void *self, struct agent_group *group, bool *has_memory)
 {
-    open_group(self, agent_group, has_memory);
-    if (agent_group->settings->peers_file != NULL && *has_memory) {
-        take_over(agent_group);
+    open_group(self, group, has_memory);
+    if (group->settings->peers_file != NULL && *has_memory) {
+        restore_entries(group);
     }
 }
 
-static void leave(void *self, struct agent_group *agent_group)
+static void leave(void *self, struct agent_group *group)
 {
-    const struct sheets *sheets = self;
-    struct group_sheets *group = sheets->per_group[agent_group->number];
-    if (group != NULL) {
-        write_both(group);
-        uv_update_time(sheets->loop);
-        group->ends_ms = uv_now(sheets->loop) + LAST_MS;
-        uv_timer_start(&group->timer, on_timer, 0, LOOK_MS);
+    const struct exporter *exporter = self;
+    struct group_files *files = exporter->per_group[group->number];
+    if (files != NULL) {
+        write_both(files);
+        uv_update_time(exporter->loop);
+        files->ends_ms = uv_now(exporter->loop) + SHUTDOWN_MS;
+        uv_timer_start(&files->timer, on_timer, 0, POLL_MS);
     }
 }
 
 static bool is_busy(const void *self)
 {
-    const struct sheets *sheets = self;
+    const struct exporter *exporter = self;
     bool is_busy = false;
     for (int i = 0; i < GROUPS_MAX; i++) {
-        const struct group_sheets *group = sheets->per_group[i];
-        is_busy |= group != NULL && group->ends_ms != 0 &&
-                   uv_is_active((const uv_handle_t *)&group->timer);
+        const struct group_files *files = exporter->per_group[i];
+        is_busy |= files != NULL && files->ends_ms != 0 &&
+                   uv_is_active((const uv_handle_t *)&files->timer);
     }
     return is_busy;
 }
 
-static void free_sheet(struct sheet *sheet)
+static void free_file(struct export_file *file)
 {
-    atomic_file_free(sheet->saver);
-    free(sheet->last);
+    atomic_file_free(file->writer);
+    free(file->last);
 }
 
-static void part(void *self, struct agent_group *agent_group)
+static void part(void *self, struct agent_group *group)
 {
-    struct sheets *sheets = self;
-    struct group_sheets *group = sheets->per_group[agent_group->number];
-    sheets->per_group[agent_group->number] = NULL;
-    if (group != NULL) {
-        free_sheet(&group->peers);
-        free_sheet(&group->hosts);
-        uv_close((uv_handle_t *)&group->timer, free_handle_data);
+    struct exporter *exporter = self;
+    struct group_files *files = exporter->per_group[group->number];
+    exporter->per_group[group->number] = NULL;
+    if (files != NULL) {
+        free_file(&files->peers);
+        free_file(&files->hosts);
+        uv_close((uv_handle_t *)&files->timer, free_handle_data);
     }
 }
 
@@ -258,18 +263,18 @@ static bool is_same_path(const char *a, const char *b)
 }
 
 // A file that the settings no longer name is left unchanged.
-static void on_reload(void *self, struct agent_group *agent_group, const struct group_settings *old,
+static void on_reload(void *self, struct agent_group *group, const struct group_settings *old,
                       bool *has_memory)
 {
-    if (!is_same_path(old->peers_file, agent_group->settings->peers_file) ||
-        !is_same_path(old->hosts_file, agent_group->settings->hosts_file)) {
-        part(self, agent_group);
-        open_group(self, agent_group, has_memory);
-        directory_changed(self, agent_group);
+    if (!is_same_path(old->peers_file, group->settings->peers_file) ||
+        !is_same_path(old->hosts_file, group->settings->hosts_file)) {
+        part(self, group);
+        open_group(self, group, has_memory);
+        directory_changed(self, group);
     }
 }
 
-const struct module export_files_module = {.open = open_sheets,
+const struct module export_files_module = {.open = open_exporter,
                                            .join = join,
                                            .reload = on_reload,
                                            .directory_changed = directory_changed,

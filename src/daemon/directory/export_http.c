@@ -17,111 +17,112 @@
 #include <string.h>
 #include <uv.h>
 
-enum { RECEIVERS_MAX = 64, TIMEOUT_MS = 5000, PAUSE_MS = 500, PAUSE_MAX_MS = 30000 };
+enum { RECEIVERS_MAX = 64, TIMEOUT_MS = 5000, BACKOFF_MS = 500, BACKOFF_MAX_MS = 30000 };
 
 struct notifier;
 
-struct notified {
-    struct notified *next;
+struct receiver {
+    struct receiver *next;
     struct notifier *owner;
     struct hook_action task; // owns the URL
-    struct http_target *caller;
-    uv_timer_t again;
+    struct http_target *target;
+    uv_timer_t retry;
     struct backoff backoff;
-    struct log_failure trouble;
-    char *told, *telling; // the last delivered body and the body in flight; NULL: none
+    struct log_failure failure;
+    char *delivered, *in_flight; // the last delivered body and the body in flight; NULL: none
     bool is_wanted;
 };
 
 struct notifier {
     struct agent *agent;
     struct http_client *client; // NULL until the first URL is added
-    struct notified *first;
+    struct receiver *first;
     int count;
     char *text; // the body for all URLs; NULL: the address is not known yet
 };
 
 // --- Delivery ------------------------------------------------------------------------------------
 
-static void tell(struct notified *one);
+static void send_address(struct receiver *receiver);
 
-static void on_again(uv_timer_t *timer)
+static void on_retry(uv_timer_t *timer)
 {
-    tell(timer->data);
+    send_address(timer->data);
 }
 
-static void try_again(struct notified *one, const char *why)
+static void back_off(struct receiver *receiver, const char *cause)
 {
-    log_failure_warn(&one->trouble,
+    log_failure_warn(&receiver->failure,
                      "%s is not told the address of this node: %s -> it is told again",
-                     hook_action_name(&one->task).text, why);
-    uv_timer_start(&one->again, on_again, backoff_take_ms(&one->backoff), 0);
+                     hook_action_name(&receiver->task).text, cause);
+    uv_timer_start(&receiver->retry, on_retry, backoff_take_ms(&receiver->backoff), 0);
 }
 
-static void keep_told(struct notified *one)
+static void mark_delivered(struct receiver *receiver)
 {
-    free(one->told);
-    one->told = one->telling;
-    one->telling = NULL;
-    backoff_reset(&one->backoff);
+    free(receiver->delivered);
+    receiver->delivered = receiver->in_flight;
+    receiver->in_flight = NULL;
+    backoff_reset(&receiver->backoff);
 }
 
 // A refused request is not retried, because the receiver would refuse it again.
-static void on_answered(void *context, int status, const char *why)
+static void on_response(void *context, int status, const char *cause)
 {
-    struct notified *one = context;
+    struct receiver *receiver = context;
     char text[24];
     snprintf(text, sizeof text, "status %d", status);
     if (status >= 200 && status < 300) {
-        log_failure_end(&one->trouble, "%s is told the address of this node again",
-                        hook_action_name(&one->task).text);
-        keep_told(one);
+        log_failure_end(&receiver->failure, "%s is told the address of this node again",
+                        hook_action_name(&receiver->task).text);
+        mark_delivered(receiver);
     } else if (status >= 300 && status < 500 && status != 408 && status != 429) {
         log_printf(ACTOR_LOG_WARNING, "%s refuses the address of this node: %s",
-                   hook_action_name(&one->task).text, text);
-        keep_told(one);
+                   hook_action_name(&receiver->task).text, text);
+        mark_delivered(receiver);
     } else {
-        free(one->telling);
-        one->telling = NULL;
-        try_again(one, status != 0 ? text : why);
+        free(receiver->in_flight);
+        receiver->in_flight = NULL;
+        back_off(receiver, status != 0 ? text : cause);
         return;
     }
-    tell(one);
+    send_address(receiver);
 }
 
-static void tell(struct notified *one)
+static void send_address(struct receiver *receiver)
 {
-    const char *text = one->owner->text;
-    bool is_known = text == NULL || (one->told != NULL && strcmp(one->told, text) == 0);
-    if (is_known || one->telling != NULL || uv_is_active((uv_handle_t *)&one->again)) {
+    const char *text = receiver->owner->text;
+    bool is_known =
+        text == NULL || (receiver->delivered != NULL && strcmp(receiver->delivered, text) == 0);
+    if (is_known || receiver->in_flight != NULL || uv_is_active((uv_handle_t *)&receiver->retry)) {
         return;
     }
-    one->telling = strdup(text);
-    if (one->telling == NULL || !http_target_send(one->caller, text)) {
-        free(one->telling);
-        one->telling = NULL;
-        try_again(one, "there is no memory");
+    receiver->in_flight = strdup(text);
+    if (receiver->in_flight == NULL || !http_target_send(receiver->target, text)) {
+        free(receiver->in_flight);
+        receiver->in_flight = NULL;
+        back_off(receiver, "there is no memory");
     }
 }
 
 // --- The list of URLs ----------------------------------------------------------------------------
 
-static void drop(struct notified *one)
+static void drop(struct receiver *receiver)
 {
-    http_target_free(one->caller);
-    hook_action_free(&one->task);
-    free(one->told);
-    free(one->telling);
-    uv_close((uv_handle_t *)&one->again, free_handle_data);
+    http_target_free(receiver->target);
+    hook_action_free(&receiver->task);
+    free(receiver->delivered);
+    free(receiver->in_flight);
+    uv_close((uv_handle_t *)&receiver->retry, free_handle_data);
 }
 
-static struct notified *find(const struct notifier *notifier, const char *url)
+static struct receiver *find(const struct notifier *notifier, const char *url)
 {
-    struct notified *one = notifier->first;
-    while (one != NULL && strcmp(one->task.url, url) != 0) {
-        one = one->next;
+    struct receiver *receiver = notifier->first;
+    while (receiver != NULL && strcmp(receiver->task.url, url) != 0) {
+        receiver = receiver->next;
     }
-    return one;
+    return receiver;
 }
 
 static void add(struct notifier *notifier, const char *url)
@@ -129,25 +130,26 @@ static void add(struct notifier *notifier, const char *url)
     if (notifier->client == NULL) {
         notifier->client = http_client_open(actor_link_loop(notifier->agent->link));
     }
-    bool has_room = notifier->client != NULL && notifier->count < RECEIVERS_MAX;
-    struct notified *one = has_room ? calloc(1, sizeof *one) : NULL;
-    if (one == NULL) {
+    bool has_capacity = notifier->client != NULL && notifier->count < RECEIVERS_MAX;
+    struct receiver *receiver = has_capacity ? calloc(1, sizeof *receiver) : NULL;
+    if (receiver == NULL) {
         return;
     }
-    *one = (struct notified){.next = notifier->first,
-                             .owner = notifier,
-                             .task.url = strdup(url),
-                             .backoff = backoff_make(PAUSE_MS, PAUSE_MAX_MS)};
-    uv_timer_init(actor_link_loop(notifier->agent->link), &one->again);
-    one->again.data = one;
-    one->caller = one->task.url != NULL
-                      ? http_target_new(notifier->client, url, TIMEOUT_MS, on_answered, one)
-                      : NULL;
-    if (one->caller == NULL) {
-        drop(one);
+    *receiver = (struct receiver){.next = notifier->first,
+                                  .owner = notifier,
+                                  .task.url = strdup(url),
+                                  .backoff = backoff_make(BACKOFF_MS, BACKOFF_MAX_MS)};
+    uv_timer_init(actor_link_loop(notifier->agent->link), &receiver->retry);
+    receiver->retry.data = receiver;
+    receiver->target =
+        receiver->task.url != NULL
+            ? http_target_new(notifier->client, url, TIMEOUT_MS, on_response, receiver)
+            : NULL;
+    if (receiver->target == NULL) {
+        drop(receiver);
         return;
     }
-    notifier->first = one;
+    notifier->first = receiver;
     notifier->count++;
 }
 
@@ -156,9 +158,9 @@ static void want(struct notifier *notifier, const char *url)
     if (find(notifier, url) == NULL) {
         add(notifier, url);
     }
-    struct notified *one = find(notifier, url);
-    if (one != NULL) {
-        one->is_wanted = true;
+    struct receiver *receiver = find(notifier, url);
+    if (receiver != NULL) {
+        receiver->is_wanted = true;
     }
 }
 
@@ -185,15 +187,15 @@ static void want_all(struct notifier *notifier)
 
 static void drop_unwanted(struct notifier *notifier)
 {
-    struct notified **at = &notifier->first;
+    struct receiver **at = &notifier->first;
     while (*at != NULL) {
-        struct notified *one = *at;
-        if (one->is_wanted) {
-            at = &one->next;
+        struct receiver *receiver = *at;
+        if (receiver->is_wanted) {
+            at = &receiver->next;
         } else {
-            *at = one->next;
+            *at = receiver->next;
             notifier->count--;
-            drop(one);
+            drop(receiver);
         }
     }
 }
@@ -212,16 +214,16 @@ static void write_text(struct notifier *notifier, const struct directory_node *s
 static void directory_changed(void *self, struct agent_group *group)
 {
     struct notifier *notifier = self;
-    for (struct notified *one = notifier->first; one != NULL; one = one->next) {
-        one->is_wanted = false;
+    for (struct receiver *receiver = notifier->first; receiver != NULL; receiver = receiver->next) {
+        receiver->is_wanted = false;
     }
     want_all(notifier);
     drop_unwanted(notifier);
     if (group->directory->self.ip[0] != '\0') {
         write_text(notifier, &group->directory->self);
     }
-    for (struct notified *one = notifier->first; one != NULL; one = one->next) {
-        tell(one);
+    for (struct receiver *receiver = notifier->first; receiver != NULL; receiver = receiver->next) {
+        send_address(receiver);
     }
 }
 
@@ -251,9 +253,9 @@ static void stop(void *self)
 {
     struct notifier *notifier = self;
     while (notifier->first != NULL) {
-        struct notified *one = notifier->first;
-        notifier->first = one->next;
-        drop(one);
+        struct receiver *receiver = notifier->first;
+        notifier->first = receiver->next;
+        drop(receiver);
     }
     http_client_close(notifier->client);
 }

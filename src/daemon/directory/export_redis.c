@@ -19,32 +19,32 @@
 
 enum {
     KEY_MAX = 256,
-    PAUSE_MS = 1000,     // the delay before a refused write is retried, ...
-    PAUSE_PER_KB_MS = 1, // ... plus this delay for each KB
-    LAST_MS = 1000,      // the time for the final write at shutdown
+    RETRY_MS = 1000,     // the delay before a refused write is retried, ...
+    RETRY_PER_KB_MS = 1, // ... plus this delay for each KB
+    SHUTDOWN_MS = 1000,  // the time for the final write at shutdown
     FRESH_INTERVALS = 3,
     RECEIVERS_MAX = 64,
-    STRANGERS_MAX = 1024,
-    WISH_MAX_BYTES = 1000,
+    LEGACY_NODES_MAX = 1024,
+    ENTRY_MAX_BYTES = 1000,
 };
 
-enum job { TAKE_OVER, READ_RECEIVERS, READ_STRANGERS, REFRESH, WRITE };
+enum job { RESTORE, READ_RECEIVERS, READ_LEGACY_NODES, REFRESH, WRITE };
 
-struct shelf {                 // the state of one group
+struct group_export {          // the state of one group
     struct agent_group *group; // NULL: none
-    bool is_taken_over;        // the entries of a previous run have been restored
+    bool is_restored;          // the entries of a previous run have been restored
     bool is_stale;
     bool is_due; // the keys that programs write must be polled
     bool has_left;
 };
 
-struct store {
+struct exporter {
     struct agent *agent;
     struct redis_place place;
     struct redis *redis;
     struct log_failure writing, reading;
-    uv_timer_t interval, pause, end;
-    struct shelf shelves[GROUPS_MAX];
+    uv_timer_t interval, retry, end;
+    struct group_export exports[GROUPS_MAX];
     // The current job and its results.
     enum job job;
     int at;
@@ -54,23 +54,23 @@ struct store {
     size_t written; // bytes
 };
 
-static void make_key(const struct store *store, const struct agent_group *group, const char *what,
-                     char key[KEY_MAX])
+static void make_key(const struct exporter *exporter, const struct agent_group *group,
+                     const char *suffix, char key[KEY_MAX])
 {
-    snprintf(key, KEY_MAX, "%s:%s:%s", actor_link_prefix(store->agent->link), group->settings->name,
-             what);
+    snprintf(key, KEY_MAX, "%s:%s:%s", actor_link_prefix(exporter->agent->link),
+             group->settings->name, suffix);
 }
 
 // --- Writing -------------------------------------------------------------------------------------
 
-static size_t add_nodes(const struct directory *directory, bool available, const char **words)
+static size_t add_nodes(const struct directory *directory, bool available, const char **argv)
 {
     size_t count = 0;
     for (size_t i = 0; i < directory->count; i++) {
         const struct directory_node *node = directory->nodes[i];
         if (node->available == available && node->json != NULL) {
-            words[count++] = node->uuid;
-            words[count++] = node->json;
+            argv[count++] = node->uuid;
+            argv[count++] = node->json;
         }
     }
     return count;
@@ -81,240 +81,240 @@ static size_t add_nodes(const struct directory *directory, bool available, const
 static void add_peers(struct resp_commands *commands, const struct directory *directory,
                       const char *key)
 {
-    const char **words = calloc(2 * directory->count + 4, sizeof(const char *));
-    if (words == NULL) {
+    const char **argv = calloc(2 * directory->count + 4, sizeof(const char *));
+    if (argv == NULL) {
         commands->has_failed = true;
         return;
     }
     size_t count = 2;
-    words[0] = "HSET";
-    words[1] = key;
-    count += add_nodes(directory, false, words + count);
-    count += add_nodes(directory, true, words + count);
-    words[count++] = directory->self.uuid;
-    words[count++] = directory->self.json;
-    resp_commands_add(commands, count, words);
-    free(words);
+    argv[0] = "HSET";
+    argv[1] = key;
+    count += add_nodes(directory, false, argv + count);
+    count += add_nodes(directory, true, argv + count);
+    argv[count++] = directory->self.uuid;
+    argv[count++] = directory->self.json;
+    resp_commands_add(commands, count, argv);
+    free(argv);
 }
 
-static void add_fresh(const struct store *store, const struct shelf *shelf,
+static void add_fresh(const struct exporter *exporter, const struct group_export *state,
                       struct resp_commands *commands)
 {
     char key[KEY_MAX], span[24];
-    int64_t interval_ms = store->agent->settings->redis.interval_ns / NS_PER_MS;
-    make_key(store, shelf->group, "fresh", key);
+    int64_t interval_ms = exporter->agent->settings->redis.interval_ns / NS_PER_MS;
+    make_key(exporter, state->group, "fresh", key);
     snprintf(span, sizeof span, "%" PRId64, FRESH_INTERVALS * interval_ms);
-    if (shelf->has_left) {
+    if (state->has_left) {
         resp_commands_add_words(commands, "DEL", key, NULL);
     } else {
         resp_commands_add_words(commands, "SET", key, "1", "PX", span, NULL);
     }
 }
 
-static void start_refreshing(struct store *store, const struct shelf *shelf)
+static void start_refreshing(struct exporter *exporter, const struct group_export *state)
 {
     struct resp_commands commands = {0};
-    add_fresh(store, shelf, &commands);
-    store->job = REFRESH;
-    redis_send(store->redis, &commands);
+    add_fresh(exporter, state, &commands);
+    exporter->job = REFRESH;
+    redis_send(exporter->redis, &commands);
 }
 
-static void start_writing(struct store *store, struct shelf *shelf)
+static void start_writing(struct exporter *exporter, struct group_export *state)
 {
-    const struct directory *directory = shelf->group->directory;
+    const struct directory *directory = state->group->directory;
     char peers[KEY_MAX], self[KEY_MAX], link[KEY_MAX];
     struct resp_commands commands = {0};
-    make_key(store, shelf->group, "peers", peers);
-    make_key(store, shelf->group, "self", self);
-    make_key(store, shelf->group, "link", link);
+    make_key(exporter, state->group, "peers", peers);
+    make_key(exporter, state->group, "self", self);
+    make_key(exporter, state->group, "link", link);
     resp_commands_add_words(&commands, "MULTI", NULL);
     resp_commands_add_words(&commands, "DEL", peers, NULL);
     add_peers(&commands, directory, peers);
     resp_commands_add_words(&commands, "SET", self, directory->self.uuid, NULL);
     resp_commands_add_words(&commands, "SET", link, directory->link_is_up ? "up" : "down", NULL);
-    add_fresh(store, shelf, &commands);
+    add_fresh(exporter, state, &commands);
     resp_commands_add_words(&commands, "PUBLISH", peers, directory->self.uuid, NULL);
     resp_commands_add_words(&commands, "EXEC", NULL);
-    shelf->is_stale = false;
-    store->job = WRITE;
-    store->written = commands.len;
-    redis_send(store->redis, &commands);
+    state->is_stale = false;
+    exporter->job = WRITE;
+    exporter->written = commands.len;
+    redis_send(exporter->redis, &commands);
 }
 
 // --- Reading -------------------------------------------------------------------------------------
 
 // A collection may exceed the size limit of a reply, so it is scanned in parts.
-static void ask_for_part(struct store *store)
+static void request_scan(struct exporter *exporter)
 {
     static const char *const names[] = {"peers", "notify", "known"};
     char key[KEY_MAX];
     struct resp_commands commands = {0};
-    make_key(store, store->shelves[store->at].group, names[store->job], key);
-    resp_commands_add_words(&commands, store->job == READ_RECEIVERS ? "SSCAN" : "HSCAN", key,
-                            store->cursor, "COUNT", "8", NULL);
-    redis_send(store->redis, &commands);
+    make_key(exporter, exporter->exports[exporter->at].group, names[exporter->job], key);
+    resp_commands_add_words(&commands, exporter->job == READ_RECEIVERS ? "SSCAN" : "HSCAN", key,
+                            exporter->cursor, "COUNT", "8", NULL);
+    redis_send(exporter->redis, &commands);
 }
 
-static void start_reading(struct store *store, enum job job)
+static void start_reading(struct exporter *exporter, enum job job)
 {
-    store->job = job;
-    strcpy(store->cursor, "0");
-    json_decref(store->gathered);
-    store->gathered = json_object();
-    ask_for_part(store);
+    exporter->job = job;
+    strcpy(exporter->cursor, "0");
+    json_decref(exporter->gathered);
+    exporter->gathered = json_object();
+    request_scan(exporter);
 }
 
-static const char *text_of(const struct resp_reply *list, size_t place)
+static const char *text_of(const struct resp_reply *list, size_t index)
 {
-    const struct resp_reply *item = place < list->count ? list->items[place] : NULL;
+    const struct resp_reply *item = index < list->count ? list->items[index] : NULL;
     bool is_text = item != NULL && item->type == RESP_STRING && strlen(item->text) == item->len;
     return is_text ? item->text : NULL;
 }
 
-static void take_node(struct store *store, const char *json)
+static void restore_node(struct exporter *exporter, const char *json)
 {
     json_t *node = json != NULL ? json_loads(json, 0, NULL) : NULL;
-    struct agent_group *group = store->shelves[store->at].group;
+    struct agent_group *group = exporter->exports[exporter->at].group;
     if (node != NULL && directory_restore(group->directory, node)) {
-        json_object_set_new(store->gathered, "has_changed", json_true());
+        json_object_set_new(exporter->gathered, "has_changed", json_true());
     }
     json_decref(node);
 }
 
-static void gather(struct store *store, const char *key, const char *value, size_t most)
+static void gather(struct exporter *exporter, const char *key, const char *value, size_t limit)
 {
-    bool fits = key != NULL && value != NULL && strlen(key) <= WISH_MAX_BYTES &&
-                strlen(value) <= WISH_MAX_BYTES;
-    if (fits && json_object_size(store->gathered) < most) {
-        json_object_set_new(store->gathered, key, json_string(value));
+    bool fits = key != NULL && value != NULL && strlen(key) <= ENTRY_MAX_BYTES &&
+                strlen(value) <= ENTRY_MAX_BYTES;
+    if (fits && json_object_size(exporter->gathered) < limit) {
+        json_object_set_new(exporter->gathered, key, json_string(value));
     }
 }
 
-static void take_part(struct store *store, const struct resp_reply *list)
+static void process_scan(struct exporter *exporter, const struct resp_reply *list)
 {
-    size_t step = store->job == READ_RECEIVERS ? 1 : 2;
+    size_t step = exporter->job == READ_RECEIVERS ? 1 : 2;
     for (size_t i = 0; i + step <= list->count; i += step) {
-        if (store->job == TAKE_OVER) {
-            take_node(store, text_of(list, i + 1));
-        } else if (store->job == READ_RECEIVERS) {
-            gather(store, text_of(list, i), "", RECEIVERS_MAX);
+        if (exporter->job == RESTORE) {
+            restore_node(exporter, text_of(list, i + 1));
+        } else if (exporter->job == READ_RECEIVERS) {
+            gather(exporter, text_of(list, i), "", RECEIVERS_MAX);
         } else {
-            gather(store, text_of(list, i), text_of(list, i + 1), STRANGERS_MAX);
+            gather(exporter, text_of(list, i), text_of(list, i + 1), LEGACY_NODES_MAX);
         }
     }
 }
 
 // --- Job scheduling ------------------------------------------------------------------------------
 
-static void start_next(struct store *store);
+static void start_next(struct exporter *exporter);
 
-static void finish_reading(struct store *store, struct shelf *shelf)
+static void finish_reading(struct exporter *exporter, struct group_export *state)
 {
-    bool is_known = store->failure[0] == '\0';
-    struct directory *directory = shelf->group->directory;
-    bool has_changed = json_object_get(store->gathered, "has_changed") != NULL;
-    json_t *gathered = is_known ? json_incref(store->gathered) : NULL;
-    if (store->job == TAKE_OVER) {
-        shelf->is_taken_over = shelf->is_stale = true;
+    bool is_known = exporter->failure[0] == '\0';
+    struct directory *directory = state->group->directory;
+    bool has_changed = json_object_get(exporter->gathered, "has_changed") != NULL;
+    json_t *gathered = is_known ? json_incref(exporter->gathered) : NULL;
+    if (exporter->job == RESTORE) {
+        state->is_restored = state->is_stale = true;
         json_decref(gathered);
-    } else if (store->job == READ_RECEIVERS) {
+    } else if (exporter->job == READ_RECEIVERS) {
         has_changed = directory_set_external(directory, gathered, NULL);
-        start_reading(store, READ_STRANGERS);
+        start_reading(exporter, READ_LEGACY_NODES);
     } else {
         has_changed = directory_set_external(directory, NULL, gathered);
     }
     if (has_changed) {
-        store->agent->directory_changed(shelf->group);
+        exporter->agent->directory_changed(state->group);
     }
 }
 
-static void on_pause_over(uv_timer_t *timer)
+static void on_retry(uv_timer_t *timer)
 {
     start_next(timer->data);
 }
 
 // A refused write is retried after a delay. Redis keeps the old content until then.
-static void finish_writing(struct store *store, struct shelf *shelf)
+static void finish_writing(struct exporter *exporter, struct group_export *state)
 {
-    if (store->failure[0] != '\0') {
-        shelf->is_stale = true;
-        uint64_t pause_ms = PAUSE_MS + PAUSE_PER_KB_MS * store->written / 1024;
-        uv_timer_start(&store->pause, on_pause_over, pause_ms, 0);
+    if (exporter->failure[0] != '\0') {
+        state->is_stale = true;
+        uint64_t retry_ms = RETRY_MS + RETRY_PER_KB_MS * exporter->written / 1024;
+        uv_timer_start(&exporter->retry, on_retry, retry_ms, 0);
     } else {
-        log_failure_end(&store->writing, "the Redis takes the directory again");
+        log_failure_end(&exporter->writing, "the Redis takes the directory again");
     }
 }
 
-static bool is_list_over(struct store *store, const struct resp_reply *reply)
+static bool is_scan_complete(struct exporter *exporter, const struct resp_reply *reply)
 {
     const char *cursor = reply->count == 2 ? text_of(reply, 0) : NULL;
-    snprintf(store->cursor, sizeof store->cursor, "%s", cursor != NULL ? cursor : "0");
+    snprintf(exporter->cursor, sizeof exporter->cursor, "%s", cursor != NULL ? cursor : "0");
     if (cursor != NULL && reply->items[1] != NULL) {
-        take_part(store, reply->items[1]);
+        process_scan(exporter, reply->items[1]);
     }
-    return strcmp(store->cursor, "0") == 0;
+    return strcmp(exporter->cursor, "0") == 0;
 }
 
-static void on_answered(void *context, const struct resp_reply *reply, bool is_last)
+static void on_reply(void *context, const struct resp_reply *reply, bool is_last)
 {
-    struct store *store = context;
-    struct shelf *shelf = &store->shelves[store->at];
+    struct exporter *exporter = context;
+    struct group_export *state = &exporter->exports[exporter->at];
     const char *error = resp_reply_error(reply);
-    if (error != NULL && store->failure[0] == '\0') {
-        snprintf(store->failure, sizeof store->failure, "%s", error);
-        bool is_writing = store->job == WRITE;
+    if (error != NULL && exporter->failure[0] == '\0') {
+        snprintf(exporter->failure, sizeof exporter->failure, "%s", error);
+        bool is_writing = exporter->job == WRITE;
         log_failure_warn(
-            is_writing ? &store->writing : &store->reading, "the Redis refuses to %s: %s",
+            is_writing ? &exporter->writing : &exporter->reading, "the Redis refuses to %s: %s",
             is_writing ? "take the directory" : "tell what is written beside it", error);
     }
-    if (shelf->group == NULL) { // the group was left during the job
+    if (state->group == NULL) { // the group was left during the job
         if (is_last) {
-            start_next(store);
+            start_next(exporter);
         }
         return;
     }
-    if (store->job < REFRESH && !is_list_over(store, reply)) {
-        ask_for_part(store);
+    if (exporter->job < REFRESH && !is_scan_complete(exporter, reply)) {
+        request_scan(exporter);
         return;
     }
     if (!is_last) {
         return;
     }
-    if (store->job == WRITE) {
-        finish_writing(store, shelf);
-    } else if (store->job == REFRESH) {
-        start_reading(store, READ_RECEIVERS);
+    if (exporter->job == WRITE) {
+        finish_writing(exporter, state);
+    } else if (exporter->job == REFRESH) {
+        start_reading(exporter, READ_RECEIVERS);
     } else {
-        finish_reading(store, shelf);
+        finish_reading(exporter, state);
     }
-    start_next(store);
+    start_next(exporter);
 }
 
-static void start_job(struct store *store, int at)
+static void start_job(struct exporter *exporter, int at)
 {
-    struct shelf *shelf = &store->shelves[at];
-    bool may_write = shelf->group != NULL && shelf->group->directory != NULL &&
-                     shelf->group->directory->self.json != NULL &&
-                     !uv_is_active((uv_handle_t *)&store->pause);
-    store->at = at;
-    store->failure[0] = '\0';
+    struct group_export *state = &exporter->exports[at];
+    bool may_write = state->group != NULL && state->group->directory != NULL &&
+                     state->group->directory->self.json != NULL &&
+                     !uv_is_active((uv_handle_t *)&exporter->retry);
+    exporter->at = at;
+    exporter->failure[0] = '\0';
     if (!may_write) {
         return;
     }
-    if (!shelf->is_taken_over) {
-        start_reading(store, TAKE_OVER);
-    } else if (shelf->is_stale) {
-        start_writing(store, shelf);
-    } else if (shelf->is_due && !shelf->has_left) {
-        shelf->is_due = false;
-        start_refreshing(store, shelf);
+    if (!state->is_restored) {
+        start_reading(exporter, RESTORE);
+    } else if (state->is_stale) {
+        start_writing(exporter, state);
+    } else if (state->is_due && !state->has_left) {
+        state->is_due = false;
+        start_refreshing(exporter, state);
     }
 }
 
-static void start_next(struct store *store)
+static void start_next(struct exporter *exporter)
 {
-    for (int i = 0; i < GROUPS_MAX && redis_is_idle(store->redis); i++) {
-        start_job(store, i);
+    for (int i = 0; i < GROUPS_MAX && redis_is_idle(exporter->redis); i++) {
+        start_job(exporter, i);
     }
 }
 
@@ -323,70 +323,70 @@ static void start_next(struct store *store)
 // After a reconnect the server may have lost its data or be another server.
 static void on_up(void *context)
 {
-    struct store *store = context;
+    struct exporter *exporter = context;
     for (int i = 0; i < GROUPS_MAX; i++) {
-        store->shelves[i].is_stale = store->shelves[i].is_due = true;
+        exporter->exports[i].is_stale = exporter->exports[i].is_due = true;
     }
-    start_next(store);
+    start_next(exporter);
 }
 
-static void on_failed(void *context, const char *why)
+static void on_failed(void *context, const char *cause)
 {
-    struct store *store = context;
-    const struct redis_place *place = &store->place;
-    log_failure_warn(&store->writing, "the Redis at %s%s: %s -> it is tried again", place->host,
-                     place->path, why);
+    struct exporter *exporter = context;
+    const struct redis_place *place = &exporter->place;
+    log_failure_warn(&exporter->writing, "the Redis at %s%s: %s -> it is tried again", place->host,
+                     place->path, cause);
 }
 
 static void on_interval(uv_timer_t *timer)
 {
-    struct store *store = timer->data;
+    struct exporter *exporter = timer->data;
     for (int i = 0; i < GROUPS_MAX; i++) {
-        store->shelves[i].is_due = true;
+        exporter->exports[i].is_due = true;
     }
-    start_next(store);
+    start_next(exporter);
 }
 
 // --- Module callbacks ----------------------------------------------------------------------------
 
-static enum status open_store(struct agent *agent, void **self)
+static enum status open_exporter(struct agent *agent, void **self)
 {
-    static const struct redis_ops ops = {.up = on_up, .answered = on_answered, .failed = on_failed};
+    static const struct redis_ops ops = {.up = on_up, .answered = on_reply, .failed = on_failed};
     const struct redis_settings *settings = &agent->settings->redis;
     uint64_t interval_ms = (uint64_t)(settings->interval_ns / NS_PER_MS);
     uv_loop_t *loop = actor_link_loop(agent->link);
     if (settings->url == NULL) {
         return STATUS_OK;
     }
-    struct store *store = calloc(1, sizeof *store);
-    if (store == NULL) {
+    struct exporter *exporter = calloc(1, sizeof *exporter);
+    if (exporter == NULL) {
         return STATUS_ERROR;
     }
-    store->agent = agent;
-    redis_place_read(settings->url, &store->place);
-    uv_timer_init(loop, &store->interval);
-    uv_timer_init(loop, &store->pause);
-    uv_timer_init(loop, &store->end);
-    store->interval.data = store->pause.data = store->end.data = store;
-    uv_timer_start(&store->interval, on_interval, interval_ms, interval_ms);
-    store->redis = redis_open(loop, &store->place, settings->password_file, &ops, store);
-    *self = store;
-    return store->redis != NULL ? STATUS_OK : STATUS_ERROR;
+    exporter->agent = agent;
+    redis_place_read(settings->url, &exporter->place);
+    uv_timer_init(loop, &exporter->interval);
+    uv_timer_init(loop, &exporter->retry);
+    uv_timer_init(loop, &exporter->end);
+    exporter->interval.data = exporter->retry.data = exporter->end.data = exporter;
+    uv_timer_start(&exporter->interval, on_interval, interval_ms, interval_ms);
+    exporter->redis = redis_open(loop, &exporter->place, settings->password_file, &ops, exporter);
+    *self = exporter;
+    return exporter->redis != NULL ? STATUS_OK : STATUS_ERROR;
 }
 
 static void join(void *self, struct agent_group *group, bool *has_memory)
 {
-    struct store *store = self;
+    struct exporter *exporter = self;
     (void)has_memory;
-    store->shelves[group->number] =
-        (struct shelf){.group = group, .is_stale = true, .is_due = true};
+    exporter->exports[group->number] =
+        (struct group_export){.group = group, .is_stale = true, .is_due = true};
 }
 
 static void directory_changed(void *self, struct agent_group *group)
 {
-    struct store *store = self;
-    store->shelves[group->number].is_stale = true;
-    start_next(store);
+    struct exporter *exporter = self;
+    exporter->exports[group->number].is_stale = true;
+    start_next(exporter);
 }
 
 static void on_end(uv_timer_t *timer)
@@ -396,48 +396,48 @@ static void on_end(uv_timer_t *timer)
 
 static void leave(void *self, struct agent_group *group)
 {
-    struct store *store = self;
-    struct shelf *shelf = &store->shelves[group->number];
-    shelf->has_left = shelf->is_stale = true;
-    start_next(store);
-    uv_update_time(store->end.loop);
-    uv_timer_start(&store->end, on_end, LAST_MS, 0);
+    struct exporter *exporter = self;
+    struct group_export *state = &exporter->exports[group->number];
+    state->has_left = state->is_stale = true;
+    start_next(exporter);
+    uv_update_time(exporter->end.loop);
+    uv_timer_start(&exporter->end, on_end, SHUTDOWN_MS, 0);
 }
 
 // The shutdown does not wait for a server that is unreachable or has refused the write.
 static bool is_busy(const void *self)
 {
-    const struct store *store = self;
-    return uv_is_active((const uv_handle_t *)&store->end) && redis_is_pending(store->redis);
+    const struct exporter *exporter = self;
+    return uv_is_active((const uv_handle_t *)&exporter->end) && redis_is_pending(exporter->redis);
 }
 
 static void part(void *self, struct agent_group *group)
 {
-    struct store *store = self;
-    store->shelves[group->number] = (struct shelf){0};
+    struct exporter *exporter = self;
+    exporter->exports[group->number] = (struct group_export){0};
 }
 
 static void stop(void *self)
 {
-    struct store *store = self;
-    redis_close(store->redis);
-    uv_close((uv_handle_t *)&store->interval, NULL);
-    uv_close((uv_handle_t *)&store->pause, NULL);
-    uv_close((uv_handle_t *)&store->end, NULL);
+    struct exporter *exporter = self;
+    redis_close(exporter->redis);
+    uv_close((uv_handle_t *)&exporter->interval, NULL);
+    uv_close((uv_handle_t *)&exporter->retry, NULL);
+    uv_close((uv_handle_t *)&exporter->end, NULL);
 }
 
-static void free_store(void *self)
+static void free_exporter(void *self)
 {
-    struct store *store = self;
-    json_decref(store->gathered);
-    free(store);
+    struct exporter *exporter = self;
+    json_decref(exporter->gathered);
+    free(exporter);
 }
 
-const struct module export_redis_module = {.open = open_store,
+const struct module export_redis_module = {.open = open_exporter,
                                            .join = join,
                                            .directory_changed = directory_changed,
                                            .leave = leave,
                                            .is_busy = is_busy,
                                            .part = part,
                                            .stop = stop,
-                                           .free = free_store};
+                                           .free = free_exporter};

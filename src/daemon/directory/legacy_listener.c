@@ -18,19 +18,19 @@
 
 enum { CONNECTIONS_MAX = 256 };
 
-struct port {
+struct listener {
     struct agent *agent;
     struct site site;
     struct server *server;
 };
 
-static bool is_text(const char *text, size_t most)
+static bool is_text(const char *text, size_t limit)
 {
     size_t len = 0;
-    while (text != NULL && len <= most && (unsigned char)text[len] >= ' ' && text[len] != 0x7f) {
+    while (text != NULL && len <= limit && (unsigned char)text[len] >= ' ' && text[len] != 0x7f) {
         len++;
     }
-    return text != NULL && text[len] == '\0' && len > 0 && len <= most;
+    return text != NULL && text[len] == '\0' && len > 0 && len <= limit;
 }
 
 static bool is_loopback(const char *ip)
@@ -39,28 +39,29 @@ static bool is_loopback(const char *ip)
 }
 
 // A client on loopback, such as a proxy, may report any address.
-static const char *find_ip(const char *told, const char *caller, struct response *response)
+static const char *find_ip(const char *reported, const char *client_ip, struct response *response)
 {
-    if (told != NULL && !endpoint_is_ip(told)) {
+    if (reported != NULL && !endpoint_is_ip(reported)) {
         response_error(response, 400, "\"ip\" must be an IP address, or be left out");
         return NULL;
     }
-    if (is_loopback(caller) || told == NULL || strcmp(told, caller) == 0) {
-        return told != NULL ? told : caller;
+    if (is_loopback(client_ip) || reported == NULL || strcmp(reported, client_ip) == 0) {
+        return reported != NULL ? reported : client_ip;
     }
-    response_error(response, 403, "this call comes from %s, and can tell no other address", caller);
+    response_error(response, 403, "this call comes from %s, and can tell no other address",
+                   client_ip);
     return NULL;
 }
 
-static void hear(void *context, const struct request *request, struct response *response)
+static void post_address(void *context, const struct request *request, struct response *response)
 {
-    const struct port *port = context;
-    struct agent_group *group = agent_next_group(port->agent, NULL);
-    char caller[INET6_ADDRSTRLEN];
+    const struct listener *listener = context;
+    struct agent_group *group = agent_next_group(listener->agent, NULL);
+    char client_ip[INET6_ADDRSTRLEN];
     json_t *body = json_loadb(request->body, request->body_len, 0, NULL);
     const char *uuid = json_string_value(json_object_get(body, "uuid"));
-    request_client_ip(request, caller);
-    const char *ip = find_ip(json_string_value(json_object_get(body, "ip")), caller, response);
+    request_client_ip(request, client_ip);
+    const char *ip = find_ip(json_string_value(json_object_get(body, "ip")), client_ip, response);
     if (!is_text(uuid, 64)) {
         response_error(
             response, 400,
@@ -68,41 +69,42 @@ static void hear(void *context, const struct request *request, struct response *
     } else if (ip != NULL && group != NULL &&
                directory_touch_legacy(group->directory, uuid, ip, clock_realtime_ms(),
                                       clock_boottime_ns() / NS_PER_MS)) {
-        port->agent->directory_changed(group);
+        listener->agent->directory_changed(group);
     }
     json_decref(body);
 }
 
-static const struct route routes[] = {{"POST", "/sync", hear}, {"POST", "/ip", hear}};
+static const struct route routes[] = {{"POST", "/sync", post_address},
+                                      {"POST", "/ip", post_address}};
 
-static enum status open_port(struct agent *agent, void **self)
+static enum status open_listener(struct agent *agent, void **self)
 {
-    const char *place = agent->settings->sync_listen;
-    char why[256];
-    struct port *port = place != NULL ? calloc(1, sizeof *port) : NULL;
-    if (port == NULL) {
-        return place != NULL ? STATUS_ERROR : STATUS_OK;
+    const char *endpoint = agent->settings->sync_listen;
+    char cause[256];
+    struct listener *listener = endpoint != NULL ? calloc(1, sizeof *listener) : NULL;
+    if (listener == NULL) {
+        return endpoint != NULL ? STATUS_ERROR : STATUS_OK;
     }
-    port->agent = agent;
-    port->site = (struct site){.routes = routes,
-                               .route_count = sizeof routes / sizeof *routes,
-                               .context = port,
-                               .connections_max = CONNECTIONS_MAX};
-    int error = server_open(&port->server, actor_link_loop(agent->link), place, &port->site, why,
-                            sizeof why);
+    listener->agent = agent;
+    listener->site = (struct site){.routes = routes,
+                                   .route_count = sizeof routes / sizeof *routes,
+                                   .context = listener,
+                                   .connections_max = CONNECTIONS_MAX};
+    int error = server_open(&listener->server, actor_link_loop(agent->link), endpoint,
+                            &listener->site, cause, sizeof cause);
     if (error != 0) {
-        log_printf(ACTOR_LOG_ERROR, "--sync-listen %s: %s", place, why);
-        free(port);
+        log_printf(ACTOR_LOG_ERROR, "--sync-listen %s: %s", endpoint, cause);
+        free(listener);
         return error == -EINVAL ? STATUS_USAGE : STATUS_ERROR;
     }
-    *self = port;
+    *self = listener;
     return STATUS_OK;
 }
 
 static void stop(void *self)
 {
-    struct port *port = self;
-    server_close(port->server);
+    struct listener *listener = self;
+    server_close(listener->server);
 }
 
-const struct module legacy_listener_module = {.open = open_port, .stop = stop, .free = free};
+const struct module legacy_listener_module = {.open = open_listener, .stop = stop, .free = free};

@@ -18,7 +18,7 @@
 #include <string.h>
 #include <uv.h>
 
-enum { ANSWER_MS = 2000, AT_ONCE_MAX = 32, STANDARD_INTERVAL_MS = 60000 };
+enum { RESPONSE_TIMEOUT_MS = 2000, IN_FLIGHT_MAX = 32, DEFAULT_INTERVAL_MS = 60000 };
 
 struct syncer;
 
@@ -26,7 +26,7 @@ struct call {
     struct call *next;
     struct syncer *owner;
     struct agent_group *group;
-    struct http_target *caller; // NULL: the request is queued
+    struct http_target *target; // NULL: the request is queued
     char uuid[65], ip[INET6_ADDRSTRLEN], port[8];
 };
 
@@ -35,7 +35,7 @@ struct syncer {
     struct http_client *client; // NULL until the first request
     uv_timer_t interval, silence;
     int64_t interval_ms;
-    struct call *waiting, *calling;
+    struct call *waiting, *in_flight;
     int calls; // requests in flight
 };
 
@@ -46,21 +46,22 @@ static int64_t clock_ms(void)
     return clock_boottime_ns() / NS_PER_MS;
 }
 
-static void look(uv_timer_t *timer)
+static void expire_silent(uv_timer_t *timer)
 {
     struct syncer *syncer = timer->data;
     struct agent *agent = syncer->agent;
-    int64_t after_ms = syncer->interval_ms + ANSWER_MS, due_ms = INT64_MAX, at_ms = clock_ms();
+    int64_t after_ms = syncer->interval_ms + RESPONSE_TIMEOUT_MS, due_ms = INT64_MAX,
+            at_ms = clock_ms();
     for (struct agent_group *group = agent_next_group(agent, NULL); group != NULL;
          group = agent_next_group(agent, group)) {
         if (directory_expire_legacy(group->directory, clock_realtime_ms(), at_ms, after_ms)) {
             agent->directory_changed(group);
         }
-        int64_t its_ms = directory_legacy_due_ms(group->directory, after_ms);
-        due_ms = its_ms < due_ms ? its_ms : due_ms;
+        int64_t group_ms = directory_legacy_due_ms(group->directory, after_ms);
+        due_ms = group_ms < due_ms ? group_ms : due_ms;
     }
     if (due_ms != INT64_MAX) {
-        uv_timer_start(timer, look, (uint64_t)(due_ms > at_ms ? due_ms - at_ms : 1), 0);
+        uv_timer_start(timer, expire_silent, (uint64_t)(due_ms > at_ms ? due_ms - at_ms : 1), 0);
     }
 }
 
@@ -70,24 +71,24 @@ static void start_calls(struct syncer *syncer);
 
 static void free_call(struct call *call)
 {
-    http_target_free(call->caller);
+    http_target_free(call->target);
     free(call);
 }
 
-static void on_answered(void *context, int status, const char *why)
+static void on_response(void *context, int status, const char *cause)
 {
-    struct call *call = context, **at = &call->owner->calling;
+    struct call *call = context, **at = &call->owner->in_flight;
     struct syncer *syncer = call->owner;
     struct agent_group *group = call->group;
-    (void)why;
+    (void)cause;
     while (*at != call) {
         at = &(*at)->next;
     }
     *at = call->next;
     syncer->calls--;
-    bool is_there = status >= 200 && status < 300 && group->directory != NULL;
-    if (is_there && directory_touch_legacy(group->directory, call->uuid, call->ip,
-                                           clock_realtime_ms(), clock_ms())) {
+    bool is_present = status >= 200 && status < 300 && group->directory != NULL;
+    if (is_present && directory_touch_legacy(group->directory, call->uuid, call->ip,
+                                             clock_realtime_ms(), clock_ms())) {
         syncer->agent->directory_changed(group);
     }
     free_call(call);
@@ -105,20 +106,20 @@ static bool start_call(struct syncer *syncer, struct call *call)
         json_pack("{s:s, s:s*}", "uuid", self->uuid, "ip", self->ip[0] != '\0' ? self->ip : NULL);
     char *text = json_dumps(body, 0);
     json_decref(body);
-    call->caller = http_target_new(syncer->client, url, ANSWER_MS, on_answered, call);
-    bool is_sent = call->caller != NULL && text != NULL && http_target_send(call->caller, text);
+    call->target = http_target_new(syncer->client, url, RESPONSE_TIMEOUT_MS, on_response, call);
+    bool is_sent = call->target != NULL && text != NULL && http_target_send(call->target, text);
     free(text);
     return is_sent;
 }
 
 static void start_calls(struct syncer *syncer)
 {
-    while (syncer->waiting != NULL && syncer->calls < AT_ONCE_MAX) {
+    while (syncer->waiting != NULL && syncer->calls < IN_FLIGHT_MAX) {
         struct call *call = syncer->waiting;
         syncer->waiting = call->next;
         if (call->group->directory != NULL && start_call(syncer, call)) {
-            call->next = syncer->calling;
-            syncer->calling = call;
+            call->next = syncer->in_flight;
+            syncer->in_flight = call;
             syncer->calls++;
         } else {
             free_call(call);
@@ -129,7 +130,7 @@ static void start_calls(struct syncer *syncer)
 // --- Polling rounds ------------------------------------------------------------------------------
 
 // Parses "IP[:PORT]". An IPv6 address needs brackets if a port follows.
-static bool read_place(const char *text, struct call *call)
+static bool parse_endpoint(const char *text, struct call *call)
 {
     char copy[80];
     snprintf(copy, sizeof copy, "%s", text);
@@ -147,12 +148,12 @@ static bool read_place(const char *text, struct call *call)
 }
 
 static void add_call(struct syncer *syncer, struct agent_group *group, const char *uuid,
-                     const char *place)
+                     const char *endpoint)
 {
     const struct directory_node *known = directory_find(group->directory, uuid);
     struct call *call = strlen(uuid) < sizeof call->uuid ? calloc(1, sizeof *call) : NULL;
     bool is_member = known != NULL && known->is_member && !known->is_unconfirmed;
-    if (call == NULL || is_member || !read_place(place, call)) {
+    if (call == NULL || is_member || !parse_endpoint(endpoint, call)) {
         free(call);
         return;
     }
@@ -172,16 +173,16 @@ static void on_interval(uv_timer_t *timer)
     struct syncer *syncer = timer->data;
     struct agent *agent = syncer->agent;
     const char *uuid;
-    json_t *place;
+    json_t *endpoint;
     if (syncer->waiting != NULL) {
         return;
     }
     for (struct agent_group *group = agent_next_group(agent, NULL); group != NULL;
          group = agent_next_group(agent, group)) {
         json_t *legacy_nodes = json_incref(group->directory->legacy_nodes);
-        json_object_foreach(legacy_nodes, uuid, place)
+        json_object_foreach(legacy_nodes, uuid, endpoint)
         {
-            add_call(syncer, group, uuid, json_string_value(place));
+            add_call(syncer, group, uuid, json_string_value(endpoint));
         }
         json_decref(legacy_nodes);
     }
@@ -206,7 +207,7 @@ static enum status open_syncer(struct agent *agent, void **self)
     }
     syncer->agent = agent;
     syncer->interval_ms =
-        settings->sync_ns != 0 ? settings->sync_ns / NS_PER_MS : STANDARD_INTERVAL_MS;
+        settings->sync_ns != 0 ? settings->sync_ns / NS_PER_MS : DEFAULT_INTERVAL_MS;
     uv_timer_init(loop, &syncer->interval);
     uv_timer_init(loop, &syncer->silence);
     syncer->interval.data = syncer->silence.data = syncer;
@@ -224,7 +225,7 @@ static void directory_changed(void *self, struct agent_group *group)
     struct syncer *syncer = self;
     (void)group;
     if (!uv_is_active((uv_handle_t *)&syncer->silence)) {
-        uv_timer_start(&syncer->silence, look, 0, 0);
+        uv_timer_start(&syncer->silence, expire_silent, 0, 0);
     }
 }
 
@@ -241,7 +242,7 @@ static void stop(void *self)
 {
     struct syncer *syncer = self;
     drop_calls(syncer->waiting);
-    drop_calls(syncer->calling);
+    drop_calls(syncer->in_flight);
     http_client_close(syncer->client);
     uv_close((uv_handle_t *)&syncer->interval, NULL);
     uv_close((uv_handle_t *)&syncer->silence, NULL);

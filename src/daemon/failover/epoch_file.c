@@ -16,7 +16,7 @@
 #include <unistd.h>
 
 struct epoch_file {
-    struct atomic_file *saver; // NULL: a strict group, which stores its term itself
+    struct atomic_file *writer; // NULL: a strict group, which stores its term itself
     uint64_t stored;
     bool is_restored; // the actor has been given the stored epoch
 };
@@ -81,8 +81,8 @@ static void join(void *self, struct agent_group *group, bool *has_memory)
         *has_memory = false;
         return;
     }
-    *file = (struct epoch_file){.saver = atomic_file_new(path), .stored = read_epoch(path)};
-    *has_memory &= file->saver != NULL;
+    *file = (struct epoch_file){.writer = atomic_file_new(path), .stored = read_epoch(path)};
+    *has_memory &= file->writer != NULL;
     free(path);
 }
 
@@ -94,7 +94,7 @@ static void on_event(void *self, struct agent_group *group, const struct actor_e
     char *text;
     (void)event;
     (void)json;
-    if (file->saver == NULL) {
+    if (file->writer == NULL) {
         return;
     }
     if (!file->is_restored) { // the first event comes long before the first claim
@@ -103,14 +103,14 @@ static void on_event(void *self, struct agent_group *group, const struct actor_e
     uint64_t epoch = actor_epoch(group->actor);
     if (epoch > file->stored && asprintf(&text, "%" PRIu64 "\n", epoch) >= 0) {
         file->stored = epoch;
-        atomic_file_write(file->saver, text);
+        atomic_file_write(file->writer, text);
     }
 }
 
 static void part(void *self, struct agent_group *group)
 {
     struct epoch_files *files = self;
-    atomic_file_free(files->per_group[group->number].saver);
+    atomic_file_free(files->per_group[group->number].writer);
     files->per_group[group->number] = (struct epoch_file){0};
 }
 

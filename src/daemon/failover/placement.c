@@ -7,11 +7,11 @@
 #include <string.h>
 #include <sys/param.h>
 
-// The first back-off. It doubles with each further failure, up to 160 s.
+// The first backoff. It doubles with each further failure, up to 160 s.
 #define BACKOFF_NS (10 * NS_PER_S)
 // A command that has run for so long has succeeded.
 #define SUCCESS_NS (10 * NS_PER_S)
-// A member in back-off gets the role only after this pause, which limits the rate of hand-overs
+// A member in backoff gets the role only after this pause, which limits the rate of hand-overs
 // when the command fails everywhere.
 #define LAST_RESORT_NS NS_PER_S
 // Runners are often started on all hosts at once. A leader that has had no runner waits this long
@@ -86,13 +86,13 @@ void placement_update_standby(struct placement *placement, const struct standby 
 
 static int most_runners(const struct placement *placement, int64_t now_ns)
 {
-    int most = 0;
+    int limit = 0;
     for (int i = 0; i < STANDBYS_MAX; i++) {
         if (is_valid(&placement->standbys[i], now_ns)) {
-            most = MAX(most, placement->standbys[i].runners);
+            limit = MAX(limit, placement->standbys[i].runners);
         }
     }
-    return most;
+    return limit;
 }
 
 bool placement_has_standbys(const struct placement *placement, int64_t now_ns)
@@ -116,23 +116,23 @@ static bool is_serving(const struct placement *placement, int64_t now_ns)
             (placement->runners > 0 && most_runners(placement, now_ns) <= placement->runners));
 }
 
-static void forgive(struct placement *placement)
+static void reset_backoff(struct placement *placement)
 {
     placement->failures = 0;
     placement->backoff_end_ns = 0;
     placement->has_counted = false;
 }
 
-static void note_success(struct placement *placement, int64_t now_ns)
+static void reset_backoff_if_stable(struct placement *placement, int64_t now_ns)
 {
     if (placement->serving_ns != 0 && now_ns - placement->serving_ns >= SUCCESS_NS) {
-        forgive(placement);
+        reset_backoff(placement);
     }
 }
 
 static void update_times(struct placement *placement, int64_t now_ns)
 {
-    note_success(placement, now_ns);
+    reset_backoff_if_stable(placement, now_ns);
     if (!placement->is_leader) {
         placement->serving_ns = placement->degraded_ns = 0;
     } else if (is_serving(placement, now_ns)) {
@@ -174,12 +174,12 @@ void placement_set_runners(struct placement *placement, int runners, int64_t now
 
 void placement_command_ended(struct placement *placement, bool has_failed, int64_t now_ns)
 {
-    note_success(placement, now_ns);
+    reset_backoff_if_stable(placement, now_ns);
     if (!has_failed) {
         placement->finished += placement->is_leader;
         placement->expected = MAX(placement->expected - 1, 0);
         if (!placement->has_failed) {
-            forgive(placement);
+            reset_backoff(placement);
         }
         return;
     }
@@ -194,7 +194,7 @@ void placement_command_ended(struct placement *placement, bool has_failed, int64
 
 // --- Verdicts ------------------------------------------------------------------------------------
 
-// Without a new failure the role moves only to more runners, or out of a back-off, so it cannot
+// Without a new failure the role moves only to more runners, or out of a backoff, so it cannot
 // circle.
 static bool is_improvement(const struct placement *placement, const struct standby *standby,
                            int64_t now_ns)
@@ -214,7 +214,7 @@ static bool is_improvement(const struct placement *placement, const struct stand
 struct standby *placement_successor(struct placement *placement, int64_t now_ns)
 {
     struct standby *best = NULL;
-    note_success(placement, now_ns);
+    reset_backoff_if_stable(placement, now_ns);
     for (int i = 0; i < STANDBYS_MAX && placement->is_leader; i++) {
         struct standby *standby = &placement->standbys[i];
         if (is_valid(standby, now_ns) && now_ns >= standby->retry_ns &&

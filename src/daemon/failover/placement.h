@@ -41,7 +41,7 @@ void placement_update_standby(struct placement *placement, const struct standby 
 void placement_forget(struct placement *placement, const char *node);
 bool placement_has_standbys(const struct placement *placement, int64_t now_ns);
 
-// Whether that member has announced runners and no back-off.
+// Whether that member has announced runners and no backoff.
 bool placement_is_able(const struct placement *placement, const char *node, int64_t now_ns);
 
 void placement_set_leader(struct placement *placement, bool is_leader, int64_t now_ns);

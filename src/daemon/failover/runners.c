@@ -19,30 +19,30 @@
 
 enum {
     RUNNERS_MAX = 32,
-    ANSWER_MIN_MS = 2000,   // the minimum time for a runner to confirm the role
-    LOOK_MS = 100,          // how often a leader without its runners looks for a successor
+    CONFIRM_MIN_MS = 2000,  // the minimum time for a runner to confirm the role
+    POLL_MS = 100,          // how often a leader without its runners looks for a successor
     MEMBERS_PER_CYCLE = 16, // larger groups announce less often
-    CALM_PERIODS = 30,      // the interval grows by this factor while the leader runs the service
+    IDLE_PERIODS = 30,      // the interval grows by this factor while the leader runs the service
     NUMBER_MAX = 2000000000 // in an announcement
 };
 
 // Programs share the channel of actor_tell(), so announcements begin with this.
-static const char mark[] = "runners:";
+static const char message_prefix[] = "runners:";
 
 // A runner refers to its group by name, because a reload may leave and rejoin the group.
 struct runner {
     char id[RUNNER_ID_MAX + 1]; // "": free
-    char group_runners[65];
+    char group[65];
     int64_t grace_ns;
     bool is_once;
     void *connection; // NULL: lost, but the command may live until `expires_ns`
     void (*send)(void *connection, const char *json);
     int64_t expires_ns;
-    bool is_engaged;      // was sent the role, and has not reported its command dead since
-    bool has_started;     // has confirmed the role
-    bool is_unresponsive; // has missed the confirmation deadline
-    int64_t answer_by_ns; // 0: no confirmation is due
-    int64_t stop_by_ns;   // the end of the grace period after the role has ended
+    bool is_engaged;       // was sent the role, and has not reported its command dead since
+    bool has_started;      // has confirmed the role
+    bool is_unresponsive;  // has missed the confirmation deadline
+    int64_t confirm_by_ns; // 0: no confirmation is due
+    int64_t stop_by_ns;    // the end of the grace period after the role has ended
 };
 
 struct group_runners {
@@ -71,9 +71,9 @@ static struct actor_params params_of(const struct agent_group *group)
     return params;
 }
 
-static bool is_of(const struct runner *runner, const struct agent_group *group)
+static bool belongs_to(const struct runner *runner, const struct agent_group *group)
 {
-    return runner->id[0] != '\0' && strcmp(runner->group_runners, group->settings->name) == 0;
+    return runner->id[0] != '\0' && strcmp(runner->group, group->settings->name) == 0;
 }
 
 // The group's runner after `runner` (NULL: the first), or NULL.
@@ -81,7 +81,7 @@ static struct runner *next_runner(const struct agent_group *group, struct runner
 {
     struct runner *list = group->agent->runners->list;
     for (runner = runner != NULL ? runner + 1 : list; runner < list + RUNNERS_MAX; runner++) {
-        if (is_of(runner, group)) {
+        if (belongs_to(runner, group)) {
             return runner;
         }
     }
@@ -91,75 +91,71 @@ static struct runner *next_runner(const struct agent_group *group, struct runner
 // A disconnected runner counts until it expires or a new runner replaces it.
 int runners_count(const struct agent_group *group)
 {
-    const struct group_runners *group_runners = group->agent->runners->groups[group->number];
+    const struct group_runners *state = group->agent->runners->groups[group->number];
     int count = 0, connected = 0;
-    for (struct runner *one = next_runner(group, NULL); one != NULL;
-         one = next_runner(group, one)) {
-        bool is_able = !one->is_once && !one->is_unresponsive;
+    for (struct runner *item = next_runner(group, NULL); item != NULL;
+         item = next_runner(group, item)) {
+        bool is_able = !item->is_once && !item->is_unresponsive;
         count += is_able;
-        connected += is_able && one->connection != NULL;
+        connected += is_able && item->connection != NULL;
     }
-    return MAX(connected, MIN(count, group_runners != NULL ? group_runners->placement.runners : 0));
+    return MAX(connected, MIN(count, state != NULL ? state->placement.runners : 0));
 }
 
 bool runners_would_strand(const struct agent_group *group, const char *node)
 {
-    const struct group_runners *group_runners = group->agent->runners->groups[group->number];
-    return group_runners != NULL &&
-           placement_would_strand(&group_runners->placement, node, clock_boottime_ns());
+    const struct group_runners *state = group->agent->runners->groups[group->number];
+    return state != NULL && placement_would_strand(&state->placement, node, clock_boottime_ns());
 }
 
 // --- Announcements -------------------------------------------------------------------------------
 
-static void announce_now(struct group_runners *group_runners)
+static void announce_now(struct group_runners *state)
 {
-    group_runners->announce_ns = 0;
-    group_runners->repeats = true;
+    state->announce_ns = 0;
+    state->repeats = true;
 }
 
-static bool leader_has_runners(const struct group_runners *group_runners,
-                               const struct agent_group *group, int64_t now)
+static bool leader_has_runners(const struct group_runners *state, const struct agent_group *group,
+                               int64_t now)
 {
     char leader[65];
     return group->is_steady || (actor_steady_leader(group->actor, leader, sizeof leader) > 0 &&
-                                placement_is_able(&group_runners->placement, leader, now));
+                                placement_is_able(&state->placement, leader, now));
 }
 
 // A node that cannot lead offers no runners. A group without runners sends nothing.
-static void announce(struct group_runners *group_runners, const struct agent_group *group,
-                     int64_t now)
+static void announce(struct group_runners *state, const struct agent_group *group, int64_t now)
 {
-    int count = agent_group_is_enabled(group) ? group_runners->placement.runners : 0;
-    if (count != group_runners->announced) {
-        announce_now(group_runners);
+    int count = agent_group_is_enabled(group) ? state->placement.runners : 0;
+    if (count != state->announced) {
+        announce_now(state);
     }
-    if (now < group_runners->announce_ns) {
+    if (now < state->announce_ns) {
         return;
     }
     const struct actor_params params = params_of(group);
     int64_t period_ns =
         params.cycle_ns * (1 + actor_members(group->actor, NULL, NULL) / MEMBERS_PER_CYCLE);
-    int64_t calm_ns = CALM_PERIODS * period_ns;
-    bool is_repetition =
-        group_runners->announce_ns >= group_runners->sent_ns + period_ns; // nothing has changed
-    if (is_repetition && now < group_runners->sent_ns + calm_ns &&
-        leader_has_runners(group_runners, group, now)) {
-        group_runners->announce_ns = now + period_ns;
+    int64_t idle_ns = IDLE_PERIODS * period_ns;
+    bool is_repetition = state->announce_ns >= state->sent_ns + period_ns; // nothing has changed
+    if (is_repetition && now < state->sent_ns + idle_ns && leader_has_runners(state, group, now)) {
+        state->announce_ns = now + period_ns;
         return;
     }
     char text[160];
     int len =
         snprintf(text, sizeof text, "%s{\"count\":%d,\"prefer\":%d,\"backoff\":%d,\"for\":%d}",
-                 mark, count, actor_config_prefer(group->settings->config),
-                 (int)(MAX(group_runners->placement.backoff_end_ns - now, 0) / NS_PER_MS),
-                 (int)MIN(4 * (calm_ns / NS_PER_MS), NUMBER_MAX));
+                 message_prefix, count, actor_config_prefer(group->settings->config),
+                 (int)(MAX(state->placement.backoff_end_ns - now, 0) / NS_PER_MS),
+                 (int)MIN(4 * (idle_ns / NS_PER_MS), NUMBER_MAX));
     actor_tell(group->actor, text, (size_t)len);
-    group_runners->announced = count;
-    group_runners->sent_ns = now;
-    group_runners->announce_ns = group_runners->repeats ? now + params.gap_ns / 2
-                                 : count > 0            ? now + period_ns
-                                                        : NEVER;
-    group_runners->repeats = false;
+    state->announced = count;
+    state->sent_ns = now;
+    state->announce_ns = state->repeats ? now + params.gap_ns / 2
+                         : count > 0    ? now + period_ns
+                                        : NEVER;
+    state->repeats = false;
 }
 
 static int number_of(const json_t *object, const char *key)
@@ -181,64 +177,62 @@ static int64_t review_runner(struct runner *runner, const struct agent_group *gr
         return runner->expires_ns;
     }
     if (!group->is_steady || runner->has_started || runner->is_unresponsive) {
-        runner->answer_by_ns = 0;
+        runner->confirm_by_ns = 0;
         return NEVER;
     }
-    if (runner->answer_by_ns == 0) {
-        runner->answer_by_ns = now + MAX(2 * params_of(group).gap_ns, ANSWER_MIN_MS * NS_PER_MS);
-    } else if (now >= runner->answer_by_ns) {
+    if (runner->confirm_by_ns == 0) {
+        runner->confirm_by_ns = now + MAX(2 * params_of(group).gap_ns, CONFIRM_MIN_MS * NS_PER_MS);
+    } else if (now >= runner->confirm_by_ns) {
         log_printf(ACTOR_LOG_WARNING,
-                   "group %s: runner %s has not started its command: is it frozen?",
-                   runner->group_runners, runner->id);
+                   "group %s: runner %s has not started its command: is it frozen?", runner->group,
+                   runner->id);
         runner->is_unresponsive = true;
     }
-    return runner->answer_by_ns;
+    return runner->confirm_by_ns;
 }
 
 // A successor that does not answer is given up after 2 gap + gap/8 (L5).
-static void hand_over(struct group_runners *group_runners, const struct agent_group *group,
-                      int64_t now)
+static void hand_over(struct group_runners *state, const struct agent_group *group, int64_t now)
 {
     int64_t gap_ns = params_of(group).gap_ns;
     struct standby *successor = NULL;
-    while (now >= group_runners->move_ns &&
-           (successor = placement_successor(&group_runners->placement, now)) != NULL) {
+    while (now >= state->move_ns &&
+           (successor = placement_successor(&state->placement, now)) != NULL) {
         successor->retry_ns = now + gap_ns;
         if (actor_hand_over_steady(group->actor, successor->node) == ACTOR_OK) {
             log_printf(ACTOR_LOG_NOTICE, "group %s: %s -> handing the steady role to %s",
                        group->settings->name,
-                       now < group_runners->placement.backoff_end_ns
-                           ? "a command has failed on this node"
-                           : "a runner is missing on this node",
+                       now < state->placement.backoff_end_ns ? "a command has failed on this node"
+                                                             : "a runner is missing on this node",
                        successor->node);
-            group_runners->move_ns = now + 9 * gap_ns / 4;
+            state->move_ns = now + 9 * gap_ns / 4;
             successor->retry_ns = now + 4 * gap_ns;
         }
     }
 }
 
 // Returns the time of the group's next review.
-static int64_t review_group(struct group_runners *group_runners, const struct agent_group *group,
+static int64_t review_group(struct group_runners *state, const struct agent_group *group,
                             int64_t now)
 {
     int64_t next_ns = NEVER;
-    for (struct runner *one = next_runner(group, NULL); one != NULL;
-         one = next_runner(group, one)) {
-        int64_t its_ns = review_runner(one, group, now);
-        next_ns = MIN(next_ns, its_ns);
+    for (struct runner *item = next_runner(group, NULL); item != NULL;
+         item = next_runner(group, item)) {
+        int64_t item_ns = review_runner(item, group, now);
+        next_ns = MIN(next_ns, item_ns);
     }
-    placement_set_runners(&group_runners->placement, runners_count(group), now);
-    announce(group_runners, group, now);
-    hand_over(group_runners, group, now);
-    bool is_suspended = !placement_may_preempt(&group_runners->placement, now);
-    if (is_suspended != group_runners->is_suspended) {
-        group_runners->is_suspended = is_suspended;
+    placement_set_runners(&state->placement, runners_count(group), now);
+    announce(state, group, now);
+    hand_over(state, group, now);
+    bool is_suspended = !placement_may_preempt(&state->placement, now);
+    if (is_suspended != state->is_suspended) {
+        state->is_suspended = is_suspended;
         actor_suspend_preempt(group->actor, is_suspended);
     }
-    if (placement_is_unsettled(&group_runners->placement, now)) {
-        next_ns = MIN(next_ns, now + LOOK_MS * NS_PER_MS);
+    if (placement_is_unsettled(&state->placement, now)) {
+        next_ns = MIN(next_ns, now + POLL_MS * NS_PER_MS);
     }
-    return MIN(next_ns, group_runners->announce_ns);
+    return MIN(next_ns, state->announce_ns);
 }
 
 static void review(uv_timer_t *timer)
@@ -247,8 +241,8 @@ static void review(uv_timer_t *timer)
     int64_t now = clock_boottime_ns(), next_ns = NEVER;
     for (struct agent_group *group = agent_next_group(runners->agent, NULL); group != NULL;
          group = agent_next_group(runners->agent, group)) {
-        int64_t its_ns = review_group(runners->groups[group->number], group, now);
-        next_ns = MIN(next_ns, its_ns);
+        int64_t item_ns = review_group(runners->groups[group->number], group, now);
+        next_ns = MIN(next_ns, item_ns);
     }
     if (next_ns != NEVER && !uv_is_active((uv_handle_t *)timer)) {
         uv_timer_start(timer, review, (uint64_t)(MAX(next_ns - now, 0) / NS_PER_MS + 1), 0);
@@ -276,29 +270,29 @@ static struct runner *find(const struct agent_group *group, const char *id)
 
 static struct runner *find_free(struct runners *runners)
 {
-    for (struct runner *one = runners->list; one < runners->list + RUNNERS_MAX; one++) {
-        if (one->id[0] == '\0' ||
-            (one->connection == NULL && clock_boottime_ns() >= one->expires_ns)) {
-            *one = (struct runner){0};
-            return one;
+    for (struct runner *item = runners->list; item < runners->list + RUNNERS_MAX; item++) {
+        if (item->id[0] == '\0' ||
+            (item->connection == NULL && clock_boottime_ns() >= item->expires_ns)) {
+            *item = (struct runner){0};
+            return item;
         }
     }
     return NULL;
 }
 
-bool runners_add(struct agent_group *group, const struct runner_options *terms)
+bool runners_add(struct agent_group *group, const struct runner_options *options)
 {
-    struct runner *runner = find(group, terms->id);
+    struct runner *runner = find(group, options->id);
     runner = runner != NULL ? runner : find_free(group->agent->runners);
     if (runner == NULL) {
         return false;
     }
-    snprintf(runner->id, sizeof runner->id, "%s", terms->id);
-    snprintf(runner->group_runners, sizeof runner->group_runners, "%s", group->settings->name);
-    runner->grace_ns = terms->grace_ns;
-    runner->is_once = terms->is_once;
-    runner->connection = terms->connection;
-    runner->send = terms->send;
+    snprintf(runner->id, sizeof runner->id, "%s", options->id);
+    snprintf(runner->group, sizeof runner->group, "%s", group->settings->name);
+    runner->grace_ns = options->grace_ns;
+    runner->is_once = options->is_once;
+    runner->connection = options->connection;
+    runner->send = options->send;
     runner->is_engaged |= group->is_steady;
     runner->is_unresponsive = false;
     agent_group_retain_lease(group);
@@ -310,30 +304,30 @@ bool runners_add(struct agent_group *group, const struct runner_options *terms)
 void runners_disconnect(struct agent *agent, const void *connection)
 {
     struct runners *runners = agent->runners;
-    for (struct runner *one = runners->list; one < runners->list + RUNNERS_MAX; one++) {
-        if (one->connection != connection) {
+    for (struct runner *item = runners->list; item < runners->list + RUNNERS_MAX; item++) {
+        if (item->connection != connection) {
             continue;
         }
-        const struct agent_group *group = agent_find_group(agent, one->group_runners);
-        if (one->is_engaged && group != NULL) {
-            one->connection = NULL;
-            one->expires_ns = clock_boottime_ns() + params_of(group).gap_ns;
+        const struct agent_group *group = agent_find_group(agent, item->group);
+        if (item->is_engaged && group != NULL) {
+            item->connection = NULL;
+            item->expires_ns = clock_boottime_ns() + params_of(group).gap_ns;
         } else {
-            *one = (struct runner){0};
+            *item = (struct runner){0};
         }
         review_soon(runners);
     }
 }
 
-static void note_outcome(const struct agent_group *group, bool has_failed)
+static void record_outcome(const struct agent_group *group, bool has_failed)
 {
-    struct group_runners *group_runners = group->agent->runners->groups[group->number];
-    if (group_runners == NULL) {
+    struct group_runners *state = group->agent->runners->groups[group->number];
+    if (state == NULL) {
         return;
     }
-    placement_command_ended(&group_runners->placement, has_failed, clock_boottime_ns());
-    placement_set_runners(&group_runners->placement, runners_count(group), clock_boottime_ns());
-    announce_now(group_runners);
+    placement_command_ended(&state->placement, has_failed, clock_boottime_ns());
+    placement_set_runners(&state->placement, runners_count(group), clock_boottime_ns());
+    announce_now(state);
 }
 
 bool runners_report(struct agent_group *group, const char *id, enum runner_report report)
@@ -344,7 +338,7 @@ bool runners_report(struct agent_group *group, const char *id, enum runner_repor
     }
     bool moves_role = !runner->is_once && (report == RUNNER_FINISHED || report == RUNNER_FAILED);
     runner->is_unresponsive = false;
-    runner->answer_by_ns = 0;
+    runner->confirm_by_ns = 0;
     runner->has_started = report == RUNNER_STARTED;
     if (report == RUNNER_STOPPED) {
         runner->is_engaged = group->is_steady; // the role may have come back meanwhile
@@ -352,7 +346,7 @@ bool runners_report(struct agent_group *group, const char *id, enum runner_repor
         *runner = (struct runner){0};
     }
     if (moves_role) {
-        note_outcome(group, report == RUNNER_FAILED);
+        record_outcome(group, report == RUNNER_FAILED);
     }
     review_soon(group->agent->runners);
     return true;
@@ -361,22 +355,22 @@ bool runners_report(struct agent_group *group, const char *id, enum runner_repor
 // --- Module callbacks ----------------------------------------------------------------------------
 
 // A runner that is frozen reads no renewals, so its command may live until the last `until`.
-static void follow_role(struct group_runners *group_runners, const struct agent_group *group,
+static void follow_role(struct group_runners *state, const struct agent_group *group,
                         const struct actor_event *event)
 {
     int64_t gap_ns = params_of(group).gap_ns;
-    group_runners->until_ns = group->is_steady ? event->until_ns : group_runners->until_ns;
-    for (struct runner *one = next_runner(group, NULL); one != NULL;
-         one = next_runner(group, one)) {
-        int64_t grace_ns = one->grace_ns >= 0 ? one->grace_ns : gap_ns;
-        one->is_engaged |= group->is_steady;
-        one->stop_by_ns = MAX(group_runners->until_ns,
-                              one->is_unresponsive ? 0 : event->mono_ns + grace_ns + gap_ns);
+    state->until_ns = group->is_steady ? event->until_ns : state->until_ns;
+    for (struct runner *item = next_runner(group, NULL); item != NULL;
+         item = next_runner(group, item)) {
+        int64_t grace_ns = item->grace_ns >= 0 ? item->grace_ns : gap_ns;
+        item->is_engaged |= group->is_steady;
+        item->stop_by_ns =
+            MAX(state->until_ns, item->is_unresponsive ? 0 : event->mono_ns + grace_ns + gap_ns);
     }
     if (!group->is_steady) {
-        group_runners->move_ns = 0;
+        state->move_ns = 0;
     }
-    placement_set_leader(&group_runners->placement, group->is_steady, event->mono_ns);
+    placement_set_leader(&state->placement, group->is_steady, event->mono_ns);
 }
 
 // A new leader must learn of all runners, and the other members must learn if the leader has none.
@@ -384,37 +378,36 @@ static void on_event(void *self, struct agent_group *group, const struct actor_e
                      const char *json)
 {
     struct runners *runners = self;
-    struct group_runners *group_runners = runners->groups[group->number];
+    struct group_runners *state = runners->groups[group->number];
     bool is_steady = event->type == ACTOR_EVENT_STEADY;
-    bool is_new_leader = (is_steady || event->type == ACTOR_EVENT_STEADY_PING) &&
-                         event->epoch != group_runners->epoch;
-    bool has_standbys = placement_has_standbys(&group_runners->placement, event->mono_ns);
+    bool is_new_leader =
+        (is_steady || event->type == ACTOR_EVENT_STEADY_PING) && event->epoch != state->epoch;
+    bool has_standbys = placement_has_standbys(&state->placement, event->mono_ns);
     (void)json;
     if (is_steady || event->type == ACTOR_EVENT_UNSTEADY) {
-        follow_role(group_runners, group, event);
+        follow_role(state, group, event);
     } else if (event->type == ACTOR_EVENT_LEAVE) {
-        placement_forget(&group_runners->placement, event->member);
+        placement_forget(&state->placement, event->member);
     }
     if (is_new_leader) {
-        group_runners->epoch = event->epoch;
+        state->epoch = event->epoch;
     }
     bool has_audience = is_new_leader || event->type == ACTOR_EVENT_LINK_UP ||
                         (event->type == ACTOR_EVENT_JOIN && group->is_steady);
-    if ((has_audience && group_runners->announced > 0) ||
-        (is_new_leader && is_steady && has_standbys)) {
-        announce_now(group_runners);
+    if ((has_audience && state->announced > 0) || (is_new_leader && is_steady && has_standbys)) {
+        announce_now(state);
     }
-    if (has_standbys || next_runner(group, NULL) != NULL || group_runners->is_suspended) {
+    if (has_standbys || next_runner(group, NULL) != NULL || state->is_suspended) {
         review_soon(runners);
     }
 }
 
-static void on_told(void *self, struct agent_group *group, const char *who, const void *payload,
-                    size_t len)
+static void on_message(void *self, struct agent_group *group, const char *sender,
+                       const void *payload, size_t len)
 {
     struct runners *runners = self;
-    size_t skip = sizeof mark - 1;
-    if (len <= skip || memcmp(payload, mark, skip) != 0) {
+    size_t skip = sizeof message_prefix - 1;
+    if (len <= skip || memcmp(payload, message_prefix, skip) != 0) {
         return;
     }
     int64_t now = clock_boottime_ns();
@@ -424,14 +417,12 @@ static void on_told(void *self, struct agent_group *group, const char *who, cons
                               .backoff_end_ns = now + number_of(json, "backoff") * NS_PER_MS,
                               .expires_ns = now + number_of(json, "for") * NS_PER_MS};
     json_decref(json);
-    snprintf(standby.node, sizeof standby.node, "%s", who);
-    struct group_runners *group_runners = runners->groups[group->number];
-    bool had_runners = leader_has_runners(group_runners, group, now);
-    placement_update_standby(&group_runners->placement, &standby, now);
-    if (had_runners && !leader_has_runners(group_runners, group, now) &&
-        group_runners->announced > 0) {
-        announce_now(
-            group_runners); // the leader may have missed or forgotten the last announcement
+    snprintf(standby.node, sizeof standby.node, "%s", sender);
+    struct group_runners *state = runners->groups[group->number];
+    bool had_runners = leader_has_runners(state, group, now);
+    placement_update_standby(&state->placement, &standby, now);
+    if (had_runners && !leader_has_runners(state, group, now) && state->announced > 0) {
+        announce_now(state); // the leader may have missed or forgotten the last announcement
     }
     review_soon(runners);
 }
@@ -440,17 +431,16 @@ static void on_told(void *self, struct agent_group *group, const char *who, cons
 static void on_retained(void *self, struct agent_group *group, int64_t until_ns)
 {
     (void)self;
-    for (struct runner *one = next_runner(group, NULL); one != NULL;
-         one = next_runner(group, one)) {
-        if (!one->is_engaged || one->connection == NULL) {
+    for (struct runner *item = next_runner(group, NULL); item != NULL;
+         item = next_runner(group, item)) {
+        if (!item->is_engaged || item->connection == NULL) {
             continue;
         }
-        json_t *event =
-            json_pack("{s:s, s:s, s:f}", "event", "stopping", "group", one->group_runners, "until",
-                      (double)MIN(until_ns, one->stop_by_ns) / 1e9);
+        json_t *event = json_pack("{s:s, s:s, s:f}", "event", "stopping", "group", item->group,
+                                  "until", (double)MIN(until_ns, item->stop_by_ns) / 1e9);
         char *text = json_dumps(event, 0);
         if (text != NULL) {
-            one->send(one->connection, text);
+            item->send(item->connection, text);
         }
         free(text);
         json_decref(event);
@@ -461,9 +451,9 @@ static bool is_stopping(const void *self, const struct agent_group *group)
 {
     bool is_any = false;
     (void)self;
-    for (struct runner *one = next_runner(group, NULL); one != NULL;
-         one = next_runner(group, one)) {
-        is_any |= one->is_engaged && clock_boottime_ns() < one->stop_by_ns;
+    for (struct runner *item = next_runner(group, NULL); item != NULL;
+         item = next_runner(group, item)) {
+        is_any |= item->is_engaged && clock_boottime_ns() < item->stop_by_ns;
     }
     return is_any;
 }
@@ -471,13 +461,13 @@ static bool is_stopping(const void *self, const struct agent_group *group)
 static void on_join(void *self, struct agent_group *group, bool *has_memory)
 {
     struct runners *runners = self;
-    struct group_runners *group_runners = calloc(1, sizeof *group_runners);
-    runners->groups[group->number] = group_runners;
-    if (group_runners == NULL) {
+    struct group_runners *state = calloc(1, sizeof *state);
+    runners->groups[group->number] = state;
+    if (state == NULL) {
         *has_memory = false;
         return;
     }
-    group_runners->announce_ns = NEVER;
+    state->announce_ns = NEVER;
     if (next_runner(group, NULL) != NULL) {
         agent_group_retain_lease(group);
     }
@@ -512,7 +502,7 @@ static void stop(void *self)
 const struct module runners_module = {.open = open_runners,
                                       .join = on_join,
                                       .event = on_event,
-                                      .message = on_told,
+                                      .message = on_message,
                                       .retained = on_retained,
                                       .is_stopping = is_stopping,
                                       .part = on_part,

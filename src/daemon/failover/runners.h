@@ -17,7 +17,7 @@ struct runner_options {
 };
 
 // Registers a runner for the lifetime of its connection. Returns false if the table is full.
-bool runners_add(struct agent_group *group, const struct runner_options *terms);
+bool runners_add(struct agent_group *group, const struct runner_options *options);
 
 // Reports a closed connection. A connection without a runner is ignored.
 void runners_disconnect(struct agent *agent, const void *connection);

@@ -19,7 +19,7 @@
 #include <unistd.h>
 #include <uv.h>
 
-enum { LOOK_MS = 20 }; // interval for polling the process group after SIGTERM
+enum { POLL_MS = 20 }; // interval for polling the process group after SIGTERM
 
 struct child {
     LIST_ENTRY(child) entry;
@@ -30,7 +30,7 @@ struct child {
     int error_fd; // delivers the errno of a failed exec
     uint64_t kill_at_ms;
     int64_t grace_ms;
-    bool is_late, is_killed, has_ended;
+    bool has_timed_out, is_killed, has_ended;
     int status;
     child_ended_fn *ended;
     void *context;
@@ -43,8 +43,8 @@ static LIST_HEAD(child_list, child) children = LIST_HEAD_INITIALIZER(children);
 // Signals stay blocked until their handlers are reset, because libuv's handlers would write to the
 // parent loop's pipe. Only the standard descriptors survive the exec: an inherited connection would
 // make a dead agent look alive to the broker.
-static _Noreturn void become(const struct child_options *plan, int input_fd, int error_fd,
-                             pid_t parent)
+static _Noreturn void exec_child(const struct child_options *options, int input_fd, int error_fd,
+                                 pid_t parent)
 {
     sigset_t none;
     for (int number = 1; number < NSIG; number++) {
@@ -53,7 +53,7 @@ static _Noreturn void become(const struct child_options *plan, int input_fd, int
     setpgid(0, 0);
     prctl(PR_SET_PDEATHSIG, SIGTERM);
     dup2(input_fd, STDIN_FILENO);
-    if (plan->is_silent) {
+    if (options->is_silent) {
         dup2(input_fd, STDERR_FILENO); // /dev/null
     }
     dup2(STDERR_FILENO, STDOUT_FILENO);
@@ -62,7 +62,7 @@ static _Noreturn void become(const struct child_options *plan, int input_fd, int
     sigemptyset(&none);
     sigprocmask(SIG_SETMASK, &none, NULL);
     if (getppid() == parent) {
-        execvpe(plan->words[0], plan->words, plan->environment);
+        execvpe(options->words[0], options->words, options->environment);
     }
     int error = errno;
     ssize_t written = write(error_fd, &error, sizeof error);
@@ -79,7 +79,7 @@ static void on_closed(uv_handle_t *handle)
     }
 }
 
-static void forget(struct child *child)
+static void close_child(struct child *child)
 {
     LIST_REMOVE(child, entry);
     close(child->error_fd);
@@ -93,7 +93,7 @@ static struct child_result result_of(const struct child *child)
     if (read(child->error_fd, &error, sizeof error) == sizeof error) {
         return (struct child_result){CHILD_NOT_RUN, error};
     }
-    if (child->is_late) {
+    if (child->has_timed_out) {
         return (struct child_result){CHILD_TIMED_OUT, 0};
     }
     return WIFSIGNALED(child->status)
@@ -102,12 +102,12 @@ static struct child_result result_of(const struct child *child)
 }
 
 // A child that timed out is finished only when its whole process group is gone or has been killed.
-static void look(struct child *child)
+static void finish_if_done(struct child *child)
 {
-    bool is_group_gone = !child->is_late || child->is_killed || kill(-child->pid, 0) != 0;
+    bool is_group_gone = !child->has_timed_out || child->is_killed || kill(-child->pid, 0) != 0;
     if (child->has_ended && is_group_gone) {
         struct child_result result = result_of(child);
-        forget(child);
+        close_child(child);
         child->ended(child->context, &result);
     }
 }
@@ -119,7 +119,7 @@ static void on_signal(uv_signal_t *handle, int number)
     if (!child->has_ended && waitpid(child->pid, &child->status, WNOHANG) == child->pid) {
         child->has_ended = true;
     }
-    look(child);
+    finish_if_done(child);
 }
 
 // A program of child_start() gets its own SIGCHLD callback, which finds the status stored here.
@@ -144,23 +144,23 @@ static void on_timer(uv_timer_t *timer)
 {
     struct child *child = timer->data;
     uint64_t now_ms = uv_now(timer->loop);
-    if (!child->is_late) {
-        child->is_late = true;
+    if (!child->has_timed_out) {
+        child->has_timed_out = true;
         child->kill_at_ms = now_ms + (uint64_t)child->grace_ms;
         kill(-child->pid, SIGTERM);
-        uv_timer_start(timer, on_timer, LOOK_MS, LOOK_MS);
+        uv_timer_start(timer, on_timer, POLL_MS, POLL_MS);
     } else if (now_ms >= child->kill_at_ms && !child->is_killed) {
         child->is_killed = true;
         kill(-child->pid, SIGKILL);
     }
-    look(child);
+    finish_if_done(child);
 }
 
 void child_limit(struct child *child, int64_t timeout_ms, int64_t grace_ms)
 {
     uint64_t left_ms = uv_timer_get_due_in(&child->timer);
     child->grace_ms = grace_ms;
-    if (!child->is_late && (uint64_t)timeout_ms < left_ms) {
+    if (!child->has_timed_out && (uint64_t)timeout_ms < left_ms) {
         uv_update_time(child->timer.loop);
         uv_timer_start(&child->timer, on_timer, (uint64_t)timeout_ms, 0);
     }
@@ -171,7 +171,7 @@ void child_kill(struct child *child)
     if (child != NULL) {
         kill(-child->pid, SIGKILL);
         waitpid(child->pid, &child->status, WNOHANG);
-        forget(child);
+        close_child(child);
     }
 }
 
@@ -190,12 +190,12 @@ static int make_input(const char *line)
     return fd;
 }
 
-static pid_t fork_program(const struct child_options *plan, int input_fd, int error_fd)
+static pid_t fork_program(const struct child_options *options, int input_fd, int error_fd)
 {
     sigset_t before;
     pid_t parent = getpid();
-    struct child_options completed = *plan;
-    char **environment = proxy_variables_add_to(plan->environment);
+    struct child_options completed = *options;
+    char **environment = proxy_variables_add_to(options->environment);
     if (environment == NULL) {
         return -1;
     }
@@ -203,7 +203,7 @@ static pid_t fork_program(const struct child_options *plan, int input_fd, int er
     thread_block_signals(&before);
     pid_t pid = fork();
     if (pid == 0) {
-        become(&completed, input_fd, error_fd, parent);
+        exec_child(&completed, input_fd, error_fd, parent);
     }
     int error = errno;
     free(environment);
@@ -215,11 +215,11 @@ static pid_t fork_program(const struct child_options *plan, int input_fd, int er
     return pid;
 }
 
-static int start(struct child *child, const struct child_options *plan)
+static int start(struct child *child, const struct child_options *options)
 {
-    int failure[2] = {-1, -1}, input_fd = make_input(plan->input);
+    int failure[2] = {-1, -1}, input_fd = make_input(options->input);
     if (input_fd >= 0 && pipe2(failure, O_CLOEXEC | O_NONBLOCK) == 0) {
-        child->pid = fork_program(plan, input_fd, failure[1]);
+        child->pid = fork_program(options, input_fd, failure[1]);
     }
     int error = errno;
     if (input_fd >= 0) {
@@ -232,14 +232,14 @@ static int start(struct child *child, const struct child_options *plan)
     return child->pid > 0 ? 0 : -error;
 }
 
-int child_start(struct child **result, uv_loop_t *loop, const struct child_options *plan,
+int child_start(struct child **result, uv_loop_t *loop, const struct child_options *options,
                 child_ended_fn *ended, void *context)
 {
     struct child *child = malloc(sizeof *child);
     if (child == NULL) {
         return -ENOMEM;
     }
-    *child = (struct child){.open_handles = 2, .grace_ms = plan->grace_ms, .pid = -1};
+    *child = (struct child){.open_handles = 2, .grace_ms = options->grace_ms, .pid = -1};
     LIST_INSERT_HEAD(&children, child, entry);
     child->ended = ended;
     child->context = context;
@@ -247,13 +247,13 @@ int child_start(struct child **result, uv_loop_t *loop, const struct child_optio
     uv_timer_init(loop, &child->timer);
     child->signal.data = child->timer.data = child;
     int error = uv_signal_start(&child->signal, on_signal, SIGCHLD);
-    error = error == 0 ? start(child, plan) : error;
+    error = error == 0 ? start(child, options) : error;
     if (error != 0) {
-        forget(child);
+        close_child(child);
         return error;
     }
     uv_update_time(loop);
-    uv_timer_start(&child->timer, on_timer, (uint64_t)plan->timeout_ms, 0);
+    uv_timer_start(&child->timer, on_timer, (uint64_t)options->timeout_ms, 0);
     *result = child;
     return 0;
 }

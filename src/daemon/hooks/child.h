@@ -37,7 +37,7 @@ typedef void child_ended_fn(void *context, const struct child_result *result);
 // Starts a program. Unless `is_silent` is set, both its output streams go to the agent's standard
 // error. Returns 0, or a negative errno if a system resource is exhausted; no process has started
 // in that case.
-int child_start(struct child **child, struct uv_loop_s *loop, const struct child_options *plan,
+int child_start(struct child **child, struct uv_loop_s *loop, const struct child_options *options,
                 child_ended_fn *ended, void *context);
 
 // Shortens the remaining time to at most `timeout_ms`, and replaces the grace period.

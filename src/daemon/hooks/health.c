@@ -26,12 +26,12 @@ struct checker {
     struct health *health;
     struct agent_group *group;
     const struct health_check *check;
-    struct health_state fitness;
+    struct health_state state;
     uv_timer_t timer; // the next check
-    uint64_t begun_ms;
+    uint64_t started_ms;
     char **environment;
     struct child *child;
-    struct http_target *caller;
+    struct http_target *target;
 };
 
 struct health {
@@ -45,8 +45,8 @@ struct health {
 static void update_group_health(struct agent_group *group, const struct checker *checkers)
 {
     bool is_healthy = true;
-    for (const struct checker *one = checkers; one != NULL; one = one->next) {
-        is_healthy &= one->fitness.is_healthy;
+    for (const struct checker *item = checkers; item != NULL; item = item->next) {
+        is_healthy &= item->state.is_healthy;
     }
     agent_group_set_disabled(group, DISABLED_BY_HEALTH, !is_healthy);
 }
@@ -55,19 +55,19 @@ static void on_due(uv_timer_t *timer);
 
 static void schedule(struct checker *checker)
 {
-    uint64_t due_ms = checker->begun_ms + (uint64_t)(checker->check->interval_ns / NS_PER_MS);
+    uint64_t due_ms = checker->started_ms + (uint64_t)(checker->check->interval_ns / NS_PER_MS);
     uint64_t now_ms = uv_now(checker->timer.loop);
     uv_timer_start(&checker->timer, on_due, due_ms > now_ms ? due_ms - now_ms : 0, 0);
 }
 
-static void take_result(struct checker *checker, bool has_passed, const char *what)
+static void record_result(struct checker *checker, bool has_passed, const char *outcome)
 {
     struct agent_group *group = checker->group;
-    if (health_state_update(&checker->fitness, has_passed)) {
-        bool is_healthy = checker->fitness.is_healthy;
+    if (health_state_update(&checker->state, has_passed)) {
+        bool is_healthy = checker->state.is_healthy;
         log_printf(is_healthy ? ACTOR_LOG_NOTICE : ACTOR_LOG_WARNING,
                    "group %s: health: %s %s -> %s", group->settings->name,
-                   hook_action_name(&checker->check->task).text, what,
+                   hook_action_name(&checker->check->task).text, outcome,
                    is_healthy ? "it allows this node to lead" : "this node does not lead");
         update_group_health(group, checker->health->per_group[group->number]);
     }
@@ -78,32 +78,32 @@ static void on_ended(void *context, const struct child_result *result)
 {
     struct checker *checker = context;
     checker->child = NULL;
-    take_result(checker, result->end == CHILD_EXITED && result->number == 0,
-                child_text(result).text);
+    record_result(checker, result->end == CHILD_EXITED && result->number == 0,
+                  child_text(result).text);
 }
 
-static void on_answered(void *context, int status, const char *why)
+static void on_response(void *context, int status, const char *cause)
 {
     char text[400];
     if (status != 0) {
         snprintf(text, sizeof text, "answers with status %d", status);
     } else {
-        snprintf(text, sizeof text, "gives no answer: %s", why);
+        snprintf(text, sizeof text, "gives no answer: %s", cause);
     }
-    take_result(context, status >= 200 && status < 300, text);
+    record_result(context, status >= 200 && status < 300, text);
 }
 
 // --- Checks --------------------------------------------------------------------------------------
 
 static void run_program(struct checker *checker)
 {
-    const struct hook_action *task = &checker->check->task;
-    const struct child_options plan = {.words = task->words,
-                                       .environment = checker->environment,
-                                       .is_silent = true,
-                                       .timeout_ms = task->timeout_ns / NS_PER_MS,
-                                       .grace_ms = GRACE_MS};
-    int error = child_start(&checker->child, checker->timer.loop, &plan, on_ended, checker);
+    const struct hook_action *action = &checker->check->task;
+    const struct child_options options = {.words = action->words,
+                                          .environment = checker->environment,
+                                          .is_silent = true,
+                                          .timeout_ms = action->timeout_ns / NS_PER_MS,
+                                          .grace_ms = GRACE_MS};
+    int error = child_start(&checker->child, checker->timer.loop, &options, on_ended, checker);
     if (error != 0) {
         on_ended(checker, &(struct child_result){CHILD_NOT_RUN, -error});
     }
@@ -112,11 +112,11 @@ static void run_program(struct checker *checker)
 static void on_due(uv_timer_t *timer)
 {
     struct checker *checker = timer->data;
-    checker->begun_ms = uv_now(timer->loop);
+    checker->started_ms = uv_now(timer->loop);
     if (checker->check->task.words != NULL) {
         run_program(checker);
-    } else if (!http_target_send(checker->caller, NULL)) {
-        on_answered(checker, 0, "there is no memory");
+    } else if (!http_target_send(checker->target, NULL)) {
+        on_response(checker, 0, "there is no memory");
     }
 }
 
@@ -125,7 +125,7 @@ static void on_due(uv_timer_t *timer)
 static void free_checker(struct checker *checker)
 {
     child_kill(checker->child);
-    http_target_free(checker->caller);
+    http_target_free(checker->target);
     hook_event_free_environment(checker->environment);
     uv_close((uv_handle_t *)&checker->timer, free_handle_data);
 }
@@ -144,7 +144,7 @@ static char **make_environment(const struct agent_group *group)
 static bool add_checker(struct health *health, struct agent_group *group,
                         const struct health_check *check, bool is_healthy)
 {
-    const struct hook_action *task = &check->task;
+    const struct hook_action *action = &check->task;
     struct checker *checker = calloc(1, sizeof *checker);
     if (checker == NULL) {
         return false;
@@ -153,21 +153,21 @@ static bool add_checker(struct health *health, struct agent_group *group,
                                 .health = health,
                                 .group = group,
                                 .check = check,
-                                .fitness = {.rise = check->rise,
-                                            .fall = check->fall,
-                                            .is_healthy = is_healthy,
-                                            .has_result = is_healthy}};
+                                .state = {.rise = check->rise,
+                                          .fall = check->fall,
+                                          .is_healthy = is_healthy,
+                                          .has_result = is_healthy}};
     health->per_group[group->number] = checker;
     uv_timer_init(health->loop, &checker->timer);
     checker->timer.data = checker;
     uv_timer_start(&checker->timer, on_due, 0, 0);
-    if (task->url != NULL) {
+    if (action->url != NULL) {
         if (health->client == NULL && (health->client = http_client_open(health->loop)) == NULL) {
             return false;
         }
-        checker->caller = http_target_new(health->client, task->url, task->timeout_ns / NS_PER_MS,
-                                          on_answered, checker);
-        return checker->caller != NULL;
+        checker->target = http_target_new(health->client, action->url,
+                                          action->timeout_ns / NS_PER_MS, on_response, checker);
+        return checker->target != NULL;
     }
     checker->environment = make_environment(group);
     return checker->environment != NULL;
@@ -200,7 +200,7 @@ static void part(void *self, struct agent_group *group)
 }
 
 // Moves the checker of the same task, with its verdict, from `old` to the group. False: none.
-static bool keep_checker(struct checker **old, const struct health_check *check)
+static bool reuse_checker(struct checker **old, const struct health_check *check)
 {
     while (*old != NULL && !hook_action_equal(&(*old)->check->task, &check->task)) {
         old = &(*old)->next;
@@ -214,9 +214,9 @@ static bool keep_checker(struct checker **old, const struct health_check *check)
     checker->next = *first;
     *first = checker;
     checker->check = check;
-    checker->fitness.rise = check->rise;
-    checker->fitness.fall = check->fall;
-    if (checker->begun_ms != 0 && uv_is_active((uv_handle_t *)&checker->timer)) {
+    checker->state.rise = check->rise;
+    checker->state.fall = check->fall;
+    if (checker->started_ms != 0 && uv_is_active((uv_handle_t *)&checker->timer)) {
         schedule(checker);
     }
     return true;
@@ -233,7 +233,7 @@ static void on_reload(void *self, struct agent_group *group, const struct group_
     *first = NULL;
     for (int i = 0; i < group->settings->check_count; i++) {
         const struct health_check *check = &group->settings->checks[i];
-        if (!keep_checker(&previous, check)) {
+        if (!reuse_checker(&previous, check)) {
             *has_memory &= add_checker(health, group, check, is_healthy);
         }
     }

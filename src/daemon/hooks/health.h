@@ -10,19 +10,19 @@
 struct health_state {
     int rise, fall;
     bool is_healthy, has_result;
-    int against; // consecutive results that contradict the verdict
+    int streak; // consecutive results that contradict the verdict
 };
 
 // Records a result. Returns whether the verdict is the first or has changed.
-static inline bool health_state_update(struct health_state *fitness, bool has_passed)
+static inline bool health_state_update(struct health_state *state, bool has_passed)
 {
-    int needed = !fitness->has_result ? 1 : has_passed ? fitness->rise : fitness->fall;
-    bool is_first = !fitness->has_result;
-    fitness->has_result = true;
-    fitness->against = has_passed != fitness->is_healthy ? fitness->against + 1 : 0;
-    if (fitness->against >= needed) {
-        fitness->is_healthy = has_passed;
-        fitness->against = 0;
+    int needed = !state->has_result ? 1 : has_passed ? state->rise : state->fall;
+    bool is_first = !state->has_result;
+    state->has_result = true;
+    state->streak = has_passed != state->is_healthy ? state->streak + 1 : 0;
+    if (state->streak >= needed) {
+        state->is_healthy = has_passed;
+        state->streak = 0;
         return true;
     }
     return is_first;

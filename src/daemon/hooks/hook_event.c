@@ -81,8 +81,8 @@ char **hook_event_environment(const char *json)
 
 void hook_event_free_environment(char **environment)
 {
-    for (char **one = environment; one != NULL && *one != NULL; one++) {
-        free(*one);
+    for (char **item = environment; item != NULL && *item != NULL; item++) {
+        free(*item);
     }
     free(environment);
 }

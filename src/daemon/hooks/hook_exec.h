@@ -18,25 +18,25 @@ struct hook_exec *hook_exec_new(struct uv_loop_s *loop, const struct group_setti
 
 // Replaces the hooks, from the next event on: the present one finishes with its own hooks. Returns
 // the settings that are still in use for that event, or NULL; all other earlier ones may be freed.
-const struct group_settings *hook_exec_update(struct hook_exec *programs,
+const struct group_settings *hook_exec_update(struct hook_exec *exec,
                                               const struct group_settings *settings);
 
 // Queues an event for the programs that subscribe to its type.
-void hook_exec_enqueue(struct hook_exec *programs, enum actor_event_type type, const char *json,
+void hook_exec_enqueue(struct hook_exec *exec, enum actor_event_type type, const char *json,
                        bool is_reassert);
 
 // Call when the group is left. Within `left_ms`, at least 1 s, programs run only for the final
 // state of each role. A program that is already running gets half a second.
-void hook_exec_begin_shutdown(struct hook_exec *programs, int64_t left_ms);
-bool hook_exec_is_busy(const struct hook_exec *programs);
+void hook_exec_begin_shutdown(struct hook_exec *exec, int64_t left_ms);
+bool hook_exec_is_busy(const struct hook_exec *exec);
 
 // Call when the group will be left after the `unsteady` programs. Like hook_exec_begin_shutdown(),
 // but those programs keep their full timeout.
-void hook_exec_prepare_leave(struct hook_exec *programs);
+void hook_exec_prepare_leave(struct hook_exec *exec);
 // Whether a program for `unsteady` runs or waits.
-bool hook_exec_is_stopping(const struct hook_exec *programs);
+bool hook_exec_is_stopping(const struct hook_exec *exec);
 
 // Kills the running program and closes the loop handles. NULL is allowed.
-void hook_exec_free(struct hook_exec *programs);
+void hook_exec_free(struct hook_exec *exec);
 
 #endif

@@ -43,7 +43,7 @@ static struct queued_event *find(struct queued_event *event, enum actor_event_ty
 
 // --- Overflow ------------------------------------------------------------------------------------
 
-static void leave_out(struct hook_queue *queue, struct queued_event *event)
+static void drop_counted(struct hook_queue *queue, struct queued_event *event)
 {
     drop(queue, event);
     queue->dropped++;
@@ -52,27 +52,27 @@ static void leave_out(struct hook_queue *queue, struct queued_event *event)
 // Drops `event`, its successor on the same subject, or both, if possible. Returns whether an event
 // was dropped. The end of a role whose start was delivered is never dropped, nor is the last state
 // of a subject.
-static bool leave_out_from(struct hook_queue *queue, struct queued_event *event)
+static bool try_evict(struct hook_queue *queue, struct queued_event *event)
 {
     struct queued_event *next = find(TAILQ_NEXT(event, entry), event->type);
     bool is_repeated = event->is_reassert || event->type == ACTOR_EVENT_RENEW;
     if (event_subject_of(event->type) == SUBJECT_NONE || (next != NULL && is_repeated)) {
-        leave_out(queue, event);
+        drop_counted(queue, event);
     } else if (next != NULL && event_begins_state(event->type) == event_begins_state(next->type)) {
-        leave_out(queue, next->type == ACTOR_EVENT_RENEW ? next : event);
+        drop_counted(queue, next->type == ACTOR_EVENT_RENEW ? next : event);
     } else if (next != NULL && event_begins_state(event->type)) {
-        leave_out(queue, next);
-        leave_out(queue, event);
+        drop_counted(queue, next);
+        drop_counted(queue, event);
     } else {
         return false;
     }
     return true;
 }
 
-static void make_room(struct hook_queue *queue)
+static void evict_one(struct hook_queue *queue)
 {
     struct queued_event *event = TAILQ_FIRST(&queue->list);
-    while (event != NULL && !leave_out_from(queue, event)) {
+    while (event != NULL && !try_evict(queue, event)) {
         event = TAILQ_NEXT(event, entry);
     }
 }
@@ -91,8 +91,8 @@ bool hook_queue_push(struct hook_queue *queue, enum actor_event_type type, const
                      bool is_reassert)
 {
     size_t size = strlen(json) + 1;
-    bool is_told = is_reassert && find(TAILQ_FIRST(&queue->list), type) != NULL;
-    if (is_told || (queue->is_ending && event_subject_of(type) >= ROLE_COUNT)) {
+    bool is_queued = is_reassert && find(TAILQ_FIRST(&queue->list), type) != NULL;
+    if (is_queued || (queue->is_shutting_down && event_subject_of(type) >= ROLE_COUNT)) {
         return true;
     }
     struct queued_event *event = malloc(sizeof *event + size);
@@ -106,20 +106,20 @@ bool hook_queue_push(struct hook_queue *queue, enum actor_event_type type, const
         drop_older(queue, type);
     }
     if (queue->count == HOOK_QUEUE_MAX) {
-        make_room(queue);
+        evict_one(queue);
     }
     TAILQ_INSERT_TAIL(&queue->list, event, entry);
     queue->count++;
     return true;
 }
 
-bool hook_queue_has_unsteady(const struct hook_queue *queue, const struct queued_event *taken)
+bool hook_queue_has_unsteady(const struct hook_queue *queue, const struct queued_event *current)
 {
     const struct queued_event *event = TAILQ_FIRST(&queue->list);
     while (event != NULL && event->type != ACTOR_EVENT_UNSTEADY) {
         event = TAILQ_NEXT(event, entry);
     }
-    return event != NULL || (taken != NULL && taken->type == ACTOR_EVENT_UNSTEADY);
+    return event != NULL || (current != NULL && current->type == ACTOR_EVENT_UNSTEADY);
 }
 
 struct queued_event *hook_queue_pop(struct hook_queue *queue)
@@ -145,7 +145,7 @@ void hook_queue_requeue(struct hook_queue *queue, struct queued_event *event)
 void hook_queue_begin_shutdown(struct hook_queue *queue)
 {
     struct queued_event *event = TAILQ_FIRST(&queue->list), *next;
-    queue->coalesces = queue->is_ending = true;
+    queue->coalesces = queue->is_shutting_down = true;
     for (; event != NULL; event = next) {
         next = TAILQ_NEXT(event, entry);
         if (event_subject_of(event->type) >= ROLE_COUNT || find(next, event->type) != NULL) {

@@ -20,9 +20,9 @@ struct queued_event {
 struct hook_queue {
     TAILQ_HEAD(queued_event_list, queued_event) list; // oldest first
     int count;
-    bool coalesces;   // only the newest event of each subject is kept
-    bool is_ending;   // only events about roles are accepted
-    uint64_t dropped; // events dropped on overflow; the owner resets the count
+    bool coalesces;        // only the newest event of each subject is kept
+    bool is_shutting_down; // only events about roles are accepted
+    uint64_t dropped;      // events dropped on overflow; the owner resets the count
 };
 
 // With `coalesces`, a new event replaces a queued event on the same subject.
@@ -36,8 +36,8 @@ void hook_queue_clear(struct hook_queue *queue);
 bool hook_queue_push(struct hook_queue *queue, enum actor_event_type type, const char *json,
                      bool is_reassert);
 
-// Whether an `unsteady` event is queued or is `taken`, which may be NULL.
-bool hook_queue_has_unsteady(const struct hook_queue *queue, const struct queued_event *taken);
+// Whether an `unsteady` event is queued or is `current`, which may be NULL.
+bool hook_queue_has_unsteady(const struct hook_queue *queue, const struct queued_event *current);
 
 // Removes and returns the oldest event, which the caller frees. NULL: the queue is empty.
 struct queued_event *hook_queue_pop(struct hook_queue *queue);

@@ -15,7 +15,7 @@
 #include <string.h>
 #include <uv.h>
 
-enum { LAST_MS = 1800 }; // time for a group's last hooks; the agent exits within 2 s
+enum { SHUTDOWN_MS = 1800 }; // time for a group's last hooks; the agent exits within 2 s
 
 struct hooks;
 
@@ -25,8 +25,8 @@ struct group_hooks {
     struct group_settings *settings; // a copy of the name and the hooks
     struct group_settings *previous; // a copy that a running program may still need; NULL: none
     struct role_state roles;
-    struct hook_exec *programs;
-    struct webhooks *receivers;
+    struct hook_exec *exec;
+    struct webhooks *webhooks;
     uv_timer_t end;     // the deadline of the last hooks
     int64_t stop_by_ns; // the deadline of the `unsteady` hooks
 };
@@ -40,11 +40,11 @@ struct hooks {
 
 // --- Events --------------------------------------------------------------------------------------
 
-static void tell(struct group_hooks *group_hooks, enum actor_event_type type, const char *json,
-                 bool is_reassert)
+static void enqueue(struct group_hooks *group_hooks, enum actor_event_type type, const char *json,
+                    bool is_reassert)
 {
-    hook_exec_enqueue(group_hooks->programs, type, json, is_reassert);
-    webhooks_enqueue(group_hooks->receivers, type, json, is_reassert);
+    hook_exec_enqueue(group_hooks->exec, type, json, is_reassert);
+    webhooks_enqueue(group_hooks->webhooks, type, json, is_reassert);
 }
 
 static void reassert(struct group_hooks *group_hooks, const struct actor_event *event)
@@ -55,7 +55,7 @@ static void reassert(struct group_hooks *group_hooks, const struct actor_event *
         enum actor_event_type type;
         char *json = role_state_reassert(&group_hooks->roles, (enum event_subject)role, now, &type);
         if (json != NULL) {
-            tell(group_hooks, type, json, true);
+            enqueue(group_hooks, type, json, true);
         }
         free(json);
     }
@@ -68,9 +68,9 @@ static int64_t stop_time_ns(const struct group_settings *settings)
     int64_t sum_ns = 0, longest_ns = 0;
     for (int i = 0; i < settings->hook_count; i++) {
         const struct hook *hook = &settings->hooks[i];
-        int64_t its_ns = hook->task.timeout_ns + HOOK_EXEC_GRACE_MS * NS_PER_MS;
-        sum_ns += hook_event_matches(hook->events, ACTOR_EVENT_UNSTEADY) ? its_ns : 0;
-        longest_ns = its_ns > longest_ns ? its_ns : longest_ns;
+        int64_t item_ns = hook->task.timeout_ns + HOOK_EXEC_GRACE_MS * NS_PER_MS;
+        sum_ns += hook_event_matches(hook->events, ACTOR_EVENT_UNSTEADY) ? item_ns : 0;
+        longest_ns = item_ns > longest_ns ? item_ns : longest_ns;
     }
     return sum_ns > 0 ? sum_ns + longest_ns : 0;
 }
@@ -80,8 +80,8 @@ static bool is_stopping(const void *self, const struct agent_group *group)
     const struct hooks *hooks = self;
     const struct group_hooks *group_hooks = hooks->groups[group->number];
     return group_hooks != NULL && clock_boottime_ns() < group_hooks->stop_by_ns &&
-           (hook_exec_is_stopping(group_hooks->programs) ||
-            webhooks_are_stopping(group_hooks->receivers));
+           (hook_exec_is_stopping(group_hooks->exec) ||
+            webhooks_are_stopping(group_hooks->webhooks));
 }
 
 static void on_event(void *self, struct agent_group *group, const struct actor_event *event,
@@ -95,12 +95,12 @@ static void on_event(void *self, struct agent_group *group, const struct actor_e
     if (event->type == ACTOR_EVENT_UNSTEADY) {
         group_hooks->stop_by_ns = event->mono_ns + stop_time_ns(group_hooks->settings);
         if ((group->disable_reasons & DISABLED_BY_DEPARTURE) != 0) {
-            hook_exec_prepare_leave(group_hooks->programs);
+            hook_exec_prepare_leave(group_hooks->exec);
         }
     }
     bool must_reassert = role_state_must_reassert(&group_hooks->roles, event);
     if (role_state_event(&group_hooks->roles, event, json)) {
-        tell(group_hooks, event->type, json, false);
+        enqueue(group_hooks, event->type, json, false);
     }
     if (must_reassert) {
         reassert(group_hooks, event);
@@ -168,18 +168,18 @@ static bool needs_client(const struct group_settings *settings)
 // After a rejoin, returns how long the last programs of the previous membership may still run.
 static int64_t wait_ms(const struct hooks *hooks, const char *name)
 {
-    int64_t most_ms = 0;
+    int64_t max_ms = 0;
     for (const struct group_hooks *left = hooks->left; left != NULL; left = left->next) {
         int64_t left_ms = (int64_t)uv_timer_get_due_in(&left->end);
-        if (strcmp(left->settings->name, name) == 0 && left_ms > most_ms) {
-            most_ms = left_ms;
+        if (strcmp(left->settings->name, name) == 0 && left_ms > max_ms) {
+            max_ms = left_ms;
         }
     }
-    return most_ms;
+    return max_ms;
 }
 
 // NULL: out of memory.
-static struct webhooks *open_receivers(struct hooks *hooks, const struct group_settings *settings)
+static struct webhooks *open_webhooks(struct hooks *hooks, const struct group_settings *settings)
 {
     if (hooks->client == NULL && needs_client(settings)) {
         hooks->client = http_client_open(hooks->loop);
@@ -211,10 +211,9 @@ static void join(void *self, struct agent_group *group, bool *has_memory)
     *has_memory &= group_hooks->settings != NULL &&
                    role_state_init(&group_hooks->roles, name, actor_link_name(group->agent->link));
     if (*has_memory) {
-        group_hooks->programs =
-            hook_exec_new(hooks->loop, group_hooks->settings, wait_ms(hooks, name));
-        group_hooks->receivers = open_receivers(hooks, group_hooks->settings);
-        *has_memory = group_hooks->programs != NULL && group_hooks->receivers != NULL;
+        group_hooks->exec = hook_exec_new(hooks->loop, group_hooks->settings, wait_ms(hooks, name));
+        group_hooks->webhooks = open_webhooks(hooks, group_hooks->settings);
+        *has_memory = group_hooks->exec != NULL && group_hooks->webhooks != NULL;
     }
 }
 
@@ -222,14 +221,14 @@ static void join(void *self, struct agent_group *group, bool *has_memory)
 static bool replace_hooks(struct group_hooks *group_hooks, const struct group_settings *settings)
 {
     struct group_settings *copy = copy_settings(settings);
-    struct webhooks *receivers = copy != NULL ? open_receivers(group_hooks->owner, copy) : NULL;
-    if (receivers == NULL) {
+    struct webhooks *webhooks = copy != NULL ? open_webhooks(group_hooks->owner, copy) : NULL;
+    if (webhooks == NULL) {
         free_copy(copy);
         return false;
     }
-    webhooks_inherit(receivers, group_hooks->receivers);
-    group_hooks->receivers = receivers;
-    if (hook_exec_update(group_hooks->programs, copy) == group_hooks->settings) {
+    webhooks_inherit(webhooks, group_hooks->webhooks);
+    group_hooks->webhooks = webhooks;
+    if (hook_exec_update(group_hooks->exec, copy) == group_hooks->settings) {
         free_copy(group_hooks->previous);
         group_hooks->previous = group_hooks->settings;
     } else {
@@ -256,8 +255,8 @@ static void on_reload(void *self, struct agent_group *group, const struct group_
 
 static void free_group(struct group_hooks *group_hooks)
 {
-    hook_exec_free(group_hooks->programs);
-    webhooks_free(group_hooks->receivers);
+    hook_exec_free(group_hooks->exec);
+    webhooks_free(group_hooks->webhooks);
     role_state_free(&group_hooks->roles);
     free_copy(group_hooks->settings);
     free_copy(group_hooks->previous);
@@ -284,16 +283,16 @@ static void leave(void *self, struct agent_group *group)
     struct group_hooks *group_hooks = hooks->groups[group->number];
     if (group_hooks != NULL) {
         uv_update_time(hooks->loop);
-        uv_timer_start(&group_hooks->end, on_end, LAST_MS, 0);
-        hook_exec_begin_shutdown(group_hooks->programs, LAST_MS);
-        webhooks_begin_shutdown(group_hooks->receivers);
+        uv_timer_start(&group_hooks->end, on_end, SHUTDOWN_MS, 0);
+        hook_exec_begin_shutdown(group_hooks->exec, SHUTDOWN_MS);
+        webhooks_begin_shutdown(group_hooks->webhooks);
     }
 }
 
 static bool group_is_busy(const struct group_hooks *group_hooks)
 {
     return uv_is_active((const uv_handle_t *)&group_hooks->end) &&
-           (hook_exec_is_busy(group_hooks->programs) || webhooks_are_busy(group_hooks->receivers));
+           (hook_exec_is_busy(group_hooks->exec) || webhooks_are_busy(group_hooks->webhooks));
 }
 
 static bool is_busy(const void *self)

@@ -18,7 +18,7 @@
 #include <uv.h>
 
 // The initial and the maximum backoff after a failed delivery.
-enum { PAUSE_MS = 500, PAUSE_MAX_MS = 30000 };
+enum { BACKOFF_MS = 500, BACKOFF_MAX_MS = 30000 };
 
 struct receiver {
     struct receiver *next;
@@ -27,10 +27,10 @@ struct receiver {
     uint64_t events; // the union over all hooks with this URL
     struct hook_queue queue;
     struct queued_event *event; // the event in flight
-    struct http_target *caller;
-    uv_timer_t again;
+    struct http_target *target;
+    uv_timer_t retry;
     struct backoff backoff; // inactive: the last request got a final response
-    bool is_ending;
+    bool is_shutting_down;
 };
 
 struct webhooks {
@@ -39,62 +39,63 @@ struct webhooks {
 
 // --- Delivery ------------------------------------------------------------------------------------
 
-static void say(const struct receiver *receiver, enum actor_log_level level, const char *what)
+static void log_receiver(const struct receiver *receiver, enum actor_log_level level,
+                         const char *message)
 {
     log_printf(level, "group %s: %s %s", receiver->settings->name,
-               hook_action_name(receiver->task).text, what);
+               hook_action_name(receiver->task).text, message);
 }
 
-static void tell_next(struct receiver *receiver);
+static void send_next(struct receiver *receiver);
 
-static void on_again(uv_timer_t *timer)
+static void on_retry(uv_timer_t *timer)
 {
-    tell_next(timer->data);
+    send_next(timer->data);
 }
 
-static void pause_telling(struct receiver *receiver, const char *why)
+static void back_off(struct receiver *receiver, const char *cause)
 {
     if (!backoff_is_active(&receiver->backoff)) {
-        say(receiver, ACTOR_LOG_WARNING, why);
+        log_receiver(receiver, ACTOR_LOG_WARNING, cause);
     }
     hook_queue_requeue(&receiver->queue, receiver->event);
     receiver->event = NULL;
-    uv_timer_start(&receiver->again, on_again, backoff_take_ms(&receiver->backoff), 0);
+    uv_timer_start(&receiver->retry, on_retry, backoff_take_ms(&receiver->backoff), 0);
 }
 
 // Transient errors are retried. A refused event is dropped, because a retry would be refused too.
-static void on_answered(void *context, int status, const char *why)
+static void on_response(void *context, int status, const char *cause)
 {
     struct receiver *receiver = context;
-    bool is_taken = status >= 200 && status < 300;
+    bool is_accepted = status >= 200 && status < 300;
     bool is_refused =
         status >= 300 && status < 500 && status != 408 && status != 425 && status != 429;
     char text[400];
     if (status != 0) {
         snprintf(text, sizeof text, "answers with status %d", status);
     } else {
-        snprintf(text, sizeof text, "gives no answer: %s", why);
+        snprintf(text, sizeof text, "gives no answer: %s", cause);
     }
-    if (!is_taken && !is_refused && !receiver->is_ending) {
-        pause_telling(receiver, text);
+    if (!is_accepted && !is_refused && !receiver->is_shutting_down) {
+        back_off(receiver, text);
         return;
     }
-    if (!is_taken) {
-        say(receiver, ACTOR_LOG_WARNING, text);
+    if (!is_accepted) {
+        log_receiver(receiver, ACTOR_LOG_WARNING, text);
     } else if (backoff_is_active(&receiver->backoff)) {
-        say(receiver, ACTOR_LOG_NOTICE, "answers again");
+        log_receiver(receiver, ACTOR_LOG_NOTICE, "answers again");
     }
     backoff_reset(&receiver->backoff);
     free(receiver->event);
     receiver->event = NULL;
-    tell_next(receiver);
+    send_next(receiver);
 }
 
-static void tell_next(struct receiver *receiver)
+static void send_next(struct receiver *receiver)
 {
     const struct queued_event *first = TAILQ_FIRST(&receiver->queue.list);
-    if (first != NULL && !receiver->is_ending && file_wait_is_needed(first->type)) {
-        uv_timer_start(&receiver->again, on_again, FILE_WAIT_POLL_MS, 0);
+    if (first != NULL && !receiver->is_shutting_down && file_wait_is_needed(first->type)) {
+        uv_timer_start(&receiver->retry, on_retry, FILE_WAIT_POLL_MS, 0);
         return;
     }
     receiver->event = hook_queue_pop(&receiver->queue);
@@ -102,26 +103,26 @@ static void tell_next(struct receiver *receiver)
         return;
     }
     char *json = hook_event_json(receiver->events, receiver->event->type, receiver->event->json);
-    if (json == NULL || !http_target_send(receiver->caller, json)) {
-        pause_telling(receiver, "is not told now: there is no memory");
+    if (json == NULL || !http_target_send(receiver->target, json)) {
+        back_off(receiver, "is not told now: there is no memory");
     }
     free(json);
 }
 
-static void tell(struct receiver *receiver, enum actor_event_type type, const char *json,
-                 bool is_reassert)
+static void enqueue(struct receiver *receiver, enum actor_event_type type, const char *json,
+                    bool is_reassert)
 {
     if (!hook_event_matches(receiver->events, type)) {
         return;
     }
     if (!hook_queue_push(&receiver->queue, type, json, is_reassert)) {
-        say(receiver, ACTOR_LOG_ERROR, "is not told of an event: there is no memory");
+        log_receiver(receiver, ACTOR_LOG_ERROR, "is not told of an event: there is no memory");
     }
-    if (receiver->event == NULL && !uv_is_active((uv_handle_t *)&receiver->again)) {
-        if (file_wait_applies(type) && !receiver->is_ending) {
-            uv_timer_start(&receiver->again, on_again, 0, 0);
+    if (receiver->event == NULL && !uv_is_active((uv_handle_t *)&receiver->retry)) {
+        if (file_wait_applies(type) && !receiver->is_shutting_down) {
+            uv_timer_start(&receiver->retry, on_retry, 0, 0);
         } else {
-            tell_next(receiver);
+            send_next(receiver);
         }
     }
 }
@@ -130,10 +131,10 @@ static void tell(struct receiver *receiver, enum actor_event_type type, const ch
 
 static void free_receiver(struct receiver *receiver)
 {
-    http_target_free(receiver->caller);
+    http_target_free(receiver->target);
     free(receiver->event);
     hook_queue_clear(&receiver->queue);
-    uv_close((uv_handle_t *)&receiver->again, free_handle_data);
+    uv_close((uv_handle_t *)&receiver->retry, free_handle_data);
 }
 
 static struct receiver *new_receiver(uv_loop_t *loop, struct http_client *client,
@@ -145,14 +146,14 @@ static struct receiver *new_receiver(uv_loop_t *loop, struct http_client *client
         return NULL;
     }
     receiver->settings = settings;
-    receiver->backoff = backoff_make(PAUSE_MS, PAUSE_MAX_MS);
+    receiver->backoff = backoff_make(BACKOFF_MS, BACKOFF_MAX_MS);
     receiver->task = task;
-    receiver->caller =
-        http_target_new(client, task->url, task->timeout_ns / NS_PER_MS, on_answered, receiver);
+    receiver->target =
+        http_target_new(client, task->url, task->timeout_ns / NS_PER_MS, on_response, receiver);
     hook_queue_init(&receiver->queue, true);
-    uv_timer_init(loop, &receiver->again);
-    receiver->again.data = receiver;
-    if (receiver->caller == NULL) {
+    uv_timer_init(loop, &receiver->retry);
+    receiver->retry.data = receiver;
+    if (receiver->target == NULL) {
         free_receiver(receiver);
         return NULL;
     }
@@ -160,9 +161,9 @@ static struct receiver *new_receiver(uv_loop_t *loop, struct http_client *client
 }
 
 // Returns the list link that points to the URL's receiver, or the final NULL link.
-static struct receiver **find(struct webhooks *receivers, const char *url)
+static struct receiver **find(struct webhooks *webhooks, const char *url)
 {
-    struct receiver **at = &receivers->first;
+    struct receiver **at = &webhooks->first;
     while (*at != NULL && strcmp((*at)->task->url, url) != 0) {
         at = &(*at)->next;
     }
@@ -172,83 +173,83 @@ static struct receiver **find(struct webhooks *receivers, const char *url)
 struct webhooks *webhooks_new(uv_loop_t *loop, struct http_client *client,
                               const struct group_settings *settings)
 {
-    struct webhooks *receivers = calloc(1, sizeof *receivers);
-    for (int i = 0; receivers != NULL && i < settings->hook_count; i++) {
+    struct webhooks *webhooks = calloc(1, sizeof *webhooks);
+    for (int i = 0; webhooks != NULL && i < settings->hook_count; i++) {
         const struct hook *hook = &settings->hooks[i];
         if (hook->task.url == NULL) {
             continue;
         }
-        struct receiver **at = find(receivers, hook->task.url);
+        struct receiver **at = find(webhooks, hook->task.url);
         *at = *at != NULL ? *at : new_receiver(loop, client, settings, &hook->task);
         if (*at == NULL) {
-            webhooks_free(receivers);
+            webhooks_free(webhooks);
             return NULL;
         }
         (*at)->events |= hook->events;
     }
-    return receivers;
+    return webhooks;
 }
 
-void webhooks_inherit(struct webhooks *receivers, struct webhooks *old)
+void webhooks_inherit(struct webhooks *webhooks, struct webhooks *old)
 {
-    for (struct receiver **at = &receivers->first; *at != NULL; at = &(*at)->next) {
-        struct receiver *fresh = *at, **old_at = find(old, fresh->task->url), *kept = *old_at;
-        if (kept != NULL && hook_action_equal(kept->task, fresh->task)) {
-            *old_at = kept->next;
-            *at = kept;
-            kept->next = fresh->next;
-            kept->settings = fresh->settings;
-            kept->task = fresh->task;
-            kept->events = fresh->events;
+    for (struct receiver **at = &webhooks->first; *at != NULL; at = &(*at)->next) {
+        struct receiver *fresh = *at, **old_at = find(old, fresh->task->url), *reused = *old_at;
+        if (reused != NULL && hook_action_equal(reused->task, fresh->task)) {
+            *old_at = reused->next;
+            *at = reused;
+            reused->next = fresh->next;
+            reused->settings = fresh->settings;
+            reused->task = fresh->task;
+            reused->events = fresh->events;
             free_receiver(fresh);
         }
     }
     webhooks_free(old);
 }
 
-void webhooks_enqueue(struct webhooks *receivers, enum actor_event_type type, const char *json,
+void webhooks_enqueue(struct webhooks *webhooks, enum actor_event_type type, const char *json,
                       bool is_reassert)
 {
-    for (struct receiver *one = receivers->first; one != NULL; one = one->next) {
-        tell(one, type, json, is_reassert);
+    for (struct receiver *item = webhooks->first; item != NULL; item = item->next) {
+        enqueue(item, type, json, is_reassert);
     }
 }
 
-void webhooks_begin_shutdown(struct webhooks *receivers)
+void webhooks_begin_shutdown(struct webhooks *webhooks)
 {
-    for (struct receiver *one = receivers->first; one != NULL; one = one->next) {
-        one->is_ending = true;
-        hook_queue_begin_shutdown(&one->queue);
-        if (uv_is_active((uv_handle_t *)&one->again)) {
-            uv_timer_start(&one->again, on_again, 0, 0);
+    for (struct receiver *item = webhooks->first; item != NULL; item = item->next) {
+        item->is_shutting_down = true;
+        hook_queue_begin_shutdown(&item->queue);
+        if (uv_is_active((uv_handle_t *)&item->retry)) {
+            uv_timer_start(&item->retry, on_retry, 0, 0);
         }
     }
 }
 
-bool webhooks_are_busy(const struct webhooks *receivers)
+bool webhooks_are_busy(const struct webhooks *webhooks)
 {
     bool are_busy = false;
-    for (const struct receiver *one = receivers->first; one != NULL; one = one->next) {
-        are_busy |= one->event != NULL || one->queue.count > 0;
+    for (const struct receiver *item = webhooks->first; item != NULL; item = item->next) {
+        are_busy |= item->event != NULL || item->queue.count > 0;
     }
     return are_busy;
 }
 
-bool webhooks_are_stopping(const struct webhooks *receivers)
+bool webhooks_are_stopping(const struct webhooks *webhooks)
 {
     bool is_any = false;
-    for (const struct receiver *one = receivers->first; one != NULL; one = one->next) {
-        is_any |= one->event != NULL && hook_queue_has_unsteady(&one->queue, one->event);
+    for (const struct receiver *item = webhooks->first; item != NULL; item = item->next) {
+        is_any |= item->event != NULL && hook_queue_has_unsteady(&item->queue, item->event);
     }
     return is_any;
 }
 
-void webhooks_free(struct webhooks *receivers)
+void webhooks_free(struct webhooks *webhooks)
 {
-    while (receivers != NULL && receivers->first != NULL) {
-        struct receiver *first = receivers->first;
-        receivers->first = first->next;
+    while (webhooks != NULL && webhooks->first != NULL) {
+        struct receiver *first = webhooks->first;
+        webhooks->first = first->next;
         free_receiver(first);
     }
-    free(receivers);
+    free(webhooks);
 }

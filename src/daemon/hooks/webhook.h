@@ -15,21 +15,21 @@ struct webhooks *webhooks_new(struct uv_loop_s *loop, struct http_client *client
                               const struct group_settings *settings);
 
 // Frees `old`. A receiver with the same URL and timeout in both keeps its queue and its request.
-void webhooks_inherit(struct webhooks *receivers, struct webhooks *old);
+void webhooks_inherit(struct webhooks *webhooks, struct webhooks *old);
 
 // Queues an event, in order, for the receivers that subscribe to its type. The event replaces an
 // undelivered event on the same subject.
-void webhooks_enqueue(struct webhooks *receivers, enum actor_event_type type, const char *json,
+void webhooks_enqueue(struct webhooks *webhooks, enum actor_event_type type, const char *json,
                       bool is_reassert);
 
 // Call when the group is left. Only the final state of each role is still sent, without backoff.
-void webhooks_begin_shutdown(struct webhooks *receivers);
-bool webhooks_are_busy(const struct webhooks *receivers);
+void webhooks_begin_shutdown(struct webhooks *webhooks);
+bool webhooks_are_busy(const struct webhooks *webhooks);
 
 // Whether a receiver has yet to acknowledge an `unsteady` event. Receivers in backoff are ignored.
-bool webhooks_are_stopping(const struct webhooks *receivers);
+bool webhooks_are_stopping(const struct webhooks *webhooks);
 
 // Cancels the requests in flight and closes the loop handles. NULL is allowed.
-void webhooks_free(struct webhooks *receivers);
+void webhooks_free(struct webhooks *webhooks);
 
 #endif

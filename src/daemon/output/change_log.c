@@ -15,7 +15,7 @@ static enum status open_change_log(struct agent *agent, void **self)
     return STATUS_OK;
 }
 
-static const char *mark_own(const struct actor_event *event, const char *name)
+static const char *self_suffix(const struct actor_event *event, const char *name)
 {
     return strcmp(name, event->node) == 0 ? " (this node)" : "";
 }
@@ -25,7 +25,7 @@ static void log_leader(const struct steady_leader *steady, const struct actor_ev
     char history[160] = "the first since this node joined";
     if (steady->name[0] == '\0') {
         log_printf(ACTOR_LOG_NOTICE, "group %s: %s%s is no longer the steady leader: %s",
-                   event->group, steady->previous, mark_own(event, steady->previous),
+                   event->group, steady->previous, self_suffix(event, steady->previous),
                    steady->cause);
         return;
     }
@@ -33,7 +33,7 @@ static void log_leader(const struct steady_leader *steady, const struct actor_ev
         snprintf(history, sizeof history, "after %s (%s)", steady->previous, steady->cause);
     }
     log_printf(ACTOR_LOG_NOTICE, "group %s: %s%s is the steady leader, epoch %" PRIu64 ", %s",
-               event->group, steady->name, mark_own(event, steady->name), event->epoch, history);
+               event->group, steady->name, self_suffix(event, steady->name), event->epoch, history);
 }
 
 static void on_event(void *self, struct agent_group *group, const struct actor_event *event,

@@ -41,25 +41,25 @@ static struct identifier identifier_of(const char *prefix, const char *name)
     return id;
 }
 
-static json_t *device(const char *kind, const char *id, const char *name)
+static json_t *device(const char *type, const char *id, const char *name)
 {
-    return json_pack("{s:[s++], s:s, s:s+}", "identifiers", kind, ":", id, "name", name, "model",
-                     "actord ", kind);
+    return json_pack("{s:[s++], s:s, s:s+}", "identifiers", type, ":", id, "name", name, "model",
+                     "actord ", type);
 }
 
-// Publishes a discovery message and frees `about`. The next connect repeats a failed publication.
-static void describe(struct actor_link *link, const char *kind, const char *id, const char *suffix,
-                     json_t *about)
+// Publishes a discovery message and frees `config`. The next connect repeats a failed publication.
+static void describe(struct actor_link *link, const char *type, const char *id, const char *suffix,
+                     json_t *config)
 {
     char topic[TOPIC_MAX_BYTES];
-    snprintf(topic, sizeof topic, "homeassistant/%s/%s%s/config", kind, id, suffix);
-    json_object_set_new(about, "unique_id", json_pack("s+", id, suffix));
-    char *text = json_dumps(about, JSON_COMPACT);
+    snprintf(topic, sizeof topic, "homeassistant/%s/%s%s/config", type, id, suffix);
+    json_object_set_new(config, "unique_id", json_pack("s+", id, suffix));
+    char *text = json_dumps(config, JSON_COMPACT);
     if (text != NULL) {
         (void)actor_link_publish(link, topic, text, strlen(text), true);
     }
     free(text);
-    json_decref(about);
+    json_decref(config);
 }
 
 static void describe_group(struct actor_link *link, const char *group, json_int_t expiry_s)

@@ -30,23 +30,23 @@ struct retained_topics {
     char steady_topic[TOPIC_MAX];
 };
 
-void retained_init(struct retained_topics *kept, struct actor_link *link, const char *group,
+void retained_init(struct retained_topics *topics, struct actor_link *link, const char *group,
                    int64_t drain_ns);
 // Frees the settled roster, which is the only allocation.
-void retained_forget_roster(struct retained_topics *kept);
+void retained_forget_roster(struct retained_topics *topics);
 
 // Publishes the state that an event changes, and renews state that would expire.
-void retained_event(struct retained_topics *kept, const struct actor_event *event);
+void retained_event(struct retained_topics *topics, const struct actor_event *event);
 
 // Republishes this node as the turn holder before the broker expires the message.
-void retained_renew(struct retained_topics *kept, struct retained_now now);
+void retained_renew(struct retained_topics *topics, struct retained_now now);
 
 // retained_clear_leader() clears the turn holder's topic. retained_clear() clears all three topics,
 // for an empty group.
-void retained_clear_leader(struct retained_topics *kept);
-void retained_clear(struct retained_topics *kept);
+void retained_clear_leader(struct retained_topics *topics);
+void retained_clear(struct retained_topics *topics);
 
 // Stops the renewals when this node leaves, and clears the steady topic if this node is the leader.
-void retained_leave(struct retained_topics *kept);
+void retained_leave(struct retained_topics *topics);
 
 #endif

@@ -14,8 +14,8 @@
 #include <unistd.h>
 #include <uv.h>
 
-// After READY_AT_LAST_MS the agent reports readiness even if the broker is unreachable.
-enum { READY_AT_LAST_MS = 10000, STATUS_MAX = 240 };
+// After READY_TIMEOUT_MS the agent reports readiness even if the broker is unreachable.
+enum { READY_TIMEOUT_MS = 10000, STATUS_MAX = 240 };
 
 struct service {
     struct agent *agent;
@@ -57,7 +57,7 @@ static uint64_t systemd_watchdog_ms(void)
     return time != NULL && is_mine ? strtoull(time, NULL, 10) / 1000 : 0;
 }
 
-static void say_ready(uv_timer_t *timer)
+static void notify_ready(uv_timer_t *timer)
 {
     if (uv_is_active((uv_handle_t *)timer)) {
         uv_timer_stop(timer);
@@ -65,14 +65,14 @@ static void say_ready(uv_timer_t *timer)
     }
 }
 
-static void on_late(uv_timer_t *timer)
+static void on_ready_timeout(uv_timer_t *timer)
 {
     (void)timer;
     systemd_notify("READY=1");
 }
 
 // Only the event loop sends keepalives, so a hung loop triggers the watchdog.
-static void feed(uv_timer_t *timer)
+static void notify_watchdog(uv_timer_t *timer)
 {
     (void)timer;
     systemd_notify("WATCHDOG=1");
@@ -88,34 +88,34 @@ static enum status open_service(struct agent *agent, void **self)
     service->agent = agent;
     uv_timer_init(actor_link_loop(agent->link), &service->ready);
     uv_timer_init(actor_link_loop(agent->link), &service->watchdog);
-    uv_timer_start(&service->ready, on_late, READY_AT_LAST_MS, 0);
+    uv_timer_start(&service->ready, on_ready_timeout, READY_TIMEOUT_MS, 0);
     if (watchdog_ms > 0) {
-        feed(&service->watchdog);
-        uv_timer_start(&service->watchdog, feed, watchdog_ms / 3, watchdog_ms / 3);
+        notify_watchdog(&service->watchdog);
+        uv_timer_start(&service->watchdog, notify_watchdog, watchdog_ms / 3, watchdog_ms / 3);
     }
     *self = service;
     return STATUS_OK;
 }
 
-static const char *verdict(struct service *service)
+static const char *health_summary(struct service *service)
 {
-    const char *verdict = "ok";
+    const char *summary = "ok";
     struct agent *agent = service->agent;
     for (const struct agent_group *group = agent_next_group(agent, NULL); group != NULL;
          group = agent_next_group(agent, group)) {
         if (group->state.steady.name[0] == '\0') {
-            verdict = "a group has no steady leader";
+            summary = "a group has no steady leader";
         }
         if (!agent_group_is_enabled(group)) {
             return (group->disable_reasons & DISABLED_BY_HEALTH) != 0 ? "a health check fails"
                                                                       : "this node is disabled";
         }
     }
-    return verdict;
+    return summary;
 }
 
-// Describes the first group; the verdict covers all groups.
-static void say_status(struct service *service)
+// Describes the first group; the health summary covers all groups.
+static void notify_status(struct service *service)
 {
     char status[STATUS_MAX];
     const struct actor_link *link = service->agent->link;
@@ -131,7 +131,7 @@ static void say_status(struct service *service)
         snprintf(status, sizeof status, "%s: %s%s%s; link up; %d member%s; %s", group_name,
                  leader[0] != '\0' ? "steady leader " : "no steady leader", leader,
                  strcmp(leader, actor_link_name(link)) == 0 ? " (this node)" : "", members,
-                 members == 1 ? "" : "s", verdict(service));
+                 members == 1 ? "" : "s", health_summary(service));
     }
     if (strcmp(status, service->status) != 0) {
         memcpy(service->status, status, sizeof status);
@@ -146,9 +146,9 @@ static void on_event(void *self, struct agent_group *group, const struct actor_e
     (void)group;
     (void)json;
     if (event->type == ACTOR_EVENT_LINK_UP) {
-        say_ready(&service->ready);
+        notify_ready(&service->ready);
     }
-    say_status(service);
+    notify_status(service);
 }
 
 static void stop(void *self)

@@ -21,8 +21,8 @@ struct publisher {
     enum topics topics; // also TOPICS_NONE if the transport has no topics
     bool has_left;      // the retained state is no longer updated
     struct group_state *state;
-    struct retained_topics kept;
-    uv_timer_t timer;           // for `state` and `kept`
+    struct retained_topics retained;
+    uv_timer_t timer;           // for `state` and `retained`
     char *pending[PENDING_MAX]; // membership events from a time without a turn holder
     int pending_count;
     int64_t steady_due_ns;       // a repeated `steady` is not published before then
@@ -51,7 +51,7 @@ static void on_timer(uv_timer_t *timer);
 static void set_timer(struct publisher *publisher)
 {
     int64_t vacant_ns = publisher->has_left ? GROUP_STATE_NEVER : publisher->state->vacant_ns;
-    int64_t renew_ns = publisher->kept.renew_ns;
+    int64_t renew_ns = publisher->retained.renew_ns;
     int64_t due_ns = vacant_ns < renew_ns ? vacant_ns : renew_ns;
     if (publisher->topics == TOPICS_NONE || due_ns == GROUP_STATE_NEVER) {
         uv_timer_stop(&publisher->timer);
@@ -70,7 +70,7 @@ static void on_vacant(struct publisher *publisher, int64_t late_ns)
         group_state_restart_timeout(publisher->state, clock_boottime_ns());
     } else {
         group_state_mark_vacant(publisher->state);
-        retained_clear(&publisher->kept);
+        retained_clear(&publisher->retained);
     }
 }
 
@@ -79,8 +79,8 @@ static void on_timer(uv_timer_t *timer)
     struct publisher *publisher = timer->data;
     const struct retained_now now = {.time_ms = clock_realtime_ms(),
                                      .mono_ns = clock_boottime_ns()};
-    if (now.mono_ns >= publisher->kept.renew_ns) {
-        retained_renew(&publisher->kept, now);
+    if (now.mono_ns >= publisher->retained.renew_ns) {
+        retained_renew(&publisher->retained, now);
     }
     if (now.mono_ns >= publisher->state->vacant_ns) {
         on_vacant(publisher, now.mono_ns - publisher->state->vacant_ns);
@@ -98,7 +98,7 @@ static void forget_pending(struct publisher *publisher)
 }
 
 // The next turn holder publishes the events that had no publisher.
-static void keep_pending(struct publisher *publisher, const char *json)
+static void add_pending(struct publisher *publisher, const char *json)
 {
     char *copy = publisher->pending_count < PENDING_MAX ? strdup(json) : NULL;
     if (copy != NULL) {
@@ -114,13 +114,13 @@ static void publish_pending(struct publisher *publisher)
     forget_pending(publisher);
 }
 
-static void tell_group(struct publisher *publisher, const struct actor_event *event,
-                       const char *json)
+static void publish_membership(struct publisher *publisher, const struct actor_event *event,
+                               const char *json)
 {
-    if (publisher->state->holds) {
+    if (publisher->state->has_turn) {
         publish(publisher, publisher->group_topic, json);
-    } else if (event->mono_ns >= publisher->state->led_until_ns) {
-        keep_pending(publisher, json);
+    } else if (event->mono_ns >= publisher->state->leader_until_ns) {
+        add_pending(publisher, json);
     }
 }
 
@@ -156,7 +156,7 @@ static void publish_event(struct publisher *publisher, const struct actor_event 
     bool is_mine = event->leader != NULL && strcmp(event->leader, event->node) == 0;
     if (event->type == ACTOR_EVENT_JOIN || event->type == ACTOR_EVENT_LEAVE ||
         event->type == ACTOR_EVENT_DEAF) {
-        tell_group(publisher, event, json);
+        publish_membership(publisher, event, json);
     } else if (event->type == ACTOR_EVENT_ROSTER || (event->type == ACTOR_EVENT_SLOT && is_mine)) {
         publish(publisher, publisher->group_topic, json);
     } else if (event->type != ACTOR_EVENT_SLOT && publisher->topics == TOPICS_ALL) {
@@ -170,7 +170,7 @@ static void on_event(void *self, struct agent_group *group, const struct actor_e
     const struct publishers *publishers = self;
     struct publisher *publisher = publishers->per_group[group->number];
     if (publisher->topics != TOPICS_NONE && !publisher->has_left) {
-        retained_event(&publisher->kept, event);
+        retained_event(&publisher->retained, event);
     }
     if (!skips_repeat(publisher, event)) {
         publish_event(publisher, event, json);
@@ -211,7 +211,7 @@ static void join(void *self, struct agent_group *group, bool *has_memory)
     snprintf(publisher->group_topic, TOPIC_MAX, "%s/%s/event", prefix, group_name);
     snprintf(publisher->node_topic, TOPIC_MAX, "%s/%s/event/%s", prefix, group_name,
              actor_link_name(link));
-    retained_init(&publisher->kept, link, group_name, times.drain_ns);
+    retained_init(&publisher->retained, link, group_name, times.drain_ns);
     uv_timer_init(actor_link_loop(group->agent->link), &publisher->timer);
     publisher->timer.data = publisher;
 }
@@ -226,11 +226,11 @@ static void leave(void *self, struct agent_group *group)
     }
     publisher->has_left = true;
     if (group_state_is_alone(publisher->state)) {
-        retained_clear(&publisher->kept);
+        retained_clear(&publisher->retained);
     } else if (group_state_must_clear_leader(publisher->state, clock_boottime_ns())) {
-        retained_clear_leader(&publisher->kept);
+        retained_clear_leader(&publisher->retained);
     }
-    retained_leave(&publisher->kept);
+    retained_leave(&publisher->retained);
     set_timer(publisher);
 }
 
@@ -240,7 +240,7 @@ static void part(void *self, struct agent_group *group)
     struct publisher *publisher = publishers->per_group[group->number];
     publishers->per_group[group->number] = NULL;
     forget_pending(publisher);
-    retained_forget_roster(&publisher->kept);
+    retained_forget_roster(&publisher->retained);
     uv_close((uv_handle_t *)&publisher->timer, free_handle_data);
 }
 
