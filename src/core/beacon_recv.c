@@ -20,7 +20,7 @@
 void beacon_recv_init(struct engine *e)
 {
     e->turn.head.heard_ns = LONG_AGO_NS;
-    e->turn.stands_ns = NEVER;
+    e->turn.pending_end_ns = NEVER;
 }
 
 static uint32_t ring_size(const struct engine *e)
@@ -55,7 +55,7 @@ static void move_to_front(struct engine *e, node_id id)
 }
 
 // F2: undoes the head's turn, which has lost a collision.
-static void take_back_turn(struct engine *e)
+static void undo_turn(struct engine *e)
 {
     e->turn.ring = e->turn.before;
     order_restore_entry(e);
@@ -79,20 +79,20 @@ static void start_turn(struct engine *e, bool is_new, struct effects *fx)
     index_turn_begins(e, fx);
 }
 
-static void hear_head(struct engine *e, const struct message *m)
+static void record_head(struct engine *e, const struct message *m)
 {
     struct head *head = &e->turn.head;
     head->by_beacon = m->type == MESSAGE_PING;
     head->lone = m->history.count == 1;
-    head->in_time = head->by_beacon && e->now_ns >= e->wake.woke_until_ns;
+    head->in_time = head->by_beacon && e->now_ns >= e->suspend.backlog_until_ns;
     head->again = false;
     head->contents = message_content_hash(m);
     store_value(&head->value, m->value);
-    e->turn.stands_ns = e->now_ns + e->params.gap_ns;
+    e->turn.pending_end_ns = e->now_ns + e->params.gap_ns;
 }
 
 // Adopts the history as the ring, padded with nodes from the previous ring.
-static void take_history(struct engine *e, const struct received_turn *h)
+static void adopt_history(struct engine *e, const struct received_turn *h)
 {
     struct ring rest = e->turn.ring;
     e->turn.ring = h->history;
@@ -113,7 +113,7 @@ static void follow_history(struct engine *e, struct received_turn *h, bool is_ne
     int depth = ring_find(&h->history, ring_at(&e->turn.ring, 0));
     intern_history(e, h);
     if (depth < 0 && h->history.count > 1) {
-        take_history(e, h);
+        adopt_history(e, h);
     } else {
         if (depth > 1) {
             order_missed_turns(e);
@@ -122,30 +122,30 @@ static void follow_history(struct engine *e, struct received_turn *h, bool is_ne
             move_to_front(e, h->history.ids[i]);
         }
     }
-    hear_head(e, h->m);
+    record_head(e, h->m);
     start_turn(e, is_new, fx);
 }
 
 // Replaces the ring with the sender's, discarding the local ring.
-static void take_ring(struct engine *e, struct received_turn *h, struct effects *fx)
+static void replace_ring(struct engine *e, struct received_turn *h, struct effects *fx)
 {
     intern_history(e, h);
     e->turn.ring.count = 0;
-    take_history(e, h);
-    hear_head(e, h->m);
+    adopt_history(e, h);
+    record_head(e, h->m);
     start_turn(e, true, fx);
 }
 
 // F6: records the data for judging the sender's next beacon. A duplicate within a gap changes
 // nothing.
 static void note_beacon(struct engine *e, const struct received_turn *h,
-                        const struct conflict_result *verdict)
+                        const struct conflict_result *result)
 {
     struct node *node = nodes_get(&e->nodes, h->sender);
-    if (e->now_ns - node->spoke_ns >= e->params.gap_ns) {
-        node->spoke_ns = e->now_ns;
-        node->is_before_time = verdict->is_before_time;
-        node->told_ns = is_ready(e) ? e->say.last_vers_ns : LONG_AGO_NS;
+    if (e->now_ns - node->beacon_ns >= e->params.gap_ns) {
+        node->beacon_ns = e->now_ns;
+        node->is_early = result->is_early;
+        node->vers_sent_ns = is_ready(e) ? e->vers.last_vers_ns : LONG_AGO_NS;
     }
 }
 
@@ -156,7 +156,7 @@ void beacon_recv_adopt_ring(struct engine *e, const struct message *m, struct ef
     if (!h.by_beacon) {
         order_self_joined(e, e->turn.slot + 1); // no node can expect this one yet in mid-turn
     }
-    take_ring(e, &h, fx);
+    replace_ring(e, &h, fx);
     if (h.by_beacon) {
         note_beacon(e, &h, &(struct conflict_result){0});
     }
@@ -170,16 +170,16 @@ void beacon_recv_begin_own_turn(struct engine *e, struct effects *fx)
     e->turn.head.by_beacon = e->turn.head.in_time = true;
     e->turn.head.again = again;
     e->turn.head.value = e->self.value;
-    e->turn.stands_ns = NEVER;
+    e->turn.pending_end_ns = NEVER;
     start_turn(e, true, fx);
 }
 
 void beacon_recv_own_beacon_sent(struct engine *e)
 {
-    e->turn.head.lone = e->own.last.lone;
+    e->turn.head.lone = e->beacons.last.lone;
 }
 
-// --- Applying a verdict --------------------------------------------------------------------------
+// --- Applying a conflict result ------------------------------------------------------------------
 
 static const enum note notes[] = {
     [CONFLICT_DUPLICATE] = NOTE_DUPLICATE,         [CONFLICT_REPEAT_TURN] = NOTE_REPEAT_TURN,
@@ -189,7 +189,7 @@ static const enum note notes[] = {
     [CONFLICT_HIST_ADOPTED] = NOTE_HIST_ADOPTED,
 };
 
-static void take_copy(struct engine *e, const struct received_turn *h, struct effects *fx)
+static void handle_duplicate(struct engine *e, const struct received_turn *h, struct effects *fx)
 {
     bool is_first = !e->turn.head.by_beacon; // a hist overtook the beacon
     e->turn.head.heard_ns = e->now_ns;
@@ -197,21 +197,21 @@ static void take_copy(struct engine *e, const struct received_turn *h, struct ef
     if (is_first) {
         index_turn_begins(e, fx);
     }
-    e->turn.head.in_time = e->now_ns >= e->wake.woke_until_ns;
+    e->turn.head.in_time = e->now_ns >= e->suspend.backlog_until_ns;
     e->turn.head.contents = message_content_hash(h->m);
 }
 
 // F4: the head takes another turn. The rest of its history is already known here.
-static void go_on(struct engine *e, const struct received_turn *h, struct effects *fx)
+static void repeat_turn(struct engine *e, const struct received_turn *h, struct effects *fx)
 {
     move_to_front(e, h->sender);
-    hear_head(e, h->m);
+    record_head(e, h->m);
     e->turn.head.again = true;
     start_turn(e, true, fx);
 }
 
 // F6: a send-only head counts as gone.
-static void find_deaf(struct engine *e, node_id id, struct effects *fx)
+static void mark_send_only(struct engine *e, node_id id, struct effects *fx)
 {
     failure_detector_send_only(e, id, fx);
     if (ring_at(&e->turn.ring, 0) == id) {
@@ -219,25 +219,25 @@ static void find_deaf(struct engine *e, node_id id, struct effects *fx)
     }
 }
 
-static void find_hearing(struct engine *e, node_id id, struct effects *fx)
+static void clear_send_only(struct engine *e, node_id id, struct effects *fx)
 {
     struct node *node = nodes_get(&e->nodes, id);
-    if (node->deaf_ns != 0) {
-        node->deaf_ns = 0;
+    if (node->send_only_ns != 0) {
+        node->send_only_ns = 0;
         failure_detector_receives_again(e, id, fx);
     }
 }
 
-// Y1: ends this node's tag or turn as the verdict requires.
-static void give_way(struct engine *e, const struct received_turn *h,
-                     const struct conflict_result *verdict, struct effects *fx)
+// Y1: ends this node's tag or turn as the result requires.
+static void yield_turn(struct engine *e, const struct received_turn *h,
+                       const struct conflict_result *result, struct effects *fx)
 {
-    bool is_beaten = verdict->is_merge || verdict->finding == CONFLICT_COLLISION_LOST ||
-                     verdict->finding == CONFLICT_HIST_ADOPTED;
-    if (verdict->ends_tag) {
+    bool is_beaten = result->is_merge || result->type == CONFLICT_COLLISION_LOST ||
+                     result->type == CONFLICT_HIST_ADOPTED;
+    if (result->ends_tag) {
         turn_lease_end_tag(e, UNTAG_HANDOVER, fx);
     }
-    if (!verdict->yields) {
+    if (!result->yields) {
         return;
     }
     if (is_beaten) {
@@ -249,33 +249,33 @@ static void give_way(struct engine *e, const struct received_turn *h,
 
 // F3: a partition has healed. Both sides may report the event. The side whose head was replaced
 // sends its old ring to the other side.
-static void report_meeting(struct engine *e, const struct received_turn *h, const struct ring *mine,
-                           const struct stored_value *value, struct effects *fx)
+static void report_merge(struct engine *e, const struct received_turn *h, const struct ring *local,
+                         const struct stored_value *value, struct effects *fx)
 {
-    bool is_replaced = e->turn.ring.ids[0] != mine->ids[0];
-    if (!is_ready(e) || ring_find(mine, SELF) < 0) {
+    bool is_replaced = e->turn.ring.ids[0] != local->ids[0];
+    if (!is_ready(e) || ring_find(local, SELF) < 0) {
         return;
     }
-    if (turn_events_recover(e, h->m, mine, is_replaced, fx)) {
+    if (turn_events_recover(e, h->m, local, is_replaced, fx)) {
         vers_introduce_again(e);
     }
     if (is_replaced && h->by_beacon) {
-        history_schedule_after_merge(e, mine, value);
+        history_schedule_after_merge(e, local, value);
     }
 }
 
 static void change_head(struct engine *e, struct received_turn *h,
-                        const struct conflict_result *verdict, struct effects *fx)
+                        const struct conflict_result *result, struct effects *fx)
 {
-    switch (verdict->finding) {
+    switch (result->type) {
     case CONFLICT_DUPLICATE:
-        take_copy(e, h, fx);
+        handle_duplicate(e, h, fx);
         break;
     case CONFLICT_REPEAT_TURN:
-        if (verdict->is_before_time) {
+        if (result->is_early) {
             vers_introduce_to_lone_head(e);
         }
-        go_on(e, h, fx);
+        repeat_turn(e, h, fx);
         break;
     case CONFLICT_NEXT_TURN:
     case CONFLICT_MERGE:
@@ -287,13 +287,13 @@ static void change_head(struct engine *e, struct received_turn *h,
         }
         break;
     case CONFLICT_COLLISION_LOST:
-        take_back_turn(e);
+        undo_turn(e);
         follow_history(e, h, false, fx);
         break;
     case CONFLICT_SEND_ONLY:
-        nodes_get(&e->nodes, h->sender)->deaf_ns = e->now_ns;
-        if (verdict->becomes_send_only) {
-            find_deaf(e, h->sender, fx);
+        nodes_get(&e->nodes, h->sender)->send_only_ns = e->now_ns;
+        if (result->becomes_send_only) {
+            mark_send_only(e, h->sender, fx);
         }
         break;
     case CONFLICT_NO_VALUE:
@@ -301,28 +301,28 @@ static void change_head(struct engine *e, struct received_turn *h,
         break;
     case CONFLICT_HIST_ADOPTED:
         failure_detector_refuted(e, h->sender, fx);
-        take_ring(e, h, fx);
+        replace_ring(e, h, fx);
         break;
     }
 }
 
-static void carry_out(struct engine *e, struct received_turn *h,
-                      const struct conflict_result *verdict, struct effects *fx)
+static void apply_result(struct engine *e, struct received_turn *h,
+                         const struct conflict_result *result, struct effects *fx)
 {
-    struct ring mine = e->turn.ring;
+    struct ring local = e->turn.ring;
     struct stored_value value;
     store_value(&value, head_value(e));
-    if (verdict->finding != CONFLICT_HIST) {
-        bool is_on_schedule = verdict->is_on_schedule && verdict->finding != CONFLICT_COLLISION_WON;
-        enum note note = verdict->becomes_send_only ? NOTE_SEND_ONLY
-                         : is_on_schedule           ? NOTE_ON_SCHEDULE
-                                                    : notes[verdict->finding];
+    if (result->type != CONFLICT_HIST) {
+        bool is_on_schedule = result->is_on_schedule && result->type != CONFLICT_COLLISION_WON;
+        enum note note = result->becomes_send_only ? NOTE_SEND_ONLY
+                         : is_on_schedule          ? NOTE_ON_SCHEDULE
+                                                   : notes[result->type];
         emit_note(fx, note, h->m->history.names[0]);
     }
-    give_way(e, h, verdict, fx);
-    change_head(e, h, verdict, fx);
-    if (verdict->is_merge) {
-        report_meeting(e, h, &mine, &value, fx);
+    yield_turn(e, h, result, fx);
+    change_head(e, h, result, fx);
+    if (result->is_merge) {
+        report_merge(e, h, &local, &value, fx);
     }
 }
 
@@ -330,20 +330,20 @@ void beacon_recv_handle(struct engine *e, const struct message *m, struct effect
 {
     struct received_turn h;
     conflict_read_history(e, m, &h);
-    struct conflict_result verdict =
+    struct conflict_result result =
         h.by_beacon ? conflict_classify_beacon(e, &h) : conflict_classify_hist(e, &h);
     if (!h.by_beacon) {
         history_received(e, m);
     }
     if (h.by_beacon) {
-        note_beacon(e, &h, &verdict);
+        note_beacon(e, &h, &result);
     }
-    carry_out(e, &h, &verdict, fx);
-    if (verdict.finding == CONFLICT_SEND_ONLY) {
+    apply_result(e, &h, &result, fx);
+    if (result.type == CONFLICT_SEND_ONLY) {
         return;
     }
     if (h.by_beacon) {
-        find_hearing(e, h.sender, fx);
+        clear_send_only(e, h.sender, fx);
     }
     holdoff_note_beacon(e, &h);
 }
@@ -352,17 +352,17 @@ void beacon_recv_handle(struct engine *e, const struct message *m, struct effect
 
 void beacon_recv_note_init(struct engine *e, node_id id, struct effects *fx)
 {
-    find_hearing(e, id, fx);
-    nodes_get(&e->nodes, id)->came_ns = e->now_ns;
-    nodes_get(&e->nodes, id)->is_before_time = false;
+    clear_send_only(e, id, fx);
+    nodes_get(&e->nodes, id)->joined_ns = e->now_ns;
+    nodes_get(&e->nodes, id)->is_early = false;
 }
 
 // A send-only node that has stopped taking turns cannot show by a beacon that it receives again. It
 // cannot become a second leader either, so its state is cleared.
 void beacon_recv_note_vers(struct engine *e, node_id id, struct effects *fx)
 {
-    if (e->now_ns - nodes_get(&e->nodes, id)->deaf_ns > cycle_max_ns(e)) {
-        find_hearing(e, id, fx);
+    if (e->now_ns - nodes_get(&e->nodes, id)->send_only_ns > cycle_max_ns(e)) {
+        clear_send_only(e, id, fx);
     }
 }
 
@@ -377,7 +377,7 @@ void beacon_recv_note_follower(struct engine *e, const struct message *m)
 void beacon_recv_reset(struct engine *e)
 {
     e->turn.ring.count = e->turn.before.count = 0;
-    e->turn.stands_ns = NEVER;
+    e->turn.pending_end_ns = NEVER;
 }
 
 void beacon_recv_truncate_ring(struct engine *e)
@@ -388,13 +388,13 @@ void beacon_recv_truncate_ring(struct engine *e)
 
 void beacon_recv_cancel_timer(struct engine *e)
 {
-    e->turn.stands_ns = NEVER;
+    e->turn.pending_end_ns = NEVER;
 }
 
 void beacon_recv_pending_due(struct engine *e, struct effects *fx)
 {
-    if (e->now_ns >= e->turn.stands_ns) {
-        e->turn.stands_ns = NEVER;
+    if (e->now_ns >= e->turn.pending_end_ns) {
+        e->turn.pending_end_ns = NEVER;
         turn_events_other_leader(e, fx);
     }
 }

@@ -20,36 +20,36 @@ enum { BEACON_NAMES_MIN = 4 };
 
 void beacon_send_init(struct engine *e)
 {
-    e->own.due_ns = NEVER;
-    e->own.last.at_ns = e->own.previous.at_ns = LONG_AGO_NS;
+    e->beacons.due_ns = NEVER;
+    e->beacons.last.at_ns = e->beacons.previous.at_ns = LONG_AGO_NS;
 }
 
 void beacon_send_cancel(struct engine *e)
 {
-    e->own.due_ns = NEVER;
+    e->beacons.due_ns = NEVER;
 }
 
 void beacon_send_schedule(struct engine *e)
 {
     if (e->join.phase != PHASE_RUNNING || !e->self.enabled ||
         (!is_ready(e) && lease_hides_unready(e))) {
-        e->own.due_ns = NEVER;
+        e->beacons.due_ns = NEVER;
         return;
     }
     uint64_t spread = hash_mix(nodes_get(&e->nodes, SELF)->hash ^ e->turn.slot);
     int64_t due_ns =
         e->turn.ring.count == 0 ? e->now_ns : e->turn.head.heard_ns + order_delay_ns(e, spread);
     due_ns = earlier(due_ns, handover_due_ns(e, spread));
-    due_ns = later(due_ns, e->own.last.at_ns + e->params.gap_ns); // W1
-    due_ns = later(due_ns, holdoff_end_ns(e));                    // W1
+    due_ns = later(due_ns, e->beacons.last.at_ns + e->params.gap_ns); // W1
+    due_ns = later(due_ns, holdoff_end_ns(e));                        // W1
     if (is_ready(e)) {
-        due_ns = later(due_ns, e->say.last_end_ns + e->params.gap_ns); // W1
+        due_ns = later(due_ns, e->vers.last_end_ns + e->params.gap_ns); // W1
     }
-    due_ns = later(due_ns, e->wake.quiet_until_ns);
-    if (e->hold.pending_end_ns != NEVER) {
-        due_ns = later(due_ns, e->hold.pending_end_ns); // the cycle may have become shorter
+    due_ns = later(due_ns, e->suspend.quiet_until_ns);
+    if (e->turn_lease.pending_end_ns != NEVER) {
+        due_ns = later(due_ns, e->turn_lease.pending_end_ns); // the cycle may have become shorter
     }
-    e->own.due_ns = later(due_ns, e->now_ns);
+    e->beacons.due_ns = later(due_ns, e->now_ns);
 }
 
 // D2: whether no other node that could lead has been seen recently. Python nodes count as able to
@@ -59,8 +59,8 @@ static bool leads_alone(const struct engine *e)
     int64_t since_ns = e->now_ns - 2 * cycle_max_ns(e);
     for (node_id id = e->nodes.newest; id != NODE_ABSENT; id = nodes_get(&e->nodes, id)->older) {
         const struct node *node = nodes_get(&e->nodes, id);
-        bool counts =
-            id != SELF && !is_out_of_rotation(node) && (!node->ours || node->ready != READY_NO);
+        bool may_lead = !node->is_actord || node->ready != READY_NO;
+        bool counts = id != SELF && !is_out_of_rotation(node) && may_lead;
         // The list is not strictly sorted by time: old nodes that cannot be evicted are requeued
         // (H4).
         if (counts && node->seen_ns > since_ns) {
@@ -77,18 +77,18 @@ static void send_beacon(struct engine *e, struct effects *fx)
     struct message *m = emit_send(e, fx, MESSAGE_PING);
     m->value = stored_value(&e->self.value);
     fill_beacon_history(e, m, &e->turn.ring, limit);
-    e->own.contents = message_content_hash(m);
-    e->own.previous = e->own.last;
-    e->own.last.at_ns = e->now_ns;
-    e->own.last.lone = m->history.count == 1;
-    e->own.last.value = e->self.value;
-    e->own.slot = e->turn.slot;
-    e->own.alone = leads_alone(e);
+    e->beacons.contents = message_content_hash(m);
+    e->beacons.previous = e->beacons.last;
+    e->beacons.last.at_ns = e->now_ns;
+    e->beacons.last.lone = m->history.count == 1;
+    e->beacons.last.value = e->self.value;
+    e->beacons.slot = e->turn.slot;
+    e->beacons.alone = leads_alone(e);
 }
 
 // W2: whether this beacon cuts the head's turn short, because the head is considered gone or can no
 // longer lead.
-static bool is_before_time(const struct engine *e)
+static bool is_early(const struct engine *e)
 {
     int64_t next_ns = e->turn.head.heard_ns + e->params.cycle_ns - e->params.gap_ns;
     return e->turn.ring.count > 0 && !head_is_me(e) && e->now_ns < next_ns;
@@ -97,25 +97,25 @@ static bool is_before_time(const struct engine *e)
 static void take_turn(struct engine *e, struct effects *fx)
 {
     params_sync_beacon_sent(e);
-    if (is_before_time(e)) {
+    if (is_early(e)) {
         vers_send_follows(e, fx);
-    } else if (e->say.introduce) {
+    } else if (e->vers.introduce) {
         vers_send(e, fx); // first, so that receivers know the beacon's sender
     }
-    bool may_inherit = handover_may_inherit(e), is_heir = e->handover.heir == SELF;
+    bool may_inherit = handover_may_inherit(e), is_successor = e->handover.successor == SELF;
     beacon_recv_begin_own_turn(e, fx);
     send_beacon(e, fx);
     beacon_recv_own_beacon_sent(e);
     join_beacon_sent(e);
     turn_lease_start_pending(e, may_inherit);
-    if (is_heir) {
+    if (is_successor) {
         turn_lease_become_successor(e);
     }
     roster_beacon_sent(e, fx);
 }
 
 // Whether an effect of this step borrows the head's value, which a new turn would overwrite.
-static bool is_quoted(const struct engine *e, const struct effects *fx)
+static bool head_value_is_borrowed(const struct engine *e, const struct effects *fx)
 {
     const uint8_t *value = e->turn.head.value.cbor;
     for (uint32_t i = 0; i < fx->count; i++) {
@@ -131,7 +131,7 @@ static bool is_quoted(const struct engine *e, const struct effects *fx)
 void beacon_send_due(struct engine *e, struct effects *fx)
 {
     // If the head's value is borrowed, the beacon goes out in an immediate next step.
-    if (e->now_ns >= e->own.due_ns && !is_quoted(e, fx)) {
+    if (e->now_ns >= e->beacons.due_ns && !head_value_is_borrowed(e, fx)) {
         take_turn(e, fx);
         beacon_send_schedule(e);
     }

@@ -11,47 +11,47 @@
 // --- Field tables --------------------------------------------------------------------------------
 
 // How a field is encoded and validated.
-enum form {
-    FORM_NUMBER, // unsigned; at most `most`, unless `most` is 0
-    FORM_SIGNED, // small enough for arithmetic without overflow, or equal to `other`
-    FORM_FLAG,
-    FORM_NODE, // an id in the node table, NODE_ABSENT or NODE_UNKNOWN
-    FORM_TEXT, // raw bytes
+enum encoding {
+    AS_NUMBER, // unsigned; at most `most`, unless `most` is 0
+    AS_SIGNED, // small enough for arithmetic without overflow, or equal to `other`
+    AS_FLAG,
+    AS_NODE, // an id in the node table, NODE_ABSENT or NODE_UNKNOWN
+    AS_TEXT, // raw bytes
 };
 
-struct member {
+struct field {
     const char *name;
     size_t offset;
-    enum form form;
-    uint8_t size;  // bytes per element
-    uint16_t room; // array capacity, or 1; the preceding field holds an array's length
+    enum encoding encoding;
+    uint8_t size;      // bytes per element
+    uint16_t capacity; // array capacity, or 1; the preceding field holds an array's length
     uint64_t most;
     int64_t other;
 };
 
 // NOLINTBEGIN(bugprone-macro-parentheses): a member's name is no expression
 #define SIZE(type, path) sizeof(((type *)0)->path)
-#define MEMBER(type, path, form_, size_, room_, most_, other_)                           \
-    {                                                                                    \
-        .name = #path, .offset = offsetof(type, path), .form = (form_), .size = (size_), \
-        .room = (room_), .most = (most_), .other = (other_)                              \
+#define FIELD(type, path, encoding_, size_, capacity_, most_, other_)                            \
+    {                                                                                            \
+        .name = #path, .offset = offsetof(type, path), .encoding = (encoding_), .size = (size_), \
+        .capacity = (capacity_), .most = (most_), .other = (other_)                              \
     }
-#define ONE(type, path, form, most, other) \
-    MEMBER(type, path, form, SIZE(type, path), 1, most, other)
-#define MANY(type, path, form) \
-    MEMBER(type, path, form, SIZE(type, path[0]), SIZE(type, path) / SIZE(type, path[0]), 0, 0)
+#define ONE(type, path, encoding, most, other) \
+    FIELD(type, path, encoding, SIZE(type, path), 1, most, other)
+#define MANY(type, path, encoding) \
+    FIELD(type, path, encoding, SIZE(type, path[0]), SIZE(type, path) / SIZE(type, path[0]), 0, 0)
 
-#define NUMBER(path, most) ONE(struct engine, path, FORM_NUMBER, most, 0)
-#define TIME(path) ONE(struct engine, path, FORM_SIGNED, 0, 0)
-#define DUE(path) ONE(struct engine, path, FORM_SIGNED, 0, NEVER)
-#define PAST(path) ONE(struct engine, path, FORM_SIGNED, 0, INT64_MIN)
-#define FLAG(path) ONE(struct engine, path, FORM_FLAG, 1, 0)
-#define NODE(path) ONE(struct engine, path, FORM_NODE, 0, 0)
+#define NUMBER(path, most) ONE(struct engine, path, AS_NUMBER, most, 0)
+#define TIME(path) ONE(struct engine, path, AS_SIGNED, 0, 0)
+#define DUE(path) ONE(struct engine, path, AS_SIGNED, 0, NEVER)
+#define PAST(path) ONE(struct engine, path, AS_SIGNED, 0, INT64_MIN)
+#define FLAG(path) ONE(struct engine, path, AS_FLAG, 1, 0)
+#define NODE(path) ONE(struct engine, path, AS_NODE, 0, 0)
 #define PARAMS(path)                                                              \
     TIME(path.version), TIME(path.cycle_ns), TIME(path.gap_ns), TIME(path.nodes), \
         TIME(path.splits), TIME(path.n_hosts), FLAG(path.force_in)
-#define VALUE(path) NUMBER(path.len, VALUE_MAX_BYTES), MANY(struct engine, path.cbor, FORM_TEXT)
-#define RING(path) NUMBER(path.count, RING_MAX), MANY(struct engine, path.ids, FORM_NODE)
+#define VALUE(path) NUMBER(path.len, VALUE_MAX_BYTES), MANY(struct engine, path.cbor, AS_TEXT)
+#define RING(path) NUMBER(path.count, RING_MAX), MANY(struct engine, path.ids, AS_NODE)
 #define SENT(path) TIME(path.at_ns), FLAG(path.lone), VALUE(path.value)
 #define ENTRY(path) NODE(path.who), NUMBER(path.turns_since, 0), FLAG(path.seen)
 #define RENEWAL(path)                                                                          \
@@ -66,7 +66,7 @@ _Static_assert(LEASE_WAITS_MAX == 8, "the table below lists each wait");
 
 // Omits the initial settings (config.params, config.value, config.enabled). The node table and the
 // view's ranks have separate memory and are serialized separately below.
-static const struct member of_engine[] = {
+static const struct field engine_fields[] = {
     NUMBER(config.nonce, NONCE_MAX),
     FLAG(config.locked),
     TIME(config.lease_ns),
@@ -87,40 +87,40 @@ static const struct member of_engine[] = {
     FLAG(self.enabled),
     VALUE(self.value),
     PARAMS(params),
-    NUMBER(in_use.number, 0),
-    FLAG(in_use.is_running),
-    FLAG(in_use.is_shared),
-    FLAG(in_use.told_locked),
-    DUE(wake.armed_ns),
-    TIME(wake.quiet_until_ns),
-    TIME(wake.woke_until_ns),
+    NUMBER(params_sync.number, 0),
+    FLAG(params_sync.is_running),
+    FLAG(params_sync.is_shared),
+    FLAG(params_sync.logged_locked),
+    DUE(suspend.armed_ns),
+    TIME(suspend.quiet_until_ns),
+    TIME(suspend.backlog_until_ns),
     NUMBER(join.phase, PHASE_SILENT),
-    FLAG(join.said_init),
-    FLAG(join.spoke),
+    FLAG(join.sent_init),
+    FLAG(join.sent_beacon),
     FLAG(join.waits_for_pythons),
     FLAG(join.rival_starts),
     TIME(join.init_echoes),
     TIME(join.listen_start_ns),
     DUE(join.listen_end_ns),
     DUE(join.init_ns),
-    DUE(join.ask_ns),
+    DUE(join.probe_ns),
     TIME(join.rival_ns),
-    DUE(own.due_ns),
-    SENT(own.last),
-    SENT(own.previous),
-    NUMBER(own.contents, 0),
-    NUMBER(own.slot, 0),
-    FLAG(own.alone),
-    DUE(say.vers_ns),
-    DUE(say.introduce_ns),
-    FLAG(say.introduce),
-    FLAG(say.resigns),
-    TIME(say.last_vers_ns),
-    TIME(say.last_end_ns),
-    NUMBER(told.slot, 0),
-    NUMBER(told.good_nodes, 0),
-    TIME(told.recover_ns),
-    TIME(told.recovers),
+    DUE(beacons.due_ns),
+    SENT(beacons.last),
+    SENT(beacons.previous),
+    NUMBER(beacons.contents, 0),
+    NUMBER(beacons.slot, 0),
+    FLAG(beacons.alone),
+    DUE(vers.vers_ns),
+    DUE(vers.introduce_ns),
+    FLAG(vers.introduce),
+    FLAG(vers.resigns),
+    TIME(vers.last_vers_ns),
+    TIME(vers.last_end_ns),
+    NUMBER(reported.slot, 0),
+    NUMBER(reported.good_nodes, 0),
+    TIME(reported.recover_ns),
+    TIME(reported.recovers),
 
     RING(turn.ring),
     RING(turn.before),
@@ -133,49 +133,49 @@ static const struct member of_engine[] = {
     NUMBER(turn.head.contents, 0),
     VALUE(turn.head.value),
     NUMBER(turn.slot, 0),
-    DUE(turn.stands_ns),
-    ENTRY(line.entry),
-    ENTRY(line.entry_before),
-    NODE(line.expected),
-    FLAG(line.expects_surely),
-    TIME(line.expected_by_ns),
-    FLAG(line.lot_lost),
-    NUMBER(hold.state, TURN_LEASE_RENEWING),
-    NUMBER(hold.tag_slot, 0),
-    DUE(hold.tag_end_ns),
-    DUE(hold.pending_end_ns),
-    TIME(hold.proof_ns),
-    TIME(hold.said_ns),
-    FLAG(hold.is_late),
-    DUE(hold.prove_ns),
-    DUE(hold.awake_ns),
-    FLAG(hold.is_awake),
-    FLAG(hold.may_inherit),
-    FLAG(hold.is_heir),
-    TIME(wait.came_ns),
-    NODE(wait.last.who),
-    TIME(wait.last.heard_ns),
-    NODE(wait.before.who),
-    TIME(wait.before.heard_ns),
+    DUE(turn.pending_end_ns),
+    ENTRY(order.entry),
+    ENTRY(order.entry_before),
+    NODE(order.expected),
+    FLAG(order.is_certain),
+    TIME(order.expected_by_ns),
+    FLAG(order.lost_draw),
+    NUMBER(turn_lease.state, TURN_LEASE_RENEWING),
+    NUMBER(turn_lease.tag_slot, 0),
+    DUE(turn_lease.tag_end_ns),
+    DUE(turn_lease.pending_end_ns),
+    TIME(turn_lease.acked_ns),
+    TIME(turn_lease.sent_ns),
+    FLAG(turn_lease.is_late),
+    DUE(turn_lease.request_ack_ns),
+    DUE(turn_lease.awake_ns),
+    FLAG(turn_lease.is_awake),
+    FLAG(turn_lease.may_inherit),
+    FLAG(turn_lease.is_successor),
+    TIME(holdoff.joined_ns),
+    NODE(holdoff.last.who),
+    TIME(holdoff.last.heard_ns),
+    NODE(holdoff.before.who),
+    TIME(holdoff.before.heard_ns),
     DUE(handover.since_ns),
-    NODE(handover.heir),
-    DUE(answer.at_ns),
-    FLAG(answer.old),
-    RING(answer.ring),
-    VALUE(answer.value),
-    PAST(answer.sent_ns),
+    NODE(handover.successor),
+    DUE(hist.at_ns),
+    FLAG(hist.old),
+    RING(hist.ring),
+    VALUE(hist.value),
+    PAST(hist.sent_ns),
 
     TIME(view.number),
     NUMBER(view.publisher_len, NAME_MAX_BYTES),
-    MANY(struct engine, view.publisher, FORM_TEXT),
-    FLAG(view.said),
-    FLAG(view.said_settled),
+    MANY(struct engine, view.publisher, AS_TEXT),
+    FLAG(view.announced),
+    FLAG(view.announced_settled),
     TIME(view.settled_ns),
-    FLAG(view.none_noted),
+    FLAG(view.logged_no_view),
     FLAG(view.is_wrong),
-    NUMBER(places.count, MEMBERS_MAX),
-    NUMBER(places.seen, 0),
-    NUMBER(places.named, 0),
+    NUMBER(ranks.count, MEMBERS_MAX),
+    NUMBER(ranks.seen, 0),
+    NUMBER(ranks.named, 0),
     DUE(index.end_ns),
     TIME(index.usable_ns),
     TIME(index.changed_ns),
@@ -184,18 +184,18 @@ static const struct member of_engine[] = {
     TIME(index.stale_until_ns),
     DUE(index.view_due_ns),
     NODE(index.view_of),
-    FLAG(index.told_settling),
-    TIME(publish.sent_ns),
-    DUE(publish.due_ns),
-    DUE(publish.answer_ns),
+    FLAG(index.reported_settling),
+    TIME(view_timer.sent_ns),
+    DUE(view_timer.due_ns),
+    DUE(view_timer.response_ns),
     FLAG(drain.was_settled),
     TIME(drain.settled_view),
-    FLAG(drain.owes_unnamed),
+    FLAG(drain.awaits_unlisted),
     FLAG(drain.undrained),
-    FLAG(drain.works_otherwise),
+    FLAG(drain.has_stale_work),
     DUE(drain.due_ns),
     TIME(drain.sent_ns),
-    DUE(away.next_ns),
+    DUE(absence.next_ns),
 
     NUMBER(lease.state, LEASE_STOPPING),
     TIME(lease.seq),
@@ -203,7 +203,7 @@ static const struct member of_engine[] = {
     TIME(lease.first_epoch),
     TIME(lease.claimed_ns),
     FLAG(lease.is_forced),
-    FLAG(lease.is_heir),
+    FLAG(lease.is_successor),
     TIME(lease.sent_ns),
     DUE(lease.send_ns),
     RENEWAL(lease.counted),
@@ -240,46 +240,46 @@ static const struct member of_engine[] = {
     DUE(standby.wake_ns),
     DUE(standby.offer_ns),
     DUE(standby.relay_ns),
-    TIME(standby.heard_seq),
-    TIME(standby.heard_epoch),
-    FLAG(standby.owes_answer),
+    TIME(standby.response_seq),
+    TIME(standby.response_epoch),
+    FLAG(standby.owes_response),
     TIME(epoch.highest),
-    TIME(epoch.of_beats),
+    TIME(epoch.of_heartbeats),
     TIME(epoch.claimed),
     TIME(epoch.clock_offset_us),
-    FLAG(older.all_use_lease),
-    TIME(older.vers_ns),
-    NODE(older.named),
-    FLAG(older.is_sure),
-    TIME(older.since_ns),
-    TIME(older.told_ns),
-    TIME(older.other_ns),
-    DUE(older.report_ns),
-    TIME(older.limit_ns),
-    TIME(older.waits_end_ns),
+    FLAG(legacy.all_use_lease),
+    TIME(legacy.vers_ns),
+    NODE(legacy.named),
+    FLAG(legacy.is_sure),
+    TIME(legacy.since_ns),
+    TIME(legacy.last_named_ns),
+    TIME(legacy.other_ns),
+    DUE(legacy.report_ns),
+    TIME(legacy.limit_ns),
+    TIME(legacy.waits_end_ns),
 };
 
 #undef NUMBER
 #undef TIME
 #undef PAST
 #undef FLAG
-#define NUMBER(path, most) ONE(struct node, path, FORM_NUMBER, most, 0)
-#define TIME(path) ONE(struct node, path, FORM_SIGNED, 0, 0)
-#define PAST(path) ONE(struct node, path, FORM_SIGNED, 0, INT64_MIN)
-#define FLAG(path) ONE(struct node, path, FORM_FLAG, 1, 0)
+#define NUMBER(path, most) ONE(struct node, path, AS_NUMBER, most, 0)
+#define TIME(path) ONE(struct node, path, AS_SIGNED, 0, 0)
+#define PAST(path) ONE(struct node, path, AS_SIGNED, 0, INT64_MIN)
+#define FLAG(path) ONE(struct node, path, AS_FLAG, 1, 0)
 
 // Omits the fields that nodes_restore() recomputes.
-static const struct member of_node[] = {
+static const struct field node_fields[] = {
     TIME(seen_ns),
     NUMBER(ready, READY_NO),
     NUMBER(incarnation, 0),
     TIME(gone_ns),
-    TIME(word_ns),
-    FLAG(ours),
+    TIME(last_message_ns),
+    FLAG(is_actord),
     FLAG(heard),
-    FLAG(is_older),
+    FLAG(is_legacy),
     FLAG(gone),
-    FLAG(keeps_turns),
+    FLAG(stays_in_rotation),
     FLAG(has_left),
     FLAG(present),
     FLAG(member),
@@ -288,17 +288,17 @@ static const struct member of_node[] = {
     NUMBER(known_slot, 0),
     NUMBER(sent_slot, 0),
     NUMBER(missed, 0),
-    TIME(came_ns),
-    TIME(spoke_ns),
-    TIME(told_ns),
-    FLAG(is_before_time),
-    TIME(deaf_ns),
-    NUMBER(shares_set, 0),
+    TIME(joined_ns),
+    TIME(beacon_ns),
+    TIME(vers_sent_ns),
+    FLAG(is_early),
+    TIME(send_only_ns),
+    NUMBER(params_number, 0),
     FLAG(is_away),
     PAST(hist_ns),
-    NUMBER(place, MEMBERS_MAX),
+    NUMBER(rank, MEMBERS_MAX),
     FLAG(seen),
-    FLAG(denied),
+    FLAG(excluded),
     NUMBER(viewless, 0),
     NUMBER(wish.prefer, PREFER_MAX),
     FLAG(wish.never),
@@ -312,21 +312,26 @@ static const struct member of_node[] = {
 };
 
 enum {
-    OF_ENGINE = sizeof of_engine / sizeof *of_engine,
-    OF_NODE = sizeof of_node / sizeof *of_node,
+    ENGINE_FIELDS = sizeof engine_fields / sizeof *engine_fields,
+    NODE_FIELDS = sizeof node_fields / sizeof *node_fields,
 };
 
-static uint64_t hash_names(uint64_t hash, const struct member *members, size_t count)
+static uint64_t hash_names(uint64_t hash, const struct field *fields, size_t count)
 {
     for (size_t i = 0; i < count; i++) {
-        hash = hash_mix(hash ^ name_hash(name_of(members[i].name)) ^ members[i].room);
+        hash = hash_mix(hash ^ name_hash(name_of(fields[i].name)) ^ fields[i].capacity);
     }
     return hash;
 }
 
+// Cancels the effect of renamed fields on the hash, so that existing records stay readable. Adjust
+// this constant after a pure rename; leave it alone when fields are added, removed or reordered.
+#define RENAME_CORRECTION UINT64_C(0x2fe158a9b526c6e5)
+
 uint64_t checkpoint_format_hash(void)
 {
-    return hash_names(hash_names(0, of_engine, OF_ENGINE), of_node, OF_NODE);
+    return hash_names(hash_names(0, engine_fields, ENGINE_FIELDS), node_fields, NODE_FIELDS) ^
+           RENAME_CORRECTION;
 }
 
 // --- Varints -------------------------------------------------------------------------------------
@@ -363,7 +368,7 @@ struct in {
     bool is_bad;
 };
 
-static uint64_t take_number(struct in *in)
+static uint64_t get_number(struct in *in)
 {
     uint64_t number = 0;
     bool is_last = false;
@@ -375,7 +380,7 @@ static uint64_t take_number(struct in *in)
     return number;
 }
 
-static const char *take_text(struct in *in, size_t len)
+static const char *get_text(struct in *in, size_t len)
 {
     const char *text = (const char *)in->at;
     if (len > (size_t)(in->end - in->at)) {
@@ -387,12 +392,12 @@ static const char *take_text(struct in *in, size_t len)
 }
 
 // Zigzag encoding, which keeps small negative numbers short.
-static uint64_t fold(int64_t number)
+static uint64_t zigzag_encode(int64_t number)
 {
     return ((uint64_t)number << 1) ^ (number < 0 ? UINT64_MAX : 0);
 }
 
-static int64_t unfold(uint64_t number)
+static int64_t zigzag_decode(uint64_t number)
 {
     return (int64_t)((number >> 1) ^ ((number & 1) != 0 ? UINT64_MAX : 0));
 }
@@ -444,67 +449,66 @@ static bool store(char *to, size_t size, bool is_signed, uint64_t number)
     return load(to, size, is_signed) == number;
 }
 
-static void put_one(struct out *out, const char *from, const struct member *m)
+static void put_element(struct out *out, const char *from, const struct field *m)
 {
-    uint64_t number = load(from, m->size, m->form == FORM_SIGNED);
-    if (m->form == FORM_SIGNED) {
-        number = fold((int64_t)number);
-    } else if (m->form == FORM_NODE) {
-        number = fold((int32_t)number);
+    uint64_t number = load(from, m->size, m->encoding == AS_SIGNED);
+    if (m->encoding == AS_SIGNED) {
+        number = zigzag_encode((int64_t)number);
+    } else if (m->encoding == AS_NODE) {
+        number = zigzag_encode((int32_t)number);
     }
     put_number(out, number);
 }
 
-static void put_members(struct out *out, const void *from, const struct member *members,
-                        size_t count)
+static void put_fields(struct out *out, const void *from, const struct field *fields, size_t count)
 {
     uint64_t before = 0;
-    for (const struct member *m = members; m < members + count && !out->is_full; m++) {
+    for (const struct field *m = fields; m < fields + count && !out->is_full; m++) {
         const char *at = (const char *)from + m->offset;
-        uint64_t there = m->room > 1 ? before : 1;
-        if (m->form == FORM_TEXT) {
-            put_text(out, at, (size_t)there);
+        uint64_t length = m->capacity > 1 ? before : 1;
+        if (m->encoding == AS_TEXT) {
+            put_text(out, at, (size_t)length);
             continue;
         }
-        for (uint64_t i = 0; i < there; i++) {
-            put_one(out, at + i * m->size, m);
+        for (uint64_t i = 0; i < length; i++) {
+            put_element(out, at + i * m->size, m);
         }
         before = load(at, m->size, false);
     }
 }
 
 // Reads one element and returns whether it is valid. `used` bounds node ids.
-static bool take_one(struct in *in, char *to, const struct member *m, node_id used)
+static bool get_element(struct in *in, char *to, const struct field *m, node_id used)
 {
-    uint64_t number = take_number(in);
-    if (m->form == FORM_SIGNED) {
-        int64_t time = unfold(number);
+    uint64_t number = get_number(in);
+    if (m->encoding == AS_SIGNED) {
+        int64_t time = zigzag_decode(number);
         return store(to, m->size, true, (uint64_t)time) &&
                ((time > INT64_MIN / 2 && time < INT64_MAX / 2) || time == m->other);
     }
-    if (m->form == FORM_NODE) {
-        node_id id = (node_id)unfold(number);
+    if (m->encoding == AS_NODE) {
+        node_id id = (node_id)zigzag_decode(number);
         return store(to, m->size, false, id) &&
                (id < used || id == NODE_ABSENT || id == NODE_UNKNOWN);
     }
     return store(to, m->size, false, number) && (m->most == 0 || number <= m->most);
 }
 
-static void take_members(struct in *in, void *to, const struct member *members, size_t count,
-                         node_id used)
+static void get_fields(struct in *in, void *to, const struct field *fields, size_t count,
+                       node_id used)
 {
     uint64_t before = 0;
-    for (const struct member *m = members; m < members + count && !in->is_bad; m++) {
+    for (const struct field *m = fields; m < fields + count && !in->is_bad; m++) {
         char *at = (char *)to + m->offset;
-        uint64_t there = m->room > 1 ? before : 1;
-        const char *text = m->form == FORM_TEXT ? take_text(in, (size_t)there) : NULL;
+        uint64_t length = m->capacity > 1 ? before : 1;
+        const char *text = m->encoding == AS_TEXT ? get_text(in, (size_t)length) : NULL;
         if (text != NULL) {
-            memcpy(at, text, (size_t)there);
+            memcpy(at, text, (size_t)length);
         }
-        for (uint64_t i = 0; m->form != FORM_TEXT && i < there && !in->is_bad; i++) {
-            in->is_bad |= !take_one(in, at + i * m->size, m, used);
+        for (uint64_t i = 0; m->encoding != AS_TEXT && i < length && !in->is_bad; i++) {
+            in->is_bad |= !get_element(in, at + i * m->size, m, used);
         }
-        before = m->form != FORM_TEXT ? load(at, m->size, false) : 0;
+        before = m->encoding != AS_TEXT ? load(at, m->size, false) : 0;
     }
 }
 
@@ -521,26 +525,26 @@ static void put_nodes(struct out *out, const struct nodes *nodes)
         put_number(out, id);
         put_number(out, name.len);
         put_text(out, name.text, name.len);
-        put_members(out, nodes_get(nodes, id), of_node, OF_NODE);
+        put_fields(out, nodes_get(nodes, id), node_fields, NODE_FIELDS);
     }
 }
 
-static void take_node(struct in *in, struct nodes *nodes)
+static void get_node(struct in *in, struct nodes *nodes)
 {
-    uint64_t id = take_number(in), len = take_number(in);
+    uint64_t id = get_number(in), len = get_number(in);
     struct name name = {NULL, len <= NAME_MAX_BYTES ? (size_t)len : 0};
-    name.text = take_text(in, name.len);
+    name.text = get_text(in, name.len);
     if (in->is_bad || !name_is_valid(name) || id >= nodes->used ||
         !nodes_restore(nodes, (node_id)id, name)) {
         in->is_bad = true;
         return;
     }
-    take_members(in, nodes_get(nodes, (node_id)id), of_node, OF_NODE, nodes->used);
+    get_fields(in, nodes_get(nodes, (node_id)id), node_fields, NODE_FIELDS, nodes->used);
 }
 
-static void take_nodes(struct in *in, struct nodes *nodes, void *memory)
+static void get_nodes(struct in *in, struct nodes *nodes, void *memory)
 {
-    uint64_t capacity = take_number(in), used = take_number(in), count = take_number(in);
+    uint64_t capacity = get_number(in), used = get_number(in), count = get_number(in);
     if (in->is_bad || capacity < ENGINE_NODES_MIN || capacity > ENGINE_NODES_MAX ||
         used > capacity || count > used) {
         in->is_bad = true;
@@ -549,7 +553,7 @@ static void take_nodes(struct in *in, struct nodes *nodes, void *memory)
     nodes_init(nodes, memory, (uint32_t)capacity, (uint32_t)capacity);
     nodes->used = (node_id)used;
     for (uint64_t i = 0; i < count && !in->is_bad; i++) {
-        take_node(in, nodes);
+        get_node(in, nodes);
     }
     nodes_rebuild_free_list(nodes);
     in->is_bad |= nodes->free == SELF || nodes->used == SELF;
@@ -557,20 +561,21 @@ static void take_nodes(struct in *in, struct nodes *nodes, void *memory)
 
 // --- Ranks of the view ---------------------------------------------------------------------------
 
-static const struct member of_place = {.name = "place", .form = FORM_NODE, .size = sizeof(node_id)};
+static const struct field rank_field = {
+    .name = "rank", .encoding = AS_NODE, .size = sizeof(node_id)};
 
-static void put_places(struct out *out, const struct engine *e)
+static void put_ranks(struct out *out, const struct engine *e)
 {
-    for (uint32_t i = 0; i < e->places.count; i++) {
-        put_one(out, (const char *)&e->places.ids[i], &of_place);
+    for (uint32_t i = 0; i < e->ranks.count; i++) {
+        put_element(out, (const char *)&e->ranks.ids[i], &rank_field);
     }
 }
 
-static void take_places(struct in *in, struct engine *e)
+static void get_ranks(struct in *in, struct engine *e)
 {
-    in->is_bad |= e->places.count * sizeof(node_id) > ranks_bytes(e->nodes.room);
-    for (uint32_t i = 0; i < e->places.count && !in->is_bad; i++) {
-        in->is_bad |= !take_one(in, (char *)&e->places.ids[i], &of_place, e->nodes.used);
+    in->is_bad |= e->ranks.count * sizeof(node_id) > ranks_bytes(e->nodes.allocated);
+    for (uint32_t i = 0; i < e->ranks.count && !in->is_bad; i++) {
+        in->is_bad |= !get_element(in, (char *)&e->ranks.ids[i], &rank_field, e->nodes.used);
     }
 }
 
@@ -580,27 +585,27 @@ size_t checkpoint_write(const struct engine *e, uint8_t *bytes, size_t size)
 {
     struct out out = {.at = bytes, .end = bytes + size};
     put_nodes(&out, &e->nodes);
-    put_members(&out, e, of_engine, OF_ENGINE);
-    put_places(&out, e);
+    put_fields(&out, e, engine_fields, ENGINE_FIELDS);
+    put_ranks(&out, e);
     return out.is_full ? 0 : (size_t)(out.at - bytes);
 }
 
 // Checks that each node's rank and the view's array of ids refer to each other.
-static bool places_agree(const struct engine *e)
+static bool ranks_are_consistent(const struct engine *e)
 {
-    uint32_t placed = 0;
-    for (uint32_t rank = 0; rank < e->nodes.count; rank++) {
-        node_id id = e->nodes.order[rank];
-        uint16_t place = nodes_get(&e->nodes, id)->place;
-        if (place > e->places.count || (place > 0 && e->places.ids[place - 1] != id)) {
+    uint32_t ranked = 0;
+    for (uint32_t position = 0; position < e->nodes.count; position++) {
+        node_id id = e->nodes.order[position];
+        uint16_t rank = nodes_get(&e->nodes, id)->rank;
+        if (rank > e->ranks.count || (rank > 0 && e->ranks.ids[rank - 1] != id)) {
             return false;
         }
-        placed += place > 0;
+        ranked += rank > 0;
     }
-    for (uint32_t i = 0; i < e->places.count; i++) {
-        placed -= e->places.ids[i] != NODE_ABSENT;
+    for (uint32_t i = 0; i < e->ranks.count; i++) {
+        ranked -= e->ranks.ids[i] != NODE_ABSENT;
     }
-    return placed == 0;
+    return ranked == 0;
 }
 
 struct engine *checkpoint_read(void *memory, const uint8_t *bytes, size_t len,
@@ -609,11 +614,12 @@ struct engine *checkpoint_read(void *memory, const uint8_t *bytes, size_t len,
     struct engine *e = memory;
     struct in in = {.at = bytes, .end = bytes + len};
     char *tables = (char *)memory + engine_bytes(0);
-    take_nodes(&in, &e->nodes, tables);
-    e->places.ids = (node_id *)(tables + nodes_bytes(e->nodes.room));
-    take_members(&in, e, of_engine, OF_ENGINE, e->nodes.used);
-    take_places(&in, e);
-    if (in.is_bad || in.at != in.end || params_validate(&e->params) != NULL || !places_agree(e)) {
+    get_nodes(&in, &e->nodes, tables);
+    e->ranks.ids = (node_id *)(tables + nodes_bytes(e->nodes.allocated));
+    get_fields(&in, e, engine_fields, ENGINE_FIELDS, e->nodes.used);
+    get_ranks(&in, e);
+    if (in.is_bad || in.at != in.end || params_validate(&e->params) != NULL ||
+        !ranks_are_consistent(e)) {
         return NULL;
     }
     e->config.name = nodes_name(&e->nodes, SELF);

@@ -14,7 +14,7 @@
 #include "params_sync.h"
 #include "roster.h"
 
-static void hear_turn(struct engine *e, const struct message *m, struct effects *fx)
+static void handle_turn(struct engine *e, const struct message *m, struct effects *fx)
 {
     bool joins = e->join.phase == PHASE_LISTENING || e->turn.ring.count == 0;
     params_sync_turn_received(e, m);
@@ -38,14 +38,14 @@ void dispatch_new_params(struct engine *e, struct effects *fx)
 
 // H2: a notification that the sender is gone may have arrived first, in which case this node has
 // already started the next turn.
-static void hear_heir(struct engine *e, const struct message *m)
+static void handle_successor(struct engine *e, const struct message *m)
 {
     if (handover_received(e, m) && nodes_find(&e->nodes, m->node) == ring_at(&e->turn.ring, 1)) {
         turn_lease_become_successor(e);
     }
 }
 
-static void hear_vers(struct engine *e, const struct message *m, struct effects *fx)
+static void handle_vers(struct engine *e, const struct message *m, struct effects *fx)
 {
     if (m->asks) {
         join_cancel_probe(e);
@@ -64,14 +64,14 @@ static void hear_vers(struct engine *e, const struct message *m, struct effects 
     }
     beacon_recv_note_vers(e, nodes_find(&e->nodes, m->node), fx);
     if (!name_is_none(m->heir)) {
-        hear_heir(e, m);
+        handle_successor(e, m);
     }
 }
 
-static void hear_good_bye(struct engine *e, const struct message *m, struct effects *fx)
+static void handle_leave(struct engine *e, const struct message *m, struct effects *fx)
 {
     if (!name_is_none(m->heir)) {
-        hear_heir(e, m);
+        handle_successor(e, m);
     }
     if (failure_detector_left(e, m, fx)) {
         roster_drained(e);
@@ -79,14 +79,14 @@ static void hear_good_bye(struct engine *e, const struct message *m, struct effe
 }
 
 // Handles a message from the group's main channel.
-static void hear_on_channel(struct engine *e, const struct message *m, struct effects *fx)
+static void handle_main_channel(struct engine *e, const struct message *m, struct effects *fx)
 {
-    bool is_set = is_python_params(m);
-    if (m->type == MESSAGE_VERS && m->left && !is_set) {
-        hear_good_bye(e, m, fx);
+    bool is_params_only = is_python_params(m);
+    if (m->type == MESSAGE_VERS && m->left && !is_params_only) {
+        handle_leave(e, m, fx);
         return;
     }
-    if (!is_set) {
+    if (!is_params_only) {
         failure_detector_note_sender(e, m, fx);
     }
     switch (m->type) {
@@ -96,11 +96,11 @@ static void hear_on_channel(struct engine *e, const struct message *m, struct ef
         roster_init_or_vers_received(e, m);
         break;
     case MESSAGE_VERS:
-        hear_vers(e, m, fx);
+        handle_vers(e, m, fx);
         break;
     case MESSAGE_PING:
     case MESSAGE_HIST:
-        hear_turn(e, m, fx);
+        handle_turn(e, m, fx);
         break;
     case MESSAGE_VIEW:
     case MESSAGE_DRAINED:
@@ -123,7 +123,7 @@ void dispatch_message(struct engine *e, const struct message *m, struct effects 
             roster_drained(e);
         }
     } else if (!message_is_lease_type(m->type)) {
-        hear_on_channel(e, m, fx);
+        handle_main_channel(e, m, fx);
     }
     steady_received(e, m, fx);
 }

@@ -11,12 +11,12 @@
 
 int64_t engine_deadline_ns(const struct engine *e)
 {
-    return e->wake.armed_ns;
+    return e->suspend.armed_ns;
 }
 
 int64_t engine_tagged_until_ns(const struct engine *e)
 {
-    return holds_tag(e) ? earlier(e->hold.tag_end_ns, turn_lease_keepalive_end_ns(e)) : 0;
+    return holds_tag(e) ? earlier(e->turn_lease.tag_end_ns, turn_lease_keepalive_end_ns(e)) : 0;
 }
 
 int64_t engine_steady_until_ns(const struct engine *e)
@@ -29,9 +29,9 @@ int64_t engine_settled_until_ns(const struct engine *e)
     return e->index.end_ns != NEVER ? e->index.end_ns : 0;
 }
 
-bool engine_may_hand_over_turn(const struct engine *e, struct name heir)
+bool engine_may_hand_over_turn(const struct engine *e, struct name successor)
 {
-    return handover_may_go_to(e, heir);
+    return handover_may_go_to(e, successor);
 }
 
 bool engine_may_hand_over_steady(const struct engine *e, struct name successor)
@@ -56,8 +56,8 @@ bool engine_next_member(const struct engine *e, uint32_t *at, struct member_stat
         const struct node *node = nodes_get(&e->nodes, id);
         if (id != SELF && (node->member || node->is_away)) {
             *other = (struct member_status){.name = nodes_name(&e->nodes, id),
-                                            .place = node->place,
-                                            .heard_ns = node->word_ns,
+                                            .place = node->rank,
+                                            .heard_ns = node->last_message_ns,
                                             .back_by_ns = node->is_away ? node->back_by_ns : 0,
                                             .is_unready = node->ready == READY_NO};
             return true;
@@ -80,7 +80,7 @@ bool engine_is_enabled(const struct engine *e)
 
 uint32_t engine_entries_allocated(const struct engine *e)
 {
-    return e->nodes.room;
+    return e->nodes.allocated;
 }
 
 static bool is_new(const struct engine *e, struct name name)
@@ -93,7 +93,7 @@ static bool is_new(const struct engine *e, struct name name)
 static size_t count_new(const struct engine *e, const struct message *m)
 {
     size_t most = 3 + m->history.count + m->members.count, count = 0;
-    if (e->nodes.count + most <= e->nodes.room) {
+    if (e->nodes.count + most <= e->nodes.allocated) {
         return 0;
     }
     for (size_t i = 0; i < m->history.count; i++) {
@@ -118,7 +118,7 @@ uint32_t engine_entries_needed(const struct engine *e, const struct input *input
 
 // Returns 1 if the name needs an entry beyond those already referenced: it is new, or its node
 // could otherwise be evicted.
-static int room_taken_by(const struct engine *e, struct name name)
+static int entries_for(const struct engine *e, struct name name)
 {
     node_id id = name_is_none(name) ? SELF : nodes_find(&e->nodes, name);
     return id == NODE_UNKNOWN || !node_cache_is_referenced(e, id);
@@ -127,13 +127,12 @@ static int room_taken_by(const struct engine *e, struct name name)
 bool engine_can_hold_names(const struct engine *e, const struct message *m)
 {
     uint32_t needed = 0;
-    for (uint32_t rank = 0; rank < e->nodes.count; rank++) {
-        needed += node_cache_is_referenced(e, e->nodes.order[rank]);
+    for (uint32_t i = 0; i < e->nodes.count; i++) {
+        needed += node_cache_is_referenced(e, e->nodes.order[i]);
     }
-    int taken =
-        room_taken_by(e, m->node) + room_taken_by(e, m->heir) + room_taken_by(e, m->follows);
+    int added = entries_for(e, m->node) + entries_for(e, m->heir) + entries_for(e, m->follows);
     for (size_t i = 0; i < m->history.count; i++) {
-        taken += room_taken_by(e, m->history.names[i]);
+        added += entries_for(e, m->history.names[i]);
     }
-    return needed + (uint32_t)taken <= e->nodes.capacity;
+    return needed + (uint32_t)added <= e->nodes.capacity;
 }

@@ -11,36 +11,36 @@
 
 void suspend_init(struct engine *e)
 {
-    e->wake.armed_ns = NEVER;
-    e->wake.quiet_until_ns = e->wake.woke_until_ns = LONG_AGO_NS;
+    e->suspend.armed_ns = NEVER;
+    e->suspend.quiet_until_ns = e->suspend.backlog_until_ns = LONG_AGO_NS;
 }
 
 void suspend_arm(struct engine *e, int64_t at_ns)
 {
-    e->wake.armed_ns = at_ns;
+    e->suspend.armed_ns = at_ns;
 }
 
 void suspend_defer_sends(struct engine *e, int64_t until_ns)
 {
-    e->wake.quiet_until_ns = until_ns;
+    e->suspend.quiet_until_ns = until_ns;
 }
 
 bool suspend_may_send(const struct engine *e)
 {
-    return e->now_ns >= e->wake.quiet_until_ns;
+    return e->now_ns >= e->suspend.quiet_until_ns;
 }
 
 // J4: send nothing for one gap. Other nodes have taken turns meanwhile, and their messages may
 // still be queued.
-static void wake_late(struct engine *e, struct effects *fx)
+static void handle_late_timer(struct engine *e, struct effects *fx)
 {
     emit_note(fx, NOTE_SUSPENDED, NAME_NONE);
     turn_lease_forget_pending(e, fx);
     history_cancel(e);
     vers_cancel_params(e);
     beacon_recv_cancel_timer(e);
-    e->wake.quiet_until_ns = e->wake.woke_until_ns = e->now_ns + e->params.gap_ns;
-    if (e->now_ns - e->wake.armed_ns > 2 * cycle_max_ns(e)) {
+    e->suspend.quiet_until_ns = e->suspend.backlog_until_ns = e->now_ns + e->params.gap_ns;
+    if (e->now_ns - e->suspend.armed_ns > 2 * cycle_max_ns(e)) {
         vers_introduce_again(e);
     }
     join_after_suspend(e);
@@ -50,12 +50,13 @@ static void wake_late(struct engine *e, struct effects *fx)
 // of a gap for reading them before it sends or leads.
 void suspend_detect(struct engine *e, struct effects *fx)
 {
-    int64_t late_ns = e->wake.armed_ns != NEVER ? e->now_ns - e->wake.armed_ns : 0;
+    int64_t late_ns = e->suspend.armed_ns != NEVER ? e->now_ns - e->suspend.armed_ns : 0;
     if (late_ns > e->params.gap_ns / 2) {
-        wake_late(e, fx);
+        handle_late_timer(e, fx);
     } else if (late_ns > params_slack_ns(&e->params) &&
-               e->wake.armed_ns != e->wake.quiet_until_ns) {
-        e->wake.quiet_until_ns = later(e->wake.quiet_until_ns, e->now_ns + e->params.gap_ns / 10);
-        e->wake.woke_until_ns = later(e->wake.woke_until_ns, e->wake.quiet_until_ns);
+               e->suspend.armed_ns != e->suspend.quiet_until_ns) {
+        e->suspend.quiet_until_ns =
+            later(e->suspend.quiet_until_ns, e->now_ns + e->params.gap_ns / 10);
+        e->suspend.backlog_until_ns = later(e->suspend.backlog_until_ns, e->suspend.quiet_until_ns);
     }
 }

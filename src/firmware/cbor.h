@@ -61,21 +61,21 @@ static inline float cbor_half_to_float(uint64_t bits)
     return (float)((bits & 0x8000) != 0 ? -size : size);
 }
 
-static inline void cbor_tell_simple(const struct cbor_callbacks *to, void *context, unsigned more,
-                                    uint64_t number)
+static inline void cbor_dispatch_simple(const struct cbor_callbacks *to, void *context,
+                                        unsigned info, uint64_t number)
 {
     float single;
     double real;
     uint32_t word = (uint32_t)number;
-    if (more == 20 || more == 21) {
-        to->boolean(context, more == 21);
-    } else if (more == 22) {
+    if (info == 20 || info == 21) {
+        to->boolean(context, info == 21);
+    } else if (info == 22) {
         to->null(context);
-    } else if (more == 23) {
+    } else if (info == 23) {
         to->undefined(context);
-    } else if (more == 25) {
+    } else if (info == 25) {
         to->float2(context, cbor_half_to_float(number));
-    } else if (more == 26) {
+    } else if (info == 26) {
         memcpy(&single, &word, sizeof single);
         to->float4(context, single);
     } else {
@@ -84,8 +84,8 @@ static inline void cbor_tell_simple(const struct cbor_callbacks *to, void *conte
     }
 }
 
-static inline void cbor_tell(const struct cbor_callbacks *to, void *context, unsigned major,
-                             unsigned more, uint64_t number, cbor_data content)
+static inline void cbor_dispatch(const struct cbor_callbacks *to, void *context, unsigned major,
+                                 unsigned info, uint64_t number, cbor_data content)
 {
     switch (major) {
     case 0:
@@ -110,7 +110,7 @@ static inline void cbor_tell(const struct cbor_callbacks *to, void *context, uns
         to->tag(context, number);
         break;
     default:
-        cbor_tell_simple(to, context, more, number);
+        cbor_dispatch_simple(to, context, info, number);
         break;
     }
 }
@@ -120,28 +120,28 @@ static inline struct cbor_decoder_result
 cbor_stream_decode(cbor_data source, size_t size, const struct cbor_callbacks *to, void *context)
 {
     const struct cbor_decoder_result error = {0, CBOR_DECODER_ERROR};
-    const struct cbor_decoder_result short_of = {0, CBOR_DECODER_NEDATA};
+    const struct cbor_decoder_result truncated = {0, CBOR_DECODER_NEDATA};
     if (size == 0) {
-        return short_of;
+        return truncated;
     }
-    unsigned major = source[0] >> 5, more = source[0] & 31;
-    size_t bytes = more < 24 ? 0 : (size_t)1 << (more - 24);
-    if (more == 31 && major != 0 && major != 1 && major != 6) { // indefinite length, or a break
+    unsigned major = source[0] >> 5, info = source[0] & 31;
+    size_t bytes = info < 24 ? 0 : (size_t)1 << (info - 24);
+    if (info == 31 && major != 0 && major != 1 && major != 6) { // indefinite length, or a break
         to->undefined(context);
         return (struct cbor_decoder_result){1, CBOR_DECODER_FINISHED};
     }
-    if (more > 27 || (major == 7 && (more < 20 || more == 24))) {
+    if (info > 27 || (major == 7 && (info < 20 || info == 24))) {
         return error;
     }
     if (bytes >= size) {
-        return short_of;
+        return truncated;
     }
-    uint64_t number = more < 24 ? more : be_load(source + 1, bytes);
+    uint64_t number = info < 24 ? info : be_load(source + 1, bytes);
     size_t content = major == 2 || major == 3 ? (size_t)number : 0;
     if ((major == 2 || major == 3) && number > size - 1 - bytes) {
-        return short_of;
+        return truncated;
     }
-    cbor_tell(to, context, major, more, number, source + 1 + bytes);
+    cbor_dispatch(to, context, major, info, number, source + 1 + bytes);
     return (struct cbor_decoder_result){1 + bytes + content, CBOR_DECODER_FINISHED};
 }
 
@@ -161,12 +161,12 @@ static inline size_t cbor_write(unsigned first, uint64_t number, size_t bytes, u
 static inline size_t cbor_write_number(unsigned major, uint64_t number, unsigned char *to,
                                        size_t size)
 {
-    unsigned more = number < 24            ? (unsigned)number
+    unsigned info = number < 24            ? (unsigned)number
                     : number <= UINT8_MAX  ? 24
                     : number <= UINT16_MAX ? 25
                     : number <= UINT32_MAX ? 26
                                            : 27;
-    return cbor_write(major << 5 | more, number, more < 24 ? 0 : (size_t)1 << (more - 24), to,
+    return cbor_write(major << 5 | info, number, info < 24 ? 0 : (size_t)1 << (info - 24), to,
                       size);
 }
 

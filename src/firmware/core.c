@@ -23,7 +23,7 @@ static size_t aligned(size_t bytes)
     return (bytes + unit - 1) / unit * unit;
 }
 
-static uint32_t room_for(unsigned nodes)
+static uint32_t clamp_capacity(unsigned nodes)
 {
     return nodes < ENGINE_NODES_MIN   ? ENGINE_NODES_MIN
            : nodes > ENGINE_NODES_MAX ? ENGINE_NODES_MAX
@@ -32,7 +32,7 @@ static uint32_t room_for(unsigned nodes)
 
 size_t actor_core_bytes(unsigned nodes)
 {
-    return aligned(sizeof(struct actor_core)) + engine_bytes(room_for(nodes));
+    return aligned(sizeof(struct actor_core)) + engine_bytes(clamp_capacity(nodes));
 }
 
 // --- Effects -------------------------------------------------------------------------------------
@@ -46,8 +46,8 @@ static void send_message(const struct actor_core *core, const struct message *me
     }
 }
 
-static void tell(const struct actor_core *core, enum actor_core_news news, struct name who,
-                 int64_t until_ns)
+static void notify(const struct actor_core *core, enum actor_core_news news, struct name who,
+                   int64_t until_ns)
 {
     if (core->tell != NULL) {
         char name[NAME_MAX_BYTES + 1];
@@ -57,28 +57,28 @@ static void tell(const struct actor_core *core, enum actor_core_news news, struc
     }
 }
 
-static void tell_event(const struct actor_core *core, const struct event *event)
+static void deliver_event(const struct actor_core *core, const struct event *event)
 {
     switch (event->type) {
     case EVENT_TAG:
     case EVENT_RENEW:
-        tell(core, ACTOR_CORE_LEADS, NAME_NONE, event->until_ns);
+        notify(core, ACTOR_CORE_LEADS, NAME_NONE, event->until_ns);
         break;
     case EVENT_UNTAG:
     case EVENT_DETAG:
-        tell(core, ACTOR_CORE_ENDS, NAME_NONE, 0);
+        notify(core, ACTOR_CORE_ENDS, NAME_NONE, 0);
         break;
     case EVENT_PING:
-        tell(core, ACTOR_CORE_FOLLOWS, event->who, 0);
+        notify(core, ACTOR_CORE_FOLLOWS, event->who, 0);
         break;
     case EVENT_JOIN:
-        tell(core, ACTOR_CORE_JOIN, event->who, 0);
+        notify(core, ACTOR_CORE_JOIN, event->who, 0);
         break;
     case EVENT_LEAVE:
-        tell(core, ACTOR_CORE_LEAVE, event->who, 0);
+        notify(core, ACTOR_CORE_LEAVE, event->who, 0);
         break;
     case EVENT_NAME_TAKEN:
-        tell(core, ACTOR_CORE_NAME_TAKEN, NAME_NONE, 0);
+        notify(core, ACTOR_CORE_NAME_TAKEN, NAME_NONE, 0);
         break;
     case EVENT_SETUP:
     case EVENT_SLOT:
@@ -104,7 +104,7 @@ static void step(struct actor_core *core, const struct input *input)
         if (effect->type == EFFECT_SEND) {
             send_message(core, &effect->send);
         } else if (effect->type == EFFECT_EVENT) {
-            tell_event(core, &effect->event);
+            deliver_event(core, &effect->event);
         }
     }
 }
@@ -154,7 +154,7 @@ struct actor_core *actor_core_init(void *memory, const struct actor_core_config 
         .echoes = config->hears_itself,
         .takeover = TAKEOVER_AT_ONCE,
         .packet_max = MESSAGE_MAX_BYTES,
-        .capacity = room_for(config->nodes),
+        .capacity = clamp_capacity(config->nodes),
         .draw = config->draw,
         .draw_context = config->context,
     };

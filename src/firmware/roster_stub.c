@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
-// Stubs that replace src/core/{away,drain,index,places,publish,roster,steady,wishes}.c in builds
-// without views. Such a build has no index, draining or steady leader, and its core is a third
-// smaller.
+// Stubs for builds without views, which have no index, draining or steady leader, and a core that
+// is a third smaller. They replace roster.c, lease_query.c, lease/ and most of membership/ in
+// src/core.
 #include "core/base/lease_query.h"
 #include "core/lease/steady.h"
 #include "core/membership/absence.h"
@@ -142,9 +142,9 @@ void index_note_traffic(struct engine *e)
     (void)e;
 }
 
-size_t ranks_bytes(uint32_t room)
+size_t ranks_bytes(uint32_t allocated)
 {
-    (void)room;
+    (void)allocated;
     return 0;
 }
 
@@ -181,7 +181,7 @@ void ranks_forget(struct engine *e, node_id id)
 
 void view_timer_init(struct engine *e)
 {
-    e->publish.due_ns = e->publish.answer_ns = NEVER;
+    e->view_timer.due_ns = e->view_timer.response_ns = NEVER;
 }
 
 void view_timer_tagged(struct engine *e)
@@ -335,14 +335,14 @@ bool lease_refers_to(const struct engine *e, node_id id)
     return false;
 }
 
-struct preference preference_normalize(struct preference wish)
+struct preference preference_normalize(struct preference preference)
 {
-    return wish;
+    return preference;
 }
 
-void preference_received(struct engine *e, node_id id, struct preference wish)
+void preference_received(struct engine *e, node_id id, struct preference preference)
 {
     (void)e;
     (void)id;
-    (void)wish;
+    (void)preference;
 }

@@ -5,7 +5,7 @@
 
 #include <string.h>
 
-static const struct record_input_keys words[RECORD_INPUT_TYPES] = {
+static const struct record_input_keys keys[RECORD_INPUT_TYPES] = {
     [INPUT_TIMER] = {.input = "timer"},
     [INPUT_MESSAGE] = {.input = "message", .numbers = {"is_view"}, .bytes = "packet"},
     [INPUT_LINK_UP] = {.input = "link-up",
@@ -39,67 +39,67 @@ static const struct record_input_keys words[RECORD_INPUT_TYPES] = {
 
 const struct record_input_keys *record_input_keys(enum input_type type)
 {
-    return &words[type];
+    return &keys[type];
 }
 
 // --- Engine input to recorded input --------------------------------------------------------------
 
-static void keep_params(struct record_input *taken, const struct params *params)
+static void store_params(struct record_input *recorded, const struct params *params)
 {
     const int64_t numbers[RECORD_INPUT_NUMBERS] = {
         params->version, params->cycle_ns, params->gap_ns,  params->nodes,
         params->splits,  params->n_hosts,  params->force_in};
-    memcpy(taken->numbers, numbers, sizeof numbers);
+    memcpy(recorded->numbers, numbers, sizeof numbers);
 }
 
-static void keep_name(struct record_input *taken, struct name name)
+static void store_name(struct record_input *recorded, struct name name)
 {
-    taken->bytes = (const uint8_t *)name.text;
-    taken->len = name.len;
+    recorded->bytes = (const uint8_t *)name.text;
+    recorded->len = name.len;
 }
 
 struct record_input record_input_from(const struct input *input,
-                                      const struct received_packet *heard)
+                                      const struct received_packet *received)
 {
-    struct record_input taken = {.type = input->type, .now_ns = input->now_ns};
+    struct record_input recorded = {.type = input->type, .now_ns = input->now_ns};
     switch (input->type) {
     case INPUT_MESSAGE:
-        taken.numbers[0] = heard->is_view;
-        taken.bytes = heard->packet;
-        taken.len = heard->len;
+        recorded.numbers[0] = received->is_view;
+        recorded.bytes = received->packet;
+        recorded.len = received->len;
         break;
     case INPUT_LINK_UP:
-        taken.numbers[0] = input->limits.lease_ns;
-        taken.numbers[1] = (int64_t)input->limits.packet_max;
-        taken.numbers[2] = (int64_t)input->limits.view_max;
-        taken.numbers[3] = input->limits.crowd;
+        recorded.numbers[0] = input->limits.lease_ns;
+        recorded.numbers[1] = (int64_t)input->limits.packet_max;
+        recorded.numbers[2] = (int64_t)input->limits.view_max;
+        recorded.numbers[3] = input->limits.crowd;
         break;
     case INPUT_ACK:
-        taken.numbers[0] = input->sent_ns;
+        recorded.numbers[0] = input->sent_ns;
         break;
     case INPUT_VALUE:
-        taken.bytes = input->value.cbor;
-        taken.len = input->value.len;
+        recorded.bytes = input->value.cbor;
+        recorded.len = input->value.len;
         break;
     case INPUT_PARAMS:
-        keep_params(&taken, input->params);
+        store_params(&recorded, input->params);
         break;
     case INPUT_PEER_GONE:
     case INPUT_PEER_PRESENT:
-        taken.numbers[0] = (int64_t)input->peer.incarnation;
-        keep_name(&taken, input->peer.name);
+        recorded.numbers[0] = (int64_t)input->peer.incarnation;
+        store_name(&recorded, input->peer.name);
         break;
     case INPUT_HAND_OVER_TURN:
     case INPUT_HAND_OVER_STEADY:
-        keep_name(&taken, input->name);
+        store_name(&recorded, input->name);
         break;
     case INPUT_AWAY:
-        taken.numbers[0] = input->span_ns;
+        recorded.numbers[0] = input->span_ns;
         break;
     case INPUT_CLOCK:
     case INPUT_EPOCH:
     case INPUT_RETAIN:
-        taken.numbers[0] = input->number;
+        recorded.numbers[0] = input->number;
         break;
     case INPUT_OVERRUN:
     case INPUT_TIMER:
@@ -110,29 +110,30 @@ struct record_input record_input_from(const struct input *input,
     case INPUT_STOP:
         break;
     }
-    return taken;
+    return recorded;
 }
 
 // --- Recorded input to engine input --------------------------------------------------------------
 
-static const char *read_message(const struct record_input *taken, struct record_input_buffer *room,
-                                struct input *input)
+static const char *read_message(const struct record_input *recorded,
+                                struct record_input_buffer *buffer, struct input *input)
 {
-    struct message *message = &room->message;
-    enum drop drop = taken->numbers[0] != 0
-                         ? codec_decode_view(taken->bytes, taken->len, &room->members, message)
-                         : codec_decode(taken->bytes, taken->len, message);
+    struct message *message = &buffer->message;
+    enum drop drop =
+        recorded->numbers[0] != 0
+            ? codec_decode_view(recorded->bytes, recorded->len, &buffer->members, message)
+            : codec_decode(recorded->bytes, recorded->len, message);
     input->message = message;
     return drop != DROP_NONE               ? drop_text(drop)
            : message->type == MESSAGE_TELL ? "what programs tell each other is no input"
                                            : NULL;
 }
 
-static const char *read_params(const struct record_input *taken, struct record_input_buffer *room,
-                               struct input *input)
+static const char *read_params(const struct record_input *recorded,
+                               struct record_input_buffer *buffer, struct input *input)
 {
-    const int64_t *numbers = taken->numbers;
-    room->params = (struct params){
+    const int64_t *numbers = recorded->numbers;
+    buffer->params = (struct params){
         .version = numbers[0],
         .cycle_ns = numbers[1],
         .gap_ns = numbers[2],
@@ -141,13 +142,13 @@ static const char *read_params(const struct record_input *taken, struct record_i
         .n_hosts = (int32_t)numbers[5],
         .force_in = numbers[6] != 0,
     };
-    input->params = &room->params;
-    return params_validate(&room->params);
+    input->params = &buffer->params;
+    return params_validate(&buffer->params);
 }
 
-static const char *read_limits(const struct record_input *taken, struct input *input)
+static const char *read_limits(const struct record_input *recorded, struct input *input)
 {
-    const int64_t *numbers = taken->numbers;
+    const int64_t *numbers = recorded->numbers;
     if (numbers[3] < 0 || numbers[3] > ENGINE_NODES_MAX) {
         return "a crowd has at most 65536 nodes";
     }
@@ -158,62 +159,62 @@ static const char *read_limits(const struct record_input *taken, struct input *i
     return is_allowed ? NULL : "a packet has at most 4096 bytes";
 }
 
-static const char *read_value(const struct record_input *taken, struct input *input)
+static const char *read_value(const struct record_input *recorded, struct input *input)
 {
-    input->value = (struct value){taken->bytes, taken->len};
-    bool is_allowed =
-        taken->len <= VALUE_MAX_BYTES && codec_check_value(taken->bytes, taken->len) == DROP_NONE;
+    input->value = (struct value){recorded->bytes, recorded->len};
+    bool is_allowed = recorded->len <= VALUE_MAX_BYTES &&
+                      codec_check_value(recorded->bytes, recorded->len) == DROP_NONE;
     return is_allowed ? NULL : "not a value";
 }
 
-static const char *read_name(const struct record_input *taken, struct name *name)
+static const char *read_name(const struct record_input *recorded, struct name *name)
 {
-    *name = (struct name){(const char *)taken->bytes, taken->len};
+    *name = (struct name){(const char *)recorded->bytes, recorded->len};
     return name_is_valid(*name) ? NULL : "not a node's name";
 }
 
-static const char *read_number(const struct record_input *taken, int64_t least, int64_t most,
+static const char *read_number(const struct record_input *recorded, int64_t least, int64_t most,
                                struct input *input)
 {
-    input->number = taken->numbers[0];
+    input->number = recorded->numbers[0];
     return input->number >= least && input->number <= most ? NULL : "a number is out of range";
 }
 
-const char *record_input_restore(const struct record_input *taken, struct record_input_buffer *room,
-                                 struct input *input)
+const char *record_input_restore(const struct record_input *recorded,
+                                 struct record_input_buffer *buffer, struct input *input)
 {
-    *input = (struct input){.type = taken->type, .now_ns = taken->now_ns};
-    switch (taken->type) {
+    *input = (struct input){.type = recorded->type, .now_ns = recorded->now_ns};
+    switch (recorded->type) {
     case INPUT_MESSAGE:
-        return read_message(taken, room, input);
+        return read_message(recorded, buffer, input);
     case INPUT_LINK_UP:
-        return read_limits(taken, input);
+        return read_limits(recorded, input);
     case INPUT_ACK:
-        input->sent_ns = taken->numbers[0];
+        input->sent_ns = recorded->numbers[0];
         break;
     case INPUT_VALUE:
-        return read_value(taken, input);
+        return read_value(recorded, input);
     case INPUT_PARAMS:
-        return read_params(taken, room, input);
+        return read_params(recorded, buffer, input);
     case INPUT_PEER_GONE:
     case INPUT_PEER_PRESENT:
-        input->peer.incarnation = (uint64_t)taken->numbers[0];
-        return read_name(taken, &input->peer.name);
+        input->peer.incarnation = (uint64_t)recorded->numbers[0];
+        return read_name(recorded, &input->peer.name);
     case INPUT_HAND_OVER_TURN:
-        return read_name(taken, &input->name);
+        return read_name(recorded, &input->name);
     case INPUT_AWAY:
-        input->span_ns = taken->numbers[0];
+        input->span_ns = recorded->numbers[0];
         return input->span_ns >= 0 && input->span_ns <= AWAY_MAX_S * NS_PER_S
                    ? NULL
                    : "a node may be away for 0 to 604800 s";
     case INPUT_HAND_OVER_STEADY:
-        return taken->len > 0 ? read_name(taken, &input->name) : NULL;
+        return recorded->len > 0 ? read_name(recorded, &input->name) : NULL;
     case INPUT_CLOCK:
-        return read_number(taken, -EPOCH_MAX, EPOCH_MAX, input);
+        return read_number(recorded, -EPOCH_MAX, EPOCH_MAX, input);
     case INPUT_EPOCH:
-        return read_number(taken, 0, EPOCH_MAX, input);
+        return read_number(recorded, 0, EPOCH_MAX, input);
     case INPUT_RETAIN:
-        return read_number(taken, 0, 1, input);
+        return read_number(recorded, 0, 1, input);
     case INPUT_OVERRUN:
     case INPUT_TIMER:
     case INPUT_LINK_DOWN:

@@ -33,9 +33,9 @@ struct received_packet {
     bool is_view;
 };
 
-// The result borrows from both arguments. `heard` is used only for INPUT_MESSAGE.
+// The result borrows from both arguments. `received` is used only for INPUT_MESSAGE.
 struct record_input record_input_from(const struct input *input,
-                                      const struct received_packet *heard);
+                                      const struct received_packet *received);
 
 // Backing storage for the pointers in a reconstructed input.
 struct record_input_buffer {
@@ -44,9 +44,9 @@ struct record_input_buffer {
     struct params params;
 };
 
-// Reconstructs an input, which borrows from `taken` and `room`. Returns NULL if the input is valid
-// for the engine, or else an error message.
-const char *record_input_restore(const struct record_input *taken, struct record_input_buffer *room,
-                                 struct input *input);
+// Reconstructs an input, which borrows from `recorded` and `buffer`. Returns NULL if the input is
+// valid for the engine, or else an error message.
+const char *record_input_restore(const struct record_input *recorded,
+                                 struct record_input_buffer *buffer, struct input *input);
 
 #endif

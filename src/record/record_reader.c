@@ -12,9 +12,9 @@
 // The latest timestamp accepted, about a century: the range that the engine's arithmetic supports.
 #define TIME_MAX_NS (INT64_C(3200000000) * NS_PER_S)
 
-static int refuse(struct record_reader *reader, const char *fault)
+static int fail(struct record_reader *reader, const char *message)
 {
-    snprintf(reader->why, sizeof reader->why, "line %d: %s", reader->number, fault);
+    snprintf(reader->why, sizeof reader->why, "line %d: %s", reader->number, message);
     return -1;
 }
 
@@ -27,8 +27,8 @@ static bool next_line(struct record_reader *reader)
 
 // --- Header line ---------------------------------------------------------------------------------
 
-static int take_image(struct record_reader *reader, const char *hex,
-                      uint32_t (*draw)(void *context), void *draw_context)
+static int load_checkpoint(struct record_reader *reader, const char *hex,
+                           uint32_t (*draw)(void *context), void *draw_context)
 {
     size_t size = strlen(hex) / 2 + 1;
     uint8_t *image = malloc(size);
@@ -40,29 +40,29 @@ static int take_image(struct record_reader *reader, const char *hex,
                              : NULL;
     }
     free(image);
-    return reader->engine != NULL ? 0 : refuse(reader, "image is not the state of a node");
+    return reader->engine != NULL ? 0 : fail(reader, "image is not the state of a node");
 }
 
-static int read_head(struct record_reader *reader, const json_t *head,
-                     uint32_t (*draw)(void *context), void *draw_context)
+static int read_header(struct record_reader *reader, const json_t *header,
+                       uint32_t (*draw)(void *context), void *draw_context)
 {
-    const char *version = json_string_value(json_object_get(head, "record"));
-    const char *node = json_string_value(json_object_get(head, "node"));
-    const char *group = json_string_value(json_object_get(head, "group"));
-    const char *form = json_string_value(json_object_get(head, "form"));
-    const char *image = json_string_value(json_object_get(head, "image"));
-    char present[17];
+    const char *version = json_string_value(json_object_get(header, "record"));
+    const char *node = json_string_value(json_object_get(header, "node"));
+    const char *group = json_string_value(json_object_get(header, "group"));
+    const char *form = json_string_value(json_object_get(header, "form"));
+    const char *image = json_string_value(json_object_get(header, "image"));
+    char current[17];
     if (version == NULL || node == NULL || group == NULL || form == NULL || image == NULL) {
-        return refuse(reader, "not the beginning of a record, as `actorctl record` writes it");
+        return fail(reader, "not the beginning of a record, as `actorctl record` writes it");
     }
-    snprintf(present, sizeof present, "%016" PRIx64, checkpoint_format_hash());
+    snprintf(current, sizeof current, "%016" PRIx64, checkpoint_format_hash());
     snprintf(reader->version, sizeof reader->version, "%s", version);
     snprintf(reader->node, sizeof reader->node, "%s", node);
     snprintf(reader->group, sizeof reader->group, "%s", group);
-    reader->steps = json_integer_value(json_object_get(head, "steps"));
-    bool has_same_form = strcmp(form, present) == 0;
-    reader->is_foreign = !has_same_form || strcmp(version, PACKAGE_VERSION) != 0;
-    int status = has_same_form ? take_image(reader, image, draw, draw_context) : 0;
+    reader->steps = json_integer_value(json_object_get(header, "steps"));
+    bool has_same_format = strcmp(form, current) == 0;
+    reader->is_foreign = !has_same_format || strcmp(version, PACKAGE_VERSION) != 0;
+    int status = has_same_format ? load_checkpoint(reader, image, draw, draw_context) : 0;
     return reader->is_foreign ? 0 : status;
 }
 
@@ -70,9 +70,9 @@ int record_reader_open(struct record_reader *reader, FILE *file, uint32_t (*draw
                        void *draw_context)
 {
     *reader = (struct record_reader){.file = file};
-    json_t *head = next_line(reader) ? json_loads(reader->line, 0, NULL) : NULL;
-    int status = read_head(reader, head, draw, draw_context);
-    json_decref(head);
+    json_t *header = next_line(reader) ? json_loads(reader->line, 0, NULL) : NULL;
+    int status = read_header(reader, header, draw, draw_context);
+    json_decref(header);
     reader->now_ns = reader->engine != NULL ? checkpoint_time_ns(reader->engine) : 0;
     return status;
 }
@@ -89,22 +89,22 @@ static int check_end(struct record_reader *reader)
 {
     return reader->steps_read == reader->steps
                ? 0
-               : refuse(reader,
-                        "the record ends here, and has not as many steps as its first line says");
+               : fail(reader,
+                      "the record ends here, and has not as many steps as its first line says");
 }
 
 int record_reader_next(struct record_reader *reader, struct step *step, struct input *input)
 {
-    char why[STEP_ERROR_MAX];
+    char error[STEP_ERROR_MAX];
     if (!next_line(reader)) {
         return check_end(reader);
     }
     reader->has_refused_line = true;
-    if (step_from_line(reader->line, &reader->room, step, input, why) != 0) {
-        return refuse(reader, why);
+    if (step_from_line(reader->line, &reader->buffer, step, input, error) != 0) {
+        return fail(reader, error);
     }
     if (input->now_ns < reader->now_ns || input->now_ns < 0 || input->now_ns > TIME_MAX_NS) {
-        return refuse(reader, "at_ns goes back, or is no time at all");
+        return fail(reader, "at_ns goes back, or is no time at all");
     }
     reader->now_ns = input->now_ns;
     reader->has_refused_line = false;
@@ -169,7 +169,7 @@ int record_reader_print_rest(struct record_reader *reader, FILE *out)
         bool is_step = print_step(line, out);
         json_decref(line);
         if (!is_step) {
-            return refuse(reader, "not a step: expected a JSON object with at_ns, input and did");
+            return fail(reader, "not a step: expected a JSON object with at_ns, input and did");
         }
         reader->has_refused_line = false;
         reader->steps_read++;

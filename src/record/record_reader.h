@@ -21,7 +21,7 @@ struct record_reader {
     bool is_foreign;       // that version, or the layout of its state, differs from this build's
     bool has_refused_line; // record_reader_next() has refused `line`
     char node[NAME_MAX_BYTES + 1], group[NAME_MAX_BYTES + 1];
-    struct step_buffer room;
+    struct step_buffer buffer;
     char why[STEP_ERROR_MAX + 128];
 };
 

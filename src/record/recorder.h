@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 // The flight recorder: retains an engine's most recent steps for replay. Steps are stored in two
-// alternating segments ("chapters") of up to 1,000 steps, so a complete chapter is always
-// available. Each chapter starts with a checkpoint ("image") of the engine. Recording uses a single
+// alternating segments of up to 1,000 steps, so a complete segment is always
+// available. Each segment starts with a checkpoint of the engine. Recording uses a single
 // allocation, whose pages are touched only as they fill.
 #ifndef RECORD_RECORDER_H
 #define RECORD_RECORDER_H
@@ -10,7 +10,7 @@
 
 enum {
     RECORDER_SEGMENT_STEPS = 1000,
-    RECORDER_SEGMENT_BYTES = 256 * 1024,    // step data; large packets end a chapter early
+    RECORDER_SEGMENT_BYTES = 256 * 1024,    // step data; large packets end a segment early
     RECORDER_CHECKPOINT_BYTES = 192 * 1024, // a checkpoint of about 2,000 nodes
 };
 
@@ -20,9 +20,9 @@ struct recorder *recorder_new(void); // NULL: out of memory
 void recorder_free(struct recorder *recorder);
 
 // Call before a step. The data that the input points to must stay valid until recorder_end().
-// `heard` is used only for INPUT_MESSAGE.
+// `received` is used only for INPUT_MESSAGE.
 void recorder_begin(struct recorder *recorder, const struct engine *engine,
-                    const struct input *input, const struct received_packet *heard);
+                    const struct input *input, const struct received_packet *received);
 // Call during a step, for each random number that the engine consumes.
 void recorder_add_random(struct recorder *recorder, uint32_t number);
 // Call after the step.

@@ -11,36 +11,36 @@
 
 // --- Writing -------------------------------------------------------------------------------------
 
-static void write_bytes(json_t *line, const struct record_input *taken,
-                        const struct record_input_keys *words)
+static void write_bytes(json_t *line, const struct record_input *recorded,
+                        const struct record_input_keys *keys)
 {
-    if (words->is_name) {
-        json_object_set_new(line, words->bytes,
-                            json_stringn((const char *)taken->bytes, taken->len));
+    if (keys->is_name) {
+        json_object_set_new(line, keys->bytes,
+                            json_stringn((const char *)recorded->bytes, recorded->len));
         return;
     }
-    char *hex = malloc(2 * taken->len + 1);
+    char *hex = malloc(2 * recorded->len + 1);
     if (hex != NULL) {
-        hex_encode(hex, taken->bytes, taken->len);
+        hex_encode(hex, recorded->bytes, recorded->len);
     }
-    json_object_set_new(line, words->bytes, json_string(hex));
+    json_object_set_new(line, keys->bytes, json_string(hex));
     free(hex);
 }
 
 // Adds the decoded packet under the key "hears", for human readers.
-static void write_heard(json_t *line, const struct record_input *taken)
+static void write_decoded(json_t *line, const struct record_input *recorded)
 {
-    struct record_input_buffer *room = malloc(sizeof *room);
+    struct record_input_buffer *buffer = malloc(sizeof *buffer);
     struct input input;
-    if (room != NULL && record_input_restore(taken, room, &input) == NULL) {
+    if (buffer != NULL && record_input_restore(recorded, buffer, &input) == NULL) {
         char text[TRACE_TEXT_MAX];
         trace_text_received(text, input.message);
         json_object_set_new(line, "hears", json_string(text));
     }
-    free(room);
+    free(buffer);
 }
 
-static json_t *list_draws(const struct step *step)
+static json_t *list_randoms(const struct step *step)
 {
     json_t *draws = json_array();
     for (size_t i = 0; i < step->random_count; i++) {
@@ -49,7 +49,7 @@ static json_t *list_draws(const struct step *step)
     return draws;
 }
 
-static json_t *list_did(const struct step *step)
+static json_t *list_effects(const struct step *step)
 {
     json_t *did = json_array();
     const char *at = step->did, *end = at + step->effects_len, *stop;
@@ -61,22 +61,22 @@ static json_t *list_did(const struct step *step)
 
 char *step_to_line(const struct step *step)
 {
-    const struct record_input_keys *words = record_input_keys(step->taken.type);
+    const struct record_input_keys *keys = record_input_keys(step->taken.type);
     json_t *line =
-        json_pack("{s:I, s:s}", "at_ns", (json_int_t)step->taken.now_ns, "input", words->input);
-    for (int i = 0; i < RECORD_INPUT_NUMBERS && words->numbers[i] != NULL; i++) {
-        json_object_set_new(line, words->numbers[i], json_integer(step->taken.numbers[i]));
+        json_pack("{s:I, s:s}", "at_ns", (json_int_t)step->taken.now_ns, "input", keys->input);
+    for (int i = 0; i < RECORD_INPUT_NUMBERS && keys->numbers[i] != NULL; i++) {
+        json_object_set_new(line, keys->numbers[i], json_integer(step->taken.numbers[i]));
     }
     if (step->taken.type == INPUT_MESSAGE) {
-        write_heard(line, &step->taken);
+        write_decoded(line, &step->taken);
     }
-    if (words->bytes != NULL) {
-        write_bytes(line, &step->taken, words);
+    if (keys->bytes != NULL) {
+        write_bytes(line, &step->taken, keys);
     }
     if (step->random_count > 0) {
-        json_object_set_new(line, "draws", list_draws(step));
+        json_object_set_new(line, "draws", list_randoms(step));
     }
-    json_object_set_new(line, "did", list_did(step));
+    json_object_set_new(line, "did", list_effects(step));
     json_object_set_new(line, "next_ns", json_integer(step->next_ns));
     char *text = json_dumps(line, 0);
     json_decref(line);
@@ -85,24 +85,24 @@ char *step_to_line(const struct step *step)
 
 // --- Reading -------------------------------------------------------------------------------------
 
-__attribute__((format(printf, 2, 3))) static int refuse(char why[STEP_ERROR_MAX],
-                                                        const char *format, ...)
+__attribute__((format(printf, 2, 3))) static int fail(char error[STEP_ERROR_MAX],
+                                                      const char *format, ...)
 {
     va_list args;
     va_start(args, format);
-    vsnprintf(why, STEP_ERROR_MAX, format, args);
+    vsnprintf(error, STEP_ERROR_MAX, format, args);
     va_end(args);
     return -1;
 }
 
-static int read_number(const json_t *line, const char *key, int64_t *number, char *why)
+static int read_number(const json_t *line, const char *key, int64_t *number, char *error)
 {
     const json_t *item = json_object_get(line, key);
     *number = json_integer_value(item);
-    return json_is_integer(item) ? 0 : refuse(why, "%s must be a whole number", key);
+    return json_is_integer(item) ? 0 : fail(error, "%s must be a whole number", key);
 }
 
-static int read_type(const json_t *line, enum input_type *type, char *why)
+static int read_type(const json_t *line, enum input_type *type, char *error)
 {
     const char *word = json_string_value(json_object_get(line, "input"));
     for (int i = 0; i < RECORD_INPUT_TYPES && word != NULL; i++) {
@@ -111,60 +111,62 @@ static int read_type(const json_t *line, enum input_type *type, char *why)
             return 0;
         }
     }
-    return refuse(why, "input must be timer, message, or another word of a record");
+    return fail(error, "input must be timer, message, or another word of a record");
 }
 
-static int read_bytes(const json_t *line, const struct record_input_keys *words,
-                      struct step_buffer *room, struct record_input *taken, char *why)
+static int read_bytes(const json_t *line, const struct record_input_keys *keys,
+                      struct step_buffer *buffer, struct record_input *recorded, char *error)
 {
-    const char *text = json_string_value(json_object_get(line, words->bytes));
-    taken->bytes = room->bytes;
-    taken->len = text == NULL ? SIZE_MAX : strlen(text);
-    if (text != NULL && !words->is_name) {
-        bool is_lowercase = strspn(text, HEX_DIGITS) == taken->len;
-        taken->len = is_lowercase ? hex_decode(text, room->bytes, sizeof room->bytes) : SIZE_MAX;
-    } else if (taken->len <= NAME_MAX_BYTES) {
-        memcpy(room->bytes, text, taken->len);
+    const char *text = json_string_value(json_object_get(line, keys->bytes));
+    recorded->bytes = buffer->bytes;
+    recorded->len = text == NULL ? SIZE_MAX : strlen(text);
+    if (text != NULL && !keys->is_name) {
+        bool is_lowercase = strspn(text, HEX_DIGITS) == recorded->len;
+        recorded->len =
+            is_lowercase ? hex_decode(text, buffer->bytes, sizeof buffer->bytes) : SIZE_MAX;
+    } else if (recorded->len <= NAME_MAX_BYTES) {
+        memcpy(buffer->bytes, text, recorded->len);
     }
-    return taken->len <= sizeof room->bytes ? 0 : refuse(why, "%s cannot be read", words->bytes);
+    return recorded->len <= sizeof buffer->bytes ? 0
+                                                 : fail(error, "%s cannot be read", keys->bytes);
 }
 
-static int read_taken(const json_t *line, struct step_buffer *room, struct record_input *taken,
-                      char *why)
+static int read_input(const json_t *line, struct step_buffer *buffer, struct record_input *recorded,
+                      char *error)
 {
-    *taken = (struct record_input){0};
-    if (read_number(line, "at_ns", &taken->now_ns, why) != 0 ||
-        read_type(line, &taken->type, why) != 0) {
+    *recorded = (struct record_input){0};
+    if (read_number(line, "at_ns", &recorded->now_ns, error) != 0 ||
+        read_type(line, &recorded->type, error) != 0) {
         return -1;
     }
-    const struct record_input_keys *words = record_input_keys(taken->type);
-    for (int i = 0; i < RECORD_INPUT_NUMBERS && words->numbers[i] != NULL; i++) {
-        if (read_number(line, words->numbers[i], &taken->numbers[i], why) != 0) {
+    const struct record_input_keys *keys = record_input_keys(recorded->type);
+    for (int i = 0; i < RECORD_INPUT_NUMBERS && keys->numbers[i] != NULL; i++) {
+        if (read_number(line, keys->numbers[i], &recorded->numbers[i], error) != 0) {
             return -1;
         }
     }
-    return words->bytes != NULL ? read_bytes(line, words, room, taken, why) : 0;
+    return keys->bytes != NULL ? read_bytes(line, keys, buffer, recorded, error) : 0;
 }
 
 // Replay uses only the packet, so an edit to "hears" would silently have no effect. Rejects a line
 // in which the two disagree.
-static int check_heard(const json_t *line, const struct message *message, char *why)
+static int check_decoded(const json_t *line, const struct message *message, char *error)
 {
     char text[TRACE_TEXT_MAX];
     const char *hears = json_string_value(json_object_get(line, "hears"));
     trace_text_received(text, message);
     return hears == NULL || strcmp(hears, text) == 0
                ? 0
-               : refuse(why, "hears is not what the packet says, which is what counts: %.150s",
-                        text);
+               : fail(error, "hears is not what the packet says, which is what counts: %.150s",
+                      text);
 }
 
-static int read_draws(const json_t *line, struct step *step, char *why)
+static int read_randoms(const json_t *line, struct step *step, char *error)
 {
     const json_t *draws = json_object_get(line, "draws");
     step->random_count = json_array_size(draws);
     if (step->random_count > STEP_RANDOMS_MAX) {
-        return refuse(why, "draws must be at most %d numbers", STEP_RANDOMS_MAX);
+        return fail(error, "draws must be at most %d numbers", STEP_RANDOMS_MAX);
     }
     for (size_t i = 0; i < step->random_count; i++) {
         step->draws[i] = (uint32_t)json_integer_value(json_array_get(draws, i));
@@ -172,47 +174,48 @@ static int read_draws(const json_t *line, struct step *step, char *why)
     return 0;
 }
 
-static int read_did(const json_t *line, struct step_buffer *room, struct step *step, char *why)
+static int read_effects(const json_t *line, struct step_buffer *buffer, struct step *step,
+                        char *error)
 {
     const json_t *did = json_object_get(line, "did");
-    step->did = room->did;
+    step->did = buffer->did;
     step->effects_len = 0;
     for (size_t i = 0; i < json_array_size(did); i++) {
         const json_t *item = json_array_get(did, i);
         size_t len = json_string_length(item);
-        if (len + 1 > sizeof room->did - step->effects_len || !json_is_string(item)) {
-            return refuse(why, "did must be the lines of one step");
+        if (len + 1 > sizeof buffer->did - step->effects_len || !json_is_string(item)) {
+            return fail(error, "did must be the lines of one step");
         }
-        memcpy(room->did + step->effects_len, json_string_value(item), len);
+        memcpy(buffer->did + step->effects_len, json_string_value(item), len);
         step->effects_len += len;
-        room->did[step->effects_len++] = '\n';
+        buffer->did[step->effects_len++] = '\n';
     }
-    return json_is_array(did) ? 0 : refuse(why, "did must be a list");
+    return json_is_array(did) ? 0 : fail(error, "did must be a list");
 }
 
-static int read_step(const json_t *line, struct step_buffer *room, struct step *step,
-                     struct input *input, char *why)
+static int read_step(const json_t *line, struct step_buffer *buffer, struct step *step,
+                     struct input *input, char *error)
 {
-    if (read_taken(line, room, &step->taken, why) != 0 || read_draws(line, step, why) != 0 ||
-        read_did(line, room, step, why) != 0 ||
-        read_number(line, "next_ns", &step->next_ns, why) != 0) {
+    if (read_input(line, buffer, &step->taken, error) != 0 ||
+        read_randoms(line, step, error) != 0 || read_effects(line, buffer, step, error) != 0 ||
+        read_number(line, "next_ns", &step->next_ns, error) != 0) {
         return -1;
     }
-    const char *fault = record_input_restore(&step->taken, &room->taken, input);
-    if (fault != NULL) {
-        return refuse(why, "no node takes this %s: %s", record_input_keys(step->taken.type)->input,
-                      fault);
+    const char *cause = record_input_restore(&step->taken, &buffer->taken, input);
+    if (cause != NULL) {
+        return fail(error, "no node takes this %s: %s", record_input_keys(step->taken.type)->input,
+                    cause);
     }
-    return input->type == INPUT_MESSAGE ? check_heard(line, input->message, why) : 0;
+    return input->type == INPUT_MESSAGE ? check_decoded(line, input->message, error) : 0;
 }
 
-int step_from_line(const char *line, struct step_buffer *room, struct step *step,
-                   struct input *input, char why[STEP_ERROR_MAX])
+int step_from_line(const char *line, struct step_buffer *buffer, struct step *step,
+                   struct input *input, char error[STEP_ERROR_MAX])
 {
-    json_error_t error;
-    json_t *object = json_loads(line, JSON_REJECT_DUPLICATES, &error);
-    int status = object == NULL ? refuse(why, "not JSON: %s", error.text)
-                                : read_step(object, room, step, input, why);
+    json_error_t json_error;
+    json_t *object = json_loads(line, JSON_REJECT_DUPLICATES, &json_error);
+    int status = object == NULL ? fail(error, "not JSON: %s", json_error.text)
+                                : read_step(object, buffer, step, input, error);
     json_decref(object);
     return status;
 }

@@ -30,8 +30,8 @@ struct step_buffer {
 };
 
 // Parses a line into `step` and the corresponding engine `input`. Returns 0, or -1 with a message
-// in `why`.
-int step_from_line(const char *line, struct step_buffer *room, struct step *step,
-                   struct input *input, char why[STEP_ERROR_MAX]);
+// in `error`.
+int step_from_line(const char *line, struct step_buffer *buffer, struct step *step,
+                   struct input *input, char error[STEP_ERROR_MAX]);
 
 #endif

@@ -61,24 +61,24 @@ static void put_view(struct out *out, int64_t view, struct name publisher, bool 
     }
 }
 
-// Appends the label `what` and the per-member numbers, unless `numbers` is NULL.
-static void put_numbers(struct out *out, const char *what, const uint32_t *numbers, size_t count)
+// Appends the label `label` and the per-member numbers, unless `numbers` is NULL.
+static void put_numbers(struct out *out, const char *label, const uint32_t *numbers, size_t count)
 {
-    put(out, numbers != NULL ? what : "");
+    put(out, numbers != NULL ? label : "");
     for (size_t i = 0; i < count && numbers != NULL; i++) {
         put_format(out, " %" PRIu32, numbers[i]);
     }
 }
 
-static void put_number(struct out *out, const char *what, uint32_t number)
+static void put_number(struct out *out, const char *label, uint32_t number)
 {
     if (number > 0) {
-        put(out, what);
+        put(out, label);
         put_format(out, " %" PRIu32, number);
     }
 }
 
-static void put_wish(struct out *out, const struct preference *wish)
+static void put_preference(struct out *out, const struct preference *wish)
 {
     put_number(out, " prefer", wish->prefer);
     put(out, wish->never ? " never" : "");
@@ -127,7 +127,7 @@ static void put_message(struct out *out, const struct message *m)
     }
     if (m->type == MESSAGE_VERS) {
         put(out, m->resigns ? " resigns" : "");
-        put_wish(out, &m->wish);
+        put_preference(out, &m->wish);
         put_number(out, " away", m->away_s);
     }
 }
@@ -154,9 +154,9 @@ static void put_recover(struct out *out, const struct event *event)
     put_history(out, &event->remote);
 }
 
-static void put_member(struct out *out, const char *what, const struct event *event)
+static void put_member(struct out *out, const char *label, const struct event *event)
 {
-    put_name(out, what, event->who);
+    put_name(out, label, event->who);
     put(out, " ");
     put(out, member_text(event->member_reason));
 }

@@ -11,8 +11,8 @@
 enum drop codec_decode(const uint8_t *bytes, size_t len, struct message *message);
 
 // Like codec_decode(), for the view channel (GROUP/@); drops messages of the main channel. The
-// message also borrows from `room`.
-enum drop codec_decode_view(const uint8_t *bytes, size_t len, struct members_buffer *room,
+// message also borrows from `buffer`.
+enum drop codec_decode_view(const uint8_t *bytes, size_t len, struct members_buffer *buffer,
                             struct message *message);
 
 // Encodes a message with the keys and key order that Python nodes use. Returns the length, or 0 if

@@ -99,7 +99,7 @@ enum drop codec_check_value(const uint8_t *bytes, size_t len)
 enum { KEYS_MAX = 64 };
 
 // S3: the largest encoded preference.
-enum { WISH_MAX = UINT8_MAX };
+enum { PREFERENCE_MAX = UINT8_MAX };
 
 #if CORE_HAS_LEASE
 typedef uint64_t key_set;
@@ -155,7 +155,7 @@ static enum drop read_number(struct reader *r, double *number)
 }
 
 // Reads an integer within +/-2^53, the range in which a double is exact.
-static enum drop read_whole(struct reader *r, int64_t low, int64_t high, int64_t *whole)
+static enum drop read_integer(struct reader *r, int64_t low, int64_t high, int64_t *integer)
 {
     double number;
     enum drop drop = read_number(r, &number);
@@ -166,23 +166,23 @@ static enum drop read_whole(struct reader *r, int64_t low, int64_t high, int64_t
     if (rounded || number < (double)low || number > (double)high || number != floor(number)) {
         return DROP_BOUNDS;
     }
-    *whole = (int64_t)number;
+    *integer = (int64_t)number;
     return DROP_NONE;
 }
 
 static enum drop read_uint32(struct reader *r, uint32_t low, uint32_t high, uint32_t *number)
 {
-    int64_t whole = 0;
-    enum drop drop = read_whole(r, low, high, &whole);
-    *number = (uint32_t)whole;
+    int64_t integer = 0;
+    enum drop drop = read_integer(r, low, high, &integer);
+    *number = (uint32_t)integer;
     return drop;
 }
 
-static enum drop read_small(struct reader *r, int32_t *small)
+static enum drop read_int32(struct reader *r, int32_t *number)
 {
-    int64_t whole = 0;
-    enum drop drop = read_whole(r, INT32_MIN, INT32_MAX, &whole);
-    *small = (int32_t)whole;
+    int64_t integer = 0;
+    enum drop drop = read_integer(r, INT32_MIN, INT32_MAX, &integer);
+    *number = (int32_t)integer;
     return drop;
 }
 
@@ -251,22 +251,22 @@ static enum drop read_type(struct reader *r, struct message *message)
 
 static enum drop read_nonce(struct reader *r, uint64_t *nonce)
 {
-    int64_t whole = 0;
-    enum drop drop = read_whole(r, 0, NONCE_MAX, &whole);
-    *nonce = (uint64_t)whole;
+    int64_t integer = 0;
+    enum drop drop = read_integer(r, 0, NONCE_MAX, &integer);
+    *nonce = (uint64_t)integer;
     return drop;
 }
 
 static enum drop read_version(struct reader *r, struct message *m)
 {
     int64_t version = 0;
-    enum drop drop = read_whole(r, VERSION_ASKS, INT64_C(1) << 53, &version);
-    m->asks = version == VERSION_ASKS;
+    enum drop drop = read_integer(r, VERSION_PROBE, INT64_C(1) << 53, &version);
+    m->asks = version == VERSION_PROBE;
     m->params.version = m->asks ? 0 : version;
     return drop;
 }
 
-static enum drop read_denial(struct reader *r, bool *is_false)
+static enum drop read_negated(struct reader *r, bool *is_false)
 {
     bool is_true = true;
     enum drop drop = read_bool(r, &is_true);
@@ -278,9 +278,9 @@ static enum drop read_denial(struct reader *r, bool *is_false)
 static enum drop read_force_in(struct reader *r, bool *truth)
 {
     const struct reader at = *r;
-    int64_t whole = 0;
-    if (read_whole(r, 0, 1, &whole) == DROP_NONE) {
-        *truth = whole != 0;
+    int64_t integer = 0;
+    if (read_integer(r, 0, 1, &integer) == DROP_NONE) {
+        *truth = integer != 0;
         return DROP_NONE;
     }
     *r = at;
@@ -288,22 +288,22 @@ static enum drop read_force_in(struct reader *r, bool *truth)
 }
 
 // Size of the hash set that detects duplicate member names; the set is at most half full.
-enum { NAMES_MET = 2 * MEMBERS_MAX };
+enum { NAME_SET_SIZE = 2 * MEMBERS_MAX };
 
 // Adds names[at] to the hash set. Returns false for a duplicate.
-static bool meet(uint16_t met[NAMES_MET], const struct name *names, size_t at)
+static bool name_set_add(uint16_t set[NAME_SET_SIZE], const struct name *names, size_t at)
 {
-    size_t place = name_hash(names[at]) % NAMES_MET;
-    while (met[place] != 0 && !name_equal(names[met[place] - 1], names[at])) {
-        place = (place + 1) % NAMES_MET;
+    size_t bucket = name_hash(names[at]) % NAME_SET_SIZE;
+    while (set[bucket] != 0 && !name_equal(names[set[bucket] - 1], names[at])) {
+        bucket = (bucket + 1) % NAME_SET_SIZE;
     }
-    bool is_new = met[place] == 0;
-    met[place] = (uint16_t)(at + 1);
+    bool is_new = set[bucket] == 0;
+    set[bucket] = (uint16_t)(at + 1);
     return is_new;
 }
 
 // Reads the header of a per-member array with at most `most` elements.
-static enum drop read_count_of(struct reader *r, size_t most, size_t *count)
+static enum drop read_array_header(struct reader *r, size_t most, size_t *count)
 {
     enum drop drop = read_item(r);
     if (drop != DROP_NONE) {
@@ -316,20 +316,20 @@ static enum drop read_count_of(struct reader *r, size_t most, size_t *count)
     return r->item.number <= most ? DROP_NONE : DROP_MEMBERS;
 }
 
-static enum drop read_members(struct reader *r, struct name *room, struct members *members)
+static enum drop read_members(struct reader *r, struct name *buffer, struct members *members)
 {
-    uint16_t met[NAMES_MET] = {0};
-    enum drop drop = read_count_of(r, MEMBERS_MAX, &members->count);
+    uint16_t set[NAME_SET_SIZE] = {0};
+    enum drop drop = read_array_header(r, MEMBERS_MAX, &members->count);
     if (drop != DROP_NONE || members->count == 0) {
         return drop != DROP_NONE ? drop : DROP_MEMBERS;
     }
-    members->names = room;
+    members->names = buffer;
     for (size_t i = 0; i < members->count; i++) {
-        drop = read_name(r, &room[i]);
+        drop = read_name(r, &buffer[i]);
         if (drop != DROP_NONE) {
             return drop;
         }
-        if (!meet(met, room, i)) {
+        if (!name_set_add(set, buffer, i)) {
             return DROP_MEMBERS;
         }
     }
@@ -337,28 +337,28 @@ static enum drop read_members(struct reader *r, struct name *room, struct member
 }
 
 // Reads at most `most_count` numbers from 0 to `most`. Omitted trailing entries are zero.
-static enum drop read_numbers(struct reader *r, uint32_t most, size_t most_count, uint32_t *room,
+static enum drop read_numbers(struct reader *r, uint32_t most, size_t most_count, uint32_t *buffer,
                               const uint32_t **numbers)
 {
     size_t count = 0;
-    enum drop drop = read_count_of(r, most_count, &count);
-    memset(room, 0, most_count * sizeof *room);
+    enum drop drop = read_array_header(r, most_count, &count);
+    memset(buffer, 0, most_count * sizeof *buffer);
     for (size_t i = 0; i < count && drop == DROP_NONE; i++) {
-        drop = read_uint32(r, 0, most, &room[i]);
+        drop = read_uint32(r, 0, most, &buffer[i]);
     }
-    *numbers = room;
+    *numbers = buffer;
     return drop;
 }
 
-static enum drop read_numbers_of_view(struct reader *r, enum key key, struct members_buffer *room,
-                                      struct members *members)
+static enum drop read_view_numbers(struct reader *r, enum key key, struct members_buffer *buffer,
+                                   struct members *members)
 {
     if (key == KEY_WISHES) {
-        return read_numbers(r, WISH_MAX, MEMBERS_MAX, room->wishes, &members->wishes);
+        return read_numbers(r, PREFERENCE_MAX, MEMBERS_MAX, buffer->wishes, &members->wishes);
     }
     return key == KEY_WAITS
-               ? read_numbers(r, 1, MEMBERS_MAX + 1, room->waits, &members->waits)
-               : read_numbers(r, AWAY_MAX_S, MEMBERS_MAX, room->away_s, &members->away_s);
+               ? read_numbers(r, 1, MEMBERS_MAX + 1, buffer->waits, &members->waits)
+               : read_numbers(r, AWAY_MAX_S, MEMBERS_MAX, buffer->away_s, &members->away_s);
 }
 
 static enum drop read_data(struct reader *r, struct message *m)
@@ -372,16 +372,16 @@ static enum drop read_data(struct reader *r, struct message *m)
     return drop;
 }
 
-// Reads a key of the view channel. In the main channel (`room` is NULL) these keys are skipped as
+// Reads a key of the view channel. In the main channel (`buffer` is NULL) these keys are skipped as
 // unknown, except `steady`.
-static enum drop read_beside(struct reader *r, enum key key, struct members_buffer *room,
-                             struct message *m)
+static enum drop read_view_channel_key(struct reader *r, enum key key,
+                                       struct members_buffer *buffer, struct message *m)
 {
-    if (room == NULL) {
-        return key == KEY_STEADY ? read_denial(r, &m->resigns) : skip_item(r, 1);
+    if (buffer == NULL) {
+        return key == KEY_STEADY ? read_negated(r, &m->resigns) : skip_item(r, 1);
     }
     if (key == KEY_VIEW) {
-        return read_whole(r, 1, VIEW_MAX, &m->view);
+        return read_integer(r, 1, VIEW_MAX, &m->view);
     }
     if (key == KEY_SETTLED || key == KEY_SHARED) {
         return read_bool(r, key == KEY_SETTLED ? &m->settled : &m->shared);
@@ -392,38 +392,39 @@ static enum drop read_beside(struct reader *r, enum key key, struct members_buff
     if (key == KEY_DATA) {
         return read_data(r, m);
     }
-    return key == KEY_MEMBERS ? read_members(r, room->names, &m->members)
-                              : read_numbers_of_view(r, key, room, &m->members);
+    return key == KEY_MEMBERS ? read_members(r, buffer->names, &m->members)
+                              : read_view_numbers(r, key, buffer, &m->members);
 }
 
 static enum drop read_prefer(struct reader *r, uint8_t *prefer)
 {
-    int64_t whole = 0;
-    enum drop drop = read_whole(r, 0, PREFER_MAX, &whole);
-    *prefer = (uint8_t)whole;
+    int64_t integer = 0;
+    enum drop drop = read_integer(r, 0, PREFER_MAX, &integer);
+    *prefer = (uint8_t)integer;
     return drop;
 }
 
 // V1: the number of nodes that use the parameters; 2 means two or more.
 static enum drop read_used(struct reader *r, enum params_usage *use)
 {
-    int64_t whole = 0;
-    enum drop drop = read_whole(r, 0, 2, &whole);
-    *use = whole == 0 ? USE_NONE : whole == 1 ? USE_LONE : USE_GROUP;
+    int64_t integer = 0;
+    enum drop drop = read_integer(r, 0, 2, &integer);
+    *use = integer == 0 ? USE_NONE : integer == 1 ? USE_LONE : USE_GROUP;
     return drop;
 }
 
 #if CORE_HAS_LEASE
 // Reads a lease key and skips any other key. In the main channel only `epoch` is known.
-static enum drop read_of_lease(struct reader *r, enum key key, bool is_beside, struct message *m)
+static enum drop read_lease_key(struct reader *r, enum key key, bool is_view_channel,
+                                struct message *m)
 {
     struct lease_fields *lease = &m->lease;
-    if (key < KEY_EPOCH || key == KEY_COUNT || (!is_beside && key != KEY_EPOCH)) {
+    if (key < KEY_EPOCH || key == KEY_COUNT || (!is_view_channel && key != KEY_EPOCH)) {
         return skip_item(r, 1);
     }
     if (key == KEY_EPOCH || key == KEY_SEQ || key == KEY_HEARD) {
         int64_t *to = key == KEY_EPOCH ? &m->epoch : key == KEY_SEQ ? &lease->seq : &lease->heard;
-        return read_whole(r, key == KEY_EPOCH ? 0 : 1, EPOCH_MAX, to);
+        return read_integer(r, key == KEY_EPOCH ? 0 : 1, EPOCH_MAX, to);
     }
     if (key == KEY_FOR) {
         return read_uint32(r, 1, LEASE_MAX_MS, &lease->for_ms);
@@ -436,11 +437,11 @@ static enum drop read_of_lease(struct reader *r, enum key key, bool is_beside, s
                                           : &lease->offer);
 }
 #else
-#define read_of_lease(r, key, is_beside, m) skip_item(r, 1)
+#define read_lease_key(r, key, is_view_channel, m) skip_item(r, 1)
 #endif
 
-static enum drop read_member(struct reader *r, enum key key, struct members_buffer *room,
-                             struct message *m)
+static enum drop read_entry(struct reader *r, enum key key, struct members_buffer *buffer,
+                            struct message *m)
 {
     switch ((int)key) {
     case KEY_TYPE:
@@ -458,17 +459,17 @@ static enum drop read_member(struct reader *r, enum key key, struct members_buff
     case KEY_GAP:
         return read_seconds(r, &m->params.gap_ns);
     case KEY_NODES:
-        return read_small(r, &m->params.nodes);
+        return read_int32(r, &m->params.nodes);
     case KEY_SPLITS:
-        return read_small(r, &m->params.splits);
+        return read_int32(r, &m->params.splits);
     case KEY_N_HOSTS:
-        return read_small(r, &m->params.n_hosts);
+        return read_int32(r, &m->params.n_hosts);
     case KEY_FORCE_IN:
         return read_force_in(r, &m->params.force_in);
     case KEY_NONCE:
         return read_nonce(r, &m->nonce);
     case KEY_READY:
-        return read_denial(r, &m->unready);
+        return read_negated(r, &m->unready);
     case KEY_LEFT:
         return read_bool(r, &m->left);
     case KEY_HEIR:
@@ -482,8 +483,8 @@ static enum drop read_member(struct reader *r, enum key key, struct members_buff
     case KEY_PREEMPT:
         return read_bool(r, &m->wish.preempt);
     case KEY_AWAY:
-        return room == NULL ? read_uint32(r, 0, AWAY_MAX_S, &m->away_s)
-                            : read_beside(r, key, room, m);
+        return buffer == NULL ? read_uint32(r, 0, AWAY_MAX_S, &m->away_s)
+                              : read_view_channel_key(r, key, buffer, m);
     case KEY_RULES:
         return read_uint32(r, 0, RULES_MAX, &m->rules);
     case KEY_USED:
@@ -497,15 +498,15 @@ static enum drop read_member(struct reader *r, enum key key, struct members_buff
     case KEY_TURN:
     case KEY_STEADY:
     case KEY_DATA:
-        return read_beside(r, key, room, m);
+        return read_view_channel_key(r, key, buffer, m);
     default:
-        return read_of_lease(r, key, room != NULL, m);
+        return read_lease_key(r, key, buffer != NULL, m);
     }
 }
 
 // Detects a duplicate unknown key by rereading the map up to that key. The packet size bounds the
 // cost.
-static bool stood_before(const uint8_t *map, const uint8_t *key_at, struct name key)
+static bool is_duplicate_key(const uint8_t *map, const uint8_t *key_at, struct name key)
 {
     struct reader r = {.at = map, .end = key_at};
     while (r.at < key_at) {
@@ -519,7 +520,7 @@ static bool stood_before(const uint8_t *map, const uint8_t *key_at, struct name 
     return false;
 }
 
-static enum drop read_map(struct reader *r, struct members_buffer *room, struct message *m,
+static enum drop read_map(struct reader *r, struct members_buffer *buffer, struct message *m,
                           key_set *seen)
 {
     enum drop drop = read_item(r);
@@ -545,11 +546,11 @@ static enum drop read_map(struct reader *r, struct members_buffer *room, struct 
         struct name name = item_text(&r->item);
         enum key key = (enum key)find_name(schema_key_names, KEYS_NAMED, name);
         bool is_known = (unsigned)key < KEYS_NAMED;
-        if (is_known ? (*seen & BIT(key)) != 0 : stood_before(map, key_at, name)) {
+        if (is_known ? (*seen & BIT(key)) != 0 : is_duplicate_key(map, key_at, name)) {
             return DROP_KEY;
         }
         *seen |= is_known ? BIT(key) : 0;
-        drop = read_member(r, is_known ? key : KEY_COUNT, room, m);
+        drop = read_entry(r, is_known ? key : KEY_COUNT, buffer, m);
         if (drop != DROP_NONE) {
             return drop;
         }
@@ -594,9 +595,9 @@ static enum drop check_message(const struct message *m, key_set seen)
     return has_stray_number(m) ? DROP_MEMBERS : DROP_NONE;
 }
 
-// With `room`, accepts only messages of the view channel; with NULL, only those of the main
+// With `buffer`, accepts only messages of the view channel; with NULL, only those of the main
 // channel.
-static enum drop decode(const uint8_t *bytes, size_t len, struct members_buffer *room,
+static enum drop decode(const uint8_t *bytes, size_t len, struct members_buffer *buffer,
                         struct message *message)
 {
     struct reader r = {.at = bytes, .end = bytes + len};
@@ -607,7 +608,7 @@ static enum drop decode(const uint8_t *bytes, size_t len, struct members_buffer 
     message->node = NAME_NONE;
     message->data_len = 0;
     message_clear(message);
-    enum drop drop = read_map(&r, room, message, &seen);
+    enum drop drop = read_map(&r, buffer, message, &seen);
     if (drop != DROP_NONE) {
         return drop;
     }
@@ -615,7 +616,7 @@ static enum drop decode(const uint8_t *bytes, size_t len, struct members_buffer 
         return DROP_TRAILING;
     }
     drop = check_message(message, seen);
-    return drop == DROP_NONE && message_uses_view_channel(message->type) != (room != NULL)
+    return drop == DROP_NONE && message_uses_view_channel(message->type) != (buffer != NULL)
                ? DROP_TYPE
                : drop;
 }
@@ -625,8 +626,8 @@ enum drop codec_decode(const uint8_t *bytes, size_t len, struct message *message
     return decode(bytes, len, NULL, message);
 }
 
-enum drop codec_decode_view(const uint8_t *bytes, size_t len, struct members_buffer *room,
+enum drop codec_decode_view(const uint8_t *bytes, size_t len, struct members_buffer *buffer,
                             struct message *message)
 {
-    return decode(bytes, len, room, message);
+    return decode(bytes, len, buffer, message);
 }

@@ -11,7 +11,7 @@ struct writer {
     bool full;
 };
 
-static size_t room(const struct writer *w)
+static size_t remaining(const struct writer *w)
 {
     return (size_t)(w->end - w->at);
 }
@@ -25,7 +25,7 @@ static void advance(struct writer *w, size_t written)
 
 static inline void write_bytes(struct writer *w, const void *bytes, size_t len)
 {
-    if (len > room(w)) {
+    if (len > remaining(w)) {
         w->full = true;
     } else if (len > 0) {
         memcpy(w->at, bytes, len);
@@ -35,16 +35,16 @@ static inline void write_bytes(struct writer *w, const void *bytes, size_t len)
 
 static inline void write_text(struct writer *w, struct name text)
 {
-    advance(w, cbor_encode_string_start(text.len, w->at, room(w)));
+    advance(w, cbor_encode_string_start(text.len, w->at, remaining(w)));
     write_bytes(w, text.text, text.len);
 }
 
 static void write_int(struct writer *w, int64_t number)
 {
     if (number < 0) {
-        advance(w, cbor_encode_negint((uint64_t)(-1 - number), w->at, room(w)));
+        advance(w, cbor_encode_negint((uint64_t)(-1 - number), w->at, remaining(w)));
     } else {
-        advance(w, cbor_encode_uint((uint64_t)number, w->at, room(w)));
+        advance(w, cbor_encode_uint((uint64_t)number, w->at, remaining(w)));
     }
 }
 
@@ -54,13 +54,13 @@ static void write_seconds(struct writer *w, int64_t ns)
     double seconds = (double)ns / (double)NS_PER_S;
     switch (params_float_bytes(seconds)) {
     case 2:
-        advance(w, cbor_encode_half((float)seconds, w->at, room(w)));
+        advance(w, cbor_encode_half((float)seconds, w->at, remaining(w)));
         break;
     case 4:
-        advance(w, cbor_encode_single((float)seconds, w->at, room(w)));
+        advance(w, cbor_encode_single((float)seconds, w->at, remaining(w)));
         break;
     default:
-        advance(w, cbor_encode_double(seconds, w->at, room(w)));
+        advance(w, cbor_encode_double(seconds, w->at, remaining(w)));
         break;
     }
 }
@@ -68,7 +68,7 @@ static void write_seconds(struct writer *w, int64_t ns)
 static void write_value(struct writer *w, struct value value)
 {
     if (value.len == 0) {
-        advance(w, cbor_encode_null(w->at, room(w)));
+        advance(w, cbor_encode_null(w->at, remaining(w)));
     } else {
         write_bytes(w, value.cbor, value.len);
     }
@@ -76,7 +76,7 @@ static void write_value(struct writer *w, struct value value)
 
 static void write_names(struct writer *w, const struct name *names, size_t count)
 {
-    advance(w, cbor_encode_array_start(count, w->at, room(w)));
+    advance(w, cbor_encode_array_start(count, w->at, remaining(w)));
     for (size_t i = 0; i < count; i++) {
         write_text(w, names[i]);
     }
@@ -85,7 +85,7 @@ static void write_names(struct writer *w, const struct name *names, size_t count
 static void write_numbers(struct writer *w, const uint32_t *numbers, size_t count)
 {
     count = count_numbers(numbers, count);
-    advance(w, cbor_encode_array_start(count, w->at, room(w)));
+    advance(w, cbor_encode_array_start(count, w->at, remaining(w)));
     for (size_t i = 0; i < count; i++) {
         write_int(w, numbers[i]);
     }
@@ -93,10 +93,10 @@ static void write_numbers(struct writer *w, const uint32_t *numbers, size_t coun
 
 static void write_bool(struct writer *w, bool value)
 {
-    advance(w, cbor_encode_bool(value, w->at, room(w)));
+    advance(w, cbor_encode_bool(value, w->at, remaining(w)));
 }
 
-static void write_of_view(struct writer *w, enum key key, const struct message *m)
+static void write_view_value(struct writer *w, enum key key, const struct message *m)
 {
     const struct members *members = &m->members;
     if (key == KEY_VIEW) {
@@ -117,7 +117,7 @@ static void write_of_view(struct writer *w, enum key key, const struct message *
 }
 
 // Writes `steady` or `away`, which have a different meaning in a view.
-static void write_of_vers(struct writer *w, enum key key, const struct message *m)
+static void write_vers_value(struct writer *w, enum key key, const struct message *m)
 {
     if (key == KEY_STEADY) {
         write_bool(w, false); // O2: a resignation
@@ -149,7 +149,7 @@ static int64_t number_of(enum key key, const struct message *m)
 }
 
 #if CORE_HAS_LEASE
-static void write_of_lease(struct writer *w, enum key key, const struct message *m)
+static void write_lease_value(struct writer *w, enum key key, const struct message *m)
 {
     if (key == KEY_DEPUTY) {
         write_text(w, m->lease.deputy);
@@ -162,10 +162,10 @@ static void write_of_lease(struct writer *w, enum key key, const struct message 
     }
 }
 #else
-#define write_of_lease(w, key, m) (void)0
+#define write_lease_value(w, key, m) (void)0
 #endif
 
-static void write_member(struct writer *w, enum key key, const struct message *m)
+static void write_entry(struct writer *w, enum key key, const struct message *m)
 {
     write_text(w, schema_key_names[key]);
     switch ((int)key) {
@@ -182,7 +182,7 @@ static void write_member(struct writer *w, enum key key, const struct message *m
         write_names(w, m->history.names, m->history.count);
         break;
     case KEY_VERSION:
-        write_int(w, m->asks ? VERSION_ASKS : m->params.version);
+        write_int(w, m->asks ? VERSION_PROBE : m->params.version);
         break;
     case KEY_CYCLE:
     case KEY_GAP:
@@ -215,21 +215,21 @@ static void write_member(struct writer *w, enum key key, const struct message *m
         break;
     case KEY_STEADY:
     case KEY_AWAY:
-        (m->type == MESSAGE_VERS ? write_of_vers : write_of_view)(w, key, m);
+        (m->type == MESSAGE_VERS ? write_vers_value : write_view_value)(w, key, m);
         break;
     case KEY_VIEW:
     case KEY_SETTLED:
     case KEY_MEMBERS:
     case KEY_WISHES:
     case KEY_WAITS:
-        write_of_view(w, key, m);
+        write_view_value(w, key, m);
         break;
     case KEY_DATA:
-        advance(w, cbor_encode_bytestring_start(m->data_len, w->at, room(w)));
+        advance(w, cbor_encode_bytestring_start(m->data_len, w->at, remaining(w)));
         write_bytes(w, m->data, m->data_len);
         break;
     default:
-        write_of_lease(w, key, m);
+        write_lease_value(w, key, m);
     }
 }
 
@@ -240,22 +240,22 @@ static bool needs_override(const struct params *p)
     return p->cycle_ns < NS_PER_S || p->gap_ns < NS_PER_S / 10;
 }
 
-enum { MORE_KEYS_MAX = CORE_HAS_LEASE ? 24 : 17 };
+enum { OPTIONAL_KEYS_MAX = CORE_HAS_LEASE ? 24 : 17 };
 
 // Lists the optional keys that the message needs, in wire order. KEY_COUNT ends the list.
-static void find_more_keys(const struct message *m, enum key more[MORE_KEYS_MAX + 1])
+static void list_optional_keys(const struct message *m, enum key optional[OPTIONAL_KEYS_MAX + 1])
 {
     bool is_vers = m->type == MESSAGE_VERS, is_view = m->type == MESSAGE_VIEW;
-    bool of_lease = message_is_lease_type(m->type);
+    bool is_lease = message_is_lease_type(m->type);
     const struct {
         enum key key;
-        bool is_there;
-    } keys[MORE_KEYS_MAX] = {
+        bool is_needed;
+    } keys[OPTIONAL_KEYS_MAX] = {
         {KEY_OVERRIDE, is_vers && needs_override(&m->params)},
         {KEY_NONCE, is_vers && m->nonce != 0},
         {KEY_READY, is_vers && m->unready},
         {KEY_LEFT, is_vers && m->left},
-        {KEY_HEIR, (is_vers || of_lease) && !name_is_none(m->heir)},
+        {KEY_HEIR, (is_vers || is_lease) && !name_is_none(m->heir)},
         {KEY_FOLLOWS, is_vers && !name_is_none(m->follows)},
         {KEY_PREFER, is_vers && m->wish.prefer > 0},
         {KEY_NEVER, is_vers && m->wish.never},
@@ -269,21 +269,21 @@ static void find_more_keys(const struct message *m, enum key more[MORE_KEYS_MAX 
         {KEY_RULES, (is_vers || is_view) && m->rules > 0},
         {KEY_USED, is_vers && m->use != USE_GROUP},
 #if CORE_HAS_LEASE
-        {KEY_EPOCH, !of_lease && m->epoch > 0},
+        {KEY_EPOCH, !is_lease && m->epoch > 0},
         {KEY_FOR, m->type == MESSAGE_RELEASE && m->lease.for_ms > 0},
-        {KEY_DEPUTY, of_lease && !name_is_none(m->lease.deputy)},
-        {KEY_FORCED, of_lease && m->lease.forced},
-        {KEY_LATE, of_lease && m->lease.confirm},
-        {KEY_HEARD, of_lease && m->lease.heard > 0},
-        {KEY_OFFER, of_lease && m->lease.offer},
+        {KEY_DEPUTY, is_lease && !name_is_none(m->lease.deputy)},
+        {KEY_FORCED, is_lease && m->lease.forced},
+        {KEY_LATE, is_lease && m->lease.confirm},
+        {KEY_HEARD, is_lease && m->lease.heard > 0},
+        {KEY_OFFER, is_lease && m->lease.offer},
 #endif
     };
-    for (int i = 0; i < MORE_KEYS_MAX; i++) {
-        if (keys[i].is_there) {
-            *more++ = keys[i].key;
+    for (int i = 0; i < OPTIONAL_KEYS_MAX; i++) {
+        if (keys[i].is_needed) {
+            *optional++ = keys[i].key;
         }
     }
-    *more = KEY_COUNT;
+    *optional = KEY_COUNT;
 }
 
 static size_t count_keys(const enum key *keys)
@@ -295,10 +295,10 @@ static size_t count_keys(const enum key *keys)
     return count;
 }
 
-static void write_members(struct writer *w, const enum key *keys, const struct message *m)
+static void write_entries(struct writer *w, const enum key *keys, const struct message *m)
 {
     for (; *keys != KEY_COUNT; keys++) {
-        write_member(w, *keys, m);
+        write_entry(w, *keys, m);
     }
 }
 
@@ -306,14 +306,14 @@ size_t codec_encode(const struct message *m, uint8_t *buffer, size_t size)
 {
     struct writer w = {buffer, buffer + size, false};
     const enum key *keys = schema_required_keys[m->type];
-    enum key more[MORE_KEYS_MAX + 1] = {KEY_COUNT};
+    enum key optional[OPTIONAL_KEYS_MAX + 1] = {KEY_COUNT};
     if (m->type == MESSAGE_VERS || m->type == MESSAGE_VIEW || message_is_lease_type(m->type)) {
-        find_more_keys(m, more);
+        list_optional_keys(m, optional);
     }
-    size_t count = count_keys(keys) + count_keys(more) + 1;
-    advance(&w, cbor_encode_map_start(count, w.at, room(&w)));
-    write_members(&w, keys, m);
-    write_members(&w, more, m);
-    write_member(&w, KEY_TYPE, m);
+    size_t count = count_keys(keys) + count_keys(optional) + 1;
+    advance(&w, cbor_encode_map_start(count, w.at, remaining(&w)));
+    write_entries(&w, keys, m);
+    write_entries(&w, optional, m);
+    write_entry(&w, KEY_TYPE, m);
     return w.full ? 0 : (size_t)(w.at - buffer);
 }

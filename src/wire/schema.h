@@ -56,7 +56,7 @@ enum {
 };
 
 // J1: the version of the probe for Python nodes, older than any real parameter set.
-enum { VERSION_ASKS = -1 };
+enum { VERSION_PROBE = -1 };
 
 extern const struct name schema_key_names[KEYS_NAMED];
 extern const struct name schema_type_names[TYPES];

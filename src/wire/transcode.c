@@ -12,19 +12,19 @@
 
 struct writer {
     uint8_t *at;
-    size_t room;
+    size_t remaining;
 };
 
 // libcbor's encoders return 0 if the buffer is full, which TRANSCODE_CBOR_MAX rules out.
 static void advance(struct writer *w, size_t written)
 {
     w->at += written;
-    w->room -= written;
+    w->remaining -= written;
 }
 
 static void write_bytes(struct writer *w, const void *bytes, size_t len)
 {
-    if (len > 0 && len <= w->room) {
+    if (len > 0 && len <= w->remaining) {
         memcpy(w->at, bytes, len);
         advance(w, len);
     }
@@ -34,7 +34,7 @@ static bool write_object(struct writer *w, const msgpack_object *object);
 
 static bool write_array(struct writer *w, const msgpack_object_array *array)
 {
-    advance(w, cbor_encode_array_start(array->size, w->at, w->room));
+    advance(w, cbor_encode_array_start(array->size, w->at, w->remaining));
     for (uint32_t i = 0; i < array->size; i++) {
         if (!write_object(w, &array->ptr[i])) {
             return false;
@@ -45,7 +45,7 @@ static bool write_array(struct writer *w, const msgpack_object_array *array)
 
 static bool write_map(struct writer *w, const msgpack_object_map *map)
 {
-    advance(w, cbor_encode_map_start(map->size, w->at, w->room));
+    advance(w, cbor_encode_map_start(map->size, w->at, w->remaining));
     for (uint32_t i = 0; i < map->size; i++) {
         if (!write_object(w, &map->ptr[i].key) || !write_object(w, &map->ptr[i].val)) {
             return false;
@@ -59,27 +59,27 @@ static bool write_object(struct writer *w, const msgpack_object *object)
 {
     switch (object->type) {
     case MSGPACK_OBJECT_NIL:
-        advance(w, cbor_encode_null(w->at, w->room));
+        advance(w, cbor_encode_null(w->at, w->remaining));
         return true;
     case MSGPACK_OBJECT_BOOLEAN:
-        advance(w, cbor_encode_bool(object->via.boolean, w->at, w->room));
+        advance(w, cbor_encode_bool(object->via.boolean, w->at, w->remaining));
         return true;
     case MSGPACK_OBJECT_POSITIVE_INTEGER:
-        advance(w, cbor_encode_uint(object->via.u64, w->at, w->room));
+        advance(w, cbor_encode_uint(object->via.u64, w->at, w->remaining));
         return true;
     case MSGPACK_OBJECT_NEGATIVE_INTEGER:
-        advance(w, cbor_encode_negint((uint64_t)(-1 - object->via.i64), w->at, w->room));
+        advance(w, cbor_encode_negint((uint64_t)(-1 - object->via.i64), w->at, w->remaining));
         return true;
     case MSGPACK_OBJECT_FLOAT32:
     case MSGPACK_OBJECT_FLOAT64:
-        advance(w, cbor_encode_double(object->via.f64, w->at, w->room));
+        advance(w, cbor_encode_double(object->via.f64, w->at, w->remaining));
         return true;
     case MSGPACK_OBJECT_STR:
-        advance(w, cbor_encode_string_start(object->via.str.size, w->at, w->room));
+        advance(w, cbor_encode_string_start(object->via.str.size, w->at, w->remaining));
         write_bytes(w, object->via.str.ptr, object->via.str.size);
         return true;
     case MSGPACK_OBJECT_BIN:
-        advance(w, cbor_encode_bytestring_start(object->via.bin.size, w->at, w->room));
+        advance(w, cbor_encode_bytestring_start(object->via.bin.size, w->at, w->remaining));
         write_bytes(w, object->via.bin.ptr, object->via.bin.size);
         return true;
     case MSGPACK_OBJECT_ARRAY:

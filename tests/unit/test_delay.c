@@ -19,8 +19,8 @@ static const struct params params = {.cycle_ns = 10 * NS_PER_S, .gap_ns = 2 * NS
 // --- The line ----------------------------------------------------------------------------------
 
 static const struct {
-    uint32_t place;
-    bool willing, python_in_order;
+    uint32_t position;
+    bool head_yields, python_in_order;
     double d;
 } places[] = {
     // all ours
@@ -48,7 +48,8 @@ static const struct {
 
 START_TEST(d1_the_line)
 {
-    struct delay_position line = {places[_i].place, places[_i].willing, places[_i].python_in_order};
+    struct delay_position line = {places[_i].position, places[_i].head_yields,
+                                  places[_i].python_in_order};
     ck_d(delay_in_order(&params, &line), places[_i].d);
 }
 END_TEST
@@ -56,7 +57,7 @@ END_TEST
 START_TEST(d1_no_rounding_piles_up)
 {
     struct params odd = {.cycle_ns = 1000000007, .gap_ns = 100000999};
-    struct delay_position line = {.place = 1};
+    struct delay_position line = {.position = 1};
     ck_assert_int_eq(delay_in_order(&odd, &line), 1000000007 + 150001498); // 1.5 gap
     ck_assert_int_eq(delay_repeat_turn(&odd), 1000000007 + 270002697);     // 2.7 gap
 }
@@ -134,16 +135,16 @@ END_TEST
 
 START_TEST(d1_whoever_stands_further_back_waits_longer)
 {
-    struct delay_position line = {.willing = _i & 1, .python_in_order = _i & 2};
+    struct delay_position line = {.head_yields = _i & 1, .python_in_order = _i & 2};
     int64_t before_ns = 0;
-    for (line.place = 0; line.place < 5; line.place++) {
+    for (line.position = 0; line.position < 5; line.position++) {
         int64_t delay_ns = delay_in_order(&params, &line);
         ck_assert_int_gt(delay_ns, before_ns);
         before_ns = delay_ns;
     }
     ck_assert_int_gt(delay_fallback(&params, 0, false), before_ns);
     ck_assert_int_gt(delay_repeat_turn(&params), delay_fallback(&params, 400000000, false));
-    struct delay_position first = {.place = 0};
+    struct delay_position first = {.position = 0};
     ck_assert_int_ge(delay_not_ready(&params, delay_in_order(&params, &first)),
                      delay_fallback(&params, 400000000, false) + 2 * params.gap_ns);
 }
@@ -152,10 +153,10 @@ END_TEST
 // The head's beacon and that of the next may each come a gap earlier or later than another's.
 START_TEST(e1_no_latency_makes_a_turn_of_place_0_late_or_one_of_place_1_early)
 {
-    struct delay_position line = {.place = 0, .willing = _i > 0, .python_in_order = _i == 0};
-    int64_t silence_ns = delay_missed_turn(&params, line.willing);
+    struct delay_position line = {.position = 0, .head_yields = _i > 0, .python_in_order = _i == 0};
+    int64_t silence_ns = delay_missed_turn(&params, line.head_yields);
     ck_assert_int_le(delay_in_order(&params, &line) + params.gap_ns, silence_ns);
-    line.place = 1;
+    line.position = 1;
     ck_assert_int_ge(delay_in_order(&params, &line) - params.gap_ns, silence_ns);
 }
 END_TEST

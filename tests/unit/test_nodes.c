@@ -151,7 +151,7 @@ START_TEST(nothing_is_known_of_a_new_node)
     ck_assert_int_eq(node->seen_ns, 77);
     ck_assert_int_eq(node->hist_ns, INT64_MIN); // never
     ck_assert_int_eq(node->ready, READY_UNKNOWN);
-    ck_assert(!node->ours && !node->heard && node->missed == 0);
+    ck_assert(!node->is_actord && !node->heard && node->missed == 0);
 }
 END_TEST
 
@@ -296,7 +296,7 @@ START_TEST(h4_whoever_takes_a_place_inherits_nothing)
         .newer = NODE_ABSENT,
         .ready = READY_YES,
         .missed = 2,
-        .ours = true,
+        .is_actord = true,
         .heard = true,
         .len = 1,
         .text = "a",
@@ -306,7 +306,8 @@ START_TEST(h4_whoever_takes_a_place_inherits_nothing)
     const struct node *node = nodes_get(&nodes, id);
     ck_assert_int_eq(node->hist_ns, INT64_MIN);
     ck_assert_uint_eq(node->known_slot + node->sent_slot, 0);
-    ck_assert(node->ready == READY_UNKNOWN && node->missed == 0 && !node->ours && !node->heard);
+    ck_assert(node->ready == READY_UNKNOWN && node->missed == 0 && !node->is_actord &&
+              !node->heard);
     ck_assert_str_eq(node->text, "b");
 }
 END_TEST

@@ -40,23 +40,23 @@ struct self {
 
 // J4: late timers.
 struct suspend_state {
-    int64_t armed_ns;       // the deadline set by the last step
-    int64_t quiet_until_ns; // no scheduled message is sent before this time (also J5)
-    int64_t woke_until_ns;  // messages read before this time may have been queued
+    int64_t armed_ns;         // the deadline set by the last step
+    int64_t quiet_until_ns;   // no scheduled message is sent before this time (also J5)
+    int64_t backlog_until_ns; // messages read before this time may have been queued
 };
 
 // Joining (J1) and duplicate names (J5).
 struct join {
     enum phase phase;
-    bool said_init;         // an `init` was sent or scheduled at the last join
-    bool spoke;             // a beacon has been sent since the last join
+    bool sent_init;         // an `init` was sent or scheduled at the last join
+    bool sent_beacon;       // a beacon has been sent since the last join
     bool waits_for_pythons; // listening has been extended for Python nodes
     bool rival_starts;      // another node with this name has sent `init` since the join
     int init_echoes;        // own `init` messages that may still be echoed
     int64_t listen_start_ns;
     int64_t listen_end_ns;
     int64_t init_ns;  // M5: when to send `init`, unless another node does
-    int64_t ask_ns;   // when to probe for Python nodes
+    int64_t probe_ns; // when to probe for Python nodes
     int64_t rival_ns; // last beacon from another node with this name
 };
 
@@ -78,10 +78,10 @@ struct own_beacons {
 
 // V1: usage of the current parameter set.
 struct params_sync {
-    uint32_t number;  // generation of the set: starts at 1, grows with each change
-    bool is_running;  // this node, or a node that shares the set, has taken a turn with it
-    bool is_shared;   // another node uses the same set
-    bool told_locked; // a conflict with the locked set has been logged
+    uint32_t number;    // generation of the set: starts at 1, grows with each change
+    bool is_running;    // this node, or a node that shares the set, has taken a turn with it
+    bool is_shared;     // another node uses the same set
+    bool logged_locked; // a conflict with the locked set has been logged
 };
 
 // Scheduled `vers` messages.
@@ -119,8 +119,8 @@ struct turn {
     struct ring ring;
     struct ring before; // the ring before the head's beacon (F2)
     struct head head;
-    uint64_t slot;     // number of turns that this node has seen begin
-    int64_t stands_ns; // end of the pending gap of another node's turn
+    uint64_t slot;          // number of turns that this node has seen begin
+    int64_t pending_end_ns; // end of the pending gap of another node's turn
 };
 
 // E1: the node that entered the ring last, and how many turns ago.
@@ -134,28 +134,28 @@ struct ring_entry {
 struct election_order {
     struct ring_entry entry, entry_before; // `entry_before`: before the head's beacon (F2)
     node_id expected;                      // the node that may enter in this slot, or NODE_ABSENT
-    bool expects_surely;                   // `expected` is based on an observed entry
+    bool is_certain;                       // `expected` is based on an observed entry
     int64_t expected_by_ns;
-    bool lot_lost; // X1: this node is expected, but lost the random draw
+    bool lost_draw; // X1: this node is expected, but lost the random draw
 };
 
 struct turn_lease {
     enum turn_lease_state state;
     uint64_t tag_slot;
     int64_t tag_end_ns, pending_end_ns;
-    int64_t proof_ns; // J3: send time of the last acknowledged packet
-    int64_t said_ns;  // J6: time of the last send that needs an acknowledgement
-    bool is_late;     // J6: the last acknowledgement took longer than a gap
-    int64_t prove_ns; // J3: when to request an acknowledgement
-    int64_t awake_ns; // Y1: when to check that this node is awake
-    bool is_awake;    // Y1: the check passed, so the tag may outlast the next beacon
-    bool may_inherit; // H2: while pending, this node may inherit the previous turn
-    bool is_heir;     // H2: the previous leader has named this node as successor
+    int64_t acked_ns;       // J3: send time of the last acknowledged packet
+    int64_t sent_ns;        // J6: time of the last send that needs an acknowledgement
+    bool is_late;           // J6: the last acknowledgement took longer than a gap
+    int64_t request_ack_ns; // J3: when to request an acknowledgement
+    int64_t awake_ns;       // Y1: when to check that this node is awake
+    bool is_awake;          // Y1: the check passed, so the tag may outlast the next beacon
+    bool may_inherit;       // H2: while pending, this node may inherit the previous turn
+    bool is_successor;      // H2: the previous leader has named this node as successor
 };
 
 // W1: the latest beacons from the two most recent other senders.
 struct holdoff {
-    int64_t came_ns; // when this node began to listen
+    int64_t joined_ns; // when this node began to listen
     struct {
         node_id who;
         int64_t heard_ns;
@@ -164,8 +164,8 @@ struct holdoff {
 
 // Early hand-over (H2).
 struct handover {
-    int64_t since_ns; // when the hand-over may start; NEVER: no hand-over
-    node_id heir;     // the successor named by the head, or NODE_ABSENT
+    int64_t since_ns;  // when the hand-over may start; NEVER: no hand-over
+    node_id successor; // the successor named by the head, or NODE_ABSENT
 };
 
 // A scheduled hist (J1, F3).
@@ -184,10 +184,10 @@ struct view {
     int64_t number; // 0: no view yet
     char publisher[NAME_MAX_BYTES];
     size_t publisher_len;
-    bool said, said_settled; // the view was sent or received; its last `settled` flag
-    int64_t settled_ns;      // when another node last reported the view as settled
-    bool none_noted;         // S1, S3: the reason for having no view has been logged
-    bool is_wrong;           // S1: the view lists a departed node and must be replaced
+    bool announced, announced_settled; // the view was sent or received; its last `settled` flag
+    int64_t settled_ns;                // when another node last reported the view as settled
+    bool logged_no_view;               // S1, S3: the reason for having no view has been logged
+    bool is_wrong;                     // S1: the view lists a departed node and must be replaced
 };
 
 // The ranks of the current view, and member counts (S1).
@@ -208,23 +208,23 @@ struct index {
     int64_t stale_until_ns; // messages read before this time may have been queued in the link
     int64_t view_due_ns;    // deadline for the current turn's view
     node_id view_of;        // the node that should send that view
-    bool told_settling;
+    bool reported_settling;
 };
 
 // Timers for sending views (S1).
 struct view_timer {
-    int64_t sent_ns;   // when this node last sent a view
-    int64_t due_ns;    // next publication; only while tagged
-    int64_t answer_ns; // when to answer a lower view with the current one
+    int64_t sent_ns;     // when this node last sent a view
+    int64_t due_ns;      // next publication; only while tagged
+    int64_t response_ns; // when to answer a lower view with the current one
 };
 
 // Draining (S4).
 struct drain {
     bool was_settled;     // the current view has been reported as settled
     int64_t settled_view; // the last view reported as settled
-    bool owes_unnamed;    // an unknown node outside the view has yet to confirm
+    bool awaits_unlisted; // an unknown node outside the view has yet to confirm
     bool undrained;       // the application has not yet stopped the work of an index
-    bool works_otherwise; // that work belongs to a view other than the current one
+    bool has_stale_work;  // that work belongs to a view other than the current one
     int64_t due_ns;       // when to send `drained`; NEVER: not scheduled
     int64_t sent_ns;      // when `drained` was last sent
 };
@@ -257,7 +257,7 @@ struct lease {
     int64_t seq;                   // of the last lease message
     int64_t epoch, first_epoch;    // current epoch, and epoch at the start of the claim
     int64_t claimed_ns;            // when the first claim was sent
-    bool is_forced, is_heir;       // forced claim (L6); claim as named successor (L5)
+    bool is_forced, is_successor;  // forced claim (L6); claim as named successor (L5)
     int64_t sent_ns, send_ns;      // last lease message; next claim or heartbeat
     struct renewal counted;        // the renewal on which `until` is based
     struct renewal oldest, newest; // renewals not yet counted; `newest` is kept afterwards
@@ -301,30 +301,30 @@ struct standby {
     int64_t timer_ns;      // the last timer at which no message was queued
     int64_t inherit_by_ns; // L5: deadline for claiming as the named successor
     int64_t wake_ns, offer_ns, relay_ns;
-    int64_t heard_seq, heard_epoch; // of the message that an answer refers to
-    bool owes_answer;
+    int64_t response_seq, response_epoch; // of the message that an answer refers to
+    bool owes_response;
 };
 
 // The fencing token (L8).
 struct epoch {
-    int64_t highest;  // highest of any heartbeat, received or reported
-    int64_t of_beats; // highest of the heartbeats that this node received or sent
-    int64_t claimed;  // highest of all lease messages
+    int64_t highest;       // highest of any heartbeat, received or reported
+    int64_t of_heartbeats; // highest of the heartbeats that this node received or sent
+    int64_t claimed;       // highest of all lease messages
     int64_t clock_offset_us;
 };
 
 // Compatibility with older nodes (O1 to O3).
 struct legacy_steady {
-    bool all_use_lease;   // the group is not mixed
-    int64_t vers_ns;      // the last `vers` of older rules
-    node_id named;        // leader named by the last view with `turn`, or NODE_ABSENT
-    bool is_sure;         // this node is named, and no later view can have named another
-    int64_t since_ns;     // when that name was first received
-    int64_t told_ns;      // when that name was last received
-    int64_t other_ns;     // when a different name was last received
-    int64_t report_ns;    // when to report an older node as the leader
-    int64_t limit_ns;     // O2: upper bound on this node's `until`
-    int64_t waits_end_ns; // O3: no older node leads after this time
+    bool all_use_lease;    // the group is not mixed
+    int64_t vers_ns;       // the last `vers` of older rules
+    node_id named;         // leader named by the last view with `turn`, or NODE_ABSENT
+    bool is_sure;          // this node is named, and no later view can have named another
+    int64_t since_ns;      // when that name was first received
+    int64_t last_named_ns; // when that name was last received
+    int64_t other_ns;      // when a different name was last received
+    int64_t report_ns;     // when to report an older node as the leader
+    int64_t limit_ns;      // O2: upper bound on this node's `until`
+    int64_t waits_end_ns;  // O3: no older node leads after this time
 };
 
 // --- The engine ----------------------------------------------------------------------------------
@@ -335,33 +335,33 @@ struct engine {
     PART(engine) struct self self;
     PART(node_cache) struct nodes nodes; // other files own some fields of each node
     PART(params_sync) struct params params;
-    PART(params_sync) struct params_sync in_use;
-    PART(suspend) struct suspend_state wake;
+    PART(params_sync) struct params_sync params_sync;
+    PART(suspend) struct suspend_state suspend;
     PART(join) struct join join;
-    PART(beacon_send) struct own_beacons own;
-    PART(vers) struct vers_schedule say;
-    PART(turn_events) struct reported_events told;
+    PART(beacon_send) struct own_beacons beacons;
+    PART(vers) struct vers_schedule vers;
+    PART(turn_events) struct reported_events reported;
 
     PART(beacon_recv) struct turn turn;
-    PART(holdoff) struct holdoff wait;
-    PART(order) struct election_order line;
-    PART(turn_lease) struct turn_lease hold;
+    PART(holdoff) struct holdoff holdoff;
+    PART(order) struct election_order order;
+    PART(turn_lease) struct turn_lease turn_lease;
     PART(handover) struct handover handover;
-    PART(history) struct hist_schedule answer;
+    PART(history) struct hist_schedule hist;
 
     PART(roster) struct view view;
-    PART(ranks) struct ranks places;
+    PART(ranks) struct ranks ranks;
     PART(index) struct index index;
-    PART(view_timer) struct view_timer publish;
+    PART(view_timer) struct view_timer view_timer;
     PART(drain) struct drain drain;
-    PART(absence) struct absence away;
+    PART(absence) struct absence absence;
 
 #if CORE_HAS_LEASE
     PART(lease) struct lease lease;
     PART(lease_waits) struct lease_waits lease_waits;
     PART(standby) struct standby standby;
     PART(epoch) struct epoch epoch;
-    PART(legacy_steady) struct legacy_steady older;
+    PART(legacy_steady) struct legacy_steady legacy;
 #endif
 };
 

@@ -10,7 +10,7 @@ bool holds_lease(const struct engine *e)
 
 bool group_is_mixed(const struct engine *e)
 {
-    return !e->older.all_use_lease;
+    return !e->legacy.all_use_lease;
 }
 
 bool lease_hides_unready(const struct engine *e)
@@ -27,7 +27,7 @@ bool lease_refers_to(const struct engine *e, node_id id)
 {
     const struct lease *lease = &e->lease;
     bool refers =
-        id == e->older.named || id == e->lease_waits.leader || id == e->lease_waits.deputy ||
+        id == e->legacy.named || id == e->lease_waits.leader || id == e->lease_waits.deputy ||
         id == e->lease_waits.resumer || id == lease->successor || id == lease->confirmed_by ||
         id == lease->counted.deputy || id == lease->oldest.deputy || id == lease->newest.deputy;
     for (int i = 0; i < LEASE_WAITS_MAX; i++) {
@@ -39,8 +39,9 @@ bool lease_refers_to(const struct engine *e, node_id id)
 
 int64_t lease_until_ns(const struct engine *e)
 {
-    int64_t proven_ns = e->config.lease_ns > 0 ? e->hold.proof_ns + e->config.lease_ns : NEVER;
-    return earlier(e->lease.counted.end_ns, proven_ns);
+    int64_t keepalive_end_ns =
+        e->config.lease_ns > 0 ? e->turn_lease.acked_ns + e->config.lease_ns : NEVER;
+    return earlier(e->lease.counted.end_ns, keepalive_end_ns);
 }
 
 int64_t steady_until_ns(const struct engine *e)

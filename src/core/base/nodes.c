@@ -4,17 +4,17 @@
 #include <assert.h>
 #include <string.h>
 
-size_t nodes_bytes(uint32_t room)
+size_t nodes_bytes(uint32_t allocated)
 {
-    return room * (sizeof(struct node) + sizeof(node_id));
+    return allocated * (sizeof(struct node) + sizeof(node_id));
 }
 
-void nodes_init(struct nodes *nodes, void *memory, uint32_t room, uint32_t capacity)
+void nodes_init(struct nodes *nodes, void *memory, uint32_t allocated, uint32_t capacity)
 {
     *nodes = (struct nodes){
-        .places = memory,
-        .order = (node_id *)((struct node *)memory + room),
-        .room = room,
+        .entries = memory,
+        .order = (node_id *)((struct node *)memory + allocated),
+        .allocated = allocated,
         .capacity = capacity,
         .free = NODE_ABSENT,
         .oldest = NODE_ABSENT,
@@ -22,14 +22,14 @@ void nodes_init(struct nodes *nodes, void *memory, uint32_t room, uint32_t capac
     };
 }
 
-void nodes_relocate(struct nodes *nodes, void *memory, uint32_t room)
+void nodes_relocate(struct nodes *nodes, void *memory, uint32_t allocated)
 {
     const struct nodes from = *nodes;
-    assert(room >= from.used);
-    nodes->places = memory;
-    nodes->order = (node_id *)((struct node *)memory + room);
-    nodes->room = room;
-    memcpy(nodes->places, from.places, from.used * sizeof *from.places);
+    assert(allocated >= from.used);
+    nodes->entries = memory;
+    nodes->order = (node_id *)((struct node *)memory + allocated);
+    nodes->allocated = allocated;
+    memcpy(nodes->entries, from.entries, from.used * sizeof *from.entries);
     memcpy(nodes->order, from.order, from.count * sizeof *from.order);
 }
 
@@ -42,27 +42,27 @@ struct name nodes_name(const struct nodes *nodes, node_id id)
 }
 
 // Binary search: returns the name's position in `order`, or its insertion point.
-static inline uint32_t find_rank(const struct nodes *nodes, uint64_t hash, struct name name,
-                                 bool *is_there)
+static inline uint32_t find_position(const struct nodes *nodes, uint64_t hash, struct name name,
+                                     bool *found)
 {
     uint32_t low = 0, high = nodes->count;
     while (low < high) {
         uint32_t middle = (low + high) / 2;
-        const struct node *other = &nodes->places[nodes->order[middle]];
-        const struct name its = {other->text, other->len};
-        int order = other->hash != hash     ? (other->hash < hash ? -1 : 1)
-                    : name_equal(its, name) ? 0
-                                            : name_compare(its, name);
+        const struct node *other = &nodes->entries[nodes->order[middle]];
+        const struct name other_name = {other->text, other->len};
+        int order = other->hash != hash            ? (other->hash < hash ? -1 : 1)
+                    : name_equal(other_name, name) ? 0
+                                                   : name_compare(other_name, name);
         if (order < 0) {
             low = middle + 1;
         } else if (order > 0) {
             high = middle;
         } else {
-            *is_there = true;
+            *found = true;
             return middle;
         }
     }
-    *is_there = false;
+    *found = false;
     return high;
 }
 
@@ -72,18 +72,18 @@ node_id nodes_find(const struct nodes *nodes, struct name name)
     if (nodes->newest != NODE_ABSENT && name_equal(nodes_name(nodes, nodes->newest), name)) {
         return nodes->newest;
     }
-    bool is_there;
-    uint32_t rank = find_rank(nodes, name_hash(name), name, &is_there);
-    return is_there ? nodes->order[rank] : NODE_UNKNOWN;
+    bool found;
+    uint32_t position = find_position(nodes, name_hash(name), name, &found);
+    return found ? nodes->order[position] : NODE_UNKNOWN;
 }
 
 uint32_t nodes_sorted_position(const struct nodes *nodes, node_id id)
 {
-    bool is_there;
-    return find_rank(nodes, nodes_get(nodes, id)->hash, nodes_name(nodes, id), &is_there);
+    bool found;
+    return find_position(nodes, nodes_get(nodes, id)->hash, nodes_name(nodes, id), &found);
 }
 
-static inline void unlink_age(struct nodes *nodes, node_id id)
+static inline void unlink_lru(struct nodes *nodes, node_id id)
 {
     struct node *node = nodes_get(nodes, id);
     *(node->older == NODE_ABSENT ? &nodes->oldest : &nodes_get(nodes, node->older)->newer) =
@@ -101,7 +101,7 @@ static void link_newest(struct nodes *nodes, node_id id)
     nodes->newest = id;
 }
 
-static node_id take_place(struct nodes *nodes)
+static node_id allocate_id(struct nodes *nodes)
 {
     node_id id = nodes->free;
     if (id == NODE_ABSENT) {
@@ -112,28 +112,28 @@ static node_id take_place(struct nodes *nodes)
 }
 
 // Stores a new name in the free entry `id`.
-static void put_at(struct nodes *nodes, node_id id, struct name name, int64_t now_ns)
+static void insert_at(struct nodes *nodes, node_id id, struct name name, int64_t now_ns)
 {
     uint64_t hash = name_hash(name);
-    bool is_there;
-    uint32_t rank = find_rank(nodes, hash, name, &is_there);
+    bool found;
+    uint32_t position = find_position(nodes, hash, name, &found);
     struct node *node = nodes_get(nodes, id);
 
     *node = (struct node){
         .hash = hash, .seen_ns = now_ns, .hist_ns = INT64_MIN, .len = (uint8_t)name.len};
     memcpy(node->text, name.text, name.len);
-    memmove(nodes->order + rank + 1, nodes->order + rank,
-            (nodes->count - rank) * sizeof *nodes->order);
-    nodes->order[rank] = id;
+    memmove(nodes->order + position + 1, nodes->order + position,
+            (nodes->count - position) * sizeof *nodes->order);
+    nodes->order[position] = id;
     nodes->count++;
     link_newest(nodes, id);
 }
 
 node_id nodes_add(struct nodes *nodes, struct name name, int64_t now_ns)
 {
-    assert(nodes->count < nodes->room);
-    node_id id = take_place(nodes);
-    put_at(nodes, id, name, now_ns);
+    assert(nodes->count < nodes->allocated);
+    node_id id = allocate_id(nodes);
+    insert_at(nodes, id, name, now_ns);
     return id;
 }
 
@@ -141,7 +141,7 @@ bool nodes_restore(struct nodes *nodes, node_id id, struct name name)
 {
     bool is_free = nodes_get(nodes, id)->len == 0 && nodes_find(nodes, name) == NODE_UNKNOWN;
     if (is_free) {
-        put_at(nodes, id, name, 0);
+        insert_at(nodes, id, name, 0);
     }
     return is_free;
 }
@@ -158,11 +158,11 @@ void nodes_rebuild_free_list(struct nodes *nodes)
 
 void nodes_remove(struct nodes *nodes, node_id id)
 {
-    uint32_t rank = nodes_sorted_position(nodes, id);
+    uint32_t position = nodes_sorted_position(nodes, id);
     nodes->count--;
-    memmove(nodes->order + rank, nodes->order + rank + 1,
-            (nodes->count - rank) * sizeof *nodes->order);
-    unlink_age(nodes, id);
+    memmove(nodes->order + position, nodes->order + position + 1,
+            (nodes->count - position) * sizeof *nodes->order);
+    unlink_lru(nodes, id);
     nodes_get(nodes, id)->older = nodes->free;
     nodes->free = id;
 }
@@ -171,7 +171,7 @@ void nodes_touch(struct nodes *nodes, node_id id, int64_t now_ns)
 {
     nodes_get(nodes, id)->seen_ns = now_ns;
     if (nodes->newest != id) {
-        unlink_age(nodes, id);
+        unlink_lru(nodes, id);
         link_newest(nodes, id);
     }
 }

@@ -40,14 +40,15 @@ struct node {
         enum readiness ready;
         uint64_t incarnation; // H1: process id; 0: unknown
         int64_t gone_ns;
-        int64_t word_ns;  // time of the node's last own message
-        bool ours;        // known to be an actord node
-        bool heard;       // the node's current process has sent a message
-        bool is_older;    // an actord node with rules before RULES_SAFE_TURN
-        bool gone;        // H1: left or reported as gone, and silent since
-        bool keeps_turns; // gone only by a lease timeout, which does not affect the turn order
-        bool has_left;    // gone by its own leave message
-        bool present;     // H1: reported as present by the transport
+        int64_t last_message_ns; // time of the node's last own message
+        bool is_actord;          // known to be an actord node
+        bool heard;              // the node's current process has sent a message
+        bool is_legacy;          // an actord node with rules before RULES_SAFE_TURN
+        bool gone;               // H1: left or reported as gone, and silent since
+        bool
+            stays_in_rotation; // gone only by a lease timeout, which does not affect the turn order
+        bool has_left;         // gone by its own leave message
+        bool present;          // H1: reported as present by the transport
         bool member, was_member; // as reported in join and leave events
         bool timed_out;          // L1: lease timed out, and no lease message or view came since
     };
@@ -57,25 +58,26 @@ struct node {
         uint8_t missed;      // expected turns missed since the node's last message
     };
     PART(beacon_recv) struct {
-        int64_t came_ns; // time of the node's last `init`
-        // F6: `spoke_ns` is the time of the node's last beacon, or 0. `told_ns` is when the local
-        // node, being ready, last sent `vers` before that beacon. `is_before_time`: that beacon
+        int64_t joined_ns; // time of the node's last `init`
+        // F6: `beacon_ns` is the time of the node's last beacon, or 0. `vers_sent_ns` is when the
+        // local node, being ready, last sent `vers` before that beacon. `is_early`: that beacon
         // came ahead of the regular schedule.
-        int64_t spoke_ns, told_ns;
-        bool is_before_time;
-        int64_t deaf_ns; // F6: when the node last proved send-only; 0: not send-only
+        int64_t beacon_ns, vers_sent_ns;
+        bool is_early;
+        int64_t send_only_ns; // F6: when the node last proved send-only; 0: not send-only
     };
     PART(params_sync) struct {
-        uint32_t shares_set; // V1: `in_use.number` when the node last sent the same parameters
+        uint32_t
+            params_number; // V1: `params_sync.number` when the node last sent the same parameters
     };
     PART(absence) bool is_away; // S5: in an announced absence; placed here to fill padding
     PART(history) struct {
         int64_t hist_ns; // when a hist with this node as head was last received or sent
     };
     PART(ranks) struct {
-        uint16_t place; // rank in the current view (S1), from 1; 0: not in the view
-        bool seen;      // counts as a member for the roster
-        bool denied;    // missing from a received view, and silent since
+        uint16_t rank; // rank in the current view (S1), from 1; 0: not in the view
+        bool seen;     // counts as a member for the roster
+        bool excluded; // missing from a received view, and silent since
     };
     PART(index) struct {
         uint8_t viewless; // S2: consecutive turns without a view, at most VIEWLESS_MAX
@@ -100,9 +102,9 @@ struct node {
 };
 
 struct nodes {
-    struct node *places;
-    node_id *order; // sorted by (hash, name), for look-ups and E1
-    uint32_t room;  // allocated entries
+    struct node *entries;
+    node_id *order;     // sorted by (hash, name), for look-ups and E1
+    uint32_t allocated; // allocated entries
     uint32_t capacity;
     uint32_t count;
     node_id used; // entries ever used; freed entries are on the `free` list
@@ -110,16 +112,16 @@ struct nodes {
     node_id oldest, newest;
 };
 
-// Returns the memory size in bytes for `room` entries. The memory is touched only as nodes are
+// Returns the memory size in bytes for `allocated` entries. The memory is touched only as nodes are
 // added.
-size_t nodes_bytes(uint32_t room);
+size_t nodes_bytes(uint32_t allocated);
 
-// `memory` must be aligned for any type and outlive the table. To grow beyond `room`, up to
+// `memory` must be aligned for any type and outlive the table. To grow beyond `allocated`, up to
 // `capacity`, call nodes_relocate() first.
-void nodes_init(struct nodes *nodes, void *memory, uint32_t room, uint32_t capacity);
+void nodes_init(struct nodes *nodes, void *memory, uint32_t allocated, uint32_t capacity);
 
 // Copies the table to new memory. The old memory is no longer used.
-void nodes_relocate(struct nodes *nodes, void *memory, uint32_t room);
+void nodes_relocate(struct nodes *nodes, void *memory, uint32_t allocated);
 
 // Returns NODE_UNKNOWN if the name is not in the table.
 node_id nodes_find(const struct nodes *nodes, struct name name);
@@ -141,7 +143,7 @@ void nodes_touch(struct nodes *nodes, node_id id, int64_t now_ns);
 inline struct node *nodes_get(const struct nodes *nodes, node_id id)
 {
     assert(id < nodes->used);
-    return &nodes->places[id];
+    return &nodes->entries[id];
 }
 
 struct name nodes_name(const struct nodes *nodes, node_id id); // NUL-terminated

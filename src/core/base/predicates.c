@@ -40,12 +40,12 @@ bool is_linked(const struct engine *e)
 
 enum params_usage current_params_usage(const struct engine *e)
 {
-    return !e->in_use.is_running ? USE_NONE : e->in_use.is_shared ? USE_GROUP : USE_LONE;
+    return !e->params_sync.is_running ? USE_NONE : e->params_sync.is_shared ? USE_GROUP : USE_LONE;
 }
 
 bool is_out_of_rotation(const struct node *node)
 {
-    return node->gone && !(CORE_HAS_LEASE && node->keeps_turns);
+    return node->gone && !(CORE_HAS_LEASE && node->stays_in_rotation);
 }
 
 bool head_is_me(const struct engine *e)
@@ -55,28 +55,29 @@ bool head_is_me(const struct engine *e)
 
 bool holds_tag(const struct engine *e)
 {
-    return e->hold.state == TURN_LEASE_TAGGED || e->hold.state == TURN_LEASE_RENEWING;
+    return e->turn_lease.state == TURN_LEASE_TAGGED || e->turn_lease.state == TURN_LEASE_RENEWING;
 }
 
 bool turn_is_pending(const struct engine *e)
 {
-    return e->hold.state == TURN_LEASE_PENDING || e->hold.state == TURN_LEASE_RENEWING;
+    return e->turn_lease.state == TURN_LEASE_PENDING || e->turn_lease.state == TURN_LEASE_RENEWING;
 }
 
 bool link_ack_is_outstanding(const struct engine *e)
 {
-    return e->config.lease_ns > 0 && e->hold.proof_ns < e->hold.said_ns;
+    return e->config.lease_ns > 0 && e->turn_lease.acked_ns < e->turn_lease.sent_ns;
 }
 
 bool link_is_slow(const struct engine *e)
 {
-    bool is_late = link_ack_is_outstanding(e) && e->now_ns - e->hold.said_ns > e->params.gap_ns;
-    return e->self.enabled && is_linked(e) && (is_late || e->hold.is_late);
+    bool is_late =
+        link_ack_is_outstanding(e) && e->now_ns - e->turn_lease.sent_ns > e->params.gap_ns;
+    return e->self.enabled && is_linked(e) && (is_late || e->turn_lease.is_late);
 }
 
 bool ack_is_stale(const struct engine *e)
 {
-    return e->config.lease_ns > 0 && e->now_ns - e->hold.proof_ns >= e->config.lease_ns;
+    return e->config.lease_ns > 0 && e->now_ns - e->turn_lease.acked_ns >= e->config.lease_ns;
 }
 
 int64_t cycle_max_ns(const struct engine *e)
@@ -99,19 +100,20 @@ int64_t on_schedule_ns(const struct engine *e)
     return e->params.cycle_ns - e->params.gap_ns - params_slack_ns(&e->params) / 2;
 }
 
-int64_t stagger_ns(const struct engine *e, int place)
+int64_t stagger_ns(const struct engine *e, int position)
 {
-    return e->params.gap_ns - (e->params.gap_ns >> (place < 62 ? place : 62));
+    return e->params.gap_ns - (e->params.gap_ns >> (position < 62 ? position : 62));
 }
 
 int64_t random_up_to_ns(const struct engine *e, int64_t most_ns)
 {
-    uint32_t chance = e->config.draw(e->config.draw_context);
-    return (int64_t)((double)most_ns * (chance / 4294967296.0));
+    uint32_t bits = e->config.draw(e->config.draw_context);
+    return (int64_t)((double)most_ns * (bits / 4294967296.0));
 }
 
-// M5: random delays grow by one gap for every CROWD nodes, counting at most CROWD_MAX nodes.
-enum { CROWD = 32, CROWD_MAX = 1024 };
+// M5: random delays grow by one gap for every LARGE_GROUP nodes, counting at most COUNTED_NODES_MAX
+// nodes.
+enum { LARGE_GROUP = 32, COUNTED_NODES_MAX = 1024 };
 
 // Names known only from beacon histories do not count, or forged names could silence this node.
 static int count_others(const struct engine *e, bool left_out_only, int most)
@@ -120,33 +122,34 @@ static int count_others(const struct engine *e, bool left_out_only, int most)
     for (node_id id = e->nodes.newest; id != NODE_ABSENT && count < most;
          id = nodes_get(&e->nodes, id)->older) {
         const struct node *node = nodes_get(&e->nodes, id);
-        count += id != SELF && !node->gone && (node->present || node->ours) &&
-                 !(left_out_only && node->place > 0);
+        count += id != SELF && !node->gone && (node->present || node->is_actord) &&
+                 !(left_out_only && node->rank > 0);
     }
     return count;
 }
 
 // A newcomer has received no messages yet, so it uses the transport's count until it has a ring.
-static int count_crowd(const struct engine *e, int most)
+static int estimate_group_size(const struct engine *e, int most)
 {
     int known = count_others(e, false, most);
-    int told = (int)e->config.crowd < most ? (int)e->config.crowd : most;
-    return e->join.phase == PHASE_LISTENING && told > known ? told : known;
+    int reported = (int)e->config.crowd < most ? (int)e->config.crowd : most;
+    return e->join.phase == PHASE_LISTENING && reported > known ? reported : known;
 }
 
 bool group_is_large(const struct engine *e)
 {
-    return count_crowd(e, CROWD) == CROWD;
+    return estimate_group_size(e, LARGE_GROUP) == LARGE_GROUP;
 }
 
 int64_t random_delay_ns(const struct engine *e)
 {
-    return random_up_to_ns(e, e->params.gap_ns * (1 + count_crowd(e, CROWD_MAX) / CROWD));
+    int others = estimate_group_size(e, COUNTED_NODES_MAX);
+    return random_up_to_ns(e, e->params.gap_ns * (1 + others / LARGE_GROUP));
 }
 
 int64_t left_out_span_ns(const struct engine *e)
 {
-    return e->params.gap_ns * (1 + count_others(e, true, CROWD_MAX) / CROWD);
+    return e->params.gap_ns * (1 + count_others(e, true, COUNTED_NODES_MAX) / LARGE_GROUP);
 }
 
 uint64_t message_content_hash(const struct message *m)

@@ -54,8 +54,8 @@ int64_t collision_holdoff_ns(const struct engine *e);
 // arrives. Half of the slack allows for the two nodes' clock error.
 int64_t on_schedule_ns(const struct engine *e);
 
-// Response delay by ring position: gap * (1 - 1/2^place) (J1, F3, V1).
-int64_t stagger_ns(const struct engine *e, int place);
+// Response delay by ring position: gap * (1 - 1/2^position) (J1, F3, V1).
+int64_t stagger_ns(const struct engine *e, int position);
 
 // A random time from 0 to `most_ns`.
 int64_t random_up_to_ns(const struct engine *e, int64_t most_ns);

@@ -3,9 +3,9 @@
 
 #include <string.h>
 
-node_id ring_at(const struct ring *ring, uint32_t place)
+node_id ring_at(const struct ring *ring, uint32_t position)
 {
-    return place < ring->count ? ring->ids[place] : NODE_ABSENT;
+    return position < ring->count ? ring->ids[position] : NODE_ABSENT;
 }
 
 int ring_find(const struct ring *ring, node_id id)
@@ -21,16 +21,16 @@ int ring_find(const struct ring *ring, node_id id)
 void ring_move_to_front(struct ring *ring, node_id id, uint32_t size)
 {
     int found = ring_find(ring, id);
-    uint32_t place = found < 0 ? ring->count : (uint32_t)found;
-    bool was_last = place + 1 >= ring->count;
+    uint32_t position = found < 0 ? ring->count : (uint32_t)found;
+    bool was_last = position + 1 >= ring->count;
 
     if (found < 0 && ring->count < RING_MAX) {
         ring->count++;
     }
-    if (place >= RING_MAX) {
-        place = RING_MAX - 1;
+    if (position >= RING_MAX) {
+        position = RING_MAX - 1;
     }
-    memmove(ring->ids + 1, ring->ids, place * sizeof *ring->ids);
+    memmove(ring->ids + 1, ring->ids, position * sizeof *ring->ids);
     ring->ids[0] = id;
     if (found >= 0 && !was_last) {
         ring->count--;

@@ -12,7 +12,7 @@ struct ring {
 };
 
 // Returns the id at a position, or NODE_ABSENT beyond the end.
-node_id ring_at(const struct ring *ring, uint32_t place);
+node_id ring_at(const struct ring *ring, uint32_t position);
 
 // Returns the position of a node, or -1.
 int ring_find(const struct ring *ring, node_id id);

@@ -19,7 +19,7 @@ enum { MAJOR_UINT, MAJOR_NINT, MAJOR_BYTES, MAJOR_TEXT, MAJOR_ARRAY, MAJOR_SIMPL
 enum { SIMPLE_FALSE = 20, SIMPLE_TRUE, SIMPLE_NULL, FLOAT_HALF = 25, FLOAT_SINGLE, FLOAT_DOUBLE };
 
 // Value types in ascending order (P1).
-enum kind { KIND_NULL, KIND_FALSE, KIND_TRUE, KIND_NUMBER, KIND_BYTES, KIND_TEXT, KIND_ARRAY };
+enum type { TYPE_NULL, TYPE_FALSE, TYPE_TRUE, TYPE_NUMBER, TYPE_BYTES, TYPE_TEXT, TYPE_ARRAY };
 
 // Malformed bytes count as null, so the order is total for any input.
 static inline struct item read_item(const uint8_t *at, const uint8_t *end)
@@ -45,27 +45,27 @@ static inline struct item read_item(const uint8_t *at, const uint8_t *end)
     return item;
 }
 
-static enum kind kind_of(const struct item *item)
+static enum type type_of(const struct item *item)
 {
     switch (item->major) {
     case MAJOR_UINT:
     case MAJOR_NINT:
-        return KIND_NUMBER;
+        return TYPE_NUMBER;
     case MAJOR_BYTES:
-        return KIND_BYTES;
+        return TYPE_BYTES;
     case MAJOR_TEXT:
-        return KIND_TEXT;
+        return TYPE_TEXT;
     case MAJOR_ARRAY:
-        return KIND_ARRAY;
+        return TYPE_ARRAY;
     default:
         break;
     }
     if (item->info >= FLOAT_HALF) {
-        return KIND_NUMBER;
+        return TYPE_NUMBER;
     }
-    return item->info == SIMPLE_FALSE  ? KIND_FALSE
-           : item->info == SIMPLE_TRUE ? KIND_TRUE
-                                       : KIND_NULL;
+    return item->info == SIMPLE_FALSE  ? TYPE_FALSE
+           : item->info == SIMPLE_TRUE ? TYPE_TRUE
+                                       : TYPE_NULL;
 }
 
 static double half_to_double(uint64_t bits)
@@ -136,7 +136,7 @@ static int sign(bool greater, bool less)
     return (int)greater - (int)less;
 }
 
-static int compare_sizes(const struct number *a, const struct number *b)
+static int compare_magnitudes(const struct number *a, const struct number *b)
 {
     if (a->huge != b->huge) {
         return a->huge ? 1 : -1;
@@ -156,7 +156,7 @@ static int compare_numbers(const struct item *a, const struct item *b)
     if (x.negative != y.negative) {
         return x.negative ? -1 : 1;
     }
-    int order = compare_sizes(&x, &y);
+    int order = compare_magnitudes(&x, &y);
     return x.negative ? -order : order;
 }
 
@@ -205,21 +205,21 @@ static int compare(const uint8_t *a, const uint8_t *a_end, const uint8_t *b, con
                    int depth)
 {
     struct item x = read_item(a, a_end), y = read_item(b, b_end);
-    enum kind kind = kind_of(&x), other = kind_of(&y);
-    if (kind != other) {
-        return kind > other ? 1 : -1;
+    enum type type = type_of(&x), other = type_of(&y);
+    if (type != other) {
+        return type > other ? 1 : -1;
     }
-    switch (kind) {
-    case KIND_NULL:
-    case KIND_FALSE:
-    case KIND_TRUE:
+    switch (type) {
+    case TYPE_NULL:
+    case TYPE_FALSE:
+    case TYPE_TRUE:
         return 0;
-    case KIND_NUMBER:
+    case TYPE_NUMBER:
         return compare_numbers(&x, &y);
-    case KIND_BYTES:
-    case KIND_TEXT:
+    case TYPE_BYTES:
+    case TYPE_TEXT:
         return compare_bytes(&x, &y);
-    case KIND_ARRAY:
+    case TYPE_ARRAY:
         return depth < VALUE_MAX_DEPTH ? compare_arrays(&x, &y, depth) : 0;
     }
     return 0;
@@ -236,7 +236,7 @@ bool value_is_null(struct value value)
 {
     value = readable(value);
     struct item item = read_item(value.cbor, value.cbor + value.len);
-    return kind_of(&item) == KIND_NULL;
+    return type_of(&item) == TYPE_NULL;
 }
 
 int value_compare(struct value a, struct value b)

@@ -7,13 +7,13 @@
 
 void vers_cancel_all(struct engine *e)
 {
-    e->say.vers_ns = e->say.introduce_ns = NEVER;
+    e->vers.vers_ns = e->vers.introduce_ns = NEVER;
 }
 
 void vers_init(struct engine *e)
 {
     vers_cancel_all(e);
-    e->say.last_vers_ns = e->say.last_end_ns = LONG_AGO_NS;
+    e->vers.last_vers_ns = e->vers.last_end_ns = LONG_AGO_NS;
 }
 
 static struct message *emit_vers(struct engine *e, struct effects *fx)
@@ -31,22 +31,22 @@ static struct message *emit_vers(struct engine *e, struct effects *fx)
     m->wish = e->config.wish;
     m->rules = RULES_CURRENT;
     if (m->unready) {
-        e->say.last_end_ns = e->now_ns;
+        e->vers.last_end_ns = e->now_ns;
     }
     return m;
 }
 
-void vers_send_successor(struct engine *e, struct name heir, struct effects *fx)
+void vers_send_successor(struct engine *e, struct name successor, struct effects *fx)
 {
-    emit_vers(e, fx)->heir = heir;
-    e->say.last_end_ns = e->now_ns;
+    emit_vers(e, fx)->heir = successor;
+    e->vers.last_end_ns = e->now_ns;
 }
 
-void vers_send_leave(struct engine *e, struct name heir, struct effects *fx)
+void vers_send_leave(struct engine *e, struct name successor, struct effects *fx)
 {
     struct message *m = emit_vers(e, fx);
     m->left = m->unready = true;
-    m->heir = heir;
+    m->heir = successor;
 }
 
 void vers_send_probe(struct engine *e, struct effects *fx)
@@ -59,11 +59,11 @@ void vers_send_probe(struct engine *e, struct effects *fx)
 static struct message *introduce(struct engine *e, struct effects *fx)
 {
     struct message *m = emit_vers(e, fx);
-    e->say.last_vers_ns = e->now_ns;
-    e->say.vers_ns = NEVER;
-    e->say.introduce_ns = NEVER;
-    m->resigns = e->say.resigns && !holds_lease(e);
-    e->say.introduce = e->say.resigns = false;
+    e->vers.last_vers_ns = e->now_ns;
+    e->vers.vers_ns = NEVER;
+    e->vers.introduce_ns = NEVER;
+    m->resigns = e->vers.resigns && !holds_lease(e);
+    e->vers.introduce = e->vers.resigns = false;
     return m;
 }
 
@@ -79,23 +79,23 @@ void vers_send_follows(struct engine *e, struct effects *fx)
 
 void vers_schedule_resignation(struct engine *e)
 {
-    e->say.resigns = true;
-    e->say.introduce_ns = e->now_ns;
+    e->vers.resigns = true;
+    e->vers.introduce_ns = e->now_ns;
 }
 
 void vers_schedule_params(struct engine *e, int64_t at_ns)
 {
-    e->say.vers_ns = earlier(e->say.vers_ns, at_ns);
+    e->vers.vers_ns = earlier(e->vers.vers_ns, at_ns);
 }
 
 void vers_cancel_params(struct engine *e)
 {
-    e->say.vers_ns = NEVER;
+    e->vers.vers_ns = NEVER;
 }
 
 int64_t vers_due_ns(const struct engine *e)
 {
-    return earlier(e->say.vers_ns, e->say.introduce_ns);
+    return earlier(e->vers.vers_ns, e->vers.introduce_ns);
 }
 
 void vers_send_due(struct engine *e, struct effects *fx)
@@ -107,9 +107,9 @@ void vers_send_due(struct engine *e, struct effects *fx)
 
 void vers_introduce_soon(struct engine *e)
 {
-    if (e->say.introduce_ns == NEVER) {
-        int64_t from_ns = later(e->now_ns, e->wake.quiet_until_ns);
-        e->say.introduce_ns = from_ns + random_delay_ns(e);
+    if (e->vers.introduce_ns == NEVER) {
+        int64_t from_ns = later(e->now_ns, e->suspend.quiet_until_ns);
+        e->vers.introduce_ns = from_ns + random_delay_ns(e);
     }
 }
 
@@ -122,33 +122,33 @@ void vers_introduce_to_newcomer(struct engine *e)
     if ((listens && !group_is_large(e)) || has_no_turn) {
         vers_introduce_soon(e);
     }
-    e->say.introduce = true;
+    e->vers.introduce = true;
 }
 
-static bool may_say_again(const struct engine *e)
+static bool may_introduce_again(const struct engine *e)
 {
-    return e->self.enabled && e->now_ns - e->say.last_vers_ns >= 2 * e->params.gap_ns;
+    return e->self.enabled && e->now_ns - e->vers.last_vers_ns >= 2 * e->params.gap_ns;
 }
 
 void vers_introduce_again(struct engine *e)
 {
-    if (may_say_again(e)) {
+    if (may_introduce_again(e)) {
         vers_introduce_soon(e);
     }
 }
 
 void vers_introduce_if_unlisted(struct engine *e)
 {
-    int64_t from_ns = later(e->now_ns, e->wake.quiet_until_ns), span_ns = left_out_span_ns(e);
-    if (may_say_again(e) && e->say.introduce_ns > from_ns + span_ns) {
-        e->say.introduce_ns = from_ns + random_up_to_ns(e, span_ns);
+    int64_t from_ns = later(e->now_ns, e->suspend.quiet_until_ns), span_ns = left_out_span_ns(e);
+    if (may_introduce_again(e) && e->vers.introduce_ns > from_ns + span_ns) {
+        e->vers.introduce_ns = from_ns + random_up_to_ns(e, span_ns);
     }
 }
 
 void vers_introduce_to_lone_head(struct engine *e)
 {
-    bool has_place = e->line.expected == SELF || ring_find(&e->turn.ring, SELF) >= 0;
-    if (has_place && is_ready(e) && e->join.phase == PHASE_RUNNING) {
+    bool is_in_order = e->order.expected == SELF || ring_find(&e->turn.ring, SELF) >= 0;
+    if (is_in_order && is_ready(e) && e->join.phase == PHASE_RUNNING) {
         vers_introduce_soon(e);
     }
 }

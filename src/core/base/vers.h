@@ -10,11 +10,11 @@ void vers_init(struct engine *e);
 // Sends a `vers` now, which replaces any scheduled `vers`.
 void vers_send(struct engine *e, struct effects *fx);
 
-// J2: sends the leave message. `heir`, if set, is the successor for the turn (H2).
-void vers_send_leave(struct engine *e, struct name heir, struct effects *fx);
+// J2: sends the leave message. `successor`, if set, takes over the turn (H2).
+void vers_send_leave(struct engine *e, struct name successor, struct effects *fx);
 
 // H2: names the successor for the turn.
-void vers_send_successor(struct engine *e, struct name heir, struct effects *fx);
+void vers_send_successor(struct engine *e, struct name successor, struct effects *fx);
 
 // W2: announces that the following beacon ends the head's turn early.
 void vers_send_follows(struct engine *e, struct effects *fx);

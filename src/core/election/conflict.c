@@ -54,11 +54,12 @@ static int compare_beacons(const struct beacon *a, const struct beacon *b)
 // Whether a beacon collides with an earlier one: it arrives so soon that neither sender had
 // received the other's beacon. A beacon that names the earlier sender is no collision if it comes
 // on schedule, or early and announced (W2; nodes with older rules do not announce).
-static bool has_crossed(const struct engine *e, const struct received_turn *h, int64_t since_ns,
-                        bool names_sender, int64_t next_ns)
+static bool collides(const struct engine *e, const struct received_turn *h, int64_t since_ns,
+                     bool names_sender, int64_t next_ns)
 {
-    bool says_so = h->sender == e->turn.head.follower || nodes_get(&e->nodes, h->sender)->is_older;
-    bool has_followed = names_sender && (says_so || since_ns >= next_ns);
+    bool is_announced =
+        h->sender == e->turn.head.follower || nodes_get(&e->nodes, h->sender)->is_legacy;
+    bool has_followed = names_sender && (is_announced || since_ns >= next_ns);
     return since_ns < collision_window_ns(e) && !has_followed;
 }
 
@@ -66,7 +67,7 @@ static bool has_crossed(const struct engine *e, const struct received_turn *h, i
 // head's beacon. That node has chosen a different head and will not yield.
 static bool has_refused_head(const struct engine *e, const struct received_turn *h)
 {
-    return !nodes_get(&e->nodes, h->sender)->ours && h->sender == ring_at(&e->turn.ring, 1) &&
+    return !nodes_get(&e->nodes, h->sender)->is_actord && h->sender == ring_at(&e->turn.ring, 1) &&
            h->history.count > 1 && since_head_ns(e) >= e->params.gap_ns;
 }
 
@@ -74,7 +75,7 @@ static bool has_refused_head(const struct engine *e, const struct received_turn 
 // and name only. actord nodes must do the same, or there would be two heads.
 static bool is_lone_python(const struct engine *e, const struct received_turn *h)
 {
-    return !nodes_get(&e->nodes, h->sender)->ours && h->history.count == 1;
+    return !nodes_get(&e->nodes, h->sender)->is_actord && h->history.count == 1;
 }
 
 // Whether `beacon` is better than the received message.
@@ -91,36 +92,36 @@ static bool is_better(const struct engine *e, struct beacon beacon, const struct
 static bool beats_other(const struct engine *e, const struct sent_beacon *sent,
                         const struct received_turn *h)
 {
-    struct beacon mine = {stored_value(&sent->value), sent->lone, e->config.name};
-    bool is_judged = is_lone_python(e, h) || has_crossed(e, h, e->now_ns - sent->at_ns,
-                                                         h->before == SELF, on_schedule_ns(e));
-    return is_judged && !has_refused_head(e, h) && is_better(e, mine, h);
+    struct beacon local = {stored_value(&sent->value), sent->lone, e->config.name};
+    bool is_judged = is_lone_python(e, h) ||
+                     collides(e, h, e->now_ns - sent->at_ns, h->before == SELF, on_schedule_ns(e));
+    return is_judged && !has_refused_head(e, h) && is_better(e, local, h);
 }
 
 // During a renewal, the new turn is judged by the new beacon, and the tag by both beacons. An
 // inherited tag (H2) has no beacon of its own, so any other node's beacon ends it.
-static void judge_hold(const struct engine *e, const struct received_turn *h,
-                       struct conflict_result *verdict)
+static void decide_yield(const struct engine *e, const struct received_turn *h,
+                         struct conflict_result *result)
 {
     bool is_pending = turn_is_pending(e), is_tagged = holds_tag(e);
-    bool keeps_last = (is_pending || is_tagged) && beats_other(e, &e->own.last, h);
-    const struct sent_beacon *held = is_pending ? &e->own.previous : &e->own.last;
-    bool inherits = e->hold.may_inherit;
-    bool is_in_time = is_tagged && !inherits && h->before == SELF && e->hold.is_awake &&
+    bool keeps_last = (is_pending || is_tagged) && beats_other(e, &e->beacons.last, h);
+    const struct sent_beacon *held = is_pending ? &e->beacons.previous : &e->beacons.last;
+    bool inherits = e->turn_lease.may_inherit;
+    bool is_in_time = is_tagged && !inherits && h->before == SELF && e->turn_lease.is_awake &&
                       e->now_ns - held->at_ns >= on_schedule_ns(e);
-    verdict->is_on_schedule = is_in_time && !is_pending;
+    result->is_on_schedule = is_in_time && !is_pending;
     if (is_pending) {
-        bool keeps_tag = !inherits && (is_in_time || beats_other(e, &e->own.previous, h));
-        verdict->yields = !keeps_last;
-        verdict->ends_tag = (is_tagged || inherits) && keeps_last && !keeps_tag;
+        bool keeps_tag = !inherits && (is_in_time || beats_other(e, &e->beacons.previous, h));
+        result->yields = !keeps_last;
+        result->ends_tag = (is_tagged || inherits) && keeps_last && !keeps_tag;
     } else if (is_tagged) {
-        verdict->yields = !is_in_time && !keeps_last;
+        result->yields = !is_in_time && !keeps_last;
     }
 }
 
 // --- F1 to F6: the effect on the head ------------------------------------------------------------
 
-static bool begins_my_ring(const struct engine *e, const struct received_turn *h)
+static bool is_ring_prefix(const struct engine *e, const struct received_turn *h)
 {
     return h->history.count <= e->turn.ring.count &&
            memcmp(h->history.ids, e->turn.ring.ids, h->history.count * sizeof *e->turn.ring.ids) ==
@@ -129,11 +130,11 @@ static bool begins_my_ring(const struct engine *e, const struct received_turn *h
 
 // F4: whether the head's beacon is a duplicate, or arrives after a hist that overtook it. A head
 // that has named a successor has ended that turn.
-static bool is_copy(const struct engine *e, const struct received_turn *h)
+static bool is_duplicate(const struct engine *e, const struct received_turn *h)
 {
     bool is_same = e->turn.head.by_beacon ? message_content_hash(h->m) == e->turn.head.contents
-                                          : begins_my_ring(e, h);
-    return is_same && e->handover.heir == NODE_ABSENT && since_head_ns(e) < e->params.gap_ns;
+                                          : is_ring_prefix(e, h);
+    return is_same && e->handover.successor == NODE_ABSENT && since_head_ns(e) < e->params.gap_ns;
 }
 
 // F3: whether the message comes from another partition: the local head is not among the
@@ -150,22 +151,22 @@ static bool is_merge(const struct engine *e, const struct received_turn *h)
 }
 
 // A third node may see the regular next turn begin up to two latencies before the end of the cycle.
-static bool has_crossed_head(const struct engine *e, const struct received_turn *h)
+static bool collides_with_head(const struct engine *e, const struct received_turn *h)
 {
     int64_t next_ns = head_is_me(e) ? on_schedule_ns(e) : e->params.cycle_ns - 2 * e->params.gap_ns;
     bool is_judged = e->turn.head.in_time || h->history.count == 1;
     return is_judged && !has_refused_head(e, h) && e->turn.head.by_beacon &&
            e->handover.since_ns == NEVER &&
-           has_crossed(e, h, since_head_ns(e), h->before == e->turn.ring.ids[0], next_ns);
+           collides(e, h, since_head_ns(e), h->before == e->turn.ring.ids[0], next_ns);
 }
 
 static bool head_is_better(const struct engine *e, const struct received_turn *h)
 {
     node_id id = e->turn.ring.ids[0];
     struct beacon head = {head_value(e), e->turn.head.lone, nodes_name(&e->nodes, id)};
-    bool is_told = !h->by_beacon || !e->turn.head.by_beacon; // a hist does not show `lone`
-    bool is_lone = head.lone && !nodes_get(&e->nodes, id)->ours && h->before != id;
-    if (is_told || is_lone) {
+    bool is_indirect = !h->by_beacon || !e->turn.head.by_beacon; // a hist does not show `lone`
+    bool is_lone = head.lone && !nodes_get(&e->nodes, id)->is_actord && h->before != id;
+    if (is_indirect || is_lone) {
         head.lone = h->history.count == 1;
     }
     return is_better(e, head, h);
@@ -188,99 +189,99 @@ static bool is_ignored(const struct engine *e, const struct received_turn *h)
 
 // Whether the sender repeats its turn ahead of the regular schedule, as a node does that believes
 // it is alone (D2).
-static bool is_before_time(const struct engine *e, const struct received_turn *h)
+static bool is_early(const struct engine *e, const struct received_turn *h)
 {
     const struct node *node = nodes_get(&e->nodes, h->sender);
-    return node->spoke_ns != 0 &&
-           e->now_ns - node->spoke_ns < e->params.cycle_ns - e->params.gap_ns / 2;
+    return node->beacon_ns != 0 &&
+           e->now_ns - node->beacon_ns < e->params.cycle_ns - e->params.gap_ns / 2;
 }
 
 // F6: a sender is send-only if its beacon names no other node and its previous turn was also early,
 // although this node had sent a `vers`. Had the `vers` arrived, the sender would not believe it is
 // alone (D2). A `vers` from before this node's link-up does not count, because the sender may have
 // restarted unnoticed. A beacon within a gap of the last may be a duplicate.
-static bool is_deaf(const struct engine *e, const struct received_turn *h)
+static bool is_send_only(const struct engine *e, const struct received_turn *h)
 {
     const struct node *node = nodes_get(&e->nodes, h->sender);
-    int64_t told_ns = node->told_ns, heard_ns = node->spoke_ns;
-    bool is_told = told_ns <= heard_ns - 2 * e->params.gap_ns &&
-                   told_ns > heard_ns - cycle_max_ns(e) && told_ns > node->came_ns &&
-                   told_ns >= e->wait.came_ns &&
-                   (e->config.lease_ns == 0 || e->hold.proof_ns >= told_ns);
+    int64_t vers_sent_ns = node->vers_sent_ns, heard_ns = node->beacon_ns;
+    bool is_indirect = vers_sent_ns <= heard_ns - 2 * e->params.gap_ns &&
+                       vers_sent_ns > heard_ns - cycle_max_ns(e) &&
+                       vers_sent_ns > node->joined_ns && vers_sent_ns >= e->holdoff.joined_ns &&
+                       (e->config.lease_ns == 0 || e->turn_lease.acked_ns >= vers_sent_ns);
     bool is_repeated = e->now_ns - heard_ns < e->params.gap_ns;
-    return is_ready(e) && h->history.count == 1 && node->is_before_time && is_told && !is_repeated;
+    return is_ready(e) && h->history.count == 1 && node->is_early && is_indirect && !is_repeated;
 }
 
 // F6: the sender still names no other node and still sends early; a head that is not alone waits
 // cycle + 2.7 gap. The threshold allows for a send-only node that is slightly late on a busy host.
-static bool is_still_deaf(const struct engine *e, const struct received_turn *h)
+static bool is_still_send_only(const struct engine *e, const struct received_turn *h)
 {
     const struct node *node = nodes_get(&e->nodes, h->sender);
     int64_t waited_ns = e->params.cycle_ns + e->params.gap_ns;
-    return node->deaf_ns != 0 && h->history.count == 1 && e->now_ns - node->deaf_ns < waited_ns;
+    return node->send_only_ns != 0 && h->history.count == 1 &&
+           e->now_ns - node->send_only_ns < waited_ns;
 }
 
-static enum conflict_type judge_next(const struct engine *e, const struct received_turn *h,
-                                     struct conflict_result *verdict)
+static enum conflict_type classify_new_sender(const struct engine *e, const struct received_turn *h,
+                                              struct conflict_result *result)
 {
-    verdict->is_merge = is_merge(e, h);
+    result->is_merge = is_merge(e, h);
     if (is_ignored(e, h)) {
-        verdict->is_merge = false;
+        result->is_merge = false;
         return CONFLICT_NO_VALUE;
     }
-    if (is_worse_python(e, h) && !verdict->yields) {
+    if (is_worse_python(e, h) && !result->yields) {
         return CONFLICT_COLLISION_WON;
     }
-    if (has_crossed_head(e, h)) {
+    if (collides_with_head(e, h)) {
         if (!head_is_better(e, h)) {
             return CONFLICT_COLLISION_LOST;
         }
-        if (!head_is_me(e) || !verdict->yields) {
+        if (!head_is_me(e) || !result->yields) {
             return CONFLICT_COLLISION_WON;
         }
     }
-    return verdict->is_merge ? CONFLICT_MERGE : CONFLICT_NEXT_TURN;
+    return result->is_merge ? CONFLICT_MERGE : CONFLICT_NEXT_TURN;
 }
 
 struct conflict_result conflict_classify_beacon(const struct engine *e,
                                                 const struct received_turn *h)
 {
-    struct conflict_result verdict = {0};
+    struct conflict_result result = {0};
     bool is_head = h->sender == e->turn.ring.ids[0];
-    if (is_still_deaf(e, h)) {
-        verdict.finding = CONFLICT_SEND_ONLY;
-        return verdict;
+    if (is_still_send_only(e, h)) {
+        result.type = CONFLICT_SEND_ONLY;
+        return result;
     }
-    if (is_head && is_copy(e, h)) {
-        verdict.finding = CONFLICT_DUPLICATE;
-        return verdict;
+    if (is_head && is_duplicate(e, h)) {
+        result.type = CONFLICT_DUPLICATE;
+        return result;
     }
-    verdict.is_before_time = is_before_time(e, h);
-    verdict.becomes_send_only = verdict.is_before_time && is_deaf(e, h);
-    if (verdict.becomes_send_only) {
-        verdict.finding = CONFLICT_SEND_ONLY;
-        return verdict;
+    result.is_early = is_early(e, h);
+    result.becomes_send_only = result.is_early && is_send_only(e, h);
+    if (result.becomes_send_only) {
+        result.type = CONFLICT_SEND_ONLY;
+        return result;
     }
     if (!value_is_null(h->m->value)) {
-        judge_hold(e, h, &verdict);
+        decide_yield(e, h, &result);
     }
     if (!is_head) {
-        verdict.finding = judge_next(e, h, &verdict);
+        result.type = classify_new_sender(e, h, &result);
         // A pending node without a value cannot lead, so it also yields to a beacon without a
         // value.
-        bool is_moved = verdict.finding == CONFLICT_NEXT_TURN ||
-                        verdict.finding == CONFLICT_MERGE ||
-                        verdict.finding == CONFLICT_COLLISION_LOST;
-        verdict.yields |= is_moved && turn_is_pending(e);
-        return verdict;
+        bool is_moved = result.type == CONFLICT_NEXT_TURN || result.type == CONFLICT_MERGE ||
+                        result.type == CONFLICT_COLLISION_LOST;
+        result.yields |= is_moved && turn_is_pending(e);
+        return result;
     }
-    verdict.finding = CONFLICT_REPEAT_TURN;
-    return verdict;
+    result.type = CONFLICT_REPEAT_TURN;
+    return result;
 }
 
 // F5: whether the hist reveals a collision that this node missed and lost: a better turn with the
 // same predecessor as this node's pending turn.
-static bool must_obey(const struct engine *e, const struct received_turn *h)
+static bool reveals_lost_collision(const struct engine *e, const struct received_turn *h)
 {
     bool follows_the_same =
         h->before == ring_at(&e->turn.ring, 1) && (h->before != NODE_ABSENT || !e->turn.head.again);
@@ -289,14 +290,14 @@ static bool must_obey(const struct engine *e, const struct received_turn *h)
 
 struct conflict_result conflict_classify_hist(const struct engine *e, const struct received_turn *h)
 {
-    struct conflict_result verdict = {.finding = CONFLICT_HIST};
+    struct conflict_result result = {.type = CONFLICT_HIST};
     if (h->sender == e->turn.ring.ids[0]) {
-        return verdict;
+        return result;
     }
-    verdict.is_merge = is_merge(e, h);
-    verdict.yields = must_obey(e, h);
-    if (since_head_ns(e) > cycle_max_ns(e) || verdict.yields) {
-        verdict.finding = CONFLICT_HIST_ADOPTED;
+    result.is_merge = is_merge(e, h);
+    result.yields = reveals_lost_collision(e, h);
+    if (since_head_ns(e) > cycle_max_ns(e) || result.yields) {
+        result.type = CONFLICT_HIST_ADOPTED;
     }
-    return verdict;
+    return result;
 }

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
 // Conflict resolution: classifies another node's beacon or hist (Y1, P1, F1 to F6) without changing
-// any state. beacon_recv.c applies the verdict.
+// any state. beacon_recv.c applies the result.
 #ifndef CORE_ELECTION_CONFLICT_H
 #define CORE_ELECTION_CONFLICT_H
 
@@ -15,7 +15,7 @@ struct received_turn {
     struct ring history;
 };
 
-// What the message means for the head. Each finding but CONFLICT_HIST is logged.
+// What the message means for the head. Each type but CONFLICT_HIST is logged.
 enum conflict_type {
     CONFLICT_DUPLICATE,      // F4: a duplicate of the head's beacon
     CONFLICT_REPEAT_TURN,    // F4: the head takes another turn
@@ -30,13 +30,13 @@ enum conflict_type {
 };
 
 struct conflict_result {
-    enum conflict_type finding;
+    enum conflict_type type;
     bool yields;            // Y1: this node gives up its turn
     bool ends_tag;          // Y1: this node ends its tag but keeps its pending turn
     bool is_on_schedule;    // Y1: this node keeps its tag while the next turn is pending
     bool is_merge;          // F3: a partition has healed; neither side knew the other's head
     bool becomes_send_only; // F6: this beacon shows that its sender is send-only
-    bool is_before_time;    // the sender repeats its turn early, so it believes it is alone
+    bool is_early;          // the sender repeats its turn early, so it believes it is alone
 };
 
 // `h` borrows `m`.

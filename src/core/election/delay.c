@@ -4,20 +4,20 @@
 // D1: offsets from the end of the cycle, in thousandths of a gap. Each node starts its timer when
 // it receives the last beacon, so the second candidate must wait two latencies longer than the
 // first to rule out a collision.
-static const int in_line[] = {0, 1500, 2000, 2250, 2350};
+static const int offsets[] = {0, 1500, 2000, 2250, 2350};
 // A Python node on the ring sends at an offset between 7/8 gap and 1 gap.
-static const int in_mixed_line[] = {0, 2000, 2200, 2300, 2350};
+static const int mixed_offsets[] = {0, 2000, 2200, 2300, 2350};
 
 enum {
-    PLACES = sizeof in_line / sizeof *in_line,
-    WILLING = -1000,
-    LAST_RESORT = 2400,
-    LAST_RESORT_SPREAD = 200,
-    AGAIN = 2700,
+    POSITIONS = sizeof offsets / sizeof *offsets,
+    ON_SCHEDULE = -1000,
+    FALLBACK = 2400,
+    FALLBACK_SPREAD = 200,
+    REPEAT_TURN = 2700,
     // Between the latest beacon of position 0 and the earliest of position 1, allowing one latency
     // for each.
-    SILENCE = 250,
-    SILENCE_OF_PYTHON = 1000,
+    MISSED_TURN = 250,
+    MISSED_TURN_PYTHON = 1000,
     NOT_READY = 4600, // two latencies after the fallback delay
 };
 
@@ -32,29 +32,30 @@ static int64_t spread_over(const struct params *params, int64_t thousandths, uin
     return (int64_t)(spread % (uint64_t)(params->gap_ns / 1000 * thousandths + 1));
 }
 
-int64_t delay_in_order(const struct params *params, const struct delay_position *line)
+int64_t delay_in_order(const struct params *params, const struct delay_position *order)
 {
-    if (line->place == 0) {
-        return after_cycle(params, line->willing ? WILLING : 0);
+    if (order->position == 0) {
+        return after_cycle(params, order->head_yields ? ON_SCHEDULE : 0);
     }
-    uint32_t place = line->place < PLACES ? line->place : PLACES - 1;
-    return after_cycle(params, line->python_in_order ? in_mixed_line[place] : in_line[place]);
+    uint32_t position = order->position < POSITIONS ? order->position : POSITIONS - 1;
+    return after_cycle(params,
+                       order->python_in_order ? mixed_offsets[position] : offsets[position]);
 }
 
-int64_t delay_fallback(const struct params *params, uint64_t spread, bool ring_lives)
+int64_t delay_fallback(const struct params *params, uint64_t spread, bool ring_is_alive)
 {
-    return after_cycle(params, LAST_RESORT) + spread_over(params, LAST_RESORT_SPREAD, spread) +
-           (ring_lives ? params->cycle_ns : 0);
+    return after_cycle(params, FALLBACK) + spread_over(params, FALLBACK_SPREAD, spread) +
+           (ring_is_alive ? params->cycle_ns : 0);
 }
 
 int64_t delay_repeat_turn(const struct params *params)
 {
-    return after_cycle(params, AGAIN);
+    return after_cycle(params, REPEAT_TURN);
 }
 
 int64_t delay_renewal(const struct params *params)
 {
-    return after_cycle(params, WILLING) - 2 * params_slack_ns(params);
+    return after_cycle(params, ON_SCHEDULE) - 2 * params_slack_ns(params);
 }
 
 int64_t delay_not_ready(const struct params *params, int64_t delay_ns)
@@ -62,7 +63,7 @@ int64_t delay_not_ready(const struct params *params, int64_t delay_ns)
     return delay_ns + after_cycle(params, NOT_READY) - params->cycle_ns;
 }
 
-int64_t delay_missed_turn(const struct params *params, bool head_is_ours)
+int64_t delay_missed_turn(const struct params *params, bool head_is_actord)
 {
-    return after_cycle(params, head_is_ours ? SILENCE : SILENCE_OF_PYTHON);
+    return after_cycle(params, head_is_actord ? MISSED_TURN : MISSED_TURN_PYTHON);
 }

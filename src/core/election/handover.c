@@ -8,25 +8,25 @@
 void handover_init(struct engine *e)
 {
     e->handover.since_ns = NEVER;
-    e->handover.heir = NODE_ABSENT;
+    e->handover.successor = NODE_ABSENT;
 }
 
 // H2: one gap per position, which leaves time for a latency and the next presence notification.
-static int64_t place_ns(const struct engine *e, int places)
+static int64_t position_delay_ns(const struct engine *e, int positions)
 {
-    return places * e->params.gap_ns;
+    return positions * e->params.gap_ns;
 }
 
 // H2: a head that announces its end has stopped. A head that is only reported as gone may lead
 // until its keepalive expires.
-void handover_start(struct engine *e, bool said)
+void handover_start(struct engine *e, bool is_announced)
 {
     int64_t wait_ns = 0;
     switch (e->config.takeover) {
     case TAKEOVER_AT_ONCE:
         break;
     case TAKEOVER_AFTER_LEASE:
-        wait_ns = said ? 0 : e->config.lease_ns;
+        wait_ns = is_announced ? 0 : e->config.lease_ns;
         break;
     case TAKEOVER_SLOT:
         return;
@@ -47,7 +47,7 @@ void handover_stop(struct engine *e)
 void handover_new_turn(struct engine *e)
 {
     e->handover.since_ns = NEVER;
-    e->handover.heir = NODE_ABSENT;
+    e->handover.successor = NODE_ABSENT;
     if (is_out_of_rotation(nodes_get(&e->nodes, e->turn.ring.ids[0]))) {
         handover_start(e, false);
     }
@@ -55,20 +55,20 @@ void handover_new_turn(struct engine *e)
 
 bool handover_received(struct engine *e, const struct message *m)
 {
-    node_id sender = nodes_find(&e->nodes, m->node), heir = nodes_find(&e->nodes, m->heir);
+    node_id sender = nodes_find(&e->nodes, m->node), successor = nodes_find(&e->nodes, m->heir);
     if (sender == NODE_UNKNOWN || nodes_get(&e->nodes, sender)->incarnation != m->nonce) {
         return false;
     }
     if (e->turn.ring.count > 0 && sender == e->turn.ring.ids[0]) {
-        e->handover.heir = heir == NODE_UNKNOWN ? NODE_ABSENT : heir;
+        e->handover.successor = successor == NODE_UNKNOWN ? NODE_ABSENT : successor;
         handover_start(e, true);
     }
-    return heir == SELF;
+    return successor == SELF;
 }
 
-bool handover_may_go_to(const struct engine *e, struct name heir)
+bool handover_may_go_to(const struct engine *e, struct name successor)
 {
-    node_id id = nodes_find(&e->nodes, heir);
+    node_id id = nodes_find(&e->nodes, successor);
     return holds_tag(e) && id != NODE_UNKNOWN && id != SELF && nodes_get(&e->nodes, id)->heard &&
            order_can_lead(e, id);
 }
@@ -77,8 +77,8 @@ bool handover_may_go_to(const struct engine *e, struct name heir)
 struct name handover_successor(const struct engine *e)
 {
     node_id id = holds_tag(e) ? order_first(e) : NODE_ABSENT;
-    bool is_ours = id != NODE_ABSENT && nodes_get(&e->nodes, id)->ours;
-    return is_ours ? nodes_name(&e->nodes, id) : NAME_NONE;
+    bool is_actord = id != NODE_ABSENT && nodes_get(&e->nodes, id)->is_actord;
+    return is_actord ? nodes_name(&e->nodes, id) : NAME_NONE;
 }
 
 // The head holds the tag until it hands over. Any other node that could be leading now would have
@@ -93,8 +93,8 @@ bool handover_may_inherit(const struct engine *e)
 // that beacon yet.
 static int64_t first_due_ns(const struct engine *e)
 {
-    int64_t heard_by_ns = e->turn.head.heard_ns + e->params.gap_ns;
-    return e->handover.since_ns > heard_by_ns ? e->handover.since_ns : heard_by_ns;
+    int64_t delivered_ns = e->turn.head.heard_ns + e->params.gap_ns;
+    return e->handover.since_ns > delivered_ns ? e->handover.since_ns : delivered_ns;
 }
 
 // A head that does not understand `follows` may mistake a beacon near the end of its turn for the
@@ -104,7 +104,7 @@ static bool is_too_late(const struct engine *e)
     const struct node *head = nodes_get(&e->nodes, e->turn.ring.ids[0]);
     int64_t latest_ns = e->turn.head.heard_ns + on_schedule_ns(e) - 2 * e->params.gap_ns -
                         params_slack_ns(&e->params);
-    bool reads_follows = head->ours && !head->is_older;
+    bool reads_follows = head->is_actord && !head->is_legacy;
     return !reads_follows && (!e->turn.head.in_time || first_due_ns(e) >= latest_ns);
 }
 
@@ -115,11 +115,11 @@ int64_t handover_due_ns(const struct engine *e, uint64_t spread)
     if (e->handover.since_ns == NEVER || !is_ready(e) || head_is_me(e) || is_too_late(e)) {
         return NEVER;
     }
-    int places;
-    int place = order_handover_position(e, &places);
-    if (place >= 0) {
-        return first_due_ns(e) + place_ns(e, place);
+    int positions;
+    int position = order_handover_position(e, &positions);
+    if (position >= 0) {
+        return first_due_ns(e) + position_delay_ns(e, position);
     }
-    return first_due_ns(e) + place_ns(e, places) +
+    return first_due_ns(e) + position_delay_ns(e, positions) +
            (int64_t)(spread % (uint64_t)(e->params.gap_ns + 1));
 }

@@ -7,9 +7,9 @@
 
 void handover_init(struct engine *e);
 
-// Starts a hand-over. `said`: the head announced the end itself, rather than being reported as
-// gone.
-void handover_start(struct engine *e, bool said);
+// Starts a hand-over. `is_announced`: the head announced the end itself, rather than being reported
+// as gone.
+void handover_start(struct engine *e, bool is_announced);
 
 // Cancels the hand-over.
 void handover_stop(struct engine *e);
@@ -25,7 +25,7 @@ struct name handover_successor(const struct engine *e);
 
 // Whether this node may lead for the rest of the head's turn if the head names it as successor.
 bool handover_may_inherit(const struct engine *e);
-bool handover_may_go_to(const struct engine *e, struct name heir);
+bool handover_may_go_to(const struct engine *e, struct name successor);
 
 // When the hand-over lets this node send its beacon; NEVER if only the regular schedule applies.
 int64_t handover_due_ns(const struct engine *e, uint64_t spread);

@@ -7,8 +7,8 @@
 
 void history_init(struct engine *e)
 {
-    e->answer.at_ns = NEVER;
-    e->answer.sent_ns = INT64_MIN;
+    e->hist.at_ns = NEVER;
+    e->hist.sent_ns = INT64_MIN;
 }
 
 static bool is_recent(const struct engine *e, node_id head)
@@ -25,59 +25,59 @@ static void send_hist(struct engine *e, const struct ring *ring, struct value va
     fill_beacon_history(e, m, ring, ring->count);
     nodes_get(&e->nodes, ring->ids[0])->hist_ns = e->now_ns;
     if (ring->ids[0] == SELF) {
-        e->answer.sent_ns = e->now_ns;
+        e->hist.sent_ns = e->now_ns;
     }
 }
 
-void history_schedule_for_newcomer(struct engine *e, int place)
+void history_schedule_for_newcomer(struct engine *e, int position)
 {
-    if (e->answer.at_ns != NEVER) {
+    if (e->hist.at_ns != NEVER) {
         return;
     }
     // A hist sent before the newcomer began to listen does not help the newcomer, but a storm of
     // `init` messages gets only one hist per gap. The head counts only its own hists, because
     // another node's hist may also have been in flight before the newcomer listened.
-    int64_t at_ns = e->now_ns + stagger_ns(e, place);
+    int64_t at_ns = e->now_ns + stagger_ns(e, position);
     int64_t hist_ns =
-        head_is_me(e) ? e->answer.sent_ns : nodes_get(&e->nodes, e->turn.ring.ids[0])->hist_ns;
-    e->answer.at_ns = hist_ns != INT64_MIN ? later(at_ns, hist_ns + e->params.gap_ns) : at_ns;
-    e->answer.old = false;
+        head_is_me(e) ? e->hist.sent_ns : nodes_get(&e->nodes, e->turn.ring.ids[0])->hist_ns;
+    e->hist.at_ns = hist_ns != INT64_MIN ? later(at_ns, hist_ns + e->params.gap_ns) : at_ns;
+    e->hist.old = false;
 }
 
 void history_schedule_after_merge(struct engine *e, const struct ring *ring,
                                   const struct stored_value *value)
 {
-    int place = ring_find(ring, SELF);
-    bool waits = e->answer.at_ns != NEVER && e->answer.old && e->answer.ring.ids[0] == ring->ids[0];
-    if (place < 0 || waits || is_recent(e, ring->ids[0])) {
+    int position = ring_find(ring, SELF);
+    bool waits = e->hist.at_ns != NEVER && e->hist.old && e->hist.ring.ids[0] == ring->ids[0];
+    if (position < 0 || waits || is_recent(e, ring->ids[0])) {
         return;
     }
-    e->answer.at_ns = e->now_ns + stagger_ns(e, place);
-    e->answer.old = true;
-    e->answer.ring = *ring;
-    e->answer.value = *value;
+    e->hist.at_ns = e->now_ns + stagger_ns(e, position);
+    e->hist.old = true;
+    e->hist.ring = *ring;
+    e->hist.value = *value;
 }
 
 void history_send_now(struct engine *e, struct effects *fx)
 {
-    if (e->now_ns >= e->wake.quiet_until_ns && !is_recent(e, e->turn.ring.ids[0])) {
+    if (e->now_ns >= e->suspend.quiet_until_ns && !is_recent(e, e->turn.ring.ids[0])) {
         send_hist(e, &e->turn.ring, head_value(e), fx);
     }
 }
 
 void history_send_due(struct engine *e, struct effects *fx)
 {
-    if (e->now_ns < e->answer.at_ns) {
+    if (e->now_ns < e->hist.at_ns) {
         return;
     }
     if (!is_ready(e)) {
         history_cancel(e);
         return;
     }
-    if (e->answer.old) {
-        send_hist(e, &e->answer.ring, stored_value(&e->answer.value), fx);
+    if (e->hist.old) {
+        send_hist(e, &e->hist.ring, stored_value(&e->hist.value), fx);
     } else {
-        if (e->say.introduce) {
+        if (e->vers.introduce) {
             vers_send(e, fx); // M1: introduce this node to the newcomer first
         }
         send_hist(e, &e->turn.ring, head_value(e), fx);
@@ -92,16 +92,16 @@ void history_received(struct engine *e, const struct message *m)
         return;
     }
     nodes_get(&e->nodes, head)->hist_ns = e->now_ns;
-    const struct ring *mine = e->answer.old ? &e->answer.ring : &e->turn.ring;
+    const struct ring *ring = e->hist.old ? &e->hist.ring : &e->turn.ring;
     // The head still answers a newcomer: the other hist may have been sent before the newcomer
     // listened.
-    bool keeps = !e->answer.old && head_is_me(e);
-    if (e->answer.at_ns != NEVER && ring_at(mine, 0) == head && !keeps) {
+    bool keeps = !e->hist.old && head_is_me(e);
+    if (e->hist.at_ns != NEVER && ring_at(ring, 0) == head && !keeps) {
         history_cancel(e);
     }
 }
 
 void history_cancel(struct engine *e)
 {
-    e->answer.at_ns = NEVER;
+    e->hist.at_ns = NEVER;
 }

@@ -9,9 +9,9 @@
 
 void history_init(struct engine *e);
 
-// J1: schedules a hist of the current ring. `place`, this node's position on the ring, sets the
+// J1: schedules a hist of the current ring. `position`, this node's position on the ring, sets the
 // delay.
-void history_schedule_for_newcomer(struct engine *e, int place);
+void history_schedule_for_newcomer(struct engine *e, int position);
 
 void history_schedule_after_merge(struct engine *e, const struct ring *ring,
                                   const struct stored_value *value);

@@ -6,13 +6,13 @@
 
 void holdoff_init(struct engine *e)
 {
-    e->wait.came_ns = e->wait.last.heard_ns = e->wait.before.heard_ns = LONG_AGO_NS;
-    e->wait.last.who = e->wait.before.who = NODE_ABSENT;
+    e->holdoff.joined_ns = e->holdoff.last.heard_ns = e->holdoff.before.heard_ns = LONG_AGO_NS;
+    e->holdoff.last.who = e->holdoff.before.who = NODE_ABSENT;
 }
 
 void holdoff_start(struct engine *e)
 {
-    e->wait.came_ns = e->now_ns;
+    e->holdoff.joined_ns = e->now_ns;
 }
 
 // A beacon without a value never leads to a tag, so it causes no hold-off.
@@ -22,37 +22,37 @@ void holdoff_note_beacon(struct engine *e, const struct received_turn *h)
     if (!counts || value_is_null(h->m->value)) {
         return;
     }
-    if (e->wait.last.who != h->sender) {
-        e->wait.before = e->wait.last;
+    if (e->holdoff.last.who != h->sender) {
+        e->holdoff.before = e->holdoff.last;
     }
-    e->wait.last.who = h->sender;
-    e->wait.last.heard_ns = e->now_ns;
+    e->holdoff.last.who = h->sender;
+    e->holdoff.last.heard_ns = e->now_ns;
 }
 
-// When the last beacon from a node other than `but` arrived.
-static int64_t other_heard_ns(const struct engine *e, node_id but)
+// When the last beacon from a node other than `except` arrived.
+static int64_t other_beacon_ns(const struct engine *e, node_id except)
 {
-    return e->wait.last.who == but ? e->wait.before.heard_ns : e->wait.last.heard_ns;
+    return e->holdoff.last.who == except ? e->holdoff.before.heard_ns : e->holdoff.last.heard_ns;
 }
 
 // A beacon that arrived earlier was sent at least a gap before the head's, so its sender has
 // yielded by now.
 bool holdoff_only_head_sent(const struct engine *e)
 {
-    return other_heard_ns(e, e->turn.ring.ids[0]) < e->turn.head.heard_ns - 2 * e->params.gap_ns;
+    return other_beacon_ns(e, e->turn.ring.ids[0]) < e->turn.head.heard_ns - 2 * e->params.gap_ns;
 }
 
 // X1: Python nodes that start together may form two rings. A beacon that lost to the head here may
 // have won in the other ring, so this node's tag begins a quarter gap after that turn ends.
 static int64_t python_rival_ns(const struct engine *e, node_id head)
 {
-    int64_t after_ns = e->wait.last.heard_ns - e->turn.head.heard_ns;
-    bool may_stand = after_ns > 0 && after_ns < collision_window_ns(e) && head != NODE_ABSENT &&
-                     e->wait.last.who != NODE_ABSENT && e->handover.since_ns == NEVER &&
-                     !nodes_get(&e->nodes, head)->ours &&
-                     !nodes_get(&e->nodes, e->wait.last.who)->ours;
-    return may_stand ? e->wait.last.heard_ns + e->params.cycle_ns - e->params.gap_ns / 4
-                     : LONG_AGO_NS;
+    int64_t after_ns = e->holdoff.last.heard_ns - e->turn.head.heard_ns;
+    bool may_have_won = after_ns > 0 && after_ns < collision_window_ns(e) && head != NODE_ABSENT &&
+                        e->holdoff.last.who != NODE_ABSENT && e->handover.since_ns == NEVER &&
+                        !nodes_get(&e->nodes, head)->is_actord &&
+                        !nodes_get(&e->nodes, e->holdoff.last.who)->is_actord;
+    return may_have_won ? e->holdoff.last.heard_ns + e->params.cycle_ns - e->params.gap_ns / 4
+                        : LONG_AGO_NS;
 }
 
 // The head needs no hold-off if this node's beacon names it, because the head yields on receiving
@@ -61,8 +61,7 @@ int64_t holdoff_end_ns(const struct engine *e)
 {
     node_id head = ring_at(&e->turn.ring, 0);
     bool is_named = head != NODE_ABSENT && beacon_fits_packet(e, head);
-    int64_t crossed_ns =
-        other_heard_ns(e, is_named ? head : NODE_UNKNOWN) + collision_holdoff_ns(e);
-    crossed_ns = later(crossed_ns, python_rival_ns(e, head));
-    return later(crossed_ns, e->wait.came_ns + e->params.gap_ns * 5 / 2);
+    int64_t end_ns = other_beacon_ns(e, is_named ? head : NODE_UNKNOWN) + collision_holdoff_ns(e);
+    end_ns = later(end_ns, python_rival_ns(e, head));
+    return later(end_ns, e->holdoff.joined_ns + e->params.gap_ns * 5 / 2);
 }

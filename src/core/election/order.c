@@ -10,21 +10,22 @@ enum { PYTHON_WAITS_RINGS = 4 };
 
 // Number of distinct positions in the election order. Nodes further back all send at about the same
 // time.
-enum { LINE_PLACES = 5 };
+enum { ORDER_POSITIONS = 5 };
 
 // Without presence, how often an expected node may stay silent before it counts as gone.
 enum { MISSES_MAX = 2 };
 
 void order_init(struct engine *e)
 {
-    e->line.expected = NODE_ABSENT;
+    e->order.expected = NODE_ABSENT;
 }
 
 bool order_can_lead(const struct engine *e, node_id id)
 {
     const struct node *node = nodes_get(&e->nodes, id);
-    return id == SELF ? is_ready(e)
-                      : node->ready != READY_NO && !is_out_of_rotation(node) && node->deaf_ns == 0;
+    return id == SELF
+               ? is_ready(e)
+               : node->ready != READY_NO && !is_out_of_rotation(node) && node->send_only_ns == 0;
 }
 
 static bool ring_has_leader(const struct engine *e)
@@ -57,7 +58,7 @@ static bool is_candidate(const struct engine *e, node_id id)
         return false;
     }
     uint64_t ring_size = (uint64_t)params_ring_size(&e->params);
-    return node->ours || e->turn.slot - node->sent_slot > PYTHON_WAITS_RINGS * ring_size;
+    return node->is_actord || e->turn.slot - node->sent_slot > PYTHON_WAITS_RINGS * ring_size;
 }
 
 // E1: returns the (skip + 1)-th candidate after the node that entered last, in circular (hash,
@@ -65,7 +66,7 @@ static bool is_candidate(const struct engine *e, node_id id)
 static node_id candidate_after_entry(const struct engine *e, uint64_t skip)
 {
     uint32_t count = e->nodes.count;
-    uint32_t start = nodes_sorted_position(&e->nodes, e->line.entry.who);
+    uint32_t start = nodes_sorted_position(&e->nodes, e->order.entry.who);
     uint64_t found = 0;
     for (uint32_t step = 1; step <= count; step++) {
         node_id id = e->nodes.order[(start + step) % count];
@@ -78,8 +79,8 @@ static node_id candidate_after_entry(const struct engine *e, uint64_t skip)
 
 static bool is_only_candidate(const struct engine *e, node_id id)
 {
-    for (uint32_t rank = 0; rank < e->nodes.count; rank++) {
-        node_id other = e->nodes.order[rank];
+    for (uint32_t i = 0; i < e->nodes.count; i++) {
+        node_id other = e->nodes.order[i];
         if (other != id && is_candidate(e, other)) {
             return false;
         }
@@ -90,16 +91,16 @@ static bool is_only_candidate(const struct engine *e, node_id id)
 static bool python_in_order(const struct engine *e)
 {
     for (uint32_t i = 0; i < e->turn.ring.count; i++) {
-        if (!nodes_get(&e->nodes, e->turn.ring.ids[i])->ours) {
+        if (!nodes_get(&e->nodes, e->turn.ring.ids[i])->is_actord) {
             return true;
         }
     }
-    return e->line.expected != NODE_ABSENT && !nodes_get(&e->nodes, e->line.expected)->ours;
+    return e->order.expected != NODE_ABSENT && !nodes_get(&e->nodes, e->order.expected)->is_actord;
 }
 
 // X1: competing Python nodes are unknown, so enter with probability 1 / (n_hosts - nodes). With
 // `force_in`, the probability rises with every slot spent outside the ring.
-static bool draw_lot(const struct engine *e)
+static bool wins_random_entry(const struct engine *e)
 {
     int32_t candidates = e->params.n_hosts - params_ring_size(&e->params);
     if (candidates <= 1) {
@@ -116,7 +117,7 @@ static bool draw_lot(const struct engine *e)
 // the ring is closed.
 static int64_t turns_open(const struct engine *e)
 {
-    int64_t turns = (int64_t)e->line.entry.turns_since;
+    int64_t turns = (int64_t)e->order.entry.turns_since;
     return ring_is_full(e) ? turns - params_ring_size(&e->params) : turns;
 }
 
@@ -125,13 +126,13 @@ static node_id find_expected(struct engine *e)
     int64_t turns = turns_open(e);
     bool full = ring_is_full(e);
 
-    e->line.lot_lost = false;
+    e->order.lost_draw = false;
     if (turns < 0) {
         return NODE_ABSENT;
     }
     node_id id = candidate_after_entry(e, (uint64_t)turns);
     if (id == SELF && full && python_in_order(e) && is_only_candidate(e, SELF)) {
-        e->line.lot_lost = !draw_lot(e);
+        e->order.lost_draw = !wins_random_entry(e);
     }
     return id;
 }
@@ -139,30 +140,30 @@ static node_id find_expected(struct engine *e)
 void order_note_entry(struct engine *e, node_id id, bool was_on_ring)
 {
     if (was_on_ring) {
-        e->line.entry.turns_since++;
+        e->order.entry.turns_since++;
     } else {
-        e->line.entry = (struct ring_entry){id, 0, true};
+        e->order.entry = (struct ring_entry){id, 0, true};
     }
 }
 
 void order_assume_entry(struct engine *e, node_id id)
 {
-    e->line.entry = e->line.entry_before = (struct ring_entry){id, 0, false};
+    e->order.entry = e->order.entry_before = (struct ring_entry){id, 0, false};
 }
 
 void order_save_entry(struct engine *e)
 {
-    e->line.entry_before = e->line.entry;
+    e->order.entry_before = e->order.entry;
 }
 
 void order_restore_entry(struct engine *e)
 {
-    e->line.entry = e->line.entry_before;
+    e->order.entry = e->order.entry_before;
 }
 
 void order_missed_turns(struct engine *e)
 {
-    e->line.expects_surely = false;
+    e->order.is_certain = false;
 }
 
 void order_note_message(struct engine *e, node_id id, bool is_new)
@@ -186,17 +187,17 @@ void order_self_joined(struct engine *e, uint64_t slot)
 
 void order_expect_nobody(struct engine *e)
 {
-    e->line.expected = NODE_ABSENT;
+    e->order.expected = NODE_ABSENT;
 }
 
 // E1: the silent node counts as the last entry. The next candidate is then the same here as on
 // nodes that still count the silent node.
-static void pass_over(struct engine *e, node_id silent)
+static void skip_silent(struct engine *e, node_id silent)
 {
-    bool entered_now = e->line.entry.turns_since == 0;
+    bool entered_now = e->order.entry.turns_since == 0;
     if (!entered_now) {
-        e->line.entry.who = silent;
-        e->line.entry.turns_since = ring_is_full(e) ? (uint64_t)params_ring_size(&e->params) : 0;
+        e->order.entry.who = silent;
+        e->order.entry.turns_since = ring_is_full(e) ? (uint64_t)params_ring_size(&e->params) : 0;
     }
 }
 
@@ -204,18 +205,18 @@ static void pass_over(struct engine *e, node_id silent)
 // nodes are always faster.
 node_id order_count_miss(struct engine *e)
 {
-    if (!e->line.expects_surely || e->line.expected == NODE_ABSENT ||
-        e->line.expected == e->turn.ring.ids[0] || e->now_ns < e->line.expected_by_ns) {
+    if (!e->order.is_certain || e->order.expected == NODE_ABSENT ||
+        e->order.expected == e->turn.ring.ids[0] || e->now_ns < e->order.expected_by_ns) {
         return NODE_ABSENT;
     }
-    struct node *silent = nodes_get(&e->nodes, e->line.expected);
+    struct node *silent = nodes_get(&e->nodes, e->order.expected);
     if (silent->missed < MISSES_MAX && ++silent->missed == MISSES_MAX) {
-        pass_over(e, e->line.expected);
-        if (!silent->ours) {
+        skip_silent(e, e->order.expected);
+        if (!silent->is_actord) {
             silent->sent_slot = e->turn.slot;
             silent->missed = 0;
         }
-        return e->line.expected;
+        return e->order.expected;
     }
     return NODE_ABSENT;
 }
@@ -235,10 +236,11 @@ static bool two_live_on_ring(const struct engine *e)
 
 // Number of candidates between the expected node and this node; -1 if this node is not among the
 // next candidates.
-static int places_behind_expected(const struct engine *e)
+static int count_behind_expected(const struct engine *e)
 {
     int64_t turns = turns_open(e);
-    for (int behind = 1; behind < LINE_PLACES && turns >= 0 && is_candidate(e, SELF); behind++) {
+    for (int behind = 1; behind < ORDER_POSITIONS && turns >= 0 && is_candidate(e, SELF);
+         behind++) {
         if (candidate_after_entry(e, (uint64_t)(turns + behind)) == SELF) {
             return behind - 1;
         }
@@ -248,41 +250,41 @@ static int places_behind_expected(const struct engine *e)
 
 static bool expects_leader(const struct engine *e)
 {
-    return e->line.expected != NODE_ABSENT && order_can_lead(e, e->line.expected);
+    return e->order.expected != NODE_ABSENT && order_can_lead(e, e->order.expected);
 }
 
 // Counts the nodes ahead of `id` in the election order: the expected newcomer, then the ring from
 // its end, without the head. Counts all of them if `id` is not on the ring. Nodes that cannot lead
 // are skipped, unless no ring member can.
-static int places_before(const struct engine *e, node_id id, bool *stands_there)
+static int count_ahead(const struct engine *e, node_id id, bool *is_on_ring)
 {
-    int place = expects_leader(e);
+    int position = expects_leader(e);
     bool led = ring_has_leader(e);
-    *stands_there = false;
-    for (uint32_t i = e->turn.ring.count; i-- > 1 && !*stands_there;) {
-        *stands_there = e->turn.ring.ids[i] == id;
-        place += !*stands_there && (order_can_lead(e, e->turn.ring.ids[i]) || !led);
+    *is_on_ring = false;
+    for (uint32_t i = e->turn.ring.count; i-- > 1 && !*is_on_ring;) {
+        *is_on_ring = e->turn.ring.ids[i] == id;
+        position += !*is_on_ring && (order_can_lead(e, e->turn.ring.ids[i]) || !led);
     }
-    return place;
+    return position;
 }
 
 // This node's position in the election order, or -1. The expected newcomer comes first, then the
 // ring. With `last_turn`, when the ring may have no live node left, the next candidates follow.
-static int place_in_line(const struct engine *e, bool last_turn)
+static int position_in_order(const struct engine *e, bool last_turn)
 {
-    if (e->line.expected == SELF) {
-        return e->line.lot_lost ? -1 : 0;
+    if (e->order.expected == SELF) {
+        return e->order.lost_draw ? -1 : 0;
     }
-    bool stands_there;
-    int place = places_before(e, SELF, &stands_there);
-    int behind = last_turn && !stands_there ? places_behind_expected(e) : 0;
-    return stands_there || (last_turn && behind >= 0) ? place + behind : -1;
+    bool is_on_ring;
+    int position = count_ahead(e, SELF, &is_on_ring);
+    int behind = last_turn && !is_on_ring ? count_behind_expected(e) : 0;
+    return is_on_ring || (last_turn && behind >= 0) ? position + behind : -1;
 }
 
 node_id order_first(const struct engine *e)
 {
     if (expects_leader(e)) {
-        return e->line.expected;
+        return e->order.expected;
     }
     for (uint32_t i = e->turn.ring.count; i-- > 1;) {
         if (order_can_lead(e, e->turn.ring.ids[i])) {
@@ -292,67 +294,69 @@ node_id order_first(const struct engine *e)
     return NODE_ABSENT;
 }
 
-static int places_on_ring(const struct engine *e)
+static int count_ring_positions(const struct engine *e)
 {
-    int places = expects_leader(e);
+    int positions = expects_leader(e);
     for (uint32_t i = 1; i < e->turn.ring.count; i++) {
-        places += order_can_lead(e, e->turn.ring.ids[i]);
+        positions += order_can_lead(e, e->turn.ring.ids[i]);
     }
-    return places;
+    return positions;
 }
 
 // Whether the named successor is ahead of this node in the regular order too.
-static bool heir_stands_before(const struct engine *e, int place)
+static bool successor_is_ahead(const struct engine *e, int position)
 {
-    bool stands_there;
-    return e->handover.heir == e->line.expected ||
-           (places_before(e, e->handover.heir, &stands_there) < place && stands_there);
+    bool is_on_ring;
+    return e->handover.successor == e->order.expected ||
+           (count_ahead(e, e->handover.successor, &is_on_ring) < position && is_on_ring);
 }
 
 // Only nodes that can lead count, and the head's named successor comes first.
-int order_handover_position(const struct engine *e, int *places)
+int order_handover_position(const struct engine *e, int *positions)
 {
-    bool bequeathed = e->handover.heir != NODE_ABSENT && order_can_lead(e, e->handover.heir);
-    *places = places_on_ring(e) + bequeathed + LINE_PLACES - 1; // includes the next candidates
-    if (bequeathed && e->handover.heir == SELF) {
+    node_id successor = e->handover.successor;
+    bool has_successor = successor != NODE_ABSENT && order_can_lead(e, successor);
+    // The count includes the next candidates.
+    *positions = count_ring_positions(e) + has_successor + ORDER_POSITIONS - 1;
+    if (has_successor && successor == SELF) {
         return 0;
     }
-    int place = place_in_line(e, true);
-    return place < 0 ? -1 : place + (bequeathed && !heir_stands_before(e, place));
+    int position = position_in_order(e, true);
+    return position < 0 ? -1 : position + (has_successor && !successor_is_ahead(e, position));
 }
 
 // D2: whether this node is the head and was alone when it sent its beacon.
 static bool is_renewing(const struct engine *e)
 {
-    return e->own.alone && e->own.slot == e->turn.slot;
+    return e->beacons.alone && e->beacons.slot == e->turn.slot;
 }
 
 static int64_t silence_ns(const struct engine *e)
 {
-    return delay_missed_turn(&e->params, nodes_get(&e->nodes, e->turn.ring.ids[0])->ours);
+    return delay_missed_turn(&e->params, nodes_get(&e->nodes, e->turn.ring.ids[0])->is_actord);
 }
 
 void order_begin_turn(struct engine *e)
 {
     nodes_get(&e->nodes, e->turn.ring.ids[0])->sent_slot = e->turn.slot;
-    e->line.expected = find_expected(e);
-    e->line.expected_by_ns = e->now_ns + silence_ns(e);
-    e->line.expects_surely = e->line.entry.seen;
+    e->order.expected = find_expected(e);
+    e->order.expected_by_ns = e->now_ns + silence_ns(e);
+    e->order.is_certain = e->order.entry.seen;
 }
 
-static int64_t delay_by_place(const struct engine *e, uint64_t spread)
+static int64_t delay_by_position(const struct engine *e, uint64_t spread)
 {
-    bool ring_lives = two_live_on_ring(e);
-    int place = place_in_line(e, !ring_lives);
-    if (place < 0) {
-        return delay_fallback(&e->params, spread, ring_lives);
+    bool ring_is_alive = two_live_on_ring(e);
+    int position = position_in_order(e, !ring_is_alive);
+    if (position < 0) {
+        return delay_fallback(&e->params, spread, ring_is_alive);
     }
-    struct delay_position line = {
-        .place = (uint32_t)place,
-        .willing = nodes_get(&e->nodes, e->turn.ring.ids[0])->ours && is_ready(e),
+    struct delay_position order = {
+        .position = (uint32_t)position,
+        .head_yields = nodes_get(&e->nodes, e->turn.ring.ids[0])->is_actord && is_ready(e),
         .python_in_order = python_in_order(e),
     };
-    return delay_in_order(&e->params, &line);
+    return delay_in_order(&e->params, &order);
 }
 
 int64_t order_delay_ns(const struct engine *e, uint64_t spread)
@@ -365,6 +369,6 @@ int64_t order_delay_ns(const struct engine *e, uint64_t spread)
     if (head_is_me(e) && is_ready(e)) {
         return is_renewing(e) ? delay_renewal(params) : delay_repeat_turn(params);
     }
-    int64_t delay_ns = head_is_me(e) ? delay_repeat_turn(params) : delay_by_place(e, spread);
+    int64_t delay_ns = head_is_me(e) ? delay_repeat_turn(params) : delay_by_position(e, spread);
     return is_ready(e) ? delay_ns : delay_not_ready(params, delay_ns);
 }

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// The election order ("line"): which node may enter the ring next (E1, X1), and this node's delay
+// The election order: which node may enter the ring next (E1, X1), and this node's delay
 // before its beacon (D1).
 #ifndef CORE_ELECTION_ORDER_H
 #define CORE_ELECTION_ORDER_H
@@ -57,6 +57,6 @@ node_id order_first(const struct engine *e);
 
 // H2: returns this node's position in a hand-over, or -1. Sets `*places` to the number of
 // positions.
-int order_handover_position(const struct engine *e, int *places);
+int order_handover_position(const struct engine *e, int *positions);
 
 #endif

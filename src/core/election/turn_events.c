@@ -12,24 +12,24 @@ enum { RECOVERS_MAX = 8 };
 
 void turn_events_init(struct engine *e)
 {
-    e->told.recover_ns = LONG_AGO_NS;
+    e->reported.recover_ns = LONG_AGO_NS;
 }
 
 // I5: a collision may be decided one way and then reversed, which would repeat the event.
-static bool slot_is_told(struct engine *e)
+static bool slot_is_reported(struct engine *e)
 {
     uint64_t hash = hash_mix(e->turn.slot);
     for (uint32_t i = 0; i < e->turn.ring.count; i++) {
         hash = hash_mix(hash ^ nodes_get(&e->nodes, e->turn.ring.ids[i])->hash);
     }
-    bool told = hash == e->told.slot;
-    e->told.slot = hash;
-    return told;
+    bool is_reported = hash == e->reported.slot;
+    e->reported.slot = hash;
+    return is_reported;
 }
 
 void turn_events_slot(struct engine *e, bool is_led, struct effects *fx)
 {
-    if (slot_is_told(e)) {
+    if (slot_is_reported(e)) {
         return;
     }
     struct event *event = emit_event(fx, EVENT_SLOT);
@@ -52,11 +52,11 @@ static void report_good_nodes(struct engine *e, struct effects *fx)
             hash += hash_mix(node->hash); // independent of the order
         }
     }
-    if (good.count > 0 && hash != e->told.good_nodes) {
+    if (good.count > 0 && hash != e->reported.good_nodes) {
         struct event *event = emit_event(fx, EVENT_GOOD_NODE);
         emit_ring(e, &event->ring, &good);
     }
-    e->told.good_nodes = hash;
+    e->reported.good_nodes = hash;
 }
 
 void turn_events_other_leader(struct engine *e, struct effects *fx)
@@ -73,20 +73,20 @@ void turn_events_other_leader(struct engine *e, struct effects *fx)
     }
 }
 
-bool turn_events_recover(struct engine *e, const struct message *m, const struct ring *mine,
+bool turn_events_recover(struct engine *e, const struct message *m, const struct ring *local,
                          bool is_replaced, struct effects *fx)
 {
-    if (e->now_ns - e->told.recover_ns >= e->params.gap_ns) {
-        e->told.recover_ns = e->now_ns;
-        e->told.recovers = 0;
+    if (e->now_ns - e->reported.recover_ns >= e->params.gap_ns) {
+        e->reported.recover_ns = e->now_ns;
+        e->reported.recovers = 0;
     }
-    if (++e->told.recovers > RECOVERS_MAX) {
+    if (++e->reported.recovers > RECOVERS_MAX) {
         return false;
     }
     struct event *event = emit_event(fx, EVENT_RECOVER);
-    event->prio = ring_find(mine, SELF);
+    event->prio = ring_find(local, SELF);
     event->replace = is_replaced;
-    emit_ring(e, &event->ring, mine);
+    emit_ring(e, &event->ring, local);
     event->remote.count = m->history.count;
     memcpy(event->remote.names, m->history.names, m->history.count * sizeof(struct name));
     return true;

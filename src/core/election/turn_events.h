@@ -15,9 +15,9 @@ void turn_events_slot(struct engine *e, bool is_led, struct effects *fx);
 // no value.
 void turn_events_other_leader(struct engine *e, struct effects *fx);
 
-// Emits `recover` for a healed partition whose rings were `mine` and the history of `m`. Returns
+// Emits `recover` for a healed partition whose rings were `local` and the history of `m`. Returns
 // false if the rate limit of 8 events per gap suppressed the event.
-bool turn_events_recover(struct engine *e, const struct message *m, const struct ring *mine,
+bool turn_events_recover(struct engine *e, const struct message *m, const struct ring *local,
                          bool is_replaced, struct effects *fx);
 
 #endif

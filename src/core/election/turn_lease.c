@@ -10,71 +10,72 @@
 
 void turn_lease_init(struct engine *e)
 {
-    e->hold.tag_end_ns = e->hold.pending_end_ns = e->hold.prove_ns = e->hold.awake_ns = NEVER;
+    e->turn_lease.tag_end_ns = e->turn_lease.pending_end_ns = e->turn_lease.request_ack_ns =
+        e->turn_lease.awake_ns = NEVER;
 }
 
-static void set_hold(struct engine *e, enum turn_lease_state state)
+static void set_state(struct engine *e, enum turn_lease_state state)
 {
-    e->hold.state = state;
+    e->turn_lease.state = state;
     if (!turn_is_pending(e)) {
-        e->hold.pending_end_ns = NEVER;
-        e->hold.may_inherit = e->hold.is_heir = false;
+        e->turn_lease.pending_end_ns = NEVER;
+        e->turn_lease.may_inherit = e->turn_lease.is_successor = false;
     }
     if (!holds_tag(e)) {
-        e->hold.tag_end_ns = e->hold.awake_ns = NEVER;
+        e->turn_lease.tag_end_ns = e->turn_lease.awake_ns = NEVER;
     }
     if (state == TURN_LEASE_NONE) {
-        e->hold.prove_ns = NEVER;
+        e->turn_lease.request_ack_ns = NEVER;
     }
 }
 
 // J3: a turn needs an acknowledgement of its own beacon or a later packet. An older acknowledgement
 // may predate a link failure.
-static bool beacon_is_proven(const struct engine *e)
+static bool beacon_is_acked(const struct engine *e)
 {
-    return e->config.lease_ns == 0 || e->hold.proof_ns >= e->turn.head.heard_ns;
+    return e->config.lease_ns == 0 || e->turn_lease.acked_ns >= e->turn.head.heard_ns;
 }
 
 // Whether no further acknowledgement is needed: the tag ends within the keepalive, and this node
 // holds no steady lease.
-static bool lease_suffices(const struct engine *e)
+static bool keepalive_suffices(const struct engine *e)
 {
-    return e->hold.state == TURN_LEASE_TAGGED && !holds_lease(e) &&
-           e->hold.tag_end_ns <= e->hold.proof_ns + e->config.lease_ns;
+    return e->turn_lease.state == TURN_LEASE_TAGGED && !holds_lease(e) &&
+           e->turn_lease.tag_end_ns <= e->turn_lease.acked_ns + e->config.lease_ns;
 }
 
 // When to request the next acknowledgement: late, because each request wakes a small device several
 // times, but with a gap left for the response.
-static int64_t lease_renewal_ns(const struct engine *e)
+static int64_t next_ack_request_ns(const struct engine *e)
 {
     int64_t lease_ns = e->config.lease_ns;
     int64_t spare_ns = e->params.gap_ns > lease_ns / 4 ? e->params.gap_ns : lease_ns / 4;
-    if (lease_ns == 0 || lease_suffices(e)) {
+    if (lease_ns == 0 || keepalive_suffices(e)) {
         return NEVER;
     }
-    return e->hold.proof_ns + lease_ns - (spare_ns < lease_ns / 2 ? spare_ns : lease_ns / 2);
+    return e->turn_lease.acked_ns + lease_ns - (spare_ns < lease_ns / 2 ? spare_ns : lease_ns / 2);
 }
 
 void turn_lease_link_up(struct engine *e)
 {
-    e->hold.proof_ns = e->now_ns;
-    e->hold.is_late = false;
+    e->turn_lease.acked_ns = e->now_ns;
+    e->turn_lease.is_late = false;
 }
 
 void turn_lease_await_ack(struct engine *e)
 {
-    e->hold.said_ns = e->now_ns;
+    e->turn_lease.sent_ns = e->now_ns;
 }
 
 bool turn_lease_acked(struct engine *e, int64_t sent_ns)
 {
     bool was_slow = link_is_slow(e);
-    if (sent_ns >= e->hold.proof_ns) {
-        e->hold.proof_ns = sent_ns;
-        e->hold.is_late = e->config.lease_ns > 0 && e->now_ns - sent_ns > e->params.gap_ns;
+    if (sent_ns >= e->turn_lease.acked_ns) {
+        e->turn_lease.acked_ns = sent_ns;
+        e->turn_lease.is_late = e->config.lease_ns > 0 && e->now_ns - sent_ns > e->params.gap_ns;
     }
-    if (e->hold.prove_ns != NEVER) {
-        e->hold.prove_ns = lease_renewal_ns(e);
+    if (e->turn_lease.request_ack_ns != NEVER) {
+        e->turn_lease.request_ack_ns = next_ack_request_ns(e);
     }
     return was_slow && !link_is_slow(e);
 }
@@ -82,17 +83,17 @@ bool turn_lease_acked(struct engine *e, int64_t sent_ns)
 int64_t turn_lease_probe_ns(const struct engine *e)
 {
     return !link_is_slow(e)             ? NEVER
-           : link_ack_is_outstanding(e) ? e->hold.said_ns + 2 * e->params.gap_ns
+           : link_ack_is_outstanding(e) ? e->turn_lease.sent_ns + 2 * e->params.gap_ns
                                         : e->now_ns;
 }
 
 // J6: probes whether the link has recovered. No other node receives the response.
-static void ask_slow_link(struct engine *e, struct effects *fx)
+static void probe_slow_link(struct engine *e, struct effects *fx)
 {
     if (e->now_ns >= turn_lease_probe_ns(e)) {
         emit_ack_request(fx);
         turn_lease_await_ack(e);
-        e->hold.is_late = true;
+        e->turn_lease.is_late = true;
     }
 }
 
@@ -100,45 +101,46 @@ static void ask_slow_link(struct engine *e, struct effects *fx)
 // through.
 void turn_lease_request_ack_due(struct engine *e, struct effects *fx)
 {
-    ask_slow_link(e, fx);
-    if (holds_lease(e) && e->hold.prove_ns == NEVER) {
-        e->hold.prove_ns = lease_renewal_ns(e);
-    } else if (!holds_lease(e) && e->hold.state == TURN_LEASE_NONE) {
-        e->hold.prove_ns = NEVER;
+    probe_slow_link(e, fx);
+    if (holds_lease(e) && e->turn_lease.request_ack_ns == NEVER) {
+        e->turn_lease.request_ack_ns = next_ack_request_ns(e);
+    } else if (!holds_lease(e) && e->turn_lease.state == TURN_LEASE_NONE) {
+        e->turn_lease.request_ack_ns = NEVER;
     }
-    if (e->now_ns >= e->hold.prove_ns) {
+    if (e->now_ns >= e->turn_lease.request_ack_ns) {
         emit_ack_request(fx);
-        e->hold.prove_ns = e->now_ns + e->config.lease_ns / 4;
+        e->turn_lease.request_ack_ns = e->now_ns + e->config.lease_ns / 4;
     }
 }
 
 int64_t turn_lease_keepalive_end_ns(const struct engine *e)
 {
     bool leads = holds_tag(e) || holds_lease(e);
-    return e->config.lease_ns > 0 && leads ? e->hold.proof_ns + e->config.lease_ns : NEVER;
+    return e->config.lease_ns > 0 && leads ? e->turn_lease.acked_ns + e->config.lease_ns : NEVER;
 }
 
 void turn_lease_start_pending(struct engine *e, bool may_inherit)
 {
     assert(!turn_is_pending(e));
-    set_hold(e, holds_tag(e) ? TURN_LEASE_RENEWING : TURN_LEASE_PENDING);
-    e->hold.pending_end_ns = e->now_ns + e->params.gap_ns;
-    e->hold.may_inherit = may_inherit;
+    set_state(e, holds_tag(e) ? TURN_LEASE_RENEWING : TURN_LEASE_PENDING);
+    e->turn_lease.pending_end_ns = e->now_ns + e->params.gap_ns;
+    e->turn_lease.may_inherit = may_inherit;
 }
 
 void turn_lease_become_successor(struct engine *e)
 {
-    if (e->hold.state == TURN_LEASE_PENDING && e->hold.may_inherit && !e->hold.is_heir) {
-        e->hold.is_heir = true;
-        e->hold.prove_ns = e->config.lease_ns > 0 ? e->now_ns : NEVER;
+    if (e->turn_lease.state == TURN_LEASE_PENDING && e->turn_lease.may_inherit &&
+        !e->turn_lease.is_successor) {
+        e->turn_lease.is_successor = true;
+        e->turn_lease.request_ack_ns = e->config.lease_ns > 0 ? e->now_ns : NEVER;
     }
 }
 
 static void emit_slot_event(struct engine *e, struct effects *fx, enum event_type type)
 {
     struct event *event = emit_event(fx, type);
-    event->slot = e->hold.tag_slot;
-    event->until_ns = e->hold.tag_end_ns;
+    event->slot = e->turn_lease.tag_slot;
+    event->until_ns = e->turn_lease.tag_end_ns;
     event->value = head_value(e);
 }
 
@@ -151,36 +153,36 @@ static int64_t turn_end_ns(const struct engine *e)
 // Y1: half a gap before the regular next beacon may arrive, which leaves room for a late timer.
 static int64_t awake_ns(const struct engine *e)
 {
-    return e->own.last.at_ns + on_schedule_ns(e) - e->params.gap_ns / 2;
+    return e->beacons.last.at_ns + on_schedule_ns(e) - e->params.gap_ns / 2;
 }
 
 static void become_tagged(struct engine *e, struct effects *fx)
 {
-    bool renewed = e->hold.state == TURN_LEASE_RENEWING;
+    bool renewed = e->turn_lease.state == TURN_LEASE_RENEWING;
 
-    set_hold(e, TURN_LEASE_TAGGED);
-    e->hold.tag_slot = e->turn.slot;
-    e->hold.tag_end_ns = turn_end_ns(e);
-    e->hold.awake_ns = awake_ns(e);
-    e->hold.is_awake = false;
-    e->hold.prove_ns = lease_renewal_ns(e);
+    set_state(e, TURN_LEASE_TAGGED);
+    e->turn_lease.tag_slot = e->turn.slot;
+    e->turn_lease.tag_end_ns = turn_end_ns(e);
+    e->turn_lease.awake_ns = awake_ns(e);
+    e->turn_lease.is_awake = false;
+    e->turn_lease.request_ack_ns = next_ack_request_ns(e);
     emit_slot_event(e, fx, renewed ? EVENT_RENEW : EVENT_TAG);
 }
 
 bool turn_lease_may_inherit(const struct engine *e)
 {
-    return e->hold.state == TURN_LEASE_PENDING && e->hold.is_heir &&
-           !value_is_null(head_value(e)) && !ack_is_stale(e) && beacon_is_proven(e);
+    return e->turn_lease.state == TURN_LEASE_PENDING && e->turn_lease.is_successor &&
+           !value_is_null(head_value(e)) && !ack_is_stale(e) && beacon_is_acked(e);
 }
 
 // The inherited tag outlasts the pending gap by the slack, so that the renewal follows even if the
 // timer is late.
 void turn_lease_inherit(struct engine *e, struct effects *fx)
 {
-    if (turn_lease_may_inherit(e) && e->now_ns >= e->wake.quiet_until_ns) {
-        e->hold.state = TURN_LEASE_RENEWING;
-        e->hold.tag_slot = e->turn.slot;
-        e->hold.tag_end_ns = e->hold.pending_end_ns + params_slack_ns(&e->params);
+    if (turn_lease_may_inherit(e) && e->now_ns >= e->suspend.quiet_until_ns) {
+        e->turn_lease.state = TURN_LEASE_RENEWING;
+        e->turn_lease.tag_slot = e->turn.slot;
+        e->turn_lease.tag_end_ns = e->turn_lease.pending_end_ns + params_slack_ns(&e->params);
         emit_slot_event(e, fx, EVENT_TAG);
     }
 }
@@ -188,19 +190,19 @@ void turn_lease_inherit(struct engine *e, struct effects *fx)
 bool turn_lease_resolve(struct engine *e, struct effects *fx)
 {
     bool tagged = false;
-    if (!turn_is_pending(e) || e->now_ns < e->hold.pending_end_ns) {
+    if (!turn_is_pending(e) || e->now_ns < e->turn_lease.pending_end_ns) {
         return false;
     }
     assert(head_is_me(e));
-    if (e->now_ns < e->wake.quiet_until_ns) {
-        e->hold.pending_end_ns = e->wake.quiet_until_ns; // J4: read queued messages first
+    if (e->now_ns < e->suspend.quiet_until_ns) {
+        e->turn_lease.pending_end_ns = e->suspend.quiet_until_ns; // J4: read queued messages first
         return false;
     }
     if (value_is_null(head_value(e))) {
         turn_lease_give_up(e, UNTAG_DISABLED, fx);
     } else if (e->now_ns >= turn_end_ns(e)) {
         turn_lease_give_up(e, UNTAG_END, fx); // repeated late timers, or a shorter cycle
-    } else if (ack_is_stale(e) || !beacon_is_proven(e)) {
+    } else if (ack_is_stale(e) || !beacon_is_acked(e)) {
         emit_note(fx, NOTE_NO_ACK, NAME_NONE);
         turn_lease_give_up(e, UNTAG_LEASE, fx);
     } else {
@@ -215,11 +217,11 @@ bool turn_lease_resolve(struct engine *e, struct effects *fx)
 void turn_lease_end_tag(struct engine *e, enum untag_reason reason, struct effects *fx)
 {
     bool is_pending = turn_is_pending(e);
-    int64_t pending_end_ns = e->hold.pending_end_ns;
+    int64_t pending_end_ns = e->turn_lease.pending_end_ns;
     turn_lease_give_up(e, reason, fx);
     if (is_pending) {
-        set_hold(e, TURN_LEASE_PENDING);
-        e->hold.pending_end_ns = pending_end_ns;
+        set_state(e, TURN_LEASE_PENDING);
+        e->turn_lease.pending_end_ns = pending_end_ns;
     }
 }
 
@@ -230,18 +232,18 @@ void turn_lease_expire(struct engine *e, struct effects *fx)
     }
     if (ack_is_stale(e)) {
         turn_lease_give_up(e, UNTAG_LEASE, fx);
-    } else if (e->now_ns >= e->hold.tag_end_ns) {
+    } else if (e->now_ns >= e->turn_lease.tag_end_ns) {
         // Beyond the slack another node may already lead, so the end is not orderly.
-        bool overslept = e->now_ns - e->hold.tag_end_ns > params_slack_ns(&e->params);
+        bool overslept = e->now_ns - e->turn_lease.tag_end_ns > params_slack_ns(&e->params);
         turn_lease_end_tag(e, overslept ? UNTAG_SUSPEND : UNTAG_END, fx);
     }
 }
 
 void turn_lease_note_awake(struct engine *e)
 {
-    if (e->now_ns >= e->hold.awake_ns) {
-        e->hold.is_awake = e->now_ns - e->hold.awake_ns < e->params.gap_ns / 2;
-        e->hold.awake_ns = NEVER;
+    if (e->now_ns >= e->turn_lease.awake_ns) {
+        e->turn_lease.is_awake = e->now_ns - e->turn_lease.awake_ns < e->params.gap_ns / 2;
+        e->turn_lease.awake_ns = NEVER;
     }
 }
 
@@ -249,20 +251,20 @@ void turn_lease_give_up(struct engine *e, enum untag_reason reason, struct effec
 {
     if (holds_tag(e)) {
         struct event *event = emit_event(fx, EVENT_UNTAG);
-        event->slot = e->hold.tag_slot;
+        event->slot = e->turn_lease.tag_slot;
         event->reason = reason;
     }
-    set_hold(e, TURN_LEASE_NONE);
+    set_state(e, TURN_LEASE_NONE);
 }
 
 void turn_lease_lose(struct engine *e, struct name by, struct effects *fx)
 {
     if (holds_tag(e)) {
         struct event *event = emit_event(fx, EVENT_DETAG);
-        event->slot = e->hold.tag_slot;
+        event->slot = e->turn_lease.tag_slot;
         event->who = by;
     }
-    set_hold(e, TURN_LEASE_NONE);
+    set_state(e, TURN_LEASE_NONE);
 }
 
 // Late in the turn, the beacon may overtake its `follows` message. The tag was then kept (Y1) and
@@ -276,13 +278,14 @@ void turn_lease_superseded(struct engine *e, struct effects *fx)
 
 void turn_lease_forget_pending(struct engine *e, struct effects *fx)
 {
-    bool is_over = e->now_ns >= e->hold.tag_end_ns || ack_is_stale(e) || e->hold.is_heir;
+    bool is_over =
+        e->now_ns >= e->turn_lease.tag_end_ns || ack_is_stale(e) || e->turn_lease.is_successor;
     if (holds_tag(e) && is_over) {
         turn_lease_give_up(e, UNTAG_SUSPEND, fx);
     } else if (turn_is_pending(e)) {
-        int64_t end_ns = e->hold.tag_end_ns;
-        set_hold(e, holds_tag(e) ? TURN_LEASE_TAGGED : TURN_LEASE_NONE);
-        e->hold.tag_end_ns = end_ns;
+        int64_t end_ns = e->turn_lease.tag_end_ns;
+        set_state(e, holds_tag(e) ? TURN_LEASE_TAGGED : TURN_LEASE_NONE);
+        e->turn_lease.tag_end_ns = end_ns;
     }
 }
 
@@ -290,9 +293,9 @@ void turn_lease_forget_pending(struct engine *e, struct effects *fx)
 void turn_lease_shorten(struct engine *e)
 {
     if (holds_tag(e)) {
-        e->hold.tag_end_ns = earlier(e->hold.tag_end_ns, turn_end_ns(e));
-        if (e->hold.awake_ns != NEVER) {
-            e->hold.awake_ns = later(e->now_ns, awake_ns(e));
+        e->turn_lease.tag_end_ns = earlier(e->turn_lease.tag_end_ns, turn_end_ns(e));
+        if (e->turn_lease.awake_ns != NEVER) {
+            e->turn_lease.awake_ns = later(e->now_ns, awake_ns(e));
         }
     }
 }

@@ -13,8 +13,8 @@ bool is_lease_candidate(const struct engine *e, node_id id)
         return false;
     }
     const struct node *node = nodes_get(&e->nodes, id);
-    bool only_listens = node->present && !node->heard && id != e->older.named;
-    return node->seen && !only_listens && !node->gone && node->deaf_ns == 0 &&
+    bool only_listens = node->present && !node->heard && id != e->legacy.named;
+    return node->seen && !only_listens && !node->gone && node->send_only_ns == 0 &&
            node->ready != READY_NO && !node->wish.never;
 }
 
@@ -24,14 +24,14 @@ static bool precedes(const struct engine *e, node_id a, node_id b)
     if (first->wish.prefer != second->wish.prefer) {
         return first->wish.prefer > second->wish.prefer;
     }
-    return first->place < second->place;
+    return first->rank < second->rank;
 }
 
 node_id best_other_candidate(const struct engine *e)
 {
     node_id best = NODE_ABSENT;
-    for (uint32_t i = 0; i < e->places.count; i++) {
-        node_id id = e->places.ids[i];
+    for (uint32_t i = 0; i < e->ranks.count; i++) {
+        node_id id = e->ranks.ids[i];
         if (id != SELF && is_lease_candidate(e, id) &&
             (best == NODE_ABSENT || precedes(e, id, best))) {
             best = id;
@@ -47,8 +47,8 @@ uint32_t candidate_rank(const struct engine *e)
     if (waits->deputy == SELF || waits->resumer == SELF) {
         return 0;
     }
-    for (uint32_t i = 0; i < e->places.count; i++) {
-        node_id id = e->places.ids[i];
+    for (uint32_t i = 0; i < e->ranks.count; i++) {
+        node_id id = e->ranks.ids[i];
         bool competes =
             id != SELF && id != waits->leader && id != waits->resumer && is_lease_candidate(e, id);
         rank += competes && (id == waits->deputy || precedes(e, id, SELF));
@@ -59,10 +59,10 @@ uint32_t candidate_rank(const struct engine *e)
 // Of any seven turns, four belong to one side of a partitioned channel. They fit into six periods.
 enum { TOTAL_PERIODS_MIN = 6 };
 
-static bool is_talking(const struct engine *e, const struct node *node, int64_t periods)
+static bool is_active(const struct engine *e, const struct node *node, int64_t periods)
 {
     return !node->gone && node->ready != READY_NO &&
-           e->now_ns - node->word_ns <= periods * cycle_max_ns(e);
+           e->now_ns - node->last_message_ns <= periods * cycle_max_ns(e);
 }
 
 // Whether a live member's last `turns` turns brought no view, or all members together missed more
@@ -76,16 +76,16 @@ static bool has_missed_views(const struct engine *e, int turns)
     int64_t round = params_ring_size(&e->params) + 1;
     bool has_missed = false;
     int total = 0;
-    for (uint32_t i = 0; i < e->places.count; i++) {
-        node_id id = e->places.ids[i];
+    for (uint32_t i = 0; i < e->ranks.count; i++) {
+        node_id id = e->ranks.ids[i];
         const struct node *node = id != NODE_ABSENT ? nodes_get(&e->nodes, id) : NULL;
         if (node == NULL || node->viewless == 0) {
             continue;
         }
         bool is_single = turns == 1 && node->viewless == 1;
         has_missed |= node->viewless >= (node->timed_out ? 1 : turns) &&
-                      is_talking(e, node, is_single ? 1 : round);
-        if (is_talking(e, node, is_single ? 1 : later(round, TOTAL_PERIODS_MIN))) {
+                      is_active(e, node, is_single ? 1 : round);
+        if (is_active(e, node, is_single ? 1 : later(round, TOTAL_PERIODS_MIN))) {
             total += node->viewless;
         }
     }
@@ -97,7 +97,7 @@ static bool has_missed_views(const struct engine *e, int turns)
 // one turn.
 bool partition_is_likely(const struct engine *e)
 {
-    return has_missed_views(e, e->epoch.of_beats == 0 ? 1 : 2);
+    return has_missed_views(e, e->epoch.of_heartbeats == 0 ? 1 : 2);
 }
 
 // At 5 % packet loss two missed views in a row occur about once an hour, too often to end the role.

@@ -22,7 +22,7 @@ void epoch_seen(struct engine *e, const struct message *m)
 {
     e->epoch.claimed = later(e->epoch.claimed, m->epoch);
     if (m->type == MESSAGE_BEAT) {
-        e->epoch.of_beats = later(e->epoch.of_beats, m->epoch);
+        e->epoch.of_heartbeats = later(e->epoch.of_heartbeats, m->epoch);
         epoch_raise(e, m->epoch);
     }
 }

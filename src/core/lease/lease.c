@@ -106,7 +106,7 @@ static bool is_late(const struct engine *e)
     return counted->deputy != NODE_ABSENT && e->now_ns > counted->end_ns - e->params.gap_ns;
 }
 
-static void send_beat(struct engine *e, struct effects *fx)
+static void send_heartbeat(struct engine *e, struct effects *fx)
 {
     struct lease *lease = &e->lease;
     bool late = is_late(e);
@@ -133,14 +133,14 @@ void lease_schedule_heartbeat(struct engine *e)
 static bool counts(const struct engine *e, const struct renewal *renewal)
 {
     const struct lease *lease = &e->lease;
-    bool is_acknowledged = e->config.lease_ns == 0 || e->hold.proof_ns >= renewal->sent_ns;
+    bool is_acknowledged = e->config.lease_ns == 0 || e->turn_lease.acked_ns >= renewal->sent_ns;
     bool is_confirmed =
         lease->confirmed_by == renewal->deputy && lease->confirmed_seq >= renewal->seq;
     return renewal->sent_ns != NEVER && is_acknowledged && (!renewal->is_late || is_confirmed);
 }
 
 // The deputy that matters is the one named in the renewal on which the lease is based.
-static void take_renewal(struct engine *e, struct renewal renewal)
+static void apply_renewal(struct engine *e, struct renewal renewal)
 {
     struct lease *lease = &e->lease;
     if (renewal.end_ns >= lease->counted.end_ns || lease->counted.sent_ns == NEVER) {
@@ -160,9 +160,9 @@ static void count_renewals(struct engine *e)
         return;
     }
     if (counts(e, &lease->newest)) {
-        take_renewal(e, lease->newest);
+        apply_renewal(e, lease->newest);
     } else if (counts(e, &lease->oldest)) {
-        take_renewal(e, lease->oldest);
+        apply_renewal(e, lease->oldest);
     }
 }
 
@@ -181,7 +181,7 @@ static void report(struct engine *e, struct effects *fx)
 
 // --- Beginning ---------------------------------------------------------------------------------
 
-void lease_claim(struct engine *e, bool is_heir, struct effects *fx)
+void lease_claim(struct engine *e, bool is_successor, struct effects *fx)
 {
     struct lease *lease = &e->lease;
     reset(lease);
@@ -189,10 +189,10 @@ void lease_claim(struct engine *e, bool is_heir, struct effects *fx)
     lease->epoch = lease->first_epoch = epoch_next(e);
     lease->is_forced = lease_waits_end_ns(e, false) > lease_waits_end_ns(e, true) &&
                        lease_waits_end_ns(e, false) > e->now_ns + e->params.gap_ns;
-    lease->is_heir = is_heir;
+    lease->is_successor = is_successor;
     lease->claimed_ns = e->now_ns;
     lease->counted.end_ns = end_ns(e); // the first claim has one lease to count
-    emit_note(fx, is_heir ? NOTE_INHERIT : NOTE_CLAIM, NAME_NONE);
+    emit_note(fx, is_successor ? NOTE_INHERIT : NOTE_CLAIM, NAME_NONE);
     send_claim(e, fx);
 }
 
@@ -202,8 +202,8 @@ static int64_t begin_ns(const struct engine *e)
     if (lease->state != LEASE_CLAIMING || lease->counted.sent_ns == NEVER) {
         return NEVER;
     }
-    int64_t aged_ns = lease->claimed_ns + (lease->is_heir ? 0 : e->params.gap_ns);
-    return later(later(aged_ns, e->wake.quiet_until_ns), lease_free_ns(e, lease->is_forced));
+    int64_t aged_ns = lease->claimed_ns + (lease->is_successor ? 0 : e->params.gap_ns);
+    return later(later(aged_ns, e->suspend.quiet_until_ns), lease_free_ns(e, lease->is_forced));
 }
 
 static void begin(struct engine *e)
@@ -226,7 +226,7 @@ static void report_end(struct engine *e, enum untag_reason reason, struct effect
     }
 }
 
-static void release(struct engine *e, node_id heir, struct effects *fx)
+static void release(struct engine *e, node_id successor, struct effects *fx)
 {
     bool owes_vers = lease_hides_unready(e) && !is_ready(e);
     reset(&e->lease);
@@ -234,10 +234,10 @@ static void release(struct engine *e, node_id heir, struct effects *fx)
         return;
     }
     struct message *m = lease_send_release(e, fx);
-    if (heir != NODE_ABSENT) {
-        m->heir = nodes_name(&e->nodes, heir);
+    if (successor != NODE_ABSENT) {
+        m->heir = nodes_name(&e->nodes, successor);
         m->lease.for_ms = length_ms(e);
-        lease_waits_for_successor(e, heir, m);
+        lease_waits_for_successor(e, successor, m);
     }
     if (owes_vers) {
         vers_send(e, fx);
@@ -309,8 +309,8 @@ void lease_hand_over(struct engine *e, node_id successor)
     }
 }
 
-static void hear_release(struct engine *e, node_id sender, const struct message *m,
-                         struct effects *fx)
+static void handle_release(struct engine *e, node_id sender, const struct message *m,
+                           struct effects *fx)
 {
     struct lease *lease = &e->lease;
     if (m->epoch != lease->epoch || m->lease.heard == 0) {
@@ -337,20 +337,20 @@ static void hear_release(struct engine *e, node_id sender, const struct message 
 void lease_received(struct engine *e, node_id sender, const struct message *m, struct effects *fx)
 {
     struct lease *lease = &e->lease;
-    bool is_beat = m->type == MESSAGE_BEAT, is_claim = m->type == MESSAGE_CLAIM;
+    bool is_heartbeat = m->type == MESSAGE_BEAT, is_claim = m->type == MESSAGE_CLAIM;
     if (lease->state == LEASE_CLAIMING) {
-        lease->is_heir &= !is_claim;
-        if (is_beat || m->epoch >= lease->epoch) {
+        lease->is_successor &= !is_claim;
+        if (is_heartbeat || m->epoch >= lease->epoch) {
             lease_abandon(e, UNTAG_HANDOVER, fx);
         }
     } else if (holds_lease(e)) {
         bool is_forced_out = is_claim && m->lease.forced && m->epoch >= lease->first_epoch;
-        if (is_forced_out || (is_beat && m->epoch >= lease->epoch)) {
-            emit_note(fx, is_beat ? NOTE_OTHER_LEADER : NOTE_FORCED_OUT, m->node);
+        if (is_forced_out || (is_heartbeat && m->epoch >= lease->epoch)) {
+            emit_note(fx, is_heartbeat ? NOTE_OTHER_LEADER : NOTE_FORCED_OUT, m->node);
             lease_abandon(e, UNTAG_HANDOVER, fx);
         } else if (m->type == MESSAGE_RELEASE) {
-            hear_release(e, sender, m, fx);
-        } else if (is_beat || is_claim) {
+            handle_release(e, sender, m, fx);
+        } else if (is_heartbeat || is_claim) {
             lease_schedule_heartbeat(e);
         }
     }
@@ -396,7 +396,7 @@ static void renew(struct engine *e, struct effects *fx)
         lease_schedule_heartbeat(e);
     }
     if (e->now_ns >= lease->send_ns) {
-        send_beat(e, fx);
+        send_heartbeat(e, fx);
         count_renewals(e);
     }
     report(e, fx);

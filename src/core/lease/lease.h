@@ -7,8 +7,9 @@
 
 void lease_init(struct engine *e);
 
-// Starts or restarts a claim. A named successor (`is_heir`) leads as soon as its claim counts (L5).
-void lease_claim(struct engine *e, bool is_heir, struct effects *fx);
+// Starts or restarts a claim. A named successor (`is_successor`) leads as soon as its claim counts
+// (L5).
+void lease_claim(struct engine *e, bool is_successor, struct effects *fx);
 
 // Ends the claim or the role at once and names no successor. Does nothing without either.
 void lease_abandon(struct engine *e, enum untag_reason reason, struct effects *fx);

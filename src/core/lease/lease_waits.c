@@ -6,7 +6,7 @@
 #include <stddef.h>
 
 // The nonce of a wait for a named successor, whose process is not known.
-enum { HEIR_NONCE = 0 };
+enum { SUCCESSOR_NONCE = 0 };
 
 static struct lease_wait no_wait(node_id who, uint64_t nonce)
 {
@@ -18,7 +18,7 @@ void lease_waits_init(struct engine *e)
     struct lease_waits *waits = &e->lease_waits;
     for (int i = 0; i < LEASE_WAITS_MAX; i++) {
         struct lease_wait *wait = &e->lease_waits.items[i];
-        *wait = no_wait(NODE_ABSENT, HEIR_NONCE);
+        *wait = no_wait(NODE_ABSENT, SUCCESSOR_NONCE);
     }
     waits->overflow_ns = waits->resumed_ns = LONG_AGO_NS;
     waits->leader = waits->deputy = waits->resumer = NODE_ABSENT;
@@ -59,14 +59,14 @@ static int64_t span_ns(const struct engine *e, const struct message *m, int64_t 
 
 // L5: the wait for a successor ends with the next leader's first heartbeat, or when the successor
 // declines or leaves.
-static void end_heir_waits(struct engine *e, node_id sender, const struct message *m)
+static void end_successor_waits(struct engine *e, node_id sender, const struct message *m)
 {
     for (int i = 0; i < LEASE_WAITS_MAX; i++) {
         struct lease_wait *wait = &e->lease_waits.items[i];
         bool declines = m->type == MESSAGE_RELEASE && sender == wait->who &&
                         m->lease.heard == wait->seq && m->epoch == wait->epoch;
         bool is_followed = m->type == MESSAGE_BEAT && m->epoch > wait->epoch;
-        if (wait->nonce == HEIR_NONCE && (declines || is_followed)) {
+        if (wait->nonce == SUCCESSOR_NONCE && (declines || is_followed)) {
             end_wait(e, wait);
         }
     }
@@ -87,7 +87,7 @@ static void lengthen(struct engine *e, struct lease_wait *wait, const struct mes
 bool lease_waits_received(struct engine *e, node_id sender, const struct message *m)
 {
     struct lease_wait *wait = find_or_add(e, sender, m->nonce);
-    end_heir_waits(e, sender, m);
+    end_successor_waits(e, sender, m);
     if (m->lease.seq <= wait->seq) {
         return false;
     }
@@ -105,34 +105,34 @@ bool lease_waits_received(struct engine *e, node_id sender, const struct message
 }
 
 // A current heartbeat shows that no lease from before the last link-up is still running.
-bool lease_waits_follow(struct engine *e, node_id sender, const struct message *beat)
+bool lease_waits_follow(struct engine *e, node_id sender, const struct message *heartbeat)
 {
     struct lease_waits *waits = &e->lease_waits;
-    bool is_same = sender == waits->leader && beat->nonce == waits->leader_nonce;
-    if (!is_same && beat->epoch < waits->leader_epoch && lease_waits_leader(e) != NULL) {
+    bool is_same = sender == waits->leader && heartbeat->nonce == waits->leader_nonce;
+    if (!is_same && heartbeat->epoch < waits->leader_epoch && lease_waits_leader(e) != NULL) {
         return false; // L4: the sender is about to yield
     }
-    bool is_new = !is_same || beat->epoch != waits->leader_epoch;
-    node_id deputy = nodes_find(&e->nodes, beat->lease.deputy);
+    bool is_new = !is_same || heartbeat->epoch != waits->leader_epoch;
+    node_id deputy = nodes_find(&e->nodes, heartbeat->lease.deputy);
     waits->leader = sender;
-    waits->leader_nonce = beat->nonce;
-    waits->leader_epoch = beat->epoch;
+    waits->leader_nonce = heartbeat->nonce;
+    waits->leader_epoch = heartbeat->epoch;
     waits->deputy = deputy != NODE_UNKNOWN ? deputy : NODE_ABSENT;
     waits->resumer = NODE_ABSENT;
     waits->missed_length_ns = 0;
     return is_new;
 }
 
-void lease_waits_for_successor(struct engine *e, node_id heir, const struct message *release)
+void lease_waits_for_successor(struct engine *e, node_id successor, const struct message *release)
 {
-    if (e->epoch.of_beats > release->epoch) {
+    if (e->epoch.of_heartbeats > release->epoch) {
         return; // the successor's heartbeat has overtaken the release
     }
-    e->lease_waits.deputy = heir;
-    if (heir == SELF) {
+    e->lease_waits.deputy = successor;
+    if (successor == SELF) {
         return;
     }
-    struct lease_wait *wait = find_or_add(e, heir, HEIR_NONCE);
+    struct lease_wait *wait = find_or_add(e, successor, SUCCESSOR_NONCE);
     if (wait->seq != release->lease.seq || wait->epoch != release->epoch) {
         wait->seq = release->lease.seq;
         wait->epoch = release->epoch;
@@ -152,7 +152,8 @@ void lease_waits_gone(struct engine *e, node_id id, uint64_t incarnation)
 {
     for (int i = 0; i < LEASE_WAITS_MAX; i++) {
         struct lease_wait *wait = &e->lease_waits.items[i];
-        bool is_meant = incarnation == 0 || wait->nonce == HEIR_NONCE || wait->nonce == incarnation;
+        bool is_meant =
+            incarnation == 0 || wait->nonce == SUCCESSOR_NONCE || wait->nonce == incarnation;
         if (wait->who == id && is_meant && wait->end_ns > e->now_ns) {
             wait->gone_ns = e->now_ns;
         }
@@ -187,18 +188,19 @@ void lease_waits_link_down(struct engine *e, bool was_leader)
 
 // --- Queries -----------------------------------------------------------------------------------
 
-static int64_t end_without_ns(const struct engine *e, bool is_forced, const struct lease_wait *but)
+static int64_t end_without_ns(const struct engine *e, bool is_forced,
+                              const struct lease_wait *except)
 {
     const struct lease_waits *waits = &e->lease_waits;
     int64_t gap_ns = e->params.gap_ns;
     int64_t end_ns = waits->resumed_ns + later(waits->missed_length_ns, 2 * gap_ns) + gap_ns;
     for (int i = 0; i < LEASE_WAITS_MAX; i++) {
         const struct lease_wait *wait = &e->lease_waits.items[i];
-        bool is_left_out = but != NULL && but - waits->items == i;
+        bool is_left_out = except != NULL && except - waits->items == i;
         if (wait->end_ns <= end_ns || is_left_out || (is_forced && wait->gone_ns != NEVER)) {
             continue;
         }
-        bool has_left = wait->nonce == HEIR_NONCE && nodes_get(&e->nodes, wait->who)->has_left;
+        bool has_left = wait->nonce == SUCCESSOR_NONCE && nodes_get(&e->nodes, wait->who)->has_left;
         end_ns = has_left ? end_ns : wait->end_ns;
     }
     return later(end_ns, waits->overflow_ns);
@@ -241,7 +243,7 @@ int64_t lease_waits_timeout_ns(const struct engine *e)
 // disconnected.
 static bool link_has_worked(const struct engine *e, int64_t since_ns)
 {
-    int64_t worked_ns = later(e->hold.proof_ns, e->index.heard_ns);
+    int64_t worked_ns = later(e->turn_lease.acked_ns, e->index.heard_ns);
     return e->config.lease_ns == 0 || worked_ns > since_ns + e->params.gap_ns / 2;
 }
 
@@ -252,10 +254,10 @@ node_id lease_waits_take_timed_out(struct engine *e)
         if (wait->is_leader && wait->end_ns <= e->now_ns) {
             const struct node *node = nodes_get(&e->nodes, wait->who);
             wait->is_leader = false;
-            bool is_silent = e->now_ns - node->word_ns >= e->params.gap_ns;
+            bool is_silent = e->now_ns - node->last_message_ns >= e->params.gap_ns;
             bool is_same = wait->who != SELF && node->incarnation == wait->nonce;
-            return is_silent && is_same && link_has_worked(e, node->word_ns) ? wait->who
-                                                                             : NODE_ABSENT;
+            return is_silent && is_same && link_has_worked(e, node->last_message_ns) ? wait->who
+                                                                                     : NODE_ABSENT;
         }
     }
     return NODE_ABSENT;

@@ -13,10 +13,10 @@ void lease_waits_init(struct engine *e);
 bool lease_waits_received(struct engine *e, node_id sender, const struct message *m);
 
 // Notes a current heartbeat. Returns whether it shows a new leader or epoch, to be reported.
-bool lease_waits_follow(struct engine *e, node_id sender, const struct message *beat);
+bool lease_waits_follow(struct engine *e, node_id sender, const struct message *heartbeat);
 
 // L5: starts a wait for the successor named in a release, including this node's own release.
-void lease_waits_for_successor(struct engine *e, node_id heir, const struct message *release);
+void lease_waits_for_successor(struct engine *e, node_id successor, const struct message *release);
 
 // This node has become the leader.
 void lease_waits_lead(struct engine *e);

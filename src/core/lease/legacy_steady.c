@@ -11,22 +11,22 @@
 
 void legacy_steady_init(struct engine *e)
 {
-    struct legacy_steady *older = &e->older;
+    struct legacy_steady *legacy = &e->legacy;
     legacy_steady_link_down(e);
-    older->vers_ns = older->since_ns = older->told_ns = older->other_ns = LONG_AGO_NS;
-    older->limit_ns = older->waits_end_ns = LONG_AGO_NS;
+    legacy->vers_ns = legacy->since_ns = legacy->last_named_ns = legacy->other_ns = LONG_AGO_NS;
+    legacy->limit_ns = legacy->waits_end_ns = LONG_AGO_NS;
 }
 
 // An older node may join while the link is down, so the next view has to show that none has.
 void legacy_steady_link_down(struct engine *e)
 {
-    e->older.all_use_lease = false;
-    e->older.named = NODE_ABSENT;
-    e->older.report_ns = NEVER;
+    e->legacy.all_use_lease = false;
+    e->legacy.named = NODE_ABSENT;
+    e->legacy.report_ns = NEVER;
 }
 
 // How long an older node leads after a view has named it.
-static int64_t lapse_ns(const struct engine *e)
+static int64_t legacy_lease_ns(const struct engine *e)
 {
     return 2 * (e->params.cycle_ns + e->params.gap_ns);
 }
@@ -35,20 +35,20 @@ static int64_t lapse_ns(const struct engine *e)
 // is alive.
 static bool has_presence(const struct engine *e)
 {
-    uint32_t rank = 0;
-    while (rank < e->nodes.count && !nodes_get(&e->nodes, e->nodes.order[rank])->present) {
-        rank++;
+    uint32_t position = 0;
+    while (position < e->nodes.count && !nodes_get(&e->nodes, e->nodes.order[position])->present) {
+        position++;
     }
-    return rank < e->nodes.count;
+    return position < e->nodes.count;
 }
 
 // --- O1: which members use the lease -----------------------------------------------------------
 
-static bool has_older_candidate(const struct engine *e)
+static bool has_legacy_candidate(const struct engine *e)
 {
     bool found = false;
-    for (uint32_t i = 0; i < e->places.count && !found; i++) {
-        node_id id = e->places.ids[i];
+    for (uint32_t i = 0; i < e->ranks.count && !found; i++) {
+        node_id id = e->ranks.ids[i];
         enum lease_support support =
             id != NODE_ABSENT ? nodes_get(&e->nodes, id)->lease_support : SUPPORT_UNKNOWN;
         found = (support == SUPPORT_DOUBTFUL || support == SUPPORT_NO) && is_lease_candidate(e, id);
@@ -57,13 +57,13 @@ static bool has_older_candidate(const struct engine *e)
 }
 
 // A node's own `vers` outranks what a view implies.
-static void take_support(struct engine *e, const struct message *view, bool says_all)
+static void adopt_support(struct engine *e, const struct message *view, bool all_support)
 {
     for (size_t i = 0; i < view->members.count; i++) {
         node_id id = nodes_find(&e->nodes, view->members.names[i]);
         struct node *node = id != NODE_UNKNOWN && id != SELF ? nodes_get(&e->nodes, id) : NULL;
         if (node != NULL && node->lease_support <= SUPPORT_DOUBTFUL) {
-            node->lease_support = says_all ? SUPPORT_YES : SUPPORT_DOUBTFUL;
+            node->lease_support = all_support ? SUPPORT_YES : SUPPORT_DOUBTFUL;
         }
     }
 }
@@ -71,17 +71,17 @@ static void take_support(struct engine *e, const struct message *view, bool says
 // The view's sender may not have received an older node's `vers` from the last two gaps.
 static bool may_trust_rules(const struct engine *e)
 {
-    return e->now_ns - e->older.vers_ns >= 2 * e->params.gap_ns;
+    return e->now_ns - e->legacy.vers_ns >= 2 * e->params.gap_ns;
 }
 
 // The older node's wait for this node starts, at the earliest, when the older node joins.
 static void become_mixed(struct engine *e)
 {
-    if (e->older.all_use_lease) {
-        e->older.limit_ns = e->now_ns + 2 * e->params.cycle_ns + e->params.gap_ns;
+    if (e->legacy.all_use_lease) {
+        e->legacy.limit_ns = e->now_ns + 2 * e->params.cycle_ns + e->params.gap_ns;
     }
-    e->older.all_use_lease = false;
-    e->older.vers_ns = e->now_ns;
+    e->legacy.all_use_lease = false;
+    e->legacy.vers_ns = e->now_ns;
 }
 
 void legacy_steady_message_received(struct engine *e, node_id sender, const struct message *m)
@@ -107,9 +107,9 @@ void legacy_steady_may_lead(struct engine *e, node_id id)
         return;
     }
     struct node *node = nodes_get(&e->nodes, id);
-    node->named_end_ns = e->now_ns + lapse_ns(e) + e->params.gap_ns;
+    node->named_end_ns = e->now_ns + legacy_lease_ns(e) + e->params.gap_ns;
     if (id != SELF && node->lease_support != SUPPORT_YES) {
-        e->older.waits_end_ns = later(e->older.waits_end_ns, node->named_end_ns);
+        e->legacy.waits_end_ns = later(e->legacy.waits_end_ns, node->named_end_ns);
     }
 }
 
@@ -118,36 +118,36 @@ void legacy_steady_may_lead(struct engine *e, node_id id)
 static bool has_ended(const struct engine *e, node_id id, const struct node *node)
 {
     bool has_read_name =
-        id != e->older.named && node->word_ns - e->older.since_ns >= 2 * e->params.gap_ns;
+        id != e->legacy.named && node->last_message_ns - e->legacy.since_ns >= 2 * e->params.gap_ns;
     return node->named_end_ns == 0 || node->lease_support == SUPPORT_YES || node->has_left ||
            node->ready == READY_NO || has_read_name;
 }
 
 // A node that is reported as gone may still lead; `takeover` says for how long. Without presence a
 // leader answers each view that names it, so its last message shows when it last read its name.
-static int64_t role_end_ns(const struct engine *e, const struct node *node, bool has_hints)
+static int64_t role_end_ns(const struct engine *e, const struct node *node, bool uses_presence)
 {
     int64_t gap_ns = e->params.gap_ns;
     if (node->gone && e->config.takeover != TAKEOVER_SLOT) {
         int64_t after_ns = e->config.takeover == TAKEOVER_AT_ONCE ? 0 : e->config.lease_ns;
         return earlier(node->named_end_ns, node->gone_ns + after_ns) + gap_ns;
     }
-    int64_t read_ns = later(node->word_ns, e->wait.came_ns) + gap_ns;
-    return earlier(node->named_end_ns, has_hints ? NEVER : read_ns + lapse_ns(e));
+    int64_t read_ns = later(node->last_message_ns, e->holdoff.joined_ns) + gap_ns;
+    return earlier(node->named_end_ns, uses_presence ? NEVER : read_ns + legacy_lease_ns(e));
 }
 
 int64_t legacy_steady_wait_end_ns(const struct engine *e)
 {
     int64_t last_ns = LONG_AGO_NS;
-    if (e->now_ns > e->older.waits_end_ns + e->params.gap_ns) {
+    if (e->now_ns > e->legacy.waits_end_ns + e->params.gap_ns) {
         return last_ns; // avoids scanning the node table
     }
-    bool has_hints = has_presence(e);
-    for (uint32_t rank = 0; rank < e->nodes.count; rank++) {
-        node_id id = e->nodes.order[rank];
+    bool uses_presence = has_presence(e);
+    for (uint32_t position = 0; position < e->nodes.count; position++) {
+        node_id id = e->nodes.order[position];
         const struct node *node = nodes_get(&e->nodes, id);
         if (id != SELF && !has_ended(e, id, node)) {
-            last_ns = later(last_ns, role_end_ns(e, node, has_hints));
+            last_ns = later(last_ns, role_end_ns(e, node, uses_presence));
         }
     }
     return last_ns;
@@ -160,17 +160,18 @@ int64_t legacy_steady_wait_end_ns(const struct engine *e)
 static bool is_silent(const struct engine *e, node_id id)
 {
     const struct node *node = nodes_get(&e->nodes, id);
-    int64_t since_ns = later(node->word_ns, e->older.since_ns);
-    bool hears_others = e->index.heard_ns - since_ns > e->params.cycle_ns + e->params.gap_ns;
-    bool is_due = id == e->older.named && hears_others && e->now_ns - since_ns > lapse_ns(e);
-    bool was_silent = node->silent_ns != 0 && node->word_ns <= node->silent_ns;
+    int64_t since_ns = later(node->last_message_ns, e->legacy.since_ns);
+    bool receives_others = e->index.heard_ns - since_ns > e->params.cycle_ns + e->params.gap_ns;
+    bool is_due =
+        id == e->legacy.named && receives_others && e->now_ns - since_ns > legacy_lease_ns(e);
+    bool was_silent = node->silent_ns != 0 && node->last_message_ns <= node->silent_ns;
     return id != SELF && !node->present && (is_due || was_silent);
 }
 
 static bool may_be_named(const struct engine *e, node_id id)
 {
     bool may_lead = is_lease_candidate(e, id) || (id == SELF && holds_lease(e));
-    return may_lead && nodes_get(&e->nodes, id)->place > 0 && !is_silent(e, id);
+    return may_lead && nodes_get(&e->nodes, id)->rank > 0 && !is_silent(e, id);
 }
 
 // In a mixed group the name decides who leads, so it changes only when necessary. Otherwise the
@@ -180,16 +181,16 @@ static node_id choose_name(const struct engine *e)
     node_id leader = holds_lease(e)                  ? SELF
                      : lease_waits_leader(e) != NULL ? e->lease_waits.leader
                                                      : NODE_ABSENT;
-    bool keeps_name = may_be_named(e, e->older.named);
+    bool keeps_name = may_be_named(e, e->legacy.named);
     if (may_be_named(e, leader) && !(keeps_name && group_is_mixed(e))) {
         return leader;
     }
     if (keeps_name) {
-        return e->older.named;
+        return e->legacy.named;
     }
-    for (uint32_t i = 0; i < e->places.count; i++) {
-        if (may_be_named(e, e->places.ids[i])) {
-            return e->places.ids[i];
+    for (uint32_t i = 0; i < e->ranks.count; i++) {
+        if (may_be_named(e, e->ranks.ids[i])) {
+            return e->ranks.ids[i];
         }
     }
     return NODE_ABSENT;
@@ -197,16 +198,16 @@ static node_id choose_name(const struct engine *e)
 
 bool legacy_steady_name_is_outdated(const struct engine *e)
 {
-    return group_is_mixed(e) && choose_name(e) != e->older.named;
+    return group_is_mixed(e) && choose_name(e) != e->legacy.named;
 }
 
 // An older node ignores leader names for 2 gap after it starts.
 int64_t legacy_steady_repeat_ns(const struct engine *e)
 {
-    if (!group_is_mixed(e) || e->older.named == NODE_ABSENT) {
+    if (!group_is_mixed(e) || e->legacy.named == NODE_ABSENT) {
         return NEVER;
     }
-    int64_t since_ns = later(e->older.other_ns, nodes_get(&e->nodes, e->older.named)->came_ns);
+    int64_t since_ns = later(e->legacy.other_ns, nodes_get(&e->nodes, e->legacy.named)->joined_ns);
     int64_t soon_ns = since_ns + e->params.gap_ns * 5 / 4;
     int64_t last_ns = since_ns + e->params.gap_ns * 2;
     return e->now_ns < soon_ns ? soon_ns : e->now_ns < last_ns ? last_ns : NEVER;
@@ -218,12 +219,13 @@ int64_t legacy_steady_repeat_ns(const struct engine *e)
 // Without presence, older nodes count from this node's last beacon or `vers`.
 static void extend_limit(struct engine *e)
 {
-    int64_t word_ns = later(e->own.last.at_ns, e->say.last_vers_ns);
-    int64_t awake_ns = later(word_ns, e->turn.head.in_time ? e->turn.head.heard_ns : LONG_AGO_NS);
+    int64_t last_message_ns = later(e->beacons.last.at_ns, e->vers.last_vers_ns);
+    int64_t awake_ns =
+        later(last_message_ns, e->turn.head.in_time ? e->turn.head.heard_ns : LONG_AGO_NS);
     int64_t named_ns = index_may_be_stale(e) ? awake_ns : e->now_ns;
-    named_ns = has_presence(e) ? named_ns : earlier(named_ns, word_ns + e->params.gap_ns);
-    e->older.limit_ns =
-        later(e->older.limit_ns, named_ns + lapse_ns(e) - params_slack_ns(&e->params));
+    named_ns = has_presence(e) ? named_ns : earlier(named_ns, last_message_ns + e->params.gap_ns);
+    e->legacy.limit_ns =
+        later(e->legacy.limit_ns, named_ns + legacy_lease_ns(e) - params_slack_ns(&e->params));
 }
 
 // A resignation sent within a gap of the view that named this node may overtake that view, so it is
@@ -235,37 +237,38 @@ static void resign(struct engine *e)
     if (left_ns > 0 && is_ready(e) && group_is_mixed(e)) {
         vers_schedule_resignation(e);
     }
-    if (left_ns <= lapse_ns(e)) {
+    if (left_ns <= legacy_lease_ns(e)) {
         self->named_end_ns = 0;
     }
 }
 
 static void change_name(struct engine *e, node_id who)
 {
-    struct legacy_steady *older = &e->older;
-    if (older->named != NODE_ABSENT && group_is_mixed(e) && is_silent(e, older->named)) {
-        nodes_get(&e->nodes, older->named)->silent_ns = e->now_ns;
+    struct legacy_steady *legacy = &e->legacy;
+    if (legacy->named != NODE_ABSENT && group_is_mixed(e) && is_silent(e, legacy->named)) {
+        nodes_get(&e->nodes, legacy->named)->silent_ns = e->now_ns;
     }
-    older->named = who;
-    older->is_sure = false;
-    older->since_ns = e->now_ns;
-    older->other_ns = older->told_ns;
-    bool is_older = who != NODE_ABSENT && who != SELF &&
-                    nodes_get(&e->nodes, who)->lease_support != SUPPORT_YES;
-    older->report_ns = is_older && group_is_mixed(e) ? e->now_ns + e->params.gap_ns : NEVER;
+    legacy->named = who;
+    legacy->is_sure = false;
+    legacy->since_ns = e->now_ns;
+    legacy->other_ns = legacy->last_named_ns;
+    bool is_legacy = who != NODE_ABSENT && who != SELF &&
+                     nodes_get(&e->nodes, who)->lease_support != SUPPORT_YES;
+    legacy->report_ns = is_legacy && group_is_mixed(e) ? e->now_ns + e->params.gap_ns : NEVER;
 }
 
 // Two names that are read within a gap may have been sent in the other order.
-static void take_name(struct engine *e, node_id who)
+static void adopt_name(struct engine *e, node_id who)
 {
-    struct legacy_steady *older = &e->older;
+    struct legacy_steady *legacy = &e->legacy;
     legacy_steady_may_lead(e, who);
-    if (who != older->named) {
+    if (who != legacy->named) {
         change_name(e, who);
     }
-    older->told_ns = e->now_ns;
+    legacy->last_named_ns = e->now_ns;
     if (who == SELF) {
-        older->is_sure |= e->now_ns - older->other_ns >= e->params.gap_ns && !index_may_be_stale(e);
+        legacy->is_sure |=
+            e->now_ns - legacy->other_ns >= e->params.gap_ns && !index_may_be_stale(e);
         extend_limit(e);
     } else {
         resign(e);
@@ -275,85 +278,85 @@ static void take_name(struct engine *e, node_id who)
 void legacy_steady_complete_view(struct engine *e, struct message *view)
 {
     node_id who = choose_name(e);
-    e->older.all_use_lease = may_trust_rules(e) && !has_older_candidate(e);
-    view->steady = who != NODE_ABSENT ? nodes_get(&e->nodes, who)->place : 0;
-    view->rules = e->older.all_use_lease ? RULES_LEASE : 0;
-    if (e->older.all_use_lease) {
-        take_support(e, view, true);
+    e->legacy.all_use_lease = may_trust_rules(e) && !has_legacy_candidate(e);
+    view->steady = who != NODE_ABSENT ? nodes_get(&e->nodes, who)->rank : 0;
+    view->rules = e->legacy.all_use_lease ? RULES_LEASE : 0;
+    if (e->legacy.all_use_lease) {
+        adopt_support(e, view, true);
     }
-    take_name(e, who);
+    adopt_name(e, who);
 }
 
 // Without presence, a `vers` shows that this node is alive. The `vers` must be sent before the
 // limit is extended.
-static void answer_name(struct engine *e, node_id holder, struct effects *fx)
+static void respond_to_naming(struct engine *e, node_id turn_leader, struct effects *fx)
 {
-    bool is_reported = holder != NODE_UNKNOWN && nodes_get(&e->nodes, holder)->present;
+    bool is_reported = turn_leader != NODE_UNKNOWN && nodes_get(&e->nodes, turn_leader)->present;
     bool may_lead = is_ready(e) || holds_lease(e);
-    if (is_reported || !may_lead || e->now_ns - e->say.last_vers_ns < e->params.gap_ns) {
+    if (is_reported || !may_lead || e->now_ns - e->vers.last_vers_ns < e->params.gap_ns) {
         return;
     }
-    if (e->now_ns < e->wake.quiet_until_ns || link_is_slow(e)) {
+    if (e->now_ns < e->suspend.quiet_until_ns || link_is_slow(e)) {
         vers_introduce_soon(e); // J4, J6
     } else {
         vers_send(e, fx);
     }
 }
 
-static node_id member_at(const struct engine *e, const struct message *view, uint32_t place)
+static node_id member_at(const struct engine *e, const struct message *view, uint32_t rank)
 {
-    return place > 0 ? nodes_find(&e->nodes, view->members.names[place - 1]) : NODE_UNKNOWN;
+    return rank > 0 ? nodes_find(&e->nodes, view->members.names[rank - 1]) : NODE_UNKNOWN;
 }
 
 // A view without `turn` is an older leader's hand-over, which only an older successor acts on.
 void legacy_steady_view_received(struct engine *e, const struct message *view, bool is_lower,
                                  struct effects *fx)
 {
-    node_id who = member_at(e, view, view->steady), holder = member_at(e, view, view->turn);
+    node_id who = member_at(e, view, view->steady), turn_leader = member_at(e, view, view->turn);
     if (view->turn == 0) {
         legacy_steady_may_lead(e, who);
         return;
     }
-    if (holder != NODE_UNKNOWN && nodes_get(&e->nodes, holder)->deaf_ns != 0) {
+    if (turn_leader != NODE_UNKNOWN && nodes_get(&e->nodes, turn_leader)->send_only_ns != 0) {
         return; // F6
     }
-    bool says_all = view->rules >= RULES_LEASE && may_trust_rules(e);
-    take_support(e, view, says_all);
-    e->older.all_use_lease = says_all && !has_older_candidate(e);
+    bool all_support = view->rules >= RULES_LEASE && may_trust_rules(e);
+    adopt_support(e, view, all_support);
+    e->legacy.all_use_lease = all_support && !has_legacy_candidate(e);
     if (who == SELF && group_is_mixed(e)) {
-        answer_name(e, holder, fx);
+        respond_to_naming(e, turn_leader, fx);
     }
     if (who == SELF && is_lower) {
         legacy_steady_may_lead(e, SELF); // the publisher may not know who leads
     } else {
-        take_name(e, who != NODE_UNKNOWN ? who : NODE_ABSENT);
+        adopt_name(e, who != NODE_UNKNOWN ? who : NODE_ABSENT);
     }
 }
 
 bool legacy_steady_allows_lease(const struct engine *e)
 {
-    return !group_is_mixed(e) || e->older.named == SELF;
+    return !group_is_mixed(e) || e->legacy.named == SELF;
 }
 
 bool legacy_steady_allows_claim(const struct engine *e)
 {
-    bool has_time = e->older.limit_ns - e->now_ns > 2 * e->params.gap_ns;
-    return !group_is_mixed(e) || (e->older.named == SELF && e->older.is_sure && has_time);
+    bool has_time = e->legacy.limit_ns - e->now_ns > 2 * e->params.gap_ns;
+    return !group_is_mixed(e) || (e->legacy.named == SELF && e->legacy.is_sure && has_time);
 }
 
 int64_t legacy_steady_limit_ns(const struct engine *e)
 {
-    return group_is_mixed(e) ? e->older.limit_ns : NEVER;
+    return group_is_mixed(e) ? e->legacy.limit_ns : NEVER;
 }
 
 void legacy_steady_due(struct engine *e, struct effects *fx)
 {
-    struct legacy_steady *older = &e->older;
-    if (e->now_ns < older->report_ns) {
+    struct legacy_steady *legacy = &e->legacy;
+    if (e->now_ns < legacy->report_ns) {
         return;
     }
-    older->report_ns = NEVER;
-    if (nodes_get(&e->nodes, older->named)->lease_support != SUPPORT_YES && !holds_lease(e)) {
-        emit_event(fx, EVENT_STEADY_PING)->who = nodes_name(&e->nodes, older->named);
+    legacy->report_ns = NEVER;
+    if (nodes_get(&e->nodes, legacy->named)->lease_support != SUPPORT_YES && !holds_lease(e)) {
+        emit_event(fx, EVENT_STEADY_PING)->who = nodes_name(&e->nodes, legacy->named);
     }
 }

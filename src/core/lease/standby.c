@@ -19,7 +19,7 @@ void standby_link_down(struct engine *e)
     struct standby *standby = &e->standby;
     standby->wake_ns = standby->offer_ns = standby->relay_ns = NEVER;
     standby->timer_ns = standby->inherit_by_ns = LONG_AGO_NS;
-    standby->owes_answer = false;
+    standby->owes_response = false;
 }
 
 void standby_init(struct engine *e)
@@ -33,7 +33,7 @@ void standby_init(struct engine *e)
 
 static bool is_eligible(const struct engine *e)
 {
-    return is_linked(e) && nodes_get(&e->nodes, SELF)->place > 0 && is_lease_candidate(e, SELF) &&
+    return is_linked(e) && nodes_get(&e->nodes, SELF)->rank > 0 && is_lease_candidate(e, SELF) &&
            legacy_steady_allows_claim(e) && !partition_is_likely(e);
 }
 
@@ -70,12 +70,12 @@ static int64_t claim_ns(const struct engine *e, uint32_t rank)
 {
     int64_t gap_ns = e->params.gap_ns;
     if (may_inherit(e)) {
-        return e->wake.quiet_until_ns;
+        return e->suspend.quiet_until_ns;
     }
     int64_t at_ns = later(earliest_claim_ns(e), e->standby.blocked_ns);
     at_ns += gap_ns / 4 * (rank <= RANKS_IN_ORDER ? rank : RANKS_IN_ORDER + 1);
     at_ns += rank > RANKS_IN_ORDER && e->standby.spread_ns != NEVER ? e->standby.spread_ns : 0;
-    at_ns = later(at_ns, later(e->wake.quiet_until_ns, e->lease.sent_ns + gap_ns / 8));
+    at_ns = later(at_ns, later(e->suspend.quiet_until_ns, e->lease.sent_ns + gap_ns / 8));
     return link_ack_is_outstanding(e) || link_is_slow(e) ? NEVER : at_ns;
 }
 
@@ -96,20 +96,20 @@ static void claim_due(struct engine *e, struct effects *fx)
         standby->spread_ns = random_delay_ns(e);
         return;
     }
-    bool is_heir = may_inherit(e);
+    bool is_successor = may_inherit(e);
     standby->spread_ns = NEVER;
     standby->inherit_by_ns = LONG_AGO_NS;
-    standby->owes_answer = false;
-    lease_claim(e, is_heir, fx);
+    standby->owes_response = false;
+    lease_claim(e, is_successor, fx);
 }
 
 // --- Answers to the leader ---------------------------------------------------------------------
 
-static void send_answer(struct engine *e, bool is_offer, struct effects *fx)
+static void send_response(struct engine *e, bool is_offer, struct effects *fx)
 {
     struct message *m = lease_send_release(e, fx);
-    m->epoch = e->standby.heard_epoch;
-    m->lease.heard = e->standby.heard_seq;
+    m->epoch = e->standby.response_epoch;
+    m->lease.heard = e->standby.response_seq;
     m->lease.offer = is_offer;
 }
 
@@ -121,18 +121,18 @@ static bool preempts(const struct engine *e, node_id leader)
 
 // The deputy sets an immediate timer, which later proves that a release was not delayed in its
 // queue (L5).
-static void hear_beat(struct engine *e, node_id leader, const struct message *beat)
+static void handle_heartbeat(struct engine *e, node_id leader, const struct message *heartbeat)
 {
     struct standby *standby = &e->standby;
     standby->relay_ns = NEVER;
     standby->inherit_by_ns = LONG_AGO_NS;
-    standby->heard_seq = beat->lease.seq;
-    standby->heard_epoch = beat->epoch;
-    if (name_equal(beat->lease.deputy, e->config.name)) {
+    standby->response_seq = heartbeat->lease.seq;
+    standby->response_epoch = heartbeat->epoch;
+    if (name_equal(heartbeat->lease.deputy, e->config.name)) {
         standby->wake_ns = e->now_ns;
-        standby->owes_answer |= beat->lease.confirm;
+        standby->owes_response |= heartbeat->lease.confirm;
     }
-    if (beat->lease.confirm || !preempts(e, leader) || group_is_mixed(e)) {
+    if (heartbeat->lease.confirm || !preempts(e, leader) || group_is_mixed(e)) {
         standby->offer_ns = NEVER;
     } else if (standby->offer_ns == NEVER) {
         standby->offer_ns = e->now_ns + earlier(candidate_rank(e), 16) * e->params.gap_ns / 32;
@@ -141,15 +141,15 @@ static void hear_beat(struct engine *e, node_id leader, const struct message *be
 
 // L5: the others wait for `for` + gap from when they read the release. It was sent less than a gap
 // before this node's last timer, so a claim that is sent in time reaches them while they wait.
-static void hear_bequest(struct engine *e, const struct message *release)
+static void handle_succession(struct engine *e, const struct message *release)
 {
     struct standby *standby = &e->standby;
     int64_t length_ns = earlier(release->lease.for_ms * NS_PER_MS, params_lease_ns(&e->params, 0));
-    standby->heard_seq = release->lease.seq;
-    standby->heard_epoch = release->epoch;
+    standby->response_seq = release->lease.seq;
+    standby->response_epoch = release->epoch;
     standby->wake_ns = e->now_ns;
-    standby->owes_answer = !is_eligible(e); // declines, so that the others need not wait
-    if (!standby->owes_answer && release->epoch >= e->epoch.of_beats) {
+    standby->owes_response = !is_eligible(e); // declines, so that the others need not wait
+    if (!standby->owes_response && release->epoch >= e->epoch.of_heartbeats) {
         standby->inherit_by_ns = standby->timer_ns + length_ns - length_ns / 50 - e->params.gap_ns;
     }
 }
@@ -160,11 +160,11 @@ void standby_received(struct engine *e, node_id sender, const struct message *m)
         return;
     }
     if (m->type == MESSAGE_BEAT) {
-        hear_beat(e, sender, m);
+        handle_heartbeat(e, sender, m);
     } else if (m->type == MESSAGE_WAIT) {
         e->standby.relay_ns = NEVER;
     } else if (m->type == MESSAGE_RELEASE && name_equal(m->heir, e->config.name)) {
-        hear_bequest(e, m);
+        handle_succession(e, m);
     }
 }
 
@@ -207,17 +207,17 @@ void standby_due(struct engine *e, struct effects *fx)
     struct standby *standby = &e->standby;
     bool is_idle = e->lease.state == LEASE_IDLE;
     standby->wake_ns = NEVER;
-    if (e->now_ns >= e->wake.woke_until_ns) {
+    if (e->now_ns >= e->suspend.backlog_until_ns) {
         standby->timer_ns = e->now_ns;
     }
-    if (standby->owes_answer && is_idle) {
-        send_answer(e, false, fx);
+    if (standby->owes_response && is_idle) {
+        send_response(e, false, fx);
     }
-    standby->owes_answer = false;
+    standby->owes_response = false;
     if (e->now_ns >= standby->offer_ns) {
         standby->offer_ns = NEVER;
         if (is_idle && may_offer(e)) {
-            send_answer(e, true, fx);
+            send_response(e, true, fx);
         }
     }
     if (e->now_ns >= standby->relay_ns) {

@@ -61,12 +61,13 @@ static void note_sender(struct engine *e, node_id sender, const struct message *
     }
 }
 
-static void follow(struct engine *e, node_id sender, const struct message *beat, struct effects *fx)
+static void follow(struct engine *e, node_id sender, const struct message *heartbeat,
+                   struct effects *fx)
 {
-    if (!holds_lease(e) && lease_waits_follow(e, sender, beat) && sender != SELF) {
+    if (!holds_lease(e) && lease_waits_follow(e, sender, heartbeat) && sender != SELF) {
         struct event *event = emit_event(fx, EVENT_STEADY_PING);
         event->who = nodes_name(&e->nodes, sender);
-        event->epoch = beat->epoch;
+        event->epoch = heartbeat->epoch;
     }
 }
 
@@ -74,11 +75,11 @@ static void follow(struct engine *e, node_id sender, const struct message *beat,
 // was wrongly classified as send-only still names a deputy.
 static bool is_ignored(const struct engine *e, node_id sender, const struct message *m)
 {
-    return nodes_get(&e->nodes, sender)->deaf_ns != 0 && m->type == MESSAGE_BEAT &&
+    return nodes_get(&e->nodes, sender)->send_only_ns != 0 && m->type == MESSAGE_BEAT &&
            name_is_none(m->lease.deputy);
 }
 
-static void hear_lease_message(struct engine *e, const struct message *m, struct effects *fx)
+static void handle_lease_message(struct engine *e, const struct message *m, struct effects *fx)
 {
     if (m->nonce == e->config.nonce && name_equal(m->node, e->config.name)) {
         return; // an echo
@@ -108,7 +109,7 @@ void steady_received(struct engine *e, const struct message *m, struct effects *
         return;
     }
     if (message_is_lease_type(m->type)) {
-        hear_lease_message(e, m, fx);
+        handle_lease_message(e, m, fx);
     } else if (m->type == MESSAGE_INIT) {
         lease_schedule_heartbeat(e);
         standby_init_received(e);
@@ -140,9 +141,9 @@ static void note_gone(struct engine *e, const struct peer *peer, struct effects 
 // The leader takes a new epoch when it learns of a higher one (L8).
 static void raise_epoch(struct engine *e, int64_t epoch, struct effects *fx)
 {
-    bool is_news = epoch > highest_epoch(e);
+    bool is_higher = epoch > highest_epoch(e);
     epoch_raise(e, epoch);
-    if (is_news && is_linked(e) && e->self.enabled && !holds_lease(e)) {
+    if (is_higher && is_linked(e) && e->self.enabled && !holds_lease(e)) {
         vers_send(e, fx);
     }
 }
@@ -189,7 +190,7 @@ void steady_expire(struct engine *e, struct effects *fx)
 
 static int64_t timeout_ns(const struct engine *e)
 {
-    return later(lease_waits_timeout_ns(e), e->wake.quiet_until_ns);
+    return later(lease_waits_timeout_ns(e), e->suspend.quiet_until_ns);
 }
 
 static void time_out_leader(struct engine *e, struct effects *fx)
@@ -221,5 +222,5 @@ int64_t steady_due_ns(const struct engine *e)
         return NEVER;
     }
     int64_t at_ns = earlier(lease_due_ns(e), standby_due_ns(e));
-    return later(earlier(at_ns, earlier(timeout_ns(e), e->older.report_ns)), e->now_ns);
+    return later(earlier(at_ns, earlier(timeout_ns(e), e->legacy.report_ns)), e->now_ns);
 }

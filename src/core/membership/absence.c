@@ -6,7 +6,7 @@
 
 void absence_init(struct engine *e)
 {
-    e->away.next_ns = NEVER;
+    e->absence.next_ns = NEVER;
 }
 
 void absence_announce(struct engine *e, int64_t span_ns)
@@ -28,8 +28,8 @@ void absence_received(struct engine *e, node_id id, uint32_t away_s)
 static void begin_absence(struct engine *e, struct node *node)
 {
     node->is_away = true;
-    if (node->back_by_ns < e->away.next_ns) {
-        e->away.next_ns = node->back_by_ns;
+    if (node->back_by_ns < e->absence.next_ns) {
+        e->absence.next_ns = node->back_by_ns;
     }
 }
 
@@ -51,7 +51,7 @@ void absence_ends(struct engine *e, node_id id)
 // Adopts a view's absence entry for a node that is not known to be present or absent. An absence
 // that has just expired here stays expired, although other nodes may count a little longer.
 // Otherwise the node would never drop out of the view.
-static void take_one(struct engine *e, node_id id, uint32_t away_s, struct effects *fx)
+static void adopt_entry(struct engine *e, node_id id, uint32_t away_s, struct effects *fx)
 {
     struct node *node = nodes_get(&e->nodes, id);
     bool is_known = node->is_away || (node->member && !node->gone);
@@ -68,8 +68,8 @@ static void take_one(struct engine *e, node_id id, uint32_t away_s, struct effec
 void absence_adopt(struct engine *e, const struct members *members, struct effects *fx)
 {
     for (uint32_t i = 0; i < members->count && members->away_s != NULL; i++) {
-        if (members->away_s[i] > 0 && e->places.ids[i] != NODE_ABSENT) {
-            take_one(e, e->places.ids[i], members->away_s[i], fx);
+        if (members->away_s[i] > 0 && e->ranks.ids[i] != NODE_ABSENT) {
+            adopt_entry(e, e->ranks.ids[i], members->away_s[i], fx);
         }
     }
 }
@@ -77,9 +77,9 @@ void absence_adopt(struct engine *e, const struct members *members, struct effec
 const uint32_t *absence_list_remaining(const struct engine *e, uint32_t seconds[MEMBERS_MAX])
 {
     uint32_t any = 0;
-    for (uint32_t i = 0; i < e->places.count; i++) {
-        bool is_away = nodes_get(&e->nodes, e->places.ids[i])->is_away;
-        seconds[i] = is_away ? (uint32_t)(left_ns(e, e->places.ids[i]) / NS_PER_S) : 0;
+    for (uint32_t i = 0; i < e->ranks.count; i++) {
+        bool is_away = nodes_get(&e->nodes, e->ranks.ids[i])->is_away;
+        seconds[i] = is_away ? (uint32_t)(left_ns(e, e->ranks.ids[i]) / NS_PER_S) : 0;
         any |= seconds[i];
     }
     return any != 0 ? seconds : NULL;
@@ -88,10 +88,10 @@ const uint32_t *absence_list_remaining(const struct engine *e, uint32_t seconds[
 // Returns when the next absence may expire. After a suspend, queued messages are read first (J4).
 int64_t absence_due_ns(const struct engine *e)
 {
-    if (!is_linked(e) || e->away.next_ns == NEVER) {
+    if (!is_linked(e) || e->absence.next_ns == NEVER) {
         return NEVER;
     }
-    return later(e->away.next_ns, e->wake.woke_until_ns);
+    return later(e->absence.next_ns, e->suspend.backlog_until_ns);
 }
 
 // Returns at most one node per step, because each expiry emits an event.
@@ -101,14 +101,14 @@ node_id absence_next_expired(struct engine *e)
         return NODE_ABSENT;
     }
     node_id over = NODE_ABSENT;
-    e->away.next_ns = NEVER;
-    for (uint32_t rank = 0; rank < e->nodes.count; rank++) {
-        node_id id = e->nodes.order[rank];
+    e->absence.next_ns = NEVER;
+    for (uint32_t position = 0; position < e->nodes.count; position++) {
+        node_id id = e->nodes.order[position];
         const struct node *node = nodes_get(&e->nodes, id);
         if (node->is_away && node->back_by_ns <= e->now_ns && over == NODE_ABSENT) {
             over = id;
-        } else if (node->is_away && node->back_by_ns < e->away.next_ns) {
-            e->away.next_ns = node->back_by_ns;
+        } else if (node->is_away && node->back_by_ns < e->absence.next_ns) {
+            e->absence.next_ns = node->back_by_ns;
         }
     }
     return over;

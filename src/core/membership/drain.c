@@ -25,9 +25,9 @@ void drain_settled(struct engine *e)
     }
     e->drain.was_settled = true;
     e->drain.settled_view = e->view.number;
-    e->drain.owes_unnamed = false;
-    for (uint32_t rank = 0; rank < e->nodes.count; rank++) {
-        nodes_get(&e->nodes, e->nodes.order[rank])->owned_view = 0;
+    e->drain.awaits_unlisted = false;
+    for (uint32_t position = 0; position < e->nodes.count; position++) {
+        nodes_get(&e->nodes, e->nodes.order[position])->owned_view = 0;
     }
 }
 
@@ -35,20 +35,20 @@ void drain_settled(struct engine *e)
 // shares in that view.
 void drain_new_view(struct engine *e)
 {
-    for (uint32_t i = 0; i < e->places.count && e->drain.was_settled; i++) {
-        if (e->places.ids[i] != NODE_ABSENT) {
-            nodes_get(&e->nodes, e->places.ids[i])->owned_view = e->view.number;
+    for (uint32_t i = 0; i < e->ranks.count && e->drain.was_settled; i++) {
+        if (e->ranks.ids[i] != NODE_ABSENT) {
+            nodes_get(&e->nodes, e->ranks.ids[i])->owned_view = e->view.number;
         } else {
-            e->drain.owes_unnamed = true;
+            e->drain.awaits_unlisted = true;
         }
     }
     e->drain.was_settled = false;
-    e->drain.works_otherwise = e->drain.undrained;
+    e->drain.has_stale_work = e->drain.undrained;
 }
 
 bool drain_has_stale_work(const struct engine *e)
 {
-    return e->drain.undrained && e->drain.works_otherwise &&
+    return e->drain.undrained && e->drain.has_stale_work &&
            e->now_ns < e->index.gave_up_ns + e->config.drain_ns;
 }
 
@@ -66,18 +66,18 @@ static bool is_waited_for(const struct engine *e, node_id id)
     if (id == SELF) {
         return e->drain.undrained;
     }
-    if (node->place > 0 && !node->gone) {
+    if (node->rank > 0 && !node->gone) {
         return node->drained_view < later(e->view.number - 1, e->drain.settled_view);
     }
     return has_share(node);
 }
 
-static bool unnamed_owe(const struct engine *e)
+static bool unlisted_are_awaited(const struct engine *e)
 {
-    bool any = e->drain.owes_unnamed;
-    for (uint32_t rank = 0; rank < e->nodes.count && !any; rank++) {
-        node_id id = e->nodes.order[rank];
-        any = nodes_get(&e->nodes, id)->place == 0 && is_waited_for(e, id);
+    bool any = e->drain.awaits_unlisted;
+    for (uint32_t position = 0; position < e->nodes.count && !any; position++) {
+        node_id id = e->nodes.order[position];
+        any = nodes_get(&e->nodes, id)->rank == 0 && is_waited_for(e, id);
     }
     return any;
 }
@@ -85,9 +85,9 @@ static bool unnamed_owe(const struct engine *e)
 bool drain_is_awaited(const struct engine *e)
 {
     bool may_be = e->config.drain_ns > 0 && !e->drain.was_settled;
-    bool any = may_be && unnamed_owe(e);
-    for (uint32_t i = 0; may_be && !any && i < e->places.count; i++) {
-        any = is_waited_for(e, e->places.ids[i]);
+    bool any = may_be && unlisted_are_awaited(e);
+    for (uint32_t i = 0; may_be && !any && i < e->ranks.count; i++) {
+        any = is_waited_for(e, e->ranks.ids[i]);
     }
     return any;
 }
@@ -97,16 +97,16 @@ const uint32_t *drain_waits(const struct engine *e, uint32_t waits[MEMBERS_MAX +
     if (!drain_is_awaited(e)) {
         return NULL;
     }
-    waits[0] = unnamed_owe(e);
-    for (uint32_t i = 0; i < e->places.count; i++) {
-        waits[i + 1] = is_waited_for(e, e->places.ids[i]);
+    waits[0] = unlisted_are_awaited(e);
+    for (uint32_t i = 0; i < e->ranks.count; i++) {
+        waits[i + 1] = is_waited_for(e, e->ranks.ids[i]);
     }
     return waits;
 }
 
 void drain_forget(struct engine *e, node_id id)
 {
-    e->drain.owes_unnamed |= has_share(nodes_get(&e->nodes, id));
+    e->drain.awaits_unlisted |= has_share(nodes_get(&e->nodes, id));
 }
 
 static bool note_drained(struct engine *e, node_id id, int64_t view)
@@ -144,7 +144,7 @@ void drain_returned(struct engine *e, node_id id)
 void drain_mark_undrained(struct engine *e)
 {
     e->drain.undrained = e->config.drain_ns > 0;
-    e->drain.works_otherwise = false;
+    e->drain.has_stale_work = false;
     e->drain.due_ns = NEVER;
 }
 
@@ -162,18 +162,18 @@ bool drain_done(struct engine *e)
 // Every awaited member answers the same view, so the answer gets a random delay.
 void drain_adopt(struct engine *e, const struct members *members)
 {
-    uint16_t place = nodes_get(&e->nodes, SELF)->place;
+    uint16_t rank = nodes_get(&e->nodes, SELF)->rank;
     if (members->waits == NULL) {
         return;
     }
     for (uint32_t i = 0; i < members->count && !e->drain.was_settled; i++) {
-        if (members->waits[i + 1] != 0 && e->places.ids[i] != NODE_ABSENT) {
-            nodes_get(&e->nodes, e->places.ids[i])->owned_view = e->view.number - 1;
+        if (members->waits[i + 1] != 0 && e->ranks.ids[i] != NODE_ABSENT) {
+            nodes_get(&e->nodes, e->ranks.ids[i])->owned_view = e->view.number - 1;
         }
     }
-    e->drain.owes_unnamed |= members->waits[0] != 0 && !e->drain.was_settled;
-    bool answers = place > 0 && members->waits[place] != 0 && !e->drain.undrained;
-    if (answers && e->drain.due_ns == NEVER && e->index.end_ns == NEVER) {
+    e->drain.awaits_unlisted |= members->waits[0] != 0 && !e->drain.was_settled;
+    bool responds = rank > 0 && members->waits[rank] != 0 && !e->drain.undrained;
+    if (responds && e->drain.due_ns == NEVER && e->index.end_ns == NEVER) {
         int64_t again_ns = e->drain.sent_ns + 2 * e->params.gap_ns;
         e->drain.due_ns = later(e->now_ns + random_delay_ns(e), again_ns);
     }

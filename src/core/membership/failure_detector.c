@@ -15,13 +15,13 @@
 void failure_detector_init(struct engine *e)
 {
     struct node *self = nodes_get(&e->nodes, SELF);
-    self->ours = self->heard = true;
+    self->is_actord = self->heard = true;
 }
 
 static void join_member(struct engine *e, node_id id, struct effects *fx)
 {
     struct node *node = nodes_get(&e->nodes, id);
-    if (node->member || node->deaf_ns != 0 || id == SELF) {
+    if (node->member || node->send_only_ns != 0 || id == SELF) {
         return;
     }
     struct event *event = emit_event(fx, EVENT_JOIN);
@@ -56,7 +56,7 @@ static void mark_gone(struct engine *e, node_id id, enum member_reason reason, s
         node->gone = true;
         node->gone_ns = e->now_ns;
     }
-    node->keeps_turns = false;
+    node->stays_in_rotation = false;
     node->has_left |= reason == MEMBER_LEFT;
     if (!absence_begins(e, id)) {
         leave_member(e, id, reason, fx);
@@ -84,7 +84,7 @@ void failure_detector_gone(struct engine *e, const struct peer *peer, struct eff
 }
 
 // Marks the node as alive, overriding earlier reports.
-static void come_back(struct engine *e, node_id id, struct effects *fx)
+static void mark_alive(struct engine *e, node_id id, struct effects *fx)
 {
     struct node *node = nodes_get(&e->nodes, id);
     if (node->gone && ring_at(&e->turn.ring, 0) == id) {
@@ -103,7 +103,7 @@ static void come_back(struct engine *e, node_id id, struct effects *fx)
 void failure_detector_refuted(struct engine *e, node_id id, struct effects *fx)
 {
     if (id != NODE_UNKNOWN && nodes_get(&e->nodes, id)->gone) {
-        come_back(e, id, fx);
+        mark_alive(e, id, fx);
     }
 }
 
@@ -124,10 +124,10 @@ void failure_detector_receives_again(struct engine *e, node_id id, struct effect
 
 // H3: a node that returns after more than 2 gap may come from a healed partition, so a pending or
 // tagged node sends its ring.
-static void greet_returned(struct engine *e, const struct node *node, struct effects *fx)
+static void send_ring_to_returned(struct engine *e, const struct node *node, struct effects *fx)
 {
     bool was_away = node->gone && e->now_ns - node->gone_ns > 2 * e->params.gap_ns;
-    if (was_away && e->hold.state != TURN_LEASE_NONE) {
+    if (was_away && e->turn_lease.state != TURN_LEASE_NONE) {
         history_send_now(e, fx);
     }
 }
@@ -139,23 +139,23 @@ void failure_detector_present(struct engine *e, const struct peer *peer, struct 
         return;
     }
     struct node *node = nodes_get(&e->nodes, id);
-    greet_returned(e, node, fx);
+    send_ring_to_returned(e, node, fx);
     node->heard &= !is_outdated(node, peer->incarnation);
     node->present = true;
     node->incarnation = peer->incarnation;
-    come_back(e, id, fx);
+    mark_alive(e, id, fx);
 }
 
 // Logs a node with older rules once, and again if the node upgrades and then downgrades.
 static void note_rules(struct engine *e, node_id id, uint32_t rules, struct effects *fx)
 {
     struct node *node = nodes_get(&e->nodes, id);
-    bool is_older = rules < RULES_SAFE_TURN;
-    if (is_older && !node->is_older) {
+    bool is_legacy = rules < RULES_SAFE_TURN;
+    if (is_legacy && !node->is_legacy) {
         emit_note(fx, NOTE_LEGACY_RULES, nodes_name(&e->nodes, id));
     }
-    node->is_older = is_older;
-    node->ours = true;
+    node->is_legacy = is_legacy;
+    node->is_actord = true;
 }
 
 // H1: a message that arrives within a gap after its sender was reported as gone was already in
@@ -169,7 +169,7 @@ void failure_detector_received(struct engine *e, node_id id, const struct messag
                      e->now_ns - node->gone_ns < e->params.gap_ns;
     node->heard = true;
     if (message_is_lease_type(m->type)) {
-        node->ours = true;
+        node->is_actord = true;
         node->timed_out = false;
     } else if (m->type == MESSAGE_VERS) {
         note_rules(e, id, m->rules, fx);
@@ -177,7 +177,7 @@ void failure_detector_received(struct engine *e, node_id id, const struct messag
     if (in_flight) {
         return;
     }
-    node->word_ns = e->now_ns;
+    node->last_message_ns = e->now_ns;
     if (m->nonce != 0) {
         node->incarnation = m->nonce;
     }
@@ -186,7 +186,7 @@ void failure_detector_received(struct engine *e, node_id id, const struct messag
     } else if (node->is_away) {
         absence_received(e, id, 0);
     }
-    come_back(e, id, fx);
+    mark_alive(e, id, fx);
 }
 
 void failure_detector_note_readiness(struct engine *e, node_id id, const struct message *m)
@@ -196,7 +196,7 @@ void failure_detector_note_readiness(struct engine *e, node_id id, const struct 
         node->ready = value_is_null(m->value) ? READY_NO : READY_YES;
     } else if (m->type == MESSAGE_VERS && m->unready) {
         node->ready = READY_NO;
-    } else if (node->ready == READY_NO && (m->type == MESSAGE_VERS || !node->ours)) {
+    } else if (node->ready == READY_NO && (m->type == MESSAGE_VERS || !node->is_actord)) {
         node->ready = READY_UNKNOWN; // restarted, or became ready
     } // an `init` from an actord node may arrive after its `vers`, and must not override it
 }
@@ -234,7 +234,7 @@ void failure_detector_timed_out(struct engine *e, node_id id, struct effects *fx
     struct node *node = nodes_get(&e->nodes, id);
     node->timed_out = true;
     mark_expired(e, id, fx);
-    node->keeps_turns = true;
+    node->stays_in_rotation = true;
 }
 
 void failure_detector_view_received(struct engine *e, const struct message *view)
@@ -251,11 +251,11 @@ void failure_detector_view_received(struct engine *e, const struct message *view
 // itself (D2).
 static void expire_beside_lone_node(struct engine *e, struct effects *fx)
 {
-    if (!CORE_HAS_LEASE || !e->own.alone || e->hold.state != TURN_LEASE_TAGGED) {
+    if (!CORE_HAS_LEASE || !e->beacons.alone || e->turn_lease.state != TURN_LEASE_TAGGED) {
         return;
     }
-    for (uint32_t i = 0; i < e->places.count; i++) {
-        node_id id = e->places.ids[i];
+    for (uint32_t i = 0; i < e->ranks.count; i++) {
+        node_id id = e->ranks.ids[i];
         const struct node *node = id != NODE_ABSENT ? nodes_get(&e->nodes, id) : NULL;
         if (node != NULL && id != SELF && node->seen && !node->present && !node->gone &&
             node->ready != READY_NO && e->now_ns - node->seen_ns > 2 * cycle_max_ns(e)) {
@@ -269,7 +269,7 @@ void failure_detector_silent(struct engine *e, node_id id, struct effects *fx)
 {
     const struct node *node = nodes_get(&e->nodes, id);
     // H4: a broker may redeliver the cleared presence of a dead node.
-    bool is_known = node->present && (!e->config.lingers || node->word_ns > node->gone_ns);
+    bool is_known = node->present && (!e->config.lingers || node->last_message_ns > node->gone_ns);
     if (!is_known && !absence_begins(e, id)) {
         leave_member(e, id, MEMBER_EXPIRED, fx);
         ranks_update_and_invalidate(e, id, fx);
@@ -283,7 +283,7 @@ void failure_detector_evict_stale(struct engine *e, struct effects *fx)
     if (id == NODE_ABSENT) {
         return;
     }
-    if (id == e->line.expected && id != SELF) {
+    if (id == e->order.expected && id != SELF) {
         order_expect_nobody(e); // a lone node renews before a missed turn could count
     }
     if (id != SELF && !nodes_get(&e->nodes, id)->is_away) {

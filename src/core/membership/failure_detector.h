@@ -15,7 +15,7 @@ void failure_detector_received(struct engine *e, node_id id, const struct messag
 // Records whether a node can lead, according to the message.
 void failure_detector_note_readiness(struct engine *e, node_id id, const struct message *m);
 
-// F6: call when a node proves to be send-only ("deaf"), and when it receives again.
+// F6: call when a node proves to be send-only, and when it receives again.
 void failure_detector_send_only(struct engine *e, node_id id, struct effects *fx);
 void failure_detector_receives_again(struct engine *e, node_id id, struct effects *fx);
 

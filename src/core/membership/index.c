@@ -22,10 +22,10 @@ struct name view_publisher(const struct engine *e)
 
 struct members view_names(const struct engine *e, struct effects *fx)
 {
-    for (uint32_t i = 0; i < e->places.count; i++) {
-        fx->room.names[i] = nodes_name(&e->nodes, e->places.ids[i]);
+    for (uint32_t i = 0; i < e->ranks.count; i++) {
+        fx->room.names[i] = nodes_name(&e->nodes, e->ranks.ids[i]);
     }
-    return (struct members){.count = e->places.count, .names = fx->room.names};
+    return (struct members){.count = e->ranks.count, .names = fx->room.names};
 }
 
 struct event *emit_view(const struct engine *e, struct effects *fx, enum event_type type)
@@ -39,8 +39,8 @@ struct event *emit_view(const struct engine *e, struct effects *fx, enum event_t
 
 bool view_matches_members(const struct engine *e)
 {
-    return e->view.number > 0 && e->places.named == e->places.count &&
-           e->places.seen == e->places.count;
+    return e->view.number > 0 && e->ranks.named == e->ranks.count &&
+           e->ranks.seen == e->ranks.count;
 }
 
 // --- The index -----------------------------------------------------------------------------------
@@ -57,9 +57,9 @@ int64_t index_lifetime_ns(const struct engine *e)
     return e->params.cycle_ns + e->params.gap_ns * 7 / 2;
 }
 
-static void tell_settling(struct engine *e, struct effects *fx)
+static void report_settling(struct engine *e, struct effects *fx)
 {
-    e->index.told_settling = true;
+    e->index.reported_settling = true;
     emit_event(fx, EVENT_SETTLING);
 }
 
@@ -68,7 +68,7 @@ static void give_up(struct engine *e, struct effects *fx)
     if (e->index.end_ns != NEVER) {
         e->index.end_ns = NEVER;
         e->index.gave_up_ns = e->now_ns;
-        tell_settling(e, fx);
+        report_settling(e, fx);
     }
 }
 
@@ -78,8 +78,8 @@ void index_link_up(struct engine *e, struct effects *fx)
     e->index.usable_ns =
         e->now_ns + index_lifetime_ns(e); // a partition may have healed while the link was down
     index_invalidate(e, fx);
-    if (e->config.has_roster && !e->index.told_settling) {
-        tell_settling(e, fx);
+    if (e->config.has_roster && !e->index.reported_settling) {
+        report_settling(e, fx);
     }
 }
 
@@ -115,7 +115,7 @@ static void miss_view(struct engine *e, struct effects *fx)
 {
     struct node *node = nodes_get(&e->nodes, e->index.view_of);
     index_cancel_view_wait(e);
-    if (!node->ours || node->ready == READY_NO || (node->gone && node->timed_out)) {
+    if (!node->is_actord || node->ready == READY_NO || (node->gone && node->timed_out)) {
         return;
     }
     if (node->viewless == 0) {
@@ -131,13 +131,13 @@ static void miss_view(struct engine *e, struct effects *fx)
 // partitioned channel.
 bool index_channel_is_partitioned(const struct engine *e)
 {
-    bool is_divided = false;
-    for (uint32_t i = 0; i < e->places.count; i++) {
-        node_id id = e->places.ids[i];
+    bool is_partitioned = false;
+    for (uint32_t i = 0; i < e->ranks.count; i++) {
+        node_id id = e->ranks.ids[i];
         const struct node *node = id != NODE_ABSENT ? nodes_get(&e->nodes, id) : NULL;
-        is_divided |= node != NULL && node->ready != READY_NO && node->viewless > 1;
+        is_partitioned |= node != NULL && node->ready != READY_NO && node->viewless > 1;
     }
-    return is_divided;
+    return is_partitioned;
 }
 
 void index_cancel_view_wait(struct engine *e)
@@ -177,14 +177,14 @@ void index_forget_misses(struct engine *e, node_id id)
 void index_view_received(struct engine *e, const struct message *m)
 {
     bool is_due = e->index.view_due_ns != NEVER;
-    node_id holder = is_due ? e->index.view_of : NODE_UNKNOWN;
+    node_id sender = is_due ? e->index.view_of : NODE_UNKNOWN;
     if (m->turn > 0) {
-        holder = nodes_find(&e->nodes, m->members.names[m->turn - 1]);
+        sender = nodes_find(&e->nodes, m->members.names[m->turn - 1]);
     }
-    if (holder != NODE_UNKNOWN) {
-        index_forget_misses(e, holder);
+    if (sender != NODE_UNKNOWN) {
+        index_forget_misses(e, sender);
     }
-    if (is_due && holder == e->index.view_of) {
+    if (is_due && sender == e->index.view_of) {
         index_cancel_view_wait(e);
     }
 }
@@ -205,7 +205,7 @@ void index_view_due(struct engine *e, struct effects *fx)
 // no timer set to detect the suspend.
 void index_note_traffic(struct engine *e)
 {
-    int64_t alive_ns = e->config.lease_ns > 0 ? e->hold.proof_ns : e->own.last.at_ns;
+    int64_t alive_ns = e->config.lease_ns > 0 ? e->turn_lease.acked_ns : e->beacons.last.at_ns;
     if (e->now_ns - alive_ns > index_lifetime_ns(e) &&
         e->now_ns - e->index.heard_ns > index_lifetime_ns(e)) {
         e->index.stale_until_ns = e->now_ns + e->params.gap_ns;
@@ -222,7 +222,7 @@ void index_await_old_indexes(struct engine *e)
 
 bool index_may_be_stale(const struct engine *e)
 {
-    return e->now_ns < e->wake.woke_until_ns || e->now_ns < e->index.stale_until_ns;
+    return e->now_ns < e->suspend.backlog_until_ns || e->now_ns < e->index.stale_until_ns;
 }
 
 // A view read after a late timer may have been queued, but it arrived after the last beacon that
@@ -252,8 +252,8 @@ void index_acquire(struct engine *e, struct effects *fx)
     }
     e->index.end_ns = e->now_ns + index_lifetime_ns(e);
     if (is_new) {
-        e->index.told_settling = false;
+        e->index.reported_settling = false;
         drain_mark_undrained(e);
-        emit_view(e, fx, EVENT_SETTLED)->index = nodes_get(&e->nodes, SELF)->place;
+        emit_view(e, fx, EVENT_SETTLED)->index = nodes_get(&e->nodes, SELF)->rank;
     }
 }

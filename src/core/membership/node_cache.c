@@ -9,34 +9,34 @@
 // I11: each of N nodes leads within 2 N * `nodes` turns.
 enum { FORGET_TURNS_MAX = 1000000 };
 
-void node_cache_init(struct engine *e, void *memory, uint32_t room, struct name self)
+void node_cache_init(struct engine *e, void *memory, uint32_t allocated, struct name self)
 {
-    nodes_init(&e->nodes, memory, room, e->config.capacity);
+    nodes_init(&e->nodes, memory, allocated, e->config.capacity);
     nodes_add(&e->nodes, self, 0);
 }
 
-void node_cache_relocate(struct engine *e, void *memory, uint32_t room)
+void node_cache_relocate(struct engine *e, void *memory, uint32_t allocated)
 {
-    nodes_relocate(&e->nodes, memory, room);
+    nodes_relocate(&e->nodes, memory, allocated);
 }
 
 bool node_cache_is_referenced(const struct engine *e, node_id id)
 {
-    return id == SELF || id == e->line.expected || id == e->handover.heir ||
-           lease_refers_to(e, id) || id == e->line.entry.who || id == e->line.entry_before.who ||
+    return id == SELF || id == e->order.expected || id == e->handover.successor ||
+           lease_refers_to(e, id) || id == e->order.entry.who || id == e->order.entry_before.who ||
            ring_find(&e->turn.ring, id) >= 0 || ring_find(&e->turn.before, id) >= 0 ||
-           id == e->wait.last.who || id == e->wait.before.who ||
+           id == e->holdoff.last.who || id == e->holdoff.before.who ||
            (e->index.view_due_ns != NEVER && id == e->index.view_of) ||
-           (e->answer.at_ns != NEVER && ring_find(&e->answer.ring, id) >= 0);
+           (e->hist.at_ns != NEVER && ring_find(&e->hist.ring, id) >= 0);
 }
 
-void known_forget(struct engine *e, node_id id)
+void evict(struct engine *e, node_id id)
 {
     ranks_forget(e, id);
     nodes_remove(&e->nodes, id);
 }
 
-static node_id oldest_not_needed(const struct engine *e)
+static node_id oldest_unreferenced(const struct engine *e)
 {
     node_id id = e->nodes.oldest;
     while (node_cache_is_referenced(e, id)) {
@@ -58,7 +58,7 @@ node_id node_cache_intern(struct engine *e, struct name name)
         return id;
     }
     if (e->nodes.count == e->nodes.capacity) {
-        known_forget(e, oldest_not_needed(e));
+        evict(e, oldest_unreferenced(e));
     }
     return nodes_add(&e->nodes, name, e->now_ns);
 }
@@ -78,6 +78,6 @@ void node_cache_evict_stale(struct engine *e, node_id id)
     if (node_cache_is_referenced(e, id) || node->present || node->is_away) {
         nodes_touch(&e->nodes, id, node->seen_ns); // move to the end of the eviction queue
     } else {
-        known_forget(e, id);
+        evict(e, id);
     }
 }

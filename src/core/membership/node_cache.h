@@ -5,9 +5,9 @@
 
 #include "core/base/engine_state.h"
 
-// `memory` holds `room` nodes and must stay valid until node_cache_relocate().
-void node_cache_init(struct engine *e, void *memory, uint32_t room, struct name self);
-void node_cache_relocate(struct engine *e, void *memory, uint32_t room);
+// `memory` holds `allocated` nodes and must stay valid until node_cache_relocate().
+void node_cache_init(struct engine *e, void *memory, uint32_t allocated, struct name self);
+void node_cache_relocate(struct engine *e, void *memory, uint32_t allocated);
 
 // Whether the state refers to the node, which must then not be evicted.
 bool node_cache_is_referenced(const struct engine *e, node_id id);

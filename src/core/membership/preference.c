@@ -7,12 +7,13 @@
 // NUMBER_NEVER.
 enum { NUMBER_PREEMPT = 128, NUMBER_NEVER = 255 };
 
-static uint32_t number_of(struct preference wish)
+static uint32_t encode_preference(struct preference preference)
 {
-    return wish.never ? NUMBER_NEVER : wish.prefer + (wish.preempt ? NUMBER_PREEMPT : 0U);
+    return preference.never ? NUMBER_NEVER
+                            : preference.prefer + (preference.preempt ? NUMBER_PREEMPT : 0U);
 }
 
-static struct preference wish_of(uint32_t number)
+static struct preference decode_preference(uint32_t number)
 {
     uint32_t prefer = number % NUMBER_PREEMPT;
     if (number == NUMBER_NEVER) {
@@ -22,17 +23,17 @@ static struct preference wish_of(uint32_t number)
                                .preempt = number >= NUMBER_PREEMPT};
 }
 
-struct preference preference_normalize(struct preference wish)
+struct preference preference_normalize(struct preference preference)
 {
-    return wish_of(number_of(wish));
+    return decode_preference(encode_preference(preference));
 }
 
-void preference_received(struct engine *e, node_id id, struct preference wish)
+void preference_received(struct engine *e, node_id id, struct preference preference)
 {
     struct node *node = nodes_get(&e->nodes, id);
-    uint32_t before = number_of(node->wish);
-    node->wish = preference_normalize(wish);
-    if (number_of(node->wish) != before) {
+    uint32_t before = encode_preference(node->wish);
+    node->wish = preference_normalize(preference);
+    if (encode_preference(node->wish) != before) {
         view_timer_publish_soon(e);
     }
 }
@@ -42,11 +43,11 @@ bool preference_adopt(struct engine *e, const struct members *members)
     bool is_wrong = false;
     for (uint32_t i = 0; i < members->count; i++) {
         uint32_t number = members->wishes != NULL ? members->wishes[i] : 0;
-        node_id id = e->places.ids[i];
+        node_id id = e->ranks.ids[i];
         if (id == SELF) {
-            is_wrong = number != number_of(e->config.wish);
+            is_wrong = number != encode_preference(e->config.wish);
         } else if (id != NODE_ABSENT) {
-            preference_received(e, id, wish_of(number));
+            preference_received(e, id, decode_preference(number));
         }
     }
     return is_wrong;
@@ -55,8 +56,8 @@ bool preference_adopt(struct engine *e, const struct members *members)
 const uint32_t *preference_encode_all(const struct engine *e, uint32_t numbers[MEMBERS_MAX])
 {
     uint32_t any = 0;
-    for (uint32_t i = 0; i < e->places.count; i++) {
-        numbers[i] = number_of(nodes_get(&e->nodes, e->places.ids[i])->wish);
+    for (uint32_t i = 0; i < e->ranks.count; i++) {
+        numbers[i] = encode_preference(nodes_get(&e->nodes, e->ranks.ids[i])->wish);
         any |= numbers[i];
     }
     return any != 0 ? numbers : NULL;
@@ -64,7 +65,7 @@ const uint32_t *preference_encode_all(const struct engine *e, uint32_t numbers[M
 
 bool preference_is_set(const struct node *node)
 {
-    return number_of(node->wish) != 0;
+    return encode_preference(node->wish) != 0;
 }
 
 uint32_t preference_choose_first(const struct engine *e, const node_id *ids, uint32_t count,
@@ -75,11 +76,11 @@ uint32_t preference_choose_first(const struct engine *e, const node_id *ids, uin
     uint32_t first = stays ? 0 : count;
     int most = stays ? leader.prefer : -1;
     for (uint32_t i = 0; i < count; i++) {
-        struct preference wish = nodes_get(&e->nodes, ids[i])->wish;
-        bool may = !wish.never && (!stays || wish.preempt);
-        if (may && wish.prefer > most) {
+        struct preference preference = nodes_get(&e->nodes, ids[i])->wish;
+        bool may = !preference.never && (!stays || preference.preempt);
+        if (may && preference.prefer > most) {
             first = i;
-            most = wish.prefer;
+            most = preference.prefer;
         }
     }
     return first;

@@ -1,13 +1,12 @@
 // SPDX-License-Identifier: MIT
-// Chooses index 1 (S3): the incumbent if it may stay, otherwise by the members' preferences
-// ("wishes").
+// Chooses index 1 (S3): the incumbent if it may stay, otherwise by the members' preferences.
 #ifndef CORE_MEMBERSHIP_PREFERENCE_H
 #define CORE_MEMBERSHIP_PREFERENCE_H
 
 #include "core/base/engine_state.h"
 
 // Records a node's preference, from the node itself or from a view. The latest report wins.
-void preference_received(struct engine *e, node_id id, struct preference wish);
+void preference_received(struct engine *e, node_id id, struct preference preference);
 
 // Records the preferences in the current view. Returns true if the view misstates this node's
 // preference.

@@ -6,23 +6,23 @@
 
 #include <string.h>
 
-size_t ranks_bytes(uint32_t room)
+size_t ranks_bytes(uint32_t allocated)
 {
-    return (room < MEMBERS_MAX / 2 ? 2 * room : MEMBERS_MAX) * sizeof(node_id);
+    return (allocated < MEMBERS_MAX / 2 ? 2 * allocated : MEMBERS_MAX) * sizeof(node_id);
 }
 
 void ranks_init(struct engine *e, void *memory)
 {
-    e->places.ids = memory;
-    e->places.seen = 1;
+    e->ranks.ids = memory;
+    e->ranks.seen = 1;
     nodes_get(&e->nodes, SELF)->seen = true;
 }
 
 void ranks_relocate(struct engine *e, void *memory)
 {
-    const node_id *from = e->places.ids;
-    e->places.ids = memory;
-    memcpy(e->places.ids, from, e->places.count * sizeof *from);
+    const node_id *from = e->ranks.ids;
+    e->ranks.ids = memory;
+    memcpy(e->ranks.ids, from, e->ranks.count * sizeof *from);
 }
 
 // Python nodes do not use an index. The view decides for nodes that are not known to have left and
@@ -31,12 +31,12 @@ void ranks_relocate(struct engine *e, void *memory)
 static bool is_member(const struct node *node)
 {
     if (node->is_away) {
-        return !node->denied;
+        return !node->excluded;
     }
     if (node->member) {
-        return (node->ours || node->present || node->place > 0) && !node->denied;
+        return (node->is_actord || node->present || node->rank > 0) && !node->excluded;
     }
-    return node->place > 0 && !node->was_member && !node->gone;
+    return node->rank > 0 && !node->was_member && !node->gone;
 }
 
 bool ranks_update_member(struct engine *e, node_id id)
@@ -45,8 +45,8 @@ bool ranks_update_member(struct engine *e, node_id id)
     bool seen = id == SELF || is_member(node), changed = seen != node->seen;
     if (changed) {
         node->seen = seen;
-        e->places.seen += seen ? 1 : UINT32_MAX;
-        e->places.named += node->place == 0 ? 0 : seen ? 1 : UINT32_MAX;
+        e->ranks.seen += seen ? 1 : UINT32_MAX;
+        e->ranks.named += node->rank == 0 ? 0 : seen ? 1 : UINT32_MAX;
     }
     return changed;
 }
@@ -54,10 +54,10 @@ bool ranks_update_member(struct engine *e, node_id id)
 bool ranks_are_known(const struct engine *e)
 {
     uint32_t i = 0;
-    while (i < e->places.count && e->places.ids[i] != NODE_ABSENT) {
+    while (i < e->ranks.count && e->ranks.ids[i] != NODE_ABSENT) {
         i++;
     }
-    return i > 0 && i == e->places.count;
+    return i > 0 && i == e->ranks.count;
 }
 
 void ranks_update_and_invalidate(struct engine *e, node_id id, struct effects *fx)
@@ -67,58 +67,58 @@ void ranks_update_and_invalidate(struct engine *e, node_id id, struct effects *f
     }
 }
 
-void ranks_assign(struct engine *e, node_id id, uint32_t place)
+void ranks_assign(struct engine *e, node_id id, uint32_t rank)
 {
     struct node *node = nodes_get(&e->nodes, id);
-    node->place = (uint16_t)place;
-    e->places.ids[place - 1] = id;
-    e->places.named += node->seen;
+    node->rank = (uint16_t)rank;
+    e->ranks.ids[rank - 1] = id;
+    e->ranks.named += node->seen;
 }
 
-static void leave_place(struct engine *e, node_id id)
+static void clear_rank(struct engine *e, node_id id)
 {
     struct node *node = nodes_get(&e->nodes, id);
-    e->places.ids[node->place - 1] = NODE_ABSENT;
-    node->place = 0;
-    e->places.named -= node->seen;
+    e->ranks.ids[node->rank - 1] = NODE_ABSENT;
+    node->rank = 0;
+    e->ranks.named -= node->seen;
 }
 
 void ranks_begin(struct engine *e, uint32_t count)
 {
-    for (uint32_t i = 0; i < e->places.count; i++) {
-        node_id id = e->places.ids[i];
+    for (uint32_t i = 0; i < e->ranks.count; i++) {
+        node_id id = e->ranks.ids[i];
         if (id != NODE_ABSENT) {
-            leave_place(e, id);
+            clear_rank(e, id);
             ranks_update_member(e, id);
         }
     }
     for (uint32_t i = 0; i < count; i++) {
-        e->places.ids[i] = NODE_ABSENT;
+        e->ranks.ids[i] = NODE_ABSENT;
     }
-    e->places.count = count;
+    e->ranks.count = count;
 }
 
 void ranks_exclude_unlisted(struct engine *e)
 {
-    for (uint32_t rank = 0; rank < e->nodes.count; rank++) {
-        node_id id = e->nodes.order[rank];
-        nodes_get(&e->nodes, id)->denied = nodes_get(&e->nodes, id)->place == 0;
+    for (uint32_t position = 0; position < e->nodes.count; position++) {
+        node_id id = e->nodes.order[position];
+        nodes_get(&e->nodes, id)->excluded = nodes_get(&e->nodes, id)->rank == 0;
         ranks_update_member(e, id);
     }
 }
 
 void ranks_readmit(struct engine *e, node_id id)
 {
-    nodes_get(&e->nodes, id)->denied = false;
+    nodes_get(&e->nodes, id)->excluded = false;
 }
 
 void ranks_forget(struct engine *e, node_id id)
 {
     struct node *node = nodes_get(&e->nodes, id);
     drain_forget(e, id);
-    if (node->place > 0) {
-        leave_place(e, id);
+    if (node->rank > 0) {
+        clear_rank(e, id);
     }
-    e->places.seen -= node->seen;
+    e->ranks.seen -= node->seen;
     node->seen = false;
 }

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// Tracks which nodes count as members (S1), and their ranks ("places") in the current view.
+// Tracks which nodes count as members (S1), and their ranks in the current view.
 #ifndef CORE_MEMBERSHIP_RANKS_H
 #define CORE_MEMBERSHIP_RANKS_H
 
@@ -7,7 +7,7 @@
 
 // Returns the memory size in bytes for a view's ranks. A received view may add as many nodes as the
 // node table holds; if the table is full, some of them are evicted at once.
-size_t ranks_bytes(uint32_t room);
+size_t ranks_bytes(uint32_t allocated);
 void ranks_init(struct engine *e, void *memory);
 void ranks_relocate(struct engine *e, void *memory);
 
@@ -15,7 +15,7 @@ void ranks_relocate(struct engine *e, void *memory);
 void ranks_begin(struct engine *e, uint32_t count);
 
 // Assigns a rank, counted from 1.
-void ranks_assign(struct engine *e, node_id id, uint32_t place);
+void ranks_assign(struct engine *e, node_id id, uint32_t rank);
 
 // Re-evaluates whether a node counts as a member. Returns true if that has changed.
 bool ranks_update_member(struct engine *e, node_id id);

@@ -5,52 +5,53 @@
 
 void view_timer_init(struct engine *e)
 {
-    e->publish.due_ns = e->publish.answer_ns = NEVER;
-    e->publish.sent_ns = LONG_AGO_NS;
+    e->view_timer.due_ns = e->view_timer.response_ns = NEVER;
+    e->view_timer.sent_ns = LONG_AGO_NS;
 }
 
 void view_timer_publish_soon(struct engine *e)
 {
     if (e->config.has_roster && holds_tag(e)) {
-        e->publish.due_ns = later(e->publish.sent_ns + e->params.gap_ns, e->now_ns);
+        e->view_timer.due_ns = later(e->view_timer.sent_ns + e->params.gap_ns, e->now_ns);
     }
 }
 
 void view_timer_publish_at(struct engine *e, int64_t at_ns)
 {
-    e->publish.due_ns = at_ns;
+    e->view_timer.due_ns = at_ns;
 }
 
 void view_timer_tagged(struct engine *e)
 {
-    e->publish.due_ns = e->config.has_roster ? e->now_ns : NEVER;
+    e->view_timer.due_ns = e->config.has_roster ? e->now_ns : NEVER;
 }
 
 void view_timer_untagged(struct engine *e)
 {
-    e->publish.due_ns = NEVER;
+    e->view_timer.due_ns = NEVER;
 }
 
 // The turn leader needs no answer timer, because it publishes anyway. Nodes outside the ring may be
 // numerous, so they add a random delay (M5).
 void view_timer_schedule_response(struct engine *e)
 {
-    int place = ring_find(&e->turn.ring, SELF);
-    int64_t wait_ns = place < 0 ? e->params.gap_ns + random_delay_ns(e) : stagger_ns(e, place);
+    int position = ring_find(&e->turn.ring, SELF);
+    int64_t wait_ns =
+        position < 0 ? e->params.gap_ns + random_delay_ns(e) : stagger_ns(e, position);
     int64_t at_ns = e->now_ns + wait_ns;
-    int64_t again_ns = e->publish.sent_ns + 2 * e->params.gap_ns;
-    if (e->self.enabled && !holds_tag(e) && e->publish.answer_ns == NEVER) {
-        e->publish.answer_ns = later(at_ns, again_ns);
+    int64_t again_ns = e->view_timer.sent_ns + 2 * e->params.gap_ns;
+    if (e->self.enabled && !holds_tag(e) && e->view_timer.response_ns == NEVER) {
+        e->view_timer.response_ns = later(at_ns, again_ns);
     }
 }
 
 void view_timer_cancel_response(struct engine *e)
 {
-    e->publish.answer_ns = NEVER;
+    e->view_timer.response_ns = NEVER;
 }
 
 void view_timer_sent(struct engine *e)
 {
-    e->publish.sent_ns = e->now_ns;
-    e->publish.answer_ns = NEVER;
+    e->view_timer.sent_ns = e->now_ns;
+    e->view_timer.response_ns = NEVER;
 }
