@@ -125,7 +125,7 @@ static const char *read_message(const struct record_input *recorded,
             : codec_decode(recorded->bytes, recorded->len, message);
     input->message = message;
     return drop != DROP_NONE               ? drop_text(drop)
-           : message->type == MESSAGE_TELL ? "what programs tell each other is no input"
+           : message->type == MESSAGE_TELL ? "a tell message is not an engine input"
                                            : NULL;
 }
 
@@ -150,13 +150,13 @@ static const char *read_limits(const struct record_input *recorded, struct input
 {
     const int64_t *numbers = recorded->numbers;
     if (numbers[3] < 0 || numbers[3] > ENGINE_NODES_MAX) {
-        return "a crowd has at most 65536 nodes";
+        return "crowd must be 0 to 65536";
     }
     input->limits = (struct link_limits){numbers[0], (size_t)numbers[1], (size_t)numbers[2],
                                          (uint32_t)numbers[3]};
     bool is_allowed = input->limits.packet_max <= MESSAGE_MAX_BYTES &&
                       input->limits.view_max <= MESSAGE_MAX_BYTES;
-    return is_allowed ? NULL : "a packet has at most 4096 bytes";
+    return is_allowed ? NULL : "packet_max and view_max must be at most 4096";
 }
 
 static const char *read_value(const struct record_input *recorded, struct input *input)
@@ -164,13 +164,13 @@ static const char *read_value(const struct record_input *recorded, struct input 
     input->value = (struct value){recorded->bytes, recorded->len};
     bool is_allowed = recorded->len <= VALUE_MAX_BYTES &&
                       codec_check_value(recorded->bytes, recorded->len) == DROP_NONE;
-    return is_allowed ? NULL : "not a value";
+    return is_allowed ? NULL : "invalid node value";
 }
 
 static const char *read_name(const struct record_input *recorded, struct name *name)
 {
     *name = (struct name){(const char *)recorded->bytes, recorded->len};
-    return name_is_valid(*name) ? NULL : "not a node's name";
+    return name_is_valid(*name) ? NULL : "invalid node name";
 }
 
 static const char *read_number(const struct record_input *recorded, int64_t least, int64_t most,
@@ -206,7 +206,7 @@ const char *record_input_restore(const struct record_input *recorded,
         input->span_ns = recorded->numbers[0];
         return input->span_ns >= 0 && input->span_ns <= AWAY_MAX_S * NS_PER_S
                    ? NULL
-                   : "a node may be away for 0 to 604800 s";
+                   : "the absence must be 0 to 604800 s";
     case INPUT_HAND_OVER_STEADY:
         return recorded->len > 0 ? read_name(recorded, &input->name) : NULL;
     case INPUT_CLOCK:

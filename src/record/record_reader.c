@@ -40,7 +40,7 @@ static int load_checkpoint(struct record_reader *reader, const char *hex,
                              : NULL;
     }
     free(image);
-    return reader->engine != NULL ? 0 : fail(reader, "image is not the state of a node");
+    return reader->engine != NULL ? 0 : fail(reader, "image is not a valid checkpoint");
 }
 
 static int read_header(struct record_reader *reader, const json_t *header,
@@ -53,7 +53,7 @@ static int read_header(struct record_reader *reader, const json_t *header,
     const char *image = json_string_value(json_object_get(header, "image"));
     char current[17];
     if (version == NULL || node == NULL || group == NULL || form == NULL || image == NULL) {
-        return fail(reader, "not the beginning of a record, as `actorctl record` writes it");
+        return fail(reader, "invalid header: expected the output of `actorctl record`");
     }
     snprintf(current, sizeof current, "%016" PRIx64, checkpoint_format_hash());
     snprintf(reader->version, sizeof reader->version, "%s", version);
@@ -90,7 +90,7 @@ static int check_end(struct record_reader *reader)
     return reader->steps_read == reader->steps
                ? 0
                : fail(reader,
-                      "the record ends here, and has not as many steps as its first line says");
+                      "the number of steps differs from the header; the record may be truncated");
 }
 
 int record_reader_next(struct record_reader *reader, struct step *step, struct input *input)
@@ -104,7 +104,7 @@ int record_reader_next(struct record_reader *reader, struct step *step, struct i
         return fail(reader, error);
     }
     if (input->now_ns < reader->now_ns || input->now_ns < 0 || input->now_ns > TIME_MAX_NS) {
-        return fail(reader, "at_ns goes back, or is no time at all");
+        return fail(reader, "at_ns decreases or is out of range");
     }
     reader->now_ns = input->now_ns;
     reader->has_refused_line = false;

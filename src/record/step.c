@@ -111,7 +111,7 @@ static int read_type(const json_t *line, enum input_type *type, char *error)
             return 0;
         }
     }
-    return fail(error, "input must be timer, message, or another word of a record");
+    return fail(error, "input must be a known input type, such as timer or message");
 }
 
 static int read_bytes(const json_t *line, const struct record_input_keys *keys,
@@ -127,8 +127,9 @@ static int read_bytes(const json_t *line, const struct record_input_keys *keys,
     } else if (recorded->len <= NAME_MAX_BYTES) {
         memcpy(buffer->bytes, text, recorded->len);
     }
-    return recorded->len <= sizeof buffer->bytes ? 0
-                                                 : fail(error, "%s cannot be read", keys->bytes);
+    return recorded->len <= sizeof buffer->bytes
+               ? 0
+               : fail(error, "%s is missing, malformed or too long", keys->bytes);
 }
 
 static int read_input(const json_t *line, struct step_buffer *buffer, struct record_input *recorded,
@@ -157,8 +158,7 @@ static int check_decoded(const json_t *line, const struct message *message, char
     trace_text_received(text, message);
     return hears == NULL || strcmp(hears, text) == 0
                ? 0
-               : fail(error, "hears is not what the packet says, which is what counts: %.150s",
-                      text);
+               : fail(error, "hears does not match the packet, which decodes to: %.150s", text);
 }
 
 static int read_randoms(const json_t *line, struct step *step, char *error)
@@ -166,7 +166,7 @@ static int read_randoms(const json_t *line, struct step *step, char *error)
     const json_t *draws = json_object_get(line, "draws");
     step->random_count = json_array_size(draws);
     if (step->random_count > STEP_RANDOMS_MAX) {
-        return fail(error, "draws must be at most %d numbers", STEP_RANDOMS_MAX);
+        return fail(error, "draws must have at most %d numbers", STEP_RANDOMS_MAX);
     }
     for (size_t i = 0; i < step->random_count; i++) {
         step->draws[i] = (uint32_t)json_integer_value(json_array_get(draws, i));
@@ -184,7 +184,7 @@ static int read_effects(const json_t *line, struct step_buffer *buffer, struct s
         const json_t *item = json_array_get(did, i);
         size_t len = json_string_length(item);
         if (len + 1 > sizeof buffer->did - step->effects_len || !json_is_string(item)) {
-            return fail(error, "did must be the lines of one step");
+            return fail(error, "did must contain only strings, within the size limit of a step");
         }
         memcpy(buffer->did + step->effects_len, json_string_value(item), len);
         step->effects_len += len;
@@ -203,7 +203,7 @@ static int read_step(const json_t *line, struct step_buffer *buffer, struct step
     }
     const char *cause = record_input_restore(&step->taken, &buffer->taken, input);
     if (cause != NULL) {
-        return fail(error, "no node takes this %s: %s", record_input_keys(step->taken.type)->input,
+        return fail(error, "invalid %s input: %s", record_input_keys(step->taken.type)->input,
                     cause);
     }
     return input->type == INPUT_MESSAGE ? check_decoded(line, input->message, error) : 0;

@@ -26,6 +26,6 @@ def older_and_python(world: World) -> None:
     said = [heard.decoded() for heard in mixed.tap.on(mixed.topic)]
     with_rules = {message["node"] for message in said if "rules" in message}
     check(with_rules == {"n0"}, f"of {sorted(with_rules)} it is said which rules they follow")
-    warned = [line for line in mixed.ours[1].log if "it follows older rules" in line]
+    warned = [line for line in mixed.ours[1].log if "older protocol revision" in line]
     check(len(warned) == 1 and "(o0)" in warned[0], f"n0 warns of {warned}")
     mixed.check_wire()

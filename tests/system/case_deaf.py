@@ -107,7 +107,7 @@ def deaf_after_udp(world: World) -> None:
 
 
 SIX = [letter * 60 for letter in "abcdef"]  # of which a view has 450 bytes, and a beacon 350
-VIEW_MISSED = "no view is heard"
+VIEW_MISSED = "no member list received"
 
 
 @case(seconds=40, long_lease=True)

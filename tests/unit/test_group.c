@@ -178,7 +178,7 @@ static void on_log(void *context, enum actor_log_level level, const char *line)
 {
     (void)context;
     (void)level;
-    unproven += strstr(line, "the link is not proven") != NULL;
+    unproven += strstr(line, "no acknowledgement from the link") != NULL;
 }
 
 static void set_up(void)

@@ -92,39 +92,44 @@ void emit_ack_request(struct effects *fx)
 // --- Texts for logs, events and traces -----------------------------------------------------------
 
 static const char *const note_texts[] = {
-    [NOTE_JOIN_LISTEN] = "J1: link is up -> listen",
-    [NOTE_JOIN_FIRST] = "J1: nobody spoke -> begin",
-    [NOTE_JOIN_RING] = "J1: heard a turn -> take its ring",
-    [NOTE_DUPLICATE] = "F4: a copy of the head's beacon -> only the timers start anew",
-    [NOTE_REPEAT_TURN] = "F4: the head takes another turn -> follow",
-    [NOTE_NEXT_TURN] = "F1: the next turn -> follow",
-    [NOTE_ON_SCHEDULE] = "Y1: the next turn, in time -> follow, and keep the tag to its end",
-    [NOTE_MERGE] = "F3: a turn of another island -> follow",
+    [NOTE_JOIN_LISTEN] = "J1: link is up -> listen for the current leader",
+    [NOTE_JOIN_FIRST] = "J1: no beacon received -> start the first turn",
+    [NOTE_JOIN_RING] = "J1: received a turn -> adopt its ring",
+    [NOTE_DUPLICATE] = "F4: duplicate of the leader's beacon -> only restart the timers",
+    [NOTE_REPEAT_TURN] = "F4: the leader takes another turn -> follow",
+    [NOTE_NEXT_TURN] = "F1: the next turn begins -> follow",
+    [NOTE_ON_SCHEDULE] =
+        "Y1: the next turn begins on schedule -> follow, and keep the tag until it ends",
+    [NOTE_MERGE] = "F3: beacon from another partition -> follow",
     [NOTE_COLLISION_WON] =
-        "F2: two beacons have crossed, and the head's is better -> the head stays",
-    [NOTE_COLLISION_LOST] =
-        "F2: two beacons have crossed, and the new one is better -> it is the head",
-    [NOTE_NO_VALUE] = "F1: it cannot lead, and does not follow the head -> nothing",
-    [NOTE_SEND_ONLY] = "F6: it goes on as if this node had said nothing -> it is deaf",
-    [NOTE_STILL_SEND_ONLY] = "F6: it does not hear this node -> nothing",
-    [NOTE_HIST_ADOPTED] = "F5: told of a turn that this node did not hear -> take its ring",
-    [NOTE_SUSPENDED] = "J4: woke late -> silent for one gap",
-    [NOTE_DUPLICATE_NAME] = "J5: another node has my name -> say who I am",
-    [NOTE_PARAMS_OLD] = "V1: older parameters -> answer with mine",
+        "F2: two beacons collided and the earlier one wins -> keep the current leader",
+    [NOTE_COLLISION_LOST] = "F2: two beacons collided and the later one wins -> follow its sender",
+    [NOTE_NO_VALUE] = "F1: out-of-order beacon from a node that cannot lead -> ignore",
+    [NOTE_SEND_ONLY] =
+        "F6: a peer does not receive this node's messages -> mark the peer as send-only",
+    [NOTE_STILL_SEND_ONLY] = "F6: beacon from a send-only peer -> ignore",
+    [NOTE_HIST_ADOPTED] = "F5: a peer reports a turn that this node missed -> adopt its ring",
+    [NOTE_SUSPENDED] =
+        "J4: a timer fired late (process suspended or overloaded) -> send nothing for one gap",
+    [NOTE_DUPLICATE_NAME] = ("J5: another node uses this node's name -> announce this process; "
+                             "node names must be unique"),
+    [NOTE_PARAMS_OLD] = "V1: a peer uses outdated parameters -> send the current ones",
     [NOTE_PARAMS_LOCKED] =
-        ("V1: the group uses other parameters, mine are locked -> I keep them, our turns do "
-         "not fit together, and two may lead"),
-    [NOTE_LEGACY_RULES] = "I1: it follows older rules -> two may lead for a moment, update it",
-    [NOTE_NO_ACK] = "J3: the link is not proven -> no tag",
-    [NOTE_VIEW_NEW] = "S1: a new view -> it is the present one",
-    [NOTE_VIEW_SEND_ONLY] = "F6: a view by a node that is deaf -> nothing",
-    [NOTE_VIEW_MISSED] =
-        "S2: it leads, but no view is heard in the views' channel (GROUP/@) -> no index",
-    [NOTE_VIEW_LOWER] = "S1: a lower view -> mine stays, and no index",
+        ("V1: the group uses other parameters, but the local ones are locked -> two nodes may lead "
+         "at once; configure the same parameters on all nodes"),
+    [NOTE_LEGACY_RULES] = ("I1: a peer runs an older protocol revision -> two nodes may briefly "
+                           "lead at once; upgrade the peer"),
+    [NOTE_NO_ACK] = "J3: no acknowledgement from the link -> do not lead this turn",
+    [NOTE_VIEW_NEW] = "S1: received a new member list -> adopt it",
+    [NOTE_VIEW_SEND_ONLY] = "F6: member list from a send-only peer -> ignore",
+    [NOTE_VIEW_MISSED] = ("S2: no member list received from the turn leader -> no index; check "
+                          "that the transport delivers the channel GROUP/@"),
+    [NOTE_VIEW_LOWER] =
+        "S1: received an outdated member list -> keep the current list and give up the index",
     [NOTE_VIEW_TOO_LONG] =
         ("S1: the member list exceeds the limit of 512 members or one packet -> no index and "
          "no steady leader; split the group or shorten the node names"),
-    [NOTE_VIEW_NO_CANDIDATE] = "S3: nobody may be index 1 -> no view",
+    [NOTE_VIEW_NO_CANDIDATE] = "S3: no member is eligible for index 1 -> publish no member list",
     [NOTE_CLAIM] = "L2: no heartbeat from a steady leader -> claim the role",
     [NOTE_INHERIT] = "L5: the steady leader hands over to this node -> take the role",
     [NOTE_LEASE_EXPIRED] = "L1: the steady leader's lease has timed out -> treat it as gone",
