@@ -2,10 +2,10 @@
 // Runs a link's event loop: in the application's thread, embedded in another loop, or in its own
 // thread. Also provides events without callbacks.
 #include "lib/link/link.h"
+#include "os/thread.h"
 
 #include <errno.h>
 #include <poll.h>
-#include <signal.h>
 
 static void hold(struct actor_link *link)
 {
@@ -152,11 +152,10 @@ static void run_alone(void *context)
 // RLIMIT_STACK; musl's default is only 128 KiB.
 static int start_thread(struct actor_link *link)
 {
-    sigset_t all, before;
-    sigfillset(&all);
-    pthread_sigmask(SIG_SETMASK, &all, &before);
+    sigset_t saved;
+    thread_block_signals(&saved);
     int error = uv_thread_create(&link->thread, run_alone, link);
-    pthread_sigmask(SIG_SETMASK, &before, NULL);
+    thread_restore_signals(&saved);
     return error == 0 ? ACTOR_OK : ACTOR_ESTATE;
 }
 
@@ -240,7 +239,8 @@ static int take_event(struct actor_link *link, const struct actor_event **event)
 // here.
 static void wait_until(struct actor_link *link, int64_t until_ns)
 {
-    int64_t left_ms = until_ns != NEVER ? (until_ns - link_now_ns() + 999999) / 1000000 : -1;
+    int64_t left_ms =
+        until_ns != NEVER ? (until_ns - clock_boottime_ns() + NS_PER_MS - 1) / NS_PER_MS : -1;
     int timeout_ms = left_ms > INT32_MAX ? INT32_MAX : (int)left_ms;
     struct pollfd all = {.events = POLLIN};
     if (link->has_thread) {
@@ -259,11 +259,11 @@ int actor_link_next(struct actor_link *link, const struct actor_event **event, i
     if (link == NULL || event == NULL) {
         return ACTOR_EINVAL;
     }
-    int64_t now_ns = link_now_ns();
+    int64_t now_ns = clock_boottime_ns();
     bool is_endless = timeout_ns < 0 || timeout_ns > NEVER - now_ns;
     int64_t until_ns = is_endless ? NEVER : now_ns + timeout_ns;
     int taken = take_event(link, event);
-    while (taken == 0 && link_now_ns() < until_ns) {
+    while (taken == 0 && clock_boottime_ns() < until_ns) {
         wait_until(link, until_ns);
         taken = take_event(link, event);
     }

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: MIT
 // Fuzzes the decoder (M2, I7). The input is read twice: as a packet, and as three values, whose
 // lengths stand in its first two bytes.
-#include "lib/group/event_json.h"
+#include "format/cbor_json.h"
+#include "lib/config/value_json.h"
 #include "same.h"
 #include "wire/codec.h"
 
@@ -88,7 +89,7 @@ static void check_json(struct value value)
     char json[JSON_MAX], why[256];
     uint8_t cbor[4 * VALUE_MAX_BYTES]; // a half float of 3 bytes comes back with 5 or 9
     size_t len;
-    assert(json_value_from_cbor(value.cbor, value.len, json, sizeof json) == 0);
+    assert(cbor_json_decode(value.cbor, value.len, CBOR_JSON_VALUE, json, sizeof json) >= 0);
     assert(json_value_to_cbor(json, cbor, sizeof cbor, &len, why, sizeof why) == 0);
     enum drop drop = codec_check_value(cbor, len);
     assert(drop == DROP_NONE || (drop == DROP_VALUE && len > VALUE_MAX_BYTES));

@@ -9,8 +9,9 @@
 
 #include "asyncactor/actor.h"
 #include "core/base/value.h"
+#include "format/cbor_json.h"
 #include "format/decimal.h"
-#include "lib/group/event_json.h"
+#include "lib/config/value_json.h"
 #include "wire/codec.h"
 
 // --- Values ------------------------------------------------------------------------------------
@@ -59,9 +60,10 @@ START_TEST(a_value_is_written_as_cbor_and_shown_again)
     ck_assert_uint_eq(len, values[_i].len);
     ck_assert_mem_eq(cbor, values[_i].cbor, len);
     ck_assert_int_eq(codec_check_value(cbor, len), DROP_NONE);
-    ck_assert_int_eq(json_value_from_cbor(cbor, len, shown, sizeof shown), 0);
+    ck_assert_int_ge(cbor_json_decode(cbor, len, CBOR_JSON_VALUE, shown, sizeof shown), 0);
     ck_assert_str_eq(shown, values[_i].shown);
-    ck_assert_int_eq(json_value_from_cbor(cbor, len, shown, strlen(values[_i].shown)), -1);
+    ck_assert_int_eq(cbor_json_decode(cbor, len, CBOR_JSON_VALUE, shown, strlen(values[_i].shown)),
+                     -1);
 }
 END_TEST
 
@@ -82,8 +84,8 @@ static const struct {
 START_TEST(a_value_of_another_kind_of_node_is_shown)
 {
     char shown[256];
-    ck_assert_int_eq(json_value_from_cbor((const uint8_t *)foreign[_i].cbor, foreign[_i].len, shown,
-                                          sizeof shown),
+    ck_assert_int_ge(cbor_json_decode((const uint8_t *)foreign[_i].cbor, foreign[_i].len,
+                                      CBOR_JSON_VALUE, shown, sizeof shown),
                      0);
     ck_assert_str_eq(shown, foreign[_i].shown);
 }
@@ -117,7 +119,7 @@ START_TEST(a_value_that_does_not_fit_is_refused)
     json[VALUE_MAX_BYTES - 1] = '"';
     ck_assert_int_eq(json_value_to_cbor(json, cbor, sizeof cbor, &len, why, sizeof why), 0);
     ck_assert_uint_eq(len, VALUE_MAX_BYTES);
-    ck_assert_int_eq(json_value_from_cbor(cbor, len, shown, sizeof shown), -1);
+    ck_assert_int_eq(cbor_json_decode(cbor, len, CBOR_JSON_VALUE, shown, sizeof shown), -1);
     for (size_t room = 0; room < len; room++) {
         ck_assert_int_eq(json_value_to_cbor(json, cbor, room, &len, why, sizeof why), -1);
         len = VALUE_MAX_BYTES;
@@ -317,7 +319,7 @@ START_TEST(numbers_have_a_point_in_every_locale)
         ck_assert_str_eq(json, events[i].json);
     }
     const uint8_t tenth[] = {0xfb, 0x3f, 0xb9, 0x99, 0x99, 0x99, 0x99, 0x99, 0x9a};
-    ck_assert_int_eq(json_value_from_cbor(tenth, sizeof tenth, text, sizeof text), 0);
+    ck_assert_int_ge(cbor_json_decode(tenth, sizeof tenth, CBOR_JSON_VALUE, text, sizeof text), 0);
     ck_assert_str_eq(text, "0.1");
     ck_assert_str_eq(decimal_fixed(-1234.56, 1).text, "-1234.6");
     ck_assert_str_eq(decimal_short(1.5e-7, 3).text, "1.5e-07");

@@ -221,7 +221,7 @@ static void tear_down(void)
 // The timer is ready before anything that comes after this.
 static void be_due(void)
 {
-    deadline_ns = link_now_ns();
+    deadline_ns = clock_boottime_ns();
     link_schedule_requests(node, &group_handle);
 }
 
@@ -297,7 +297,7 @@ END_TEST
 // As after the process was stopped, and its threads too: one reads while the loop waits a moment.
 START_TEST(a_thread_gets_a_moment_before_a_late_timer)
 {
-    deadline_ns = link_now_ns() - NS_PER_S;
+    deadline_ns = clock_boottime_ns() - NS_PER_S;
     link_schedule_requests(node, &group_handle);
     actor_link_dispatch(node);
     ck_assert_str_eq(told, "");

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 // The public setters of a group's configuration, their validation, and the derived times.
 #include "actor_config.h"
-#include "lib/group/event_json.h"
+#include "value_json.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: MIT
 // The public setters of a link's configuration, and their validation.
 #include "link_config.h"
+#include "os/endpoint.h"
 
-#include <arpa/inet.h>
 #include <net/if.h>
 #include <stddef.h>
 #include <stdio.h>
@@ -226,9 +226,7 @@ int actor_link_config_set_tag(struct actor_link_config *config, const char *key,
 // the interface need not exist yet.
 static bool is_address(const char *text)
 {
-    struct in6_addr address;
-    bool is_ip =
-        inet_pton(AF_INET, text, &address) == 1 || inet_pton(AF_INET6, text, &address) == 1;
+    bool is_ip = endpoint_is_ip(text);
     bool is_name = text[0] != '\0' && strlen(text) < IF_NAMESIZE &&
                    strpbrk(text, "/: \t") == NULL && strspn(text, "0123456789.") < strlen(text);
     return is_ip ? strcmp(text, "0.0.0.0") != 0 && strcmp(text, "::") != 0

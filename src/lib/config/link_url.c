@@ -2,11 +2,10 @@
 // Splits a link's URL into scheme, login, host, port and options.
 #include "link_url.h"
 #include "core/base/name.h"
+#include "format/url.h"
 
-#include <ctype.h>
 #include <stdbool.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
 // The message shows only the text before the first colon: a password must not reach a log.
@@ -21,84 +20,26 @@ static int fail(char *why, size_t why_size, const char *text, const char *proble
     return -1;
 }
 
-static int hex_digit(char c)
+static bool decode(char *to, size_t size, const char *from, size_t len)
 {
-    if (c >= '0' && c <= '9') {
-        return c - '0';
-    }
-    c = (char)tolower((unsigned char)c);
-    return c >= 'a' && c <= 'f' ? c - 'a' + 10 : -1;
+    return url_decode(to, size, (struct url_span){from, len}, URL_STRICT);
 }
 
-// Copies a part of a URL and decodes %XX. Returns -1 if the part is too long, or has a bad escape
-// or %00.
-static int copy_part(char *to, size_t size, const char *from, size_t len)
+// Stores the login, host and port. Returns NULL or an error message.
+static const char *store_authority(struct url *url, const struct url_authority *parts)
 {
-    size_t used = 0;
-    for (size_t i = 0; i < len; i++) {
-        char c = from[i];
-        if (c == '%') {
-            int high = i + 2 < len ? hex_digit(from[i + 1]) : -1;
-            int low = i + 2 < len ? hex_digit(from[i + 2]) : -1;
-            if (high < 0 || low < 0 || high + low == 0) {
-                return -1;
-            }
-            c = (char)(high * 16 + low);
-            i += 2;
-        }
-        if (used + 1 >= size) {
-            return -1;
-        }
-        to[used++] = c;
+    if (!url_decode(url->user, sizeof url->user, parts->user, URL_STRICT) ||
+        !url_decode(url->password, sizeof url->password, parts->password, URL_STRICT)) {
+        return "the user or password is too long or badly written";
     }
-    to[used] = '\0';
-    return 0;
-}
-
-static int parse_port(const char *text, size_t len, int *port)
-{
-    char digits[6];
-    if (len == 0 || len >= sizeof digits || strspn(text, "0123456789") < len) {
-        return -1;
+    if (parts->host.len == 0) {
+        return parts->host.at == NULL ? "']' is missing" : "the host is missing";
     }
-    memcpy(digits, text, len);
-    digits[len] = '\0';
-    *port = (int)strtol(digits, NULL, 10);
-    return *port >= 1 && *port <= 65535 ? 0 : -1;
-}
-
-// Parses "HOST[:PORT]", where HOST may be a bracketed IPv6 address. Returns NULL or an error
-// message.
-static const char *parse_host(struct url *url, const char *text, size_t len)
-{
-    const char *end = text + len;
-    const char *host_end = *text == '[' ? memchr(text, ']', len) : memchr(text, ':', len);
-    const char *rest = end;
-
-    if (*text == '[') {
-        if (host_end == NULL) {
-            return "']' is missing";
-        }
-        text++;
-        rest = host_end + 1;
-    } else if (host_end != NULL) {
-        rest = host_end;
-    } else {
-        host_end = end;
-    }
-    if (host_end == text) {
-        return "the host is missing";
-    }
-    if (copy_part(url->address, sizeof url->address, text, (size_t)(host_end - text)) != 0) {
+    if (!url_decode(url->address, sizeof url->address, parts->host, URL_STRICT)) {
         return "the host is too long or badly written";
     }
-    if (rest == end) {
-        return NULL;
-    }
-    if (*rest != ':' || parse_port(rest + 1, (size_t)(end - rest - 1), &url->port) != 0) {
-        return "the port must be 1 to 65535";
-    }
-    return NULL;
+    url->port = parts->port;
+    return parts->port < 0 ? "the port must be 1 to 65535" : NULL;
 }
 
 static const char *parse_option(struct url *url, const char *text, size_t len)
@@ -112,8 +53,8 @@ static const char *parse_option(struct url *url, const char *text, size_t len)
         return "it has too many options";
     }
     size_t key = (size_t)(equals - text);
-    if (copy_part(option->key, sizeof option->key, text, key) != 0 ||
-        copy_part(option->value, sizeof option->value, equals + 1, len - key - 1) != 0) {
+    if (!decode(option->key, sizeof option->key, text, key) ||
+        !decode(option->value, sizeof option->value, equals + 1, len - key - 1)) {
         return "an option is too long or badly written";
     }
     for (size_t i = 0; i < url->option_count; i++) {
@@ -187,21 +128,9 @@ static const char *parse_authority(struct url *url, const char *text)
     } else if (*rest != '\0') {
         return "nothing but ?OPTIONS may follow the host and port";
     }
-    const char *at = memrchr(text, '@', len);
-    keep_text(url, text, at);
-    if (at != NULL) {
-        size_t login = (size_t)(at - text);
-        const char *colon = memchr(text, ':', login);
-        size_t user = colon != NULL ? (size_t)(colon - text) : login;
-        if (copy_part(url->user, sizeof url->user, text, user) != 0 ||
-            (colon != NULL &&
-             copy_part(url->password, sizeof url->password, colon + 1, login - user - 1) != 0)) {
-            return "the user or password is too long or badly written";
-        }
-        len -= login + 1;
-        text = at + 1;
-    }
-    return len == 0 ? "the host is missing" : parse_host(url, text, len);
+    struct url_authority parts = url_split_authority(text, len);
+    keep_text(url, text, memrchr(text, '@', len));
+    return store_authority(url, &parts);
 }
 
 int url_parse(const char *text, struct url *url, char *why, size_t why_size)

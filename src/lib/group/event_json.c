@@ -1,208 +1,14 @@
 // SPDX-License-Identifier: MIT
-// Converts values between JSON and CBOR, and serializes events as JSON.
-#include "event_json.h"
-
+// Serializes events as JSON.
 #include "asyncactor/actor.h"
-#include "core/base/value.h"
 #include "format/decimal.h"
 #include "format/exact_json.h"
-#include "wire/item.h"
+#include "os/clock.h"
 
-#include <cbor.h>
 #include <inttypes.h>
 #include <jansson.h>
 #include <stdarg.h>
-#include <stdbool.h>
 #include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
-#include <time.h>
-
-// --- JSON to CBOR ------------------------------------------------------------------------------
-
-struct writer {
-    uint8_t *at, *end;
-};
-
-static bool write_item(struct writer *w, const json_t *item, int depth);
-
-static bool wrote(struct writer *w, size_t bytes)
-{
-    w->at += bytes;
-    return bytes > 0;
-}
-
-static size_t room(const struct writer *w)
-{
-    return (size_t)(w->end - w->at);
-}
-
-static bool write_string(struct writer *w, const json_t *item)
-{
-    size_t len = json_string_length(item);
-    if (!wrote(w, cbor_encode_string_start(len, w->at, room(w))) || len > room(w)) {
-        return false;
-    }
-    memcpy(w->at, json_string_value(item), len);
-    w->at += len;
-    return true;
-}
-
-static bool write_array(struct writer *w, const json_t *item, int depth)
-{
-    size_t index;
-    const json_t *element;
-    if (depth >= VALUE_MAX_DEPTH ||
-        !wrote(w, cbor_encode_array_start(json_array_size(item), w->at, room(w)))) {
-        return false;
-    }
-    json_array_foreach(item, index, element)
-    {
-        if (!write_item(w, element, depth + 1)) {
-            return false;
-        }
-    }
-    return true;
-}
-
-static bool write_integer(struct writer *w, json_int_t number)
-{
-    return wrote(w, number < 0 ? cbor_encode_negint((uint64_t)(-1 - number), w->at, room(w))
-                               : cbor_encode_uint((uint64_t)number, w->at, room(w)));
-}
-
-// Always a double, as Python nodes write it. The MessagePack form is then no longer than the CBOR.
-static bool write_real(struct writer *w, double real)
-{
-    return wrote(w, cbor_encode_double(real, w->at, room(w)));
-}
-
-static bool write_item(struct writer *w, const json_t *item, int depth)
-{
-    switch (json_typeof(item)) {
-    case JSON_NULL:
-        return wrote(w, cbor_encode_null(w->at, room(w)));
-    case JSON_TRUE:
-        return wrote(w, cbor_encode_bool(true, w->at, room(w)));
-    case JSON_FALSE:
-        return wrote(w, cbor_encode_bool(false, w->at, room(w)));
-    case JSON_INTEGER:
-        return write_integer(w, json_integer_value(item));
-    case JSON_REAL:
-        return write_real(w, json_real_value(item));
-    case JSON_STRING:
-        return write_string(w, item);
-    case JSON_ARRAY:
-        return write_array(w, item, depth);
-    case JSON_OBJECT:
-        break;
-    }
-    return false;
-}
-
-int json_value_to_cbor(const char *json, uint8_t *buffer, size_t size, size_t *len, char *why,
-                       size_t why_size)
-{
-    json_error_t error;
-    json_t *item = json_loads(json, JSON_DECODE_ANY | JSON_ALLOW_NUL, &error);
-    if (item == NULL) {
-        snprintf(why, why_size, "a value must be JSON: %s", error.text);
-        return -1;
-    }
-    struct writer w = {buffer, buffer + size};
-    bool done = write_item(&w, item, 0);
-    json_decref(item);
-    if (!done) {
-        snprintf(why, why_size,
-                 "a value must be null, true, false, a number, a string, or an array of these, not "
-                 "nested deeper than %d, at most %zu bytes as CBOR",
-                 VALUE_MAX_DEPTH, size);
-        return -1;
-    }
-    *len = (size_t)(w.at - buffer);
-    return 0;
-}
-
-// --- CBOR to JSON ------------------------------------------------------------------------------
-
-// Jansson's integers are signed, so a larger integer from another implementation becomes a double.
-static json_t *build_integer(uint64_t number, bool is_negative)
-{
-    if (number > INT64_MAX) {
-        return json_real(is_negative ? -1 - (double)number : (double)number);
-    }
-    return json_integer(is_negative ? -1 - (json_int_t)number : (json_int_t)number);
-}
-
-static json_t *build_bytes(const uint8_t *bytes, size_t len)
-{
-    char text[2 * VALUE_MAX_BYTES + 4] = "h'";
-    size_t used = 2;
-    for (size_t i = 0; i < len && i < VALUE_MAX_BYTES; i++) {
-        used += (size_t)snprintf(text + used, sizeof text - used, "%02x", bytes[i]);
-    }
-    text[used++] = '\'';
-    return json_stringn(text, used);
-}
-
-static json_t *build(struct reader *reader);
-
-// codec_check_value() has limited the depth.
-static json_t *build_array(struct reader *reader, uint64_t count)
-{
-    json_t *array = json_array();
-    for (uint64_t i = 0; i < count; i++) {
-        if (json_array_append_new(array, build(reader)) != 0) {
-            json_decref(array);
-            return NULL;
-        }
-    }
-    return array;
-}
-
-static json_t *build(struct reader *reader)
-{
-    const struct item *item = &reader->item;
-    if (read_item(reader) != DROP_NONE) {
-        return NULL;
-    }
-    switch (item->kind) {
-    case KIND_UINT:
-    case KIND_NINT:
-        return build_integer(item->number, item->kind == KIND_NINT);
-    case KIND_FLOAT:
-        return json_real(item->real);
-    case KIND_BYTES:
-        return build_bytes(item->bytes, item->len);
-    case KIND_TEXT:
-        return json_stringn((const char *)item->bytes, item->len);
-    case KIND_ARRAY:
-        return build_array(reader, item->number);
-    case KIND_BOOL:
-        return json_boolean(item->truth);
-    case KIND_NULL:
-        return json_null();
-    case KIND_MAP:
-        break;
-    }
-    return NULL;
-}
-
-// Releases the reference to `item`.
-static int dump(json_t *item, char *buffer, size_t size)
-{
-    int len = exact_json_write(item, JSON_COMPACT, buffer, size);
-    json_decref(item);
-    return len;
-}
-
-int json_value_from_cbor(const uint8_t *cbor, size_t len, char *buffer, size_t size)
-{
-    struct reader reader = {.at = cbor, .end = cbor + len};
-    return dump(build(&reader), buffer, size) >= 0 ? 0 : -1;
-}
-
-// --- Events ------------------------------------------------------------------------------------
 
 struct out {
     char *buffer;
@@ -222,11 +28,11 @@ __attribute__((format(printf, 2, 3))) static void put(struct out *out, const cha
 static void put_string(struct out *out, const char *text)
 {
     char quoted[8 * 512];
-    if (text == NULL || dump(json_string(text), quoted, sizeof quoted) < 0) {
-        put(out, "null");
-    } else {
-        put(out, "%s", quoted);
-    }
+    json_t *string = json_string(text);
+    bool is_valid =
+        text != NULL && exact_json_write(string, JSON_COMPACT, quoted, sizeof quoted) >= 0;
+    put(out, "%s", is_valid ? quoted : "null");
+    json_decref(string);
 }
 
 static void put_text(struct out *out, const char *key, const char *text)
@@ -248,7 +54,7 @@ static void put_int(struct out *out, const char *key, int64_t number)
 // Formats from integers, because a double would lose digits.
 static void put_seconds(struct out *out, const char *key, int64_t ns)
 {
-    put(out, ", \"%s\": %" PRId64 ".%09" PRId64, key, ns / 1000000000, ns % 1000000000);
+    put(out, ", \"%s\": %" PRId64 ".%09" PRId64, key, ns / NS_PER_S, ns % NS_PER_S);
 }
 
 // Writes seconds without trailing zeros.
@@ -270,12 +76,7 @@ static void put_names(struct out *out, const char *key, const struct actor_names
 // Writes an ISO 8601 timestamp in UTC.
 static void put_time(struct out *out, const char *key, int64_t time_ms)
 {
-    time_t seconds = (time_t)(time_ms / 1000);
-    struct tm utc;
-    char text[32];
-    gmtime_r(&seconds, &utc);
-    strftime(text, sizeof text, "%Y-%m-%dT%H:%M:%S", &utc);
-    put(out, ", \"%s\": \"%s.%03dZ\"", key, text, (int)(time_ms % 1000));
+    put(out, ", \"%s\": \"%s\"", key, utc_text(time_ms).text);
 }
 
 static void put_setup(struct out *out, const struct actor_event *event)

@@ -1,12 +1,10 @@
 // SPDX-License-Identifier: MIT
 // Converts the engine's events to struct actor_event, and maps its notes to log levels.
 #include "events.h"
-#include "event_json.h"
-#include "lib/link/link.h"
-#include "raw.h"
+#include "format/cbor_json.h"
+#include "os/clock.h"
 
 #include <string.h>
-#include <time.h>
 
 enum { VALUE_JSON_MAX = 4096 };
 
@@ -52,18 +50,11 @@ static struct actor_names keep_members(struct strings *strings, const struct mem
 
 static const char *value_text(struct strings *strings, struct value value)
 {
-    if (value_is_null(value) ||
-        json_value_from_cbor(value.cbor, value.len, strings->value, sizeof strings->value) != 0) {
+    if (value_is_null(value) || cbor_json_decode(value.cbor, value.len, CBOR_JSON_VALUE,
+                                                 strings->value, sizeof strings->value) < 0) {
         return "null";
     }
     return strings->value;
-}
-
-int64_t events_time_ms(void)
-{
-    struct timespec now;
-    clock_gettime(CLOCK_REALTIME, &now);
-    return now.tv_sec * INT64_C(1000) + now.tv_nsec / 1000000;
 }
 
 static struct actor_event new_event(const struct event_listener *to, enum actor_event_type type)
@@ -72,8 +63,8 @@ static struct actor_event new_event(const struct event_listener *to, enum actor_
         .type = type,
         .group = to->group,
         .node = to->node,
-        .time_ms = events_time_ms(),
-        .mono_ns = link_now_ns(),
+        .time_ms = clock_realtime_ms(),
+        .mono_ns = clock_boottime_ns(),
         .until_ns = atomic_load_explicit(&to->until_ns[0], memory_order_relaxed),
     };
 }
@@ -217,7 +208,7 @@ void events_emit_raw(const struct event_listener *to, const uint8_t *cbor, size_
 {
     char json[ACTOR_EVENT_JSON_MAX - 1024];
     struct actor_event event = new_event(to, ACTOR_EVENT_RAW);
-    if (raw_json(cbor, len, json, sizeof json)) {
+    if (cbor_json_decode(cbor, len, CBOR_JSON_PACKET, json, sizeof json) >= 0) {
         event.value = json;
         deliver_event(to, &event);
     }

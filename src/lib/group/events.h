@@ -18,9 +18,6 @@ struct event_listener {
     const _Atomic int64_t *until_ns; // three deadlines: turn, steady role, index
 };
 
-// CLOCK_REALTIME, in milliseconds since 1970.
-int64_t events_time_ms(void);
-
 // Delivers an event from the effects of an engine step. `members` is the current number of members,
 // including this node. `was_steady` shows whether this node was the steady leader before the event.
 void events_emit(const struct event_listener *to, const struct event *event, uint32_t members,

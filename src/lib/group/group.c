@@ -7,9 +7,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-// M2: a reason is logged at most this often.
-#define DROP_LOG_NS (60 * NS_PER_S)
-
 static struct actor *actor_of(struct link_group *handle)
 {
     return (struct actor *)handle;
@@ -19,7 +16,6 @@ static struct actor *actor_of(struct link_group *handle)
 
 static void count_drop(struct actor *actor, enum drop reason, uint64_t count)
 {
-    int64_t now_ns = link_now_ns();
     if (actor->drops == NULL) {
         actor->drops = calloc(1, sizeof *actor->drops);
     }
@@ -27,11 +23,9 @@ static void count_drop(struct actor *actor, enum drop reason, uint64_t count)
         return; // the drop goes uncounted
     }
     actor->drops->counts[reason] += count;
-    int64_t *logged_ns = &actor->drops->logged_ns[reason];
-    if (*logged_ns != 0 && now_ns - *logged_ns < DROP_LOG_NS) {
+    if (!ratelimit_allow(&actor->drops->log_limits[reason], clock_boottime_ns())) {
         return;
     }
-    *logged_ns = now_ns;
     link_log(actor->link, ACTOR_LOG_NOTICE, "%s: dropped a message: %s (%llu so far)", actor->group,
              drop_text(reason), (unsigned long long)actor->drops->counts[reason]);
 }
@@ -161,9 +155,9 @@ static void carry_send(struct actor *actor, const struct message *message, int64
     len = packet_encrypt(link, channel, packet, len);
     actor->beacons_sent += message->type == MESSAGE_PING;
     if (message->type == MESSAGE_PING) {
-        actor->beacon = (struct send_window){now_ns, link_now_ns()};
+        actor->beacon = (struct send_window){now_ns, clock_boottime_ns()};
     } else if (message->type == MESSAGE_CLAIM || message->type == MESSAGE_BEAT) {
-        actor->renewal = (struct send_window){now_ns, link_now_ns()};
+        actor->renewal = (struct send_window){now_ns, clock_boottime_ns()};
     }
     int error = link->ops->send(link->transport, channel, packet, len);
     if (error != 0) {
@@ -173,7 +167,7 @@ static void carry_send(struct actor *actor, const struct message *message, int64
 
 static struct explain_time present_time(void)
 {
-    return (struct explain_time){events_time_ms(), link_now_ns()};
+    return (struct explain_time){clock_realtime_ms(), clock_boottime_ns()};
 }
 
 static void carry_effect(struct actor *actor, const struct effect *effect, int64_t now_ns)
@@ -209,7 +203,7 @@ static uint32_t draw_in_step(struct actor_link *link)
     enum { GROUPS_IN_STEP = 100 };
     const uint32_t own_bits =
         link->group_table.count < GROUPS_IN_STEP ? UINT32_MAX : UINT32_C(7) << 29;
-    uint64_t shared = hash_mix(link->nonce + (uint64_t)(link_now_ns() / NS_PER_S));
+    uint64_t shared = hash_mix(link->nonce + (uint64_t)(clock_boottime_ns() / NS_PER_S));
     return (link_random(link) & own_bits) | ((uint32_t)shared & ~own_bits);
 }
 
@@ -322,7 +316,7 @@ static void tell_proof(struct actor *actor, int64_t now_ns)
 static void update_wall_clock(struct actor *actor, int64_t now_ns)
 {
     enum { TOLERANCE_US = 100000 };
-    int64_t offset_us = events_time_ms() * 1000 - link_now_ns() / 1000;
+    int64_t offset_us = clock_realtime_ms() * 1000 - clock_boottime_ns() / 1000;
     if (llabs(offset_us - actor->clock_offset_us) > TOLERANCE_US) {
         actor->clock_offset_us = offset_us;
         step_with(actor,
@@ -354,7 +348,7 @@ static void announce(struct link_group *handle, const char *about)
                                  .data = (const uint8_t *)text,
                                  .data_len = (size_t)len};
     if (actor->views[0] != '\0' && !actor->silent) {
-        carry_send(actor, &tell, link_now_ns());
+        carry_send(actor, &tell, clock_boottime_ns());
     }
 }
 
@@ -443,7 +437,7 @@ static void on_packet(struct link_group *handle, const char *channel, const void
     if (link->peers.has_unconfirmed) {
         meet_those(&link->peers, &link->message);
     }
-    int64_t now_ns = link_now_ns();
+    int64_t now_ns = clock_boottime_ns();
     tell_proof(actor, now_ns);
     step_with(actor,
               &(struct input){.type = INPUT_MESSAGE, .now_ns = now_ns, .message = &link->message},
@@ -484,7 +478,8 @@ static void on_link_change(struct link_group *handle, bool up)
 {
     struct actor *actor = actor_of(handle);
     struct actor_link *link = actor->link;
-    struct input input = {.type = up ? INPUT_LINK_UP : INPUT_LINK_DOWN, .now_ns = link_now_ns()};
+    struct input input = {.type = up ? INPUT_LINK_UP : INPUT_LINK_DOWN,
+                          .now_ns = clock_boottime_ns()};
     if (up) {
         input.limits = limits_of(actor);
     }
@@ -520,7 +515,7 @@ static void on_peer_changed(struct link_group *handle, const char *node)
 static void step_first(struct actor *actor)
 {
     struct actor_link *link = actor->link;
-    step_engine(actor, &(struct input){.type = INPUT_TIMER, .now_ns = link_now_ns()});
+    step_engine(actor, &(struct input){.type = INPUT_TIMER, .now_ns = clock_boottime_ns()});
     link_replay_presence(link, &actor->handle);
     if (link->state == LINK_UP) {
         on_link_change(&actor->handle, true);
@@ -575,7 +570,7 @@ static enum request_type take_request(struct actor *actor)
 static void run_request(struct actor *actor, enum request_type request)
 {
     const struct request_args *args = actor->args;
-    struct input input = {.now_ns = link_now_ns()};
+    struct input input = {.now_ns = clock_boottime_ns()};
     switch (request) {
     case REQUEST_BEGIN:
         step_first(actor);
@@ -831,7 +826,7 @@ void group_emit(struct actor *actor, struct actor_event *event)
 void group_close(struct actor *actor)
 {
     struct actor_link *link = actor->link;
-    step_engine(actor, &(struct input){.type = INPUT_STOP, .now_ns = link_now_ns()});
+    step_engine(actor, &(struct input){.type = INPUT_STOP, .now_ns = clock_boottime_ns()});
     if (link_is_open(link)) {
         leave_channels(actor);
     }

@@ -9,6 +9,7 @@
 #include "lib/config/actor_config.h"
 #include "lib/link/link.h"
 #include "lib/link/send_window.h"
+#include "os/ratelimit.h"
 #include "peer_events.h"
 #include "record/recorder.h"
 #include "turn_report.h"
@@ -51,7 +52,7 @@ struct request_args {
 
 struct drop_stats {
     uint64_t counts[DROP_COUNT];
-    int64_t logged_ns[DROP_COUNT];
+    struct ratelimit log_limits[DROP_COUNT]; // M2
 };
 
 // The number of time-limited roles: one for each bit of enum actor_roles.

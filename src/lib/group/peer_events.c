@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: MIT
 // Builds `peer` events from untrusted metadata.
 #include "peer_events.h"
+#include "os/clock.h"
+#include "os/endpoint.h"
 
-#include <arpa/inet.h>
 #include <jansson.h>
 #include <stdlib.h>
 #include <string.h>
@@ -12,11 +13,8 @@
 // Returns the text if it is an IP address, else NULL.
 static const char *read_ip(const json_t *item)
 {
-    struct in6_addr unused;
     const char *text = json_string_value(item);
-    bool is_ip = text != NULL && (inet_pton(AF_INET, text, &unused) == 1 ||
-                                  inet_pton(AF_INET6, text, &unused) == 1);
-    return is_ip ? text : NULL;
+    return endpoint_is_ip(text) ? text : NULL;
 }
 
 static const char *read_uuid(const json_t *item, const char *node)
@@ -89,7 +87,7 @@ void peer_events_on_event(struct peer_events *peer_events, const struct event_li
     if (!is_here && event->type != EVENT_LEAVE) {
         return;
     }
-    int64_t now_ms = events_time_ms();
+    int64_t now_ms = clock_realtime_ms();
     memcpy(node, event->who.text, event->who.len);
     if (peer_events->since == NULL) {
         peer_events->since = json_object();

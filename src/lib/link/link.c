@@ -2,7 +2,9 @@
 // Connects a transport to the groups that share it: timer, transport callbacks, announcements,
 // opening and closing.
 #include "link.h"
+#include "os/timer.h"
 #include "seal.h"
+#include "util/hash.h"
 
 #include <errno.h>
 #include <jansson.h>
@@ -12,18 +14,9 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/random.h>
-#include <sys/timerfd.h>
-#include <time.h>
 #include <unistd.h>
 
 // --- Clock and log -----------------------------------------------------------------------------
-
-int64_t link_now_ns(void)
-{
-    struct timespec now;
-    clock_gettime(CLOCK_BOOTTIME, &now);
-    return now.tv_sec * NS_PER_S + now.tv_nsec;
-}
 
 void link_log(const struct actor_link *link, enum actor_log_level level, const char *format, ...)
 {
@@ -95,7 +88,7 @@ int64_t link_lease_ns(const struct actor_link *link)
 uint32_t link_random(void *context)
 {
     struct actor_link *link = context;
-    link->random += UINT64_C(0x9e3779b97f4a7c15);
+    link->random += SPLITMIX_GAMMA;
     return (uint32_t)(hash_mix(link->random) >> 32);
 }
 
@@ -103,15 +96,8 @@ uint32_t link_random(void *context)
 
 static void set_timer(struct actor_link *link, int64_t at_ns)
 {
-    struct itimerspec spec = {0};
     link->timer_ns = at_ns;
-    if (at_ns != NEVER) {
-        // Zero would disarm the timer.
-        int64_t set_ns = at_ns > 0 ? at_ns : 1;
-        spec.it_value.tv_sec = (time_t)(set_ns / NS_PER_S);
-        spec.it_value.tv_nsec = (long)(set_ns % NS_PER_S);
-    }
-    timerfd_settime(link->timer_fd, TFD_TIMER_ABSTIME, &spec, NULL);
+    timer_set_at(link->timer_fd, at_ns);
 }
 
 // An expired timer is re-armed only after it has been handled.
@@ -191,7 +177,7 @@ static void on_round_over(uv_check_t *check);
 // The clock is read before the check, so all packets that arrived by `now_ns` have been read.
 static void act_or_read(struct actor_link *link)
 {
-    int64_t now_ns = link_now_ns();
+    int64_t now_ns = clock_boottime_ns();
     if (link->iterations < ROUNDS_MAX && is_anything_ready(link)) {
         link->stage = LINK_TIMER_READING;
         link->iterations++;
@@ -219,13 +205,12 @@ static void start_reading(struct actor_link *link)
 static void on_timer(uv_poll_t *poll, int status, int events)
 {
     struct actor_link *link = poll->data;
-    uint64_t expirations;
     (void)status;
     (void)events;
-    if (read(link->timer_fd, &expirations, sizeof expirations) != sizeof expirations) {
+    if (!timer_take_expiry(link->timer_fd)) {
         return;
     }
-    int64_t now_ns = link_now_ns();
+    int64_t now_ns = clock_boottime_ns();
     bool is_late = now_ns - link->timer_ns > LATE_NS;
     link->timer_ns = NEVER;
     if (link->stage == LINK_TIMER_SET && is_late) {
@@ -253,7 +238,7 @@ static void close_transport(struct actor_link *link, bool orderly)
 
 static void shut_down(struct actor_link *link)
 {
-    int64_t now_ns = link_now_ns();
+    int64_t now_ns = clock_boottime_ns();
     for (struct link_group *handle = link->group_table.first; handle != NULL;
          handle = handle->next) {
         step(link, handle, &(struct input){.type = INPUT_STOP, .now_ns = now_ns});
@@ -367,7 +352,7 @@ static void on_proof(void *host, int64_t sent_ns)
     const struct link_group *last = TAILQ_LAST(&link->awaiting, link_group_list);
     struct link_group *handle = TAILQ_FIRST(&link->awaiting);
     link->acked_ns = sent_ns;
-    link->ack_received_ns = link_now_ns();
+    link->ack_received_ns = clock_boottime_ns();
     for (bool goes_on = handle != NULL; goes_on && handle->awaits_ns <= sent_ns;) {
         goes_on = handle != last;
         TAILQ_REMOVE(&link->awaiting, handle, awaiting);
@@ -386,7 +371,7 @@ static void on_overrun(void *host, uint64_t count)
     for (struct link_group *handle = link->group_table.first; handle != NULL;
          handle = handle->next) {
         handle->ops->overrun(handle, count);
-        step(link, handle, &(struct input){.type = INPUT_OVERRUN, .now_ns = link_now_ns()});
+        step(link, handle, &(struct input){.type = INPUT_OVERRUN, .now_ns = clock_boottime_ns()});
     }
     link_run_deferred(link);
 }
@@ -562,7 +547,7 @@ static void pass_on(struct actor_link *link, struct link_group *handle,
     if (peers_presence_concerns(hint, handle->group)) {
         step(link, handle,
              &(struct input){.type = hint->here ? INPUT_PEER_PRESENT : INPUT_PEER_GONE,
-                             .now_ns = link_now_ns(),
+                             .now_ns = clock_boottime_ns(),
                              .peer = {name_of(hint->name), hint->incarnation}});
     }
 }
@@ -739,7 +724,7 @@ static int open_transport(struct actor_link *link, char *why, size_t why_size)
 
 static int open_timer(struct actor_link *link)
 {
-    link->timer_fd = timerfd_create(CLOCK_BOOTTIME, TFD_NONBLOCK | TFD_CLOEXEC);
+    link->timer_fd = timer_open(CLOCK_BOOTTIME);
     if (link->timer_fd < 0) {
         return ACTOR_ESTATE;
     }
@@ -981,7 +966,7 @@ int actor_link_publish(struct actor_link *link, const char *topic, const void *p
 int actor_link_keep(struct actor_link *link, const char *topic, const void *payload, size_t len,
                     int64_t for_ns)
 {
-    int64_t for_s = for_ns / 1000000000 + (for_ns % 1000000000 > 0);
+    int64_t for_s = for_ns / NS_PER_S + (for_ns % NS_PER_S > 0);
     if (link == NULL || topic == NULL || (payload == NULL && len > 0) || for_ns <= 0 ||
         for_s > UINT32_MAX) {
         return ACTOR_EINVAL;

@@ -12,6 +12,7 @@
 #include "event_queue.h"
 #include "group_table.h"
 #include "lib/config/link_config.h"
+#include "os/clock.h"
 #include "peers.h"
 #include "wire/transcode.h"
 
@@ -103,9 +104,6 @@ struct actor_link {
     uint8_t opened[MESSAGE_MAX_BYTES];      // the decrypted packet
     uint8_t transcoded[TRANSCODE_CBOR_MAX]; // the packet as CBOR, if it arrived as MessagePack
 };
-
-// Reads CLOCK_BOOTTIME, the clock of all engine inputs.
-int64_t link_now_ns(void);
 
 // Passes a line to the application's log callback, if the level is enabled.
 void link_log(const struct actor_link *link, enum actor_log_level level, const char *format, ...)

@@ -3,6 +3,7 @@
 #include "local_address.h"
 
 #include "floating_address.h"
+#include "os/endpoint.h"
 
 #include <arpa/inet.h>
 #include <ifaddrs.h>
@@ -26,16 +27,9 @@ static json_t *address_of(const struct ifaddrs *interface,
         floating_address_interface(floating, address) != 0) {
         return NULL;
     }
-    if (address->sa_family == AF_INET) {
-        inet_ntop(AF_INET, &((const struct sockaddr_in *)address)->sin_addr, text, sizeof text);
-        return json_string(text);
-    }
-    if (address->sa_family == AF_INET6) {
-        const struct in6_addr *ipv6 = &((const struct sockaddr_in6 *)address)->sin6_addr;
-        inet_ntop(AF_INET6, ipv6, text, sizeof text);
-        return IN6_IS_ADDR_LINKLOCAL(ipv6) ? NULL : json_string(text);
-    }
-    return NULL;
+    bool is_link_local = address->sa_family == AF_INET6 &&
+                         IN6_IS_ADDR_LINKLOCAL(&((const struct sockaddr_in6 *)address)->sin6_addr);
+    return !is_link_local && endpoint_format_ip(address, text) ? json_string(text) : NULL;
 }
 
 json_t *local_address_list(void)

@@ -3,6 +3,7 @@
 #include "own_address.h"
 
 #include "floating_address.h"
+#include "os/endpoint.h"
 
 #include <arpa/inet.h>
 #include <ifaddrs.h>
@@ -21,13 +22,6 @@ union address {
     struct sockaddr_in v4;
     struct sockaddr_in6 v6;
 };
-
-static bool print_address(const union address *address, char text[INET6_ADDRSTRLEN])
-{
-    const void *bytes = address->any.sa_family == AF_INET ? (const void *)&address->v4.sin_addr
-                                                          : (const void *)&address->v6.sin6_addr;
-    return inet_ntop(address->any.sa_family, bytes, text, INET6_ADDRSTRLEN) != NULL;
-}
 
 // --- By interface --------------------------------------------------------------------------------
 
@@ -54,7 +48,7 @@ static bool find_on_interface(const struct floating_addresses *floating, const c
     for (int i = 0; i < 2 && !is_found; i++) {
         for (const struct ifaddrs *one = all; one != NULL && !is_found; one = one->ifa_next) {
             is_found = is_of(floating, one, interface, families[i]) &&
-                       print_address((const union address *)one->ifa_addr, text);
+                       endpoint_format_ip(one->ifa_addr, text);
         }
     }
     freeifaddrs(all);
@@ -116,7 +110,8 @@ static bool find_by_route(const struct floating_addresses *floating, const char 
         return if_indextoname(index, interface) != NULL &&
                find_on_interface(floating, interface, text);
     }
-    return print_address(&to, there) && print_address(&from, text) && strcmp(there, text) != 0;
+    return endpoint_format_ip(&to.any, there) && endpoint_format_ip(&from.any, text) &&
+           strcmp(there, text) != 0;
 }
 
 // --- Selection -----------------------------------------------------------------------------------
@@ -153,7 +148,7 @@ void local_address_select(const struct local_address_hints *hints, char text[INE
     floating_address_read_all(&floating);
     text[0] = '\0';
     if (read_address(hints->chosen, &chosen)) {
-        print_address(&chosen, text);
+        endpoint_format_ip(&chosen.any, text);
     } else if (hints->chosen[0] != '\0') {
         find_on_interface(&floating, hints->chosen, text);
     } else if (!find_on_interface(&floating, hints->interface, text) &&

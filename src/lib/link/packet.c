@@ -7,7 +7,6 @@
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
-#include <time.h>
 
 // F3: the number of history names that must fit into a beacon.
 enum { NAMES_MIN = 4 };
@@ -24,10 +23,8 @@ size_t packet_max(const struct actor_link *link, const char *group)
 
 static struct seal_context mark_of(const struct actor_link *link, const char *channel)
 {
-    struct timespec now;
-    clock_gettime(CLOCK_REALTIME, &now);
-    return (struct seal_context){link->nonce, link->config.prefix, channel, now.tv_sec,
-                                 link->ops->echoes};
+    return (struct seal_context){link->nonce, link->config.prefix, channel,
+                                 clock_realtime_ms() / MS_PER_S, link->ops->echoes};
 }
 
 size_t packet_encrypt(const struct actor_link *link, const char *channel, uint8_t *packet,

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: MIT
 // Packet encryption: key files, the packet format and replay protection.
 #include "seal.h"
+#include "util/byte_order.h"
+#include "util/hash.h"
 
 #include <ctype.h>
 #include <errno.h>
@@ -120,22 +122,6 @@ void seal_free(struct seal *seal)
 
 // --- Encryption ----------------------------------------------------------------------------------
 
-static void put(uint8_t *to, uint64_t number, int bytes)
-{
-    for (int i = 0; i < bytes; i++) {
-        to[i] = (uint8_t)(number >> (8 * (bytes - 1 - i)));
-    }
-}
-
-static uint64_t get(const uint8_t *from, int bytes)
-{
-    uint64_t number = 0;
-    for (int i = 0; i < bytes; i++) {
-        number = number << 8 | from[i];
-    }
-    return number;
-}
-
 // Writes the associated data, which binds a packet to its channel.
 static size_t print_about(const struct seal_context *mark, char about[ABOUT_MAX])
 {
@@ -148,10 +134,10 @@ size_t seal_encrypt(struct seal *seal, const struct seal_context *mark, uint8_t 
     uint8_t nonce[NONCE_BYTES], sealed[MESSAGE_MAX_BYTES];
     char about[ABOUT_MAX];
     unsigned long long sealed_len = 0;
-    put(nonce, mark->incarnation, 8);
-    put(nonce + 8, ++seal->sent, 8);
-    put(nonce + 16, (uint64_t)mark->time_s, 4);
-    put(nonce + 20, randombytes_random(), 4);
+    be_store(nonce, mark->incarnation, 8);
+    be_store(nonce + 8, ++seal->sent, 8);
+    be_store(nonce + 16, (uint64_t)mark->time_s, 4);
+    be_store(nonce + 20, randombytes_random(), 4);
     crypto_aead_xchacha20poly1305_ietf_encrypt(sealed, &sealed_len, packet, len,
                                                (const uint8_t *)about, print_about(mark, about),
                                                NULL, nonce, seal->keys[0]);
@@ -224,10 +210,7 @@ static bool is_new(struct seal *seal, uint64_t who, uint64_t number)
 // Hashes the sender with the channel, so each channel has its own replay window.
 static uint64_t name_speaker(const struct seal_context *mark, uint64_t incarnation)
 {
-    uint64_t hash = incarnation;
-    for (const char *c = mark->channel; *c != '\0'; c++) {
-        hash = (hash ^ (uint8_t)*c) * UINT64_C(1099511628211);
-    }
+    uint64_t hash = fnv1a(incarnation, mark->channel, strlen(mark->channel));
     return hash != 0 ? hash : 1;
 }
 
@@ -240,14 +223,14 @@ enum drop seal_decrypt(struct seal *seal, const struct seal_context *mark, const
     if (len > MESSAGE_MAX_BYTES || !decrypt(seal, mark, bytes, len, packet, packet_len)) {
         return DROP_AUTHENTICATION;
     }
-    uint64_t incarnation = get(bytes + 1, 8);
-    int64_t age_s = mark->time_s - (int64_t)get(bytes + 17, 4);
+    uint64_t incarnation = be_load(bytes + 1, 8);
+    int64_t age_s = mark->time_s - (int64_t)be_load(bytes + 17, 4);
     if (incarnation == mark->incarnation && !mark->hears_itself) {
         return DROP_REPLAY;
     }
     if (age_s > AGE_MAX_S || age_s < -AGE_MAX_S) {
         return DROP_TIMESTAMP;
     }
-    return is_new(seal, name_speaker(mark, incarnation), get(bytes + 9, 8)) ? DROP_NONE
-                                                                            : DROP_REPLAY;
+    return is_new(seal, name_speaker(mark, incarnation), be_load(bytes + 9, 8)) ? DROP_NONE
+                                                                                : DROP_REPLAY;
 }

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
-// Values and events as JSON.
-#ifndef LIB_GROUP_EVENT_JSON_H
-#define LIB_GROUP_EVENT_JSON_H
+// Converts a node's value from JSON to CBOR.
+#ifndef LIB_CONFIG_VALUE_JSON_H
+#define LIB_CONFIG_VALUE_JSON_H
 
 #include <stddef.h>
 #include <stdint.h>
@@ -10,9 +10,5 @@
 // number, a string, or an array of these. Returns 0, or -1 with a message in `why`.
 int json_value_to_cbor(const char *json, uint8_t *buffer, size_t size, size_t *len, char *why,
                        size_t why_size);
-
-// Writes as JSON a value that codec_check_value() has accepted. A byte string becomes the text
-// "h'0a1b'". Returns 0, or -1 if `size` is too small or memory runs out.
-int json_value_from_cbor(const uint8_t *cbor, size_t len, char *buffer, size_t size);
 
 #endif
