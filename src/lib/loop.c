@@ -6,16 +6,8 @@
 
 #include <errno.h>
 #include <poll.h>
-
-static void hold(struct actor_link *link)
-{
-    link_lock_acquire(&link->lock);
-}
-
-static void let_go(struct actor_link *link)
-{
-    link_lock_release(&link->lock);
-}
+#include <stdio.h>
+#include <stdlib.h>
 
 // Whether the caller is inside a callback or the running loop, which must not be re-entered.
 static bool is_called(const struct actor_link *link)
@@ -35,10 +27,10 @@ static void run(struct actor_link *link, uv_run_mode mode)
 // Waits for the thread that runs the loop.
 static int join_thread(struct actor_link *link)
 {
-    hold(link);
+    link_lock(link);
     bool may_wait = !is_called(link) && !link->is_joined;
     link->is_joined |= may_wait;
-    let_go(link);
+    link_unlock(link);
     if (!may_wait) {
         return ACTOR_ESTATE;
     }
@@ -123,9 +115,9 @@ static void wait_for_more(struct actor_link *link)
 {
     int timeout_ms = uv_backend_timeout(&link->loop);
     struct pollfd all = {.fd = uv_backend_fd(&link->loop), .events = POLLIN};
-    let_go(link);
+    link_unlock(link);
     poll(&all, 1, timeout_ms);
-    hold(link);
+    link_lock(link);
 }
 
 static bool goes_on(const struct actor_link *link)
@@ -136,7 +128,7 @@ static bool goes_on(const struct actor_link *link)
 static void run_alone(void *context)
 {
     struct actor_link *link = context;
-    hold(link);
+    link_lock(link);
     while (goes_on(link)) {
         run(link, UV_RUN_NOWAIT);
         if (goes_on(link)) {
@@ -145,7 +137,7 @@ static void run_alone(void *context)
     }
     link->is_over = true;
     event_queue_end(&link->event_queue);
-    let_go(link);
+    link_unlock(link);
 }
 
 // The thread blocks all signals, which belong to the application. libuv sizes the stack by
@@ -168,7 +160,7 @@ int actor_link_start(struct actor_link *link)
         event_queue_fd(&link->event_queue) < 0) {
         return ACTOR_ESTATE;
     }
-    link_lock_enable(&link->lock);
+    link_lock_enable(link);
     link->stops = link->is_over = false;
     link->has_thread = true;
     int error = start_thread(link);
@@ -178,25 +170,32 @@ int actor_link_start(struct actor_link *link)
 
 // --- Freeing -------------------------------------------------------------------------------------
 
+// For the misuse of a call that cannot return an error.
+static _Noreturn void abort_misuse(const char *message)
+{
+    fprintf(stderr, "libasyncactor: %s\n", message);
+    abort();
+}
+
 void actor_link_free(struct actor_link *link)
 {
     if (link == NULL) {
         return;
     }
-    hold(link);
+    link_lock(link);
     if (is_called(link)) {
-        link_abort_misuse(
+        abort_misuse(
             "actor_link_free() was called by a callback of that link, which needs it still; "
             "call actor_link_stop() there, and free the link after its loop has ended");
     }
-    let_go(link);
+    link_unlock(link);
     if (link->has_thread) {
         actor_link_stop(link);
         join_thread(link);
     }
     if (link->group_table.count > 0) {
-        link_abort_misuse("actor_link_free() was called for a link that has groups still; call "
-                          "actor_free() for each of them before");
+        abort_misuse("actor_link_free() was called for a link that has groups still; call "
+                     "actor_free() for each of them before");
     }
     link_close(link);
 }

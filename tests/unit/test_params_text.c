@@ -4,7 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "lib/group/params_text.h"
+#include "lib/group/explain.h"
 
 static const struct params slow = {
     .version = 3,

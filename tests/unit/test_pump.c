@@ -317,8 +317,8 @@ START_TEST(the_timer_acts_at_once_when_nothing_is_there)
     be_due();
     actor_link_dispatch(node);
     ck_assert_str_eq(told, "t");
-    ck_assert(!uv_is_active((uv_handle_t *)&node->after_reading));
-    ck_assert(!uv_is_active((uv_handle_t *)&node->stay_awake));
+    ck_assert(!uv_is_active((uv_handle_t *)&node->timer.after_reading));
+    ck_assert(!uv_is_active((uv_handle_t *)&node->timer.stay_awake));
 }
 END_TEST
 
@@ -327,8 +327,8 @@ START_TEST(the_next_round_waits_after_what_was_there)
     be_due();
     send_packet();
     run_rounds();
-    ck_assert(!uv_is_active((uv_handle_t *)&node->after_reading));
-    ck_assert(!uv_is_active((uv_handle_t *)&node->stay_awake));
+    ck_assert(!uv_is_active((uv_handle_t *)&node->timer.after_reading));
+    ck_assert(!uv_is_active((uv_handle_t *)&node->timer.stay_awake));
     be_due();
     run_rounds();
     ck_assert_str_eq(told, "pt");

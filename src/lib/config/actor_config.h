@@ -7,7 +7,7 @@
 #include "core/engine.h"
 #include "link_config.h"
 
-// Only the setters write the settings. Any call that rejects the configuration writes `refusals`.
+// Only the setters write the settings. Any call that rejects the configuration writes `errors`.
 struct actor_config {
     char group[NAME_MAX_BYTES + 1];
     struct params params;

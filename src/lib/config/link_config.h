@@ -7,8 +7,8 @@
 #include "asyncactor/transport.h"
 #include "core/base/name.h"
 #include "core/base/params.h"
+#include "error.h"
 #include "link_url.h"
-#include "refusals.h"
 
 enum {
     PREFIX_MAX = 128,
@@ -51,7 +51,7 @@ struct actor_link_config {
     struct config_errors errors;
 };
 
-// The refusals of a configuration, or NULL if the configuration is NULL.
+// The errors of a configuration, or NULL if the configuration is NULL.
 #define CONFIG_ERRORS_OF(config) ((config) != NULL ? &(config)->errors : NULL)
 
 // Returns the transport for the URL's scheme, or NULL if none exists.

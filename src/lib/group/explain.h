@@ -6,6 +6,7 @@
 
 #include "asyncactor/actor.h"
 #include "core/engine.h"
+#include "os/clock.h"
 
 enum explain_topic {
     EXPLAIN_LINK,
@@ -43,6 +44,11 @@ struct explain_time {
     int64_t time_ms, mono_ns;
 };
 
+static inline struct explain_time explain_now(void)
+{
+    return (struct explain_time){clock_realtime_ms(), clock_boottime_ns()};
+}
+
 // Records an effect of an engine step. `gap_ns` is the group's gap.
 void explain_record(struct explain_log *why, struct explain_time at, const struct effect *effect,
                     int64_t gap_ns);
@@ -50,5 +56,12 @@ void explain_record_link_down(struct explain_log *why, struct explain_time at, c
 
 // Calls `tell` for each entry, oldest first.
 void explain_each(const struct explain_log *why, actor_reason_fn *tell, void *context);
+
+enum { EXPLAIN_PARAMS_MAX = 160 }; // enough for all parameters and the NUL
+
+// Writes the parameters that differ from `other`, with units: "cycle 600 s, nodes 7". Writes "" if
+// none differ. Omits the version, which does not affect the group's behaviour.
+void explain_params(const struct params *params, const struct params *other,
+                    char text[EXPLAIN_PARAMS_MAX]);
 
 #endif

@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: MIT
-// Connects a group's engine to its link: feeds packets and requests to the engine, and carries out
-// the effects. All protocol decisions are the engine's.
+// The state of an actor, which is this node's membership in one group, and its requests.
 #ifndef LIB_GROUP_GROUP_H
 #define LIB_GROUP_GROUP_H
 
@@ -60,7 +59,7 @@ enum { ROLE_COUNT = 3 };
 
 // An election method that replaces the engine's turns. Used by strict groups.
 struct election_ops {
-    // Offers a message from another node. Returns true if the rule consumed the message.
+    // Offers a message from another node. Returns true if the election has consumed the message.
     bool (*told)(void *context, const char *who, const void *bytes, size_t len);
     void (*link_changed)(void *context, bool up);
     int64_t (*until_ns)(const void *context); // end of this node's lease; 0: not the leader
@@ -109,13 +108,18 @@ struct actor {
     struct drop_stats *drops; // NULL: nothing was dropped
 };
 
+static inline struct actor *actor_of(struct link_group *handle)
+{
+    return (struct actor *)handle;
+}
+
 // Attaches a zeroed actor to a link: joins the channels, creates the engine and requests the first
 // step. The configuration must be valid, and the link must not have the group yet. Returns
 // ACTOR_OK, ACTOR_ENOMEM, or ACTOR_EINVAL with a message in the configuration; a failure undoes
 // everything. Calls no callback: the first step runs in the next link_run_deferred().
 int group_open(struct actor *actor, struct actor_link *link, struct actor_config *config);
 
-// Delivers an event of a election_ops to the application, and fills in the reporting node and the
+// Delivers an event of a strict group to the application, and fills in the reporting node and the
 // time. Must not be called during a step.
 void group_emit(struct actor *actor, struct actor_event *event);
 

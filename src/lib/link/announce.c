@@ -1,41 +1,116 @@
 // SPDX-License-Identifier: MIT
-// The timer for announcements of this node's metadata.
+// Announces this node's metadata, through the transport or in packets of the groups.
 #include "announce.h"
+#include "context.h"
 
-enum { TIMES = 3, PAUSE_MS = 700, SPREAD_MS = 1000 };
+#include <errno.h>
+#include <jansson.h>
+#include <string.h>
 
-static void on_due(uv_timer_t *timer)
+// --- Announcements in packets (S6) ---------------------------------------------------------------
+
+// An announcement is repeated against packet loss.
+enum { SEND_COUNT = 3, INTERVAL_MS = 700, SPREAD_MS = 1000 };
+
+static void on_timer(uv_timer_t *timer)
 {
-    struct announcer *announcer = timer->data;
-    if (--announcer->left > 0) {
-        uv_timer_start(timer, on_due, PAUSE_MS, 0);
+    struct actor_link *link = timer->data;
+    if (--link->announcer.left > 0) {
+        uv_timer_start(timer, on_timer, INTERVAL_MS, 0);
     }
-    announcer->send_announcement(announcer->context);
-}
-
-void announce_open(struct announcer *announcer, uv_loop_t *loop,
-                   void (*send_announcement)(void *context), void *context)
-{
-    *announcer = (struct announcer){.send_announcement = send_announcement, .context = context};
-    uv_timer_init(loop, &announcer->timer);
-    announcer->timer.data = announcer;
-}
-
-void announce_close(struct announcer *announcer)
-{
-    uv_close((uv_handle_t *)&announcer->timer, NULL);
-}
-
-void announce_schedule(struct announcer *announcer)
-{
-    announcer->left = TIMES;
-    uv_timer_start(&announcer->timer, on_due, 0, 0);
-}
-
-void announce_schedule_for_newcomer(struct announcer *announcer, uint32_t random)
-{
-    if (!uv_is_active((uv_handle_t *)&announcer->timer)) {
-        announcer->left = 1;
-        uv_timer_start(&announcer->timer, on_due, random % SPREAD_MS, 0);
+    for (struct link_group *handle = link->group_table.first;
+         handle != NULL && link->state == LINK_UP; handle = handle->next) {
+        handle->ops->announce(handle, link->peers.announced);
     }
+}
+
+static void schedule_packets(struct announcer *announcer, int count, uint64_t delay_ms)
+{
+    announcer->left = count;
+    uv_timer_start(&announcer->timer, on_timer, delay_ms, 0);
+}
+
+void announce_to_newcomer(struct actor_link *link)
+{
+    if (link->ops->announce == NULL) {
+        uint32_t delay_ms = link_random(link) % SPREAD_MS;
+        if (!uv_is_active((uv_handle_t *)&link->announcer.timer)) {
+            schedule_packets(&link->announcer, 1, delay_ms);
+        }
+    }
+}
+
+// --- Announcing ----------------------------------------------------------------------------------
+
+int announce_publish(void *context, const char *about)
+{
+    struct actor_link *link = context;
+    if (link->config.announced != NULL) {
+        link->config.announced(link->config.announced_context, about);
+    }
+    if (link->ops->announce != NULL) {
+        return link->ops->announce(link->transport, about);
+    }
+    schedule_packets(&link->announcer, SEND_COUNT, 0);
+    return 0;
+}
+
+static json_t *groups_of(const struct actor_link *link)
+{
+    json_t *list = json_array();
+    for (const struct link_group *handle = link->group_table.first; handle != NULL;
+         handle = handle->next) {
+        json_array_append_new(list, json_string(handle->group));
+    }
+    return list;
+}
+
+static void log_unannounced(const struct actor_link *link, int error)
+{
+    if (error == -EMSGSIZE) {
+        link_log(
+            link, ACTOR_LOG_WARNING,
+            "this node cannot be announced: its groups, addresses and tags take %zu bytes, and "
+            "4096 are allowed",
+            strlen(link->peers.announced));
+    } else if (error != 0) {
+        link_log(link, ACTOR_LOG_WARNING, "this node cannot be announced: %s", strerror(-error));
+    }
+}
+
+void announce_node(struct actor_link *link)
+{
+    link->announcer.is_pending = false;
+    if (link_is_open(link)) {
+        int error = peers_announce(&link->peers, link->nonce, groups_of(link));
+        if (!link->announcer.has_failed) {
+            log_unannounced(link, error);
+        }
+        link->announcer.has_failed = error != 0;
+    }
+}
+
+void announce_soon(struct actor_link *link)
+{
+    link->announcer.is_pending = true;
+    uv_async_send(&link->wakeup);
+}
+
+void announce_link_up(struct actor_link *link)
+{
+    announce_node(link); // the route to the other end may select another local address
+    if (link->ops->announce == NULL) {
+        schedule_packets(&link->announcer, SEND_COUNT, 0);
+    }
+}
+
+void announce_open(struct actor_link *link)
+{
+    uv_timer_init(&link->loop, &link->announcer.timer);
+    link->announcer.timer.data = link;
+}
+
+void announce_close(struct actor_link *link)
+{
+    uv_close((uv_handle_t *)&link->announcer.timer, NULL);
 }

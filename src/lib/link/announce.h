@@ -1,30 +1,38 @@
 // SPDX-License-Identifier: MIT
-// Schedules the packets that announce this node's metadata, for transports that cannot carry the
-// metadata themselves (PROTOCOL.md S6).
+// This node's own presence: announces its metadata to the other nodes. If the transport cannot
+// carry metadata, each group sends the metadata in packets (PROTOCOL.md S6).
 #ifndef LIB_LINK_ANNOUNCE_H
 #define LIB_LINK_ANNOUNCE_H
 
-#include <stdint.h>
+#include <stdbool.h>
 #include <uv.h>
+
+struct actor_link;
 
 struct announcer {
     uv_timer_t timer;
-    int left; // the number of announcements still to send
-    void (*send_announcement)(void *context);
-    void *context;
+    int left;        // the number of packets still to send to each group
+    bool is_pending; // the metadata has changed: announce_node() is due
+    bool has_failed; // the last announcement failed; the error was logged
 };
 
-// `tell` sends an announcement, and is called only from the event loop.
-void announce_open(struct announcer *announcer, uv_loop_t *loop,
-                   void (*send_announcement)(void *context), void *context);
-void announce_close(struct announcer *announcer);
+void announce_open(struct actor_link *link);
+void announce_close(struct actor_link *link);
 
-// Schedules an announcement now, and two repeats against packet loss. Called when the metadata has
-// changed or the link has come up.
-void announce_schedule(struct announcer *announcer);
+// Announces the metadata now, if the metadata has changed.
+void announce_node(struct actor_link *link);
 
-// Schedules one announcement for a node that has just joined. All members do so, and `random`
-// spreads their packets over a second.
-void announce_schedule_for_newcomer(struct announcer *announcer, uint32_t random);
+// Defers announce_node() to the next loop iteration, so that several changes share an announcement.
+void announce_soon(struct actor_link *link);
+
+// Must follow each link-up.
+void announce_link_up(struct actor_link *link);
+
+// Schedules one packet for a node that has just joined, if the transport cannot carry metadata. All
+// members do so, and a random delay spreads their packets over a second.
+void announce_to_newcomer(struct actor_link *link);
+
+// The `announce` callback of struct peers_ops. `context` is the link.
+int announce_publish(void *context, const char *about);
 
 #endif

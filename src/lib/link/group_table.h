@@ -8,7 +8,7 @@
 #include <stdint.h>
 #include <sys/queue.h>
 
-struct link_group_ops; // defined in link.h
+struct link_group_ops; // defined in context.h
 
 // The link's view of an actor, and the first member of struct actor. The actor sets `ops` and
 // `group`; the link owns the other members.

@@ -1,113 +1,21 @@
 // SPDX-License-Identifier: MIT
-// Connects a transport to the groups that share it: timer, transport callbacks, announcements,
-// opening and closing.
+// Connects a transport to the groups that share it: deadlines, deferred work, the callbacks of the
+// transport and of the peer table, opening and closing.
 #include "link.h"
-#include "os/timer.h"
 #include "seal.h"
-#include "util/hash.h"
 
 #include <errno.h>
-#include <jansson.h>
-#include <poll.h>
-#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/random.h>
-#include <unistd.h>
 
-// --- Clock and log -----------------------------------------------------------------------------
+// --- Deadlines ---------------------------------------------------------------------------------
 
-void link_log(const struct actor_link *link, enum actor_log_level level, const char *format, ...)
-{
-    if (link->config.log == NULL || level > link->config.log_level) {
-        return;
-    }
-    struct actor_link *called = (struct actor_link *)link;
-    char line[1024];
-    va_list args;
-    va_start(args, format);
-    vsnprintf(line, sizeof line, format, args);
-    va_end(args);
-    bool was_busy = link_begin_callback(called);
-    link->config.log(link->config.log_context, level, line);
-    link_end_callback(called, was_busy);
-    if (!was_busy &&
-        !TAILQ_EMPTY(&link->requesting)) { // else the outer call runs link_run_deferred()
-        uv_async_send(&called->wakeup);
-    }
-}
-
-// --- Locking and re-entrancy ---------------------------------------------------------------------
-
-struct actor_link *link_enter(const struct actor_link *link)
-{
-    struct actor_link *held = (struct actor_link *)link;
-    link_lock_acquire(&held->lock);
-    return held;
-}
-
-void link_leave(struct actor_link **link)
-{
-    link_lock_release(&(*link)->lock);
-}
-
-bool link_begin_callback(struct actor_link *link)
-{
-    bool was_busy = link->busy;
-    link->busy = true;
-    return was_busy;
-}
-
-void link_end_callback(struct actor_link *link, bool was_busy)
-{
-    link->busy = was_busy;
-}
-
-void link_abort_misuse(const char *sentence)
-{
-    fprintf(stderr, "libasyncactor: %s\n", sentence);
-    abort();
-}
-
-void link_wake(struct actor_link *link)
-{
-    if (link->lock.is_shared && !link->runs) {
-        uv_async_send(&link->wakeup);
-    }
-}
-
-int64_t link_lease_ns(const struct actor_link *link)
-{
-    int64_t lease_ns = link->ops->proves ? link->config.keepalive_ns : 0;
-    int64_t wanted_ns =
-        link->ops->keepalive_ns != NULL ? link->ops->keepalive_ns(link->transport) : lease_ns;
-    return wanted_ns < lease_ns ? wanted_ns : lease_ns;
-}
-
-uint32_t link_random(void *context)
-{
-    struct actor_link *link = context;
-    link->random += SPLITMIX_GAMMA;
-    return (uint32_t)(hash_mix(link->random) >> 32);
-}
-
-// --- The timer ---------------------------------------------------------------------------------
-
-static void set_timer(struct actor_link *link, int64_t at_ns)
-{
-    link->timer_ns = at_ns;
-    timer_set_at(link->timer_fd, at_ns);
-}
-
-// An expired timer is re-armed only after it has been handled.
 static void arm_timer(struct actor_link *link)
 {
     const struct link_group *next = group_table_earliest(&link->group_table);
-    int64_t at_ns = next != NULL ? next->due_ns : NEVER;
-    if (link->stage == LINK_TIMER_SET && at_ns != link->timer_ns) {
-        set_timer(link, at_ns);
-    }
+    link_timer_set(&link->timer, next != NULL ? next->due_ns : NEVER);
 }
 
 // Must follow each call into a group that may have changed the group's deadline.
@@ -122,33 +30,9 @@ static void step(struct actor_link *link, struct link_group *handle, const struc
     note_deadline(link, handle);
 }
 
-// --- Reading before a timer fires ----------------------------------------------------------------
-//
-// A process that was paused, or blocked by the application, finds expired timers together with
-// unread packets. The packets must be processed before a timer fires. libuv runs its timers before
-// it polls sockets, and handles descriptors in the order in which they became ready. An expired
-// timer therefore checks whether any other descriptor of the loop is ready: a socket, or a wake-up
-// from a thread (uv_async_t). If so, the timer waits for another loop iteration and checks again,
-// because a transport may read a limited batch and more packets may arrive. Usually nothing is
-// ready, and the check costs one system call and no wake-up.
-//
-// The check cannot see packets that a transport's thread has not read yet. A late timer suggests
-// that the process was paused, including that thread, so the timer first waits for MOMENT_NS.
-
-// An endless stream of packets must not delay a timer forever.
-enum { ROUNDS_MAX = 256 };
-
-#define LATE_NS (NS_PER_S / 10)   // longer than a normal loop iteration
-#define MOMENT_NS (NS_PER_S / 50) // enough for a thread to drain its socket
-
-static bool is_anything_ready(const struct actor_link *link)
+static void on_timer(void *context, int64_t now_ns)
 {
-    struct pollfd all = {.fd = uv_backend_fd(&link->loop), .events = POLLIN};
-    return poll(&all, 1, 0) > 0;
-}
-
-static void act_on_timers(struct actor_link *link, int64_t now_ns)
-{
+    struct actor_link *link = context;
     struct link_group *handle;
     while ((handle = group_table_earliest(&link->group_table)) != NULL &&
            handle->due_ns <= now_ns) {
@@ -167,68 +51,7 @@ static void act_on_timers(struct actor_link *link, int64_t now_ns)
     link_run_deferred(link);
 }
 
-static void on_awake(uv_idle_t *idle)
-{
-    (void)idle;
-}
-
-static void on_round_over(uv_check_t *check);
-
-// The clock is read before the check, so all packets that arrived by `now_ns` have been read.
-static void act_or_read(struct actor_link *link)
-{
-    int64_t now_ns = clock_boottime_ns();
-    if (link->iterations < ROUNDS_MAX && is_anything_ready(link)) {
-        link->stage = LINK_TIMER_READING;
-        link->iterations++;
-        uv_check_start(&link->after_reading, on_round_over);
-        uv_idle_start(&link->stay_awake, on_awake);
-    } else {
-        uv_check_stop(&link->after_reading);
-        uv_idle_stop(&link->stay_awake);
-        link->stage = LINK_TIMER_SET;
-        act_on_timers(link, now_ns);
-    }
-}
-
-static void on_round_over(uv_check_t *check)
-{
-    act_or_read(check->data);
-}
-
-static void start_reading(struct actor_link *link)
-{
-    link->iterations = 0;
-    act_or_read(link);
-}
-
-static void on_timer(uv_poll_t *poll, int status, int events)
-{
-    struct actor_link *link = poll->data;
-    (void)status;
-    (void)events;
-    if (!timer_take_expiry(link->timer_fd)) {
-        return;
-    }
-    int64_t now_ns = clock_boottime_ns();
-    bool is_late = now_ns - link->timer_ns > LATE_NS;
-    link->timer_ns = NEVER;
-    if (link->stage == LINK_TIMER_SET && is_late) {
-        link->stage = LINK_TIMER_LATE;
-        set_timer(link, now_ns + MOMENT_NS);
-    } else if (link->stage != LINK_TIMER_READING) {
-        start_reading(link);
-    }
-}
-
-static void announce_what_is_new(struct actor_link *link);
-
-// --- Transport callbacks -----------------------------------------------------------------------
-
-bool link_is_open(const struct actor_link *link)
-{
-    return link->state == LINK_DOWN || link->state == LINK_UP;
-}
+// --- Deferred work -----------------------------------------------------------------------------
 
 static void close_transport(struct actor_link *link, bool orderly)
 {
@@ -288,6 +111,15 @@ void link_run_deferred(struct actor_link *link)
     link_wake(link);
 }
 
+static void on_nudge(uv_async_t *wakeup)
+{
+    struct actor_link *link = wakeup->data;
+    if (link->announcer.is_pending) {
+        announce_node(link);
+    }
+    link_run_deferred(link);
+}
+
 void link_schedule_requests(struct actor_link *link, struct link_group *handle)
 {
     if (!handle->has_requests) {
@@ -306,7 +138,7 @@ void link_await_ack(struct actor_link *link, struct link_group *handle, int64_t 
     }
 }
 
-static void announce_node(struct actor_link *link);
+// --- Transport callbacks -------------------------------------------------------------------------
 
 static void on_up(void *host)
 {
@@ -315,10 +147,7 @@ static void on_up(void *host)
     link->presence_complete = false;
     peers_link_up(&link->peers);
     link_log(link, ACTOR_LOG_NOTICE, "link is up: %s", link->url_text);
-    announce_node(link); // the route to the other end may select another local address
-    if (link->ops->announce == NULL) {
-        announce_schedule(&link->announcer);
-    }
+    announce_link_up(link);
     link_run_deferred(link);
 }
 
@@ -433,92 +262,7 @@ static const struct actor_transport_host_ops host_ops = {
     .batch_ns = on_batch,
 };
 
-// --- Announcements and presence ------------------------------------------------------------------
-
-static json_t *groups_of(const struct actor_link *link)
-{
-    json_t *list = json_array();
-    for (const struct link_group *handle = link->group_table.first; handle != NULL;
-         handle = handle->next) {
-        json_array_append_new(list, json_string(handle->group));
-    }
-    return list;
-}
-
-static void log_unannounced(const struct actor_link *link, int error)
-{
-    if (error == -EMSGSIZE) {
-        link_log(
-            link, ACTOR_LOG_WARNING,
-            "this node cannot be announced: its groups, addresses and tags take %zu bytes, and "
-            "4096 are allowed",
-            strlen(link->peers.announced));
-    } else if (error != 0) {
-        link_log(link, ACTOR_LOG_WARNING, "this node cannot be announced: %s", strerror(-error));
-    }
-}
-
-static void announce_node(struct actor_link *link)
-{
-    link->is_unannounced = false;
-    if (link_is_open(link)) {
-        int error = peers_announce(&link->peers, link->nonce, groups_of(link));
-        if (!link->is_unannounceable) {
-            log_unannounced(link, error);
-        }
-        link->is_unannounceable = error != 0;
-    }
-}
-
-// Sends one announcement for all groups that are joined or left in one loop iteration.
-static void announce_soon(struct actor_link *link)
-{
-    link->is_unannounced = true;
-    uv_async_send(&link->wakeup);
-}
-
-static void announce_what_is_new(struct actor_link *link)
-{
-    if (link->is_unannounced) {
-        announce_node(link);
-    }
-}
-
-static void on_nudge(uv_async_t *wakeup)
-{
-    struct actor_link *link = wakeup->data;
-    announce_what_is_new(link);
-    link_run_deferred(link);
-}
-
-static int on_announce(void *context, const char *about)
-{
-    struct actor_link *link = context;
-    if (link->config.announced != NULL) {
-        link->config.announced(link->config.announced_context, about);
-    }
-    if (link->ops->announce != NULL) {
-        return link->ops->announce(link->transport, about);
-    }
-    announce_schedule(&link->announcer);
-    return 0;
-}
-
-static void tell_about(void *context)
-{
-    struct actor_link *link = context;
-    for (struct link_group *handle = link->group_table.first;
-         handle != NULL && link->state == LINK_UP; handle = handle->next) {
-        handle->ops->announce(handle, link->peers.announced);
-    }
-}
-
-void link_announce_to_newcomer(struct actor_link *link)
-{
-    if (link->ops->announce == NULL) {
-        announce_schedule_for_newcomer(&link->announcer, link_random(link));
-    }
-}
+// --- Presence ------------------------------------------------------------------------------------
 
 static const char *on_other_end(void *context)
 {
@@ -570,13 +314,11 @@ static void on_all_told(void *context)
 {
     struct actor_link *link = context;
     link->presence_complete = true;
-    if (link->stage == LINK_TIMER_SET) {
-        start_reading(link); // else the timer that is already due handles `presence_complete`
-    }
+    link_timer_expire(&link->timer);
 }
 
 static const struct peers_ops peers_ops = {
-    .announce = on_announce,
+    .announce = announce_publish,
     .addresses_changed = on_addresses_changed,
     .hint = on_hint,
     .presence_complete = on_all_told,
@@ -587,15 +329,6 @@ static const struct peers_ops peers_ops = {
 void link_replay_presence(struct actor_link *link, const struct link_group *handle)
 {
     peers_replay_presence(&link->peers, handle->group);
-}
-
-int actor_peer_about(const struct actor_link *link, const char *node, char *json, size_t size)
-{
-    if (link == NULL || node == NULL || json == NULL) {
-        return ACTOR_EINVAL;
-    }
-    LINK_LOCK_SCOPE(link);
-    return peers_format_metadata(&link->peers, node, json, size);
 }
 
 // --- Groups --------------------------------------------------------------------------------------
@@ -722,49 +455,20 @@ static int open_transport(struct actor_link *link, char *why, size_t why_size)
     return error_of(link->ops->open(&link->transport, &to, why, why_size));
 }
 
-static int open_timer(struct actor_link *link)
-{
-    link->timer_fd = timer_open(CLOCK_BOOTTIME);
-    if (link->timer_fd < 0) {
-        return ACTOR_ESTATE;
-    }
-    link->timer_ns = NEVER;
-    link->timer.data = link;
-    uv_poll_init(&link->loop, &link->timer, link->timer_fd);
-    uv_poll_start(&link->timer, UV_READABLE, on_timer);
-    return ACTOR_OK;
-}
-
-static void open_reading(struct actor_link *link)
-{
-    uv_async_init(&link->loop, &link->wakeup, on_nudge);
-    link->wakeup.data = link;
-    uv_check_init(&link->loop, &link->after_reading);
-    uv_idle_init(&link->loop, &link->stay_awake);
-    link->after_reading.data = link;
-}
-
 static void close_loop(struct actor_link *link)
 {
     uv_close((uv_handle_t *)&link->wakeup, NULL);
-    uv_close((uv_handle_t *)&link->after_reading, NULL);
-    uv_close((uv_handle_t *)&link->stay_awake, NULL);
     peers_close(&link->peers);
-    announce_close(&link->announcer);
-    if (link->timer_fd >= 0) {
-        uv_close((uv_handle_t *)&link->timer, NULL);
-    }
+    announce_close(link);
+    link_timer_close(&link->timer);
     // After uv_stop() on a loop that was not running, the first uv_run() does nothing.
     for (int i = 0; i < 2 && uv_loop_alive(&link->loop); i++) {
         uv_run(&link->loop, UV_RUN_NOWAIT);
     }
     uv_loop_close(&link->loop);
-    if (link->timer_fd >= 0) {
-        close(link->timer_fd);
-    }
 }
 
-static int read_keys(struct actor_link *link, char *why, size_t why_size)
+int link_load_keys(struct actor_link *link, char *why, size_t why_size)
 {
     char fault[200];
     const char *path = link->config.keys_file;
@@ -778,60 +482,29 @@ static int read_keys(struct actor_link *link, char *why, size_t why_size)
 static int open_all(struct actor_link *link, char *why, size_t why_size)
 {
     uint64_t seed[2];
-    open_reading(link);
-    announce_open(&link->announcer, &link->loop, tell_about, link);
+    uv_async_init(&link->loop, &link->wakeup, on_nudge);
+    link->wakeup.data = link;
+    announce_open(link);
     peers_open(&link->peers, &link->loop, &link->config, &peers_ops, link);
+    if (!link_timer_open(&link->timer, &link->loop, on_timer, link)) {
+        snprintf(why, why_size, "no timer: %s", strerror(errno));
+        return ACTOR_ESTATE;
+    }
     if (getrandom(seed, sizeof seed, 0) != sizeof seed) {
         snprintf(why, why_size, "no random numbers: %s", strerror(errno));
         return ACTOR_EIO;
     }
     link->nonce = (seed[0] & NONCE_MAX) | 1;
     link->random = seed[1];
-    int error = open_timer(link);
-    if (error != ACTOR_OK) {
-        snprintf(why, why_size, "no timer: %s", strerror(errno));
-        return error;
-    }
-    error = read_keys(link, why, why_size);
-    if (error != ACTOR_OK) {
-        return error;
-    }
-    return open_transport(link, why, why_size);
-}
-
-int actor_link_read_keys(struct actor_link *link)
-{
-    char why[ERROR_MESSAGE_MAX];
-    if (link == NULL) {
-        return ACTOR_EINVAL;
-    }
-    LINK_LOCK_SCOPE(link);
-    int error = read_keys(link, why, sizeof why);
-    if (error != ACTOR_OK) {
-        link_log(link, ACTOR_LOG_ERROR, "%s -> the old ones stay", why);
-    }
-    return error;
-}
-
-int actor_link_set_tags(struct actor_link *link, const struct actor_link_config *config)
-{
-    if (link == NULL || config == NULL) {
-        return ACTOR_EINVAL;
-    }
-    LINK_LOCK_SCOPE(link);
-    link->config.tag_count = config->tag_count;
-    memcpy(link->config.tags, config->tags, sizeof config->tags);
-    if (link_is_open(link)) {
-        announce_soon(link);
-    }
-    return ACTOR_OK;
+    int error = link_load_keys(link, why, why_size);
+    return error == ACTOR_OK ? open_transport(link, why, why_size) : error;
 }
 
 static void free_link(struct actor_link *link)
 {
     group_table_free(&link->group_table);
     event_queue_close(&link->event_queue);
-    link_lock_destroy(&link->lock);
+    link_lock_destroy(link);
     seal_free(link->seal);
     link_config_wipe(&link->config);
     free(link);
@@ -842,7 +515,6 @@ static struct actor_link *make_link(const struct actor_link_config *config)
     struct actor_link *link = calloc(1, sizeof *link);
     if (link != NULL) {
         link->config = *config;
-        link->timer_fd = -1;
         strcpy(link->down_reason, "not connected yet");
         snprintf(link->url_text, sizeof link->url_text, "%s", config->url.text);
         link->group_table.last = &link->group_table.first;
@@ -895,91 +567,4 @@ void link_close(struct actor_link *link)
     }
     close_loop(link);
     free_link(link);
-}
-
-// --- Getters and publishing --------------------------------------------------------------------
-
-const char *actor_link_name(const struct actor_link *link)
-{
-    return link != NULL ? link->config.name : "";
-}
-
-const char *actor_link_url(const struct actor_link *link)
-{
-    return link != NULL ? link->url_text : "";
-}
-
-const char *actor_link_prefix(const struct actor_link *link)
-{
-    return link != NULL ? link->config.prefix : "";
-}
-
-void actor_link_set_log_level(struct actor_link *link, enum actor_log_level level)
-{
-    if (link != NULL) {
-        LINK_LOCK_SCOPE(link);
-        link->config.log_level = level;
-    }
-}
-
-int64_t actor_link_proven(const struct actor_link *link)
-{
-    if (link == NULL) {
-        return 0;
-    }
-    LINK_LOCK_SCOPE(link);
-    return link->acked_ns;
-}
-
-bool actor_link_is_up(const struct actor_link *link)
-{
-    if (link == NULL) {
-        return false;
-    }
-    LINK_LOCK_SCOPE(link);
-    return link->state == LINK_UP;
-}
-
-static int may_publish(const struct actor_link *link)
-{
-    return link->ops->publish == NULL ? ACTOR_EUNSUPPORTED
-           : link->state != LINK_UP   ? ACTOR_ESTATE
-                                      : ACTOR_OK;
-}
-
-int actor_link_publish(struct actor_link *link, const char *topic, const void *payload, size_t len,
-                       bool retain)
-{
-    if (link == NULL || topic == NULL || (payload == NULL && len > 0)) {
-        return ACTOR_EINVAL;
-    }
-    LINK_LOCK_SCOPE(link);
-    int error = may_publish(link);
-    if (error == ACTOR_OK &&
-        link->ops->publish(link->transport, topic, payload, len, retain) != 0) {
-        error = ACTOR_ESTATE;
-    }
-    link_wake(link);
-    return error;
-}
-
-int actor_link_keep(struct actor_link *link, const char *topic, const void *payload, size_t len,
-                    int64_t for_ns)
-{
-    int64_t for_s = for_ns / NS_PER_S + (for_ns % NS_PER_S > 0);
-    if (link == NULL || topic == NULL || (payload == NULL && len > 0) || for_ns <= 0 ||
-        for_s > UINT32_MAX) {
-        return ACTOR_EINVAL;
-    }
-    LINK_LOCK_SCOPE(link);
-    if (link->ops->keep == NULL) {
-        return actor_link_publish(link, topic, payload, len, true);
-    }
-    int error = may_publish(link);
-    if (error == ACTOR_OK &&
-        link->ops->keep(link->transport, topic, payload, len, (unsigned)for_s) != 0) {
-        error = ACTOR_ESTATE;
-    }
-    link_wake(link);
-    return error;
 }

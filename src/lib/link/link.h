@@ -1,123 +1,9 @@
 // SPDX-License-Identifier: MIT
-// A link: one transport, one event loop and one timer, shared by any number of groups. A "seat" is
-// the link's handle for one group.
+// A link: one transport, one event loop and one timer, shared by any number of groups.
 #ifndef LIB_LINK_LINK_H
 #define LIB_LINK_LINK_H
 
-#include "announce.h"
-#include "asyncactor/actor.h"
-#include "asyncactor/transport.h"
-#include "core/engine.h"
-#include "entry.h"
-#include "event_queue.h"
-#include "group_table.h"
-#include "lib/config/link_config.h"
-#include "os/clock.h"
-#include "peers.h"
-#include "wire/transcode.h"
-
-#include <uv.h>
-
-// The link's calls into a group. They come from the loop or from link_run_deferred(), never while
-// the effects of a step are being applied.
-struct link_group_ops {
-    // Returns the engine's next deadline, or NEVER. Queried after calls that may change the
-    // deadline.
-    int64_t (*deadline_ns)(const struct link_group *handle);
-    // Returns the group's current gap.
-    int64_t (*gap_ns)(const struct link_group *handle);
-    // Passes an input to the engine. Acknowledgements arrive only after link_await_ack().
-    void (*step)(struct link_group *handle, const struct input *input);
-    // Passes a packet from the group's channel or a subchannel. The pointers are valid only during
-    // the call.
-    void (*packet)(struct link_group *handle, const char *channel, const void *bytes, size_t len);
-    // Reports that `count` packets were lost because this node did not read in time (M3).
-    void (*overrun)(struct link_group *handle, uint64_t count);
-    // Writes a probe (M4) for a channel into MESSAGE_MAX_BYTES. Returns its length, or 0 if the
-    // channel is not the group's or the actor only listens.
-    size_t (*greeting)(const struct link_group *handle, const char *channel, uint8_t *packet);
-    // Sends this node's metadata to the group, for a transport that cannot carry metadata.
-    void (*announce)(struct link_group *handle, const char *about);
-    // Reports that another node's metadata has changed.
-    void (*peer_changed)(struct link_group *handle, const char *node);
-    // Reports that the transport has gone up or down.
-    void (*changed)(struct link_group *handle, bool up);
-    // Runs the application's pending requests, after link_schedule_requests(). Returns false if the
-    // group was freed.
-    bool (*run_requests)(struct link_group *handle);
-};
-
-// The timer's state. Pending input is read before an expired timer fires.
-enum link_timer_stage {
-    LINK_TIMER_SET,
-    LINK_TIMER_LATE,   // long overdue: the transport's threads get a moment to read
-    LINK_TIMER_READING // expired: pending input is being read
-};
-
-enum link_state { LINK_DOWN, LINK_UP, LINK_CLOSING, LINK_CLOSED };
-
-struct actor_link {
-    struct actor_link_config config;
-    char url_text[1024];
-    struct actor_transport_option options[URL_OPTIONS_MAX + 1]; // from the URL
-    uv_loop_t loop;
-    uv_poll_t timer; // polls timer_fd, whose CLOCK_BOOTTIME continues during suspend
-    int timer_fd;
-    int64_t timer_ns; // the time for which timer_fd is armed
-    enum link_timer_stage stage;
-    int iterations; // loop iterations since the timer expired
-    uv_check_t after_reading;
-    uv_idle_t stay_awake;   // keeps the next iteration from blocking
-    bool presence_complete; // peers_remove_unreported() is due
-    const struct actor_transport_ops *ops;
-    struct actor_transport *transport;
-    enum link_state state;
-    char down_reason[ERROR_MESSAGE_MAX];
-    uint64_t nonce;
-    struct seal *seal; // NULL: packets are not encrypted
-    uint64_t random;   // the state of the random generator
-    struct group_table group_table;
-    struct link_group_list requesting,
-        awaiting; // groups with requests; groups awaiting an ack (FIFO)
-    struct peers peers;
-    struct link_lock lock;
-    struct event_queue event_queue; // the event queue of actor_link_next()
-    uv_async_t wakeup;              // schedules work for the next loop iteration
-    bool busy;                      // an application callback is running; see link_begin_callback()
-    bool runs;                      // the loop is running
-    bool is_unannounced;            // this node's metadata has changed
-    bool is_unannounceable;         // the last announcement failed; the error was logged
-    int error;                      // the error that ended the loop
-    pthread_t thread;               // the link's own thread, which runs the loop
-    bool has_thread, stops, is_over, is_joined; // written while no other thread is in the link
-    bool has_state_change;                      // the groups have not yet seen a change of `is_up`
-    bool is_up;                                 // the state last reported by the transport
-    int64_t acked_ns;                           // the send time of the last acknowledged packet
-    int64_t ack_received_ns;
-    unsigned closing_members; // freed strict members, whose stores close in the thread pool
-    bool shutdown;            // requested by the application
-    struct announcer announcer;
-    // Scratch space shared by all groups, for the effects of a step and the message being decoded.
-    struct effects effects;
-    struct message message;
-    struct members_buffer room;             // the names of the view being decoded
-    uint8_t opened[MESSAGE_MAX_BYTES];      // the decrypted packet
-    uint8_t transcoded[TRANSCODE_CBOR_MAX]; // the packet as CBOR, if it arrived as MessagePack
-};
-
-// Passes a line to the application's log callback, if the level is enabled.
-void link_log(const struct actor_link *link, enum actor_log_level level, const char *format, ...)
-    __attribute__((format(printf, 3, 4)));
-
-// Returns the maximum age of the last acknowledgement while this node leads (J3): the keepalive, or
-// less if the other end demands that. 0: the link has no lease.
-int64_t link_lease_ns(const struct actor_link *link);
-
-// Returns a random number for the engines. `link` is a struct actor_link.
-uint32_t link_random(void *link);
-
-// Whether the transport is neither closing nor closed. An open link may be up or down.
-bool link_is_open(const struct actor_link *link);
+#include "context.h"
 
 // Whether the link already has this group.
 bool link_has_group(const struct actor_link *link, const char *group);
@@ -138,33 +24,17 @@ void link_schedule_requests(struct actor_link *link, struct link_group *handle);
 // Subscribes the group to the next acknowledgement of a packet sent at or after `sent_ns` (J3). A
 // group that is already waiting keeps its earlier time.
 void link_await_ack(struct actor_link *link, struct link_group *handle, int64_t sent_ns);
-// Schedules an announcement for a node that has joined, if the transport cannot carry metadata.
-void link_announce_to_newcomer(struct actor_link *link);
 
 // Runs deferred work (shutdown, changes of the link's state, requests) and re-arms the timer. Must
 // follow each step and each request. Does nothing inside an application callback, and is called
 // again afterwards.
 void link_run_deferred(struct actor_link *link);
 
-// Wakes the link's thread after another thread has changed the link.
-void link_wake(struct actor_link *link);
-
-// These two functions bracket each application callback, so that its requests are deferred. Pass
-// the result of link_begin_callback() to link_end_callback().
-bool link_begin_callback(struct actor_link *link);
-void link_end_callback(struct actor_link *link, bool was_busy);
-
-// Prints the message and aborts. For the misuse of a call that cannot return an error.
-_Noreturn void link_abort_misuse(const char *sentence);
+// Loads the keys for packet encryption, if the link has a keys file. A failure keeps the previous
+// keys, and returns ACTOR_EINVAL with a message in `why`.
+int link_load_keys(struct actor_link *link, char *why, size_t why_size);
 
 // Closes and frees the link. Its loop must not be running.
 void link_close(struct actor_link *link);
-
-// For public calls: LINK_LOCK_SCOPE locks the link until the end of the enclosing block.
-struct actor_link *link_enter(const struct actor_link *link);
-void link_leave(struct actor_link **link);
-#define LINK_LOCK_SCOPE(link)                                                        \
-    __attribute__((cleanup(link_leave))) struct actor_link *held = link_enter(link); \
-    (void)held
 
 #endif

@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: MIT
-// Lists this host's IP addresses, and watches for changes of addresses and routes.
+// Lists this host's IP addresses, watches for changes of addresses and routes, and selects the
+// address that this node announces. The full list includes addresses that other nodes cannot reach,
+// such as that of Docker's bridge.
 #ifndef LIB_LINK_LOCAL_ADDRESS_H
 #define LIB_LINK_LOCAL_ADDRESS_H
 
@@ -23,5 +25,18 @@ struct local_address_watcher {
 void local_address_watch(struct local_address_watcher *addresses, uv_loop_t *loop,
                          void (*changed)(void *context), void *context);
 void local_address_unwatch(struct local_address_watcher *addresses);
+
+// Inputs of the selection. No member may be NULL; "" means unknown.
+struct local_address_hints {
+    const char *chosen;    // configured by the user: an address or an interface name
+    const char *interface; // the link's interface
+    const char *other_end; // the link's remote address; ignored unless numeric
+};
+
+// Writes the first available of: the configured address, the interface's address, the source
+// address of the route to the other end (unless that is this host), the source address of the
+// default route, and the address of the only interface. Writes "" if none is available. Sends no
+// packet. Selects a floating address only if the user has configured it.
+void local_address_select(const struct local_address_hints *hints, char text[INET6_ADDRSTRLEN]);
 
 #endif

@@ -2,7 +2,6 @@
 // Stores the metadata of other nodes, and derives presence notifications for the groups.
 #include "peers.h"
 #include "core/base/message.h"
-#include "own_address.h"
 
 #include <errno.h>
 #include <jansson.h>

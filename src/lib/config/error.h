@@ -2,8 +2,8 @@
 // Records the failed setters of a configuration. Many applications ignore a setter's result, and
 // would silently run with a default. A configuration is therefore unusable until each failed setter
 // has been called again with a valid value.
-#ifndef LIB_CONFIG_REFUSALS_H
-#define LIB_CONFIG_REFUSALS_H
+#ifndef LIB_CONFIG_ERROR_H
+#define LIB_CONFIG_ERROR_H
 
 enum { ERROR_MESSAGE_MAX = 512, CONFIG_ERRORS_MAX = 32 };
 
@@ -19,7 +19,7 @@ struct config_errors {
 // ACTOR_EINVAL.
 int config_error(struct config_errors *errors, const char *setter, const char *format, ...)
     __attribute__((format(printf, 3, 4)));
-// Like refuse(), for a NULL argument. `refusals` is NULL if the configuration itself is NULL.
+// Like config_error(), for a NULL argument. `errors` is NULL if the configuration itself is NULL.
 int config_error_null(struct config_errors *errors, const char *setter);
 
 // Clears the setter's earlier failure. Returns ACTOR_OK.

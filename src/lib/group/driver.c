@@ -1,0 +1,392 @@
+// SPDX-License-Identifier: MIT
+// Steps a group's engine and applies the effects.
+#include "driver.h"
+#include "lib/link/packet.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+// --- Effects -----------------------------------------------------------------------------------
+
+void driver_count_drop(struct actor *actor, enum drop reason, uint64_t count)
+{
+    if (actor->drops == NULL) {
+        actor->drops = calloc(1, sizeof *actor->drops);
+    }
+    if (actor->drops == NULL) {
+        return; // the drop goes uncounted
+    }
+    actor->drops->counts[reason] += count;
+    if (!ratelimit_allow(&actor->drops->log_limits[reason], clock_boottime_ns())) {
+        return;
+    }
+    link_log(actor->link, ACTOR_LOG_NOTICE, "%s: dropped a message: %s (%llu so far)", actor->group,
+             drop_text(reason), (unsigned long long)actor->drops->counts[reason]);
+}
+
+// Logs a missing acknowledgement once per outage, not once per turn.
+static enum actor_log_level level_of(struct actor *actor, enum note note)
+{
+    bool is_known = note == NOTE_NO_ACK && actor->is_unacked;
+    actor->is_unacked |= note == NOTE_NO_ACK;
+    return is_known ? ACTOR_LOG_DEBUG : events_level(note);
+}
+
+static void carry_note(struct actor *actor, enum note note, struct name who)
+{
+    link_log(actor->link, level_of(actor, note), "%s: %s%s%.*s%s", actor->group, note_text(note),
+             name_is_none(who) ? "" : " (", (int)who.len, name_is_none(who) ? "" : who.text,
+             name_is_none(who) ? "" : ")");
+}
+
+// V1: warns the operator that the group's parameters override the configured values.
+static void log_takeover(const struct actor *actor, const struct event *setup)
+{
+    char wanted[EXPLAIN_PARAMS_MAX], given[EXPLAIN_PARAMS_MAX];
+    explain_params(&actor->wanted, setup->params, wanted);
+    explain_params(setup->params, &actor->wanted, given);
+    if (wanted[0] != '\0') {
+        link_log(actor->link, ACTOR_LOG_WARNING,
+                 "%s: this node was to use %s; the group uses %s, says %.*s -> that is in force "
+                 "(actord --locked refuses it)",
+                 actor->group, wanted, given, (int)setup->who.len, setup->who.text);
+    }
+}
+
+static void keep_name(char to[NAME_MAX_BYTES + 1], struct name name)
+{
+    memcpy(to, name.len > 0 ? name.text : "", name.len);
+    to[name.len] = '\0';
+}
+
+// Caches the state that the query functions return.
+static void note_event(struct actor *actor, const struct event *event)
+{
+    switch (event->type) {
+    case EVENT_PING:
+        keep_name(actor->leader, event->who);
+        break;
+    case EVENT_TAG:
+    case EVENT_RENEW:
+        keep_name(actor->leader, name_of(actor->link->config.name));
+        break;
+    case EVENT_UNTAG:
+    case EVENT_DETAG:
+        actor->leader[0] = '\0';
+        break;
+    case EVENT_STEADY:
+        keep_name(actor->steady_leader, name_of(actor->link->config.name));
+        break;
+    case EVENT_STEADY_PING:
+        keep_name(actor->steady_leader, event->who);
+        break;
+    case EVENT_UNSTEADY:
+        actor->steady_leader[0] = '\0';
+        break;
+    case EVENT_SETTLED:
+        actor->index = event->index;
+        actor->total = (uint32_t)event->roster.count;
+        break;
+    case EVENT_SETTLING:
+        actor->index = actor->total = 0;
+        break;
+    case EVENT_JOIN:
+        actor->others++;
+        break;
+    case EVENT_LEAVE:
+        actor->others--;
+        if (name_equal(event->who, name_of(actor->leader))) {
+            actor->leader[0] = '\0';
+        }
+        if (name_equal(event->who, name_of(actor->steady_leader))) {
+            actor->steady_leader[0] = '\0';
+        }
+        break;
+    case EVENT_NAME_TAKEN:
+        actor->silent = true;
+        break;
+    case EVENT_SETUP:
+        log_takeover(actor, event);
+        break;
+    case EVENT_SLOT:
+    case EVENT_GOOD_NODE:
+    case EVENT_RECOVER:
+    case EVENT_SEND_ONLY:
+    case EVENT_ROSTER:
+    case EVENT_STOPPING:
+        break;
+    }
+}
+
+static void carry_event(struct actor *actor, const struct event *event)
+{
+    bool was_steady = strcmp(actor->steady_leader, actor->link->config.name) == 0;
+    actor->is_unacked &= event->type != EVENT_TAG;
+    note_event(actor, event);
+    turn_report_event(&actor->turn, &actor->listener, event);
+    events_emit(&actor->listener, event, 1 + actor->others, was_steady);
+    peer_events_on_event(&actor->peer_events, &actor->listener, &actor->link->peers, event);
+    if (event->type == EVENT_JOIN) {
+        announce_to_newcomer(actor->link);
+    } else if (event->type == EVENT_LEAVE) {
+        peers_remove_metadata(&actor->link->peers, event->who);
+    }
+}
+
+void driver_send(struct actor *actor, const struct message *message, int64_t now_ns)
+{
+    const struct actor_link *link = actor->link;
+    uint8_t packet[MESSAGE_MAX_BYTES];
+    if (actor->withholds_offers && message->type == MESSAGE_RELEASE && message->lease.offer) {
+        return; // to the engine this is a lost request for the role
+    }
+    size_t len = packet_encode(link, message, packet);
+    if (len == 0) {
+        link_log(link, ACTOR_LOG_ERROR, "%s: a message is too long to send", actor->group);
+        return;
+    }
+    const char *channel = message_uses_view_channel(message->type) ? actor->views : actor->group;
+    len = packet_encrypt(link, channel, packet, len);
+    actor->beacons_sent += message->type == MESSAGE_PING;
+    if (message->type == MESSAGE_PING) {
+        actor->beacon = (struct send_window){now_ns, clock_boottime_ns()};
+    } else if (message->type == MESSAGE_CLAIM || message->type == MESSAGE_BEAT) {
+        actor->renewal = (struct send_window){now_ns, clock_boottime_ns()};
+    }
+    int error = link->ops->send(link->transport, channel, packet, len);
+    if (error != 0) {
+        link_log(link, ACTOR_LOG_INFO, "%s: not sent: %s", actor->group, strerror(-error));
+    }
+}
+
+static void carry_effect(struct actor *actor, const struct effect *effect, int64_t now_ns)
+{
+    struct actor_link *link = actor->link;
+    explain_record(&actor->why, explain_now(), effect, engine_params(actor->engine)->gap_ns);
+    switch (effect->type) {
+    case EFFECT_SEND:
+        driver_send(actor, &effect->send, now_ns);
+        break;
+    case EFFECT_EVENT:
+        carry_event(actor, &effect->event);
+        break;
+    case EFFECT_NOTE:
+        carry_note(actor, effect->noted.note, effect->noted.who);
+        break;
+    case EFFECT_DROP:
+        driver_count_drop(actor, effect->drop, 1);
+        break;
+    case EFFECT_REQUEST_ACK:
+        if (link->ops->prove != NULL) {
+            link->ops->prove(link->transport);
+        }
+        break;
+    }
+}
+
+// Random numbers must differ between the nodes of a group, but not between the groups of a node. On
+// a link with very many groups, draws within the same second differ only in the top three bits, so
+// the groups send in 8 batches.
+static uint32_t draw_in_step(struct actor_link *link)
+{
+    enum { GROUPS_IN_STEP = 100 };
+    const uint32_t own_bits =
+        link->group_table.count < GROUPS_IN_STEP ? UINT32_MAX : UINT32_C(7) << 29;
+    uint64_t shared = hash_mix(link->nonce + (uint64_t)(clock_boottime_ns() / NS_PER_S));
+    return (link_random(link) & own_bits) | ((uint32_t)shared & ~own_bits);
+}
+
+// The engine's random source.
+static uint32_t draw(void *context)
+{
+    const struct actor *actor = context;
+    uint32_t number = draw_in_step(actor->link);
+    if (actor->recorder != NULL) {
+        recorder_add_random(actor->recorder, number);
+    }
+    return number;
+}
+
+// --- Steps ---------------------------------------------------------------------------------------
+
+void driver_publish_roles(struct actor *actor)
+{
+    const int64_t until_ns[ROLE_COUNT] = {
+        engine_tagged_until_ns(actor->engine),
+        engine_steady_until_ns(actor->engine),
+        engine_settled_until_ns(actor->engine),
+    };
+    for (unsigned i = 0; i < ROLE_COUNT; i++) {
+        bool is_over = (actor->given_up & 1U << i) != 0;
+        atomic_store_explicit(&actor->until_ns[i], is_over ? 0 : until_ns[i], memory_order_relaxed);
+    }
+}
+
+enum { ROOM_FIRST = 4 };
+
+// H4: the table of known nodes grows on demand. Returns false if out of memory.
+static bool make_room(struct actor *actor, uint32_t needed)
+{
+    uint32_t room = engine_entries_allocated(actor->engine);
+    while (room < needed) {
+        room = room < ENGINE_NODES_MAX / 3 * 2 ? room + room / 2 : ENGINE_NODES_MAX;
+    }
+    void *memory = malloc(engine_bytes(room));
+    if (memory == NULL) {
+        return false;
+    }
+    struct engine *old = actor->engine;
+    actor->engine = engine_relocate(old, memory, room);
+    free(old);
+    return true;
+}
+
+static void carry_effects(struct actor *actor, int64_t now_ns)
+{
+    struct actor_link *link = actor->link;
+    bool needs_proof = false;
+    bool was_busy = link_begin_callback(link);
+    for (uint32_t i = 0; i < link->effects.count; i++) {
+        enum effect_type type = link->effects.items[i].type;
+        needs_proof |= type == EFFECT_SEND || type == EFFECT_REQUEST_ACK;
+        carry_effect(actor, &link->effects.items[i], now_ns);
+    }
+    turn_report_update(&actor->turn, &actor->listener);
+    link_end_callback(link, was_busy);
+    if (needs_proof && link->ops->proves) {
+        actor->last_send_ns = now_ns;
+        link_await_ack(link, &actor->handle, now_ns);
+    }
+}
+
+// `heard` is the packet of a message input, otherwise NULL.
+static void step_with(struct actor *actor, const struct input *input,
+                      const struct received_packet *heard)
+{
+    struct actor_link *link = actor->link;
+    uint32_t needed = engine_entries_needed(actor->engine, input);
+    if (needed > engine_entries_allocated(actor->engine) && !make_room(actor, needed)) {
+        driver_count_drop(actor, DROP_OVERRUN, 1);
+        return;
+    }
+    if (actor->recorder != NULL) {
+        recorder_begin(actor->recorder, actor->engine, input, heard);
+    }
+    engine_step(actor->engine, input, &link->effects);
+    if (actor->recorder != NULL) {
+        recorder_end(actor->recorder, actor->engine, &link->effects);
+    }
+    driver_publish_roles(actor); // before the events, because a callback may query the roles
+    carry_effects(actor, input->now_ns);
+}
+
+// J3: delivers the latest acknowledgement before any other input, dated at its arrival. Earlier
+// acknowledgements add no information.
+static void tell_proof(struct actor *actor, int64_t now_ns)
+{
+    struct actor_link *link = actor->link;
+    if (link->acked_ns > actor->acknowledged_ns) {
+        struct input proof = {.type = INPUT_ACK};
+        actor->acknowledged_ns = link->acked_ns;
+        proof.sent_ns = send_window_correct(actor->beacon, link->acked_ns);
+        proof.sent_ns = send_window_correct(actor->renewal, proof.sent_ns);
+        proof.now_ns = link->ack_received_ns < now_ns ? link->ack_received_ns : now_ns;
+        actor->engine_acked_ns = proof.sent_ns;
+        step_with(actor, &proof, NULL);
+    }
+    if (actor->last_send_ns > actor->engine_acked_ns) {
+        link_await_ack(link, &actor->handle, actor->last_send_ns);
+    }
+}
+
+// L8: the two clocks drift apart only when the wall clock is set, so this input is rare.
+static void update_wall_clock(struct actor *actor, int64_t now_ns)
+{
+    enum { TOLERANCE_US = 100000 };
+    int64_t offset_us = clock_realtime_ms() * 1000 - clock_boottime_ns() / 1000;
+    if (llabs(offset_us - actor->clock_offset_us) > TOLERANCE_US) {
+        actor->clock_offset_us = offset_us;
+        step_with(actor,
+                  &(struct input){.type = INPUT_CLOCK, .now_ns = now_ns, .number = offset_us},
+                  NULL);
+    }
+}
+
+void driver_step(struct actor *actor, const struct input *input)
+{
+    tell_proof(actor, input->now_ns);
+    update_wall_clock(actor, input->now_ns);
+    step_with(actor, input, NULL);
+}
+
+void driver_step_packet(struct actor *actor, const struct received_packet *heard)
+{
+    int64_t now_ns = clock_boottime_ns();
+    tell_proof(actor, now_ns);
+    step_with(
+        actor,
+        &(struct input){.type = INPUT_MESSAGE, .now_ns = now_ns, .message = &actor->link->message},
+        heard);
+}
+
+void driver_on_input(struct link_group *handle, const struct input *input)
+{
+    if (input->type == INPUT_ACK) {
+        tell_proof(actor_of(handle), input->now_ns);
+    } else {
+        driver_step(actor_of(handle), input);
+    }
+}
+
+enum { MANY_GROUPS = 16 };
+
+// A timer may be late by the slack. With many groups, deadlines are rounded up by at most a quarter
+// of the slack, so that this process and its receivers wake once for several groups.
+int64_t driver_deadline_ns(const struct link_group *handle)
+{
+    const struct actor *actor = (const struct actor *)handle;
+    int64_t at_ns = engine_deadline_ns(actor->engine);
+    if (actor->link->group_table.count < MANY_GROUPS || at_ns == NEVER || at_ns <= 0) {
+        return at_ns;
+    }
+    int64_t step_ns = 1, most_ns = params_slack_ns(engine_params(actor->engine)) / 4;
+    while (2 * step_ns <= most_ns) { // powers of two align across groups
+        step_ns *= 2;
+    }
+    return (at_ns + step_ns - 1) & -step_ns;
+}
+
+struct engine *driver_new_engine(struct actor *actor, const struct actor_config *config)
+{
+    struct actor_link *link = actor->link;
+    bool has_roster = actor->views[0] != '\0';
+    void *memory = malloc(engine_bytes(ROOM_FIRST));
+    if (memory == NULL) {
+        return NULL;
+    }
+    struct engine_config to = {
+        .name = name_of(link->config.name),
+        .nonce = link->nonce,
+        .params = config->params,
+        .locked = config->locked,
+        .enabled = config->enabled,
+        .value = {config->value, config->value_len},
+        .lease_ns = link_lease_ns(link),
+        .echoes = link->ops->echoes,
+        .lingers = link->ops->lingers,
+        // Anyone with write access to the channel could forge a leader's departure.
+        .takeover = link->seal != NULL ? TAKEOVER_SLOT : config->takeover,
+        .steady_lease_ns = config->lease_ns,
+        .has_roster = has_roster,
+        .settle_ns = config->settle_ns,
+        .wish = config->wish,
+        .drain_ns = config->drain_ns,
+        .packet_max = packet_max(link, config->group),
+        .view_max = has_roster ? packet_max(link, actor->views) : 0,
+        .capacity = ENGINE_NODES_MAX,
+        .room = ROOM_FIRST,
+        .draw = draw,
+        .draw_context = actor,
+    };
+    return engine_init(memory, &to);
+}

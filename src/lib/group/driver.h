@@ -1,0 +1,31 @@
+// SPDX-License-Identifier: MIT
+// Drives a group's engine: passes inputs to the engine, and applies the effects to the link and the
+// application. The engine makes all protocol decisions.
+#ifndef LIB_GROUP_DRIVER_H
+#define LIB_GROUP_DRIVER_H
+
+#include "group.h"
+
+// Creates the engine of an actor that has joined its channels. Returns NULL if memory runs out.
+struct engine *driver_new_engine(struct actor *actor, const struct actor_config *config);
+
+// Runs one step and applies its effects. Must not be called during another step on the same link.
+void driver_step(struct actor *actor, const struct input *input);
+
+// Like driver_step(), for the message that packet_decode() has stored in the link.
+void driver_step_packet(struct actor *actor, const struct received_packet *heard);
+
+// Encodes, encrypts and sends a message. `now_ns` is the time of the step. Logs a failure.
+void driver_send(struct actor *actor, const struct message *message, int64_t now_ns);
+
+// Counts dropped packets, and logs each reason at most once a minute (M2).
+void driver_count_drop(struct actor *actor, enum drop reason, uint64_t count);
+
+// Publishes the expiry times of the roles to all threads.
+void driver_publish_roles(struct actor *actor);
+
+// The `step` and `deadline_ns` callbacks of struct link_group_ops.
+void driver_on_input(struct link_group *handle, const struct input *input);
+int64_t driver_deadline_ns(const struct link_group *handle);
+
+#endif

@@ -1,0 +1,187 @@
+// SPDX-License-Identifier: MIT
+// Handles the packets and link changes of a group, and builds the packets that the link requests.
+#include "receive.h"
+#include "driver.h"
+#include "lib/link/packet.h"
+
+#include <stdio.h>
+#include <string.h>
+
+// --- Announcements and application messages ------------------------------------------------------
+
+// S6: the prefix of a node's announcement, where the transport has no announcements of its own.
+#define ABOUT_MARK "about"
+
+void receive_announce_request(struct link_group *handle, const char *about)
+{
+    struct actor *actor = actor_of(handle);
+    char text[sizeof ABOUT_MARK + MESSAGE_MAX_BYTES];
+    int len = snprintf(text, sizeof text, ABOUT_MARK "%s", about);
+    const struct message tell = {.type = MESSAGE_TELL,
+                                 .node = name_of(actor->link->config.name),
+                                 .nonce = actor->link->nonce,
+                                 .data = (const uint8_t *)text,
+                                 .data_len = (size_t)len};
+    if (actor->views[0] != '\0' && !actor->silent) {
+        driver_send(actor, &tell, clock_boottime_ns());
+    }
+}
+
+// Returns whether the message is an announcement.
+static bool take_about(struct actor_link *link, const char *who, const struct message *tell)
+{
+    char about[MESSAGE_MAX_BYTES];
+    size_t mark = strlen(ABOUT_MARK);
+    if (tell->data_len <= mark || memcmp(tell->data, ABOUT_MARK, mark) != 0) {
+        return false;
+    }
+    snprintf(about, sizeof about, "%.*s", (int)(tell->data_len - mark),
+             (const char *)tell->data + mark);
+    if (link->ops->announce == NULL) {
+        peers_store_metadata(&link->peers, who, about);
+    }
+    return true;
+}
+
+// S6: delivers an application message from another node. This node's own echo is ignored.
+static void hear_tell(struct actor *actor, const struct message *tell)
+{
+    struct actor_link *link = actor->link;
+    char who[NAME_MAX_BYTES + 1] = "";
+    if (name_equal(tell->node, name_of(link->config.name))) {
+        if (tell->nonce != link->nonce) {
+            driver_count_drop(actor, DROP_OWN_NAME, 1);
+        }
+        return;
+    }
+    memcpy(who, tell->node.text, tell->node.len);
+    if (link->peers.has_unconfirmed) {
+        peers_confirm(&link->peers, tell->node);
+    }
+    if (take_about(link, who, tell) ||
+        (actor->election_ops != NULL &&
+         actor->election_ops->told(actor->election_context, who, tell->data, tell->data_len))) {
+        return;
+    }
+    if (actor->on_told != NULL) {
+        bool was_busy = link_begin_callback(link);
+        actor->on_told(actor->told_context, actor, who, tell->data, tell->data_len);
+        link_end_callback(link, was_busy);
+    }
+}
+
+// H1: marks the sender, and the members of a view, as heard. A set message does not count, because
+// a Python node repeats it under another node's name.
+static void meet_those(struct peers *peers, const struct message *m)
+{
+    bool is_its_own = m->type == MESSAGE_INIT || m->type == MESSAGE_PING ||
+                      m->type == MESSAGE_BEAT ||
+                      (m->type == MESSAGE_VERS && m->nonce != 0 && !m->left);
+    if (is_its_own) {
+        peers_confirm(peers, m->node);
+    }
+    for (size_t i = 0; m->type == MESSAGE_VIEW && i < m->members.count; i++) {
+        peers_confirm(peers, m->members.names[i]);
+    }
+}
+
+// --- Packets -------------------------------------------------------------------------------------
+
+void receive_packet(struct link_group *handle, const char *channel, const void *bytes, size_t len)
+{
+    struct actor *actor = actor_of(handle);
+    struct actor_link *link = actor->link;
+    bool is_view = strcmp(actor->views, channel) == 0;
+    if (!is_view && strcmp(actor->group, channel) != 0) {
+        return;
+    }
+    struct received_packet heard = {.packet = bytes, .len = len, .is_view = is_view};
+    enum drop drop = packet_decode(link, channel, &heard, &link->message);
+    if (drop != DROP_NONE) {
+        driver_count_drop(actor, drop, 1);
+        return;
+    }
+    if (actor->emits_raw) {
+        bool was_busy = link_begin_callback(link);
+        events_emit_raw(&actor->listener, heard.packet, heard.len);
+        link_end_callback(link, was_busy);
+    }
+    if (link->message.type == MESSAGE_TELL) {
+        hear_tell(actor, &link->message);
+        return;
+    }
+    actor->beacons_received += link->message.type == MESSAGE_PING;
+    if (link->peers.has_unconfirmed) {
+        meet_those(&link->peers, &link->message);
+    }
+    driver_step_packet(actor, &heard);
+}
+
+size_t receive_probe_request(const struct link_group *handle, const char *channel, uint8_t *packet)
+{
+    const struct actor *actor = (const struct actor *)handle;
+    struct actor_link *link = actor->link;
+    bool is_view = strcmp(actor->views, channel) == 0;
+    if ((!is_view && strcmp(actor->group, channel) != 0) || !engine_is_enabled(actor->engine)) {
+        return 0;
+    }
+    uint64_t number = (uint64_t)link_random(link) << 21 | link_random(link) >> 11;
+    return packet_encrypt(link, channel, packet,
+                          packet_encode_probe(link, is_view, number | 1, packet));
+}
+
+void receive_overrun(struct link_group *handle, uint64_t count)
+{
+    driver_count_drop(actor_of(handle), DROP_OVERRUN, count);
+}
+
+// --- Link changes --------------------------------------------------------------------------------
+
+// The limits may change with each connection, since servers differ.
+static struct link_limits limits_of(const struct actor *actor)
+{
+    const struct actor_link *link = actor->link;
+    return (struct link_limits){
+        .lease_ns = link_lease_ns(link),
+        .packet_max = packet_max(link, actor->group),
+        .view_max = actor->views[0] != '\0' ? packet_max(link, actor->views) : 0,
+        .crowd = peers_count(&link->peers, actor->group),
+    };
+}
+
+void receive_link_change(struct link_group *handle, bool up)
+{
+    struct actor *actor = actor_of(handle);
+    struct actor_link *link = actor->link;
+    struct input input = {.type = up ? INPUT_LINK_UP : INPUT_LINK_DOWN,
+                          .now_ns = clock_boottime_ns()};
+    if (up) {
+        input.limits = limits_of(actor);
+    }
+    if (actor->pending_count > 0 && actor->pending[0] == REQUEST_BEGIN) {
+        return; // step_first() reads the link's state
+    }
+    if (!up) {
+        actor->leader[0] = actor->steady_leader[0] = '\0';
+        explain_record_link_down(&actor->why, explain_now(), link->down_reason);
+        driver_step(actor, &input);
+    }
+    bool was_busy = link_begin_callback(link);
+    events_emit_link(&actor->listener, up, link->url_text, link->down_reason);
+    link_end_callback(link, was_busy);
+    if (actor->election_ops != NULL) {
+        actor->election_ops->link_changed(actor->election_context, up);
+    }
+    if (up) {
+        driver_step(actor, &input);
+    }
+}
+
+void receive_peer_change(struct link_group *handle, const char *node)
+{
+    const struct actor *actor = actor_of(handle);
+    struct actor_link *link = actor->link;
+    bool was_busy = link_begin_callback(link);
+    peer_events_on_change(&actor->peer_events, &actor->listener, &link->peers, node);
+    link_end_callback(link, was_busy);
+}

@@ -1,0 +1,131 @@
+// SPDX-License-Identifier: MIT
+// The public calls of an open link: queries, reloading and publishing.
+#include "lib/link/link.h"
+
+#include <string.h>
+
+// --- Reloading -----------------------------------------------------------------------------------
+
+int actor_link_read_keys(struct actor_link *link)
+{
+    char why[ERROR_MESSAGE_MAX];
+    if (link == NULL) {
+        return ACTOR_EINVAL;
+    }
+    LINK_LOCK_SCOPE(link);
+    int error = link_load_keys(link, why, sizeof why);
+    if (error != ACTOR_OK) {
+        link_log(link, ACTOR_LOG_ERROR, "%s -> the old ones stay", why);
+    }
+    return error;
+}
+
+int actor_link_set_tags(struct actor_link *link, const struct actor_link_config *config)
+{
+    if (link == NULL || config == NULL) {
+        return ACTOR_EINVAL;
+    }
+    LINK_LOCK_SCOPE(link);
+    link->config.tag_count = config->tag_count;
+    memcpy(link->config.tags, config->tags, sizeof config->tags);
+    if (link_is_open(link)) {
+        announce_soon(link);
+    }
+    return ACTOR_OK;
+}
+
+// --- Getters and publishing --------------------------------------------------------------------
+
+const char *actor_link_name(const struct actor_link *link)
+{
+    return link != NULL ? link->config.name : "";
+}
+
+const char *actor_link_url(const struct actor_link *link)
+{
+    return link != NULL ? link->url_text : "";
+}
+
+const char *actor_link_prefix(const struct actor_link *link)
+{
+    return link != NULL ? link->config.prefix : "";
+}
+
+void actor_link_set_log_level(struct actor_link *link, enum actor_log_level level)
+{
+    if (link != NULL) {
+        LINK_LOCK_SCOPE(link);
+        link->config.log_level = level;
+    }
+}
+
+int64_t actor_link_proven(const struct actor_link *link)
+{
+    if (link == NULL) {
+        return 0;
+    }
+    LINK_LOCK_SCOPE(link);
+    return link->acked_ns;
+}
+
+bool actor_link_is_up(const struct actor_link *link)
+{
+    if (link == NULL) {
+        return false;
+    }
+    LINK_LOCK_SCOPE(link);
+    return link->state == LINK_UP;
+}
+
+int actor_peer_about(const struct actor_link *link, const char *node, char *json, size_t size)
+{
+    if (link == NULL || node == NULL || json == NULL) {
+        return ACTOR_EINVAL;
+    }
+    LINK_LOCK_SCOPE(link);
+    return peers_format_metadata(&link->peers, node, json, size);
+}
+
+static int may_publish(const struct actor_link *link)
+{
+    return link->ops->publish == NULL ? ACTOR_EUNSUPPORTED
+           : link->state != LINK_UP   ? ACTOR_ESTATE
+                                      : ACTOR_OK;
+}
+
+int actor_link_publish(struct actor_link *link, const char *topic, const void *payload, size_t len,
+                       bool retain)
+{
+    if (link == NULL || topic == NULL || (payload == NULL && len > 0)) {
+        return ACTOR_EINVAL;
+    }
+    LINK_LOCK_SCOPE(link);
+    int error = may_publish(link);
+    if (error == ACTOR_OK &&
+        link->ops->publish(link->transport, topic, payload, len, retain) != 0) {
+        error = ACTOR_ESTATE;
+    }
+    link_wake(link);
+    return error;
+}
+
+int actor_link_keep(struct actor_link *link, const char *topic, const void *payload, size_t len,
+                    int64_t for_ns)
+{
+    int64_t for_s = for_ns / NS_PER_S + (for_ns % NS_PER_S > 0);
+    if (link == NULL || topic == NULL || (payload == NULL && len > 0) || for_ns <= 0 ||
+        for_s > UINT32_MAX) {
+        return ACTOR_EINVAL;
+    }
+    LINK_LOCK_SCOPE(link);
+    if (link->ops->keep == NULL) {
+        return actor_link_publish(link, topic, payload, len, true);
+    }
+    int error = may_publish(link);
+    if (error == ACTOR_OK &&
+        link->ops->keep(link->transport, topic, payload, len, (unsigned)for_s) != 0) {
+        error = ACTOR_ESTATE;
+    }
+    link_wake(link);
+    return error;
+}
