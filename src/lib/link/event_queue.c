@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Copies events into the queue, and drops or merges events when the queue overflows.
 #include "event_queue.h"
+#include "event_fields.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -15,77 +16,67 @@ struct queued_event {
 
 // --- Copies --------------------------------------------------------------------------------------
 
-static size_t size_of(const char *text)
-{
-    return text != NULL ? strlen(text) + 1 : 0;
-}
-
-static size_t sizes_of(const struct actor_names *names)
-{
-    size_t size = 0;
-    for (size_t i = 0; i < names->count; i++) {
-        size += size_of(names->names[i]);
-    }
-    return size;
-}
-
-// The next free positions in a copy's allocation.
-struct room {
+// The storage for an event's lists and strings. With NULL pointers, only the sizes are counted.
+struct arena {
     const char **names;
     char *text;
+    size_t name_count, text_size;
 };
 
-static void keep(struct room *room, const char **text)
+static const char *copy_text(struct arena *arena, const char *text)
 {
-    size_t size = size_of(*text);
-    if (size > 0) {
-        memcpy(room->text, *text, size);
-        *text = room->text;
-        room->text += size;
-    }
-}
-
-static void keep_all(struct room *room, struct actor_names *names)
-{
-    const char *const *from = names->names;
-    names->names = room->names;
-    for (size_t i = 0; i < names->count; i++) {
-        room->names[i] = from[i];
-        keep(room, &room->names[i]);
-    }
-    room->names += names->count;
-}
-
-static struct queued_event *copy_event(const struct actor_event *event)
-{
-    size_t count =
-        event->ring.count + event->remote.count + event->roster.count + event->voters.count;
-    size_t text = size_of(event->group) + size_of(event->node) + size_of(event->url) +
-                  size_of(event->reason) + size_of(event->member) + size_of(event->by) +
-                  size_of(event->leader) + size_of(event->value) + size_of(event->object) +
-                  size_of(event->key) + size_of(event->ip) + size_of(event->uuid) +
-                  size_of(event->addresses) + size_of(event->tags) + sizes_of(&event->voters) +
-                  sizes_of(&event->ring) + sizes_of(&event->remote) + sizes_of(&event->roster);
-    struct queued_event *queued_event =
-        malloc(sizeof *queued_event + count * sizeof *queued_event->names + text);
-    if (queued_event == NULL) {
+    if (text == NULL) {
         return NULL;
     }
-    queued_event->event = *event;
-    struct actor_event *copy = &queued_event->event;
-    struct room room = {queued_event->names, (char *)(queued_event->names + count)};
-    keep_all(&room, &copy->ring);
-    keep_all(&room, &copy->remote);
-    keep_all(&room, &copy->roster);
-    keep_all(&room, &copy->voters);
-    const char **const texts[] = {&copy->group,     &copy->node, &copy->url,    &copy->reason,
-                                  &copy->member,    &copy->by,   &copy->leader, &copy->value,
-                                  &copy->object,    &copy->key,  &copy->ip,     &copy->uuid,
-                                  &copy->addresses, &copy->tags};
-    for (size_t i = 0; i < sizeof texts / sizeof *texts; i++) {
-        keep(&room, texts[i]);
+    size_t size = strlen(text) + 1, at = arena->text_size;
+    arena->text_size += size;
+    return arena->text != NULL ? memcpy(arena->text + at, text, size) : text;
+}
+
+static void copy_names(struct arena *arena, struct actor_names *names)
+{
+    const char **copies = arena->names != NULL ? arena->names + arena->name_count : NULL;
+    for (size_t i = 0; i < names->count; i++) {
+        const char *name = copy_text(arena, names->names[i]);
+        if (copies != NULL) {
+            copies[i] = name;
+        }
     }
-    return queued_event;
+    arena->name_count += names->count;
+    names->names = copies != NULL ? copies : names->names;
+}
+
+// Points all strings and lists of the event, whatever its type, to copies in the arena.
+static void copy_fields(struct arena *arena, struct actor_event *event)
+{
+    for (const struct event_field *field = event_fields; field->name != NULL; field++) {
+        void *member = (char *)event + field->offset;
+        if ((field->flags & FIELD_ALIAS) != 0) {
+            continue;
+        }
+        if (field->type == FIELD_TEXT || field->type == FIELD_JSON) {
+            const char **text = member;
+            *text = copy_text(arena, *text);
+        } else if (field->type == FIELD_NAMES) {
+            copy_names(arena, member);
+        }
+    }
+}
+
+static struct queued_event *copy_event(const struct actor_event *original)
+{
+    struct actor_event event = *original;
+    struct arena sizes = {0};
+    copy_fields(&sizes, &event);
+    struct queued_event *copy =
+        malloc(sizeof *copy + sizes.name_count * sizeof *copy->names + sizes.text_size);
+    if (copy != NULL) {
+        struct arena arena = {.names = copy->names,
+                              .text = (char *)(copy->names + sizes.name_count)};
+        copy->event = event;
+        copy_fields(&arena, &copy->event);
+    }
+    return copy;
 }
 
 // --- Overflow ------------------------------------------------------------------------------------

@@ -1,0 +1,68 @@
+// SPDX-License-Identifier: MIT
+// To add an event field: append a member to struct actor_event, add a row here, set the member in
+// group/events.c, and describe the field in doc/events.md.
+#include "event_fields.h"
+#include "asyncactor/actor.h"
+
+#define AT(member) offsetof(struct actor_event, member)
+#define IN(type) (UINT64_C(1) << ACTOR_EVENT_##type)
+
+const struct event_field event_fields[] = {
+    {"group", FIELD_TEXT, AT(group), FIELD_ALL_EVENTS, 0},
+    {"node", FIELD_TEXT, AT(node), FIELD_ALL_EVENTS, 0},
+    {"time", FIELD_TIME, AT(time_ms), FIELD_ALL_EVENTS, 0},
+    {"mono", FIELD_SECONDS, AT(mono_ns), FIELD_ALL_EVENTS, 0},
+    {"url", FIELD_TEXT, AT(url), IN(LINK_UP) | IN(LINK_DOWN), 0},
+    {"member", FIELD_TEXT, AT(member),
+     IN(JOIN) | IN(LEAVE) | IN(DEAF) | IN(PEER) | IN(STRICT_FOREIGN), 0},
+    {"version", FIELD_INT64, AT(version), IN(SETUP), 0},
+    {"cycle", FIELD_DURATION, AT(cycle_ns), IN(SETUP), 0},
+    {"gap", FIELD_DURATION, AT(gap_ns), IN(SETUP), 0},
+    {"nodes", FIELD_INT, AT(nodes), IN(SETUP), 0},
+    {"splits", FIELD_INT, AT(splits), IN(SETUP), 0},
+    {"n_hosts", FIELD_INT, AT(n_hosts), IN(SETUP), 0},
+    {"force_in", FIELD_BOOL, AT(force_in), IN(SETUP), 0},
+    {"value", FIELD_JSON, AT(value), IN(TAG), 0},
+    {"slot", FIELD_INT64, AT(slot), IN(TAG) | IN(RENEW) | IN(UNTAG) | IN(DETAG) | IN(SLOT), 0},
+    {"by", FIELD_TEXT, AT(by), IN(SETUP) | IN(DETAG), 0},
+    {"leader", FIELD_TEXT, AT(leader), IN(PING) | IN(SLOT) | IN(STEADY_PING), 0},
+    {"value", FIELD_JSON, AT(value), IN(PING), FIELD_ALIAS},
+    {"message", FIELD_JSON, AT(value), IN(RAW), FIELD_ALIAS},
+    {"ring", FIELD_NAMES, AT(ring), IN(SLOT), 0},
+    {"full", FIELD_BOOL, AT(full), IN(SLOT), 0},
+    {"members", FIELD_UINT32, AT(members), IN(SLOT), 0},
+    {"nodes", FIELD_NAMES, AT(ring), IN(GOOD_NODE), FIELD_ALIAS},
+    {"prio", FIELD_INT, AT(prio), IN(RECOVER), 0},
+    {"replace", FIELD_BOOL, AT(replace), IN(RECOVER), 0},
+    {"local", FIELD_NAMES, AT(ring), IN(RECOVER), FIELD_ALIAS},
+    {"remote", FIELD_NAMES, AT(remote), IN(RECOVER), 0},
+    {"index", FIELD_UINT32, AT(index), IN(SETTLED), 0},
+    {"total", FIELD_UINT32, AT(total), IN(SETTLED), 0},
+    {"view", FIELD_INT64, AT(view), IN(SETTLED) | IN(ROSTER), 0},
+    {"settled", FIELD_BOOL, AT(settled), IN(ROSTER), 0},
+    {"members", FIELD_NAMES, AT(roster), IN(SETTLED) | IN(ROSTER), 0},
+    {"here", FIELD_BOOL, AT(here), IN(PEER), 0},
+    {"ip", FIELD_TEXT, AT(ip), IN(PEER), 0},
+    {"uuid", FIELD_TEXT, AT(uuid), IN(PEER), 0},
+    {"addresses", FIELD_JSON, AT(addresses), IN(PEER), 0},
+    {"tags", FIELD_JSON, AT(tags), IN(PEER), 0},
+    {"since", FIELD_TIME, AT(since_ms), IN(PEER), 0},
+    {"voters", FIELD_NAMES, AT(voters), IN(STRICT_MEMBERS), 0},
+    {"observers", FIELD_NAMES, AT(roster), IN(STRICT_MEMBERS), FIELD_ALIAS},
+    {"object", FIELD_TEXT, AT(object), IN(CHANGE), 0},
+    {"key", FIELD_TEXT, AT(key), IN(CHANGE), 0},
+    {"index", FIELD_INT64, AT(entry), IN(CHANGE), 0},
+    {"lock", FIELD_TEXT, AT(object), IN(LOCK) | IN(UNLOCK), FIELD_ALIAS},
+    {"token", FIELD_INT64, AT(entry), IN(LOCK) | IN(UNLOCK), FIELD_ALIAS},
+    {"until", FIELD_SECONDS, AT(until_ns),
+     IN(TAG) | IN(RENEW) | IN(STEADY) | IN(STOPPING) | IN(LOCK), 0},
+    {"reason", FIELD_TEXT, AT(reason),
+     IN(LINK_UP) | IN(LINK_DOWN) | IN(UNTAG) | IN(JOIN) | IN(LEAVE) | IN(UNSTEADY) |
+         IN(STRICT_FAILED) | IN(LOCK) | IN(UNLOCK),
+     0},
+    {"ends", FIELD_SECONDS, AT(ends_ns), IN(TAG) | IN(RENEW), FIELD_OPTIONAL},
+    {"reason", FIELD_TEXT, AT(reason), IN(RENEW), FIELD_ALIAS | FIELD_OPTIONAL},
+    {"epoch", FIELD_INT64, AT(epoch), FIELD_ALL_EVENTS, FIELD_OPTIONAL},
+    {"term", FIELD_INT64, AT(term), FIELD_ALL_EVENTS, FIELD_OPTIONAL},
+    {0},
+};
