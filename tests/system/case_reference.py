@@ -112,16 +112,6 @@ def added_keys(text: str) -> set[str]:
     return {call[1].strip('"') for call in calls(text, "json_object_set_new")}
 
 
-def written_keys(text: str, function: str) -> set[str]:
-    """The keys that a put_*() function of the event encoder can write, with those of its callees."""
-    source = body(text, function)
-    keys = set(re.findall(r'\\"(\w+)\\":', source))
-    for callee in set(re.findall(r"\b(put_\w+)\(", source)):
-        for call in calls(source, callee):
-            keys |= set(re.findall(r'"(\w+)"', call[1])) or written_keys(text, callee)
-    return keys
-
-
 def stream_events() -> dict[str, set[str]]:
     """The keys of the events that the daemon builds itself."""
     daemon, api = code("src/daemon/*/*.c"), code("src/daemon/api/*.c")
@@ -141,20 +131,19 @@ def stream_events() -> dict[str, set[str]]:
 
 @case(seconds=1)
 def reference_events(world: World) -> None:
-    """doc/events.md lists each event and its fields. Events that share an encoder are compared together."""
+    """doc/events.md lists each event and its fields."""
     del world
-    encoder = code("src/lib/group/event_json.c")
-    writers = dict(re.findall(r'\[ACTOR_EVENT_\w+\] = \{"([\w-]+)", (\w+)\}', encoder))
+    types = dict(re.findall(r'\[ACTOR_EVENT_(\w+)\] = "([\w-]+)"', code("src/lib/group/event_json.c")))
+    fields = re.findall(r'\{"(\w+)",([^}]*)\}', code("src/lib/link/event_fields.c"))
     common, documented = set(table("Common fields")), table("Group events")
-    compare("common fields", common, written_keys(encoder, "actor_event_json"))
-    compare("group events", set(documented), set(writers))
-    for writer in set(writers.values()):
-        names = sorted(name for name in writers if writers[name] == writer)
-        fields = common.union(*(documented[name] for name in names))
-        compare(f"fields of {names}", fields, common | (set() if writer == "NULL" else written_keys(encoder, writer)))
+    compare("common fields", common, {"event"} | {key for key, row in fields if "FIELD_ALL_EVENTS" in row})
+    compare("group events", set(documented), set(types.values()))
+    for constant, name in types.items():
+        compare(f"fields of {name}", common | documented[name],
+                common | {key for key, row in fields if f"IN({constant})" in row})
 
     built, streamed = stream_events(), table("Stream events")
-    compare("stream events", set(streamed), set(built) - set(writers))
+    compare("stream events", set(streamed), set(built) - set(documented))
     for name, keys in built.items():
         if name in streamed:
             compare(f"fields of {name}", streamed[name] | {"event"}, keys)
