@@ -12,46 +12,36 @@
 #include "core/membership/view_timer.h"
 #include "core/roster.h"
 
-void absence_init(struct engine *e)
+#define UNUSED __attribute__((unused))
+
+void absence_init(struct engine *e UNUSED)
 {
-    (void)e;
 }
 
-void absence_announce(struct engine *e, int64_t span_ns)
+void absence_announce(struct engine *e UNUSED, int64_t span_ns UNUSED)
 {
-    (void)e;
-    (void)span_ns;
 }
 
-void absence_received(struct engine *e, node_id id, uint32_t away_s)
+void absence_received(struct engine *e UNUSED, node_id id UNUSED, uint32_t away_s UNUSED)
 {
-    (void)e;
-    (void)id;
-    (void)away_s;
 }
 
-bool absence_begins(struct engine *e, node_id id)
+bool absence_begins(struct engine *e UNUSED, node_id id UNUSED)
 {
-    (void)e;
-    (void)id;
     return false;
 }
 
-void absence_ends(struct engine *e, node_id id)
+void absence_ends(struct engine *e UNUSED, node_id id UNUSED)
 {
-    (void)e;
-    (void)id;
 }
 
-int64_t absence_due_ns(const struct engine *e)
+int64_t absence_due_ns(const struct engine *e UNUSED)
 {
-    (void)e;
     return NEVER;
 }
 
-node_id absence_next_expired(struct engine *e)
+node_id absence_next_expired(struct engine *e UNUSED)
 {
-    (void)e;
     return NODE_ABSENT;
 }
 
@@ -60,41 +50,31 @@ void drain_init(struct engine *e)
     e->drain.due_ns = NEVER;
 }
 
-void drain_cancel(struct engine *e)
+void drain_cancel(struct engine *e UNUSED)
 {
-    (void)e;
 }
 
-bool drain_received(struct engine *e, const struct message *m)
+bool drain_received(struct engine *e UNUSED, const struct message *m UNUSED)
 {
-    (void)e;
-    (void)m;
     return false;
 }
 
-bool drain_left(struct engine *e, node_id id)
+bool drain_left(struct engine *e UNUSED, node_id id UNUSED)
 {
-    (void)e;
-    (void)id;
     return false;
 }
 
-void drain_returned(struct engine *e, node_id id)
+void drain_returned(struct engine *e UNUSED, node_id id UNUSED)
 {
-    (void)e;
-    (void)id;
 }
 
-bool drain_done(struct engine *e)
+bool drain_done(struct engine *e UNUSED)
 {
-    (void)e;
     return false;
 }
 
-void drain_send_due(struct engine *e, struct effects *fx)
+void drain_send_due(struct engine *e UNUSED, struct effects *fx UNUSED)
 {
-    (void)e;
-    (void)fx;
 }
 
 void index_init(struct engine *e)
@@ -102,81 +82,58 @@ void index_init(struct engine *e)
     e->index.end_ns = e->index.view_due_ns = NEVER;
 }
 
-void index_link_up(struct engine *e, struct effects *fx)
+void index_link_up(struct engine *e UNUSED, struct effects *fx UNUSED)
 {
-    (void)e;
-    (void)fx;
 }
 
-void index_invalidate(struct engine *e, struct effects *fx)
+void index_invalidate(struct engine *e UNUSED, struct effects *fx UNUSED)
 {
-    (void)e;
-    (void)fx;
 }
 
-void index_expire(struct engine *e, struct effects *fx)
+void index_expire(struct engine *e UNUSED, struct effects *fx UNUSED)
 {
-    (void)e;
-    (void)fx;
 }
 
-void index_cancel_view_wait(struct engine *e)
+void index_cancel_view_wait(struct engine *e UNUSED)
 {
-    (void)e;
 }
 
-void index_turn_begins(struct engine *e, struct effects *fx)
+void index_turn_begins(struct engine *e UNUSED, struct effects *fx UNUSED)
 {
-    (void)e;
-    (void)fx;
 }
 
-void index_view_due(struct engine *e, struct effects *fx)
+void index_view_due(struct engine *e UNUSED, struct effects *fx UNUSED)
 {
-    (void)e;
-    (void)fx;
 }
 
-void index_note_traffic(struct engine *e)
+void index_note_traffic(struct engine *e UNUSED)
 {
-    (void)e;
 }
 
-size_t ranks_bytes(uint32_t allocated)
+size_t ranks_bytes(uint32_t allocated UNUSED)
 {
-    (void)allocated;
     return 0;
 }
 
-void ranks_init(struct engine *e, void *memory)
+void ranks_init(struct engine *e UNUSED, void *memory UNUSED)
 {
-    (void)e;
-    (void)memory;
 }
 
-void ranks_relocate(struct engine *e, void *memory)
+void ranks_relocate(struct engine *e UNUSED, void *memory UNUSED)
 {
-    (void)e;
-    (void)memory;
 }
 
-void ranks_update_and_invalidate(struct engine *e, node_id id, struct effects *fx)
+void ranks_update_and_invalidate(struct engine *e UNUSED, node_id id UNUSED,
+                                 struct effects *fx UNUSED)
 {
-    (void)e;
-    (void)id;
-    (void)fx;
 }
 
-void ranks_readmit(struct engine *e, node_id id)
+void ranks_readmit(struct engine *e UNUSED, node_id id UNUSED)
 {
-    (void)e;
-    (void)id;
 }
 
-void ranks_forget(struct engine *e, node_id id)
+void ranks_forget(struct engine *e UNUSED, node_id id UNUSED)
 {
-    (void)e;
-    (void)id;
 }
 
 void view_timer_init(struct engine *e)
@@ -184,154 +141,115 @@ void view_timer_init(struct engine *e)
     e->view_timer.due_ns = e->view_timer.response_ns = NEVER;
 }
 
-void view_timer_tagged(struct engine *e)
+void view_timer_tagged(struct engine *e UNUSED)
 {
-    (void)e;
 }
 
-void view_timer_untagged(struct engine *e)
+void view_timer_untagged(struct engine *e UNUSED)
 {
-    (void)e;
 }
 
-void view_timer_cancel_response(struct engine *e)
+void view_timer_cancel_response(struct engine *e UNUSED)
 {
-    (void)e;
 }
 
-void roster_view_received(struct engine *e, const struct message *m, struct effects *fx)
+void roster_view_received(struct engine *e UNUSED, const struct message *m UNUSED,
+                          struct effects *fx UNUSED)
 {
-    (void)e;
-    (void)m;
-    (void)fx;
 }
 
-void roster_drained(struct engine *e)
+void roster_drained(struct engine *e UNUSED)
 {
-    (void)e;
 }
 
-void roster_due(struct engine *e, struct effects *fx)
+void roster_due(struct engine *e UNUSED, struct effects *fx UNUSED)
 {
-    (void)e;
-    (void)fx;
 }
 
-void roster_init_or_vers_received(struct engine *e, const struct message *m)
+void roster_init_or_vers_received(struct engine *e UNUSED, const struct message *m UNUSED)
 {
-    (void)e;
-    (void)m;
 }
 
-void roster_beacon_sent(struct engine *e, struct effects *fx)
+void roster_beacon_sent(struct engine *e UNUSED, struct effects *fx UNUSED)
 {
-    (void)e;
-    (void)fx;
 }
 
-void roster_response_due(struct engine *e, struct effects *fx)
+void roster_response_due(struct engine *e UNUSED, struct effects *fx UNUSED)
 {
-    (void)e;
-    (void)fx;
 }
 
-void steady_init(struct engine *e)
+void steady_init(struct engine *e UNUSED)
 {
-    (void)e;
 }
 
-void steady_link_up(struct engine *e)
+void steady_link_up(struct engine *e UNUSED)
 {
-    (void)e;
 }
 
-void steady_link_down(struct engine *e, enum untag_reason reason, struct effects *fx)
+void steady_link_down(struct engine *e UNUSED, enum untag_reason reason UNUSED,
+                      struct effects *fx UNUSED)
 {
-    (void)e;
-    (void)reason;
-    (void)fx;
 }
 
-void steady_step_down(struct engine *e, enum untag_reason reason, struct effects *fx)
+void steady_step_down(struct engine *e UNUSED, enum untag_reason reason UNUSED,
+                      struct effects *fx UNUSED)
 {
-    (void)e;
-    (void)reason;
-    (void)fx;
 }
 
-void steady_received(struct engine *e, const struct message *m, struct effects *fx)
+void steady_received(struct engine *e UNUSED, const struct message *m UNUSED,
+                     struct effects *fx UNUSED)
 {
-    (void)e;
-    (void)m;
-    (void)fx;
 }
 
-void steady_input(struct engine *e, const struct input *input, struct effects *fx)
+void steady_input(struct engine *e UNUSED, const struct input *input UNUSED,
+                  struct effects *fx UNUSED)
 {
-    (void)e;
-    (void)input;
-    (void)fx;
 }
 
-void steady_params_changed(struct engine *e)
+void steady_params_changed(struct engine *e UNUSED)
 {
-    (void)e;
 }
 
-void steady_expire(struct engine *e, struct effects *fx)
+void steady_expire(struct engine *e UNUSED, struct effects *fx UNUSED)
 {
-    (void)e;
-    (void)fx;
 }
 
-void steady_due(struct engine *e, bool is_timer, struct effects *fx)
+void steady_due(struct engine *e UNUSED, bool is_timer UNUSED, struct effects *fx UNUSED)
 {
-    (void)e;
-    (void)is_timer;
-    (void)fx;
 }
 
-int64_t steady_due_ns(const struct engine *e)
+int64_t steady_due_ns(const struct engine *e UNUSED)
 {
-    (void)e;
     return NEVER;
 }
 
-bool steady_may_hand_over(const struct engine *e, struct name successor)
+bool steady_may_hand_over(const struct engine *e UNUSED, struct name successor UNUSED)
 {
-    (void)e;
-    (void)successor;
     return false;
 }
 
-int64_t highest_epoch(const struct engine *e)
+int64_t highest_epoch(const struct engine *e UNUSED)
 {
-    (void)e;
     return 0;
 }
 
-int64_t steady_until_ns(const struct engine *e)
+int64_t steady_until_ns(const struct engine *e UNUSED)
 {
-    (void)e;
     return 0;
 }
 
-bool holds_lease(const struct engine *e)
+bool holds_lease(const struct engine *e UNUSED)
 {
-    (void)e;
     return false;
 }
 
-bool lease_hides_unready(const struct engine *e)
+bool lease_hides_unready(const struct engine *e UNUSED)
 {
-    (void)e;
     return false;
 }
 
-bool lease_refers_to(const struct engine *e, node_id id)
+bool lease_refers_to(const struct engine *e UNUSED, node_id id UNUSED)
 {
-    (void)e;
-    (void)id;
     return false;
 }
 
@@ -340,9 +258,7 @@ struct preference preference_normalize(struct preference preference)
     return preference;
 }
 
-void preference_received(struct engine *e, node_id id, struct preference preference)
+void preference_received(struct engine *e UNUSED, node_id id UNUSED,
+                         struct preference preference UNUSED)
 {
-    (void)e;
-    (void)id;
-    (void)preference;
 }

@@ -29,6 +29,13 @@ static enum drop read_item(struct reader *r)
     return DROP_NONE;
 }
 
+// Reads an item that must be of the given kind.
+static enum drop read_item_of(struct reader *r, enum token_kind kind)
+{
+    enum drop drop = read_item(r);
+    return drop == DROP_NONE && r->item.kind != kind ? DROP_VALUE_TYPE : drop;
+}
+
 // Skips one item, including nested items. `depth` is the nesting depth of its container.
 static enum drop skip_item(struct reader *r, int depth)
 {
@@ -125,12 +132,9 @@ static unsigned find_name(const struct name *names, unsigned count, struct name 
 
 static enum drop read_name(struct reader *r, struct name *name)
 {
-    enum drop drop = read_item(r);
+    enum drop drop = read_item_of(r, TOKEN_TEXT);
     if (drop != DROP_NONE) {
         return drop;
-    }
-    if (r->item.kind != TOKEN_TEXT) {
-        return DROP_VALUE_TYPE;
     }
     *name = item_text(&r->item);
     return name_is_valid(*name) ? DROP_NONE : DROP_NAME;
@@ -202,22 +206,16 @@ static enum drop read_seconds(struct reader *r, int64_t *ns)
 
 static enum drop read_bool(struct reader *r, bool *truth)
 {
-    enum drop drop = read_item(r);
-    if (drop == DROP_NONE && r->item.kind != TOKEN_BOOL) {
-        return DROP_VALUE_TYPE;
-    }
+    enum drop drop = read_item_of(r, TOKEN_BOOL);
     *truth = r->item.truth;
     return drop;
 }
 
 static enum drop read_history(struct reader *r, struct history *history)
 {
-    enum drop drop = read_item(r);
+    enum drop drop = read_item_of(r, TOKEN_ARRAY);
     if (drop != DROP_NONE) {
         return drop;
-    }
-    if (r->item.kind != TOKEN_ARRAY) {
-        return DROP_VALUE_TYPE;
     }
     if (r->item.number == 0 || r->item.number > HISTORY_MAX) {
         return DROP_HISTORY;
@@ -305,12 +303,9 @@ static bool name_set_add(uint16_t set[NAME_SET_SIZE], const struct name *names, 
 // Reads the header of a per-member array with at most `most` elements.
 static enum drop read_array_header(struct reader *r, size_t most, size_t *count)
 {
-    enum drop drop = read_item(r);
+    enum drop drop = read_item_of(r, TOKEN_ARRAY);
     if (drop != DROP_NONE) {
         return drop;
-    }
-    if (r->item.kind != TOKEN_ARRAY) {
-        return DROP_VALUE_TYPE;
     }
     *count = (size_t)r->item.number;
     return r->item.number <= most ? DROP_NONE : DROP_MEMBERS;
@@ -363,10 +358,7 @@ static enum drop read_view_numbers(struct reader *r, enum key key, struct member
 
 static enum drop read_data(struct reader *r, struct message *m)
 {
-    enum drop drop = read_item(r);
-    if (drop == DROP_NONE && r->item.kind != TOKEN_BYTES) {
-        return DROP_VALUE_TYPE;
-    }
+    enum drop drop = read_item_of(r, TOKEN_BYTES);
     m->data = r->item.bytes;
     m->data_len = r->item.len;
     return drop;

@@ -161,8 +161,7 @@ static void note_rules(struct engine *e, node_id id, uint32_t rules, struct effe
 // H1: a message that arrives within a gap after its sender was reported as gone was already in
 // flight, unless it is an `init` or comes from another process. Any other message shows that the
 // sender is alive.
-void failure_detector_received(struct engine *e, node_id id, const struct message *m,
-                               struct effects *fx)
+static void note_alive(struct engine *e, node_id id, const struct message *m, struct effects *fx)
 {
     struct node *node = nodes_get(&e->nodes, id);
     bool in_flight = node->gone && !is_outdated(node, m->nonce) && m->type != MESSAGE_INIT &&
@@ -189,7 +188,8 @@ void failure_detector_received(struct engine *e, node_id id, const struct messag
     mark_alive(e, id, fx);
 }
 
-void failure_detector_note_readiness(struct engine *e, node_id id, const struct message *m)
+// Records whether a node can lead, according to the message.
+static void note_readiness(struct engine *e, node_id id, const struct message *m)
 {
     struct node *node = nodes_get(&e->nodes, id);
     if (m->type == MESSAGE_PING || m->type == MESSAGE_HIST) {
@@ -300,14 +300,14 @@ void failure_detector_note_sender(struct engine *e, const struct message *m, str
     bool gives_up = node->ready != READY_NO && ring_at(&e->turn.ring, 0) == id;
     bool is_new = !node->heard || m->type == MESSAGE_INIT;
 
-    failure_detector_note_readiness(e, id, m);
+    note_readiness(e, id, m);
     if (is_hist) {
         return;
     }
     if (gives_up && m->type == MESSAGE_VERS && m->unready) {
         handover_start(e, true); // J2: the head has given up its tag
     }
-    failure_detector_received(e, id, m, fx);
+    note_alive(e, id, m, fx);
     order_note_message(e, id, is_new);
     if (m->type == MESSAGE_VERS) {
         preference_received(e, id, m->wish);

@@ -9,11 +9,6 @@
 void failure_detector_init(struct engine *e);
 void failure_detector_gone(struct engine *e, const struct peer *peer, struct effects *fx);
 void failure_detector_present(struct engine *e, const struct peer *peer, struct effects *fx);
-void failure_detector_received(struct engine *e, node_id id, const struct message *m,
-                               struct effects *fx);
-
-// Records whether a node can lead, according to the message.
-void failure_detector_note_readiness(struct engine *e, node_id id, const struct message *m);
 
 // F6: call when a node proves to be send-only, and when it receives again.
 void failure_detector_send_only(struct engine *e, node_id id, struct effects *fx);

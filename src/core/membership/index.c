@@ -52,7 +52,8 @@ int64_t index_settle_ns(const struct engine *e)
     return later(e->config.settle_ns, least_ns);
 }
 
-int64_t index_lifetime_ns(const struct engine *e)
+// How long an index lasts without confirmation.
+static int64_t index_lifetime_ns(const struct engine *e)
 {
     return e->params.cycle_ns + e->params.gap_ns * 7 / 2;
 }

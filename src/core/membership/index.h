@@ -45,9 +45,6 @@ void index_await_old_indexes(struct engine *e);
 // Takes or renews the index, if allowed, when the current view is reported as settled.
 void index_acquire(struct engine *e, struct effects *fx);
 
-// How long an index lasts without confirmation.
-int64_t index_lifetime_ns(const struct engine *e);
-
 // S1: how long membership must stay unchanged for a view to settle.
 int64_t index_settle_ns(const struct engine *e);
 
