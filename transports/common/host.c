@@ -69,3 +69,21 @@ int host_store_about(char **kept, const char *about, size_t max)
     *kept = copy;
     return 0;
 }
+
+const char *host_option(const struct actor_transport_config *config, const char *key)
+{
+    const struct actor_transport_option *option = config->options;
+    while (option != NULL && option->key != NULL && strcmp(option->key, key) != 0) {
+        option++;
+    }
+    return option != NULL && option->key != NULL ? option->value : NULL;
+}
+
+bool host_error(char error[HOST_REASON_MAX], const char *format, ...)
+{
+    va_list arguments;
+    va_start(arguments, format);
+    vsnprintf(error, HOST_REASON_MAX, format, arguments);
+    va_end(arguments);
+    return false;
+}

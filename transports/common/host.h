@@ -40,4 +40,11 @@ void host_report_peer(const struct actor_transport_config *config, const char *n
 // Returns 0, -EMSGSIZE or -ENOMEM. On error *kept is unchanged.
 int host_store_about(char **kept, const char *about, size_t max);
 
+// Returns the value of a URL option, or NULL.
+const char *host_option(const struct actor_transport_config *config, const char *key);
+
+// Formats an error message for the host. Returns false, for a failing function to return.
+__attribute__((format(printf, 2, 3))) bool host_error(char error[HOST_REASON_MAX],
+                                                      const char *format, ...);
+
 #endif

@@ -3,7 +3,6 @@
 #include "asyncactor/actor.h"
 #include "os/clock.h"
 #include "publish.h"
-#include "words.h"
 
 #include <stdio.h>
 #include <string.h>

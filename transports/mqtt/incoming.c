@@ -5,7 +5,6 @@
 #include "echo_check.h"
 #include "os/clock.h"
 #include "publish.h"
-#include "words.h"
 
 #include <inttypes.h>
 #include <stdio.h>

@@ -94,4 +94,22 @@ void mqtt_negotiation_merge_limits(const struct mqtt_negotiation *negotiation,
 bool mqtt_is_version_refusal(int reason);
 bool mqtt_is_login_refusal(int reason);
 
+// The worker's own reason codes for closing a connection.
+enum {
+    MQTT_SILENT = -1000,  // too many requests were not answered
+    MQTT_NOT_READ = -1001 // the loop has stopped collecting events
+};
+
+// Returns the name of an MQTT reason code.
+const char *mqtt_reason_name(int reason);
+
+// Describes a refused connect. `user` is the login name, or NULL.
+void mqtt_describe_refusal(int reason, const char *user, char *text, size_t size);
+
+// Describes a lost connection, given the worker's code.
+void mqtt_describe_loss(int code, char *text, size_t size);
+
+// Describes the likely cause of repeated disconnects.
+void mqtt_describe_cause(int code, const char *client_id, char *text, size_t size);
+
 #endif

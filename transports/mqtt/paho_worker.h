@@ -5,12 +5,69 @@
 #ifndef TRANSPORTS_MQTT_PAHO_WORKER_H
 #define TRANSPORTS_MQTT_PAHO_WORKER_H
 
-#include "paho_item.h"
+#include "negotiation.h"
 
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <sys/queue.h>
+
+struct mqtt_paho;
 struct mqtt_worker;
 struct uv_async_s;
 
-// Publish options.
+enum {
+    MQTT_REASON_MAX = 256,        // size of the text of a connect item
+    MQTT_MESSAGE_MAX = 64 * 1024, // 16 times the maximum beacon size (M2)
+};
+
+struct mqtt_broker {
+    const char *host;
+    int port;
+    bool tls;
+    const char *path; // WebSocket path with its leading slash; NULL for plain MQTT
+    const char *alpn; // TLS ALPN protocol, or NULL
+    const char *client_id;
+    const char *user;                           // may be NULL
+    const char *password;                       // may be NULL
+    const char *password_file;                  // may be NULL
+    const char *ca_file, *cert_file, *key_file; // for TLS; may be NULL
+    const char *will;                           // will topic, cleared when the connection is lost
+};
+
+enum mqtt_item_type {
+    MQTT_CONNECT,
+    MQTT_SUBSCRIBE,
+    MQTT_UNSUBSCRIBE,
+    MQTT_PUBLISH,
+    MQTT_LOST,       // an established connection has ended
+    MQTT_UNANSWERED, // a request timed out; `text` is its topic
+    MQTT_MESSAGE     // a message was received
+};
+
+// A request, which is returned with its result, or an event. A single malloc() block.
+struct mqtt_item {
+    TAILQ_ENTRY(mqtt_item) entry;
+    const struct mqtt_paho *paho; // the connection that the request was submitted to
+    enum mqtt_item_type type;
+    unsigned generation; // identifies the connection
+    int code;            // 0: success; positive: broker's reason code; negative: Paho's
+    int64_t sent_ns;     // CLOCK_BOOTTIME at submission; 0 if never acknowledged
+    struct mqtt_connect_params connect_params; // connect: requested options
+    struct mqtt_limits limits;                 // connect: the broker's limits
+    bool unanswered;   // connect: TCP accepted, but no CONNACK; others: timed out
+    bool retain;       // publish, message
+    bool is_qos0;      // publish
+    bool no_local;     // subscribe: MQTT 5 No Local option
+    unsigned expiry_s; // publish: message expiry; 0 means never
+    // The topic. For a connect: the broker's address, an error message, or "" if `code` gives the
+    // reason.
+    char *text;
+    unsigned char *bytes; // publish, message
+    size_t len;
+};
+TAILQ_HEAD(mqtt_items, mqtt_item);
+
 struct mqtt_publish_options {
     bool retain;
     bool is_qos0;      // not acknowledged by the broker
@@ -21,8 +78,7 @@ struct mqtt_publish_options {
 // memory or a thread is unavailable.
 struct mqtt_worker *mqtt_worker_start(const struct mqtt_broker *broker, struct uv_async_s *wake);
 
-// --- Requests, queued until mqtt_worker_flush()
-// -----------------------------------------------------
+// --- Requests, queued until mqtt_worker_flush() --------------------------------------------------
 
 // Queues a connect; there must be no current connection. Returns the connection's generation, or 0
 // when out of memory. The result is an MQTT_CONNECT item. A successful connection ends with one

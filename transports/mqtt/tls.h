@@ -4,7 +4,7 @@
 #ifndef TRANSPORTS_MQTT_TLS_H
 #define TRANSPORTS_MQTT_TLS_H
 
-#include "paho_item.h"
+#include "paho_worker.h"
 
 #include <stddef.h>
 

@@ -7,7 +7,6 @@
 #include <linux/netlink.h>
 #include <linux/rtnetlink.h>
 #include <netpacket/packet.h>
-#include <stdarg.h>
 #include <stdint.h>
 #include <stdio.h>
 #include <string.h>
@@ -18,17 +17,6 @@ enum {
     RECEIVE_BYTES = 4 * 1024 * 1024, // SO_RCVBUF; the kernel caps it at net.core.rmem_max
     IPV6_MTU_BYTES = 1280,           // the minimum MTU of IPv6
 };
-
-// Formats an error message. Returns false, so that a failing function can return the result.
-__attribute__((format(printf, 2, 3))) static bool say(char why[UDP_ERROR_BYTES], const char *format,
-                                                      ...)
-{
-    va_list arguments;
-    va_start(arguments, format);
-    vsnprintf(why, UDP_ERROR_BYTES, format, arguments);
-    va_end(arguments);
-    return false;
-}
 
 // --- Addresses ---------------------------------------------------------------------------------
 
@@ -112,17 +100,17 @@ static const struct ifaddrs *find_entry(const struct ifaddrs *all, const char *n
 }
 
 static bool choose_interface(const struct ifaddrs *all, const char *name,
-                             struct udp_interface *place, char why[UDP_ERROR_BYTES])
+                             struct udp_interface *place, char why[HOST_REASON_MAX])
 {
     const struct ifaddrs *link = find_entry(all, name, AF_PACKET);
     if (link == NULL) {
-        return say(why, "%s: there is no such interface", name);
+        return host_error(why, "%s: there is no such interface", name);
     }
     if ((link->ifa_flags & IFF_UP) == 0) {
-        return say(why, "%s is down", name);
+        return host_error(why, "%s is down", name);
     }
     if ((link->ifa_flags & IFF_RUNNING) == 0) {
-        return say(why, "%s has no carrier: is it plugged in?", name);
+        return host_error(why, "%s has no carrier: is it plugged in?", name);
     }
     place->index = (unsigned)((const struct sockaddr_ll *)link->ifa_addr)->sll_ifindex;
     snprintf(place->name, sizeof place->name, "%s", name);
@@ -176,7 +164,7 @@ static const struct ifaddrs *find_owner(const struct ifaddrs *all, const union u
 }
 
 static bool choose_named(const struct udp_endpoint *m, const struct ifaddrs *all,
-                         struct udp_interface *place, char why[UDP_ERROR_BYTES])
+                         struct udp_interface *place, char why[HOST_REASON_MAX])
 {
     union udp_address source;
     if (!choose_interface(all, m->iface, place, why)) {
@@ -187,25 +175,26 @@ static bool choose_named(const struct udp_endpoint *m, const struct ifaddrs *all
     // address may exist but not be usable yet.
     if (find_entry(all, m->iface, m->address.any.sa_family) == NULL || error == EADDRNOTAVAIL ||
         (error == 0 && find_owner(all, &source, m->iface) == NULL)) {
-        return say(why, "%s has no IPv%c address that can be used", m->iface,
-                   is_ipv6(m) ? '6' : '4');
+        return host_error(why, "%s has no IPv%c address that can be used", m->iface,
+                          is_ipv6(m) ? '6' : '4');
     }
     return error == 0 ||
-           say(why, "%s cannot be reached by %s: %s", m->text, m->iface, strerror(error));
+           host_error(why, "%s cannot be reached by %s: %s", m->text, m->iface, strerror(error));
 }
 
 static bool choose_by_route(const struct udp_endpoint *m, const struct ifaddrs *all,
-                            struct udp_interface *place, char why[UDP_ERROR_BYTES])
+                            struct udp_interface *place, char why[HOST_REASON_MAX])
 {
     union udp_address source;
     int error = ask_source(m, 0, &source);
     if (error != 0) {
-        return say(why, "no interface leads to %s: %s (a default route does, or ?iface=NAME)",
-                   m->text, strerror(error));
+        return host_error(why,
+                          "no interface leads to %s: %s (a default route does, or ?iface=NAME)",
+                          m->text, strerror(error));
     }
     const struct ifaddrs *owner = find_owner(all, &source, NULL);
     if (owner == NULL) {
-        return say(why, "the interface that leads to %s has gone", m->text);
+        return host_error(why, "the interface that leads to %s has gone", m->text);
     }
     char name[IF_NAMESIZE];
     snprintf(name, sizeof name, "%.*s", (int)strcspn(owner->ifa_name, ":"), owner->ifa_name);
@@ -240,11 +229,11 @@ static void list_networks(const struct udp_endpoint *m, const struct ifaddrs *al
 }
 
 bool udp_find_interface(const struct udp_endpoint *m, struct udp_interface *place,
-                        char why[UDP_ERROR_BYTES])
+                        char why[HOST_REASON_MAX])
 {
     struct ifaddrs *all;
     if (getifaddrs(&all) != 0) {
-        return say(why, "the interfaces cannot be listed: %s", strerror(errno));
+        return host_error(why, "the interfaces cannot be listed: %s", strerror(errno));
     }
     bool found =
         m->iface != NULL ? choose_named(m, all, place, why) : choose_by_route(m, all, place, why);
@@ -325,17 +314,17 @@ static bool join(int fd, const struct udp_endpoint *m, unsigned index)
 
 // Binds to the multicast address, so that the kernel rejects unicast datagrams to the same port.
 int udp_open_socket(const struct udp_endpoint *m, const struct udp_interface *place,
-                    char why[UDP_ERROR_BYTES])
+                    char why[HOST_REASON_MAX])
 {
     union udp_address at = address_at(m, place->index);
     int fd = socket(m->address.any.sa_family, SOCK_DGRAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
     if (fd < 0 || !set_up_socket(fd, m) || !send_from(fd, m, place->index)) {
-        say(why, "%s: no socket can be made: %s", place->name, strerror(errno));
+        host_error(why, "%s: no socket can be made: %s", place->name, strerror(errno));
     } else if (bind(fd, &at.any, address_len(m)) != 0) {
-        say(why, "%s: port %d cannot be used: %s", place->name, ntohs(m->address.v4.sin_port),
-            strerror(errno));
+        host_error(why, "%s: port %d cannot be used: %s", place->name,
+                   ntohs(m->address.v4.sin_port), strerror(errno));
     } else if (!join(fd, m, place->index)) {
-        say(why, "%s: %s cannot be joined: %s", place->name, m->text, strerror(errno));
+        host_error(why, "%s: %s cannot be joined: %s", place->name, m->text, strerror(errno));
     } else {
         return fd;
     }

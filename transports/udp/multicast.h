@@ -4,12 +4,14 @@
 #ifndef TRANSPORTS_UDP_MULTICAST_H
 #define TRANSPORTS_UDP_MULTICAST_H
 
+#include "transports/common/host.h"
+
 #include <net/if.h>
 #include <netinet/in.h>
 #include <stdbool.h>
 #include <stddef.h>
 
-enum { UDP_ERROR_BYTES = 256, UDP_NETWORKS_MAX = 64, UDP_ADDRESS_BYTES = 16 };
+enum { UDP_NETWORKS_MAX = 64, UDP_ADDRESS_BYTES = 16 };
 
 union udp_address {
     struct sockaddr any;
@@ -48,12 +50,12 @@ bool udp_needs_iface(const struct udp_endpoint *endpoint);
 // Finds the interface for the multicast address. Returns false, with an error message, if no
 // interface is usable.
 bool udp_find_interface(const struct udp_endpoint *endpoint, struct udp_interface *place,
-                        char why[UDP_ERROR_BYTES]);
+                        char why[HOST_REASON_MAX]);
 
 // Opens a socket that joins the multicast group on the interface and receives only datagrams for
 // that address and port. Returns -1, with an error message, on failure.
 int udp_open_socket(const struct udp_endpoint *endpoint, const struct udp_interface *place,
-                    char why[UDP_ERROR_BYTES]);
+                    char why[HOST_REASON_MAX]);
 
 // Opens an rtnetlink socket that signals changes of interfaces, addresses and, if no interface is
 // named, routes. Call udp_find_interface() for the new state. Returns -1 and sets errno on failure.

@@ -1,7 +1,10 @@
 // SPDX-License-Identifier: MIT
-// The role of a node in a group, as reported by its agent. Reads no clock.
+// The role of a node in a group, as reported by its agent, and the orders for the supervisor that
+// follow from the role. Reads no clock.
 #ifndef CTL_ROLE_H
 #define CTL_ROLE_H
+
+#include "supervisor.h"
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -43,5 +46,20 @@ int64_t role_gap_ns(const struct role *role);
 // time of the request and now. The check fails for another time namespace, or for a socket
 // forwarded from another host.
 bool role_shares_clock(const struct json_t *answer, int64_t asked_ns, int64_t now_ns);
+
+struct role_control {
+    int64_t grace_ns;         // negative: use the group's gap
+    bool is_leaving;          // the runner is exiting
+    bool is_running;          // the command or one of its descendants is alive
+    bool is_ending;           // the command was ordered to stop
+    struct deadline deadline; // the deadline last sent to the supervisor
+    int64_t epoch;            // the epoch with which the command was started
+};
+
+// Returns the next order, which the caller must send. Call repeatedly until ORDER_NONE.
+struct order role_control_next(struct role_control *duty, const struct role *role, int64_t now_ns);
+
+// Records that the command and all its descendants have exited.
+void role_control_ended(struct role_control *duty);
 
 #endif

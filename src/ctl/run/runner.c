@@ -6,7 +6,6 @@
 #include "cgroup.h"
 #include "ctl/client/find_socket.h"
 #include "ctl/client/subscribe.h"
-#include "duty.h"
 #include "os/timer.h"
 #include "process_tree.h"
 #include "runner_registration.h"
