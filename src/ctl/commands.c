@@ -6,48 +6,55 @@
 #include <stdlib.h>
 #include <string.h>
 
-struct command {
-    const char *name, *arguments, *help;
-    int least, most; // number of arguments
+enum { MANY = 1 << 20 };
+
+static const struct command commands[] = {
+    {"status", "", 0, 0, cmd_status, AGENT_REQUIRED, "show the state of each group"},
+    {"members", "", 0, 0, cmd_members, AGENT_REQUIRED, "list the members of each group"},
+    {"watch", "", 0, 0, cmd_watch, AGENT_REQUIRED, "print events as they happen"},
+    {"value", "JSON", 1, 1, cmd_value, AGENT_REQUIRED,
+     "set this node's value; null marks the node as not ready"},
+    {"enable", "", 0, 0, cmd_enable, AGENT_REQUIRED, "let this node lead again"},
+    {"disable", "[--drain]", 0, 0, cmd_disable, AGENT_REQUIRED,
+     "stop leading, but keep following the group"},
+    {"drain", "", 0, 0, cmd_drain, AGENT_REQUIRED,
+     "confirm that the work for the previous index has stopped"},
+    {"handover", "[--steady] [NODE]", 0, 1, cmd_handover, AGENT_REQUIRED,
+     "pass the turn to another node (strict group: the best one)"},
+    {"epoch", "N", 1, 1, cmd_epoch, AGENT_REQUIRED, "make all later epochs exceed N"},
+    {"away", "SECONDS", 1, 1, cmd_away, AGENT_REQUIRED,
+     "reserve this node's rank during a planned absence"},
+    {"set", "KEY=VALUE...", 1, MANY, cmd_set, AGENT_REQUIRED,
+     "change parameters for the whole group"},
+    {"tell", "JSON", 1, 1, cmd_tell, AGENT_REQUIRED,
+     "send a message to the applications on the other nodes"},
+    {"why", "", 0, 0, cmd_why, AGENT_REQUIRED, "explain this node's current role"},
+    {"record", "", 0, 0, cmd_record, AGENT_REQUIRED,
+     "dump this node's recent inputs for actor-sim --replay"},
+    {"decode", "HEX|-", 1, 1, cmd_decode, AGENT_REQUIRED, "decode a packet"},
+    {"run", "[--turn] [--no-wait] -- COMMAND...", 1, MANY, cmd_run, AGENT_AWAITED,
+     "run a command only while this node is the steady leader"},
+    {"is-leader", "[--turn]", 0, 0, cmd_is_leader, AGENT_REQUIRED,
+     "exit with 0 if this node is the steady leader, else with 1"},
+    {"vip", "ADDRESS[/PREFIX] DEVICE", 2, 2, cmd_vip, AGENT_AWAITED,
+     "hold a floating IP address while this node is the steady leader"},
+    {"unit", "[--grace S] UNIT", 1, 1, cmd_unit, AGENT_AWAITED,
+     "run a systemd unit only while this node is the steady leader"},
+    {"call", "KIND/NAME OPERATION [JSON...]", 2, MANY, cmd_call, AGENT_REQUIRED,
+     "modify a shared object of a strict group"},
+    {"read", "KIND/NAME OPERATION [JSON...]", 2, MANY, cmd_read, AGENT_REQUIRED,
+     "read a shared object of a strict group"},
+    {"lock", "NAME [--wait] -- COMMAND...", 1, MANY, cmd_lock, AGENT_REQUIRED,
+     "run a command while this node holds a lock of a strict group"},
+    {"strict", "status|create|add|... [NODE...]", 1, MANY, cmd_strict, AGENT_REQUIRED,
+     "show or change the members of a strict group"},
+    {"reload", "", 0, 0, cmd_reload, AGENT_REQUIRED,
+     "read the configuration again, and report the result"},
+    {"keygen", "[FILE]", 0, 1, cmd_keygen, AGENT_UNUSED,
+     "generate a key for --key-file or --strict-key"},
 };
 
-enum { MANY = 1 << 20, ALL = -1 };
-
-static const struct command commands[COMMANDS] = {
-    [COMMAND_STATUS] = {"status", "", "how things stand in each group", 0, 0},
-    [COMMAND_MEMBERS] = {"members", "", "who is there", 0, 0},
-    [COMMAND_WATCH] = {"watch", "", "events as they happen", 0, 0},
-    [COMMAND_VALUE] = {"value", "JSON", "set the value; null: this node is not ready", 1, 1},
-    [COMMAND_ENABLE] = {"enable", "", "take part again", 0, 0},
-    [COMMAND_DISABLE] = {"disable", "[--drain]", "listen only: lead nothing", 0, 0},
-    [COMMAND_DRAIN] = {"drain", "", "say that what the last index gave to do has stopped", 0, 0},
-    [COMMAND_HANDOVER] = {"handover", "[--steady] [NODE]",
-                          "give the turn to another node; in a strict group to the best one", 0, 1},
-    [COMMAND_EPOCH] = {"epoch", "N", "make all later epochs exceed N", 1, 1},
-    [COMMAND_AWAY] = {"away", "SECONDS", "keep the place of this node while it is away", 1, 1},
-    [COMMAND_SET] = {"set", "KEY=VALUE...", "change parameters for the whole group", 1, MANY},
-    [COMMAND_TELL] = {"tell", "JSON", "tell the programs of the other nodes something", 1, 1},
-    [COMMAND_WHY] = {"why", "", "what has led to the present role", 0, 0},
-    [COMMAND_RECORD] = {"record", "", "the last inputs of this node, for actor-sim --replay", 0, 0},
-    [COMMAND_DECODE] = {"decode", "HEX|-", "what a packet says", 1, 1},
-    [COMMAND_RUN] = {"run", "[--turn] [--no-wait] -- COMMAND...",
-                     "run a command only while this node is the steady leader", 1, MANY},
-    [COMMAND_IS_LEADER] = {"is-leader", "[--turn]",
-                           "exit with 0 if this node is the steady leader, else with 1", 0, 0},
-    [COMMAND_VIP] = {"vip", "ADDRESS[/PREFIX] DEVICE",
-                     "hold a floating IP address while this node is the steady leader", 2, 2},
-    [COMMAND_UNIT] = {"unit", "[--grace S] UNIT",
-                      "run a systemd unit only while this node is the steady leader", 1, 1},
-    [COMMAND_CALL] = {"call", "KIND/NAME OPERATION [JSON...]",
-                      "change something that a strict group shares", 2, MANY},
-    [COMMAND_READ] = {"read", "KIND/NAME OPERATION [JSON...]", "read it", 2, MANY},
-    [COMMAND_LOCK] = {"lock", "NAME [--wait] -- COMMAND...",
-                      "run a command while this node holds a lock of a strict group", 1, MANY},
-    [COMMAND_STRICT] = {"strict", "status|create|add|... [NODE...]",
-                        "see and change who is in a strict group", 1, MANY},
-    [COMMAND_RELOAD] = {"reload", "", "read the configuration again, and report the result", 0, 0},
-    [COMMAND_KEYGEN] = {"keygen", "[FILE]", "make a key for --key-file or --strict-key", 0, 1},
-};
+enum { COMMANDS = sizeof commands / sizeof *commands };
 
 // --- Options -------------------------------------------------------------------------------------
 
@@ -55,10 +62,10 @@ static const struct command commands[COMMANDS] = {
 // as true if the option takes no argument.
 struct option_row {
     const char *name, *argument, *help;
-    size_t endpoint; // offset in struct args
+    size_t offset; // in struct args
     bool (*set)(struct args *args, const char *text);
-    int command; // the command that takes the option, or ALL
-    char letter; // 0: no short form
+    const char *commands; // the commands that take the option, separated by ", "; NULL: all
+    char letter;          // 0: no short form
 };
 
 static bool set_grace(struct args *args, const char *text)
@@ -87,36 +94,37 @@ static bool set_ttl(struct args *args, const char *text)
     return set_seconds(&args->ttl_s, text, 1, 3600);
 }
 
-#define PLACE(member) offsetof(struct args, member)
+#define FIELD(member) offsetof(struct args, member)
 
 static const struct option_row options[] = {
-    {"socket", "SOCKET", "the agent: the path of its socket, or HOST:PORT", PLACE(socket), NULL,
-     ALL, 's'},
-    {"group", "GROUP", "the group; default: the only one, or all", PLACE(group), NULL, ALL, 'g'},
-    {"json", NULL, "print JSON", PLACE(is_json), NULL, ALL, 0},
-    {"token-file", "FILE", "what an agent at HOST:PORT wants to see", PLACE(token_file), NULL, ALL,
-     0},
-    {"help", NULL, "print this", PLACE(wants_help), NULL, ALL, 'h'},
-    {"version", NULL, "print the version", PLACE(wants_version), NULL, ALL, 'V'},
-    {"drain", NULL, "give up the index too", PLACE(drains), NULL, COMMAND_DISABLE, 0},
-    {"steady", NULL, "move the steady role instead, and wait until it has moved", PLACE(is_steady),
-     NULL, COMMAND_HANDOVER, 0},
-    {"turn", NULL, "while this node has the turn instead", PLACE(is_turn), NULL, COMMAND_RUN, 0},
+    {"socket", "SOCKET", "the agent's socket path, or HOST:PORT", FIELD(socket), NULL, NULL, 's'},
+    {"group", "GROUP", "the group; default: the only one, or all", FIELD(group), NULL, NULL, 'g'},
+    {"json", NULL, "print JSON", FIELD(is_json), NULL, NULL, 0},
+    {"token-file", "FILE", "the bearer token for an agent at HOST:PORT", FIELD(token_file), NULL,
+     NULL, 0},
+    {"help", NULL, "print this help", FIELD(wants_help), NULL, NULL, 'h'},
+    {"version", NULL, "print the version", FIELD(wants_version), NULL, NULL, 'V'},
+    {"drain", NULL, "release this node's index too", FIELD(drains), NULL, "disable", 0},
+    {"steady", NULL, "move the steady role instead, and wait until it has moved", FIELD(is_steady),
+     NULL, "handover", 0},
+    {"turn", NULL, "follow the turn instead of the steady role", FIELD(is_turn), NULL,
+     "run, is-leader", 0},
     {"no-wait", NULL, "run the command once if this node leads now, else exit with 75",
-     PLACE(never_waits), NULL, COMMAND_RUN, 0},
-    {"read", "LEVEL", "how sure: sure, lease or here; default: sure", PLACE(level), NULL,
-     COMMAND_READ, 0},
-    {"timeout", "S", "seconds to wait for an answer (10), or for the role or lock (no limit)", 0,
-     set_timeout, ALL, 0},
-    {"ttl", "S", "how long the others wait for a sign of life, 1 to 3600; default: 10", 0, set_ttl,
-     COMMAND_LOCK, 0},
-    {"wait", NULL, "stand in line for it", PLACE(waits), NULL, COMMAND_LOCK, 0},
-    {"lose-quorum", NULL, "solo: what only the others have is lost", PLACE(abandons_others), NULL,
-     COMMAND_STRICT, 0},
-    {"delete", NULL, "reset: all that this member has is lost", PLACE(deletes), NULL,
-     COMMAND_STRICT, 0},
-    {"grace", "S", "seconds from TERM to KILL at an orderly end, 0 to 86400; default: a gap", 0,
-     set_grace, COMMAND_RUN, 0},
+     FIELD(never_waits), NULL, "run", 0},
+    {"read", "LEVEL", "read consistency: sure, lease or here; default: sure", FIELD(level), NULL,
+     "read", 0},
+    {"timeout", "S", "seconds to wait for a response (10), or for the role or lock (no limit)", 0,
+     set_timeout, NULL, 0},
+    {"ttl", "S", "seconds until an unrenewed lock expires, 1 to 3600; default: 10", 0, set_ttl,
+     "lock", 0},
+    {"wait", NULL, "wait until the lock is free", FIELD(waits), NULL, "lock", 0},
+    {"lose-quorum", NULL, "solo: accept the loss of data that only other members have",
+     FIELD(abandons_others), NULL, "strict", 0},
+    {"delete", NULL, "reset: accept the loss of all this member's data", FIELD(deletes), NULL,
+     "strict", 0},
+    {"grace", "S",
+     "seconds from SIGTERM to SIGKILL at an orderly stop, 0 to 86400; default: one gap", 0,
+     set_grace, "run, lock, unit", 0},
 };
 
 enum { OPTIONS = sizeof options / sizeof *options, FIRST = 256 };
@@ -154,15 +162,15 @@ static const struct option_row *find_option(int found)
 
 static bool set_option(const struct option_row *option, struct args *args, const char *text)
 {
-    void *endpoint = (char *)args + option->endpoint;
+    void *field = (char *)args + option->offset;
     if (option->set != NULL) {
         return option->set(args, text);
     }
     if (option->argument == NULL) {
-        *(bool *)endpoint = true;
+        *(bool *)field = true;
         return true;
     }
-    *(const char **)endpoint = text;
+    *(const char **)field = text;
     return *text != '\0';
 }
 
@@ -174,35 +182,32 @@ static bool is_option(const char *word)
 
 // Returns whether an option is next. Arguments before it are collected from argv[1] on, and counted
 // in `skipped`. Before a command, and where another command follows, an argument ends the options.
-static bool seek_option(int argc, char **argv, int command, int *skipped)
+static bool seek_option(int argc, char **argv, const struct command *command, int *skipped)
 {
-    bool may_skip = command != ALL && command != COMMAND_RUN && command != COMMAND_LOCK;
+    bool may_skip = command != NULL && command->handler != cmd_run && command->handler != cmd_lock;
     while (may_skip && optind < argc && !is_option(argv[optind])) {
         argv[++*skipped] = argv[optind++];
     }
     return optind < argc && is_option(argv[optind]);
 }
 
-// Returns the second command that takes an option, or ALL if there is none.
-static int second_command(const struct option_row *option)
+static bool belongs_to(const struct option_row *option, const struct command *command)
 {
-    if (option->set == set_grace) {
-        return COMMAND_LOCK;
+    const char *name = option->commands;
+    while (name != NULL && command != NULL && *name != '\0') {
+        size_t len = strcspn(name, ",");
+        if (len == strlen(command->name) && strncmp(name, command->name, len) == 0) {
+            return true;
+        }
+        name += len + strspn(name + len, ", ");
     }
-    return option->endpoint == PLACE(is_turn) ? COMMAND_IS_LEADER : ALL;
+    return option->commands == NULL;
 }
 
-static bool belongs_to(const struct option_row *option, int command)
-{
-    return option->command == ALL || option->command == command ||
-           (option->set == set_grace && command == COMMAND_UNIT) ||
-           (command != ALL && second_command(option) == command);
-}
-
-// Parses options, and leaves the arguments from `optind` on. `command` is ALL for the options
+// Parses options, and leaves the arguments from `optind` on. `command` is NULL for the options
 // before the command.
-static bool read_options(struct args *args, int argc, char **argv, int command, char *why,
-                         size_t why_size)
+static bool read_options(struct args *args, int argc, char **argv, const struct command *command,
+                         char *why, size_t why_size)
 {
     struct option described[OPTIONS + 1];
     char letters[2 * OPTIONS + 3];
@@ -220,10 +225,8 @@ static bool read_options(struct args *args, int argc, char **argv, int command, 
             return false;
         }
         if (!belongs_to(option, command)) {
-            int other = second_command(option);
-            snprintf(why, why_size, "--%s belongs behind the command %s%s%s", option->name,
-                     commands[option->command].name, other != ALL ? " or " : "",
-                     other != ALL ? commands[other].name : "");
+            snprintf(why, why_size, "--%s is valid only after these commands: %s", option->name,
+                     option->commands);
             return false;
         }
         if (!set_option(option, args, optarg)) {
@@ -236,21 +239,21 @@ static bool read_options(struct args *args, int argc, char **argv, int command, 
     return true;
 }
 
-static bool find_command(const char *name, enum command_id *command)
+static const struct command *find_command(const char *name)
 {
     for (int i = 0; i < COMMANDS; i++) {
         if (strcmp(commands[i].name, name) == 0) {
-            *command = (enum command_id)i;
-            return true;
+            return &commands[i];
         }
     }
-    return false;
+    return NULL;
 }
 
 static bool read_command(struct args *args, int argc, char **argv, char *why, size_t why_size)
 {
     const char *name = optind < argc ? argv[optind] : NULL;
-    if (name == NULL || !find_command(name, &args->command)) {
+    args->command = name != NULL ? find_command(name) : NULL;
+    if (args->command == NULL) {
         size_t used = (size_t)snprintf(
             why, why_size,
             "%s%s (allowed:", name != NULL ? "there is no command " : "a command is missing",
@@ -268,7 +271,7 @@ static bool read_command(struct args *args, int argc, char **argv, char *why, si
 static bool read_lock(struct args *args, char *why, size_t why_size)
 {
     args->lock = args->arguments[0];
-    if (!read_options(args, args->count, args->arguments, COMMAND_LOCK, why, why_size)) {
+    if (!read_options(args, args->count, args->arguments, args->command, why, why_size)) {
         return false;
     }
     args->arguments += optind;
@@ -282,7 +285,7 @@ static bool read_lock(struct args *args, char *why, size_t why_size)
 bool commands_parse(struct args *args, int argc, char **argv, char *why, size_t why_size)
 {
     *args = (struct args){.grace_ns = -1};
-    if (!read_options(args, argc, argv, ALL, why, why_size)) {
+    if (!read_options(args, argc, argv, NULL, why, why_size)) {
         return false;
     }
     if (args->wants_help || args->wants_version) {
@@ -291,18 +294,19 @@ bool commands_parse(struct args *args, int argc, char **argv, char *why, size_t 
     if (!read_command(args, argc, argv, why, why_size)) {
         return false;
     }
-    const struct command *command = &commands[args->command];
+    const struct command *command = args->command;
     argc -= optind;
     argv += optind; // the command's name serves as argv[0]
-    if (!read_options(args, argc, argv, (int)args->command, why, why_size)) {
+    if (!read_options(args, argc, argv, command, why, why_size)) {
         return false;
     }
     args->arguments = argv + optind;
     args->count = argc - optind;
-    if (args->command == COMMAND_LOCK && args->count > 0) {
+    if (command->handler == cmd_lock && args->count > 0) {
         return read_lock(args, why, why_size);
     }
-    if (!args->wants_help && (args->count < command->least || args->count > command->most)) {
+    if (!args->wants_help &&
+        (args->count < command->min_arguments || args->count > command->max_arguments)) {
         snprintf(why, why_size, "write: actorctl [OPTION]... %s %s", command->name,
                  command->arguments);
         return false;
@@ -326,9 +330,11 @@ void commands_print_help(FILE *out)
         char letter[] = {'-', option->letter, ',', ' ', '\0'};
         snprintf(left, sizeof left, "%s--%s %s", option->letter != 0 ? letter : "    ",
                  option->name, option->argument != NULL ? option->argument : "");
-        fprintf(out, "  %-39s %s%s%s%s\n", left, option->command != ALL ? "(" : "",
-                option->command != ALL ? commands[option->command].name : "",
-                option->command != ALL ? ") " : "", option->help);
+        fprintf(out, "  %-39s ", left);
+        if (option->commands != NULL) {
+            fprintf(out, "(%s) ", option->commands);
+        }
+        fprintf(out, "%s\n", option->help);
     }
 }
 
@@ -356,7 +362,7 @@ static const struct option_row *find_option_by_word(const char *word)
 void commands_complete(FILE *out, int count, char *const *words)
 {
     const char *begun = count > 1 ? words[count - 1] : "";
-    enum command_id command = COMMANDS;
+    const struct command *command = NULL;
     for (int i = 1; i < count - 1; i++) {
         const struct option_row *option = find_option_by_word(words[i]);
         if (option != NULL && option->argument != NULL && ++i == count - 1) {
@@ -365,15 +371,15 @@ void commands_complete(FILE *out, int count, char *const *words)
         if (strcmp(words[i], "--") == 0) {
             return;
         }
-        if (option == NULL && command == COMMANDS) {
-            find_command(words[i], &command);
+        if (option == NULL && command == NULL) {
+            command = find_command(words[i]);
         }
     }
-    for (int i = 0; i < COMMANDS && command == COMMANDS; i++) {
+    for (int i = 0; i < COMMANDS && command == NULL; i++) {
         print_if(out, "", commands[i].name, begun);
     }
     for (int i = 0; i < OPTIONS && *begun == '-'; i++) {
-        if (belongs_to(&options[i], (int)command)) {
+        if (belongs_to(&options[i], command)) {
             print_if(out, "--", options[i].name, begun);
         }
     }

@@ -35,7 +35,7 @@ START_TEST(options_may_stand_before_and_behind_a_command)
     ck_assert_str_eq(args.socket, "a.sock");
     ck_assert_str_eq(args.group, "backup");
     ck_assert(args.is_json);
-    ck_assert_int_eq(args.command, COMMAND_STATUS);
+    ck_assert(args.command->handler == cmd_status);
     ck_assert(read_line("actorctl handover b --json"));
     ck_assert(args.is_json);
     ck_assert_int_eq(args.count, 1);
@@ -90,8 +90,8 @@ static const struct {
     {"actorctl --frob status", "there is no option --frob"},
     {"actorctl status --frob", "there is no option --frob"},
     {"actorctl --socket", "--socket needs a value"},
-    {"actorctl --turn status", "--turn belongs behind the command run"},
-    {"actorctl status --grace 5", "--grace belongs behind the command run or lock"},
+    {"actorctl --turn status", "--turn is valid only after these commands: run, is-leader"},
+    {"actorctl status --grace 5", "--grace is valid only after these commands: run, lock, unit"},
     {"actorctl run --grace -1 -- a", "--grace -1: "},
     {"actorctl run --grace 1x -- a", "--grace 1x: "},
     {"actorctl run", "write: actorctl [OPTION]... run [--turn]"},

@@ -23,21 +23,19 @@ struct download {
     bool is_unsupported;
 };
 
-static enum status refuse_file(const char *file, int error)
+static int refuse_file(const char *file, int error)
 {
-    char why[ERROR_MAX_BYTES];
-    snprintf(why, sizeof why, "cannot write the backup to %.400s: %s", file, strerror(error));
-    return fail(STATUS_REFUSED, why);
+    return fail(STATUS_REFUSED, "cannot write the backup to %.400s: %s", file, strerror(error));
 }
 
 // Prints the cause from an error response or a failed result.
-static enum status refuse_response(const json_t *response)
+static int refuse_response(const json_t *response)
 {
     static const char *const keys[] = {"error", "answer", "result"};
     for (size_t i = 0; i < sizeof keys / sizeof *keys; i++) {
         const char *cause = json_string_value(json_object_get(response, keys[i]));
         if (cause != NULL) {
-            return fail(STATUS_REFUSED, cause);
+            return fail(STATUS_REFUSED, "%s", cause);
         }
     }
     return fail(STATUS_REFUSED, "the answer is not that of an agent");
@@ -45,17 +43,17 @@ static enum status refuse_response(const json_t *response)
 
 // --- Requests ------------------------------------------------------------------------------------
 
-static enum status start_export(struct download *download)
+static int start_export(struct download *download)
 {
     char why[ERROR_MAX_BYTES];
     long code = 0;
     char *text = http_request_send(&download->agent, "POST", download->path, "{\"do\": \"export\"}",
                                    &code, why);
     if (text == NULL) {
-        return fail(STATUS_NO_AGENT, why);
+        return fail(STATUS_NO_AGENT, "%s", why);
     }
     json_t *response = json_loads(text, 0, NULL);
-    enum status status = STATUS_OK;
+    int status = STATUS_OK;
     download->is_unsupported = code == HTTP_BAD_REQUEST;
     if (download->is_unsupported) {
         status = STATUS_REFUSED;
@@ -69,13 +67,12 @@ static enum status start_export(struct download *download)
 }
 
 // Writes the response's body to `part`.
-static enum status request_part(const struct download *download, json_int_t offset, FILE *part,
-                                long *code)
+static int request_part(const struct download *download, json_int_t offset, FILE *part, long *code)
 {
     struct http_request request;
     char why[ERROR_MAX_BYTES], body[128];
     if (!http_request_open(&request, &download->agent, download->path, why)) {
-        return fail(STATUS_NO_AGENT, why);
+        return fail(STATUS_NO_AGENT, "%s", why);
     }
     snprintf(body, sizeof body, "{\"do\": \"download\", \"what\": %lld, \"offset\": %lld}",
              (long long)download->id, (long long)offset);
@@ -89,7 +86,7 @@ static enum status request_part(const struct download *download, json_int_t offs
         http_request_error(&request, &download->agent, result, why);
     }
     http_request_close(&request);
-    return result == CURLE_OK ? STATUS_OK : fail(STATUS_NO_AGENT, why);
+    return result == CURLE_OK ? STATUS_OK : fail(STATUS_NO_AGENT, "%s", why);
 }
 
 // --- The file ------------------------------------------------------------------------------------
@@ -107,7 +104,7 @@ static bool write_all(int fd, const char *bytes, size_t len)
     return true;
 }
 
-static enum status append_part(const struct download *download, json_int_t *offset)
+static int append_part(const struct download *download, json_int_t *offset)
 {
     char *bytes = NULL;
     size_t len = 0;
@@ -116,7 +113,7 @@ static enum status append_part(const struct download *download, json_int_t *offs
     if (part == NULL) {
         return refuse_file(download->file, errno);
     }
-    enum status status = request_part(download, *offset, part, &code);
+    int status = request_part(download, *offset, part, &code);
     fclose(part);
     if (status == STATUS_OK && (code != HTTP_OK || len == 0)) {
         json_t *response = json_loadb(bytes, len, 0, NULL);
@@ -142,9 +139,9 @@ static void sync_directory(const char *file)
     }
 }
 
-static enum status transfer(struct download *download, const char *temporary)
+static int transfer(struct download *download, const char *temporary)
 {
-    enum status status = start_export(download);
+    int status = start_export(download);
     for (json_int_t offset = 0; status == STATUS_OK && offset < download->bytes;) {
         status = append_part(download, &offset);
     }
@@ -179,7 +176,7 @@ static bool leave_to_agent(const char *reason)
 }
 
 bool cmd_backup_download(const struct agent *agent, const struct args *args, const char *file,
-                         enum status *status)
+                         int *status)
 {
     struct download download = {.agent = *agent, .file = file};
     char temporary[PATH_MAX];

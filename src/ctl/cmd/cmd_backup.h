@@ -9,6 +9,6 @@
 // a notice on standard error, if only the agent can write the file: the agent has no export
 // (0.2.0), or the caller may not write to that directory.
 bool cmd_backup_download(const struct agent *agent, const struct args *args, const char *file,
-                         enum status *status);
+                         int *status);
 
 #endif

@@ -1,41 +1,40 @@
 // SPDX-License-Identifier: MIT
-#include "cmd_control.h"
+// Commands that change the state of a group.
+#include "handlers.h"
+#include "rest.h"
 
-#include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 
-// Parses JSON. On an error, prints a message, sets `*status` and returns NULL.
-static json_t *read_json(const char *text, enum status *status)
+// Parses JSON. On an error, prints a message and returns NULL.
+static json_t *read_json(const char *text)
 {
     json_t *json = json_loads(text, JSON_DECODE_ANY | JSON_ALLOW_NUL, NULL);
     if (json == NULL) {
-        char why[ERROR_MAX_BYTES];
-        snprintf(why, sizeof why, "%.200s is no JSON (a text needs quotes: '\"text\"')", text);
-        *status = fail(STATUS_USAGE, why);
+        fail(STATUS_USAGE, "%.200s is no JSON (a text needs quotes: '\"text\"')", text);
     }
     return json;
 }
 
 // Reads "KEY=VALUE".
-static bool add_change(json_t *changes, const char *text, enum status *status)
+static bool add_change(json_t *changes, const char *text)
 {
     char key[64];
     size_t len = strcspn(text, "=");
     if (text[len] == '\0' || len == 0 || len >= sizeof key) {
-        *status = fail(STATUS_USAGE, "write KEY=VALUE, such as cycle=5");
+        fail(STATUS_USAGE, "write KEY=VALUE, such as cycle=5");
         return false;
     }
     snprintf(key, sizeof key, "%.*s", (int)len, text);
-    json_t *value = read_json(text + len + 1, status);
+    json_t *value = read_json(text + len + 1);
     return value != NULL && json_object_set_new(changes, key, value) == 0;
 }
 
-static json_t *read_changes(const struct args *args, enum status *status)
+static json_t *read_changes(const struct args *args)
 {
     json_t *changes = json_object();
     for (int i = 0; i < args->count; i++) {
-        if (!add_change(changes, args->arguments[i], status)) {
+        if (!add_change(changes, args->arguments[i])) {
             json_decref(changes);
             return NULL;
         }
@@ -43,16 +42,15 @@ static json_t *read_changes(const struct args *args, enum status *status)
     return changes;
 }
 
-static enum status send_to(const struct agent *agent, const struct args *args, const char *method,
-                           const char *resource, json_t *body)
+// Takes ownership of `body`. A NULL body stands for invalid arguments.
+static int send_to(const struct agent *agent, const struct args *args, const char *method,
+                   const char *resource, json_t *body)
 {
-    enum status status = STATUS_REFUSED;
-    char path[512];
-    if (!rest_group_path(agent, args, resource, path, sizeof path, &status)) {
-        json_decref(body);
-        return status;
+    if (body == NULL) {
+        return STATUS_USAGE;
     }
-    json_t *group = rest_call(agent, method, path, body, &status);
+    int status = STATUS_REFUSED;
+    json_t *group = rest_group_call(agent, args, method, resource, body, &status);
     if (group == NULL) {
         return status;
     }
@@ -63,52 +61,52 @@ static enum status send_to(const struct agent *agent, const struct args *args, c
     return STATUS_OK;
 }
 
-// --- One row for each command --------------------------------------------------------------------
-
-static json_t *argument_text(const struct args *args, enum status *status)
+int cmd_value(const struct agent *agent, const struct args *args)
 {
-    (void)status;
-    return json_string(args->count > 0 ? args->arguments[0] : "");
+    return send_to(agent, args, "PUT", "/value", read_json(args->arguments[0]));
 }
 
-static json_t *argument_json(const struct args *args, enum status *status)
+int cmd_enable(const struct agent *agent, const struct args *args)
 {
-    return read_json(args->arguments[0], status);
+    return send_to(agent, args, "PUT", "/enabled", json_true());
 }
 
-static json_t *yes(const struct args *args, enum status *status)
+int cmd_disable(const struct agent *agent, const struct args *args)
 {
-    (void)args;
-    (void)status;
-    return json_true();
+    return send_to(agent, args, "PUT", "/enabled",
+                   args->drains ? json_string("drain") : json_false());
 }
 
-static json_t *no_or_drain(const struct args *args, enum status *status)
+int cmd_drain(const struct agent *agent, const struct args *args)
 {
-    (void)status;
-    return args->drains ? json_string("drain") : json_false();
+    return send_to(agent, args, "PUT", "/drained", json_true());
 }
 
-enum status cmd_control(const struct agent *agent, const struct args *args)
+int cmd_handover(const struct agent *agent, const struct args *args)
 {
-    static const struct {
-        const char *method, *resource;
-        json_t *(*body)(const struct args *args, enum status *status); // NULL on error
-    } told[COMMANDS] = {
-        [COMMAND_VALUE] = {"PUT", "/value", argument_json},
-        [COMMAND_ENABLE] = {"PUT", "/enabled", yes},
-        [COMMAND_DISABLE] = {"PUT", "/enabled", no_or_drain},
-        [COMMAND_DRAIN] = {"PUT", "/drained", yes},
-        [COMMAND_HANDOVER] = {"PUT", "/handover", argument_text},
-        [COMMAND_EPOCH] = {"PUT", "/epoch", argument_json},
-        [COMMAND_AWAY] = {"PUT", "/away", argument_json},
-        [COMMAND_SET] = {"PUT", "/parameters", read_changes},
-        [COMMAND_TELL] = {"POST", "/tell", argument_json},
-    };
-    enum status status = STATUS_USAGE;
-    assert(told[args->command].body != NULL);
-    json_t *body = told[args->command].body(args, &status);
-    return body != NULL ? send_to(agent, args, told[args->command].method,
-                                  told[args->command].resource, body)
-                        : status;
+    if (args->is_steady) {
+        return cmd_handover_steady(agent, args);
+    }
+    return send_to(agent, args, "PUT", "/handover",
+                   json_string(args->count > 0 ? args->arguments[0] : ""));
+}
+
+int cmd_epoch(const struct agent *agent, const struct args *args)
+{
+    return send_to(agent, args, "PUT", "/epoch", read_json(args->arguments[0]));
+}
+
+int cmd_away(const struct agent *agent, const struct args *args)
+{
+    return send_to(agent, args, "PUT", "/away", read_json(args->arguments[0]));
+}
+
+int cmd_set(const struct agent *agent, const struct args *args)
+{
+    return send_to(agent, args, "PUT", "/parameters", read_changes(args));
+}
+
+int cmd_tell(const struct agent *agent, const struct args *args)
+{
+    return send_to(agent, args, "POST", "/tell", read_json(args->arguments[0]));
 }

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: MIT
 // Fetches and prints the agent's diagnostics.
-#include "cmd_debug.h"
-
 #include "escape.h"
+#include "handlers.h"
+#include "rest.h"
 
 #include <ctype.h>
 #include <stdlib.h>
@@ -10,14 +10,10 @@
 
 enum { DIGITS_MAX = 2 * 4096 };
 
-enum status cmd_why(const struct agent *agent, const struct args *args)
+int cmd_why(const struct agent *agent, const struct args *args)
 {
-    enum status status = STATUS_REFUSED;
-    char path[512];
-    if (!rest_group_path(agent, args, "/why", path, sizeof path, &status)) {
-        return status;
-    }
-    json_t *answer = rest_call(agent, "GET", path, NULL, &status);
+    int status = STATUS_REFUSED;
+    json_t *answer = rest_group_call(agent, args, "GET", "/why", NULL, &status);
     if (answer == NULL) {
         return status;
     }
@@ -39,9 +35,9 @@ enum status cmd_why(const struct agent *agent, const struct args *args)
 }
 
 // The record is not a JSON document, but an error response is.
-enum status cmd_record(const struct agent *agent, const struct args *args)
+int cmd_record(const struct agent *agent, const struct args *args)
 {
-    enum status status = STATUS_REFUSED;
+    int status = STATUS_REFUSED;
     char path[512], why[ERROR_MAX_BYTES];
     long code = 0;
     if (!rest_group_path(agent, args, "/record", path, sizeof path, &status)) {
@@ -49,7 +45,7 @@ enum status cmd_record(const struct agent *agent, const struct args *args)
     }
     char *answer = http_request_send(agent, "GET", path, NULL, &code, why);
     if (answer == NULL) {
-        return fail(STATUS_NO_AGENT, why);
+        return fail(STATUS_NO_AGENT, "%s", why);
     }
     if (code == 200) {
         fputs(answer, stdout);
@@ -57,7 +53,7 @@ enum status cmd_record(const struct agent *agent, const struct args *args)
     } else {
         json_t *fault = json_loads(answer, 0, NULL);
         const char *sentence = json_string_value(json_object_get(fault, "error"));
-        status = fail(STATUS_REFUSED, sentence != NULL ? sentence : "there is no record");
+        status = fail(STATUS_REFUSED, "%s", sentence != NULL ? sentence : "there is no record");
         json_decref(fault);
     }
     free(answer);
@@ -77,9 +73,9 @@ static void read_digits(char digits[DIGITS_MAX + 2])
     digits[len] = '\0';
 }
 
-enum status cmd_decode(const struct agent *agent, const struct args *args)
+int cmd_decode(const struct agent *agent, const struct args *args)
 {
-    enum status status = STATUS_REFUSED;
+    int status = STATUS_REFUSED;
     char digits[DIGITS_MAX + 2];
     const char *text = args->arguments[0];
     if (strcmp(text, "-") == 0) {

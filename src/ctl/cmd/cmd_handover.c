@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Requests a hand-over of the steady role, and polls the group for the result.
-#include "cmd_handover.h"
+#include "handlers.h"
+#include "rest.h"
 
 #include <string.h>
 #include <sys/param.h>
@@ -28,22 +29,20 @@ static bool has_moved(const json_t *group, const char *target)
                              : leader[0] != '\0' && strcmp(leader, text_of(group, "node")) != 0;
 }
 
-static enum status fail_late(const json_t *group, const char *target, double timeout_s)
+static int fail_late(const json_t *group, const char *target, double timeout_s)
 {
     const char *leader = text_of(group, "steady");
-    char why[ERROR_MAX_BYTES];
-    snprintf(why, sizeof why,
-             "the steady role has not moved to %.64s within %g s; %.64s has it (see actorctl "
-             "members and actorctl why)",
-             target[0] != '\0' ? target : "another node", timeout_s,
-             leader[0] != '\0' ? leader : "no node");
-    return fail(STATUS_REFUSED, why);
+    return fail(STATUS_REFUSED,
+                "the steady role has not moved to %.64s within %g s; %.64s has it (see actorctl "
+                "members and actorctl why)",
+                target[0] != '\0' ? target : "another node", timeout_s,
+                leader[0] != '\0' ? leader : "no node");
 }
 
-enum status cmd_handover_steady(const struct agent *agent, const struct args *args)
+int cmd_handover_steady(const struct agent *agent, const struct args *args)
 {
     const char *target = args->count > 0 ? args->arguments[0] : "";
-    enum status status = STATUS_REFUSED;
+    int status = STATUS_REFUSED;
     char path[512], route[sizeof path + sizeof "/steady"];
     if (!rest_group_path(agent, args, "", path, sizeof path, &status)) {
         return status;

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Generates a 256-bit key and writes the key in hexadecimal.
-#include "cmd_keygen.h"
+#include "handlers.h"
+#include "rest.h"
 #include "util/hex.h"
 
 #include <errno.h>
@@ -22,14 +23,17 @@ static bool write_key(int fd)
     return dprintf(fd, "%s\n", text) == (int)sizeof text;
 }
 
-static enum status refuse(const char *path)
+static int refuse(const char *path)
 {
     fprintf(stderr, "actorctl: cannot write a key to %s: %s\n", path, strerror(errno));
     return STATUS_REFUSED;
 }
 
-enum status cmd_keygen(const char *path)
+// Writes to a new file with mode 0600, or to standard output.
+int cmd_keygen(const struct agent *agent, const struct args *args)
 {
+    const char *path = args->count > 0 ? args->arguments[0] : NULL;
+    (void)agent;
     if (path == NULL) {
         return write_key(STDOUT_FILENO) ? STATUS_OK : refuse("standard output");
     }
@@ -37,7 +41,7 @@ enum status cmd_keygen(const char *path)
     if (fd < 0) {
         return refuse(path);
     }
-    enum status status = write_key(fd) && fsync(fd) == 0 ? STATUS_OK : refuse(path);
+    int status = write_key(fd) && fsync(fd) == 0 ? STATUS_OK : refuse(path);
     close(fd);
     if (status != STATUS_OK) {
         unlink(path);

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: MIT
-#include "cmd_reload.h"
-
+// actorctl reload: makes the agent read its configuration again, and reports the result.
 #include "escape.h"
+#include "handlers.h"
+#include "rest.h"
 
 #include <math.h>
 #include <string.h>
@@ -33,7 +34,7 @@ static void print_report(const json_t *report, const char *result)
     }
     json_array_foreach(json_object_get(report, "errors"), i, item)
     {
-        fail(STATUS_REFUSED, text_of(item));
+        fail(STATUS_REFUSED, "%s", text_of(item));
     }
     if (strcmp(result, "applied") == 0) {
         puts("the new settings are in force");
@@ -45,9 +46,9 @@ static void print_report(const json_t *report, const char *result)
     }
 }
 
-enum status cmd_reload(const struct agent *agent, const struct args *args)
+int cmd_reload(const struct agent *agent, const struct args *args)
 {
-    enum status status = STATUS_REFUSED;
+    int status = STATUS_REFUSED;
     struct agent patient = *agent;
     patient.response_timeout_s = args->timeout_s > 0 ? (long)ceil(args->timeout_s) : TIMEOUT_S;
     json_t *report = rest_call(&patient, "POST", "/v1/reload", json_object(), &status);

@@ -1,10 +1,8 @@
 // SPDX-License-Identifier: MIT
 // `actorctl run`, `lock` and `is-leader`.
-#include "cmd_run.h"
-
-#include "cmd_strict.h"
 #include "ctl/client/find_socket.h"
 #include "ctl/run/runner.h"
+#include "handlers.h"
 #include "os/clock.h"
 #include "rest.h"
 
@@ -25,15 +23,6 @@ static bool is_local(const struct agent *agent)
     return true;
 }
 
-// Returns a new reference to the group's status. On failure, returns NULL and sets `status`.
-static json_t *fetch_group(const struct agent *agent, const struct args *args, enum status *status)
-{
-    char path[512];
-    return rest_group_path(agent, args, "", path, sizeof path, status)
-               ? rest_call(agent, "GET", path, NULL, status)
-               : NULL;
-}
-
 int cmd_run(const struct agent *agent, const struct args *args)
 {
     double timeout_s = args->timeout_s == 0 && args->never_waits ? ANSWER_S : args->timeout_s;
@@ -46,14 +35,26 @@ int cmd_run(const struct agent *agent, const struct args *args)
     return is_local(agent) ? run_task(agent, &settings) : STATUS_USAGE;
 }
 
+// Writes the request path of a lock's event stream.
+static bool lock_path(const struct agent *agent, const struct args *args, char *path, size_t size,
+                      int *status)
+{
+    char resource[800];
+    char *name = curl_easy_escape(NULL, args->lock, 0);
+    snprintf(resource, sizeof resource, "/lock?name=%s&ttl=%g%s", name != NULL ? name : "",
+             args->ttl_s > 0 ? args->ttl_s : 10, args->waits ? "&wait=1" : "");
+    curl_free(name);
+    return rest_group_path(agent, args, resource, path, size, status);
+}
+
 int cmd_lock(const struct agent *agent, const struct args *args)
 {
-    enum status status = STATUS_USAGE;
+    int status = STATUS_USAGE;
     char path[1024];
     int64_t asked_ns = clock_boottime_ns();
-    json_t *group = is_local(agent) ? fetch_group(agent, args, &status) : NULL;
+    json_t *group = is_local(agent) ? rest_group_call(agent, args, "GET", "", NULL, &status) : NULL;
     if (group == NULL) {
-        return (int)status;
+        return status;
     }
     const json_t *gap = json_object_get(json_object_get(group, "parameters"), "gap");
     const struct run_settings settings = {
@@ -66,23 +67,21 @@ int cmd_lock(const struct agent *agent, const struct args *args)
     bool shares_clock = role_shares_clock(group, asked_ns, clock_boottime_ns());
     json_decref(group);
     if (!shares_clock) {
-        fail(STATUS_REFUSED, run_clock_error);
+        fail(STATUS_REFUSED, "%s", run_clock_error);
         return RUN_ERROR;
     }
-    return cmd_strict_lock_path(agent, args, path, sizeof path, &status)
-               ? run_task(agent, &settings)
-               : (int)status;
+    return lock_path(agent, args, path, sizeof path, &status) ? run_task(agent, &settings) : status;
 }
 
 // Compares two readings of the agent's clock, so the agent may be on another host.
 int cmd_is_leader(const struct agent *agent, const struct args *args)
 {
-    enum status status = STATUS_USAGE;
+    int status = STATUS_USAGE;
     struct agent timed = *agent;
     timed.response_timeout_s = args->timeout_s > 0 ? (long)(args->timeout_s + 0.999) : 0;
-    json_t *group = fetch_group(&timed, args, &status);
+    json_t *group = rest_group_call(&timed, args, "GET", "", NULL, &status);
     if (group == NULL) { // status 1 must mean "another node leads", not "unknown group"
-        return status == STATUS_REFUSED ? STATUS_USAGE : (int)status;
+        return status == STATUS_REFUSED ? STATUS_USAGE : status;
     }
     const json_t *until = json_object_get(group, args->is_turn ? "until" : "steady_until");
     bool leads = json_number_value(until) > json_number_value(json_object_get(group, "mono"));

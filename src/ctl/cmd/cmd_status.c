@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: MIT
 // Formats groups, members and events as tables and lines.
-#include "cmd_status.h"
-
 #include "columns.h"
 #include "ctl/client/subscribe.h"
 #include "escape.h"
 #include "format/exact_json.h"
+#include "handlers.h"
+#include "rest.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -21,16 +21,12 @@ static const char *word(const json_t *object, const char *key)
 // --- Status --------------------------------------------------------------------------------------
 
 // Returns an object whose "groups" array holds the selected group, or all groups.
-static json_t *fetch_groups(const struct agent *agent, const struct args *args, enum status *status)
+static json_t *fetch_groups(const struct agent *agent, const struct args *args, int *status)
 {
-    char path[512];
     if (args->group == NULL) {
         return rest_call(agent, "GET", "/v1/groups", NULL, status);
     }
-    if (!rest_group_path(agent, args, "", path, sizeof path, status)) {
-        return NULL;
-    }
-    json_t *group = rest_call(agent, "GET", path, NULL, status);
+    json_t *group = rest_group_call(agent, args, "GET", "", NULL, status);
     return group != NULL ? json_pack("{s:[o]}", "groups", group) : NULL;
 }
 
@@ -69,10 +65,10 @@ static void fill(struct columns *table, const json_t *answer, add_fn *add)
     }
 }
 
-static enum status show(const struct agent *agent, const struct args *args, struct columns *table,
-                        add_fn *add)
+static int show(const struct agent *agent, const struct args *args, struct columns *table,
+                add_fn *add)
 {
-    enum status status = STATUS_REFUSED;
+    int status = STATUS_REFUSED;
     json_t *answer = fetch_groups(agent, args, &status);
     if (answer == NULL) {
         return status;
@@ -130,14 +126,14 @@ static void print_state(const json_t *state, const char *only_group)
     }
 }
 
-enum status cmd_status(const struct agent *agent, const struct args *args)
+int cmd_status(const struct agent *agent, const struct args *args)
 {
     struct columns table = {
         .headings = {"GROUP", "NODE", "ROLE", "TURN", "STEADY", "INDEX", "MEMBERS"}};
     if (args->is_json || !isatty(STDOUT_FILENO)) {
         return show(agent, args, &table, add_status);
     }
-    enum status status = STATUS_REFUSED;
+    int status = STATUS_REFUSED;
     json_t *state = fetch_groups(agent, args, &status); // fails for an unknown group
     if (state != NULL && args->group != NULL) {
         json_decref(state);
@@ -215,7 +211,7 @@ static void add_members(struct columns *table, const json_t *group)
     }
 }
 
-enum status cmd_members(const struct agent *agent, const struct args *args)
+int cmd_members(const struct agent *agent, const struct args *args)
 {
     struct columns table = {.headings = {"GROUP", "NODE", "LEADS", "VERSION", "ADDRESSES", "TAGS"}};
     return show(agent, args, &table, add_members);
@@ -270,7 +266,7 @@ static void on_event(void *context, const json_t *event)
     }
 }
 
-enum status cmd_watch(const struct agent *agent, const struct args *args)
+int cmd_watch(const struct agent *agent, const struct args *args)
 {
     struct subscription subscription = {.agent = agent,
                                         .group = args->group,
@@ -281,7 +277,7 @@ enum status cmd_watch(const struct agent *agent, const struct args *args)
     while (state != SUBSCRIPTION_REFUSED) {
         state = subscription_wait(&subscription, NULL, 0, WAIT_MS);
         if (state != SUBSCRIPTION_OK && state != told) {
-            fail(STATUS_NO_AGENT, subscription.why);
+            fail(STATUS_NO_AGENT, "%s", subscription.why);
         }
         told = state;
     }

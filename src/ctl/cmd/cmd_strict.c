@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: MIT
-#include "cmd_strict.h"
-
+// Commands for strict groups: shared objects and membership.
 #include "cmd_backup.h"
+#include "handlers.h"
+#include "rest.h"
 
 #include <string.h>
 
@@ -20,10 +21,8 @@ static json_t *read_argument(const char *text)
     }
     if (exceeds_json_parser(&error) &&
         (text[0] == '[' || text[0] == '{' || (size_t)error.position == strlen(text))) {
-        char why[ERROR_MAX_BYTES];
-        snprintf(why, sizeof why, "cannot store %.100s: %s; for a string, add quotes: '\"text\"'",
-                 text, error.text);
-        fail(STATUS_USAGE, why);
+        fail(STATUS_USAGE, "cannot store %.100s: %s; for a string, add quotes: '\"text\"'", text,
+             error.text);
         return NULL;
     }
     json = json_string(text);
@@ -54,7 +53,7 @@ static void print_answer(const json_t *answer, bool reads)
 }
 
 // Prints the answer of a successful call, or the error otherwise. Returns the exit status.
-static enum status tell_result(const json_t *answer, bool is_json, bool reads)
+static int tell_result(const json_t *answer, bool is_json, bool reads)
 {
     const char *result = json_string_value(json_object_get(answer, "result"));
     bool is_done = result != NULL && strcmp(result, "done") == 0;
@@ -64,17 +63,18 @@ static enum status tell_result(const json_t *answer, bool is_json, bool reads)
         print_answer(json_object_get(answer, "answer"), reads);
     } else if (result != NULL && strcmp(result, "bad") == 0 &&
                json_is_string(json_object_get(answer, "answer"))) {
-        return fail(STATUS_REFUSED, json_string_value(json_object_get(answer, "answer")));
+        return fail(STATUS_REFUSED, "%s", json_string_value(json_object_get(answer, "answer")));
     } else {
-        return fail(STATUS_REFUSED, result != NULL ? result : "the answer is not that of an agent");
+        return fail(STATUS_REFUSED, "%s",
+                    result != NULL ? result : "the answer is not that of an agent");
     }
     return is_done ? STATUS_OK : STATUS_REFUSED;
 }
 
-static enum status ask(const struct agent *agent, const struct args *args, const char *resource,
-                       json_t *body)
+static int ask(const struct agent *agent, const struct args *args, const char *resource,
+               json_t *body, bool reads)
 {
-    enum status status = STATUS_REFUSED;
+    int status = STATUS_REFUSED;
     char path[512];
     struct agent patient = *agent;
     if (!rest_group_path(agent, args, resource, path, sizeof path, &status)) {
@@ -87,15 +87,14 @@ static enum status ask(const struct agent *agent, const struct args *args, const
     patient.response_timeout_s = (long)(args->timeout_s > 0 ? args->timeout_s : 10) + ANSWER_S;
     json_t *answer = rest_call(&patient, "POST", path, body, &status);
     if (answer != NULL) {
-        status = tell_result(answer, args->is_json, args->command == COMMAND_READ);
+        status = tell_result(answer, args->is_json, reads);
         json_decref(answer);
     }
     return status;
 }
 
-enum status cmd_call(const struct agent *agent, const struct args *args)
+static int call_object(const struct agent *agent, const struct args *args, bool reads)
 {
-    bool reads = args->command == COMMAND_READ;
     json_t *arguments = read_arguments(args->arguments + 2, args->count - 2);
     if (arguments == NULL) {
         return STATUS_USAGE;
@@ -105,34 +104,27 @@ enum status cmd_call(const struct agent *agent, const struct args *args)
     if (reads) {
         json_object_set_new(body, "read", json_string(args->level != NULL ? args->level : "sure"));
     }
-    return ask(agent, args, "/call", body);
+    return ask(agent, args, "/call", body, reads);
 }
 
-// --- Locks ---------------------------------------------------------------------------------------
-
-bool cmd_strict_lock_path(const struct agent *agent, const struct args *args, char *path,
-                          size_t size, enum status *status)
+int cmd_call(const struct agent *agent, const struct args *args)
 {
-    char resource[800];
-    char *name = curl_easy_escape(NULL, args->lock, 0);
-    snprintf(resource, sizeof resource, "/lock?name=%s&ttl=%g%s", name != NULL ? name : "",
-             args->ttl_s > 0 ? args->ttl_s : 10, args->waits ? "&wait=1" : "");
-    curl_free(name);
-    return rest_group_path(agent, args, resource, path, size, status);
+    return call_object(agent, args, false);
+}
+
+int cmd_read(const struct agent *agent, const struct args *args)
+{
+    return call_object(agent, args, true);
 }
 
 // --- Members -------------------------------------------------------------------------------------
 
-static enum status cmd_status(const struct agent *agent, const struct args *args)
+static int show_members(const struct agent *agent, const struct args *args)
 {
-    enum status status = STATUS_REFUSED;
-    char path[512];
+    int status = STATUS_REFUSED;
     const json_t *member;
     size_t i;
-    if (!rest_group_path(agent, args, "/strict", path, sizeof path, &status)) {
-        return status;
-    }
-    json_t *strict = rest_call(agent, "GET", path, NULL, &status);
+    json_t *strict = rest_group_call(agent, args, "GET", "/strict", NULL, &status);
     if (strict == NULL) {
         return status;
     }
@@ -156,31 +148,30 @@ static enum status cmd_status(const struct agent *agent, const struct args *args
 }
 
 // Changes the nodes in order, and stops at the first failure.
-static enum status change_nodes(const struct agent *agent, const struct args *args,
-                                const char *word)
+static int change_nodes(const struct agent *agent, const struct args *args, const char *word)
 {
-    enum status status = STATUS_OK;
+    int status = STATUS_OK;
     for (int i = 1; i < args->count && status == STATUS_OK; i++) {
         status = ask(agent, args, "/strict",
-                     json_pack("{s:s, s:s}", "do", word, "node", args->arguments[i]));
+                     json_pack("{s:s, s:s}", "do", word, "node", args->arguments[i]), false);
     }
     return status;
 }
 
 // The agent writes the file itself, as in release 0.2.0.
-static enum status back_up_in_agent(const struct agent *agent, const struct args *args)
+static int back_up_in_agent(const struct agent *agent, const struct args *args)
 {
     json_t *body = json_pack("{s:s, s:s}", "do", "backup", "what", args->arguments[1]);
-    return body != NULL ? ask(agent, args, "/strict", body)
+    return body != NULL ? ask(agent, args, "/strict", body, false)
                         : fail(STATUS_USAGE, "texts must be UTF-8");
 }
 
-enum status cmd_strict(const struct agent *agent, const struct args *args)
+int cmd_strict(const struct agent *agent, const struct args *args)
 {
     const char *word = args->arguments[0];
     const char *more = args->count > 1 ? args->arguments[1] : NULL;
     if (strcmp(word, "status") == 0) {
-        return cmd_status(agent, args);
+        return show_members(agent, args);
     }
     if (strcmp(word, "solo") == 0 && !args->abandons_others) {
         return fail(STATUS_USAGE,
@@ -191,7 +182,7 @@ enum status cmd_strict(const struct agent *agent, const struct args *args)
         return fail(STATUS_USAGE, "all that this member has will be lost: say so with --delete");
     }
     if (more != NULL && strcmp(word, "backup") == 0) {
-        enum status status = STATUS_REFUSED;
+        int status = STATUS_REFUSED;
         return cmd_backup_download(agent, args, more, &status) ? status
                                                                : back_up_in_agent(agent, args);
     }
@@ -204,5 +195,5 @@ enum status cmd_strict(const struct agent *agent, const struct args *args)
         json_decref(body);
         return STATUS_USAGE;
     }
-    return ask(agent, args, "/strict", body);
+    return ask(agent, args, "/strict", body, false);
 }

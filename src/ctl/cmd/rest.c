@@ -4,14 +4,24 @@
 #include "escape.h"
 #include "format/exact_json.h"
 
+#include <stdarg.h>
 #include <stdlib.h>
 #include <string.h>
 
 enum { OK = 200 };
 
-enum status fail(enum status status, const char *why)
+int fail(int status, const char *format, ...)
 {
-    char *text = escape_copy(why);
+    char *message = NULL;
+    va_list arguments;
+    va_start(arguments, format);
+    int len = vasprintf(&message, format, arguments);
+    va_end(arguments);
+    char *text = NULL;
+    if (len >= 0) {
+        text = escape_copy(message);
+        free(message);
+    }
     fprintf(stderr, "actorctl: %s\n", text != NULL ? text : "out of memory");
     free(text);
     return status;
@@ -33,7 +43,7 @@ bool exceeds_json_parser(const json_error_t *error)
 }
 
 json_t *rest_call(const struct agent *agent, const char *method, const char *path, json_t *body,
-                  enum status *status)
+                  int *status)
 {
     long code = 0;
     char why[ERROR_MAX_BYTES];
@@ -42,7 +52,7 @@ json_t *rest_call(const struct agent *agent, const char *method, const char *pat
     free(text);
     json_decref(body);
     if (answer == NULL) {
-        *status = fail(STATUS_NO_AGENT, why);
+        *status = fail(STATUS_NO_AGENT, "%s", why);
         return NULL;
     }
     json_error_t error;
@@ -58,7 +68,7 @@ json_t *rest_call(const struct agent *agent, const char *method, const char *pat
     free(answer);
     if (json == NULL || code != OK) {
         const char *sentence = json_string_value(json_object_get(json, "error"));
-        *status = fail(STATUS_REFUSED,
+        *status = fail(STATUS_REFUSED, "%s",
                        sentence != NULL ? sentence : "the answer is not that of an agent");
         json_decref(json);
         return NULL;
@@ -76,7 +86,7 @@ static bool write_path(const char *group, const char *resource, char *path, size
     return len < (int)size;
 }
 
-static enum status refuse_choice(const json_t *groups)
+static int refuse_choice(const json_t *groups)
 {
     char why[ERROR_MAX_BYTES] = "choose one of the groups with -g:";
     const json_t *group;
@@ -87,11 +97,11 @@ static enum status refuse_choice(const json_t *groups)
         snprintf(why + used, sizeof why - used, "%s %s", i > 0 ? "," : "",
                  json_string_value(json_object_get(group, "group")));
     }
-    return fail(STATUS_USAGE, why);
+    return fail(STATUS_USAGE, "%s", why);
 }
 
 bool rest_group_path(const struct agent *agent, const struct args *args, const char *resource,
-                     char *path, size_t size, enum status *status)
+                     char *path, size_t size, int *status)
 {
     if (args->group != NULL) {
         return write_path(args->group, resource, path, size);
@@ -109,4 +119,15 @@ bool rest_group_path(const struct agent *agent, const struct args *args, const c
     bool is_found = is_one && write_path(only, resource, path, size);
     json_decref(all);
     return is_found;
+}
+
+json_t *rest_group_call(const struct agent *agent, const struct args *args, const char *method,
+                        const char *resource, json_t *body, int *status)
+{
+    char path[512];
+    if (!rest_group_path(agent, args, resource, path, sizeof path, status)) {
+        json_decref(body);
+        return NULL;
+    }
+    return rest_call(agent, method, path, body, status);
 }

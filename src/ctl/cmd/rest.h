@@ -3,13 +3,13 @@
 #ifndef CTL_CMD_REST_H
 #define CTL_CMD_REST_H
 
+#include "args.h"
 #include "ctl/client/http_request.h"
-#include "ctl/commands.h"
 
 #include <jansson.h>
 
 // Exit statuses of actorctl. `run` passes on the status of its command instead.
-enum status {
+enum {
     STATUS_OK = 0,
     STATUS_REFUSED = 1, // the agent rejected the request
     STATUS_USAGE = 2,
@@ -17,16 +17,20 @@ enum status {
 };
 
 // Prints an error message and returns `status`.
-enum status fail(enum status status, const char *why);
+__attribute__((format(printf, 2, 3))) int fail(int status, const char *format, ...);
 
 // Sends a request and takes ownership of `body`, which may be NULL. Returns the response as a new
 // reference, or NULL with the exit status in `*status`.
 json_t *rest_call(const struct agent *agent, const char *method, const char *path, json_t *body,
-                  enum status *status);
+                  int *status);
 
 // Writes the path of a resource of the selected group, or of the agent's only group.
 bool rest_group_path(const struct agent *agent, const struct args *args, const char *resource,
-                     char *path, size_t size, enum status *status);
+                     char *path, size_t size, int *status);
+
+// Like rest_call(), for a resource of the selected group.
+json_t *rest_group_call(const struct agent *agent, const struct args *args, const char *method,
+                        const char *resource, json_t *body, int *status);
 
 void print_json(const json_t *json);
 

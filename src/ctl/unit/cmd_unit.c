@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Validates the unit's name, and runs the unit task while this node leads.
-#include "cmd_unit.h"
-
 #include "ctl/client/find_socket.h"
+#include "ctl/cmd/handlers.h"
 #include "ctl/cmd/rest.h"
 #include "ctl/run/runner.h"
 #include "unit_task.h"
@@ -24,10 +23,10 @@ int cmd_unit(const struct agent *agent, const struct args *args)
                                     .timeout_ns = (int64_t)(args->timeout_s * 1e9)};
     // systemctl would expand a pattern to any number of units.
     if (name[0] == '\0' || strlen(name) >= UNIT_NAME_BYTES || strpbrk(name, "*?[") != NULL) {
-        return (int)fail(STATUS_USAGE, "give the name of one unit, such as nginx.service");
+        return fail(STATUS_USAGE, "give the name of one unit, such as nginx.service");
     }
     if (agent->endpoint[0] != '\0' && !agent_is_local(agent)) {
-        return (int)fail(STATUS_USAGE, "this command needs an agent on this host");
+        return fail(STATUS_USAGE, "this command needs an agent on this host");
     }
     if (!unit_task_create(&settings.task, name)) {
         fprintf(stderr, "actorctl: cannot allocate shared memory: %s\n", strerror(errno));

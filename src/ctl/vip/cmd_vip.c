@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Checks the address and the device, and runs the vip task while this node leads.
-#include "cmd_vip.h"
-
 #include "ctl/client/find_socket.h"
+#include "ctl/cmd/handlers.h"
 #include "ctl/cmd/rest.h"
 #include "ctl/run/runner.h"
 #include "neighbors.h"
@@ -117,7 +116,7 @@ int cmd_vip(const struct agent *agent, const struct args *args)
         return STATUS_USAGE;
     }
     if (agent->endpoint[0] != '\0' && !agent_is_local(agent)) {
-        return (int)fail(STATUS_USAGE, "this command needs an agent on this host");
+        return fail(STATUS_USAGE, "this command needs an agent on this host");
     }
     const struct run_settings settings = {.kind = ROLE_STEADY,
                                           .group = args->group,

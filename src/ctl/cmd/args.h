@@ -1,0 +1,24 @@
+// SPDX-License-Identifier: MIT
+// The parsed command line of actorctl.
+#ifndef CTL_CMD_ARGS_H
+#define CTL_CMD_ARGS_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+struct command;
+
+struct args {
+    const char *socket, *group, *token_file; // NULL: not given
+    bool is_json, is_turn, is_steady, never_waits, drains, wants_help, wants_version;
+    bool waits, abandons_others, deletes; // strict groups
+    const char *level;                    // read consistency; NULL: not given
+    const char *lock;                     // the lock's name
+    double timeout_s, ttl_s;              // 0: not given
+    int64_t grace_ns;                     // negative: not given
+    const struct command *command;
+    int count; // of the arguments after the command
+    char **arguments;
+};
+
+#endif

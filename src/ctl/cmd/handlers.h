@@ -1,0 +1,26 @@
+// SPDX-License-Identifier: MIT
+// The handlers of actorctl's commands, by source file. ../commands.c has a row for each.
+#ifndef CTL_CMD_HANDLERS_H
+#define CTL_CMD_HANDLERS_H
+
+#include "args.h"
+#include "ctl/client/http_request.h"
+
+// Returns the exit status.
+typedef int command_fn(const struct agent *agent, const struct args *args);
+
+// cmd_status.c
+command_fn cmd_status, cmd_members, cmd_watch;
+// cmd_control.c
+command_fn cmd_value, cmd_enable, cmd_disable, cmd_drain, cmd_handover, cmd_epoch, cmd_away,
+    cmd_set, cmd_tell;
+// cmd_debug.c
+command_fn cmd_why, cmd_record, cmd_decode;
+// cmd_run.c
+command_fn cmd_run, cmd_lock, cmd_is_leader;
+// cmd_strict.c
+command_fn cmd_call, cmd_read, cmd_strict;
+// cmd_handover.c, cmd_reload.c, cmd_keygen.c, ../unit/cmd_unit.c, ../vip/cmd_vip.c
+command_fn cmd_handover_steady, cmd_reload, cmd_keygen, cmd_unit, cmd_vip;
+
+#endif
