@@ -13,11 +13,12 @@ struct call_context {
     void *context;
 };
 
-static void forward_response(void *context, const struct calls_response *answer)
+static void forward_response(void *context, const struct calls_response *response)
 {
     struct call_context last = *(struct call_context *)context;
     free(context);
-    last.on_response(last.context, answer->result, answer->value, answer->len, answer->index);
+    last.on_response(last.context, response->result, response->value, response->len,
+                     response->index);
 }
 
 static struct calls_request prepare(const char *object, const char *operation,

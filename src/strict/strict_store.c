@@ -8,10 +8,10 @@
 #include <string.h>
 #include <unistd.h>
 
-static bool remove_file(const char *store, const char *part)
+static bool remove_file(const char *store, const char *suffix)
 {
     char path[STRICT_PATH_MAX + 8];
-    snprintf(path, sizeof path, "%s%s", store, part);
+    snprintf(path, sizeof path, "%s%s", store, suffix);
     return unlink(path) == 0 || errno == ENOENT;
 }
 

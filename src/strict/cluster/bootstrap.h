@@ -22,8 +22,8 @@ struct bootstrap {
 void bootstrap_init(struct bootstrap *bootstrap, uint64_t id, uint32_t expect);
 
 // Chooses the member list. `others` are the connected nodes that have no cluster and the same
-// `expect`. `promise` is this node's existing vote, or 0. Returns the cluster id to vote for, or
-// already voted for; 0 if there is no list yet.
+// `expect`. `bootstrap_vote` is this node's existing vote, or 0. Returns the cluster id to vote
+// for, or already voted for; 0 if there is no list yet.
 uint64_t bootstrap_choose_members(struct bootstrap *bootstrap, const uint64_t *others,
                                   uint32_t count, uint64_t bootstrap_vote);
 

@@ -14,9 +14,9 @@ enum { TAIL_BYTES = 1024 * 1024 }; // the log tail that survives compaction
 // Discards the log up to `index`, except for a tail that lagging members can catch up from.
 static void compact(struct replica *r, uint64_t index)
 {
-    uint64_t kept = 0, first = raft_first(r->raft);
-    for (uint64_t bytes = 0; index >= first && bytes < TAIL_BYTES && kept < LOG_ENTRIES / 8;
-         kept++) {
+    uint64_t retained = 0, first = raft_first(r->raft);
+    for (uint64_t bytes = 0; index >= first && bytes < TAIL_BYTES && retained < LOG_ENTRIES / 8;
+         retained++) {
         bytes += raft_entry(r->raft, index--).len + 1;
     }
     if (index >= first) {

@@ -24,9 +24,9 @@ enum { RAFT_CODEC_ENTRY_BYTES = 13 }; // the size of an encoded entry without it
 bool raft_codec_encode(struct buffer *to, const struct raft *raft,
                        const struct raft_message *message);
 
-// Decodes a message. The entries go into `*entries`, a heap array of capacity `*room` that grows as
-// needed; their payloads point into `bytes`. Returns false for a malformed message or if memory
-// runs out.
+// Decodes a message. The entries go into `*entries`, a heap array of `*capacity` elements that
+// grows as needed; their payloads point into `bytes`. Returns false for a malformed message or if
+// memory runs out.
 bool raft_codec_decode(struct raft_message *message, struct raft_entry **entries,
                        uint32_t *capacity, const uint8_t *bytes, size_t len);
 

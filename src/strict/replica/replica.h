@@ -55,7 +55,7 @@ void replica_close(struct replica *replica, void (*on_closed)(void *context), vo
 
 uint64_t replica_id(const struct replica *replica);
 uint64_t replica_cluster(const struct replica *replica);        // 0: none yet
-uint64_t replica_bootstrap_vote(const struct replica *replica); // the bootstrap vote; 0: none
+uint64_t replica_bootstrap_vote(const struct replica *replica); // 0: none
 const struct raft *replica_raft(const struct replica *replica);
 struct objects *replica_objects(struct replica *replica);
 struct mesh *replica_mesh(struct replica *replica);
@@ -73,8 +73,7 @@ enum raft_result replica_input(struct replica *replica, struct raft_input input)
 // Casts the bootstrap vote for `cluster`. A store votes only once in its lifetime. The vote is
 // stored asynchronously; see replica_is_bootstrap_vote_durable().
 void replica_cast_bootstrap_vote(struct replica *replica, uint64_t cluster);
-bool replica_is_bootstrap_vote_durable(const struct replica *replica,
-                                       uint64_t cluster); // the vote is durable
+bool replica_is_bootstrap_vote_durable(const struct replica *replica, uint64_t cluster);
 // Bootstraps a cluster with these voters, which include this member. The member must not have a
 // cluster yet. Returns false if the store is busy; retry in a later loop iteration.
 bool replica_bootstrap(struct replica *replica, uint64_t cluster, const uint64_t *ids,
@@ -84,13 +83,13 @@ bool replica_bootstrap(struct replica *replica, uint64_t cluster, const uint64_t
 // committed become committed. Returns false if the member has no cluster or the store is busy.
 bool replica_force_new_cluster(struct replica *replica);
 
-// Requests a `poll` callback by `at_ns`. Each round clears the request, so repeat it as needed.
+// Requests a `poll` callback by `at_ns`. Each poll clears the request, so repeat it as needed.
 void replica_schedule_poll(struct replica *replica, int64_t at_ns);
 
 // Requests a snapshot as soon as possible.
 void replica_compact(struct replica *replica);
 void replica_backup(struct replica *replica, const char *file, store_stored_fn *on_complete,
                     void *context);
-const char *replica_backup_error(const struct replica *replica); // the error of a failed backup
+const char *replica_backup_error(const struct replica *replica);
 
 #endif
