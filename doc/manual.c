@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
-// Fills the settings into a template of a manual page, from standard input to standard output:
-// @NAME@ is one of them, @agent@, @groups@ and @tls@ are those that a file may have there. A name
-// that is not known, or a setting that the template forgets, is an error.
+// Expands a manual page template from standard input to standard output. @NAME@ becomes the
+// description of that option; @agent@, @groups@ and @tls@ become the keys of that file section. An
+// unknown name is an error, and so is an option that the template omits.
 #include "daemon/config/options.h"
 
 #include <ctype.h>
@@ -11,9 +11,9 @@
 
 enum { LINE_MAX_BYTES = 1024, SETTINGS_MAX = 128 };
 
-static bool has_list; // then the template need not have each setting
+static bool has_list; // a template with a key list need not describe every option
 
-// Writes a text as roff wants it.
+// Prints text with roff escapes.
 static void print_text(const char *text)
 {
     for (const char *c = text; *c != '\0'; c++) {
@@ -23,10 +23,9 @@ static void print_text(const char *text)
 
 static void print_setting(const struct option_def *setting)
 {
-    struct option_help sentence = option_help(setting);
-    if (setting->default_value != NULL) { // it stands at the end, in brackets
-        sentence.text[strlen(sentence.text) - strlen(setting->default_value) - strlen(" ()")] =
-            '\0';
+    struct option_help help = option_help(setting);
+    if (setting->default_value != NULL) { // remove the default, which ends the text
+        help.text[strlen(help.text) - strlen(setting->default_value) - strlen(" ()")] = '\0';
     }
     printf(".TP\n.B ");
     if (setting->letter != '\0') {
@@ -36,8 +35,8 @@ static void print_setting(const struct option_def *setting)
     print_text(setting->name);
     printf("%s%s\n", setting->argument != NULL ? "\\fR \\fI" : "",
            setting->argument != NULL ? setting->argument : "");
-    sentence.text[0] = (char)toupper((unsigned char)sentence.text[0]);
-    print_text(sentence.text);
+    help.text[0] = (char)toupper((unsigned char)help.text[0]);
+    print_text(help.text);
     printf(".\n");
     if (setting->default_value != NULL) {
         printf("Default: ");
@@ -70,7 +69,7 @@ static bool print_list(const char *name)
 int main(void)
 {
     char line[LINE_MAX_BYTES], name[64];
-    bool is_told[SETTINGS_MAX] = {false};
+    bool is_documented[SETTINGS_MAX] = {false};
     while (fgets(line, sizeof line, stdin) != NULL) {
         char end = '\0';
         if (sscanf(line, "@%63[a-z-]%c", name, &end) != 2 || end != '@') {
@@ -80,15 +79,15 @@ int main(void)
         const struct option_def *setting = option_by_name(name);
         if (setting != NULL && !has_list) {
             print_setting(setting);
-            is_told[setting - options_table] = true;
+            is_documented[setting - options_table] = true;
         } else if (!print_list(name)) {
-            fprintf(stderr, "manual: there is no setting %s\n", name);
+            fprintf(stderr, "manual: unknown option %s\n", name);
             return EXIT_FAILURE;
         }
     }
     for (int i = 0; i < options_count && !has_list; i++) {
-        if (!is_told[i]) {
-            fprintf(stderr, "manual: nothing is said of %s\n", options_table[i].name);
+        if (!is_documented[i]) {
+            fprintf(stderr, "manual: the template omits the option %s\n", options_table[i].name);
             return EXIT_FAILURE;
         }
     }

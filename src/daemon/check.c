@@ -122,7 +122,7 @@ static void print_values(const struct raw_values *raw_values, const char *group)
 }
 
 // Arguments may be secret, so they are only counted.
-static void print_task(const struct hook_action *task)
+static void print_action(const struct hook_action *task)
 {
     int count = 0;
     while (task->words != NULL && task->words[count] != NULL) {
@@ -137,23 +137,23 @@ static void print_task(const struct hook_action *task)
     printf(", timeout %g s\n", seconds(task->timeout_ns));
 }
 
-static void print_tasks(const struct group_settings *group)
+static void print_actions(const struct group_settings *group)
 {
     for (int i = 0; i < group->hook_count; i++) {
-        const char *before = "  on ";
+        const char *separator = "  on ";
         for (int type = 0; type < 64; type++) {
             if ((group->hooks[i].events >> type & 1) != 0) {
-                printf("%s%s", before, actor_event_name((enum actor_event_type)type));
-                before = ",";
+                printf("%s%s", separator, actor_event_name((enum actor_event_type)type));
+                separator = ",";
             }
         }
-        print_task(&group->hooks[i].task);
+        print_action(&group->hooks[i].task);
     }
     for (int i = 0; i < group->check_count; i++) {
         const struct health_check *check = &group->checks[i];
         printf("  check every %g s, rise %d, fall %d", seconds(check->interval_ns), check->rise,
                check->fall);
-        print_task(&check->task);
+        print_action(&check->task);
     }
 }
 
@@ -164,7 +164,7 @@ static void print_settings(const struct settings *settings)
     for (int i = 0; i < settings->group_count; i++) {
         printf("settings of group %s:\n", settings->groups[i].name);
         print_values(settings->raw_values, settings->groups[i].name);
-        print_tasks(&settings->groups[i]);
+        print_actions(&settings->groups[i]);
     }
 }
 

@@ -23,8 +23,8 @@
 
 // Stands in for open() of MQTT and Serf, which connect at once: a second connection with the same
 // client identifier would make the broker drop the running agent.
-static int open_nothing(struct actor_transport **transport,
-                        const struct actor_transport_config *config, char *why, size_t why_size)
+static int open_stub(struct actor_transport **transport,
+                     const struct actor_transport_config *config, char *why, size_t why_size)
 {
     const char *scheme = config->scheme, *error = NOT_OPENED;
     bool has_tls = strcmp(scheme, "mqtts") == 0 || strcmp(scheme, "wss") == 0;
@@ -51,15 +51,15 @@ static int open_nothing(struct actor_transport **transport,
 static void check_link(struct actor_link_config *config, const char *url, const char *where,
                        struct diagnostics *errors)
 {
-    static struct actor_transport_ops stand_in;
+    static struct actor_transport_ops stub_ops;
     struct actor_link *link;
     char scheme[16];
     snprintf(scheme, sizeof scheme, "%.*s", (int)strcspn(url, ":"), url);
     const struct actor_transport_ops *ops = actor_transport_find(scheme);
     if (ops != NULL && strcmp(scheme, "udp") != 0 && strcmp(scheme, "local") != 0) {
-        stand_in = *ops;
-        stand_in.open = open_nothing;
-        actor_link_config_set_transport(config, &stand_in);
+        stub_ops = *ops;
+        stub_ops.open = open_stub;
+        actor_link_config_set_transport(config, &stub_ops);
     }
     if (actor_link_new(&link, config) == ACTOR_OK) {
         actor_link_free(link);
@@ -84,12 +84,12 @@ void preflight_links(const struct settings *settings, struct diagnostics *errors
 
 void preflight_duplicate_listeners(const struct settings *settings, struct diagnostics *errors)
 {
-    const char *places[LISTEN_MAX + 2] = {settings->bloc.place, settings->sync_listen};
-    memcpy(places + 2, settings->listen, (size_t)settings->listen_count * sizeof *places);
+    const char *endpoints[LISTEN_MAX + 2] = {settings->bloc.place, settings->sync_listen};
+    memcpy(endpoints + 2, settings->listen, (size_t)settings->listen_count * sizeof *endpoints);
     for (int i = 0; i < settings->listen_count + 2; i++) {
-        for (int j = 0; j < i && places[i] != NULL && strcmp(places[i], "none") != 0; j++) {
-            if (places[j] != NULL && strcmp(places[i], places[j]) == 0) {
-                diagnostics_add(errors, printable_text(places[i]).text,
+        for (int j = 0; j < i && endpoints[i] != NULL && strcmp(endpoints[i], "none") != 0; j++) {
+            if (endpoints[j] != NULL && strcmp(endpoints[i], endpoints[j]) == 0) {
+                diagnostics_add(errors, printable_text(endpoints[i]).text,
                                 "two listeners have this address");
             }
         }
@@ -167,13 +167,13 @@ void preflight_files(const struct settings *settings, struct diagnostics *warnin
 static bool has_store(const struct settings *settings, const char *path)
 {
     struct stat wanted, other;
-    bool has = false, exists = settings != NULL && path != NULL && stat(path, &wanted) == 0;
+    bool is_found = false, exists = settings != NULL && path != NULL && stat(path, &wanted) == 0;
     for (int i = 0; exists && i < settings->group_count; i++) {
         const char *store = settings->groups[i].store;
-        has |= store != NULL && stat(store, &other) == 0 && other.st_dev == wanted.st_dev &&
-               other.st_ino == wanted.st_ino;
+        is_found |= store != NULL && stat(store, &other) == 0 && other.st_dev == wanted.st_dev &&
+                    other.st_ino == wanted.st_ino;
     }
-    return has;
+    return is_found;
 }
 
 // Closing any descriptor of a store would release the POSIX locks that SQLite holds on it.

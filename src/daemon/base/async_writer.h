@@ -54,7 +54,7 @@ struct async_writer {
     int fd;
     const struct async_writer_ops *ops;
     void *context;
-    bool is_refused;
+    bool has_failed;
     pthread_mutex_t lock; // protects the fields below
     pthread_cond_t idle;
     bool is_writing; // the writer thread is running
@@ -63,16 +63,16 @@ struct async_writer {
 };
 
 // `fd` must stay open until the process exits. The descriptor's flags are not changed.
-void async_writer_open(struct async_writer *output, int fd, const struct async_writer_ops *ops,
+void async_writer_open(struct async_writer *writer, int fd, const struct async_writer_ops *ops,
                        void *context);
 
 // Queues a line, given without its newline. Returns false once per overflow, when old lines begin
 // to be dropped.
-bool async_writer_write(struct async_writer *output, const struct line_stamp *stamp,
+bool async_writer_write(struct async_writer *writer, const struct line_stamp *stamp,
                         const char *line);
 
 // Waits up to a second for the queue to drain. Returns false if the thread is still writing;
-// `output` and its context must then stay valid.
-bool async_writer_flush(struct async_writer *output);
+// `writer` and its context must then stay valid.
+bool async_writer_flush(struct async_writer *writer);
 
 #endif

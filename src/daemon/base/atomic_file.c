@@ -18,23 +18,23 @@
 enum { MODE = 0644 }; // of a new file, which other programs must be able to read
 enum { SHARED_MAX_BYTES = 32 << 20 };
 
-#define PATIENCE_NS (2 * NS_PER_S)
+#define STALL_NS (2 * NS_PER_S)
 
 struct atomic_file {
-    struct atomic_file *next; // in `savers`
+    struct atomic_file *next; // in `files`
     char *text;               // the pending text, or NULL
     bool is_writing;          // the writer thread is running
     int64_t writing_since_ns;
     atomic_file_merge_fn *merge; // NULL: the text is the whole file
-    bool is_abandoned;           // atomic_file_free() was called; the thread frees the saver
-    struct log_failure trouble;  // owned by the thread while it runs
-    char *unready;               // path of the temporary file
+    bool is_abandoned;           // atomic_file_free() was called; the thread frees the object
+    struct log_failure failure;  // owned by the thread while it runs
+    char *temp_path;             // path of the temporary file
     char path[];
 };
 
-// Protects the list, and all fields of each saver except the last three.
+// Protects the list, and all fields of each object except the last three.
 static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
-static struct atomic_file *savers;
+static struct atomic_file *files;
 
 // --- Writing -------------------------------------------------------------------------------------
 
@@ -55,14 +55,14 @@ static bool write_all(int fd, const char *text)
 // An existing file keeps its mode and, as far as this user may set them, its owner and group.
 static bool copy_permissions(int fd, const char *path, bool must_keep_owner)
 {
-    struct stat before, own;
+    struct stat before, current;
     if (stat(path, &before) != 0) {
         return fchmod(fd, MODE) == 0;
     }
     // The service's system call filter may forbid fchown(), so it is called only where needed.
-    bool has_owner =
-        (fstat(fd, &own) == 0 && own.st_uid == before.st_uid && own.st_gid == before.st_gid) ||
-        fchown(fd, before.st_uid, before.st_gid) == 0;
+    bool has_owner = (fstat(fd, &current) == 0 && current.st_uid == before.st_uid &&
+                      current.st_gid == before.st_gid) ||
+                     fchown(fd, before.st_uid, before.st_gid) == 0;
     if (!has_owner && must_keep_owner) {
         errno = EPERM;
         return false;
@@ -71,30 +71,30 @@ static bool copy_permissions(int fd, const char *path, bool must_keep_owner)
 }
 
 // The rename must not replace a device or a symbolic link with a regular file.
-static bool is_file_or_free(const char *path)
+static bool is_regular_or_absent(const char *path)
 {
-    struct stat about;
-    return lstat(path, &about) != 0 || S_ISREG(about.st_mode);
+    struct stat status;
+    return lstat(path, &status) != 0 || S_ISREG(status.st_mode);
 }
 
 // Replaces the file atomically. Returns 0 or an errno; a failure leaves the old file intact.
-static int replace(const struct atomic_file *saver, const char *text, bool must_keep_owner)
+static int replace(const struct atomic_file *file, const char *text, bool must_keep_owner)
 {
-    int fd = open(saver->unready, O_WRONLY | O_CREAT | O_TRUNC | O_NOFOLLOW | O_CLOEXEC, 0600);
+    int fd = open(file->temp_path, O_WRONLY | O_CREAT | O_TRUNC | O_NOFOLLOW | O_CLOEXEC, 0600);
     if (fd < 0) {
         return errno;
     }
-    bool is_written = write_all(fd, text) && copy_permissions(fd, saver->path, must_keep_owner) &&
+    bool is_written = write_all(fd, text) && copy_permissions(fd, file->path, must_keep_owner) &&
                       fdatasync(fd) == 0;
     int error = is_written ? 0 : errno;
     if (close(fd) != 0 && error == 0) {
         error = errno;
     }
-    if (error == 0 && rename(saver->unready, saver->path) != 0) {
+    if (error == 0 && rename(file->temp_path, file->path) != 0) {
         error = errno;
     }
     if (error != 0) {
-        unlink(saver->unready);
+        unlink(file->temp_path);
     }
     return error;
 }
@@ -107,9 +107,9 @@ static int overwrite(const char *path, const char *text)
     if (fd < 0) {
         return errno;
     }
-    bool has_room = fallocate(fd, FALLOC_FL_KEEP_SIZE, 0, len) == 0 || errno != ENOSPC;
+    bool has_space = fallocate(fd, FALLOC_FL_KEEP_SIZE, 0, len) == 0 || errno != ENOSPC;
     bool is_written =
-        has_room && write_all(fd, text) && ftruncate(fd, len) == 0 && fdatasync(fd) == 0;
+        has_space && write_all(fd, text) && ftruncate(fd, len) == 0 && fdatasync(fd) == 0;
     int error = is_written ? 0 : errno;
     close(fd);
     return error;
@@ -117,7 +117,7 @@ static int overwrite(const char *path, const char *text)
 
 // Returns a file's text, which is empty if the file does not exist. Returns NULL and sets errno on
 // a failure.
-static char *read_text(const char *path, struct stat *about)
+static char *read_text(const char *path, struct stat *status)
 {
     char *text = NULL;
     size_t size = 0;
@@ -125,9 +125,9 @@ static char *read_text(const char *path, struct stat *about)
     if (file == NULL) {
         return errno == ENOENT ? strdup("") : NULL;
     }
-    int error = fstat(fileno(file), about) != 0     ? errno
-                : about->st_size > SHARED_MAX_BYTES ? EFBIG
-                                                    : 0;
+    int error = fstat(fileno(file), status) != 0     ? errno
+                : status->st_size > SHARED_MAX_BYTES ? EFBIG
+                                                     : 0;
     ssize_t len = error == 0 ? getdelim(&text, &size, '\0', file) : 0;
     if (error == 0 && (len < 0 ? !feof(file) : strlen(text) != (size_t)len)) {
         error = len < 0 ? errno : EILSEQ;
@@ -141,19 +141,19 @@ static char *read_text(const char *path, struct stat *about)
     return text;
 }
 
-static int update_shared(const struct atomic_file *saver, const char *text)
+static int update_shared(const struct atomic_file *file, const char *text)
 {
-    struct stat about = {0};
-    char *old = read_text(saver->path, &about);
-    char *merged = old != NULL ? saver->merge(old, text) : NULL;
+    struct stat status = {0};
+    char *old = read_text(file->path, &status);
+    char *merged = old != NULL ? file->merge(old, text) : NULL;
     int error = merged == NULL ? errno : 0;
     if (merged != NULL && strcmp(old, merged) != 0) {
-        bool is_writable = access(saver->path, W_OK) == 0;
-        error = is_writable && about.st_nlink > 1 ? EMLINK : replace(saver, merged, is_writable);
+        bool is_writable = access(file->path, W_OK) == 0;
+        error = is_writable && status.st_nlink > 1 ? EMLINK : replace(file, merged, is_writable);
         bool is_irreplaceable = error == EBUSY || error == EXDEV || error == EMLINK ||
                                 error == EPERM || error == EACCES || error == EROFS;
         if (is_writable && is_irreplaceable) {
-            error = overwrite(saver->path, merged);
+            error = overwrite(file->path, merged);
         }
     }
     free(old);
@@ -161,60 +161,59 @@ static int update_shared(const struct atomic_file *saver, const char *text)
     return error;
 }
 
-static void save(struct atomic_file *saver, const char *text)
+static void save(struct atomic_file *file, const char *text)
 {
-    bool is_file = is_file_or_free(saver->path);
-    int error = !is_file               ? 0
-                : saver->merge != NULL ? update_shared(saver, text)
-                                       : replace(saver, text, false);
+    bool is_file = is_regular_or_absent(file->path);
+    int error = !is_file              ? 0
+                : file->merge != NULL ? update_shared(file, text)
+                                      : replace(file, text, false);
     if (!is_file) {
-        log_failure_warn(&saver->trouble, "%s is no regular file -> it is not written",
-                         saver->path);
+        log_failure_warn(&file->failure, "%s is no regular file -> it is not written", file->path);
     } else if (error != 0) {
-        log_failure_warn(&saver->trouble, "%s cannot be written: %s -> it stays as it was",
-                         saver->path, strerror(error));
+        log_failure_warn(&file->failure, "%s cannot be written: %s -> it stays as it was",
+                         file->path, strerror(error));
     } else {
-        log_failure_end(&saver->trouble, "%s is written again", saver->path);
+        log_failure_end(&file->failure, "%s is written again", file->path);
     }
 }
 
 // --- The thread ----------------------------------------------------------------------------------
 
 // The caller holds the lock.
-static void take_off_list(const struct atomic_file *saver)
+static void remove_from_list(const struct atomic_file *file)
 {
-    struct atomic_file **at = &savers;
-    while (*at != saver) {
+    struct atomic_file **at = &files;
+    while (*at != file) {
         at = &(*at)->next;
     }
-    *at = saver->next;
+    *at = file->next;
 }
 
-static void free_memory(struct atomic_file *saver)
+static void destroy(struct atomic_file *file)
 {
-    free(saver->text);
-    free(saver->unready);
-    free(saver);
+    free(file->text);
+    free(file->temp_path);
+    free(file);
 }
 
-static void *write_waiting(void *context)
+static void *write_pending(void *context)
 {
-    struct atomic_file *saver = context;
+    struct atomic_file *file = context;
     char *text;
     do {
         pthread_mutex_lock(&lock);
-        text = saver->text;
-        saver->text = NULL;
-        saver->is_writing = text != NULL;
-        bool is_last = text == NULL && saver->is_abandoned;
+        text = file->text;
+        file->text = NULL;
+        file->is_writing = text != NULL;
+        bool is_last = text == NULL && file->is_abandoned;
         if (is_last) {
-            take_off_list(saver);
+            remove_from_list(file);
         }
         pthread_mutex_unlock(&lock);
         if (text != NULL) {
-            save(saver, text);
+            save(file, text);
         } else if (is_last) {
-            free_memory(saver);
+            destroy(file);
         }
         free(text);
     } while (text != NULL);
@@ -223,43 +222,43 @@ static void *write_waiting(void *context)
 
 // --- Interface -----------------------------------------------------------------------------------
 
-static struct atomic_file *make_saver(const char *path)
+static struct atomic_file *new_file(const char *path)
 {
     size_t size = strlen(path) + 1;
     const char *slash = strrchr(path, '/');
     int directory = slash != NULL ? (int)(slash - path) + 1 : 0;
-    struct atomic_file *saver = calloc(1, sizeof *saver + size);
-    if (saver == NULL ||
-        asprintf(&saver->unready, "%.*s.%s.new", directory, path, path + directory) < 0) {
-        free(saver);
+    struct atomic_file *file = calloc(1, sizeof *file + size);
+    if (file == NULL ||
+        asprintf(&file->temp_path, "%.*s.%s.new", directory, path, path + directory) < 0) {
+        free(file);
         return NULL;
     }
-    memcpy(saver->path, path, size);
-    return saver;
+    memcpy(file->path, path, size);
+    return file;
 }
 
-// Reuses an abandoned saver that is still writing the same path, as happens when a group is
-// rejoined. Two savers would overwrite each other.
+// Reuses an abandoned object that is still writing the same path, as happens when a group is
+// rejoined. Two writers would overwrite each other.
 struct atomic_file *atomic_file_new_shared(const char *path, atomic_file_merge_fn *merge)
 {
     pthread_mutex_lock(&lock);
-    struct atomic_file *saver = savers;
-    while (saver != NULL &&
-           (!saver->is_abandoned || saver->merge != merge || strcmp(saver->path, path) != 0)) {
-        saver = saver->next;
+    struct atomic_file *file = files;
+    while (file != NULL &&
+           (!file->is_abandoned || file->merge != merge || strcmp(file->path, path) != 0)) {
+        file = file->next;
     }
-    if (saver == NULL) {
-        saver = make_saver(path);
-        if (saver != NULL) {
-            saver->merge = merge;
-            saver->next = savers;
-            savers = saver;
+    if (file == NULL) {
+        file = new_file(path);
+        if (file != NULL) {
+            file->merge = merge;
+            file->next = files;
+            files = file;
         }
     } else {
-        saver->is_abandoned = false;
+        file->is_abandoned = false;
     }
     pthread_mutex_unlock(&lock);
-    return saver;
+    return file;
 }
 
 struct atomic_file *atomic_file_new(const char *path)
@@ -267,26 +266,26 @@ struct atomic_file *atomic_file_new(const char *path)
     return atomic_file_new_shared(path, NULL);
 }
 
-void atomic_file_write(struct atomic_file *saver, char *text)
+void atomic_file_write(struct atomic_file *file, char *text)
 {
     pthread_mutex_lock(&lock);
-    free(saver->text);
-    saver->text = text;
-    bool was_writing = saver->is_writing;
-    saver->is_writing = true;
-    saver->writing_since_ns = was_writing ? saver->writing_since_ns : clock_boottime_ns();
+    free(file->text);
+    file->text = text;
+    bool was_writing = file->is_writing;
+    file->is_writing = true;
+    file->writing_since_ns = was_writing ? file->writing_since_ns : clock_boottime_ns();
     pthread_mutex_unlock(&lock);
-    if (!was_writing && !thread_start_detached(write_waiting, saver)) {
-        write_waiting(saver); // no thread is available: write synchronously
+    if (!was_writing && !thread_start_detached(write_pending, file)) {
+        write_pending(file); // no thread is available: write synchronously
     }
 }
 
-enum atomic_file_state atomic_file_state(const struct atomic_file *saver)
+enum atomic_file_state atomic_file_state(const struct atomic_file *file)
 {
     pthread_mutex_lock(&lock);
-    enum atomic_file_state state = saver->is_writing           ? ATOMIC_FILE_WRITING
-                                   : saver->trouble.is_failing ? ATOMIC_FILE_FAILED
-                                                               : ATOMIC_FILE_WRITTEN;
+    enum atomic_file_state state = file->is_writing           ? ATOMIC_FILE_WRITING
+                                   : file->failure.is_failing ? ATOMIC_FILE_FAILED
+                                                              : ATOMIC_FILE_WRITTEN;
     pthread_mutex_unlock(&lock);
     return state;
 }
@@ -295,27 +294,26 @@ bool atomic_file_any_is_writing(void)
 {
     bool is_writing = false;
     pthread_mutex_lock(&lock);
-    for (const struct atomic_file *saver = savers; saver != NULL; saver = saver->next) {
-        is_writing |=
-            saver->is_writing && clock_boottime_ns() - saver->writing_since_ns < PATIENCE_NS;
+    for (const struct atomic_file *file = files; file != NULL; file = file->next) {
+        is_writing |= file->is_writing && clock_boottime_ns() - file->writing_since_ns < STALL_NS;
     }
     pthread_mutex_unlock(&lock);
     return is_writing;
 }
 
-void atomic_file_free(struct atomic_file *saver)
+void atomic_file_free(struct atomic_file *file)
 {
-    if (saver == NULL) {
+    if (file == NULL) {
         return;
     }
     pthread_mutex_lock(&lock);
-    bool is_writing = saver->is_writing;
-    saver->is_abandoned = true;
+    bool is_writing = file->is_writing;
+    file->is_abandoned = true;
     if (!is_writing) {
-        take_off_list(saver);
+        remove_from_list(file);
     }
     pthread_mutex_unlock(&lock);
     if (!is_writing) {
-        free_memory(saver);
+        destroy(file);
     }
 }

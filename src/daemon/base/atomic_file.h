@@ -13,7 +13,7 @@ struct atomic_file;
 struct atomic_file *atomic_file_new(const char *path);
 
 // Merges `text` from atomic_file_write() into `old`, the current content of a file that other
-// programs also write. Runs in the saver's thread. Returns the new content, or NULL if out of
+// programs also write. Runs in the writer thread. Returns the new content, or NULL if out of
 // memory.
 typedef char *atomic_file_merge_fn(const char *old, const char *text);
 
@@ -23,16 +23,16 @@ typedef char *atomic_file_merge_fn(const char *old, const char *text);
 struct atomic_file *atomic_file_new_shared(const char *path, atomic_file_merge_fn *merge);
 
 // Takes ownership of `text`, which comes from malloc(). A pending older text is discarded.
-void atomic_file_write(struct atomic_file *saver, char *text);
+void atomic_file_write(struct atomic_file *file, char *text);
 
 // The outcome of the last atomic_file_write().
 enum atomic_file_state { ATOMIC_FILE_WRITTEN, ATOMIC_FILE_WRITING, ATOMIC_FILE_FAILED };
-enum atomic_file_state atomic_file_state(const struct atomic_file *saver);
+enum atomic_file_state atomic_file_state(const struct atomic_file *file);
 
-// Whether any file is about to change. A saver that has been writing for 2 s no longer counts.
+// Whether any file is about to change. A file that has been pending for 2 s no longer counts.
 bool atomic_file_any_is_writing(void);
 
 // A pending text is still written. Accepts NULL.
-void atomic_file_free(struct atomic_file *saver);
+void atomic_file_free(struct atomic_file *file);
 
 #endif

@@ -16,7 +16,7 @@
 
 enum { LOG_LINE_MAX = 2048, FAILURE_LINE_MAX = 1024 };
 
-static struct async_writer output;
+static struct async_writer writer;
 
 static bool is_journal; // standard error is connected to the journal
 
@@ -24,10 +24,10 @@ static bool is_journal; // standard error is connected to the journal
 static bool find_journal(void)
 {
     const char *named = getenv("JOURNAL_STREAM");
-    struct stat about;
+    struct stat status;
     char name[48] = "";
-    if (fstat(STDERR_FILENO, &about) == 0) {
-        snprintf(name, sizeof name, "%ju:%ju", (uintmax_t)about.st_dev, (uintmax_t)about.st_ino);
+    if (fstat(STDERR_FILENO, &status) == 0) {
+        snprintf(name, sizeof name, "%ju:%ju", (uintmax_t)status.st_dev, (uintmax_t)status.st_ino);
     }
     return named != NULL && strcmp(named, name) == 0;
 }
@@ -61,18 +61,18 @@ static size_t print_line(char *out, enum actor_log_level level, const char *line
 
 static size_t format_lost(void *context, const struct lost_lines *lost, char *line)
 {
-    char what[80];
+    char message[80];
     (void)context;
-    snprintf(what, sizeof what, "%" PRIu64 " lines were not read in time, and are lost",
+    snprintf(message, sizeof message, "%" PRIu64 " lines were not read in time, and are lost",
              lost->count);
-    return print_line(line, ACTOR_LOG_WARNING, what);
+    return print_line(line, ACTOR_LOG_WARNING, message);
 }
 
 void log_open(void)
 {
     static const struct async_writer_ops ops = {.format_lost = format_lost};
     is_journal = find_journal();
-    async_writer_open(&output, STDERR_FILENO, &ops, NULL);
+    async_writer_open(&writer, STDERR_FILENO, &ops, NULL);
 }
 
 void log_line(void *context, enum actor_log_level level, const char *line)
@@ -80,7 +80,7 @@ void log_line(void *context, enum actor_log_level level, const char *line)
     char text[LOG_LINE_MAX];
     (void)context;
     print_line(text, level, line);
-    async_writer_write(&output, &(struct line_stamp){0}, text);
+    async_writer_write(&writer, &(struct line_stamp){0}, text);
 }
 
 // The library limits its own warnings, which come through log_line().
@@ -108,17 +108,17 @@ void log_printf(enum actor_log_level level, const char *format, ...)
 
 void log_flush(void)
 {
-    async_writer_flush(&output);
+    async_writer_flush(&writer);
 }
 
 // --- Persistent failures -------------------------------------------------------------------------
 
-void log_failure_warn(struct log_failure *trouble, const char *format, ...)
+void log_failure_warn(struct log_failure *failure, const char *format, ...)
 {
     char line[FAILURE_LINE_MAX];
     va_list args;
-    trouble->is_failing = true;
-    if (!ratelimit_allow(&trouble->limit, clock_boottime_ns())) {
+    failure->is_failing = true;
+    if (!ratelimit_allow(&failure->limit, clock_boottime_ns())) {
         return;
     }
     va_start(args, format);
@@ -127,14 +127,14 @@ void log_failure_warn(struct log_failure *trouble, const char *format, ...)
     log_line(NULL, ACTOR_LOG_WARNING, line);
 }
 
-void log_failure_end(struct log_failure *trouble, const char *format, ...)
+void log_failure_end(struct log_failure *failure, const char *format, ...)
 {
     char line[FAILURE_LINE_MAX];
     va_list args;
-    if (!trouble->is_failing) {
+    if (!failure->is_failing) {
         return;
     }
-    *trouble = (struct log_failure){0};
+    *failure = (struct log_failure){0};
     va_start(args, format);
     vsnprintf(line, sizeof line, format, args);
     va_end(args);

@@ -27,11 +27,11 @@ struct log_failure {
 };
 
 // Logs a warning, at most once a minute.
-__attribute__((format(printf, 2, 3))) void log_failure_warn(struct log_failure *trouble,
+__attribute__((format(printf, 2, 3))) void log_failure_warn(struct log_failure *failure,
                                                             const char *format, ...);
 
 // Logs the recovery, if a failure was recorded.
-__attribute__((format(printf, 2, 3))) void log_failure_end(struct log_failure *trouble,
+__attribute__((format(printf, 2, 3))) void log_failure_end(struct log_failure *failure,
                                                            const char *format, ...);
 
 #endif

@@ -31,34 +31,34 @@ struct bloc {
     struct actor *actor; // NULL: not joined yet, or stopped
     bool is_away;        // a reload has left the group, and will join it again
     uv_timer_t timer;
-    struct log_failure trouble; // the reason why no indexes are assigned
+    struct log_failure failure; // the reason why no indexes are assigned
 };
 
 // --- Messages between agents ---------------------------------------------------------------------
 
 // Send errors are ignored: the packet is repeated, or the next table carries its content.
-static void on_tell(void *context, const uint8_t *bytes, size_t len)
+static void send_packet(void *context, const uint8_t *bytes, size_t len)
 {
     const struct bloc *bloc = context;
     (void)actor_tell(bloc->actor, bytes, len);
 }
 
-static void arm(struct bloc *bloc);
+static void arm_timer(struct bloc *bloc);
 
 static void step(struct bloc *bloc)
 {
     if (bloc->actor != NULL) {
-        size_t room = actor_tell_max(bloc->actor);
-        sessions_step(bloc->sessions, clock_boottime_ns(), room, on_tell, bloc);
+        size_t capacity = actor_tell_max(bloc->actor);
+        sessions_step(bloc->sessions, clock_boottime_ns(), capacity, send_packet, bloc);
         const char *leader = sessions_silent_leader(bloc->sessions, clock_boottime_ns());
         if (leader != NULL) {
             log_failure_warn(
-                &bloc->trouble,
+                &bloc->failure,
                 "bloc: %s has index 1 and tells of no sessions -> no places (allowed: groups "
                 "in which all have --bloc)",
                 leader);
         }
-        arm(bloc);
+        arm_timer(bloc);
     }
 }
 
@@ -67,7 +67,7 @@ static void on_timer(uv_timer_t *timer)
     step(timer->data);
 }
 
-static void arm(struct bloc *bloc)
+static void arm_timer(struct bloc *bloc)
 {
     int64_t wait_ns = sessions_due_ns(bloc->sessions) - clock_boottime_ns();
     int64_t wait_ms = wait_ns / NS_PER_MS + 1;
@@ -76,23 +76,24 @@ static void arm(struct bloc *bloc)
                    (uint64_t)(wait_ms > STEP_MIN_MS ? wait_ms : STEP_MIN_MS), 0);
 }
 
-static bool is_its_group(const struct agent_group *group)
+static bool is_bloc_group(const struct agent_group *group)
 {
     return group->settings == &group->agent->settings->groups[0];
 }
 
-static void on_told(void *self, struct agent_group *group, const char *who, const void *payload,
-                    size_t len)
+static void on_message(void *self, struct agent_group *group, const char *sender,
+                       const void *payload, size_t len)
 {
     struct bloc *bloc = self;
-    if (!is_its_group(group) || bloc->server == NULL || bloc->is_away) {
+    if (!is_bloc_group(group) || bloc->server == NULL || bloc->is_away) {
         return;
     }
-    if (!sessions_receive(bloc->sessions, clock_boottime_ns(), who, payload, len)) {
-        log_failure_warn(&bloc->trouble,
-                         "bloc: %s has another --bloc-timeout or --bloc-settle -> no places", who);
+    if (!sessions_receive(bloc->sessions, clock_boottime_ns(), sender, payload, len)) {
+        log_failure_warn(&bloc->failure,
+                         "bloc: %s has another --bloc-timeout or --bloc-settle -> no places",
+                         sender);
     }
-    arm(bloc);
+    arm_timer(bloc);
 }
 
 // --- Clients -------------------------------------------------------------------------------------
@@ -135,14 +136,14 @@ static void serve_index(void *context, const struct request *request, struct res
     struct bloc *bloc = context;
     const char *id = id_of(request, response);
     if (id == NULL) {
-        arm(bloc);
+        arm_timer(bloc);
         return;
     }
-    struct sessions_response place = sessions_poll(bloc->sessions, clock_boottime_ns(), id);
-    switch (place.state) {
+    struct sessions_response result = sessions_poll(bloc->sessions, clock_boottime_ns(), id);
+    switch (result.state) {
     case SESSIONS_SETTLED:
-        print(response, "{\"status\": \"SETTLED\", \"index\": %u, \"total\": %u}", place.index,
-              place.total);
+        print(response, "{\"status\": \"SETTLED\", \"index\": %u, \"total\": %u}", result.index,
+              result.total);
         break;
     case SESSIONS_SETTLING:
         print(response, "{\"status\": \"SETTLING\"}");
@@ -151,7 +152,7 @@ static void serve_index(void *context, const struct request *request, struct res
         response_error(response, 503, "there are 4096 sessions already, and no more are allowed");
         break;
     }
-    arm(bloc);
+    arm_timer(bloc);
 }
 
 static void serve_session(void *context, const struct request *request, struct response *response)
@@ -161,7 +162,7 @@ static void serve_session(void *context, const struct request *request, struct r
     if (id != NULL) {
         sessions_leave(bloc->sessions, clock_boottime_ns(), id);
     }
-    arm(bloc);
+    arm_timer(bloc);
 }
 
 // For load balancers. Creates no session.
@@ -186,7 +187,7 @@ static void set_gap(struct bloc *bloc, int64_t gap_ns)
 {
     if (!sessions_set_gap(bloc->sessions, gap_ns)) {
         log_failure_warn(
-            &bloc->trouble,
+            &bloc->failure,
             "bloc: --bloc-settle is too short for the group's gap, now %.2f s -> no places",
             (double)gap_ns / 1e9);
     }
@@ -198,12 +199,12 @@ static void on_event(void *self, struct agent_group *group, const struct actor_e
     struct bloc *bloc = self;
     int64_t at_ns = clock_boottime_ns();
     (void)json;
-    if (!is_its_group(group) || bloc->server == NULL || bloc->is_away) {
+    if (!is_bloc_group(group) || bloc->server == NULL || bloc->is_away) {
         return;
     }
     if (bloc->actor == NULL) {
         bloc->actor = group->actor;
-        arm(bloc);
+        arm_timer(bloc);
     }
     if (event->type == ACTOR_EVENT_SETUP) {
         set_gap(bloc, event->gap_ns);
@@ -213,7 +214,7 @@ static void on_event(void *self, struct agent_group *group, const struct actor_e
         struct sessions_roster roster = {event->view, event->index, event->roster.count,
                                          event->roster.names};
         sessions_settled(bloc->sessions, at_ns, &roster);
-        arm(bloc);
+        arm_timer(bloc);
     }
 }
 
@@ -235,36 +236,36 @@ static int64_t largest_gap_ns(int64_t timeout_ns, int64_t settle_ns)
 }
 
 static struct sessions *new_sessions(const struct bloc_settings *settings, int64_t gap_ns,
-                                     char *why, size_t why_size)
+                                     char *message, size_t message_size)
 {
-    int64_t least_ns = sessions_settle_min_ns(settings->timeout_ns, gap_ns);
+    int64_t minimum_ns = sessions_settle_min_ns(settings->timeout_ns, gap_ns);
     int64_t settle_ns =
         settings->settle_ns != 0 ? settings->settle_ns : default_settle_ns(settings, gap_ns);
-    if (settle_ns < least_ns) {
+    if (settle_ns < minimum_ns) {
         int64_t fitting_ns = largest_gap_ns(settings->timeout_ns, settle_ns);
-        char way_out[80] = "";
+        char remedy[80] = "";
         if (fitting_ns > 0) {
-            snprintf(way_out, sizeof way_out, "; %g is enough with --gap %g or less",
+            snprintf(remedy, sizeof remedy, "; %g is enough with --gap %g or less",
                      (double)settle_ns / 1e9, (double)fitting_ns / 1e9);
         }
-        snprintf(why, why_size,
+        snprintf(message, message_size,
                  "--bloc-settle: must be at least %.2f with this --bloc-timeout and --gap (timeout "
                  "+ 2 gap + 0.5 s, and a gap or 0.25 s more)%s",
-                 (double)least_ns / 1e9, way_out);
+                 (double)minimum_ns / 1e9, remedy);
         return NULL;
     }
     struct sessions *sessions = sessions_new(settings->timeout_ns, settle_ns);
     if (sessions == NULL) {
-        snprintf(why, why_size, "--bloc: no memory");
+        snprintf(message, message_size, "--bloc: no memory");
         return NULL;
     }
     sessions_set_gap(sessions, gap_ns);
     return sessions;
 }
 
-static enum status refuse_start(int error, const char *why)
+static enum status fail_start(int error, const char *message)
 {
-    log_printf(ACTOR_LOG_ERROR, "%s", why);
+    log_printf(ACTOR_LOG_ERROR, "%s", message);
     return error == -EINVAL ? STATUS_USAGE : STATUS_ERROR;
 }
 
@@ -284,25 +285,27 @@ static unsigned count_connections(const struct agent *agent)
     return (unsigned)count;
 }
 
-const char *bloc_endpoint(const char *place, char room[32])
+const char *bloc_endpoint(const char *place, char scratch[32])
 {
     size_t digits = strncmp(place, "tcp:", 4) == 0 ? strspn(place + 4, "0123456789") : 0;
     if (digits == 0 || digits > 5 || place[4 + digits] != '\0') {
         return place;
     }
-    snprintf(room, 32, "0.0.0.0:%s", place + 4);
-    return room;
+    snprintf(scratch, 32, "0.0.0.0:%s", place + 4);
+    return scratch;
 }
 
 void bloc_check(const struct settings *settings, struct diagnostics *errors)
 {
     struct actor_times times;
-    char why[512], place[32];
+    char message[512], place[32];
     actor_config_times(settings->groups[0].config, &times);
-    struct sessions *sessions = new_sessions(&settings->bloc, times.gap_ns, why, sizeof why);
+    struct sessions *sessions =
+        new_sessions(&settings->bloc, times.gap_ns, message, sizeof message);
     if (sessions == NULL ||
-        !place_check(bloc_endpoint(settings->bloc.place, place), why, sizeof why)) {
-        diagnostics_add(errors, "bloc", "%s: %s", printable_text(settings->bloc.place).text, why);
+        !place_check(bloc_endpoint(settings->bloc.place, place), message, sizeof message)) {
+        diagnostics_add(errors, "bloc", "%s: %s", printable_text(settings->bloc.place).text,
+                        message);
     }
     sessions_free(sessions);
 }
@@ -313,16 +316,16 @@ static enum status open_bloc(struct agent *agent, void **self)
     const struct bloc_settings *settings = &agent->settings->bloc;
     uv_loop_t *loop = actor_link_loop(agent->link);
     struct actor_times times;
-    char why[512], failure[256], place[32];
+    char message[512], cause[256], place[32];
     if (settings->place == NULL) {
         return STATUS_OK;
     }
     actor_config_times(agent->settings->groups[0].config, &times);
-    struct sessions *sessions = new_sessions(settings, times.gap_ns, why, sizeof why);
+    struct sessions *sessions = new_sessions(settings, times.gap_ns, message, sizeof message);
     struct bloc *bloc = sessions != NULL ? calloc(1, sizeof *bloc) : NULL;
     if (bloc == NULL) {
         sessions_free(sessions);
-        return refuse_start(-EINVAL, why);
+        return fail_start(-EINVAL, message);
     }
     bloc->agent = agent;
     bloc->site = (struct site){.routes = routes,
@@ -331,12 +334,12 @@ static enum status open_bloc(struct agent *agent, void **self)
                                .connections_max = count_connections(agent),
                                .evicts_idle = true};
     int error = server_open(&bloc->server, loop, bloc_endpoint(settings->place, place), &bloc->site,
-                            failure, sizeof failure);
+                            cause, sizeof cause);
     if (error != 0) {
-        snprintf(why, sizeof why, "--bloc %s: %s", settings->place, failure);
+        snprintf(message, sizeof message, "--bloc %s: %s", settings->place, cause);
         sessions_free(sessions);
         free(bloc);
-        return refuse_start(error, why);
+        return fail_start(error, message);
     }
     bloc->sessions = sessions;
     uv_timer_init(loop, &bloc->timer);
@@ -361,10 +364,10 @@ static void stop(void *self)
 static bool reset_sessions(struct bloc *bloc, const struct agent_group *group)
 {
     struct actor_times times;
-    char why[512];
+    char message[512];
     actor_config_times(group->settings->config, &times);
     struct sessions *sessions =
-        new_sessions(&bloc->agent->settings->bloc, times.gap_ns, why, sizeof why);
+        new_sessions(&bloc->agent->settings->bloc, times.gap_ns, message, sizeof message);
     if (sessions != NULL) {
         sessions_free(bloc->sessions);
         bloc->sessions = sessions;
@@ -376,7 +379,7 @@ static bool reset_sessions(struct bloc *bloc, const struct agent_group *group)
 static void leave(void *self, struct agent_group *group)
 {
     struct bloc *bloc = self;
-    if (!is_its_group(group)) {
+    if (!is_bloc_group(group)) {
         return;
     }
     bloc->is_away = true;
@@ -389,7 +392,7 @@ static void leave(void *self, struct agent_group *group)
 static void join(void *self, struct agent_group *group, bool *has_memory)
 {
     struct bloc *bloc = self;
-    if (is_its_group(group) && bloc->is_away) {
+    if (is_bloc_group(group) && bloc->is_away) {
         *has_memory &= reset_sessions(bloc, group);
         bloc->is_away = false;
     }
@@ -399,7 +402,7 @@ static void join(void *self, struct agent_group *group, bool *has_memory)
 static void part(void *self, struct agent_group *group)
 {
     struct bloc *bloc = self;
-    if (is_its_group(group)) {
+    if (is_bloc_group(group)) {
         bloc->is_away = true;
         bloc->actor = NULL;
     }
@@ -415,7 +418,7 @@ static void free_bloc(void *self)
 const struct module bloc_module = {.open = open_bloc,
                                    .join = join,
                                    .event = on_event,
-                                   .message = on_told,
+                                   .message = on_message,
                                    .leave = leave,
                                    .part = part,
                                    .stop = stop,

@@ -9,6 +9,6 @@ void bloc_check(const struct settings *settings, struct diagnostics *errors);
 
 // Translates bloc's own notation, tcp:PORT for all addresses. Returns `place` for any other
 // notation.
-const char *bloc_endpoint(const char *place, char room[32]);
+const char *bloc_endpoint(const char *place, char scratch[32]);
 
 #endif

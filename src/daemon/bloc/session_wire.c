@@ -38,98 +38,98 @@ static uint64_t get(struct source *from, size_t len)
 
 // --- Packets -------------------------------------------------------------------------------------
 
-uint32_t session_wire_keys_max(size_t room)
+uint32_t session_wire_keys_max(size_t capacity)
 {
-    size_t keys = room > PIECE_BYTES ? (room - PIECE_BYTES) / KEY_BYTES : 0;
+    size_t keys = capacity > PIECE_BYTES ? (capacity - PIECE_BYTES) / KEY_BYTES : 0;
     return keys < SESSION_WIRE_KEYS_MAX ? (uint32_t)keys : SESSION_WIRE_KEYS_MAX;
 }
 
-static void put_keys(uint8_t **to, const struct session_packet *wire)
+static void put_keys(uint8_t **to, const struct session_packet *packet)
 {
-    for (uint32_t i = 0; i < wire->key_count; i++) {
-        put(to, wire->keys[i], KEY_BYTES);
+    for (uint32_t i = 0; i < packet->key_count; i++) {
+        put(to, packet->keys[i], KEY_BYTES);
     }
 }
 
-size_t session_wire_encode(const struct session_packet *wire, uint8_t *bytes)
+size_t session_wire_encode(const struct session_packet *packet, uint8_t *bytes)
 {
     uint8_t *to = bytes + HEAD_BYTES;
     memcpy(bytes, magic, sizeof magic);
-    bytes[sizeof magic] = (uint8_t)wire->kind;
-    switch (wire->kind) {
+    bytes[sizeof magic] = (uint8_t)packet->kind;
+    switch (packet->kind) {
     case SESSION_WIRE_POLLED:
     case SESSION_WIRE_LEFT:
-        put_keys(&to, wire);
+        put_keys(&to, packet);
         break;
     case SESSION_WIRE_TABLE:
-        put(&to, (uint64_t)wire->view, 8);
-        put(&to, wire->timeout_ms, 4);
-        put(&to, wire->settle_ms, 4);
-        put(&to, wire->settled, 1);
-        put(&to, wire->count, 2);
-        put(&to, wire->digest, 8);
+        put(&to, (uint64_t)packet->view, 8);
+        put(&to, packet->timeout_ms, 4);
+        put(&to, packet->settle_ms, 4);
+        put(&to, packet->settled, 1);
+        put(&to, packet->count, 2);
+        put(&to, packet->digest, 8);
         break;
     case SESSION_WIRE_PIECE:
-        put(&to, wire->digest, 8);
-        put(&to, wire->count, 2);
-        put(&to, wire->first, 2);
-        put_keys(&to, wire);
+        put(&to, packet->digest, 8);
+        put(&to, packet->count, 2);
+        put(&to, packet->first, 2);
+        put_keys(&to, packet);
         break;
     case SESSION_WIRE_REQUEST:
-        put(&to, wire->digest, 8);
+        put(&to, packet->digest, 8);
         break;
     }
     return (size_t)(to - bytes);
 }
 
 // Reads keys up to the end of the packet. A key of 0 is invalid.
-static bool get_keys(struct source *from, struct session_packet *wire)
+static bool get_keys(struct source *from, struct session_packet *packet)
 {
-    wire->key_count = 0;
-    while (from->at < from->end && wire->key_count < SESSION_WIRE_KEYS_MAX) {
+    packet->key_count = 0;
+    while (from->at < from->end && packet->key_count < SESSION_WIRE_KEYS_MAX) {
         session_key key = get(from, KEY_BYTES);
         if (key == 0) {
             return false;
         }
-        wire->keys[wire->key_count++] = key;
+        packet->keys[packet->key_count++] = key;
     }
     return true;
 }
 
-bool session_wire_decode(struct session_packet *wire, const void *bytes, size_t len)
+bool session_wire_decode(struct session_packet *packet, const void *bytes, size_t len)
 {
     struct source from = {bytes, (const uint8_t *)bytes + len, false};
-    bool is_one = false;
+    bool is_valid = false;
     if (len < HEAD_BYTES || memcmp(bytes, magic, sizeof magic) != 0) {
         return false;
     }
     from.at += sizeof magic;
-    wire->count = 0;
-    wire->kind = (enum session_packet_type)get(&from, 1);
-    switch (wire->kind) {
+    packet->count = 0;
+    packet->kind = (enum session_packet_type)get(&from, 1);
+    switch (packet->kind) {
     case SESSION_WIRE_POLLED:
     case SESSION_WIRE_LEFT:
-        is_one = get_keys(&from, wire);
+        is_valid = get_keys(&from, packet);
         break;
     case SESSION_WIRE_TABLE:
-        wire->view = (int64_t)get(&from, 8);
-        wire->timeout_ms = (uint32_t)get(&from, 4);
-        wire->settle_ms = (uint32_t)get(&from, 4);
-        wire->settled = get(&from, 1) == 1;
-        wire->count = (uint32_t)get(&from, 2);
-        wire->digest = get(&from, 8);
-        is_one = true;
+        packet->view = (int64_t)get(&from, 8);
+        packet->timeout_ms = (uint32_t)get(&from, 4);
+        packet->settle_ms = (uint32_t)get(&from, 4);
+        packet->settled = get(&from, 1) == 1;
+        packet->count = (uint32_t)get(&from, 2);
+        packet->digest = get(&from, 8);
+        is_valid = true;
         break;
     case SESSION_WIRE_PIECE:
-        wire->digest = get(&from, 8);
-        wire->count = (uint32_t)get(&from, 2);
-        wire->first = (uint32_t)get(&from, 2);
-        is_one = get_keys(&from, wire);
+        packet->digest = get(&from, 8);
+        packet->count = (uint32_t)get(&from, 2);
+        packet->first = (uint32_t)get(&from, 2);
+        is_valid = get_keys(&from, packet);
         break;
     case SESSION_WIRE_REQUEST:
-        wire->digest = get(&from, 8);
-        is_one = true;
+        packet->digest = get(&from, 8);
+        is_valid = true;
         break;
     }
-    return is_one && !from.is_truncated && from.at == from.end && wire->count <= SESSIONS_MAX;
+    return is_valid && !from.is_truncated && from.at == from.end && packet->count <= SESSIONS_MAX;
 }

@@ -29,22 +29,22 @@ enum session_packet_type {
 
 struct session_packet {
     int64_t view;    // table
-    uint64_t digest; // table, piece, want
+    uint64_t digest; // table, piece, request
     enum session_packet_type kind;
     uint32_t timeout_ms, settle_ms; // table
     uint32_t count, first;          // count: size of the table; first: 0-based offset of a piece
-    uint32_t key_count;             // asked, left, piece
+    uint32_t key_count;             // polled, left, piece
     session_key keys[SESSION_WIRE_KEYS_MAX];
     bool settled; // table
 };
 
-// Returns how many keys fit into a packet of `room` bytes.
-uint32_t session_wire_keys_max(size_t room);
+// Returns how many keys fit into a packet of `capacity` bytes.
+uint32_t session_wire_keys_max(size_t capacity);
 
 // Returns the length, at most SESSION_WIRE_BYTES_MAX.
-size_t session_wire_encode(const struct session_packet *wire, uint8_t *bytes);
+size_t session_wire_encode(const struct session_packet *packet, uint8_t *bytes);
 
 // Returns false for a malformed or foreign packet.
-bool session_wire_decode(struct session_packet *wire, const void *bytes, size_t len);
+bool session_wire_decode(struct session_packet *packet, const void *bytes, size_t len);
 
 #endif

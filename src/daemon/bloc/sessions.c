@@ -14,25 +14,25 @@
 #define PERIOD_MIN_NS (200 * NS_PER_MS)
 
 // Each session update is sent twice, to survive the loss of one packet.
-enum { TELL_TIMES = 2, NAME_BYTES = 64, MEMBERS_MAX = 512 };
+enum { SEND_COUNT = 2, NAME_BYTES = 64, MEMBERS_MAX = 512 };
 
 struct session {
     session_key key;
-    int64_t heard_ns; // time of the last poll, at any agent
-    uint32_t place;   // index in the table; 0: none
-    uint32_t owed;    // remaining transmissions of the update
-    bool left;        // retained only to announce the departure
-    bool hearsay;     // known only from a table
+    int64_t polled_ns;   // time of the last poll, at any agent
+    uint32_t index;      // index in the table; 0: none
+    uint32_t sends_left; // remaining transmissions of the update
+    bool has_left;       // retained only to announce the departure
+    bool is_from_table;  // known only from a table
 };
 
 // Times that follow from timeout, settle and the group's gap.
 struct sessions_times {
     int64_t timeout_ns, settle_ns, gap_ns;
-    int64_t late_ns;   // a longer pause between steps means that the process was suspended
-    int64_t batch_ns;  // interval between batches of session updates
-    int64_t life_ns;   // a session expires after this much silence
-    int64_t lapse_ns;  // validity of a table after the leader's broadcast
-    int64_t period_ns; // interval between table broadcasts
+    int64_t late_ns;     // a longer pause between steps means that the process was suspended
+    int64_t batch_ns;    // interval between batches of session updates
+    int64_t expiry_ns;   // a session expires after this much silence
+    int64_t validity_ns; // validity of a table after the leader's broadcast
+    int64_t period_ns;   // interval between table broadcasts
 };
 
 struct sessions {
@@ -40,24 +40,25 @@ struct sessions {
     int64_t step_ns;        // time of the last step
     int64_t quiet_until_ns; // after a suspension, packets received until then may be stale
     uint32_t count;
-    struct session_sum living;
+    struct session_sum live_sum;
     struct session all[SESSIONS_MAX]; // sorted by key
     // The current table, and the table being reassembled.
-    struct session_table table, coming;
-    bool told_settled;
-    int64_t told_ns;
+    struct session_table table, incoming;
+    bool is_table_settled;
+    int64_t broadcast_ns;
     // The roster.
-    bool placed, leads;
-    bool kept; // the table was valid when the roster was lost, and nothing has changed since
+    bool has_roster, is_leading;
+    bool can_reuse_table; // the table was valid when the roster was lost, and nothing has changed
+                          // since
     int64_t view;
     char leader[NAME_BYTES + 1];
-    int64_t leader_told_ns; // last broadcast, leader change or step without sessions
+    int64_t leader_seen_ns; // last broadcast, leader change or step without sessions
     size_t member_count;
     uint64_t members[MEMBERS_MAX];
     int64_t settled_from_ns; // leader only: when the table becomes settled
     // When each packet type is due, and when it was last sent.
-    int64_t batch_due_ns, batch_told_ns, table_due_ns, pieces_due_ns, pieces_told_ns, want_due_ns,
-        wanted_ns;
+    int64_t batch_due_ns, batch_sent_ns, table_due_ns, pieces_due_ns, pieces_sent_ns,
+        request_due_ns, request_sent_ns;
 };
 
 // --- Times ---------------------------------------------------------------------------------------
@@ -77,8 +78,8 @@ static bool times_fit(const struct sessions *s)
     return s->times.settle_ns >= sessions_settle_min_ns(s->times.timeout_ns, s->times.gap_ns);
 }
 
-// A table assigns indexes for `lapse_ns` after its last broadcast. The broadcast takes up to a gap
-// to arrive and may be read late, and a client polls again within a timeout. The sum equals the
+// A table assigns indexes for `validity_ns` after its last broadcast. The broadcast takes up to a
+// gap to arrive and may be read late, and a client polls again within a timeout. The sum equals the
 // settle time, for which the leader waits before a new table counts.
 bool sessions_set_gap(struct sessions *s, int64_t gap_ns)
 {
@@ -86,9 +87,9 @@ bool sessions_set_gap(struct sessions *s, int64_t gap_ns)
     times->gap_ns = gap_ns;
     times->late_ns = lateness_ns(gap_ns);
     times->batch_ns = times->timeout_ns / 12;
-    times->life_ns = times->timeout_ns + TELL_TIMES * times->batch_ns + gap_ns + times->late_ns;
-    times->lapse_ns = times->settle_ns - times->timeout_ns - gap_ns - times->late_ns;
-    times->period_ns = (times->lapse_ns - gap_ns) * 2 / 5;
+    times->expiry_ns = times->timeout_ns + SEND_COUNT * times->batch_ns + gap_ns + times->late_ns;
+    times->validity_ns = times->settle_ns - times->timeout_ns - gap_ns - times->late_ns;
+    times->period_ns = (times->validity_ns - gap_ns) * 2 / 5;
     if (times->period_ns > times->timeout_ns / 3) {
         times->period_ns = times->timeout_ns / 3;
     }
@@ -106,7 +107,7 @@ struct sessions *sessions_new(int64_t timeout_ns, int64_t settle_ns)
     }
     s->times.timeout_ns = timeout_ns;
     s->times.settle_ns = settle_ns;
-    s->batch_due_ns = s->table_due_ns = s->pieces_due_ns = s->want_due_ns = NEVER;
+    s->batch_due_ns = s->table_due_ns = s->pieces_due_ns = s->request_due_ns = NEVER;
     session_table_rehash(&s->table);
     return s;
 }
@@ -140,9 +141,9 @@ static struct session *get(struct sessions *s, session_key key)
 }
 
 // A change while the roster is settling prevents the reuse of the table.
-static void note_change(struct sessions *s)
+static void invalidate_reuse(struct sessions *s)
 {
-    s->kept = false;
+    s->can_reuse_table = false;
 }
 
 // Returns NULL at SESSIONS_MAX.
@@ -154,18 +155,18 @@ static struct session *add(struct sessions *s, session_key key)
     }
     memmove(&s->all[at + 1], &s->all[at], (s->count - at) * sizeof *s->all);
     s->count++;
-    s->all[at] = (struct session){.key = key, .place = session_table_index(&s->table, key)};
-    session_sum_add(&s->living, key);
-    note_change(s);
+    s->all[at] = (struct session){.key = key, .index = session_table_index(&s->table, key)};
+    session_sum_add(&s->live_sum, key);
+    invalidate_reuse(s);
     return &s->all[at];
 }
 
 static void drop(struct sessions *s, struct session *session)
 {
     uint32_t at = (uint32_t)(session - s->all);
-    if (!session->left) {
-        session_sum_remove(&s->living, session->key);
-        note_change(s);
+    if (!session->has_left) {
+        session_sum_remove(&s->live_sum, session->key);
+        invalidate_reuse(s);
     }
     s->count--;
     memmove(&s->all[at], &s->all[at + 1], (s->count - at) * sizeof *s->all);
@@ -174,7 +175,7 @@ static void drop(struct sessions *s, struct session *session)
 static void expire(struct sessions *s, int64_t now_ns)
 {
     for (uint32_t i = s->count; i-- > 0;) {
-        if (!s->all[i].left && now_ns - s->all[i].heard_ns > s->times.life_ns) {
+        if (!s->all[i].has_left && now_ns - s->all[i].polled_ns > s->times.expiry_ns) {
             drop(s, &s->all[i]);
         }
     }
@@ -184,12 +185,12 @@ static void expire(struct sessions *s, int64_t now_ns)
 
 // Detects a suspension of the process. Sessions do not age during the pause, since no poll could
 // arrive, and packets queued meanwhile are stale.
-static void note_time(struct sessions *s, int64_t now_ns)
+static void advance_time(struct sessions *s, int64_t now_ns)
 {
     int64_t passed_ns = now_ns - s->step_ns;
     if (s->step_ns != 0 && passed_ns > s->times.late_ns) {
         for (uint32_t i = 0; i < s->count; i++) {
-            s->all[i].heard_ns += passed_ns;
+            s->all[i].polled_ns += passed_ns;
         }
         s->quiet_until_ns = now_ns + s->times.gap_ns;
     }
@@ -197,11 +198,11 @@ static void note_time(struct sessions *s, int64_t now_ns)
 }
 
 // Whether the table may be used to assign indexes.
-static bool is_good(const struct sessions *s, int64_t now_ns)
+static bool is_table_valid(const struct sessions *s, int64_t now_ns)
 {
-    return s->placed && s->told_settled && now_ns - s->told_ns <= s->times.lapse_ns &&
-           now_ns >= s->quiet_until_ns && times_fit(s) &&
-           session_sum_equal(&s->living, &s->table.sum);
+    return s->has_roster && s->is_table_settled &&
+           now_ns - s->broadcast_ns <= s->times.validity_ns && now_ns >= s->quiet_until_ns &&
+           times_fit(s) && session_sum_equal(&s->live_sum, &s->table.sum);
 }
 
 // --- The roster ----------------------------------------------------------------------------------
@@ -216,7 +217,7 @@ static bool was_member(const struct sessions *s, uint64_t member)
 }
 
 // Stores the members. Returns true if no member is new.
-static bool take_members(struct sessions *s, const struct sessions_roster *roster)
+static bool set_members(struct sessions *s, const struct sessions_roster *roster)
 {
     uint64_t members[MEMBERS_MAX] = {0};
     size_t count = 0;
@@ -235,32 +236,32 @@ static bool take_members(struct sessions *s, const struct sessions_roster *roste
 // Otherwise the leader waits for the settle time, because another partition may have had a leader.
 void sessions_settled(struct sessions *s, int64_t now_ns, const struct sessions_roster *roster)
 {
-    bool goes_on = take_members(s, roster) && s->kept;
-    note_time(s, now_ns);
-    s->placed = true;
-    s->kept = s->told_settled = false;
-    s->leads = roster->index == 1;
+    bool reuses_table = set_members(s, roster) && s->can_reuse_table;
+    advance_time(s, now_ns);
+    s->has_roster = true;
+    s->can_reuse_table = s->is_table_settled = false;
+    s->is_leading = roster->index == 1;
     s->view = roster->view;
     snprintf(s->leader, sizeof s->leader, "%s", roster->names[0]);
-    s->leader_told_ns = now_ns;
-    s->table_due_ns = s->leads ? now_ns : NEVER;
-    s->settled_from_ns = goes_on ? now_ns : now_ns + s->times.settle_ns;
+    s->leader_seen_ns = now_ns;
+    s->table_due_ns = s->is_leading ? now_ns : NEVER;
+    s->settled_from_ns = reuses_table ? now_ns : now_ns + s->times.settle_ns;
 }
 
 void sessions_settling(struct sessions *s, int64_t now_ns)
 {
-    s->kept = is_good(s, now_ns);
-    s->placed = s->leads = s->told_settled = false;
-    s->table_due_ns = s->pieces_due_ns = s->want_due_ns = NEVER;
+    s->can_reuse_table = is_table_valid(s, now_ns);
+    s->has_roster = s->is_leading = s->is_table_settled = false;
+    s->table_due_ns = s->pieces_due_ns = s->request_due_ns = NEVER;
 }
 
 // --- Clients -------------------------------------------------------------------------------------
 
-static void tell_soon(struct sessions *s, int64_t now_ns, bool at_once)
+static void schedule_batch(struct sessions *s, int64_t now_ns, bool at_once)
 {
-    int64_t due_ns = s->batch_told_ns + s->times.batch_ns;
+    int64_t due_ns = s->batch_sent_ns + s->times.batch_ns;
     if (at_once) {
-        due_ns = s->batch_told_ns + 20 * NS_PER_MS;
+        due_ns = s->batch_sent_ns + 20 * NS_PER_MS;
     }
     due_ns = due_ns > now_ns ? due_ns : now_ns;
     s->batch_due_ns = due_ns < s->batch_due_ns ? due_ns : s->batch_due_ns;
@@ -270,54 +271,54 @@ struct sessions_response sessions_poll(struct sessions *s, int64_t now_ns, const
 {
     struct sessions_response response = {SESSIONS_SETTLING, 0, 0};
     session_key key = session_key_of(id);
-    note_time(s, now_ns);
+    advance_time(s, now_ns);
     struct session *session = get(s, key);
-    bool is_new = session == NULL || session->left;
+    bool is_new = session == NULL || session->has_left;
     if (session == NULL) {
         session = add(s, key);
-    } else if (session->left) {
-        session->left = false;
-        session_sum_add(&s->living, key);
-        note_change(s);
+    } else if (session->has_left) {
+        session->has_left = false;
+        session_sum_add(&s->live_sum, key);
+        invalidate_reuse(s);
     }
     if (session == NULL) {
         response.state = SESSIONS_FULL;
         return response;
     }
-    session->heard_ns = now_ns;
-    session->hearsay = false;
-    session->owed = TELL_TIMES;
-    tell_soon(s, now_ns, is_new);
-    if (is_good(s, now_ns) && session->place > 0) {
-        response = (struct sessions_response){SESSIONS_SETTLED, session->place, s->table.count};
+    session->polled_ns = now_ns;
+    session->is_from_table = false;
+    session->sends_left = SEND_COUNT;
+    schedule_batch(s, now_ns, is_new);
+    if (is_table_valid(s, now_ns) && session->index > 0) {
+        response = (struct sessions_response){SESSIONS_SETTLED, session->index, s->table.count};
     }
     return response;
 }
 
 void sessions_leave(struct sessions *s, int64_t now_ns, const char *id)
 {
-    note_time(s, now_ns);
+    advance_time(s, now_ns);
     struct session *session = get(s, session_key_of(id));
-    if (session != NULL && !session->left) {
-        session->left = true;
-        session->owed = TELL_TIMES;
-        session_sum_remove(&s->living, session->key);
-        note_change(s);
-        tell_soon(s, now_ns, true);
+    if (session != NULL && !session->has_left) {
+        session->has_left = true;
+        session->sends_left = SEND_COUNT;
+        session_sum_remove(&s->live_sum, session->key);
+        invalidate_reuse(s);
+        schedule_batch(s, now_ns, true);
     }
 }
 
 // --- The table -----------------------------------------------------------------------------------
 
-static void set_places(struct sessions *s)
+static void assign_indexes(struct sessions *s)
 {
     for (uint32_t i = 0; i < s->count; i++) {
-        s->all[i].place = 0;
+        s->all[i].index = 0;
     }
     for (uint32_t i = 0; i < s->table.count; i++) {
         struct session *session = get(s, s->table.keys[i]);
         if (session != NULL) {
-            session->place = i + 1;
+            session->index = i + 1;
         }
     }
 }
@@ -329,169 +330,172 @@ static void make_table(struct sessions *s)
     uint32_t count = 0;
     for (uint32_t i = 0; i < table->count; i++) {
         const struct session *session = get(s, table->keys[i]);
-        if (session != NULL && !session->left) {
+        if (session != NULL && !session->has_left) {
             table->keys[count++] = table->keys[i];
         }
     }
     for (uint32_t i = 0; i < s->count; i++) {
         const struct session *session = &s->all[i];
-        if (!session->left && session->place == 0) {
+        if (!session->has_left && session->index == 0) {
             table->keys[count++] = session->key;
         }
     }
     table->count = count;
     session_table_rehash(table);
-    set_places(s);
+    assign_indexes(s);
 }
 
 // Adds the table's unknown sessions, and drops sessions known only from an earlier table. A newly
 // joined agent learns the sessions this way.
 static void adopt_table(struct sessions *s, int64_t now_ns)
 {
-    s->table = s->coming;
+    s->table = s->incoming;
     for (uint32_t i = 0; i < s->table.count; i++) {
         session_key key = s->table.keys[i];
         struct session *session = get(s, key) != NULL ? NULL : add(s, key);
         if (session != NULL) {
-            session->heard_ns = now_ns;
-            session->hearsay = true;
+            session->polled_ns = now_ns;
+            session->is_from_table = true;
         }
     }
-    set_places(s);
+    assign_indexes(s);
     for (uint32_t i = s->count; i-- > 0;) {
-        if (s->all[i].hearsay && s->all[i].place == 0) {
+        if (s->all[i].is_from_table && s->all[i].index == 0) {
             drop(s, &s->all[i]);
         }
     }
-    s->want_due_ns = NEVER;
+    s->request_due_ns = NEVER;
 }
 
 // --- Receiving -----------------------------------------------------------------------------------
 
-static void hear_asked(struct sessions *s, int64_t now_ns, const struct session_packet *wire)
+static void receive_polled(struct sessions *s, int64_t now_ns, const struct session_packet *packet)
 {
-    for (uint32_t i = 0; i < wire->key_count; i++) {
-        struct session *session = get(s, wire->keys[i]);
+    for (uint32_t i = 0; i < packet->key_count; i++) {
+        struct session *session = get(s, packet->keys[i]);
         if (session == NULL) {
-            session = add(s, wire->keys[i]);
+            session = add(s, packet->keys[i]);
         }
         // A local departure is newer than this packet.
-        if (session != NULL && !session->left) {
-            session->heard_ns = now_ns;
-            session->hearsay = false;
+        if (session != NULL && !session->has_left) {
+            session->polled_ns = now_ns;
+            session->is_from_table = false;
         }
     }
 }
 
-static void hear_left(struct sessions *s, const struct session_packet *wire)
+static void receive_left(struct sessions *s, const struct session_packet *packet)
 {
-    for (uint32_t i = 0; i < wire->key_count; i++) {
-        struct session *session = get(s, wire->keys[i]);
+    for (uint32_t i = 0; i < packet->key_count; i++) {
+        struct session *session = get(s, packet->keys[i]);
         if (session != NULL) {
             drop(s, session);
         }
     }
 }
 
-static bool is_table(const struct session_table *table, const struct session_packet *wire)
+static bool is_table(const struct session_table *table, const struct session_packet *packet)
 {
-    return table->count == wire->count && table->digest == wire->digest;
+    return table->count == packet->count && table->digest == packet->digest;
 }
 
-static void want_table(struct sessions *s, int64_t now_ns, const struct session_packet *wire)
+static void schedule_request(struct sessions *s, int64_t now_ns,
+                             const struct session_packet *packet)
 {
-    int64_t again_ns = s->wanted_ns + s->times.period_ns;
-    if (!is_table(&s->coming, wire)) {
-        session_table_begin(&s->coming, wire->count, wire->digest);
+    int64_t again_ns = s->request_sent_ns + s->times.period_ns;
+    if (!is_table(&s->incoming, packet)) {
+        session_table_begin(&s->incoming, packet->count, packet->digest);
     }
-    if (s->want_due_ns == NEVER) {
-        s->want_due_ns = again_ns > now_ns ? again_ns : now_ns;
+    if (s->request_due_ns == NEVER) {
+        s->request_due_ns = again_ns > now_ns ? again_ns : now_ns;
     }
 }
 
-static bool is_leader(const struct sessions *s, const char *who)
+static bool is_leader(const struct sessions *s, const char *sender)
 {
-    return s->placed && !s->leads && strcmp(s->leader, who) == 0;
+    return s->has_roster && !s->is_leading && strcmp(s->leader, sender) == 0;
 }
 
 // Another node is or was a leader, and clients may still hold indexes from its table.
-static void hear_rival(struct sessions *s, int64_t now_ns, const struct session_packet *wire)
+static void receive_rival_table(struct sessions *s, int64_t now_ns,
+                                const struct session_packet *packet)
 {
-    if (s->leads) {
+    if (s->is_leading) {
         s->settled_from_ns = now_ns + s->times.settle_ns;
-        s->told_settled = false;
+        s->is_table_settled = false;
         s->table_due_ns = now_ns;
-    } else if (!s->placed && !(wire->settled && is_table(&s->table, wire))) {
-        s->kept = false;
+    } else if (!s->has_roster && !(packet->settled && is_table(&s->table, packet))) {
+        s->can_reuse_table = false;
     }
 }
 
-static bool has_my_times(const struct sessions *s, const struct session_packet *wire)
+static bool has_same_times(const struct sessions *s, const struct session_packet *packet)
 {
-    return wire->timeout_ms == (uint32_t)(s->times.timeout_ns / NS_PER_MS) &&
-           wire->settle_ms == (uint32_t)(s->times.settle_ns / NS_PER_MS);
+    return packet->timeout_ms == (uint32_t)(s->times.timeout_ns / NS_PER_MS) &&
+           packet->settle_ms == (uint32_t)(s->times.settle_ns / NS_PER_MS);
 }
 
-static bool hear_table(struct sessions *s, int64_t now_ns, const char *who,
-                       const struct session_packet *wire)
+static bool receive_table(struct sessions *s, int64_t now_ns, const char *sender,
+                          const struct session_packet *packet)
 {
-    if (!is_leader(s, who)) {
-        hear_rival(s, now_ns, wire);
+    if (!is_leader(s, sender)) {
+        receive_rival_table(s, now_ns, packet);
         return true;
     }
-    s->leader_told_ns = now_ns;
-    if (wire->view != s->view || now_ns < s->quiet_until_ns) {
+    s->leader_seen_ns = now_ns;
+    if (packet->view != s->view || now_ns < s->quiet_until_ns) {
         return true;
     }
-    s->told_settled = wire->settled && is_table(&s->table, wire) && has_my_times(s, wire);
-    s->told_ns = now_ns;
-    if (is_table(&s->table, wire)) {
-        s->want_due_ns = NEVER;
+    s->is_table_settled =
+        packet->settled && is_table(&s->table, packet) && has_same_times(s, packet);
+    s->broadcast_ns = now_ns;
+    if (is_table(&s->table, packet)) {
+        s->request_due_ns = NEVER;
     } else {
-        want_table(s, now_ns, wire);
+        schedule_request(s, now_ns, packet);
     }
-    return has_my_times(s, wire);
+    return has_same_times(s, packet);
 }
 
-static void hear_piece(struct sessions *s, int64_t now_ns, const char *who,
-                       const struct session_packet *wire)
+static void receive_piece(struct sessions *s, int64_t now_ns, const char *sender,
+                          const struct session_packet *packet)
 {
-    if (is_leader(s, who) && s->want_due_ns != NEVER && is_table(&s->coming, wire) &&
-        session_table_add_piece(&s->coming, wire->first, wire->keys, wire->key_count)) {
+    if (is_leader(s, sender) && s->request_due_ns != NEVER && is_table(&s->incoming, packet) &&
+        session_table_add_piece(&s->incoming, packet->first, packet->keys, packet->key_count)) {
         adopt_table(s, now_ns);
     }
 }
 
-static void hear_want(struct sessions *s, int64_t now_ns, const struct session_packet *wire)
+static void receive_request(struct sessions *s, int64_t now_ns, const struct session_packet *packet)
 {
-    int64_t again_ns = s->pieces_told_ns + s->times.period_ns / 2;
-    if (s->leads && wire->digest == s->table.digest && s->pieces_due_ns == NEVER) {
+    int64_t again_ns = s->pieces_sent_ns + s->times.period_ns / 2;
+    if (s->is_leading && packet->digest == s->table.digest && s->pieces_due_ns == NEVER) {
         s->pieces_due_ns = again_ns > now_ns ? again_ns : now_ns;
     }
 }
 
-bool sessions_receive(struct sessions *s, int64_t now_ns, const char *who, const void *bytes,
+bool sessions_receive(struct sessions *s, int64_t now_ns, const char *sender, const void *bytes,
                       size_t len)
 {
-    struct session_packet wire;
-    if (!session_wire_decode(&wire, bytes, len)) {
+    struct session_packet packet;
+    if (!session_wire_decode(&packet, bytes, len)) {
         return true;
     }
-    note_time(s, now_ns);
-    switch (wire.kind) {
+    advance_time(s, now_ns);
+    switch (packet.kind) {
     case SESSION_WIRE_POLLED:
-        hear_asked(s, now_ns, &wire);
+        receive_polled(s, now_ns, &packet);
         break;
     case SESSION_WIRE_LEFT:
-        hear_left(s, &wire);
+        receive_left(s, &packet);
         break;
     case SESSION_WIRE_TABLE:
-        return hear_table(s, now_ns, who, &wire);
+        return receive_table(s, now_ns, sender, &packet);
     case SESSION_WIRE_PIECE:
-        hear_piece(s, now_ns, who, &wire);
+        receive_piece(s, now_ns, sender, &packet);
         break;
     case SESSION_WIRE_REQUEST:
-        hear_want(s, now_ns, &wire);
+        receive_request(s, now_ns, &packet);
         break;
     }
     return true;
@@ -499,152 +503,152 @@ bool sessions_receive(struct sessions *s, int64_t now_ns, const char *who, const
 
 // --- Sending -------------------------------------------------------------------------------------
 
-struct teller {
-    size_t room;
-    sessions_send_fn *tell;
+struct output {
+    size_t capacity;
+    sessions_send_fn *send;
     void *context;
-    struct session_packet wire; // the packet that is being filled
+    struct session_packet packet; // the packet that is being filled
 };
 
-static void tell_wire(struct teller *to)
+static void send_packet(struct output *to)
 {
     uint8_t bytes[SESSION_WIRE_BYTES_MAX];
-    size_t len = session_wire_encode(&to->wire, bytes);
-    to->tell(to->context, bytes, len);
-    to->wire.key_count = 0;
+    size_t len = session_wire_encode(&to->packet, bytes);
+    to->send(to->context, bytes, len);
+    to->packet.key_count = 0;
 }
 
-static void tell_key(struct teller *to, session_key key)
+static void add_key(struct output *to, session_key key)
 {
-    to->wire.keys[to->wire.key_count++] = key;
-    if (to->wire.key_count == session_wire_keys_max(to->room)) {
-        tell_wire(to);
+    to->packet.keys[to->packet.key_count++] = key;
+    if (to->packet.key_count == session_wire_keys_max(to->capacity)) {
+        send_packet(to);
     }
 }
 
-static void tell_owed(struct sessions *s, struct teller *to, bool left)
+static void send_updates(struct sessions *s, struct output *to, bool has_left)
 {
-    to->wire.kind = left ? SESSION_WIRE_LEFT : SESSION_WIRE_POLLED;
-    to->wire.key_count = 0;
+    to->packet.kind = has_left ? SESSION_WIRE_LEFT : SESSION_WIRE_POLLED;
+    to->packet.key_count = 0;
     for (uint32_t i = 0; i < s->count; i++) {
-        if (s->all[i].owed > 0 && s->all[i].left == left) {
-            tell_key(to, s->all[i].key);
+        if (s->all[i].sends_left > 0 && s->all[i].has_left == has_left) {
+            add_key(to, s->all[i].key);
         }
     }
-    if (to->wire.key_count > 0) {
-        tell_wire(to);
+    if (to->packet.key_count > 0) {
+        send_packet(to);
     }
 }
 
-static void tell_batch(struct sessions *s, int64_t now_ns, struct teller *to)
+static void send_batch(struct sessions *s, int64_t now_ns, struct output *to)
 {
     bool again = false;
-    tell_owed(s, to, false);
-    tell_owed(s, to, true);
+    send_updates(s, to, false);
+    send_updates(s, to, true);
     for (uint32_t i = s->count; i-- > 0;) {
         struct session *session = &s->all[i];
-        session->owed = session->owed > 0 ? session->owed - 1 : 0;
-        again |= session->owed > 0;
-        if (session->left && session->owed == 0) {
+        session->sends_left = session->sends_left > 0 ? session->sends_left - 1 : 0;
+        again |= session->sends_left > 0;
+        if (session->has_left && session->sends_left == 0) {
             drop(s, session);
         }
     }
-    s->batch_told_ns = now_ns;
+    s->batch_sent_ns = now_ns;
     s->batch_due_ns = again ? now_ns + s->times.batch_ns : NEVER;
 }
 
-static void tell_table(struct sessions *s, int64_t now_ns, struct teller *to)
+static void send_table(struct sessions *s, int64_t now_ns, struct output *to)
 {
-    to->wire.kind = SESSION_WIRE_TABLE;
-    to->wire.view = s->view;
-    to->wire.timeout_ms = (uint32_t)(s->times.timeout_ns / NS_PER_MS);
-    to->wire.settle_ms = (uint32_t)(s->times.settle_ns / NS_PER_MS);
-    to->wire.settled = s->told_settled;
-    to->wire.count = s->table.count;
-    to->wire.digest = s->table.digest;
-    tell_wire(to);
+    to->packet.kind = SESSION_WIRE_TABLE;
+    to->packet.view = s->view;
+    to->packet.timeout_ms = (uint32_t)(s->times.timeout_ns / NS_PER_MS);
+    to->packet.settle_ms = (uint32_t)(s->times.settle_ns / NS_PER_MS);
+    to->packet.settled = s->is_table_settled;
+    to->packet.count = s->table.count;
+    to->packet.digest = s->table.digest;
+    send_packet(to);
     s->table_due_ns = s->table.count > 0 ? now_ns + s->times.period_ns : NEVER;
 }
 
-static void tell_pieces(struct sessions *s, int64_t now_ns, struct teller *to)
+static void send_pieces(struct sessions *s, int64_t now_ns, struct output *to)
 {
-    to->wire.kind = SESSION_WIRE_PIECE;
-    to->wire.digest = s->table.digest;
-    to->wire.count = s->table.count;
-    to->wire.key_count = 0;
+    to->packet.kind = SESSION_WIRE_PIECE;
+    to->packet.digest = s->table.digest;
+    to->packet.count = s->table.count;
+    to->packet.key_count = 0;
     for (uint32_t i = 0; i < s->table.count; i++) {
-        if (to->wire.key_count == 0) {
-            to->wire.first = i;
+        if (to->packet.key_count == 0) {
+            to->packet.first = i;
         }
-        tell_key(to, s->table.keys[i]);
+        add_key(to, s->table.keys[i]);
     }
-    if (to->wire.key_count > 0 || s->table.count == 0) {
-        to->wire.first = s->table.count - to->wire.key_count;
-        tell_wire(to);
+    if (to->packet.key_count > 0 || s->table.count == 0) {
+        to->packet.first = s->table.count - to->packet.key_count;
+        send_packet(to);
     }
-    s->pieces_told_ns = now_ns;
+    s->pieces_sent_ns = now_ns;
     s->pieces_due_ns = NEVER;
 }
 
-static void tell_want(struct sessions *s, int64_t now_ns, struct teller *to)
+static void send_request(struct sessions *s, int64_t now_ns, struct output *to)
 {
-    to->wire.kind = SESSION_WIRE_REQUEST;
-    to->wire.digest = s->coming.digest;
-    tell_wire(to);
-    s->wanted_ns = now_ns;
-    s->want_due_ns = now_ns + s->times.period_ns;
+    to->packet.kind = SESSION_WIRE_REQUEST;
+    to->packet.digest = s->incoming.digest;
+    send_packet(to);
+    s->request_sent_ns = now_ns;
+    s->request_due_ns = now_ns + s->times.period_ns;
 }
 
 // --- Scheduled work ------------------------------------------------------------------------------
 
-static void lead(struct sessions *s, int64_t now_ns)
+static void update_table(struct sessions *s, int64_t now_ns)
 {
-    if (!session_sum_equal(&s->living, &s->table.sum)) {
+    if (!session_sum_equal(&s->live_sum, &s->table.sum)) {
         make_table(s);
         s->settled_from_ns = now_ns + s->times.settle_ns;
-        s->told_settled = false;
+        s->is_table_settled = false;
         s->table_due_ns = now_ns;
     }
     if (now_ns >= s->settled_from_ns) {
-        s->table_due_ns = s->told_settled ? s->table_due_ns : now_ns;
-        s->told_settled = times_fit(s);
-        s->told_ns = now_ns;
+        s->table_due_ns = s->is_table_settled ? s->table_due_ns : now_ns;
+        s->is_table_settled = times_fit(s);
+        s->broadcast_ns = now_ns;
     }
 }
 
-void sessions_step(struct sessions *s, int64_t now_ns, size_t room, sessions_send_fn *tell,
+void sessions_step(struct sessions *s, int64_t now_ns, size_t capacity, sessions_send_fn *send,
                    void *context)
 {
-    struct teller to = {.room = room, .tell = tell, .context = context};
-    note_time(s, now_ns);
+    struct output to = {.capacity = capacity, .send = send, .context = context};
+    advance_time(s, now_ns);
     expire(s, now_ns);
-    if (s->living.count == 0) {
-        s->leader_told_ns = now_ns; // a leader without sessions is rightly silent
+    if (s->live_sum.count == 0) {
+        s->leader_seen_ns = now_ns; // a leader without sessions is rightly silent
     }
-    if (s->leads && now_ns >= s->quiet_until_ns) {
-        lead(s, now_ns);
+    if (s->is_leading && now_ns >= s->quiet_until_ns) {
+        update_table(s, now_ns);
     }
-    if (room < SESSION_WIRE_BYTES_MIN) {
+    if (capacity < SESSION_WIRE_BYTES_MIN) {
         return;
     }
     if (now_ns >= s->batch_due_ns) {
-        tell_batch(s, now_ns, &to);
+        send_batch(s, now_ns, &to);
     }
     if (now_ns >= s->table_due_ns && now_ns >= s->quiet_until_ns) {
-        tell_table(s, now_ns, &to);
+        send_table(s, now_ns, &to);
     }
     if (now_ns >= s->pieces_due_ns) {
-        tell_pieces(s, now_ns, &to);
+        send_pieces(s, now_ns, &to);
     }
-    if (now_ns >= s->want_due_ns) {
-        tell_want(s, now_ns, &to);
+    if (now_ns >= s->request_due_ns) {
+        send_request(s, now_ns, &to);
     }
 }
 
 const char *sessions_silent_leader(const struct sessions *s, int64_t now_ns)
 {
-    bool should_tell = s->placed && !s->leads && s->living.count > 0;
-    return should_tell && now_ns - s->leader_told_ns > s->times.settle_ns ? s->leader : NULL;
+    bool expects_broadcast = s->has_roster && !s->is_leading && s->live_sum.count > 0;
+    return expects_broadcast && now_ns - s->leader_seen_ns > s->times.settle_ns ? s->leader : NULL;
 }
 
 static int64_t earlier(int64_t a, int64_t b)
@@ -656,6 +660,6 @@ static int64_t earlier(int64_t a, int64_t b)
 int64_t sessions_due_ns(const struct sessions *s)
 {
     int64_t due_ns = earlier(s->batch_due_ns, s->table_due_ns);
-    due_ns = earlier(due_ns, earlier(s->pieces_due_ns, s->want_due_ns));
+    due_ns = earlier(due_ns, earlier(s->pieces_due_ns, s->request_due_ns));
     return earlier(due_ns, s->step_ns + s->times.late_ns / 2);
 }

@@ -54,17 +54,17 @@ void sessions_leave(struct sessions *sessions, int64_t now_ns, const char *id);
 
 // Handles a message from another agent, and ignores foreign payloads. Returns false if the leader
 // has a different timeout or settle time; no indexes are assigned then.
-bool sessions_receive(struct sessions *sessions, int64_t now_ns, const char *who, const void *bytes,
-                      size_t len);
+bool sessions_receive(struct sessions *sessions, int64_t now_ns, const char *sender,
+                      const void *bytes, size_t len);
 
 // Returns the leader's name if its table broadcasts are overdue, or NULL.
 const char *sessions_silent_leader(const struct sessions *sessions, int64_t now_ns);
 
-// sessions_step() runs the work that is due, and sends packets of at most `room` bytes.
+// sessions_step() runs the work that is due, and sends packets of at most `capacity` bytes.
 // sessions_due_ns() returns the time of the next step; any other call may bring that time forward.
 typedef void sessions_send_fn(void *context, const uint8_t *bytes, size_t len);
-void sessions_step(struct sessions *sessions, int64_t now_ns, size_t room, sessions_send_fn *tell,
-                   void *context);
+void sessions_step(struct sessions *sessions, int64_t now_ns, size_t capacity,
+                   sessions_send_fn *send, void *context);
 int64_t sessions_due_ns(const struct sessions *sessions);
 
 #endif

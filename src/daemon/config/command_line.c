@@ -10,7 +10,7 @@ enum { FIRST_LONG = 256, LONGS_MAX = 128, INDENT = 26, WIDTH = 100 };
 // --- Reading -------------------------------------------------------------------------------------
 
 // Builds the option tables for getopt_long(3). Parsing stops at the first non-option.
-static void make_getopt(struct option *longs, char *shorts)
+static void build_getopt_tables(struct option *longs, char *shorts)
 {
     *shorts++ = '+';
     *shorts++ = ':';
@@ -30,23 +30,23 @@ static void make_getopt(struct option *longs, char *shorts)
     *shorts = '\0';
 }
 
-static void refuse_unknown(const char *word, struct diagnostics *diagnostics)
+static void report_unknown(const char *word, struct diagnostics *diagnostics)
 {
     char name[PRINTABLE_MAX_BYTES] = "";
     if (strncmp(word, "--", 2) == 0) {
         snprintf(name, sizeof name, "%.*s", (int)strcspn(word + 2, "="), word + 2);
     }
-    const struct option_def *like = option_most_similar(name);
-    if (like != NULL) {
+    const struct option_def *similar = option_most_similar(name);
+    if (similar != NULL) {
         diagnostics_add(diagnostics, printable_text(word).text,
-                        "no such option; is --%s meant? (see --help)", like->name);
+                        "no such option; is --%s meant? (see --help)", similar->name);
     } else {
         diagnostics_add(diagnostics, printable_text(word).text, "no such option (see --help)");
     }
 }
 
 // Rejects the abbreviations that getopt_long(3) accepts: new options would change their meaning.
-static bool is_whole(const char *word, const struct option_def *setting)
+static bool is_full_name(const char *word, const struct option_def *setting)
 {
     size_t len = strlen(setting->name);
     return strncmp(word, "--", 2) != 0 ||
@@ -62,8 +62,8 @@ static void read_option(struct raw_values *raw_values, int option, const char *w
     if (option == ':') {
         diagnostics_add(diagnostics, printable_text(word).text,
                         "an argument is missing (see --help)");
-    } else if (option == '?' || setting == NULL || !is_whole(word, setting)) {
-        refuse_unknown(word, diagnostics);
+    } else if (option == '?' || setting == NULL || !is_full_name(word, setting)) {
+        report_unknown(word, diagnostics);
     } else {
         snprintf(name, sizeof name, "--%s", setting->name);
         if (!raw_values_add(raw_values, setting, FROM_COMMAND_LINE, NULL, name,
@@ -79,7 +79,7 @@ void command_line_parse(struct raw_values *raw_values, int argc, char **argv,
     struct option longs[LONGS_MAX + 1];
     char shorts[2 * LONGS_MAX + 3];
     int option = 0;
-    make_getopt(longs, shorts);
+    build_getopt_tables(longs, shorts);
     opterr = 0;
     optind = 0; // glibc: reinitialize
     while (option != -1) {
@@ -130,15 +130,15 @@ static void print_wrapped(const char *text)
 
 static void print_setting(const struct option_def *setting)
 {
-    char left[64], letter[8] = "    ";
+    char synopsis[64], letter[8] = "    ";
     if (setting->letter != '\0') {
         snprintf(letter, sizeof letter, "-%c, ", setting->letter);
     }
-    snprintf(left, sizeof left, "%s--%s%s%s", letter, setting->name,
+    snprintf(synopsis, sizeof synopsis, "%s--%s%s%s", letter, setting->name,
              setting->argument != NULL ? " " : "",
              setting->argument != NULL ? setting->argument : "");
-    printf("  %-*s", INDENT - 2, left);
-    if (strlen(left) > INDENT - 3) {
+    printf("  %-*s", INDENT - 2, synopsis);
+    if (strlen(synopsis) > INDENT - 3) {
         printf("\n%*s", INDENT, "");
     }
     print_wrapped(option_help(setting).text);
@@ -164,7 +164,7 @@ static const struct {
 void command_line_print_help(void)
 {
     bool is_printed[LONGS_MAX] = {false};
-    const char *rest = "\nOther options:\n";
+    const char *other_heading = "\nOther options:\n";
     char name[48];
     int len;
     printf(
@@ -181,8 +181,8 @@ void command_line_print_help(void)
     }
     for (int i = 0; i < options_count; i++) {
         if (!is_printed[i]) {
-            fputs(rest, stdout);
-            rest = "";
+            fputs(other_heading, stdout);
+            other_heading = "";
             print_setting(&options_table[i]);
         }
     }

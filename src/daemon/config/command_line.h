@@ -5,7 +5,7 @@
 
 #include "raw_values.h"
 
-// Adds the options to `givens`. Unknown options and other errors go to `faults`.
+// Adds the options to `raw_values`. Unknown options and other errors go to `diagnostics`.
 void command_line_parse(struct raw_values *raw_values, int argc, char **argv,
                         struct diagnostics *diagnostics);
 

@@ -27,11 +27,11 @@ enum {
 };
 
 // The state of the file being parsed. A global, because libconfuse's callbacks have no user data.
-struct reading {
+struct parser {
     struct raw_values *raw_values;
     const char *name;
     struct diagnostics *diagnostics;
-    int first; // position of this file's first value in `givens`
+    int first; // position of this file's first value in `raw_values`
     // The last list element seen. libconfuse reports that element again at the end of the list.
     const cfg_opt_t *list;
     const char *element;
@@ -39,40 +39,40 @@ struct reading {
     int key_lines[SECTION_KEYS_MAX]; // line number of each key of the open hook or check
 };
 
-static struct reading *reading;
+static struct parser *parser;
 
 // --- Errors --------------------------------------------------------------------------------------
 
-__attribute__((format(printf, 2, 3))) static void refuse(int line, const char *format, ...)
+__attribute__((format(printf, 2, 3))) static void report_error(int line, const char *format, ...)
 {
     char where[PRINTABLE_MAX_BYTES], message[DIAGNOSTIC_MAX_BYTES / 2];
     va_list args;
     va_start(args, format);
     vsnprintf(message, sizeof message, format, args);
     va_end(args);
-    snprintf(where, sizeof where, "%s:%d", reading->name, line);
-    diagnostics_add(reading->diagnostics, where, "%s", message);
+    snprintf(where, sizeof where, "%s:%d", parser->name, line);
+    diagnostics_add(parser->diagnostics, where, "%s", message);
 }
 
 // Reports an error of libconfuse. For an unknown key, suggests a similar setting.
 __attribute__((format(printf, 2, 0))) static void on_error(cfg_t *cfg, const char *format,
                                                            va_list args)
 {
-    char sentence[DIAGNOSTIC_MAX_BYTES / 2], name[64];
+    char message[DIAGNOSTIC_MAX_BYTES / 2], name[64];
     int line = cfg != NULL ? cfg->line : 0;
-    vsnprintf(sentence, sizeof sentence, format, args);
-    const struct option_def *like =
-        sscanf(sentence, "no such option '%63[^']'", name) == 1 ? option_most_similar(name) : NULL;
-    const char *key = like != NULL ? option_key(like) : NULL;
+    vsnprintf(message, sizeof message, format, args);
+    const struct option_def *similar =
+        sscanf(message, "no such option '%63[^']'", name) == 1 ? option_most_similar(name) : NULL;
+    const char *key = similar != NULL ? option_key(similar) : NULL;
     if (key != NULL && strcmp(key, name) == 0) {
-        refuse(line, "%s belongs %s", key,
-               like->within != NULL ? "in a section tls { }, outside of groups"
-               : like->is_per_group ? "in a group, or outside of all sections"
-                                    : "outside of all sections");
+        report_error(line, "%s belongs %s", key,
+                     similar->within != NULL ? "in a section tls { }, outside of groups"
+                     : similar->is_per_group ? "in a group, or outside of all sections"
+                                             : "outside of all sections");
     } else if (key != NULL) {
-        refuse(line, "there is no setting %s; is %s meant?", printable_text(name).text, key);
+        report_error(line, "there is no setting %s; is %s meant?", printable_text(name).text, key);
     } else {
-        refuse(line, "%s", printable_text(sentence).text);
+        report_error(line, "%s", printable_text(message).text);
     }
 }
 
@@ -80,8 +80,8 @@ __attribute__((format(printf, 2, 0))) static void on_error(cfg_t *cfg, const cha
 
 static const struct raw_value *find_raw_value(const struct option_def *setting, const char *group)
 {
-    const struct raw_values *raw_values = reading->raw_values;
-    for (int i = reading->first; i < raw_values->count; i++) {
+    const struct raw_values *raw_values = parser->raw_values;
+    for (int i = parser->first; i < raw_values->count; i++) {
         const struct raw_value *raw = &raw_values->all[i];
         bool same_group = group == NULL ? raw->group == NULL
                                         : raw->group != NULL && strcmp(raw->group, group) == 0;
@@ -92,27 +92,27 @@ static const struct raw_value *find_raw_value(const struct option_def *setting, 
     return NULL;
 }
 
-static void add(const cfg_t *cfg, const struct option_def *setting, const char *text)
+static void add_value(const cfg_t *cfg, const struct option_def *setting, const char *text)
 {
     const char *group = cfg_title((cfg_t *)cfg);
     char where[PRINTABLE_MAX_BYTES + 64];
     const struct raw_value *before = setting->may_repeat ? NULL : find_raw_value(setting, group);
     if (before != NULL) {
-        refuse(cfg->line, "%s is set twice: there is %s", option_key(setting), before->where);
+        report_error(cfg->line, "%s is set twice: there is %s", option_key(setting), before->where);
         return;
     }
-    snprintf(where, sizeof where, "%s:%d: %s", reading->name, cfg->line, option_key(setting));
-    if (!raw_values_add(reading->raw_values, setting, group != NULL ? FROM_SECTION : FROM_FILE,
+    snprintf(where, sizeof where, "%s:%d: %s", parser->name, cfg->line, option_key(setting));
+    if (!raw_values_add(parser->raw_values, setting, group != NULL ? FROM_SECTION : FROM_FILE,
                         group, where, text)) {
-        refuse(cfg->line, "no memory");
+        report_error(cfg->line, "no memory");
     }
 }
 
 // Compares the text too, because a replacement value may be allocated at the same address.
-static bool is_told_again(const cfg_opt_t *opt, const char *text)
+static bool is_duplicate_callback(const cfg_opt_t *opt, const char *text)
 {
-    const struct raw_values *raw_values = reading->raw_values;
-    return (opt->flags & CFGF_LIST) != 0 && reading->list == opt && reading->element == text &&
+    const struct raw_values *raw_values = parser->raw_values;
+    return (opt->flags & CFGF_LIST) != 0 && parser->list == opt && parser->element == text &&
            raw_values->count > 0 && strcmp(raw_values->all[raw_values->count - 1].text, text) == 0;
 }
 
@@ -120,11 +120,11 @@ static int on_value(cfg_t *cfg, cfg_opt_t *opt)
 {
     const char *text = cfg_opt_getnstr(opt, cfg_opt_size(opt) - 1);
     const struct option_def *setting = option_by_key(opt->name);
-    if (text != NULL && !is_told_again(opt, text)) {
-        add(cfg, setting, text);
+    if (text != NULL && !is_duplicate_callback(opt, text)) {
+        add_value(cfg, setting, text);
     }
-    reading->list = opt;
-    reading->element = text;
+    parser->list = opt;
+    parser->element = text;
     return 0;
 }
 
@@ -159,7 +159,7 @@ static int on_section_key(cfg_t *cfg, cfg_opt_t *opt)
     const char *const *keys = option_by_key(cfg_name(cfg))->section;
     for (int i = 0; keys[i] != NULL; i++) {
         if (strcmp(keys[i], cfg_opt_name(opt)) == 0) {
-            reading->key_lines[i] = cfg->line;
+            parser->key_lines[i] = cfg->line;
         }
     }
     return 0;
@@ -183,18 +183,18 @@ static int on_section(cfg_t *cfg, cfg_opt_t *opt)
     cfg_t *section = cfg_opt_getnsec(opt, cfg_opt_size(opt) - 1);
     const struct option_def *setting = option_by_key(opt->name);
     json_t *object = json_object();
-    int before = reading->diagnostics->count;
+    int before = parser->diagnostics->count;
     for (int i = 0; setting->section[i] != NULL; i++) {
         cfg_opt_t *item = cfg_getopt(section, setting->section[i]);
         const char *error = cfg_opt_size(item) > 0 ? add_item(object, item) : NULL;
         if (error != NULL) {
-            refuse(reading->key_lines[i], "%s: %s", opt->name, error);
+            report_error(parser->key_lines[i], "%s: %s", opt->name, error);
         }
     }
     char *text = json_dumps(object, JSON_COMPACT);
     json_decref(object);
-    if (text != NULL && reading->diagnostics->count == before) {
-        add(cfg, setting, text);
+    if (text != NULL && parser->diagnostics->count == before) {
+        add_value(cfg, setting, text);
     }
     free(text);
     return 0;
@@ -244,7 +244,7 @@ static int add_keys(cfg_opt_t *opts, const char *section, bool is_per_group)
     return count;
 }
 
-static void watch_keys(cfg_t *cfg, const char *before, bool is_per_group)
+static void set_key_callbacks(cfg_t *cfg, const char *before, bool is_per_group)
 {
     char path[80];
     for (int i = 0; i < options_count; i++) {
@@ -269,14 +269,14 @@ static int on_include(cfg_t *cfg, cfg_opt_t *opt, int argc, const char **argv)
     (void)opt;
     for (int i = 0; i < argc; i++) {
         char *more = NULL;
-        const char *before = reading->includes != NULL ? reading->includes : "";
+        const char *before = parser->includes != NULL ? parser->includes : "";
         if (strchr(argv[i], '\n') != NULL || strlen(before) > FILE_MAX_BYTES / 16 ||
             asprintf(&more, "%s%d %s\n", before, cfg->line, argv[i]) < 0) {
-            refuse(cfg->line, "this file cannot be included");
+            report_error(cfg->line, "this file cannot be included");
             return -1;
         }
-        free(reading->includes);
-        reading->includes = more;
+        free(parser->includes);
+        parser->includes = more;
     }
     return 0;
 }
@@ -286,79 +286,79 @@ static int on_group(cfg_t *cfg, cfg_opt_t *opt)
 {
     const char *name = cfg_title(cfg_opt_getnsec(opt, cfg_opt_size(opt) - 1));
     if (cfg_opt_size(opt) > SECTIONS_MAX) {
-        refuse(cfg->line, "too many groups: an agent joins at most 64");
+        report_error(cfg->line, "too many groups: an agent joins at most 64");
         return -1;
     }
-    if (!raw_values_add_group(reading->raw_values, name)) {
-        refuse(cfg->line, "no memory");
+    if (!raw_values_add_group(parser->raw_values, name)) {
+        report_error(cfg->line, "no memory");
     }
     return 0;
 }
 
 static void parse(const char *text)
 {
-    cfg_opt_t is_per_group[KEYS_MAX], of_tls[KEYS_MAX], opts[KEYS_MAX];
-    is_per_group[add_keys(is_per_group, NULL, true)] = (cfg_opt_t)CFG_END();
-    of_tls[add_keys(of_tls, "tls", false)] = (cfg_opt_t)CFG_END();
+    cfg_opt_t group_opts[KEYS_MAX], tls_opts[KEYS_MAX], opts[KEYS_MAX];
+    group_opts[add_keys(group_opts, NULL, true)] = (cfg_opt_t)CFG_END();
+    tls_opts[add_keys(tls_opts, "tls", false)] = (cfg_opt_t)CFG_END();
     int count = add_keys(opts, NULL, false);
-    opts[count++] = (cfg_opt_t)CFG_SEC("tls", of_tls, CFGF_NONE);
+    opts[count++] = (cfg_opt_t)CFG_SEC("tls", tls_opts, CFGF_NONE);
     opts[count++] =
-        (cfg_opt_t)CFG_SEC("group", is_per_group, CFGF_MULTI | CFGF_TITLE | CFGF_NO_TITLE_DUPES);
+        (cfg_opt_t)CFG_SEC("group", group_opts, CFGF_MULTI | CFGF_TITLE | CFGF_NO_TITLE_DUPES);
     opts[count++] = (cfg_opt_t)CFG_FUNC("include", on_include);
     opts[count] = (cfg_opt_t)CFG_END();
     cfg_t *cfg = cfg_init(opts, CFGF_NONE);
     if (cfg == NULL) {
-        refuse(0, "no memory");
+        report_error(0, "no memory");
         return;
     }
     cfg_set_error_function(cfg, on_error);
-    watch_keys(cfg, "", false);
-    watch_keys(cfg, "group|", true);
+    set_key_callbacks(cfg, "", false);
+    set_key_callbacks(cfg, "group|", true);
     cfg_set_validate_func(cfg, "group", on_group);
     cfg_parse_buf(cfg, text); // errors have gone to on_error()
     cfg_free(cfg);
 }
 
 // Returns the includes of the text (see struct reading), or NULL. The caller frees them.
-static char *read_text(struct raw_values *raw_values, const char *name, const char *text,
-                       struct diagnostics *diagnostics)
+static char *parse_text(struct raw_values *raw_values, const char *name, const char *text,
+                        struct diagnostics *diagnostics)
 {
-    struct reading this = {.raw_values = raw_values,
-                           .name = name,
-                           .diagnostics = diagnostics,
-                           .first = raw_values->count};
-    struct reading *before = reading;
-    char *plain = config_file_normalize(name, text, diagnostics);
-    if (plain != NULL) {
-        reading = &this;
-        parse(plain);
-        reading = before;
+    struct parser current = {.raw_values = raw_values,
+                             .name = name,
+                             .diagnostics = diagnostics,
+                             .first = raw_values->count};
+    struct parser *before = parser;
+    char *normalized = config_scan_normalize(name, text, diagnostics);
+    if (normalized != NULL) {
+        parser = &current;
+        parse(normalized);
+        parser = before;
     }
-    free(plain);
-    return this.includes;
+    free(normalized);
+    return current.includes;
 }
 
 void config_file_parse(struct raw_values *raw_values, const char *name, const char *text,
                        struct diagnostics *diagnostics)
 {
-    free(read_text(raw_values, name, text, diagnostics));
+    free(parse_text(raw_values, name, text, diagnostics));
 }
 
 // --- Files ---------------------------------------------------------------------------------------
 
 // Reads a regular file; the caller frees the text. NULL: `*why` is the cause.
-static char *load(int fd, const struct stat *about, const char **why)
+static char *read_contents(int fd, const struct stat *status, const char **error)
 {
-    if (!S_ISREG(about->st_mode) || about->st_size > FILE_MAX_BYTES) {
-        *why = S_ISREG(about->st_mode) ? "must have at most 1 MiB" : "must be a regular file";
+    if (!S_ISREG(status->st_mode) || status->st_size > FILE_MAX_BYTES) {
+        *error = S_ISREG(status->st_mode) ? "must have at most 1 MiB" : "must be a regular file";
         return NULL;
     }
-    char *text = calloc(1, (size_t)about->st_size + 1);
-    ssize_t len = text != NULL ? read(fd, text, (size_t)about->st_size) : -1;
+    char *text = calloc(1, (size_t)status->st_size + 1);
+    ssize_t len = text != NULL ? read(fd, text, (size_t)status->st_size) : -1;
     if (len >= 0 && strlen(text) == (size_t)len) {
         return text;
     }
-    *why =
+    *error =
         len < 0 ? strerror(errno) : "must be text without zero bytes; save it as UTF-8, not UTF-16";
     free(text);
     return NULL;
@@ -408,10 +408,10 @@ static void include(struct files *files, const char *from, const char *entry)
 }
 
 // Returns why a file cannot be included here, or NULL.
-static const char *nesting_error(const struct files *files, const struct stat *about)
+static const char *nesting_error(const struct files *files, const struct stat *status)
 {
     for (int i = 0; i < files->depth; i++) {
-        if (files->open[i].st_dev == about->st_dev && files->open[i].st_ino == about->st_ino) {
+        if (files->open[i].st_dev == status->st_dev && files->open[i].st_ino == status->st_ino) {
             return "files include each other";
         }
     }
@@ -423,26 +423,26 @@ static const char *nesting_error(const struct files *files, const struct stat *a
 // `where` is the location that names the file, for error messages.
 static void read_file(struct files *files, const char *path, const char *where)
 {
-    struct stat about;
+    struct stat status;
     char *text = NULL, *rest = NULL;
     int fd = open(path, O_RDONLY | O_NONBLOCK | O_NOCTTY | O_CLOEXEC); // a pipe must not block
-    bool is_open = fd >= 0 && fstat(fd, &about) == 0;
-    const char *why = is_open ? nesting_error(files, &about) : strerror(errno);
-    files->has_stopped = is_open && why != NULL;
+    bool is_open = fd >= 0 && fstat(fd, &status) == 0;
+    const char *error = is_open ? nesting_error(files, &status) : strerror(errno);
+    files->has_stopped = is_open && error != NULL;
     files->count++;
-    if (is_open && why == NULL) {
-        text = load(fd, &about, &why);
+    if (is_open && error == NULL) {
+        text = read_contents(fd, &status, &error);
     }
     if (fd >= 0) {
         close(fd);
     }
     if (text == NULL) {
         diagnostics_add(files->diagnostics, where, "cannot read %s: %s", printable_text(path).text,
-                        why);
+                        error);
         return;
     }
-    char *includes = read_text(files->raw_values, path, text, files->diagnostics);
-    files->open[files->depth++] = about;
+    char *includes = parse_text(files->raw_values, path, text, files->diagnostics);
+    files->open[files->depth++] = status;
     for (char *line = includes != NULL ? strtok_r(includes, "\n", &rest) : NULL;
          line != NULL && !files->has_stopped; line = strtok_r(NULL, "\n", &rest)) {
         include(files, path, line);

@@ -5,7 +5,7 @@
 
 #include "raw_values.h"
 
-// Adds the values of a file and of its includes. Errors go to `faults` as "FILE:LINE: ...".
+// Adds the values of a file and of its includes. Errors go to `diagnostics` as "FILE:LINE: ...".
 void config_file_read(struct raw_values *raw_values, const char *path,
                       struct diagnostics *diagnostics);
 

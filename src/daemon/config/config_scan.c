@@ -30,16 +30,16 @@ struct scan {
     int line;
     int token_line;     // of the previous token
     char key[WORD_MAX]; // the most recent key
-    bool is_in_task;    // in a section "on" or "check"
-    char task_keys[128];
+    bool is_in_action;  // in a section "on" or "check"
+    char action_keys[128];
     int opened[DEPTH_MAX]; // the lines of the open braces
     int depth;
     enum call call;
 };
 
 // Of several syntax errors only the first is reliable.
-__attribute__((format(printf, 3, 4))) static void refuse(struct scan *scan, int line,
-                                                         const char *format, ...)
+__attribute__((format(printf, 3, 4))) static void report_error(struct scan *scan, int line,
+                                                               const char *format, ...)
 {
     char where[PRINTABLE_MAX_BYTES], message[DIAGNOSTIC_MAX_BYTES / 2];
     va_list args;
@@ -53,18 +53,18 @@ __attribute__((format(printf, 3, 4))) static void refuse(struct scan *scan, int 
     scan->has_failed = true;
 }
 
-static bool starts(const char *text, const char *prefix)
+static bool starts_with(const char *text, const char *prefix)
 {
     return strncmp(text, prefix, strlen(prefix)) == 0;
 }
 
 // --- Characters ----------------------------------------------------------------------------------
 
-// Moves on by one character. Line ends are always written, other characters if `keep` is set.
-static void step(struct scan *scan, bool keep)
+// Moves on by one character. Line ends are always written, other characters if `copy` is set.
+static void advance(struct scan *scan, bool copy)
 {
     char c = *scan->at;
-    if (c != '\0' && (keep || c == '\n')) {
+    if (c != '\0' && (copy || c == '\n')) {
         fputc(c, scan->out);
     }
     scan->line += c == '\n';
@@ -74,17 +74,18 @@ static void step(struct scan *scan, bool keep)
 // Editors and web pages add byte order marks, no-break spaces and zero-width spaces.
 static size_t blank_len(const char *at)
 {
-    if (starts(at, "\xef\xbb\xbf") || starts(at, "\xe2\x80\x8b") || starts(at, "\xe2\x80\xaf")) {
+    if (starts_with(at, "\xef\xbb\xbf") || starts_with(at, "\xe2\x80\x8b") ||
+        starts_with(at, "\xe2\x80\xaf")) {
         return 3;
     }
-    return starts(at, "\xc2\xa0") ? 2 : *at != '\0' && strchr(" \t\r\f\v\x1a", *at) != NULL;
+    return starts_with(at, "\xc2\xa0") ? 2 : *at != '\0' && strchr(" \t\r\f\v\x1a", *at) != NULL;
 }
 
 // U+2018 to U+201F, and the guillemets.
 static bool is_typographic_quote(const char *at)
 {
-    return (starts(at, "\xe2\x80") && ((unsigned char)at[2] & 0xf8) == 0x98) ||
-           starts(at, "\xc2\xab") || starts(at, "\xc2\xbb");
+    return (starts_with(at, "\xe2\x80") && ((unsigned char)at[2] & 0xf8) == 0x98) ||
+           starts_with(at, "\xc2\xab") || starts_with(at, "\xc2\xbb");
 }
 
 // Returns a copy in which every line ends with LF.
@@ -95,7 +96,7 @@ static char *with_unix_line_ends(const char *text)
     for (const char *c = text; copy != NULL && *c != '\0'; c++) {
         if (*c == '\r' && !has_lf) {
             *to++ = '\n';
-        } else if (!starts(c, "\r\n")) {
+        } else if (!starts_with(c, "\r\n")) {
             *to++ = *c;
         }
     }
@@ -108,7 +109,7 @@ static char *with_unix_line_ends(const char *text)
 static bool is_line_comment(const struct scan *scan)
 {
     const char *at = scan->at;
-    return *at == '#' || starts(at, "//") ||
+    return *at == '#' || starts_with(at, "//") ||
            (*at == ';' && scan->position == KEY && scan->line != scan->token_line);
 }
 
@@ -116,12 +117,12 @@ static void skip_block_comment(struct scan *scan)
 {
     const char *end = strstr(scan->at + 2, "*/");
     if (end == NULL) {
-        refuse(scan, scan->line, "this comment is not closed: */ is missing");
+        report_error(scan, scan->line, "this comment is not closed: */ is missing");
         scan->at += strlen(scan->at);
         return;
     }
     while (scan->at < end + 2) {
-        step(scan, false);
+        advance(scan, false);
     }
 }
 
@@ -129,7 +130,7 @@ static void skip_block_comment(struct scan *scan)
 
 static bool is_variable(const struct scan *scan)
 {
-    return starts(scan->at, "${") && scan->last_brace != NULL && scan->at < scan->last_brace;
+    return starts_with(scan->at, "${") && scan->last_brace != NULL && scan->at < scan->last_brace;
 }
 
 // Copies ${NAME} or ${NAME:-DEFAULT}, which libconfuse expands.
@@ -138,14 +139,14 @@ static void copy_variable(struct scan *scan)
     char name[4 * WORD_MAX];
     const char *end = strchr(scan->at, '}');
     size_t len = strcspn(scan->at + 2, ":}");
-    bool has_default = starts(scan->at + 2 + len, ":-");
+    bool has_default = starts_with(scan->at + 2 + len, ":-");
     snprintf(name, sizeof name, "%.*s", (int)(end - scan->at - 2), scan->at + 2);
     if (!has_default && getenv(name) == NULL) {
-        refuse(scan, scan->line, "the environment has no %s (allowed too: ${NAME:-TEXT})",
-               printable_text(name).text);
+        report_error(scan, scan->line, "the environment has no %s (allowed too: ${NAME:-TEXT})",
+                     printable_text(name).text);
     }
     while (scan->at <= end) {
-        step(scan, true);
+        advance(scan, true);
     }
 }
 
@@ -160,7 +161,7 @@ static void copy_quoted(struct scan *scan)
 {
     char quote = *scan->at;
     int line = scan->line;
-    step(scan, true);
+    advance(scan, true);
     while (*scan->at != '\0' && *scan->at != quote) {
         if (quote == '"' && is_variable(scan)) {
             copy_variable(scan);
@@ -168,16 +169,16 @@ static void copy_quoted(struct scan *scan)
         }
         if (*scan->at == '\\') {
             if (quote == '"' && is_bad_escape(scan->at + 1)) {
-                refuse(scan, scan->line, "invalid escape; write a backslash as \\\\");
+                report_error(scan, scan->line, "invalid escape; write a backslash as \\\\");
             }
-            step(scan, true);
+            advance(scan, true);
         }
-        step(scan, true);
+        advance(scan, true);
     }
     if (*scan->at == '\0') {
-        refuse(scan, line, "this quote is not closed: a %c is missing", quote);
+        report_error(scan, line, "this quote is not closed: a %c is missing", quote);
     }
-    step(scan, true);
+    advance(scan, true);
 }
 
 static bool ends_word(const char *at)
@@ -197,7 +198,7 @@ static void copy_detached_unit(struct scan *scan, const char *number)
     int len = snprintf(joined, sizeof joined, "%.*s", (int)(end - number), number);
     if (end > unit && len < (int)sizeof joined && spelling_parse_duration(joined, &ns)) {
         while (scan->at < end) {
-            step(scan, true);
+            advance(scan, true);
         }
     }
 }
@@ -223,13 +224,14 @@ static void copy_unquoted(struct scan *scan)
         if (*scan->at == '\\') {
             fputc('\\', scan->out);
         }
-        step(scan, true);
+        advance(scan, true);
     }
     const char *next = scan->at + strspn(scan->at, " \t");
-    bool is_section = starts(start, "group ") && strcmp(scan->key, "topics") != 0 &&
+    bool is_section = starts_with(start, "group ") && strcmp(scan->key, "topics") != 0 &&
                       strchr("\n#/}", *next) == NULL;
     if (is_value && !may_have_equals && (*next == '=' || *next == '{' || is_section)) {
-        refuse(scan, scan->token_line, "%s: the value is missing, or needs quotes", scan->key);
+        report_error(scan, scan->token_line, "%s: the value is missing, or needs quotes",
+                     scan->key);
     } else if (is_value) {
         copy_detached_unit(scan, start);
     }
@@ -237,21 +239,21 @@ static void copy_unquoted(struct scan *scan)
 }
 
 // libconfuse would keep only the last of two equal keys in a hook or check.
-static void note_task_key(struct scan *scan)
+static void record_action_key(struct scan *scan)
 {
     char entry[WORD_MAX + 2];
-    size_t used = strlen(scan->task_keys);
+    size_t used = strlen(scan->action_keys);
     snprintf(entry, sizeof entry, " %s ", scan->key);
-    if (strstr(scan->task_keys, entry) != NULL) {
-        refuse(scan, scan->line, "%s is set twice in this section", scan->key);
+    if (strstr(scan->action_keys, entry) != NULL) {
+        report_error(scan, scan->line, "%s is set twice in this section", scan->key);
     }
-    snprintf(scan->task_keys + used, sizeof scan->task_keys - used, "%s", entry);
+    snprintf(scan->action_keys + used, sizeof scan->action_keys - used, "%s", entry);
 }
 
 static void copy_key(struct scan *scan)
 {
     char key[WORD_MAX] = "";
-    for (size_t len = 0; !ends_word(scan->at) && *scan->at != '=' && !starts(scan->at, "+=");
+    for (size_t len = 0; !ends_word(scan->at) && *scan->at != '=' && !starts_with(scan->at, "+=");
          len++) {
         if (len < sizeof key - 1) {
             key[len] = (char)(*scan->at == '_' ? '-' : tolower((unsigned char)*scan->at));
@@ -263,10 +265,11 @@ static void copy_key(struct scan *scan)
         next += blank_len(next);
     }
     bool follows_value = scan->line == scan->token_line && scan->key[0] != '\0';
-    if (follows_value && strcmp(key, "group") != 0 && !starts(next, "/*") &&
+    if (follows_value && strcmp(key, "group") != 0 && !starts_with(next, "/*") &&
         (*next == '\0' || strchr("=+{(", *next) == NULL) && strcmp(key, "on") != 0 &&
         strcmp(key, "check") != 0 && strcmp(key, "tls") != 0) {
-        refuse(scan, scan->line, "unexpected text after the value of %s; " QUOTE_ADVICE, scan->key);
+        report_error(scan, scan->line, "unexpected text after the value of %s; " QUOTE_ADVICE,
+                     scan->key);
     }
     snprintf(scan->key, sizeof scan->key, "%.*s", WORD_MAX - 1, printable_text(key).text);
     fputs(key, scan->out);
@@ -276,7 +279,7 @@ static void copy_word(struct scan *scan)
 {
     bool is_quoted = *scan->at == '"' || *scan->at == '\'';
     if (is_typographic_quote(scan->at)) {
-        refuse(scan, scan->line, "typographic quotes are not allowed; use \" or '");
+        report_error(scan, scan->line, "typographic quotes are not allowed; use \" or '");
     }
     if (scan->position == KEY && !is_quoted && !is_variable(scan)) {
         copy_key(scan);
@@ -303,8 +306,8 @@ static void open_brace(struct scan *scan)
         scan->position = ELEMENT;
         return;
     }
-    scan->is_in_task = strcmp(scan->key, "on") == 0 || strcmp(scan->key, "check") == 0;
-    scan->task_keys[0] = scan->key[0] = '\0';
+    scan->is_in_action = strcmp(scan->key, "on") == 0 || strcmp(scan->key, "check") == 0;
+    scan->action_keys[0] = scan->key[0] = '\0';
     scan->position = KEY;
 }
 
@@ -312,30 +315,30 @@ static void copy_punctuation(struct scan *scan)
 {
     char c = *scan->at;
     if (scan->position == KEY && scan->key[0] != '\0' && strchr(",(=", c) != NULL) {
-        refuse(scan, scan->line, "unexpected %c after the value of %s; " QUOTE_ADVICE, c,
-               scan->key);
+        report_error(scan, scan->line, "unexpected %c after the value of %s; " QUOTE_ADVICE, c,
+                     scan->key);
     } else if (c == '{') {
         open_brace(scan);
     } else if (c == '}') {
         scan->depth -= scan->depth > 0;
-        scan->is_in_task &= scan->position == ELEMENT;
+        scan->is_in_action &= scan->position == ELEMENT;
         scan->position = KEY;
     } else if (c == '(' || c == ')') {
         scan->position = c == '(' ? ELEMENT : KEY;
     } else if (c == '+') {
-        step(scan, true);
+        advance(scan, true);
         scan->position = VALUE;
     } else if (c == '=') {
-        if (scan->is_in_task && scan->key[0] != '\0') {
-            note_task_key(scan);
+        if (scan->is_in_action && scan->key[0] != '\0') {
+            record_action_key(scan);
         }
         scan->position = VALUE;
     }
-    step(scan, true);
+    advance(scan, true);
 }
 
 // libconfuse leaks the arguments of a call that has a syntax error.
-static void follow_call(struct scan *scan, bool is_word)
+static void check_call_syntax(struct scan *scan, bool is_word)
 {
     char c = *scan->at;
     if (scan->call == NO_CALL) {
@@ -345,7 +348,7 @@ static void follow_call(struct scan *scan, bool is_word)
     } else if (scan->call == ARGUMENT ? is_word : c == ',') {
         scan->call = is_word ? SEPARATOR : ARGUMENT;
     } else {
-        refuse(scan, scan->line, "must be include(\"FILE\")");
+        report_error(scan, scan->line, "must be include(\"FILE\")");
     }
 }
 
@@ -354,15 +357,15 @@ static void scan_next(struct scan *scan)
     const char *at = scan->at;
     if (is_line_comment(scan)) {
         scan->at += strcspn(at, "\n");
-    } else if (starts(at, "/*")) {
+    } else if (starts_with(at, "/*")) {
         skip_block_comment(scan);
     } else if (blank_len(at) > 0) {
         scan->at += blank_len(at);
     } else if (*at == '\n' || (*at == ';' && scan->position == KEY)) {
-        step(scan, false);
+        advance(scan, false);
     } else {
-        bool is_word = strchr("{}(),=", *at) == NULL && !starts(at, "+=");
-        follow_call(scan, is_word);
+        bool is_word = strchr("{}(),=", *at) == NULL && !starts_with(at, "+=");
+        check_call_syntax(scan, is_word);
         if (is_word) {
             copy_word(scan);
         } else {
@@ -380,17 +383,17 @@ static void scan_all(struct scan *scan)
         scan_next(scan);
     }
     if (scan->call != NO_CALL) {
-        refuse(scan, scan->token_line, "this ( is not closed: a ) is missing");
+        report_error(scan, scan->token_line, "this ( is not closed: a ) is missing");
     }
     if (scan->position == VALUE) {
-        refuse(scan, scan->token_line, "%s: the value is missing", scan->key);
+        report_error(scan, scan->token_line, "%s: the value is missing", scan->key);
     }
     if (scan->depth > 0 && scan->depth <= DEPTH_MAX) {
-        refuse(scan, scan->opened[scan->depth - 1], "this { is not closed: a } is missing");
+        report_error(scan, scan->opened[scan->depth - 1], "this { is not closed: a } is missing");
     }
 }
 
-char *config_file_normalize(const char *name, const char *text, struct diagnostics *diagnostics)
+char *config_scan_normalize(const char *name, const char *text, struct diagnostics *diagnostics)
 {
     char *input = with_unix_line_ends(text), *output = NULL;
     size_t len;
@@ -400,7 +403,7 @@ char *config_file_normalize(const char *name, const char *text, struct diagnosti
         scan_all(&scan);
     }
     if (scan.out == NULL || fclose(scan.out) != 0) {
-        refuse(&scan, 1, "out of memory");
+        report_error(&scan, 1, "out of memory");
     }
     free(input);
     if (scan.has_failed) {

@@ -8,7 +8,7 @@
 #include "diagnostics.h"
 
 // Returns the text without comments, with lower-case keys and quoted values, each on its original
-// line. The caller frees it. NULL: there is a syntax error, which has been added to `faults`.
-char *config_file_normalize(const char *name, const char *text, struct diagnostics *diagnostics);
+// line. The caller frees it. NULL: there is a syntax error, which has been added to `diagnostics`.
+char *config_scan_normalize(const char *name, const char *text, struct diagnostics *diagnostics);
 
 #endif

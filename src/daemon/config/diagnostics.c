@@ -39,7 +39,7 @@ void diagnostics_clear(struct diagnostics *diagnostics)
 }
 
 // Returns the byte length of the first character, or 0 for a control character or invalid UTF-8.
-static size_t plain_len(const char *text)
+static size_t printable_len(const char *text)
 {
     uint32_t code;
     size_t len = utf8_decode(text, &code);
@@ -47,22 +47,23 @@ static size_t plain_len(const char *text)
     return is_control || (uint8_t)text[0] > 0xf4 ? 0 : len;
 }
 
-struct printable printable_text(const char *word)
+struct printable printable_text(const char *text)
 {
-    struct printable shown = {""};
+    struct printable printable = {""};
     size_t used = 0;
-    while (*word != '\0') {
-        size_t room = sizeof shown.text - used, len = plain_len(word);
-        int more = len > 0 ? snprintf(shown.text + used, room, "%.*s", (int)len, word)
-                           : snprintf(shown.text + used, room, "\\x%02x", (unsigned char)*word);
-        if ((size_t)more >= room) {
-            shown.text[used] = '\0';
+    while (*text != '\0') {
+        size_t capacity = sizeof printable.text - used, len = printable_len(text);
+        int printed =
+            len > 0 ? snprintf(printable.text + used, capacity, "%.*s", (int)len, text)
+                    : snprintf(printable.text + used, capacity, "\\x%02x", (unsigned char)*text);
+        if ((size_t)printed >= capacity) {
+            printable.text[used] = '\0';
             break;
         }
-        used += (size_t)more;
-        word += len > 0 ? len : 1;
+        used += (size_t)printed;
+        text += len > 0 ? len : 1;
     }
-    return shown;
+    return printable;
 }
 
 // --- Suggestions ---------------------------------------------------------------------------------
@@ -70,7 +71,7 @@ struct printable printable_text(const char *word)
 enum { WORD_MAX_LEN = 32 };
 
 // Levenshtein distance.
-static int distance(const char *a, const char *b)
+static int levenshtein(const char *a, const char *b)
 {
     int row[WORD_MAX_LEN + 1];
     int b_len = (int)strlen(b);
@@ -78,25 +79,25 @@ static int distance(const char *a, const char *b)
         row[j] = j;
     }
     for (int i = 1; a[i - 1] != '\0'; i++) {
-        int before = row[0];
+        int diagonal = row[0];
         row[0] = i;
         for (int j = 1; j <= b_len; j++) {
-            int changed = before + (a[i - 1] != b[j - 1]);
-            int least = row[j] < row[j - 1] ? row[j] + 1 : row[j - 1] + 1;
-            before = row[j];
-            row[j] = changed < least ? changed : least;
+            int replaced = diagonal + (a[i - 1] != b[j - 1]);
+            int inserted = row[j] < row[j - 1] ? row[j] + 1 : row[j - 1] + 1;
+            diagonal = row[j];
+            row[j] = replaced < inserted ? replaced : inserted;
         }
     }
     return row[b_len];
 }
 
-int edit_distance(const char *written, const char *known)
+int edit_distance(const char *typed, const char *known)
 {
-    size_t len = strlen(written);
+    size_t len = strlen(typed);
     if (len < 2 || len > WORD_MAX_LEN || strlen(known) > WORD_MAX_LEN) {
         return EDIT_DISTANCE_UNRELATED;
     }
-    bool is_begin = strncmp(known, written, len) == 0 && known[len] != '\0';
-    int wrong = is_begin ? 1 : distance(written, known);
-    return wrong < EDIT_DISTANCE_UNRELATED && wrong < (int)len ? wrong : EDIT_DISTANCE_UNRELATED;
+    bool is_prefix = strncmp(known, typed, len) == 0 && known[len] != '\0';
+    int edits = is_prefix ? 1 : levenshtein(typed, known);
+    return edits < EDIT_DISTANCE_UNRELATED && edits < (int)len ? edits : EDIT_DISTANCE_UNRELATED;
 }

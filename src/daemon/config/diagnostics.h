@@ -27,12 +27,12 @@ void diagnostics_clear(struct diagnostics *diagnostics);
 struct printable {
     char text[PRINTABLE_MAX_BYTES];
 };
-struct printable printable_text(const char *word);
+struct printable printable_text(const char *text);
 
 enum { EDIT_DISTANCE_UNRELATED = 3 };
 
 // Returns the edit distance, 0 to 2, or EDIT_DISTANCE_UNRELATED for unrelated words. A prefix of
 // `known` counts as 1.
-int edit_distance(const char *written, const char *known);
+int edit_distance(const char *typed, const char *known);
 
 #endif

@@ -21,15 +21,15 @@ const char *const hook_spec_keys[] = {"event", "exec", "http", "timeout", NULL};
 const char *const hook_spec_check_keys[] = {"exec", "http", "interval", "timeout",
                                             "rise", "fall", NULL};
 
-static char why[DIAGNOSTIC_MAX_BYTES];
+static char message[DIAGNOSTIC_MAX_BYTES];
 
-__attribute__((format(printf, 1, 2))) static const char *refuse(const char *format, ...)
+__attribute__((format(printf, 1, 2))) static const char *format_error(const char *format, ...)
 {
     va_list args;
     va_start(args, format);
-    vsnprintf(why, sizeof why, format, args);
+    vsnprintf(message, sizeof message, format, args);
     va_end(args);
-    return why;
+    return message;
 }
 
 // --- Events --------------------------------------------------------------------------------------
@@ -40,23 +40,23 @@ static const char *event_name(int type)
     return type <= (int)ACTOR_EVENT_CHANGE ? actor_event_name((enum actor_event_type)type) : NULL;
 }
 
-static const char *refuse_event(const char *word)
+static const char *unknown_event_error(const char *word)
 {
-    const char *like = NULL;
+    const char *similar = NULL;
     int minimum = EDIT_DISTANCE_UNRELATED;
     char all[512] = "";
     for (int type = 0; event_name(type) != NULL; type++) {
         int difference = edit_distance(word, event_name(type));
         if (difference < minimum) {
-            like = event_name(type);
+            similar = event_name(type);
             minimum = difference;
         }
         snprintf(all + strlen(all), sizeof all - strlen(all), "%s, ", event_name(type));
     }
-    return like != NULL
-               ? refuse("there is no event %s; is %s meant?", printable_text(word).text, like)
-               : refuse("there is no event %s; allowed are %sand * for all",
-                        printable_text(word).text, all);
+    return similar != NULL ? format_error("there is no event %s; is %s meant?",
+                                          printable_text(word).text, similar)
+                           : format_error("there is no event %s; allowed are %sand * for all",
+                                          printable_text(word).text, all);
 }
 
 // Returns the mask for an event name or "*", or 0 for an unknown name.
@@ -64,8 +64,8 @@ static uint64_t events_named(const char *word)
 {
     uint64_t events = 0;
     for (int type = 0; event_name(type) != NULL; type++) {
-        bool is_meant = strcasecmp(word, event_name(type)) == 0 || strcmp(word, "*") == 0;
-        events |= is_meant ? UINT64_C(1) << type : 0;
+        bool matches = strcasecmp(word, event_name(type)) == 0 || strcmp(word, "*") == 0;
+        events |= matches ? UINT64_C(1) << type : 0;
     }
     return events;
 }
@@ -73,20 +73,20 @@ static uint64_t events_named(const char *word)
 // Adds a comma-separated list of event names to the mask.
 static const char *add_events(const char *list, size_t len, uint64_t *events)
 {
-    const char *failure = NULL;
+    const char *error = NULL;
     char *copy = strndup(list, len), *rest = copy;
     if (copy == NULL) {
         return "no memory";
     }
-    while (rest != NULL && failure == NULL) {
+    while (rest != NULL && error == NULL) {
         const char *word = strsep(&rest, ",");
         word += strspn(word, " ");
         uint64_t named = events_named(word);
         *events |= named;
-        failure = named == 0 ? refuse_event(word) : NULL;
+        error = named == 0 ? unknown_event_error(word) : NULL;
     }
     free(copy);
-    return failure;
+    return error;
 }
 
 // --- Actions -------------------------------------------------------------------------------------
@@ -122,9 +122,9 @@ const char *hook_url_error(const char *url)
 
 static const char *set_url(struct hook_action *task, const char *url)
 {
-    const char *failure = hook_url_error(url);
-    task->url = failure == NULL ? strdup(url) : NULL;
-    return failure != NULL ? failure : task->url != NULL ? NULL : "no memory";
+    const char *error = hook_url_error(url);
+    task->url = error == NULL ? strdup(url) : NULL;
+    return error != NULL ? error : task->url != NULL ? NULL : "no memory";
 }
 
 static const char *set_words(struct hook_action *task, const char *const *words, size_t count)
@@ -180,7 +180,7 @@ static const char *set_command(struct hook_action *task, const char *command)
 
 struct printable hook_action_name(const struct hook_action *task)
 {
-    char place[PRINTABLE_MAX_BYTES];
+    char url[PRINTABLE_MAX_BYTES];
     if (task->words != NULL) {
         bool is_shell = task->words[1] != NULL && strcmp(task->words[0], "/bin/sh") == 0 &&
                         strcmp(task->words[1], "-c") == 0 && task->words[2] != NULL;
@@ -189,9 +189,9 @@ struct printable hook_action_name(const struct hook_action *task)
     const char *host = strstr(task->url, "//") + 2;
     const char *login_end = memchr(host, '@', strcspn(host, "/?#"));
     host = login_end != NULL ? login_end + 1 : host;
-    snprintf(place, sizeof place, "%.*s%.*s", (int)(strstr(task->url, "//") + 2 - task->url),
-             task->url, (int)strcspn(host, "?#"), host);
-    return printable_text(place);
+    snprintf(url, sizeof url, "%.*s%.*s", (int)(strstr(task->url, "//") + 2 - task->url), task->url,
+             (int)strcspn(host, "?#"), host);
+    return printable_text(url);
 }
 
 // --- JSON form -----------------------------------------------------------------------------------
@@ -217,8 +217,8 @@ static const char *set_exec(struct hook_action *task, const json_t *exec)
     return set_words(task, words, count);
 }
 
-static const char *read_number(const json_t *object, const char *key, double minimum,
-                               double maximum, double *number)
+static const char *parse_number(const json_t *object, const char *key, double minimum,
+                                double maximum, double *number)
 {
     const json_t *raw = json_object_get(object, key);
     double value = json_number_value(raw);
@@ -226,13 +226,13 @@ static const char *read_number(const json_t *object, const char *key, double min
         return NULL;
     }
     if (!json_is_number(raw) || value < minimum || value > maximum) {
-        return refuse("%s must be %g to %g", key, minimum, maximum);
+        return format_error("%s must be %g to %g", key, minimum, maximum);
     }
     *number = value;
     return NULL;
 }
 
-static const char *read_seconds(const json_t *object, const char *key, int64_t *ns)
+static const char *parse_seconds(const json_t *object, const char *key, int64_t *ns)
 {
     const char *text = json_string_value(json_object_get(object, key));
     if (text != NULL && spelling_parse_duration(text, ns) && *ns >= 100 * NS_PER_MS &&
@@ -240,21 +240,22 @@ static const char *read_seconds(const json_t *object, const char *key, int64_t *
         return NULL;
     }
     double seconds = (double)*ns / 1e9;
-    const char *failure = read_number(object, key, 0.1, 86400, &seconds);
+    const char *error = parse_number(object, key, 0.1, 86400, &seconds);
     *ns = llround(seconds * 1e9);
-    return failure;
+    return error;
 }
 
-static const char *read_count(const json_t *object, const char *key, int *count)
+static const char *parse_count(const json_t *object, const char *key, int *count)
 {
     double number = *count;
-    const char *failure = read_number(object, key, 1, 1000, &number);
+    const char *error = parse_number(object, key, 1, 1000, &number);
     *count = (int)number;
-    return failure != NULL || number == floor(number) ? failure
-                                                      : refuse("%s must be a whole number", key);
+    return error != NULL || number == floor(number)
+               ? error
+               : format_error("%s must be a whole number", key);
 }
 
-static const char *refuse_others(json_t *object, const char *const *allowed)
+static const char *unknown_key_error(json_t *object, const char *const *allowed)
 {
     const char *key;
     json_t *value;
@@ -270,18 +271,18 @@ static const char *refuse_others(json_t *object, const char *const *allowed)
             i++;
         }
         if (allowed[i] == NULL) {
-            return refuse("there is no %s; allowed are %s", printable_text(key).text, all);
+            return format_error("there is no %s; allowed are %s", printable_text(key).text, all);
         }
     }
     return NULL;
 }
 
-static const char *read_task(const json_t *object, struct hook_action *task)
+static const char *parse_action(const json_t *object, struct hook_action *task)
 {
     const json_t *exec = json_object_get(object, "exec"), *http = json_object_get(object, "http");
-    const char *failure = read_seconds(object, "timeout", &task->timeout_ns);
-    if (failure != NULL) {
-        return failure;
+    const char *error = parse_seconds(object, "timeout", &task->timeout_ns);
+    if (error != NULL) {
+        return error;
     }
     if ((exec == NULL) == (http == NULL)) {
         return "either exec or http must be there";
@@ -292,46 +293,47 @@ static const char *read_task(const json_t *object, struct hook_action *task)
     return set_url(task, json_is_string(http) ? json_string_value(http) : "");
 }
 
-static const char *read_events(const json_t *object, uint64_t *events)
+static const char *parse_events(const json_t *object, uint64_t *events)
 {
     const json_t *raw = json_object_get(object, "event");
     size_t count = json_is_array(raw) ? json_array_size(raw) : raw != NULL;
-    const char *failure = count > 0 ? NULL : "event is missing";
-    for (size_t i = 0; i < count && failure == NULL; i++) {
-        const json_t *one = json_is_array(raw) ? json_array_get(raw, i) : raw;
-        failure = json_is_string(one)
-                      ? add_events(json_string_value(one), json_string_length(one), events)
-                      : "event must be the name of one, or a list of names";
+    const char *error = count > 0 ? NULL : "event is missing";
+    for (size_t i = 0; i < count && error == NULL; i++) {
+        const json_t *item = json_is_array(raw) ? json_array_get(raw, i) : raw;
+        error = json_is_string(item)
+                    ? add_events(json_string_value(item), json_string_length(item), events)
+                    : "event must be the name of one, or a list of names";
     }
-    return failure;
+    return error;
 }
 
-static const char *read_hook(json_t *object, void *to)
+static const char *parse_hook(json_t *object, void *to)
 {
     struct hook *hook = to;
-    const char *failure = refuse_others(object, hook_spec_keys);
-    failure = failure != NULL ? failure : read_events(object, &hook->events);
-    return failure != NULL ? failure : read_task(object, &hook->task);
+    const char *error = unknown_key_error(object, hook_spec_keys);
+    error = error != NULL ? error : parse_events(object, &hook->events);
+    return error != NULL ? error : parse_action(object, &hook->task);
 }
 
-static const char *read_check(json_t *object, void *to)
+static const char *parse_check(json_t *object, void *to)
 {
     struct health_check *check = to;
-    const char *failure = refuse_others(object, hook_spec_check_keys);
-    failure = failure != NULL ? failure : read_seconds(object, "interval", &check->interval_ns);
-    failure = failure != NULL ? failure : read_count(object, "rise", &check->rise);
-    failure = failure != NULL ? failure : read_count(object, "fall", &check->fall);
-    return failure != NULL ? failure : read_task(object, &check->task);
+    const char *error = unknown_key_error(object, hook_spec_check_keys);
+    error = error != NULL ? error : parse_seconds(object, "interval", &check->interval_ns);
+    error = error != NULL ? error : parse_count(object, "rise", &check->rise);
+    error = error != NULL ? error : parse_count(object, "fall", &check->fall);
+    return error != NULL ? error : parse_action(object, &check->task);
 }
 
-static const char *read_object(const char *text, const char *(*read)(json_t *object, void *to),
-                               void *to)
+static const char *parse_object(const char *text, const char *(*parse)(json_t *object, void *to),
+                                void *to)
 {
-    json_error_t error;
-    json_t *object = json_loads(text, JSON_REJECT_DUPLICATES, &error);
-    const char *failure = object != NULL ? read(object, to) : refuse("no JSON: %s", error.text);
+    json_error_t syntax;
+    json_t *object = json_loads(text, JSON_REJECT_DUPLICATES, &syntax);
+    const char *error =
+        object != NULL ? parse(object, to) : format_error("no JSON: %s", syntax.text);
     json_decref(object);
-    return failure;
+    return error;
 }
 
 // --- Interface -----------------------------------------------------------------------------------
@@ -342,41 +344,41 @@ const char *hook_action_key_error(const json_t *object, const char *key)
     uint64_t events = 0;
     int count = 1;
     const json_t *value = json_object_get(object, key);
-    const char *failure = NULL;
+    const char *error = NULL;
     if (strcmp(key, "event") == 0) {
-        failure = read_events(object, &events);
+        error = parse_events(object, &events);
     } else if (strcmp(key, "exec") == 0) {
-        failure = set_exec(&task, value);
+        error = set_exec(&task, value);
     } else if (strcmp(key, "http") == 0) {
-        failure = hook_url_error(json_is_string(value) ? json_string_value(value) : "");
+        error = hook_url_error(json_is_string(value) ? json_string_value(value) : "");
     } else if (strcmp(key, "rise") == 0 || strcmp(key, "fall") == 0) {
-        failure = read_count(object, key, &count);
+        error = parse_count(object, key, &count);
     } else {
-        failure = read_seconds(object, key, &task.timeout_ns);
+        error = parse_seconds(object, key, &task.timeout_ns);
     }
     hook_action_free(&task);
-    return failure;
+    return error;
 }
 
-static const char *read_short_hook(const char *text, struct hook *hook)
+static const char *parse_short_hook(const char *text, struct hook *hook)
 {
     const char *equals = strchr(text, '=');
     if (equals == NULL) {
         return "must be EVENT=COMMAND, or a JSON object";
     }
-    const char *failure = add_events(text, (size_t)(equals - text), &hook->events);
-    return failure != NULL ? failure : set_command(&hook->task, equals + 1);
+    const char *error = add_events(text, (size_t)(equals - text), &hook->events);
+    return error != NULL ? error : set_command(&hook->task, equals + 1);
 }
 
 const char *hook_spec_parse(const char *text, struct hook *hook)
 {
     *hook = (struct hook){.task.timeout_ns = 30 * NS_PER_S};
-    const char *failure =
-        text[0] == '{' ? read_object(text, read_hook, hook) : read_short_hook(text, hook);
-    if (failure != NULL) {
+    const char *error =
+        text[0] == '{' ? parse_object(text, parse_hook, hook) : parse_short_hook(text, hook);
+    if (error != NULL) {
         hook_action_free(&hook->task);
     }
-    return failure;
+    return error;
 }
 
 // The defaults for interval, rise and fall are those of keepalived.
@@ -384,10 +386,10 @@ const char *hook_spec_parse_check(const char *text, struct health_check *check)
 {
     *check = (struct health_check){
         .task.timeout_ns = 5 * NS_PER_S, .interval_ns = NS_PER_S, .rise = 1, .fall = 1};
-    const char *failure =
-        text[0] == '{' ? read_object(text, read_check, check) : set_command(&check->task, text);
-    if (failure != NULL) {
+    const char *error =
+        text[0] == '{' ? parse_object(text, parse_check, check) : set_command(&check->task, text);
+    if (error != NULL) {
         hook_action_free(&check->task);
     }
-    return failure;
+    return error;
 }

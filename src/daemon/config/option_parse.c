@@ -44,8 +44,8 @@ const char *option_key(const struct option_def *setting)
 const struct option_def *option_by_key(const char *key)
 {
     for (int i = 0; i < options_count; i++) {
-        const char *own = option_key(&options_table[i]);
-        if (own != NULL && strcmp(own, key) == 0) {
+        const char *candidate = option_key(&options_table[i]);
+        if (candidate != NULL && strcmp(candidate, key) == 0) {
             return &options_table[i];
         }
     }
@@ -68,7 +68,7 @@ const struct option_def *option_most_similar(const char *name)
 
 struct option_help option_help(const struct option_def *setting)
 {
-    struct option_help sentence;
+    struct option_help message;
     char bounds[80] = "", default_value[120] = "";
     if (setting->maximum > 0) {
         snprintf(bounds, sizeof bounds, ", %g to %.7g%s", setting->minimum, setting->maximum,
@@ -77,10 +77,10 @@ struct option_help option_help(const struct option_def *setting)
     if (setting->default_value != NULL) {
         snprintf(default_value, sizeof default_value, " (%s)", setting->default_value);
     }
-    snprintf(sentence.text, sizeof sentence.text, "%s%s%s%s%s", setting->help, bounds,
+    snprintf(message.text, sizeof message.text, "%s%s%s%s%s", setting->help, bounds,
              setting->more != NULL ? ", " : "", setting->more != NULL ? setting->more : "",
              default_value);
-    return sentence;
+    return message;
 }
 
 // --- Parsing values ------------------------------------------------------------------------------
@@ -97,7 +97,7 @@ const char *option_parse_seconds(const char *text, int64_t *ns)
     return NULL;
 }
 
-static const char *read_number(const char *text, int *number)
+static const char *parse_number(const char *text, int *number)
 {
     char *end;
     errno = 0;
@@ -109,14 +109,14 @@ static const char *read_number(const char *text, int *number)
     return NULL;
 }
 
-static const char *read_switch(const char *text, bool *is_on)
+static const char *parse_switch(const char *text, bool *is_on)
 {
     return spelling_parse_switch(text, is_on) ? NULL
                                               : "must be true or false (or yes, no, on, off)";
 }
 
 // "strict = false" must not create a file of that name.
-static const char *read_text(const struct option_def *setting, const char *text)
+static const char *check_text(const struct option_def *setting, const char *text)
 {
     bool is_on;
     bool is_file = strncmp(setting->argument, "FILE", 4) == 0 && !setting->is_command_line_only;
@@ -127,19 +127,20 @@ static const char *read_text(const struct option_def *setting, const char *text)
                : NULL;
 }
 
-static const char *read_word(const char *const *words, const char *text, int *number)
+static const char *parse_word(const char *const *words, const char *text, int *number)
 {
-    static char why[DIAGNOSTIC_MAX_BYTES];
-    int used = snprintf(why, sizeof why, "must be ");
+    static char message[DIAGNOSTIC_MAX_BYTES];
+    int used = snprintf(message, sizeof message, "must be ");
     for (int i = 0; words[i] != NULL; i++) {
         if (strcmp(words[i], text) == 0) {
             *number = i;
             return NULL;
         }
-        const char *between = words[i + 1] == NULL ? "" : words[i + 2] == NULL ? " or " : ", ";
-        used += snprintf(why + used, sizeof why - (size_t)used, "%s%s", words[i], between);
+        const char *separator = words[i + 1] == NULL ? "" : words[i + 2] == NULL ? " or " : ", ";
+        used +=
+            snprintf(message + used, sizeof message - (size_t)used, "%s%s", words[i], separator);
     }
-    return why;
+    return message;
 }
 
 const char *option_parse(const struct option_def *setting, const char *text,
@@ -148,15 +149,15 @@ const char *option_parse(const struct option_def *setting, const char *text,
     *value = (struct option_value){.text = text};
     switch (setting->type) {
     case SWITCH:
-        return read_switch(text, &value->is_on);
+        return parse_switch(text, &value->is_on);
     case SECONDS:
         return option_parse_seconds(text, &value->ns);
     case NUMBER:
-        return read_number(text, &value->number);
+        return parse_number(text, &value->number);
     case TEXT:
-        return read_text(setting, text);
+        return check_text(setting, text);
     case WORD:
-        return read_word(setting->words, text, &value->number);
+        return parse_word(setting->words, text, &value->number);
     }
     return NULL;
 }
@@ -166,26 +167,26 @@ const char *option_parse(const struct option_def *setting, const char *text,
 // Checks the range of a time that the daemon applies itself. The library checks its own settings.
 static const char *bounds_error(const struct option_def *setting, const struct option_value *value)
 {
-    static char why[80];
+    static char message[80];
     double seconds = (double)value->ns / 1e9;
     if (setting->type != SECONDS || setting->maximum <= 0 ||
         (seconds >= setting->minimum && seconds <= setting->maximum)) {
         return NULL;
     }
-    snprintf(why, sizeof why, "must be %g to %.7g s", setting->minimum, setting->maximum);
-    return why;
+    snprintf(message, sizeof message, "must be %g to %.7g s", setting->minimum, setting->maximum);
+    return message;
 }
 
-static const char *take_by_link(const struct option_def *setting, struct actor_link_config *config,
-                                const struct option_value *value)
+static const char *apply_to_link(const struct option_def *setting, struct actor_link_config *config,
+                                 const struct option_value *value)
 {
     int error = setting->link_text != NULL ? setting->link_text(config, value->text)
                                            : setting->link_time(config, value->ns);
     return error == ACTOR_OK ? NULL : actor_link_config_why(config);
 }
 
-static const char *take_by_group(const struct option_def *setting, struct actor_config *config,
-                                 const struct option_value *value)
+static const char *apply_to_group(const struct option_def *setting, struct actor_config *config,
+                                  const struct option_value *value)
 {
     int error = setting->group_time != NULL     ? setting->group_time(config, value->ns)
                 : setting->group_number != NULL ? setting->group_number(config, value->number)
@@ -226,11 +227,11 @@ const char *option_apply(const struct option_def *setting, struct settings *sett
         return error;
     }
     if (setting->link_text != NULL || setting->link_time != NULL) {
-        return take_by_link(setting, settings->link, &value);
+        return apply_to_link(setting, settings->link, &value);
     }
     if (setting->group_time != NULL || setting->group_number != NULL ||
         setting->group_switch != NULL) {
-        return take_by_group(setting, group->config, &value);
+        return apply_to_group(setting, group->config, &value);
     }
     error = bounds_error(setting, &value);
     if (error != NULL) {

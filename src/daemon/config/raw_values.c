@@ -17,7 +17,7 @@ bool raw_values_add_group(struct raw_values *raw_values, const char *group)
         }
     }
     if (raw_values->groups > GROUPS_MAX) {
-        return true; // make_groups() reports the excess
+        return true; // create_groups() reports the excess
     }
     raw_values->group[raw_values->groups] = strdup(group);
     return raw_values->group[raw_values->groups++] != NULL;
@@ -39,7 +39,7 @@ static bool grow(struct raw_values *raw_values)
 }
 
 // Two settings may share a name: one takes a number, and the other the path of a file.
-static const struct option_def *find_meant(const struct option_def *setting, const char *text)
+static const struct option_def *resolve_option(const struct option_def *setting, const char *text)
 {
     bool is_number = strchr("+-0123456789", text[0]) != NULL;
     return setting->path_option == NULL || is_number ? setting
@@ -54,7 +54,7 @@ bool raw_values_add(struct raw_values *raw_values, const struct option_def *sett
     }
     struct raw_value *raw = &raw_values->all[raw_values->count++];
     *raw = (struct raw_value){
-        .setting = find_meant(setting, text),
+        .setting = resolve_option(setting, text),
         .rank = rank,
         .group = group != NULL ? strdup(group) : NULL,
         .where = strdup(where),
@@ -138,17 +138,17 @@ bool raw_values_load(struct raw_values *raw_values, FILE *file)
 // --- Applying the values -------------------------------------------------------------------------
 
 // Reports an invalid value only once, even if the value applies to every group.
-static void refuse(struct raw_value *raw, const char *error, struct diagnostics *diagnostics)
+static void report_error(struct raw_value *raw, const char *error, struct diagnostics *diagnostics)
 {
     const struct option_def *setting = raw->setting;
     bool is_shown = !setting->is_secret && setting->type != SWITCH;
-    if (!raw->is_refused) {
+    if (!raw->is_invalid) {
         char where[2 * PRINTABLE_MAX_BYTES];
         snprintf(where, sizeof where, "%s%s%s", raw->where, is_shown ? " " : "",
                  is_shown ? printable_text(raw->text).text : "");
         diagnostics_add(diagnostics, where, "%s", error);
     }
-    raw->is_refused = true;
+    raw->is_invalid = true;
 }
 
 // Validates overridden values too.
@@ -159,7 +159,7 @@ static void check_all(struct raw_values *raw_values, struct diagnostics *diagnos
         struct raw_value *raw = &raw_values->all[i];
         const char *error = option_parse(raw->setting, raw->text, &value);
         if (error != NULL) {
-            refuse(raw, error, diagnostics);
+            report_error(raw, error, diagnostics);
         }
     }
 }
@@ -168,15 +168,15 @@ static void set_value(struct raw_value *raw, struct settings *settings,
                       struct group_settings *group, struct diagnostics *diagnostics)
 {
     const char *error =
-        raw->is_refused ? NULL : option_apply(raw->setting, settings, group, raw->text);
+        raw->is_invalid ? NULL : option_apply(raw->setting, settings, group, raw->text);
     if (error != NULL) {
-        refuse(raw, error, diagnostics);
+        report_error(raw, error, diagnostics);
     }
 }
 
 // `group` may be NULL.
-static bool concerns(const struct raw_value *raw, const struct option_def *setting,
-                     const char *group)
+static bool applies_to(const struct raw_value *raw, const struct option_def *setting,
+                       const char *group)
 {
     return raw->setting == setting &&
            (raw->group == NULL || (group != NULL && strcmp(raw->group, group) == 0));
@@ -188,13 +188,13 @@ static bool is_same(const char *a, const char *b)
 }
 
 // Returns the effective value of a single-valued setting, the last of the highest rank, or NULL.
-static struct raw_value *find_best(const struct raw_values *raw_values,
-                                   const struct option_def *setting, const char *group)
+static struct raw_value *find_effective(const struct raw_values *raw_values,
+                                        const struct option_def *setting, const char *group)
 {
     struct raw_value *best = NULL;
     for (int i = 0; i < raw_values->count; i++) {
         struct raw_value *raw = &raw_values->all[i];
-        if (concerns(raw, setting, group) && (best == NULL || raw->rank >= best->rank)) {
+        if (applies_to(raw, setting, group) && (best == NULL || raw->rank >= best->rank)) {
             best = raw;
         }
     }
@@ -203,7 +203,7 @@ static struct raw_value *find_best(const struct raw_values *raw_values,
 
 const char *raw_values_text(const struct raw_values *raw_values, const char *name)
 {
-    const struct raw_value *best = find_best(raw_values, option_by_name(name), NULL);
+    const struct raw_value *best = find_effective(raw_values, option_by_name(name), NULL);
     return best != NULL ? best->text : NULL;
 }
 
@@ -223,8 +223,8 @@ bool raw_values_is_effective(const struct raw_values *raw_values, const struct r
                              const char *group)
 {
     const struct option_def *setting = raw->setting;
-    return setting->is_per_group == (group != NULL) && concerns(raw, setting, group) &&
-           (setting->may_repeat || find_best(raw_values, setting, group) == raw);
+    return setting->is_per_group == (group != NULL) && applies_to(raw, setting, group) &&
+           (setting->may_repeat || find_effective(raw_values, setting, group) == raw);
 }
 
 static void apply(const struct raw_values *raw_values, const struct option_def *setting,
@@ -232,9 +232,9 @@ static void apply(const struct raw_values *raw_values, const struct option_def *
                   struct diagnostics *diagnostics)
 {
     const char *name = group != NULL ? group->name : NULL;
-    struct raw_value *best = setting->may_repeat ? NULL : find_best(raw_values, setting, name);
+    struct raw_value *best = setting->may_repeat ? NULL : find_effective(raw_values, setting, name);
     for (int i = 0; i < raw_values->count && setting->may_repeat; i++) {
-        if (concerns(&raw_values->all[i], setting, name)) {
+        if (applies_to(&raw_values->all[i], setting, name)) {
             set_value(&raw_values->all[i], settings, group, diagnostics);
         }
     }
@@ -245,11 +245,11 @@ static void apply(const struct raw_values *raw_values, const struct option_def *
 
 // Creates the groups named on the command line, else those with a section in a file, else the group
 // "default".
-static void make_groups(const struct raw_values *raw_values, struct settings *settings,
-                        struct diagnostics *diagnostics)
+static void create_groups(const struct raw_values *raw_values, struct settings *settings,
+                          struct diagnostics *diagnostics)
 {
     const struct option_def *setting = option_by_name("group");
-    int found = diagnostics->count;
+    int error_count = diagnostics->count;
     apply(raw_values, setting, settings, NULL, diagnostics);
     bool are_chosen = settings->group_count > 0;
     for (int i = 0; i < raw_values->groups && !are_chosen; i++) {
@@ -259,20 +259,20 @@ static void make_groups(const struct raw_values *raw_values, struct settings *se
             diagnostics_add(diagnostics, "group", "%s: %s", printable_text(value.text).text, error);
         }
     }
-    if (settings->group_count == 0 && diagnostics->count == found) {
+    if (settings->group_count == 0 && diagnostics->count == error_count) {
         setting->set_value(&(struct option_value){.settings = settings, .text = "default"});
     }
 }
 
 // Two groups with the same output file would overwrite each other.
-static bool has_file_of_another(const struct settings *settings, const struct group_settings *group)
+static bool shares_output_file(const struct settings *settings, const struct group_settings *group)
 {
-    bool has = false;
+    bool is_shared = false;
     for (const struct group_settings *other = settings->groups; other < group; other++) {
-        has |= group->peers_file != NULL && is_same(group->peers_file, other->peers_file);
-        has |= group->hosts_file != NULL && is_same(group->hosts_file, other->hosts_file);
+        is_shared |= group->peers_file != NULL && is_same(group->peers_file, other->peers_file);
+        is_shared |= group->hosts_file != NULL && is_same(group->hosts_file, other->hosts_file);
     }
-    return has;
+    return is_shared;
 }
 
 // Checks combinations of settings that are individually valid.
@@ -285,7 +285,7 @@ static void check_groups(const struct settings *settings, struct diagnostics *di
         if (actor_config_check(group->config) != ACTOR_OK) {
             diagnostics_add(diagnostics, where, "%s", actor_config_why(group->config));
         }
-        if (has_file_of_another(settings, group)) {
+        if (shares_output_file(settings, group)) {
             diagnostics_add(
                 diagnostics, where,
                 "--peers and --hosts must name another file for each group (see sections in "
@@ -298,7 +298,7 @@ void raw_values_apply(struct raw_values *raw_values, struct settings *settings,
                       struct diagnostics *diagnostics)
 {
     check_all(raw_values, diagnostics);
-    make_groups(raw_values, settings, diagnostics);
+    create_groups(raw_values, settings, diagnostics);
     for (int i = 0; i < options_count; i++) {
         const struct option_def *setting = &options_table[i];
         if (!setting->is_per_group && setting != option_by_name("group")) {
@@ -321,7 +321,7 @@ static const char *next_text(const struct raw_values *raw_values, const struct o
 {
     while (*at < raw_values->count) {
         const struct raw_value *raw = &raw_values->all[(*at)++];
-        if (concerns(raw, setting, group)) {
+        if (applies_to(raw, setting, group)) {
             return raw->text;
         }
     }
@@ -334,8 +334,8 @@ static bool is_same_in(const struct raw_values *a, const struct raw_values *b,
     int in_a = 0, in_b = 0;
     const char *text_a, *text_b;
     if (!setting->may_repeat) {
-        const struct raw_value *best_a = find_best(a, setting, group);
-        const struct raw_value *best_b = find_best(b, setting, group);
+        const struct raw_value *best_a = find_effective(a, setting, group);
+        const struct raw_value *best_b = find_effective(b, setting, group);
         return is_same(best_a != NULL ? best_a->text : NULL, best_b != NULL ? best_b->text : NULL);
     }
     do {
@@ -350,9 +350,9 @@ const struct option_def *raw_values_first_difference(const struct raw_values *a,
 {
     for (int i = 0; i < options_count; i++) {
         const struct option_def *setting = &options_table[i];
-        bool matters = setting->is_per_group == (group != NULL) && !setting->is_live &&
-                       setting != option_by_name("group");
-        if (matters && !is_same_in(a, b, setting, group)) {
+        bool is_relevant = setting->is_per_group == (group != NULL) && !setting->is_live &&
+                           setting != option_by_name("group");
+        if (is_relevant && !is_same_in(a, b, setting, group)) {
             return setting;
         }
     }

@@ -15,7 +15,7 @@ struct raw_value {
     enum precedence rank;
     char *group; // the section's group for FROM_SECTION, otherwise NULL
     char *where; // origin and setting name, for error messages
-    bool is_refused;
+    bool is_invalid;
     char *text;
 };
 
@@ -50,7 +50,7 @@ bool raw_values_load(struct raw_values *raw_values, FILE *file);
 bool raw_values_is_effective(const struct raw_values *raw_values, const struct raw_value *raw,
                              const char *group);
 
-// Fills in `settings` from the raw values. The settings borrow strings from `givens`.
+// Fills in `settings` from the raw values. The settings borrow strings from `raw_values`.
 void raw_values_apply(struct raw_values *raw_values, struct settings *settings,
                       struct diagnostics *diagnostics);
 

@@ -6,7 +6,7 @@
 #include <stdbool.h>
 #include <string.h>
 
-#define ALLOWED "redis://[[USER]:PASSWORD@]HOST[:6379][/DB] or unix:///PATH"
+#define URL_FORMS "redis://[[USER]:PASSWORD@]HOST[:6379][/DB] or unix:///PATH"
 
 enum { PORT = 6379, UNIX_PATH_MAX = 107 };
 
@@ -15,7 +15,7 @@ static bool decode(char *to, struct url_span part)
     return url_decode(to, REDIS_PART_MAX + 1, part, URL_LENIENT);
 }
 
-static const char *read_rest(const char *text, struct redis_place *place)
+static const char *parse_tcp_url(const char *text, struct redis_place *place)
 {
     size_t len = strcspn(text, "/");
     const char *db = text + len + (text[len] == '/');
@@ -31,7 +31,7 @@ static const char *read_rest(const char *text, struct redis_place *place)
         return "the database must be a number, 0 to 65535";
     }
     if (parts.host.len == 0 || !decode(place->host, parts.host)) {
-        return "the host is missing or badly written; allowed: " ALLOWED;
+        return "the host is missing or badly written; allowed: " URL_FORMS;
     }
     place->port = parts.port != 0 ? parts.port : PORT;
     return parts.port < 0 ? "the port must be 1 to 65535" : NULL;
@@ -41,7 +41,7 @@ const char *redis_place_read(const char *url, struct redis_place *place)
 {
     *place = (struct redis_place){.port = PORT};
     if (strncmp(url, "rediss:", 7) == 0) {
-        return "there is no TLS to a Redis (a stunnel beside it can do that); allowed: " ALLOWED;
+        return "there is no TLS to a Redis (a stunnel beside it can do that); allowed: " URL_FORMS;
     }
     if (strncmp(url, "unix:///", 8) == 0) {
         size_t len = strlen(url + 7);
@@ -49,5 +49,5 @@ const char *redis_place_read(const char *url, struct redis_place *place)
         return len > 1 && len <= UNIX_PATH_MAX ? NULL
                                                : "the path of a socket must have 2 to 107 bytes";
     }
-    return strncmp(url, "redis://", 8) == 0 ? read_rest(url + 8, place) : "must be " ALLOWED;
+    return strncmp(url, "redis://", 8) == 0 ? parse_tcp_url(url + 8, place) : "must be " URL_FORMS;
 }

@@ -146,15 +146,15 @@ static const char *link_error(const struct settings *settings, int error)
 const char *option_set_transport(const struct option_value *value)
 {
     struct settings *settings = value->settings;
-    static char why[80];
+    static char message[80];
     char scheme[16];
     if (actor_link_config_set_url(settings->link, value->text) != ACTOR_OK) {
         return actor_link_config_why(settings->link);
     }
     snprintf(scheme, sizeof scheme, "%.*s", (int)strcspn(value->text, ":"), value->text);
     settings->lacks_crash_detection = strcmp(scheme, "udp") == 0 || strcmp(scheme, "serf") == 0;
-    snprintf(why, sizeof why, "URL %s: this build has no such transport", scheme);
-    return actor_transport_find(scheme) != NULL ? NULL : why;
+    snprintf(message, sizeof message, "URL %s: this build has no such transport", scheme);
+    return actor_transport_find(scheme) != NULL ? NULL : message;
 }
 
 const char *option_set_user(const struct option_value *value)

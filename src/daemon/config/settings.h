@@ -88,8 +88,8 @@ struct settings {
     struct raw_values *raw_values; // owns all strings
 };
 
-// Reads the command line and the configuration file. Returns false with the errors in `faults`.
-// Call settings_free() in either case.
+// Reads the command line and the configuration file. Returns false with the errors in
+// `diagnostics`. Call settings_free() in either case.
 bool settings_read(struct settings *settings, int argc, char **argv,
                    struct diagnostics *diagnostics);
 void settings_free(struct settings *settings);

@@ -9,7 +9,7 @@
 #include <string.h>
 #include <uv.h>
 
-enum { ANSWER_MAX_BYTES = 65536 }; // response bodies are discarded
+enum { RESPONSE_MAX_BYTES = 65536 }; // response bodies are discarded
 
 struct http_client {
     CURLM *multi;
@@ -27,9 +27,9 @@ struct http_target {
     struct http_client *client;
     CURL *easy;
     struct curl_slist *headers;
-    size_t answer_bytes;
-    char why[CURL_ERROR_SIZE];
-    http_response_fn *answered;
+    size_t response_bytes;
+    char error[CURL_ERROR_SIZE];
+    http_response_fn *on_response;
     void *context;
 };
 
@@ -37,15 +37,15 @@ struct http_target {
 
 static void finish(CURL *easy, CURLcode result)
 {
-    struct http_target *caller;
+    struct http_target *target;
     long status = 0;
-    char why[CURL_ERROR_SIZE];
-    curl_easy_getinfo(easy, CURLINFO_PRIVATE, &caller);
+    char error[CURL_ERROR_SIZE];
+    curl_easy_getinfo(easy, CURLINFO_PRIVATE, &target);
     curl_easy_getinfo(easy, CURLINFO_RESPONSE_CODE, &status);
-    snprintf(why, sizeof why, "%s",
-             caller->why[0] != '\0' ? caller->why : curl_easy_strerror(result));
-    curl_multi_remove_handle(caller->client->multi, easy);
-    caller->answered(caller->context, (int)status, why);
+    snprintf(error, sizeof error, "%s",
+             target->error[0] != '\0' ? target->error : curl_easy_strerror(result));
+    curl_multi_remove_handle(target->client->multi, easy);
+    target->on_response(target->context, (int)status, error);
 }
 
 static void finish_all(struct http_client *client)
@@ -61,15 +61,15 @@ static void finish_all(struct http_client *client)
 
 static size_t on_bytes(const char *bytes, size_t size, size_t count, void *context)
 {
-    struct http_target *caller = context;
+    struct http_target *target = context;
     (void)bytes;
-    caller->answer_bytes += size * count;
-    return caller->answer_bytes > ANSWER_MAX_BYTES ? 0 : size * count;
+    target->response_bytes += size * count;
+    return target->response_bytes > RESPONSE_MAX_BYTES ? 0 : size * count;
 }
 
 // --- The loop ------------------------------------------------------------------------------------
 
-static void on_due(uv_timer_t *timer)
+static void on_timer(uv_timer_t *timer)
 {
     struct http_client *client = timer->data;
     int running;
@@ -77,7 +77,7 @@ static void on_due(uv_timer_t *timer)
     finish_all(client);
 }
 
-static int on_timer_wanted(CURLM *multi, long wait_ms, void *context)
+static int on_timer_request(CURLM *multi, long wait_ms, void *context)
 {
     struct http_client *client = context;
     (void)multi;
@@ -85,7 +85,7 @@ static int on_timer_wanted(CURLM *multi, long wait_ms, void *context)
         return uv_timer_stop(&client->timer);
     }
     uv_update_time(client->loop);
-    return uv_timer_start(&client->timer, on_due, (uint64_t)wait_ms, 0);
+    return uv_timer_start(&client->timer, on_timer, (uint64_t)wait_ms, 0);
 }
 
 static void on_ready(uv_poll_t *poll, int status, int events)
@@ -118,12 +118,13 @@ static struct watch *watch_socket(struct http_client *client, curl_socket_t sock
     return watch;
 }
 
-static int on_socket_wanted(CURL *easy, curl_socket_t socket, int what, void *context, void *known)
+static int on_socket_request(CURL *easy, curl_socket_t socket, int action, void *context,
+                             void *socket_context)
 {
     struct http_client *client = context;
-    struct watch *watch = known;
+    struct watch *watch = socket_context;
     (void)easy;
-    if (what == CURL_POLL_REMOVE) {
+    if (action == CURL_POLL_REMOVE) {
         if (watch != NULL) {
             curl_multi_assign(client->multi, socket, NULL);
             uv_close((uv_handle_t *)&watch->poll, on_watch_closed);
@@ -131,9 +132,9 @@ static int on_socket_wanted(CURL *easy, curl_socket_t socket, int what, void *co
         return 0;
     }
     watch = watch != NULL ? watch : watch_socket(client, socket);
-    int events = what == CURL_POLL_IN    ? UV_READABLE
-                 : what == CURL_POLL_OUT ? UV_WRITABLE
-                                         : UV_READABLE | UV_WRITABLE;
+    int events = action == CURL_POLL_IN    ? UV_READABLE
+                 : action == CURL_POLL_OUT ? UV_WRITABLE
+                                           : UV_READABLE | UV_WRITABLE;
     return watch != NULL && uv_poll_start(&watch->poll, events, on_ready) == 0 ? 0 : -1;
 }
 
@@ -150,9 +151,9 @@ struct http_client *http_client_open(uv_loop_t *loop)
     client->loop = loop;
     uv_timer_init(loop, &client->timer);
     client->timer.data = client;
-    curl_multi_setopt(client->multi, CURLMOPT_SOCKETFUNCTION, on_socket_wanted);
+    curl_multi_setopt(client->multi, CURLMOPT_SOCKETFUNCTION, on_socket_request);
     curl_multi_setopt(client->multi, CURLMOPT_SOCKETDATA, client);
-    curl_multi_setopt(client->multi, CURLMOPT_TIMERFUNCTION, on_timer_wanted);
+    curl_multi_setopt(client->multi, CURLMOPT_TIMERFUNCTION, on_timer_request);
     curl_multi_setopt(client->multi, CURLMOPT_TIMERDATA, client);
     return client;
 }
@@ -173,57 +174,57 @@ void http_client_close(struct http_client *client)
 // --- Requests ------------------------------------------------------------------------------------
 
 // With QUICK_EXIT, a timeout does not wait for libcurl's resolver thread.
-static void set_options(const struct http_target *caller, const char *url, int64_t timeout_ms)
+static void set_options(const struct http_target *target, const char *url, int64_t timeout_ms)
 {
-    CURL *easy = caller->easy;
+    CURL *easy = target->easy;
     curl_easy_setopt(easy, CURLOPT_URL, url);
     curl_easy_setopt(easy, CURLOPT_PROTOCOLS_STR, "http,https");
     curl_easy_setopt(easy, CURLOPT_PROXY, "");
     curl_easy_setopt(easy, CURLOPT_NOSIGNAL, 1L);
     curl_easy_setopt(easy, CURLOPT_QUICK_EXIT, 1L);
     curl_easy_setopt(easy, CURLOPT_TIMEOUT_MS, (long)timeout_ms);
-    curl_easy_setopt(easy, CURLOPT_HTTPHEADER, caller->headers);
-    curl_easy_setopt(easy, CURLOPT_ERRORBUFFER, caller->why);
+    curl_easy_setopt(easy, CURLOPT_HTTPHEADER, target->headers);
+    curl_easy_setopt(easy, CURLOPT_ERRORBUFFER, target->error);
     curl_easy_setopt(easy, CURLOPT_WRITEFUNCTION, on_bytes);
-    curl_easy_setopt(easy, CURLOPT_WRITEDATA, caller);
-    curl_easy_setopt(easy, CURLOPT_PRIVATE, caller);
+    curl_easy_setopt(easy, CURLOPT_WRITEDATA, target);
+    curl_easy_setopt(easy, CURLOPT_PRIVATE, target);
 }
 
 struct http_target *http_target_new(struct http_client *client, const char *url, int64_t timeout_ms,
-                                    http_response_fn *answered, void *context)
+                                    http_response_fn *on_response, void *context)
 {
     char agent[64];
-    struct http_target *caller = calloc(1, sizeof *caller);
-    if (caller == NULL || (caller->easy = curl_easy_init()) == NULL) {
-        free(caller);
+    struct http_target *target = calloc(1, sizeof *target);
+    if (target == NULL || (target->easy = curl_easy_init()) == NULL) {
+        free(target);
         return NULL;
     }
-    caller->client = client;
-    caller->answered = answered;
-    caller->context = context;
-    caller->headers = curl_slist_append(NULL, "Content-Type: application/json");
+    target->client = client;
+    target->on_response = on_response;
+    target->context = context;
+    target->headers = curl_slist_append(NULL, "Content-Type: application/json");
     snprintf(agent, sizeof agent, "actord/%s", actor_version());
-    curl_easy_setopt(caller->easy, CURLOPT_USERAGENT, agent);
-    set_options(caller, url, timeout_ms);
-    return caller;
+    curl_easy_setopt(target->easy, CURLOPT_USERAGENT, agent);
+    set_options(target, url, timeout_ms);
+    return target;
 }
 
-void http_target_free(struct http_target *caller)
+void http_target_free(struct http_target *target)
 {
-    if (caller != NULL) {
-        curl_multi_remove_handle(caller->client->multi, caller->easy);
-        curl_easy_cleanup(caller->easy);
-        curl_slist_free_all(caller->headers);
-        free(caller);
+    if (target != NULL) {
+        curl_multi_remove_handle(target->client->multi, target->easy);
+        curl_easy_cleanup(target->easy);
+        curl_slist_free_all(target->headers);
+        free(target);
     }
 }
 
-bool http_target_send(struct http_target *caller, const char *json)
+bool http_target_send(struct http_target *target, const char *json)
 {
-    caller->answer_bytes = 0;
-    caller->why[0] = '\0';
-    if (json != NULL && curl_easy_setopt(caller->easy, CURLOPT_COPYPOSTFIELDS, json) != CURLE_OK) {
+    target->response_bytes = 0;
+    target->error[0] = '\0';
+    if (json != NULL && curl_easy_setopt(target->easy, CURLOPT_COPYPOSTFIELDS, json) != CURLE_OK) {
         return false;
     }
-    return curl_multi_add_handle(caller->client->multi, caller->easy) == CURLM_OK;
+    return curl_multi_add_handle(target->client->multi, target->easy) == CURLM_OK;
 }

@@ -10,28 +10,28 @@
 struct uv_loop_s;
 struct http_client;
 
-// A single URL with at most one request in flight. An unresponsive server delays no other caller.
+// A single URL with at most one request in flight. An unresponsive server delays no other target.
 struct http_target;
 
-// `status` is the HTTP status, or 0 without a response, with the cause in `why`. The callback may
-// send the next request or free the caller.
-typedef void http_response_fn(void *context, int status, const char *why);
+// `status` is the HTTP status, or 0 without a response, with the cause in `error`. The callback may
+// send the next request or free the target.
+typedef void http_response_fn(void *context, int status, const char *error);
 
 // Returns NULL if out of memory, or if the build has no HTTP client.
 struct http_client *http_client_open(struct uv_loop_s *loop);
 
-// Closes the loop handles. All callers must have been freed. Accepts NULL.
+// Closes the loop handles. All targets must have been freed. Accepts NULL.
 void http_client_close(struct http_client *client);
 
 // Returns NULL if out of memory.
 struct http_target *http_target_new(struct http_client *client, const char *url, int64_t timeout_ms,
-                                    http_response_fn *answered, void *context);
+                                    http_response_fn *on_response, void *context);
 
 // Aborts a request in flight. Accepts NULL.
-void http_target_free(struct http_target *caller);
+void http_target_free(struct http_target *target);
 
 // Sends a POST with `json`, or a GET if `json` is NULL. No request may be in flight. Returns false
 // if out of memory.
-bool http_target_send(struct http_target *caller, const char *json);
+bool http_target_send(struct http_target *target, const char *json);
 
 #endif

@@ -16,24 +16,24 @@ void http_client_close(struct http_client *client)
 }
 
 struct http_target *http_target_new(struct http_client *client, const char *url, int64_t timeout_ms,
-                                    http_response_fn *answered, void *context)
+                                    http_response_fn *on_response, void *context)
 {
     (void)client;
     (void)url;
     (void)timeout_ms;
-    (void)answered;
+    (void)on_response;
     (void)context;
     return NULL;
 }
 
-void http_target_free(struct http_target *caller)
+void http_target_free(struct http_target *target)
 {
-    (void)caller;
+    (void)target;
 }
 
-bool http_target_send(struct http_target *caller, const char *json)
+bool http_target_send(struct http_target *target, const char *json)
 {
-    (void)caller;
+    (void)target;
     (void)json;
     return false;
 }

@@ -13,33 +13,35 @@
 #include <sys/un.h>
 #include <unistd.h>
 
-enum { BACKLOG = 128, PLACE_MAX = 256 };
+enum { BACKLOG = 128, TEXT_MAX = 256 };
 
-static int fail(int error, char *why, size_t why_size)
+static int listen_error(int error, char *message, size_t message_size)
 {
-    snprintf(why, why_size, "cannot listen there: %s", strerror(error));
+    snprintf(message, message_size, "cannot listen there: %s", strerror(error));
     return error == EADDRINUSE ? -EADDRINUSE : -EIO;
 }
 
 // --- Host and port -------------------------------------------------------------------------------
 
-// Resolves "HOST:PORT" to its first address. Returns 0, or -EINVAL or -EIO with a message in `why`.
-static int resolve(struct endpoint *endpoint, const char *place, char *why, size_t why_size)
+// Resolves "HOST:PORT" to its first address. Returns 0, or -EINVAL or -EIO with a message in
+// `message`.
+static int resolve(struct endpoint *endpoint, const char *text, char *message, size_t message_size)
 {
-    char host[PLACE_MAX];
+    char host[TEXT_MAX];
     struct url_span name;
     struct addrinfo *found = NULL;
-    const char *port = url_split_port(place, &name);
-    if (strlen(place) >= PLACE_MAX || port == NULL || name.len == 0 ||
+    const char *port = url_split_port(text, &name);
+    if (strlen(text) >= TEXT_MAX || port == NULL || name.len == 0 ||
         url_parse_u16(port, strlen(port)) <= 0) {
-        snprintf(why, why_size, "must be HOST:PORT or [ADDRESS]:PORT, with a port of 1 to 65535");
+        snprintf(message, message_size,
+                 "must be HOST:PORT or [ADDRESS]:PORT, with a port of 1 to 65535");
         return -EINVAL;
     }
     snprintf(host, sizeof host, "%.*s", (int)name.len, name.at);
-    const struct addrinfo wanted = {.ai_socktype = SOCK_STREAM, .ai_flags = AI_PASSIVE};
-    int error = getaddrinfo(host, port, &wanted, &found);
+    const struct addrinfo hints = {.ai_socktype = SOCK_STREAM, .ai_flags = AI_PASSIVE};
+    int error = getaddrinfo(host, port, &hints, &found);
     if (error != 0) {
-        snprintf(why, why_size, "there is no address %s: %s", host, gai_strerror(error));
+        snprintf(message, message_size, "there is no address %s: %s", host, gai_strerror(error));
         return -EIO;
     }
     memcpy(&endpoint->address, found->ai_addr, found->ai_addrlen);
@@ -48,15 +50,15 @@ static int resolve(struct endpoint *endpoint, const char *place, char *why, size
     return 0;
 }
 
-static int listen_at_port(const char *place, char *why, size_t why_size)
+static int listen_at_port(const char *text, char *message, size_t message_size)
 {
     struct endpoint endpoint;
-    int error = resolve(&endpoint, place, why, why_size);
+    int error = resolve(&endpoint, text, message, message_size);
     if (error != 0) {
         return error;
     }
     int fd = endpoint_listen(&endpoint, BACKLOG);
-    return fd >= 0 ? fd : fail(errno, why, why_size);
+    return fd >= 0 ? fd : listen_error(errno, message, message_size);
 }
 
 // --- Unix sockets --------------------------------------------------------------------------------
@@ -70,11 +72,11 @@ static int bind_path(struct endpoint *endpoint)
     return fd;
 }
 
-static int listen_at_path(const char *path, char *why, size_t why_size)
+static int listen_at_path(const char *path, char *message, size_t message_size)
 {
     struct endpoint endpoint;
     if (!endpoint_from_path(&endpoint, path)) {
-        snprintf(why, why_size, "the path of a socket has at most %zu bytes",
+        snprintf(message, message_size, "the path of a socket has at most %zu bytes",
                  sizeof endpoint.local.sun_path - 1);
         return -EINVAL;
     }
@@ -82,60 +84,61 @@ static int listen_at_path(const char *path, char *why, size_t why_size)
     if (fd < 0 && errno == EADDRINUSE && endpoint_unlink_stale(&endpoint)) {
         fd = bind_path(&endpoint);
     }
-    return fd >= 0 ? fd : fail(errno, why, why_size);
+    return fd >= 0 ? fd : listen_error(errno, message, message_size);
 }
 
 // --- Interface -----------------------------------------------------------------------------------
 
-bool place_is_path(const char *place)
+bool place_is_path(const char *text)
 {
-    return strchr(place, '/') != NULL;
+    return strchr(text, '/') != NULL;
 }
 
-int place_listen(const char *place, char *why, size_t why_size)
+int place_listen(const char *text, char *message, size_t message_size)
 {
-    return place_is_path(place) ? listen_at_path(place, why, why_size)
-                                : listen_at_port(place, why, why_size);
+    return place_is_path(text) ? listen_at_path(text, message, message_size)
+                               : listen_at_port(text, message, message_size);
 }
 
-static bool check_path(const char *path, char *why, size_t why_size)
+static bool check_path(const char *path, char *message, size_t message_size)
 {
     struct sockaddr_un address;
-    struct stat about;
+    struct stat status;
     char directory[sizeof address.sun_path];
     if (strlen(path) >= sizeof address.sun_path) {
-        snprintf(why, why_size, "the path of a socket has at most %zu bytes", sizeof directory - 1);
+        snprintf(message, message_size, "the path of a socket has at most %zu bytes",
+                 sizeof directory - 1);
         return false;
     }
     snprintf(directory, sizeof directory, "%.*s", (int)(strrchr(path, '/') + 1 - path), path);
-    bool is_other_file = lstat(path, &about) == 0 && !S_ISSOCK(about.st_mode);
+    bool is_other_file = lstat(path, &status) == 0 && !S_ISSOCK(status.st_mode);
     if (is_other_file || access(directory, W_OK | X_OK) != 0) {
-        snprintf(why, why_size, "cannot listen there: %s",
+        snprintf(message, message_size, "cannot listen there: %s",
                  strerror(is_other_file ? EEXIST : errno));
         return false;
     }
     return true;
 }
 
-bool place_check(const char *place, char *why, size_t why_size)
+bool place_check(const char *text, char *message, size_t message_size)
 {
     struct endpoint endpoint;
-    if (place_is_path(place)) {
-        return check_path(place, why, why_size);
+    if (place_is_path(text)) {
+        return check_path(text, message, message_size);
     }
-    if (resolve(&endpoint, place, why, why_size) != 0) {
+    if (resolve(&endpoint, text, message, message_size) != 0) {
         return false;
     }
     int error = endpoint_probe(&endpoint);
     if (error != 0) {
-        fail(error, why, why_size);
+        listen_error(error, message, message_size);
     }
     return error == 0;
 }
 
-void place_leave(const char *place)
+void place_leave(const char *text)
 {
-    if (place_is_path(place)) {
-        unlink(place);
+    if (place_is_path(text)) {
+        unlink(text);
     }
 }

@@ -7,17 +7,18 @@
 #include <stddef.h>
 
 // Whether the endpoint is a Unix socket. Any endpoint with a slash counts as a path.
-bool place_is_path(const char *place);
+bool place_is_path(const char *text);
 
 // Listens on "HOST:PORT", "[ADDRESS]:PORT" or a path. A Unix socket gets mode 0660. Returns a
-// descriptor, or an error with a message in `why`: -EINVAL for a malformed endpoint, -EADDRINUSE,
-// or -EIO for any other failure, which may be temporary.
-int place_listen(const char *place, char *why, size_t why_size);
+// descriptor, or an error with a message in `message`: -EINVAL for a malformed endpoint,
+// -EADDRINUSE, or -EIO for any other failure, which may be temporary.
+int place_listen(const char *text, char *message, size_t message_size);
 
-// Whether place_listen() could succeed once the address is free. On false, `why` holds the cause.
-bool place_check(const char *place, char *why, size_t why_size);
+// Whether place_listen() could succeed once the address is free. On false, `message` holds the
+// cause.
+bool place_check(const char *text, char *message, size_t message_size);
 
 // Removes the socket file, if the endpoint is a path.
-void place_leave(const char *place);
+void place_leave(const char *text);
 
 #endif

@@ -18,36 +18,41 @@
 #include <unistd.h>
 #include <uv.h>
 
-// Limits per connection: memory, idle time, and the time between two responses. LOOK_MS is the
-// interval of the check for slow clients.
-enum { CONNECTION_BYTES = 16384, SILENCE_MAX_S = 30, UNANSWERED_MAX_MS = 60000, LOOK_MS = 5000 };
+// Limits per connection: memory, idle time, and the time between two responses. SLOW_CHECK_MS is
+// the interval of the check for slow clients.
+enum {
+    CONNECTION_BYTES = 16384,
+    IDLE_TIMEOUT_S = 30,
+    RESPONSE_INTERVAL_MAX_MS = 60000,
+    SLOW_CHECK_MS = 5000
+};
 
 // An oversized body is read up to BODY_MAX_BYTES, so that the client receives the error response.
 // SPARE_CONNECTIONS may exceed the limit while evicted connections are closing.
 enum { BODY_MAX_BYTES = 4 << 20, SPARE_CONNECTIONS = 64 };
-enum { LAST_ROUNDS = 10 }; // maximum calls of MHD_run() to flush streams on close
+enum { FLUSH_RUNS_MAX = 10 }; // maximum calls of MHD_run() to flush streams on close
 
 struct connection {
     struct connection *next;
     int fd;
     struct stream *stream; // NULL: the response is not streamed
-    bool has_to_go;
-    uint64_t answered_ms; // time of the last response, or of the accept
-    size_t body_len;      // of the current request
+    bool is_evicted;
+    uint64_t responded_ms; // time of the last response, or of the accept
+    size_t body_len;       // of the current request
     char *body;
 };
 
 struct server {
     struct MHD_Daemon *daemon;
     uv_poll_t poll;
-    uv_timer_t timer; // for libmicrohttpd's timeouts
-    uv_timer_t auth;  // checks for slow clients while connections exist
+    uv_timer_t timer;      // for libmicrohttpd's timeouts
+    uv_timer_t slow_timer; // checks for slow clients while connections exist
     int open_handles;
     struct connection *connections;
     unsigned connection_count;
-    bool has_closed_one; // during the current MHD_run()
+    bool has_closed_connection; // during the current MHD_run()
     const struct site *site;
-    char place[108];
+    char endpoint[108];
 };
 
 // --- Responses -----------------------------------------------------------------------------------
@@ -77,12 +82,12 @@ void request_client_ip(const struct request *request, char *ip)
 
 void response_error(struct response *response, unsigned status, const char *format, ...)
 {
-    char sentence[512];
+    char message[512];
     va_list args;
     va_start(args, format);
-    vsnprintf(sentence, sizeof sentence, format, args);
+    vsnprintf(message, sizeof message, format, args);
     va_end(args);
-    json_t *error = json_pack("{s:s}", "error", sentence);
+    json_t *error = json_pack("{s:s}", "error", message);
     free(response->body);
     response->status = status;
     response->body = json_dumps(error, 0);
@@ -125,8 +130,8 @@ static void add_headers(struct MHD_Response *mhd_response, const struct response
     }
 }
 
-static enum MHD_Result send_answer(struct server *server, struct MHD_Connection *connection,
-                                   struct response *response, const char *allow)
+static enum MHD_Result send_response(struct server *server, struct MHD_Connection *connection,
+                                     struct response *response, const char *allow)
 {
     struct MHD_Response *mhd_response = make_response(server, connection, response);
     if (mhd_response == NULL) {
@@ -165,7 +170,7 @@ static bool matches(const char *route, const char *path, char *part, size_t size
     return true;
 }
 
-static void name_paths(const struct site *site, char *text, size_t size)
+static void list_paths(const struct site *site, char *text, size_t size)
 {
     size_t used = 0;
     *text = '\0';
@@ -197,7 +202,7 @@ static const char *serve(const struct site *site, struct request *request,
         response_error(response, MHD_HTTP_METHOD_NOT_ALLOWED, "this path takes %s", allow);
     } else {
         char paths[400];
-        name_paths(site, paths, sizeof paths);
+        list_paths(site, paths, sizeof paths);
         response_error(response, MHD_HTTP_NOT_FOUND, "there is no such path, but %s", paths);
     }
     return allow;
@@ -210,55 +215,55 @@ static struct connection *connection_of(struct MHD_Connection *connection)
     return MHD_get_connection_info(connection, MHD_CONNECTION_INFO_SOCKET_CONTEXT)->socket_context;
 }
 
-static void forget_body(struct connection *ours)
+static void clear_body(struct connection *state)
 {
-    free(ours->body);
-    ours->body = NULL;
-    ours->body_len = 0;
+    free(state->body);
+    state->body = NULL;
+    state->body_len = 0;
 }
 
 // Stores up to REQUEST_MAX_BYTES, and only counts the rest.
-static enum MHD_Result take_body(struct connection *ours, const char *bytes, size_t len)
+static enum MHD_Result append_body(struct connection *state, const char *bytes, size_t len)
 {
-    size_t all = ours->body_len + len;
-    char *body = all <= REQUEST_MAX_BYTES ? realloc(ours->body, all + 1) : NULL;
+    size_t all = state->body_len + len;
+    char *body = all <= REQUEST_MAX_BYTES ? realloc(state->body, all + 1) : NULL;
     if (body != NULL) {
-        memcpy(body + ours->body_len, bytes, len);
+        memcpy(body + state->body_len, bytes, len);
         body[all] = '\0';
-        ours->body = body;
+        state->body = body;
     }
-    ours->body_len = all;
+    state->body_len = all;
     return all <= BODY_MAX_BYTES ? MHD_YES : MHD_NO;
 }
 
-static enum MHD_Result reply(struct server *server, struct MHD_Connection *connection,
-                             const char *path, const char *method)
+static enum MHD_Result respond(struct server *server, struct MHD_Connection *connection,
+                               const char *path, const char *method)
 {
-    struct connection *ours = connection_of(connection);
+    struct connection *state = connection_of(connection);
     const struct site *site = server->site;
     struct response response = {.status = MHD_HTTP_OK};
     struct request request = {
         .connection = connection,
         .method = strcmp(method, "HEAD") == 0 ? "GET" : method,
         .path = path,
-        .body = ours->body != NULL ? ours->body : "",
-        .body_len = ours->body_len,
+        .body = state->body != NULL ? state->body : "",
+        .body_len = state->body_len,
     };
     const char *allow = NULL;
-    if (ours->body_len > REQUEST_MAX_BYTES) {
+    if (state->body_len > REQUEST_MAX_BYTES) {
         response_error(&response, MHD_HTTP_CONTENT_TOO_LARGE, "a body has at most %d bytes",
                        REQUEST_MAX_BYTES);
     } else if (site->admit == NULL || site->admit(site->admit_context, &request, &response)) {
         allow = serve(site, &request, &response);
     }
-    forget_body(ours);
-    ours->stream = response.stream;
-    return send_answer(server, connection, &response, allow);
+    clear_body(state);
+    state->stream = response.stream;
+    return send_response(server, connection, &response, allow);
 }
 
 // Whether to reject an oversized request before its body arrives: the client is waiting for 100
 // Continue (RFC 9110 10.1.1), or the body is too long to discard.
-static bool is_refused_at_once(struct MHD_Connection *connection)
+static bool is_rejected_early(struct MHD_Connection *connection)
 {
     const char *length =
         MHD_lookup_connection_value(connection, MHD_HEADER_KIND, MHD_HTTP_HEADER_CONTENT_LENGTH);
@@ -271,37 +276,37 @@ static bool is_refused_at_once(struct MHD_Connection *connection)
 // Called once after the headers, once for each part of the body, and finally for the response.
 static enum MHD_Result on_request(void *context, struct MHD_Connection *connection,
                                   const char *path, const char *method, const char *version,
-                                  const char *body, size_t *body_len, void **begun)
+                                  const char *body, size_t *body_len, void **request_context)
 {
-    struct connection *ours = connection_of(connection);
+    struct connection *state = connection_of(connection);
     (void)version;
-    if (ours == NULL) {
+    if (state == NULL) {
         return MHD_NO;
     }
-    if (*begun == NULL) {
-        *begun = context;
-        forget_body(ours);
-        ours->body_len = is_refused_at_once(connection) ? REQUEST_MAX_BYTES + 1 : 0;
-        return ours->body_len == 0 ? MHD_YES : reply(context, connection, path, method);
+    if (*request_context == NULL) {
+        *request_context = context;
+        clear_body(state);
+        state->body_len = is_rejected_early(connection) ? REQUEST_MAX_BYTES + 1 : 0;
+        return state->body_len == 0 ? MHD_YES : respond(context, connection, path, method);
     }
     if (*body_len > 0) {
-        enum MHD_Result result = take_body(ours, body, *body_len);
+        enum MHD_Result result = append_body(state, body, *body_len);
         *body_len = 0;
         return result;
     }
-    return reply(context, connection, path, method);
+    return respond(context, connection, path, method);
 }
 
-static void on_answered(void *context, struct MHD_Connection *connection, void **begun,
-                        enum MHD_RequestTerminationCode how)
+static void on_completed(void *context, struct MHD_Connection *connection, void **request_context,
+                         enum MHD_RequestTerminationCode code)
 {
     const struct server *server = context;
-    struct connection *ours = connection_of(connection);
-    (void)begun;
-    (void)how;
-    if (ours != NULL) {
-        ours->answered_ms = uv_now(server->timer.loop);
-        ours->stream = NULL;
+    struct connection *state = connection_of(connection);
+    (void)request_context;
+    (void)code;
+    if (state != NULL) {
+        state->responded_ms = uv_now(server->timer.loop);
+        state->stream = NULL;
     }
 }
 
@@ -309,79 +314,80 @@ static void on_answered(void *context, struct MHD_Connection *connection, void *
 
 // Closes connections that trickle bytes: such a client avoids the idle timeout, but never completes
 // a request.
-static void end_slow_ones(uv_timer_t *auth)
+static void close_slow_connections(uv_timer_t *slow_timer)
 {
-    const struct server *server = auth->data;
-    uint64_t now_ms = uv_now(auth->loop);
-    for (struct connection *one = server->connections; one != NULL; one = one->next) {
-        if (one->stream == NULL && now_ms - one->answered_ms > UNANSWERED_MAX_MS) {
-            shutdown(one->fd, SHUT_RDWR);
+    const struct server *server = slow_timer->data;
+    uint64_t now_ms = uv_now(slow_timer->loop);
+    for (struct connection *each = server->connections; each != NULL; each = each->next) {
+        if (each->stream == NULL && now_ms - each->responded_ms > RESPONSE_INTERVAL_MAX_MS) {
+            shutdown(each->fd, SHUT_RDWR);
         }
     }
     if (server->connections == NULL) {
-        uv_timer_stop(auth);
+        uv_timer_stop(slow_timer);
     }
 }
 
-static void make_room(const struct server *server)
+static void evict_idlest(const struct server *server)
 {
     struct connection *idlest = NULL;
-    for (struct connection *one = server->connections->next; one != NULL; one = one->next) {
-        bool may_go = one->stream == NULL && !one->has_to_go;
-        if (may_go && (idlest == NULL || one->answered_ms <= idlest->answered_ms)) {
-            idlest = one;
+    for (struct connection *each = server->connections->next; each != NULL; each = each->next) {
+        bool is_evictable = each->stream == NULL && !each->is_evicted;
+        if (is_evictable && (idlest == NULL || each->responded_ms <= idlest->responded_ms)) {
+            idlest = each;
         }
     }
     if (idlest != NULL) {
-        idlest->has_to_go = true;
+        idlest->is_evicted = true;
         shutdown(idlest->fd, SHUT_RDWR);
     }
 }
 
-static void remember(struct server *server, struct MHD_Connection *connection,
-                     void **socket_context)
+static void add_connection(struct server *server, struct MHD_Connection *connection,
+                           void **socket_context)
 {
-    struct connection *ours = malloc(sizeof *ours);
-    if (ours != NULL) {
-        *ours = (struct connection){
+    struct connection *state = malloc(sizeof *state);
+    if (state != NULL) {
+        *state = (struct connection){
             .next = server->connections,
             .fd =
                 MHD_get_connection_info(connection, MHD_CONNECTION_INFO_CONNECTION_FD)->connect_fd,
-            .answered_ms = uv_now(server->timer.loop),
+            .responded_ms = uv_now(server->timer.loop),
         };
-        server->connections = ours;
+        server->connections = state;
         if (++server->connection_count > server->site->connections_max) {
-            make_room(server);
+            evict_idlest(server);
         }
-        if (!uv_is_active((uv_handle_t *)&server->auth)) {
-            uv_timer_start(&server->auth, end_slow_ones, LOOK_MS, LOOK_MS);
+        if (!uv_is_active((uv_handle_t *)&server->slow_timer)) {
+            uv_timer_start(&server->slow_timer, close_slow_connections, SLOW_CHECK_MS,
+                           SLOW_CHECK_MS);
         }
     }
-    *socket_context = ours;
+    *socket_context = state;
 }
 
-static void forget(struct server *server, struct connection *ours)
+static void remove_connection(struct server *server, struct connection *state)
 {
     struct connection **at = &server->connections;
-    server->has_closed_one = true;
-    while (*at != NULL && *at != ours) {
+    server->has_closed_connection = true;
+    while (*at != NULL && *at != state) {
         at = &(*at)->next;
     }
     if (*at != NULL) {
-        *at = ours->next;
+        *at = state->next;
         server->connection_count--;
-        free(ours->body);
-        free(ours);
+        free(state->body);
+        free(state);
     }
 }
 
 static void on_connection(void *context, struct MHD_Connection *connection, void **socket_context,
-                          enum MHD_ConnectionNotificationCode what)
+                          enum MHD_ConnectionNotificationCode code)
 {
-    if (what == MHD_CONNECTION_NOTIFY_STARTED) {
-        remember(context, connection, socket_context);
+    if (code == MHD_CONNECTION_NOTIFY_STARTED) {
+        add_connection(context, connection, socket_context);
     } else {
-        forget(context, *socket_context);
+        remove_connection(context, *socket_context);
         *socket_context = NULL;
     }
 }
@@ -405,11 +411,11 @@ static void on_readable(uv_poll_t *poll, int status, int events)
 static void run(struct server *server)
 {
     MHD_UNSIGNED_LONG_LONG wait_ms = 0;
-    server->has_closed_one = false;
+    server->has_closed_connection = false;
     MHD_run(server->daemon);
     // At its connection limit libmicrohttpd stops polling the listening socket, and resumes only at
     // the start of a later run. With all clients gone, no event would cause that run.
-    if (server->has_closed_one || MHD_get_timeout(server->daemon, &wait_ms) == MHD_YES) {
+    if (server->has_closed_connection || MHD_get_timeout(server->daemon, &wait_ms) == MHD_YES) {
         uv_timer_start(&server->timer, on_timer, wait_ms, 0);
     } else {
         uv_timer_stop(&server->timer);
@@ -442,7 +448,7 @@ static struct MHD_Daemon *start_daemon(struct server *server, int fd)
         MHD_OPTION_CONNECTION_LIMIT,
         server->site->connections_max + (server->site->evicts_idle ? SPARE_CONNECTIONS : 0),
         MHD_OPTION_CONNECTION_MEMORY_LIMIT, (size_t)CONNECTION_BYTES, MHD_OPTION_CONNECTION_TIMEOUT,
-        (unsigned)SILENCE_MAX_S, MHD_OPTION_NOTIFY_COMPLETED, on_answered, server,
+        (unsigned)IDLE_TIMEOUT_S, MHD_OPTION_NOTIFY_COMPLETED, on_completed, server,
         MHD_OPTION_NOTIFY_CONNECTION, on_connection, server, MHD_OPTION_END);
 }
 
@@ -450,28 +456,29 @@ static void watch(struct server *server, uv_loop_t *loop)
 {
     int fd = MHD_get_daemon_info(server->daemon, MHD_DAEMON_INFO_EPOLL_FD)->epoll_fd;
     uv_timer_init(loop, &server->timer);
-    uv_timer_init(loop, &server->auth);
+    uv_timer_init(loop, &server->slow_timer);
     uv_poll_init(loop, &server->poll, fd);
-    server->timer.data = server->auth.data = server->poll.data = server;
+    server->timer.data = server->slow_timer.data = server->poll.data = server;
     server->open_handles = 3;
     uv_poll_start(&server->poll, UV_READABLE, on_readable);
 }
 
-int server_open(struct server **result, uv_loop_t *loop, const char *place, const struct site *site,
-                char *why, size_t why_size)
+int server_open(struct server **result, uv_loop_t *loop, const char *endpoint,
+                const struct site *site, char *message, size_t message_size)
 {
-    int fd = place_listen(place, why, why_size);
+    int fd = place_listen(endpoint, message, message_size);
     if (fd < 0) {
         return fd;
     }
     struct server *server = calloc(1, sizeof *server);
     if (server != NULL) {
         server->site = site;
-        snprintf(server->place, sizeof server->place, "%s", place_is_path(place) ? place : "");
+        snprintf(server->endpoint, sizeof server->endpoint, "%s",
+                 place_is_path(endpoint) ? endpoint : "");
         server->daemon = start_daemon(server, fd);
     }
     if (server == NULL || server->daemon == NULL) {
-        snprintf(why, why_size, "the HTTP server does not start: %s", strerror(errno));
+        snprintf(message, message_size, "the HTTP server does not start: %s", strerror(errno));
         free(server);
         close(fd);
         return -EIO;
@@ -491,21 +498,21 @@ static void on_handle_closed(uv_handle_t *handle)
 
 static bool end_streams(const struct server *server)
 {
-    bool has_one = false;
-    for (const struct connection *one = server->connections; one != NULL; one = one->next) {
-        if (one->stream != NULL) {
-            stream_end(one->stream);
-            has_one = true;
+    bool has_stream = false;
+    for (const struct connection *each = server->connections; each != NULL; each = each->next) {
+        if (each->stream != NULL) {
+            stream_end(each->stream);
+            has_stream = true;
         }
     }
-    return has_one;
+    return has_stream;
 }
 
 // libmicrohttpd cannot stop while a stream is suspended, and needs several runs to send the
 // remaining data.
 static void finish_streams(const struct server *server)
 {
-    for (int rounds = 0; rounds < LAST_ROUNDS && end_streams(server); rounds++) {
+    for (int runs = 0; runs < FLUSH_RUNS_MAX && end_streams(server); runs++) {
         MHD_run(server->daemon);
     }
 }
@@ -513,10 +520,10 @@ static void finish_streams(const struct server *server)
 void server_close(struct server *server)
 {
     if (server != NULL) {
-        place_leave(server->place);
+        place_leave(server->endpoint);
         finish_streams(server);
         uv_close((uv_handle_t *)&server->timer, on_handle_closed);
-        uv_close((uv_handle_t *)&server->auth, on_handle_closed);
+        uv_close((uv_handle_t *)&server->slow_timer, on_handle_closed);
         uv_close((uv_handle_t *)&server->poll, on_handle_closed);
         MHD_stop_daemon(server->daemon);
     }

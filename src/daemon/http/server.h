@@ -44,7 +44,7 @@ struct route {
 struct site {
     const struct route *routes;
     size_t route_count;
-    // Runs before routing. To reject a request, fills in `answer` and returns false. May be NULL.
+    // Runs before routing. To reject a request, fills in `response` and returns false. May be NULL.
     bool (*admit)(const void *context, const struct request *request, struct response *response);
     const void *admit_context;
     void *context;
@@ -65,8 +65,8 @@ __attribute__((format(printf, 3, 4))) void response_error(struct response *respo
 
 // Listens on an endpoint (http_place.h). Returns 0 or an error of place_listen(). `site` must
 // outlive the server.
-int server_open(struct server **server, struct uv_loop_s *loop, const char *place,
-                const struct site *site, char *why, size_t why_size);
+int server_open(struct server **server, struct uv_loop_s *loop, const char *endpoint,
+                const struct site *site, char *message, size_t message_size);
 
 // Closes all connections. The server is freed in the next loop iteration. Accepts NULL.
 void server_close(struct server *server);

@@ -62,7 +62,7 @@ void stream_free(struct stream *stream)
 }
 
 // libmicrohttpd notices a resumed connection only in its next run.
-static void go_on(struct stream *stream)
+static void resume(struct stream *stream)
 {
     if (stream->is_suspended) {
         stream->is_suspended = false;
@@ -91,7 +91,7 @@ void stream_write(struct stream *stream, const char *text, size_t len)
         !buffer_add(&stream->pending, text, len)) {
         drop(stream);
     }
-    go_on(stream);
+    resume(stream);
 }
 
 void stream_limit(struct stream *stream, size_t bytes)
@@ -102,15 +102,15 @@ void stream_limit(struct stream *stream, size_t bytes)
 void stream_end(struct stream *stream)
 {
     stream->is_ended = true;
-    go_on(stream);
+    resume(stream);
 }
 
 // --- Callbacks of libmicrohttpd ------------------------------------------------------------------
 
-static ssize_t on_read(void *context, uint64_t position, char *to, size_t most)
+static ssize_t on_read(void *context, uint64_t position, char *to, size_t capacity)
 {
     struct stream *stream = context;
-    size_t len = buffer_len(&stream->pending) < most ? buffer_len(&stream->pending) : most;
+    size_t len = buffer_len(&stream->pending) < capacity ? buffer_len(&stream->pending) : capacity;
     (void)position;
     if (stream->is_dropped) {
         return MHD_CONTENT_READER_END_WITH_ERROR;
@@ -140,7 +140,7 @@ static void on_reader_gone(uv_poll_t *poll, int status, int events)
     (void)events;
     uv_poll_stop(poll);
     drop(stream);
-    go_on(stream);
+    resume(stream);
 }
 
 // Polls a duplicate, because libmicrohttpd may close its descriptor at any time.

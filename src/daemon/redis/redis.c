@@ -14,22 +14,22 @@
 #include <unistd.h>
 #include <uv.h>
 
-// After a timeout the backoff doubles from PAUSE_MS to PAUSE_MAX_MS. After a refused connection or
-// an invalid reply the backoff is always PAUSE_MS.
-enum { ANSWER_MS = 2000, PAUSE_MS = 1000, PAUSE_MAX_MS = 30000, READ_BYTES = 16384 };
+// After a timeout the backoff doubles from BACKOFF_MS to BACKOFF_MAX_MS. After a refused connection
+// or an invalid reply the backoff is always BACKOFF_MS.
+enum { REPLY_TIMEOUT_MS = 2000, BACKOFF_MS = 1000, BACKOFF_MAX_MS = 30000, READ_BYTES = 16384 };
 enum { ADDRESSES_MAX = 4 };
 
 enum state {
-    WAITING,    // for the next attempt
-    LOOKING_UP, // resolving the host name
+    WAITING,   // for the next attempt
+    RESOLVING, // resolving the host name
     CONNECTING,
-    GREETING, // AUTH and SELECT
-    FREE,
-    ASKING,
+    HANDSHAKE, // AUTH and SELECT
+    IDLE,
+    PENDING,
 };
 
 // A socket, which may outlive its owner until the loop has closed the handle.
-struct wire {
+struct channel {
     union {
         uv_handle_t handle;
         uv_stream_t stream;
@@ -41,7 +41,7 @@ struct wire {
     char bytes[READ_BYTES];
 };
 
-struct sending {
+struct write_request {
     uv_write_t write;
     char *bytes;
 };
@@ -53,212 +53,213 @@ struct redis {
     const struct redis_ops *ops;
     void *context;
     enum state state;
-    struct resolver *lookup;
+    struct resolver *resolver;
     struct sockaddr_storage addresses[ADDRESSES_MAX];
     unsigned address_count;
-    unsigned next;     // the index of the next address to try
-    struct wire *wire; // NULL: none
-    struct resp_parser *replies;
-    unsigned unanswered;
+    unsigned next;           // the index of the next address to try
+    struct channel *channel; // NULL: none
+    struct resp_parser *parser;
+    unsigned pending_count;
     struct backoff backoff;
     uv_timer_t timer; // the reply timeout or the backoff
 };
 
 // --- Failures ------------------------------------------------------------------------------------
 
-static void on_wire_closed(uv_handle_t *handle)
+static void on_channel_closed(uv_handle_t *handle)
 {
     free(handle->data);
 }
 
-static void hang_up(struct redis *redis)
+static void disconnect(struct redis *redis)
 {
-    if (redis->wire != NULL) {
-        redis->wire->owner = NULL;
-        uv_close(&redis->wire->handle, on_wire_closed);
-        redis->wire = NULL;
+    if (redis->channel != NULL) {
+        redis->channel->owner = NULL;
+        uv_close(&redis->channel->handle, on_channel_closed);
+        redis->channel = NULL;
     }
-    resp_parser_free(redis->replies);
-    redis->replies = NULL;
-    redis->unanswered = 0;
+    resp_parser_free(redis->parser);
+    redis->parser = NULL;
+    redis->pending_count = 0;
 }
 
-static void on_pause_over(uv_timer_t *timer);
+static void on_backoff_over(uv_timer_t *timer);
 
-static void pause_for(struct redis *redis, uint64_t pause_ms, const char *why)
+static void back_off(struct redis *redis, uint64_t delay_ms, const char *message)
 {
     redis->state = WAITING;
     uv_update_time(redis->loop);
-    uv_timer_start(&redis->timer, on_pause_over, pause_ms, 0);
-    redis->ops->failed(redis->context, why);
+    uv_timer_start(&redis->timer, on_backoff_over, delay_ms, 0);
+    redis->ops->failed(redis->context, message);
 }
 
 // A failure other than a timeout is cheap to detect again, so the backoff does not grow.
-static void fail(struct redis *redis, const char *why)
+static void fail(struct redis *redis, const char *message)
 {
-    hang_up(redis);
+    disconnect(redis);
     backoff_reset(&redis->backoff);
-    pause_for(redis, PAUSE_MS, why);
+    back_off(redis, BACKOFF_MS, message);
 }
 
 // An established connection stays open during the backoff: a late reply from a stalled server
 // triggers an immediate reconnect.
-static void on_silence(uv_timer_t *timer)
+static void on_timeout(uv_timer_t *timer)
 {
     struct redis *redis = timer->data;
-    uint64_t pause_ms = backoff_take_ms(&redis->backoff);
+    uint64_t delay_ms = backoff_take_ms(&redis->backoff);
     if (redis->state == CONNECTING) {
-        hang_up(redis);
+        disconnect(redis);
     }
-    pause_for(redis, pause_ms, "no answer within 2 s");
+    back_off(redis, delay_ms, "no answer within 2 s");
 }
 
-static void await_answer(struct redis *redis)
+static void start_timeout(struct redis *redis)
 {
     uv_update_time(redis->loop);
-    uv_timer_start(&redis->timer, on_silence, ANSWER_MS, 0);
+    uv_timer_start(&redis->timer, on_timeout, REPLY_TIMEOUT_MS, 0);
 }
 
 // --- Requests ------------------------------------------------------------------------------------
 
 static void on_written(uv_write_t *write, int status)
 {
-    struct sending *sending = write->data;
+    struct write_request *write_request = write->data;
     (void)status; // on_read() gets the error too
-    free(sending->bytes);
-    free(sending);
+    free(write_request->bytes);
+    free(write_request);
 }
 
 // Takes ownership of the commands. Returns false if they cannot be sent.
 static bool send_commands(struct redis *redis, struct resp_commands *commands)
 {
-    struct sending *sending = commands->has_failed ? NULL : malloc(sizeof *sending);
-    if (sending == NULL) {
+    struct write_request *write_request =
+        commands->has_failed ? NULL : malloc(sizeof *write_request);
+    if (write_request == NULL) {
         resp_commands_free(commands);
         return false;
     }
     const uv_buf_t buffer = {.base = commands->bytes, .len = commands->len};
-    *sending = (struct sending){.bytes = commands->bytes};
-    sending->write.data = sending;
-    redis->unanswered = commands->count;
-    await_answer(redis);
-    int error = uv_write(&sending->write, &redis->wire->stream, &buffer, 1, on_written);
+    *write_request = (struct write_request){.bytes = commands->bytes};
+    write_request->write.data = write_request;
+    redis->pending_count = commands->count;
+    start_timeout(redis);
+    int error = uv_write(&write_request->write, &redis->channel->stream, &buffer, 1, on_written);
     *commands = (struct resp_commands){0};
     if (error != 0) {
-        free(sending->bytes);
-        free(sending);
+        free(write_request->bytes);
+        free(write_request);
     }
     return error == 0;
 }
 
 bool redis_is_idle(const struct redis *redis)
 {
-    return redis->state == FREE;
+    return redis->state == IDLE;
 }
 
 bool redis_is_pending(const struct redis *redis)
 {
-    return redis->state == ASKING;
+    return redis->state == PENDING;
 }
 
 void redis_send(struct redis *redis, struct resp_commands *commands)
 {
-    redis->state = ASKING;
+    redis->state = PENDING;
     if (!send_commands(redis, commands)) {
         fail(redis, "there is no memory, or the connection has ended");
     }
 }
 
-static void set_free(struct redis *redis)
+static void set_idle(struct redis *redis)
 {
-    redis->state = FREE;
+    redis->state = IDLE;
     backoff_reset(&redis->backoff);
     uv_timer_stop(&redis->timer);
 }
 
 // --- Replies -------------------------------------------------------------------------------------
 
-static void take_greeting(struct redis *redis, const struct resp_reply *reply)
+static void handle_handshake_reply(struct redis *redis, const struct resp_reply *reply)
 {
     const char *error = resp_reply_error(reply);
     if (error != NULL) {
-        char why[256]; // a copy that stays valid while the connection closes
-        snprintf(why, sizeof why, "%s", error);
-        fail(redis, why);
-    } else if (--redis->unanswered == 0) {
-        set_free(redis);
+        char message[256]; // a copy that stays valid while the connection closes
+        snprintf(message, sizeof message, "%s", error);
+        fail(redis, message);
+    } else if (--redis->pending_count == 0) {
+        set_idle(redis);
         redis->ops->up(redis->context);
     }
 }
 
-static void take_answer(struct redis *redis, const struct resp_reply *reply)
+static void handle_command_reply(struct redis *redis, const struct resp_reply *reply)
 {
-    bool is_last = --redis->unanswered == 0;
+    bool is_last = --redis->pending_count == 0;
     if (is_last) {
-        set_free(redis);
+        set_idle(redis);
     } else {
-        await_answer(redis);
+        start_timeout(redis);
     }
     redis->ops->answered(redis->context, reply, is_last);
 }
 
-static void take(struct redis *redis, const struct resp_reply *reply)
+static void handle_reply(struct redis *redis, const struct resp_reply *reply)
 {
-    if (redis->state == GREETING) {
-        take_greeting(redis, reply);
-    } else if (redis->state == ASKING) {
-        take_answer(redis, reply);
+    if (redis->state == HANDSHAKE) {
+        handle_handshake_reply(redis, reply);
+    } else if (redis->state == PENDING) {
+        handle_command_reply(redis, reply);
     } else {
         fail(redis, "it says something that nobody has asked for");
     }
 }
 
 // A callback may close the connection.
-static void take_all(struct redis *redis)
+static void handle_replies(struct redis *redis)
 {
-    const struct wire *wire = redis->wire;
-    while (redis->wire == wire && redis->replies != NULL) {
-        const char *why;
-        struct resp_reply *reply = resp_parser_next(redis->replies, &why);
-        if (reply == NULL && why == NULL) {
+    const struct channel *channel = redis->channel;
+    while (redis->channel == channel && redis->parser != NULL) {
+        const char *message;
+        struct resp_reply *reply = resp_parser_next(redis->parser, &message);
+        if (reply == NULL && message == NULL) {
             return;
         }
         if (reply == NULL) {
-            char copy[256]; // fail() frees the reader, which may own `why`
-            snprintf(copy, sizeof copy, "%s", why);
+            char copy[256]; // fail() frees the reader, which may own `message`
+            snprintf(copy, sizeof copy, "%s", message);
             fail(redis, copy);
             return;
         }
-        take(redis, reply);
+        handle_reply(redis, reply);
         resp_reply_free(reply);
     }
 }
 
-static void connect_anew(struct redis *redis);
+static void reconnect(struct redis *redis);
 
 static void on_read(uv_stream_t *stream, ssize_t len, const uv_buf_t *buffer)
 {
-    const struct wire *wire = stream->data;
-    struct redis *redis = wire->owner;
+    const struct channel *channel = stream->data;
+    struct redis *redis = channel->owner;
     (void)buffer;
     if (redis == NULL || len == 0) {
         return;
     }
     if (redis->state == WAITING) { // activity after a timeout
-        connect_anew(redis);
+        reconnect(redis);
     } else if (len < 0) {
         fail(redis, len == UV_EOF ? "it has closed the connection" : uv_strerror((int)len));
     } else {
-        resp_parser_feed(redis->replies, wire->bytes, (size_t)len);
-        take_all(redis);
+        resp_parser_feed(redis->parser, channel->bytes, (size_t)len);
+        handle_replies(redis);
     }
 }
 
-static void on_room_wanted(uv_handle_t *handle, size_t size, uv_buf_t *buffer)
+static void on_alloc(uv_handle_t *handle, size_t size, uv_buf_t *buffer)
 {
-    struct wire *wire = handle->data;
+    struct channel *channel = handle->data;
     (void)size;
-    *buffer = uv_buf_init(wire->bytes, sizeof wire->bytes);
+    *buffer = uv_buf_init(channel->bytes, sizeof channel->bytes);
 }
 
 // --- Connecting ----------------------------------------------------------------------------------
@@ -266,17 +267,17 @@ static void on_room_wanted(uv_handle_t *handle, size_t size, uv_buf_t *buffer)
 // Returns NULL, or an error message that is valid until the next call.
 static const char *read_password(const char *path, char password[REDIS_PART_MAX + 1])
 {
-    static char why[320];
+    static char message[320];
     const char *error = secret_file_read(path, password, REDIS_PART_MAX + 1);
     if (error == NULL) {
         return NULL;
     }
-    snprintf(why, sizeof why, "cannot read the password in %s: %s", path, error);
-    return why;
+    snprintf(message, sizeof message, "cannot read the password in %s: %s", path, error);
+    return message;
 }
 
 // Sends AUTH and SELECT where the settings need them.
-static void greet(struct redis *redis)
+static void start_handshake(struct redis *redis)
 {
     const struct redis_place *place = redis->place;
     char password[REDIS_PART_MAX + 1];
@@ -297,12 +298,12 @@ static void greet(struct redis *redis)
         snprintf(db, sizeof db, "%d", place->db);
         resp_commands_add_words(&commands, "SELECT", db, NULL);
     }
-    redis->state = GREETING;
+    redis->state = HANDSHAKE;
     if (error != NULL) {
         resp_commands_free(&commands);
         fail(redis, error);
     } else if (commands.count == 0 && !commands.has_failed) {
-        set_free(redis);
+        set_idle(redis);
         redis->ops->up(redis->context);
     } else if (!send_commands(redis, &commands)) {
         fail(redis, "there is no memory, or the connection has ended");
@@ -311,58 +312,58 @@ static void greet(struct redis *redis)
 
 static void on_connected(uv_connect_t *connect, int status)
 {
-    struct wire *wire = connect->data;
-    struct redis *redis = wire->owner;
+    struct channel *channel = connect->data;
+    struct redis *redis = channel->owner;
     if (redis == NULL) {
         return;
     }
     if (status < 0 && redis->next < redis->address_count) {
-        hang_up(redis);
-        connect_anew(redis); // to the next address
+        disconnect(redis);
+        reconnect(redis); // to the next address
         return;
     }
-    if (status < 0 || uv_read_start(&wire->stream, on_room_wanted, on_read) != 0) {
+    if (status < 0 || uv_read_start(&channel->stream, on_alloc, on_read) != 0) {
         fail(redis, uv_strerror(status));
         return;
     }
     redis->next = redis->address_count; // the next reconnect resolves the name again
-    greet(redis);
+    start_handshake(redis);
 }
 
 static void start_connecting(struct redis *redis)
 {
     const struct redis_place *place = redis->place;
-    struct wire *wire = calloc(1, sizeof *wire);
-    redis->replies = resp_parser_new();
-    if (wire == NULL || redis->replies == NULL) {
-        free(wire);
+    struct channel *channel = calloc(1, sizeof *channel);
+    redis->parser = resp_parser_new();
+    if (channel == NULL || redis->parser == NULL) {
+        free(channel);
         fail(redis, "there is no memory");
         return;
     }
-    wire->owner = redis;
-    wire->connect.data = wire;
-    redis->wire = wire;
+    channel->owner = redis;
+    channel->connect.data = channel;
+    redis->channel = channel;
     redis->state = CONNECTING;
-    await_answer(redis);
+    start_timeout(redis);
     if (place->path[0] != '\0') {
-        uv_pipe_init(redis->loop, &wire->pipe, 0);
-        wire->handle.data = wire;
-        uv_pipe_connect(&wire->connect, &wire->pipe, place->path, on_connected);
+        uv_pipe_init(redis->loop, &channel->pipe, 0);
+        channel->handle.data = channel;
+        uv_pipe_connect(&channel->connect, &channel->pipe, place->path, on_connected);
         return;
     }
-    uv_tcp_init(redis->loop, &wire->tcp);
-    wire->handle.data = wire;
+    uv_tcp_init(redis->loop, &channel->tcp);
+    channel->handle.data = channel;
     const struct sockaddr *to = (const struct sockaddr *)&redis->addresses[redis->next++];
-    int error = uv_tcp_connect(&wire->connect, &wire->tcp, to, on_connected);
+    int error = uv_tcp_connect(&channel->connect, &channel->tcp, to, on_connected);
     if (error != 0) {
         fail(redis, uv_strerror(error));
     }
 }
 
-static void on_looked_up(void *context, int error, struct addrinfo *found)
+static void on_resolved(void *context, int error, struct addrinfo *found)
 {
     struct redis *redis = context;
-    redis->lookup = NULL;
+    redis->resolver = NULL;
     redis->next = redis->address_count = 0;
     if (found == NULL) {
         fail(redis, gai_strerror(error));
@@ -376,25 +377,25 @@ static void on_looked_up(void *context, int error, struct addrinfo *found)
     start_connecting(redis);
 }
 
-static void connect_anew(struct redis *redis)
+static void reconnect(struct redis *redis)
 {
-    hang_up(redis);
+    disconnect(redis);
     uv_timer_stop(&redis->timer);
     if (redis->place->path[0] != '\0' || redis->next < redis->address_count) {
         start_connecting(redis);
         return;
     }
-    redis->state = LOOKING_UP;
-    redis->lookup =
-        resolver_start(redis->loop, redis->place->host, redis->place->port, on_looked_up, redis);
-    if (redis->lookup == NULL) {
+    redis->state = RESOLVING;
+    redis->resolver =
+        resolver_start(redis->loop, redis->place->host, redis->place->port, on_resolved, redis);
+    if (redis->resolver == NULL) {
         fail(redis, "there is no memory, no descriptor or no thread");
     }
 }
 
-static void on_pause_over(uv_timer_t *timer)
+static void on_backoff_over(uv_timer_t *timer)
 {
-    connect_anew(timer->data);
+    reconnect(timer->data);
 }
 
 // --- Opening and closing -------------------------------------------------------------------------
@@ -414,10 +415,10 @@ struct redis *redis_open(uv_loop_t *loop, const struct redis_place *place,
                             .password_file = file,
                             .ops = ops,
                             .context = context,
-                            .backoff = backoff_make(PAUSE_MS, PAUSE_MAX_MS)};
+                            .backoff = backoff_make(BACKOFF_MS, BACKOFF_MAX_MS)};
     uv_timer_init(loop, &redis->timer);
     redis->timer.data = redis;
-    uv_timer_start(&redis->timer, on_pause_over, 0, 0);
+    uv_timer_start(&redis->timer, on_backoff_over, 0, 0);
     return redis;
 }
 
@@ -431,8 +432,8 @@ static void on_closed(uv_handle_t *handle)
 void redis_close(struct redis *redis)
 {
     if (redis != NULL) {
-        hang_up(redis);
-        resolver_cancel(redis->lookup);
+        disconnect(redis);
+        resolver_cancel(redis->resolver);
         uv_close((uv_handle_t *)&redis->timer, on_closed);
     }
 }

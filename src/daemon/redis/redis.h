@@ -19,7 +19,7 @@ struct redis_ops {
     void (*answered)(void *context, const struct resp_reply *reply, bool is_last);
     // The connection has failed or could not be made. Pending commands are dropped, and a reconnect
     // follows.
-    void (*failed)(void *context, const char *why);
+    void (*failed)(void *context, const char *message);
 };
 
 // `place` must outlive the connection. The first line of `password_file` (NULL: none) is the

@@ -17,38 +17,38 @@ enum { DEPTH_MAX = 7 }; // of nested lists: the limit of hiredis 0.14, which 1.x
 
 struct resp_parser {
     redisReader *reader;
-    const char *refusal; // why a callback returned NULL, which hiredis reports as "Out of memory"
-    size_t unanswered;   // bytes since the last complete reply
+    const char *rejection; // why a callback returned NULL, which hiredis reports as "Out of memory"
+    size_t unanswered;     // bytes since the last complete reply
 };
 
 // --- hiredis callbacks ---------------------------------------------------------------------------
 
-static void *refuse(const redisReadTask *task, const char *why)
+static void *reject(const redisReadTask *task, const char *error)
 {
-    ((struct resp_parser *)task->privdata)->refusal = why;
+    ((struct resp_parser *)task->privdata)->rejection = error;
     return NULL;
 }
 
 // The agent never asks for RESP3, but hiredis 1.x parses it regardless.
-static void *refuse_resp3(const redisReadTask *task)
+static void *reject_resp3(const redisReadTask *task)
 {
-    return refuse(task, "Protocol error, got a RESP3 type in a RESP2 session");
+    return reject(task, "Protocol error, got a RESP3 type in a RESP2 session");
 }
 
 #if HIREDIS_MAJOR > 0
 // NOLINTNEXTLINE(readability-non-const-parameter): hiredis dictates the signature
-static void *refuse_double(const redisReadTask *task, double number, char *text, size_t len)
+static void *reject_double(const redisReadTask *task, double number, char *text, size_t len)
 {
     (void)number;
     (void)text;
     (void)len;
-    return refuse_resp3(task);
+    return reject_resp3(task);
 }
 
-static void *refuse_bool(const redisReadTask *task, int truth)
+static void *reject_bool(const redisReadTask *task, int value)
 {
-    (void)truth;
-    return refuse_resp3(task);
+    (void)value;
+    return reject_resp3(task);
 }
 #endif
 
@@ -74,11 +74,11 @@ static void *add_reply(const redisReadTask *task, enum resp_type type)
     return reply;
 }
 
-static void *make_text(const redisReadTask *task, char *text, size_t len)
+static void *make_string(const redisReadTask *task, char *text, size_t len)
 {
     if (task->type != REDIS_REPLY_STRING && task->type != REDIS_REPLY_STATUS &&
         task->type != REDIS_REPLY_ERROR) {
-        return refuse_resp3(task);
+        return reject_resp3(task);
     }
     char *copy = malloc(len + 1);
     struct resp_reply *reply =
@@ -95,16 +95,16 @@ static void *make_text(const redisReadTask *task, char *text, size_t len)
     return reply;
 }
 
-static void *make_list(const redisReadTask *task, item_count count)
+static void *make_array(const redisReadTask *task, item_count count)
 {
     if (task->type != REDIS_REPLY_ARRAY) {
-        return refuse_resp3(task);
+        return reject_resp3(task);
     }
     if (depth_of(task) > DEPTH_MAX) {
-        return refuse(task, "an answer is nested deeper than 7 lists");
+        return reject(task, "an answer is nested deeper than 7 lists");
     }
     if (count > (item_count)RESP_MAX_ITEMS) {
-        return refuse(task, "a list has more than 8192 items");
+        return reject(task, "a list has more than 8192 items");
     }
     struct resp_reply *reply = add_reply(task, RESP_ARRAY);
     if (reply != NULL && count > 0) {
@@ -114,7 +114,7 @@ static void *make_list(const redisReadTask *task, item_count count)
     return reply != NULL && (count <= 0 || reply->items != NULL) ? reply : NULL;
 }
 
-static void *make_number(const redisReadTask *task, long long number)
+static void *make_integer(const redisReadTask *task, long long number)
 {
     struct resp_reply *reply = add_reply(task, RESP_INTEGER);
     if (reply != NULL) {
@@ -123,7 +123,7 @@ static void *make_number(const redisReadTask *task, long long number)
     return reply;
 }
 
-static void *make_nothing(const redisReadTask *task)
+static void *make_nil(const redisReadTask *task)
 {
     return add_reply(task, RESP_NIL);
 }
@@ -150,53 +150,53 @@ static void free_object(void *reply)
 struct resp_parser *resp_parser_new(void)
 {
     static redisReplyObjectFunctions functions = {
-        .createString = make_text,
-        .createArray = make_list,
-        .createInteger = make_number,
-        .createNil = make_nothing,
+        .createString = make_string,
+        .createArray = make_array,
+        .createInteger = make_integer,
+        .createNil = make_nil,
 #if HIREDIS_MAJOR > 0
-        .createDouble = refuse_double,
-        .createBool = refuse_bool,
+        .createDouble = reject_double,
+        .createBool = reject_bool,
 #endif
         .freeObject = free_object
     };
-    struct resp_parser *replies = calloc(1, sizeof *replies);
-    if (replies == NULL) {
+    struct resp_parser *parser = calloc(1, sizeof *parser);
+    if (parser == NULL) {
         return NULL;
     }
-    replies->reader = redisReaderCreateWithFunctions(&functions);
-    if (replies->reader == NULL) {
-        free(replies);
+    parser->reader = redisReaderCreateWithFunctions(&functions);
+    if (parser->reader == NULL) {
+        free(parser);
         return NULL;
     }
-    replies->reader->privdata = replies;
-    return replies;
+    parser->reader->privdata = parser;
+    return parser;
 }
 
-void resp_parser_free(struct resp_parser *replies)
+void resp_parser_free(struct resp_parser *parser)
 {
-    if (replies != NULL) {
-        redisReaderFree(replies->reader);
+    if (parser != NULL) {
+        redisReaderFree(parser->reader);
     }
-    free(replies);
+    free(parser);
 }
 
-void resp_parser_feed(struct resp_parser *replies, const char *bytes, size_t len)
+void resp_parser_feed(struct resp_parser *parser, const char *bytes, size_t len)
 {
-    replies->unanswered += len;
-    redisReaderFeed(replies->reader, bytes, len);
+    parser->unanswered += len;
+    redisReaderFeed(parser->reader, bytes, len);
 }
 
-struct resp_reply *resp_parser_next(struct resp_parser *replies, const char **why)
+struct resp_reply *resp_parser_next(struct resp_parser *parser, const char **error)
 {
     void *reply = NULL;
-    *why = NULL;
-    if (redisReaderGetReply(replies->reader, &reply) != REDIS_OK) {
-        *why = replies->refusal != NULL ? replies->refusal : replies->reader->errstr;
+    *error = NULL;
+    if (redisReaderGetReply(parser->reader, &reply) != REDIS_OK) {
+        *error = parser->rejection != NULL ? parser->rejection : parser->reader->errstr;
     } else if (reply != NULL) {
-        replies->unanswered = replies->reader->len - replies->reader->pos;
-    } else if (replies->unanswered > RESP_MAX_BYTES) {
-        *why = "an answer has more than 65536 bytes";
+        parser->unanswered = parser->reader->len - parser->reader->pos;
+    } else if (parser->unanswered > RESP_MAX_BYTES) {
+        *error = "an answer has more than 65536 bytes";
     }
     return reply;
 }
@@ -216,20 +216,20 @@ enum { WORDS_MAX = 16 };
 
 void resp_commands_add(struct resp_commands *commands, size_t count, const char *const *words)
 {
-    char *one = NULL;
+    char *encoded = NULL;
     // The return type differs between hiredis versions.
     long long len = count <= INT_MAX
-                        ? redisFormatCommandArgv(&one, (int)count, (const char **)words, NULL)
+                        ? redisFormatCommandArgv(&encoded, (int)count, (const char **)words, NULL)
                         : -1;
     char *bytes = len > 0 ? realloc(commands->bytes, commands->len + (size_t)len) : NULL;
     if (bytes != NULL) {
-        memcpy(bytes + commands->len, one, (size_t)len);
+        memcpy(bytes + commands->len, encoded, (size_t)len);
         commands->bytes = bytes;
         commands->len += (size_t)len;
         commands->count++;
     }
     commands->has_failed |= bytes == NULL;
-    free(one);
+    free(encoded);
 }
 
 void resp_commands_add_words(struct resp_commands *commands, const char *word, ...)

@@ -24,13 +24,13 @@ struct resp_parser;
 
 // NULL: out of memory.
 struct resp_parser *resp_parser_new(void);
-void resp_parser_free(struct resp_parser *replies); // NULL is allowed
+void resp_parser_free(struct resp_parser *parser); // NULL is allowed
 
-void resp_parser_feed(struct resp_parser *replies, const char *bytes, size_t len);
+void resp_parser_feed(struct resp_parser *parser, const char *bytes, size_t len);
 
 // Returns the next complete reply, to be freed with resp_reply_free(). NULL: more bytes are needed
 // or, if `*why` is set, the stream is invalid.
-struct resp_reply *resp_parser_next(struct resp_parser *replies, const char **why);
+struct resp_reply *resp_parser_next(struct resp_parser *parser, const char **error);
 void resp_reply_free(struct resp_reply *reply);
 
 // Returns the first error in a reply, nested lists included, or NULL.
