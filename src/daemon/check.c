@@ -74,8 +74,8 @@ static void print_group(const struct settings *settings, const struct group_sett
            seconds(times.gap_ns / 4));
     print_turns(&times, is_prompt);
     if (settings->is_encrypted) {
-        printf("  all packets are sealed: Python nodes cannot take part, and a killed process is "
-               "treated like a silent host\n");
+        printf("  all packets are encrypted: Python nodes cannot take part, and a killed process "
+               "is treated like a silent host\n");
     }
 }
 
@@ -181,10 +181,10 @@ static void log_and_clear(struct diagnostics *diagnostics, enum actor_log_level 
 void check_warn_if_unconfigured(const struct settings *settings)
 {
     if (settings->is_unconfigured && settings->log_level >= ACTOR_LOG_WARNING) {
-        log_line(
-            NULL, ACTOR_LOG_WARNING,
-            "no group and no transport are configured, so this node joins the group \"default\" "
-            "on this host only; set them in " SETTINGS_FILE ", or with --group and --transport");
+        log_line(NULL, ACTOR_LOG_WARNING,
+                 "no group and no transport are configured, so this node joins the group "
+                 "\"default\" on this host only; set them in " SETTINGS_FILE
+                 ", or with --group and --transport");
     }
 }
 

@@ -168,12 +168,12 @@ static void save(struct atomic_file *file, const char *text)
                 : file->merge != NULL ? update_shared(file, text)
                                       : replace(file, text, false);
     if (!is_file) {
-        log_failure_warn(&file->failure, "%s is no regular file -> it is not written", file->path);
+        log_failure_warn(&file->failure, "%s cannot be replaced: not a regular file", file->path);
     } else if (error != 0) {
-        log_failure_warn(&file->failure, "%s cannot be written: %s -> it stays as it was",
+        log_failure_warn(&file->failure, "%s cannot be written: %s; the file is unchanged",
                          file->path, strerror(error));
     } else {
-        log_failure_end(&file->failure, "%s is written again", file->path);
+        log_failure_end(&file->failure, "%s is writable again", file->path);
     }
 }
 

@@ -63,7 +63,7 @@ static size_t format_lost(void *context, const struct lost_lines *lost, char *li
 {
     char message[80];
     (void)context;
-    snprintf(message, sizeof message, "%" PRIu64 " lines were not read in time, and are lost",
+    snprintf(message, sizeof message, "%" PRIu64 " log lines were dropped: the reader is too slow",
              lost->count);
     return print_line(line, ACTOR_LOG_WARNING, message);
 }

@@ -52,11 +52,10 @@ static void step(struct bloc *bloc)
         sessions_step(bloc->sessions, clock_boottime_ns(), capacity, send_packet, bloc);
         const char *leader = sessions_silent_leader(bloc->sessions, clock_boottime_ns());
         if (leader != NULL) {
-            log_failure_warn(
-                &bloc->failure,
-                "bloc: %s has index 1 and tells of no sessions -> no places (allowed: groups "
-                "in which all have --bloc)",
-                leader);
+            log_failure_warn(&bloc->failure,
+                             "bloc: the coordinator %s sends no session table, so clients get no "
+                             "indexes; set --bloc on all nodes of the group",
+                             leader);
         }
         arm_timer(bloc);
     }
@@ -90,7 +89,8 @@ static void on_message(void *self, struct agent_group *group, const char *sender
     }
     if (!sessions_receive(bloc->sessions, clock_boottime_ns(), sender, payload, len)) {
         log_failure_warn(&bloc->failure,
-                         "bloc: %s has another --bloc-timeout or --bloc-settle -> no places",
+                         "bloc: %s has a different --bloc-timeout or --bloc-settle, so clients get "
+                         "no indexes; use the same values on all nodes",
                          sender);
     }
     arm_timer(bloc);
@@ -149,7 +149,7 @@ static void serve_index(void *context, const struct request *request, struct res
         print(response, "{\"status\": \"SETTLING\"}");
         break;
     case SESSIONS_FULL:
-        response_error(response, 503, "there are 4096 sessions already, and no more are allowed");
+        response_error(response, 503, "the limit of 4096 sessions is reached");
         break;
     }
     arm_timer(bloc);
@@ -186,10 +186,10 @@ static const struct route routes[] = {
 static void set_gap(struct bloc *bloc, int64_t gap_ns)
 {
     if (!sessions_set_gap(bloc->sessions, gap_ns)) {
-        log_failure_warn(
-            &bloc->failure,
-            "bloc: --bloc-settle is too short for the group's gap, now %.2f s -> no places",
-            (double)gap_ns / 1e9);
+        log_failure_warn(&bloc->failure,
+                         "bloc: --bloc-settle is too short for the group's gap, now %.2f s, so "
+                         "clients get no indexes; increase --bloc-settle",
+                         (double)gap_ns / 1e9);
     }
 }
 
@@ -250,13 +250,13 @@ static struct sessions *new_sessions(const struct bloc_settings *settings, int64
         }
         snprintf(message, message_size,
                  "--bloc-settle: must be at least %.2f with this --bloc-timeout and --gap (timeout "
-                 "+ 2 gap + 0.5 s, and a gap or 0.25 s more)%s",
+                 "+ 2 gap + 0.5 s + the larger of gap and 0.25 s)%s",
                  (double)minimum_ns / 1e9, remedy);
         return NULL;
     }
     struct sessions *sessions = sessions_new(settings->timeout_ns, settle_ns);
     if (sessions == NULL) {
-        snprintf(message, message_size, "--bloc: no memory");
+        snprintf(message, message_size, "--bloc: out of memory");
         return NULL;
     }
     sessions_set_gap(sessions, gap_ns);
@@ -278,8 +278,8 @@ static unsigned count_connections(const struct agent *agent)
     count = count > 1 ? count : 1;
     if (count < SESSIONS_MAX) {
         log_printf(ACTOR_LOG_WARNING,
-                   "--bloc: %d clients can be connected at a time, and not 4096: only so many file "
-                   "descriptors are allowed (see ulimit -Hn, LimitNOFILE= of a unit)",
+                   "--bloc: the file descriptor limit allows only %d of 4096 client connections; "
+                   "raise ulimit -Hn, or LimitNOFILE= in the unit",
                    count);
     }
     return (unsigned)count;

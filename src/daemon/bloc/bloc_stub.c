@@ -9,8 +9,8 @@ static enum status open_bloc(struct agent *agent, void **self)
     if (agent->settings->bloc.place == NULL) {
         return STATUS_OK;
     }
-    log_printf(ACTOR_LOG_ERROR, "--bloc: this build has no HTTP (it was left out with "
-                                "--without-microhttpd)");
+    log_printf(ACTOR_LOG_ERROR,
+               "--bloc: this build has no HTTP server (configured with --without-microhttpd)");
     return STATUS_USAGE;
 }
 

@@ -39,7 +39,7 @@ static void report_unknown(const char *word, struct diagnostics *diagnostics)
     const struct option_def *similar = option_most_similar(name);
     if (similar != NULL) {
         diagnostics_add(diagnostics, printable_text(word).text,
-                        "no such option; is --%s meant? (see --help)", similar->name);
+                        "no such option; did you mean --%s? (see --help)", similar->name);
     } else {
         diagnostics_add(diagnostics, printable_text(word).text, "no such option (see --help)");
     }
@@ -68,7 +68,7 @@ static void read_option(struct raw_values *raw_values, int option, const char *w
         snprintf(name, sizeof name, "--%s", setting->name);
         if (!raw_values_add(raw_values, setting, FROM_COMMAND_LINE, NULL, name,
                             optarg != NULL ? optarg : "true")) {
-            diagnostics_add(diagnostics, name, "no memory");
+            diagnostics_add(diagnostics, name, "out of memory");
         }
     }
 }

@@ -70,7 +70,7 @@ __attribute__((format(printf, 2, 0))) static void on_error(cfg_t *cfg, const cha
                      : similar->is_per_group ? "in a group, or outside of all sections"
                                              : "outside of all sections");
     } else if (key != NULL) {
-        report_error(line, "there is no setting %s; is %s meant?", printable_text(name).text, key);
+        report_error(line, "unknown setting %s; did you mean %s?", printable_text(name).text, key);
     } else {
         report_error(line, "%s", printable_text(message).text);
     }
@@ -98,13 +98,13 @@ static void add_value(const cfg_t *cfg, const struct option_def *setting, const 
     char where[PRINTABLE_MAX_BYTES + 64];
     const struct raw_value *before = setting->may_repeat ? NULL : find_raw_value(setting, group);
     if (before != NULL) {
-        report_error(cfg->line, "%s is set twice: there is %s", option_key(setting), before->where);
+        report_error(cfg->line, "%s is set twice: first at %s", option_key(setting), before->where);
         return;
     }
     snprintf(where, sizeof where, "%s:%d: %s", parser->name, cfg->line, option_key(setting));
     if (!raw_values_add(parser->raw_values, setting, group != NULL ? FROM_SECTION : FROM_FILE,
                         group, where, text)) {
-        report_error(cfg->line, "no memory");
+        report_error(cfg->line, "out of memory");
     }
 }
 
@@ -272,7 +272,9 @@ static int on_include(cfg_t *cfg, cfg_opt_t *opt, int argc, const char **argv)
         const char *before = parser->includes != NULL ? parser->includes : "";
         if (strchr(argv[i], '\n') != NULL || strlen(before) > FILE_MAX_BYTES / 16 ||
             asprintf(&more, "%s%d %s\n", before, cfg->line, argv[i]) < 0) {
-            report_error(cfg->line, "this file cannot be included");
+            report_error(
+                cfg->line,
+                "cannot include: the name contains a newline, or there are too many includes");
             return -1;
         }
         free(parser->includes);
@@ -290,7 +292,7 @@ static int on_group(cfg_t *cfg, cfg_opt_t *opt)
         return -1;
     }
     if (!raw_values_add_group(parser->raw_values, name)) {
-        report_error(cfg->line, "no memory");
+        report_error(cfg->line, "out of memory");
     }
     return 0;
 }
@@ -308,7 +310,7 @@ static void parse(const char *text)
     opts[count] = (cfg_opt_t)CFG_END();
     cfg_t *cfg = cfg_init(opts, CFGF_NONE);
     if (cfg == NULL) {
-        report_error(0, "no memory");
+        report_error(0, "out of memory");
         return;
     }
     cfg_set_error_function(cfg, on_error);
@@ -350,7 +352,8 @@ void config_file_parse(struct raw_values *raw_values, const char *name, const ch
 static char *read_contents(int fd, const struct stat *status, const char **error)
 {
     if (!S_ISREG(status->st_mode) || status->st_size > FILE_MAX_BYTES) {
-        *error = S_ISREG(status->st_mode) ? "must have at most 1 MiB" : "must be a regular file";
+        *error =
+            S_ISREG(status->st_mode) ? "the file is larger than 1 MiB" : "must be a regular file";
         return NULL;
     }
     char *text = calloc(1, (size_t)status->st_size + 1);

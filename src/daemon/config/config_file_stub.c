@@ -6,7 +6,6 @@ void config_file_read(struct raw_values *raw_values, const char *path,
                       struct diagnostics *diagnostics)
 {
     (void)raw_values;
-    diagnostics_add(
-        diagnostics, path,
-        "this build reads no file of settings (it was left out with --without-confuse)");
+    diagnostics_add(diagnostics, path,
+                    "this build reads no configuration file (configured with --without-confuse)");
 }

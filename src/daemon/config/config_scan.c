@@ -142,8 +142,10 @@ static void copy_variable(struct scan *scan)
     bool has_default = starts_with(scan->at + 2 + len, ":-");
     snprintf(name, sizeof name, "%.*s", (int)(end - scan->at - 2), scan->at + 2);
     if (!has_default && getenv(name) == NULL) {
-        report_error(scan, scan->line, "the environment has no %s (allowed too: ${NAME:-TEXT})",
-                     printable_text(name).text);
+        report_error(
+            scan, scan->line,
+            "undefined environment variable %s; set it, or give a default with ${NAME:-TEXT}",
+            printable_text(name).text);
     }
     while (scan->at <= end) {
         advance(scan, true);

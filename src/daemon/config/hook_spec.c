@@ -53,9 +53,9 @@ static const char *unknown_event_error(const char *word)
         }
         snprintf(all + strlen(all), sizeof all - strlen(all), "%s, ", event_name(type));
     }
-    return similar != NULL ? format_error("there is no event %s; is %s meant?",
+    return similar != NULL ? format_error("unknown event %s; did you mean %s?",
                                           printable_text(word).text, similar)
-                           : format_error("there is no event %s; allowed are %sand * for all",
+                           : format_error("unknown event %s; valid events are %sand * for all",
                                           printable_text(word).text, all);
 }
 
@@ -76,7 +76,7 @@ static const char *add_events(const char *list, size_t len, uint64_t *events)
     const char *error = NULL;
     char *copy = strndup(list, len), *rest = copy;
     if (copy == NULL) {
-        return "no memory";
+        return "out of memory";
     }
     while (rest != NULL && error == NULL) {
         const char *word = strsep(&rest, ",");
@@ -116,7 +116,7 @@ const char *hook_url_error(const char *url)
                : NULL;
 #else
     (void)url;
-    return "this build asks nobody over HTTP (it has no libcurl)";
+    return "this build has no HTTP client (built without libcurl)";
 #endif
 }
 
@@ -124,7 +124,7 @@ static const char *set_url(struct hook_action *task, const char *url)
 {
     const char *error = hook_url_error(url);
     task->url = error == NULL ? strdup(url) : NULL;
-    return error != NULL ? error : task->url != NULL ? NULL : "no memory";
+    return error != NULL ? error : task->url != NULL ? NULL : "out of memory";
 }
 
 static const char *set_words(struct hook_action *task, const char *const *words, size_t count)
@@ -133,10 +133,10 @@ static const char *set_words(struct hook_action *task, const char *const *words,
     for (size_t i = 0; task->words != NULL && i < count; i++) {
         task->words[i] = strdup(words[i]);
         if (task->words[i] == NULL) {
-            return "no memory";
+            return "out of memory";
         }
     }
-    return task->words != NULL ? NULL : "no memory";
+    return task->words != NULL ? NULL : "out of memory";
 }
 
 bool hook_action_copy(const struct hook_action *from, struct hook_action *to)
@@ -211,8 +211,8 @@ static const char *set_exec(struct hook_action *task, const json_t *exec)
         return "exec must be a list of 1 to 64 words, a program and its arguments";
     }
     if (strpbrk(words[0], " \t") != NULL && access(words[0], F_OK) != 0) {
-        return "exec names no program; separate the program and its arguments, as in "
-               "{ \"/bin/echo\", \"hello\" }";
+        return "exec names no program; separate the program and its arguments, as in { "
+               "\"/bin/echo\", \"hello\" }";
     }
     return set_words(task, words, count);
 }
@@ -271,7 +271,7 @@ static const char *unknown_key_error(json_t *object, const char *const *allowed)
             i++;
         }
         if (allowed[i] == NULL) {
-            return format_error("there is no %s; allowed are %s", printable_text(key).text, all);
+            return format_error("unknown key %s; valid keys are %s", printable_text(key).text, all);
         }
     }
     return NULL;
@@ -285,7 +285,7 @@ static const char *parse_action(const json_t *object, struct hook_action *task)
         return error;
     }
     if ((exec == NULL) == (http == NULL)) {
-        return "either exec or http must be there";
+        return "exactly one of exec and http is required";
     }
     if (exec != NULL) {
         return set_exec(task, exec);
@@ -302,7 +302,7 @@ static const char *parse_events(const json_t *object, uint64_t *events)
         const json_t *item = json_is_array(raw) ? json_array_get(raw, i) : raw;
         error = json_is_string(item)
                     ? add_events(json_string_value(item), json_string_length(item), events)
-                    : "event must be the name of one, or a list of names";
+                    : "event must be an event name or a list of names";
     }
     return error;
 }
@@ -331,7 +331,7 @@ static const char *parse_object(const char *text, const char *(*parse)(json_t *o
     json_error_t syntax;
     json_t *object = json_loads(text, JSON_REJECT_DUPLICATES, &syntax);
     const char *error =
-        object != NULL ? parse(object, to) : format_error("no JSON: %s", syntax.text);
+        object != NULL ? parse(object, to) : format_error("invalid JSON: %s", syntax.text);
     json_decref(object);
     return error;
 }

@@ -286,10 +286,9 @@ static void check_groups(const struct settings *settings, struct diagnostics *di
             diagnostics_add(diagnostics, where, "%s", actor_config_why(group->config));
         }
         if (shares_output_file(settings, group)) {
-            diagnostics_add(
-                diagnostics, where,
-                "--peers and --hosts must name another file for each group (see sections in "
-                "actord.conf(5))");
+            diagnostics_add(diagnostics, where,
+                            "--peers and --hosts must name a different file for each group (see "
+                            "sections in actord.conf(5))");
         }
     }
 }

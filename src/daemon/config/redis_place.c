@@ -24,14 +24,14 @@ static const char *parse_tcp_url(const char *text, struct redis_place *place)
         return "a user needs a password, USER:PASSWORD@";
     }
     if (!decode(place->user, parts.user) || !decode(place->password, parts.password)) {
-        return "user and password may have 255 bytes each, and %XX for special ones";
+        return "user and password are limited to 255 bytes each; write special characters as %XX";
     }
     place->db = *db != '\0' ? url_parse_u16(db, strlen(db)) : 0;
     if (place->db < 0) {
         return "the database must be a number, 0 to 65535";
     }
     if (parts.host.len == 0 || !decode(place->host, parts.host)) {
-        return "the host is missing or badly written; allowed: " URL_FORMS;
+        return "the host is missing or malformed; use " URL_FORMS;
     }
     place->port = parts.port != 0 ? parts.port : PORT;
     return parts.port < 0 ? "the port must be 1 to 65535" : NULL;
@@ -41,13 +41,13 @@ const char *redis_place_read(const char *url, struct redis_place *place)
 {
     *place = (struct redis_place){.port = PORT};
     if (strncmp(url, "rediss:", 7) == 0) {
-        return "there is no TLS to a Redis (a stunnel beside it can do that); allowed: " URL_FORMS;
+        return "TLS to Redis is not supported; use a proxy such as stunnel, and " URL_FORMS;
     }
     if (strncmp(url, "unix:///", 8) == 0) {
         size_t len = strlen(url + 7);
         memcpy(place->path, url + 7, len <= UNIX_PATH_MAX ? len + 1 : 0);
         return len > 1 && len <= UNIX_PATH_MAX ? NULL
-                                               : "the path of a socket must have 2 to 107 bytes";
+                                               : "the socket path must be 2 to 107 bytes long";
     }
     return strncmp(url, "redis://", 8) == 0 ? parse_tcp_url(url + 8, place) : "must be " URL_FORMS;
 }

@@ -37,7 +37,7 @@ const char *option_set_group(const struct option_value *value)
                                      .election_ns = NS_PER_S,
                                      .takeover = ACTOR_TAKEOVER_AT_ONCE};
     if (group->config == NULL || group->strict == NULL) {
-        return "no memory";
+        return "out of memory";
     }
     actor_config_set_lease(group->config, ACTOR_LEASE_SHORTEST);
     return group_error(group, actor_config_set_group(group->config, value->text));
@@ -82,7 +82,7 @@ const char *option_set_hook(const struct option_value *value)
     size_t count = (size_t)group->hook_count;
     struct hook *hooks = realloc(group->hooks, (count + 1) * sizeof *hooks);
     if (hooks == NULL) {
-        return "no memory";
+        return "out of memory";
     }
     group->hooks = hooks;
     const char *error = hook_spec_parse(value->text, &hooks[count]);
@@ -96,7 +96,7 @@ const char *option_set_check(const struct option_value *value)
     size_t count = (size_t)group->check_count;
     struct health_check *checks = realloc(group->checks, (count + 1) * sizeof *checks);
     if (checks == NULL) {
-        return "no memory";
+        return "out of memory";
     }
     group->checks = checks;
     const char *error = hook_spec_parse_check(value->text, &checks[count]);
@@ -178,7 +178,7 @@ const char *option_set_tag(const struct option_value *value)
     }
     char *key = strndup(value->text, (size_t)(equals - value->text));
     if (key == NULL) {
-        return "no memory";
+        return "out of memory";
     }
     int error = actor_link_config_set_tag(value->settings->link, key, equals + 1);
     free(key);
@@ -191,7 +191,7 @@ const char *option_set_listen(const struct option_value *value)
 {
     struct settings *settings = value->settings;
     if (settings->listen_count == LISTEN_MAX) {
-        return "at most 8 places are allowed";
+        return "at most 8 listeners are allowed";
     }
     settings->listen[settings->listen_count++] = value->text;
     return NULL;
@@ -213,7 +213,7 @@ const char *option_check_redis(const struct option_value *value)
     const char *error = redis_place_read(value->text, &place);
     explicit_bzero(place.password, sizeof place.password);
 #ifndef HAVE_HIREDIS
-    error = "this build speaks with no Redis (it was left out with --without-hiredis)";
+    error = "this build has no Redis support (configured with --without-hiredis)";
 #endif
     return error;
 }

@@ -87,7 +87,7 @@ bool settings_init(struct settings *settings, struct diagnostics *diagnostics)
         .redis = {.interval_ns = 10 * NS_PER_S},
     };
     if (settings->link == NULL || settings->raw_values == NULL) {
-        diagnostics_add(diagnostics, "settings", "no memory");
+        diagnostics_add(diagnostics, "settings", "out of memory");
         return false;
     }
     return true;
@@ -106,7 +106,7 @@ bool settings_read(struct settings *settings, int argc, char **argv,
         config_file_read(settings->raw_values, path, diagnostics);
     }
     if (!expand_profile(settings->raw_values)) {
-        diagnostics_add(diagnostics, "settings", "no memory");
+        diagnostics_add(diagnostics, "settings", "out of memory");
     }
     settings->is_unconfigured = settings->raw_values->groups == 0 &&
                                 raw_values_text(settings->raw_values, "group") == NULL &&

@@ -41,7 +41,7 @@ static int resolve(struct endpoint *endpoint, const char *text, char *message, s
     const struct addrinfo hints = {.ai_socktype = SOCK_STREAM, .ai_flags = AI_PASSIVE};
     int error = getaddrinfo(host, port, &hints, &found);
     if (error != 0) {
-        snprintf(message, message_size, "there is no address %s: %s", host, gai_strerror(error));
+        snprintf(message, message_size, "cannot resolve %s: %s", host, gai_strerror(error));
         return -EIO;
     }
     memcpy(&endpoint->address, found->ai_addr, found->ai_addrlen);
@@ -76,7 +76,7 @@ static int listen_at_path(const char *path, char *message, size_t message_size)
 {
     struct endpoint endpoint;
     if (!endpoint_from_path(&endpoint, path)) {
-        snprintf(message, message_size, "the path of a socket has at most %zu bytes",
+        snprintf(message, message_size, "the socket path is longer than %zu bytes",
                  sizeof endpoint.local.sun_path - 1);
         return -EINVAL;
     }
@@ -106,7 +106,7 @@ static bool check_path(const char *path, char *message, size_t message_size)
     struct stat status;
     char directory[sizeof address.sun_path];
     if (strlen(path) >= sizeof address.sun_path) {
-        snprintf(message, message_size, "the path of a socket has at most %zu bytes",
+        snprintf(message, message_size, "the socket path is longer than %zu bytes",
                  sizeof directory - 1);
         return false;
     }

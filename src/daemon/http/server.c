@@ -199,11 +199,11 @@ static const char *serve(const struct site *site, struct request *request,
         allow = strcmp(route->method, "GET") == 0 ? "GET, HEAD" : route->method;
     }
     if (allow != NULL) {
-        response_error(response, MHD_HTTP_METHOD_NOT_ALLOWED, "this path takes %s", allow);
+        response_error(response, MHD_HTTP_METHOD_NOT_ALLOWED, "method not allowed; use %s", allow);
     } else {
         char paths[400];
         list_paths(site, paths, sizeof paths);
-        response_error(response, MHD_HTTP_NOT_FOUND, "there is no such path, but %s", paths);
+        response_error(response, MHD_HTTP_NOT_FOUND, "no such path; the paths are %s", paths);
     }
     return allow;
 }
@@ -251,8 +251,8 @@ static enum MHD_Result respond(struct server *server, struct MHD_Connection *con
     };
     const char *allow = NULL;
     if (state->body_len > REQUEST_MAX_BYTES) {
-        response_error(&response, MHD_HTTP_CONTENT_TOO_LARGE, "a body has at most %d bytes",
-                       REQUEST_MAX_BYTES);
+        response_error(&response, MHD_HTTP_CONTENT_TOO_LARGE,
+                       "the request body is larger than %d bytes", REQUEST_MAX_BYTES);
     } else if (site->admit == NULL || site->admit(site->admit_context, &request, &response)) {
         allow = serve(site, &request, &response);
     }
@@ -478,7 +478,7 @@ int server_open(struct server **result, uv_loop_t *loop, const char *endpoint,
         server->daemon = start_daemon(server, fd);
     }
     if (server == NULL || server->daemon == NULL) {
-        snprintf(message, message_size, "the HTTP server does not start: %s", strerror(errno));
+        snprintf(message, message_size, "cannot start the HTTP server: %s", strerror(errno));
         free(server);
         close(fd);
         return -EIO;

@@ -166,7 +166,7 @@ void redis_send(struct redis *redis, struct resp_commands *commands)
 {
     redis->state = PENDING;
     if (!send_commands(redis, commands)) {
-        fail(redis, "there is no memory, or the connection has ended");
+        fail(redis, "cannot send: out of memory, or the connection is closed");
     }
 }
 
@@ -210,7 +210,7 @@ static void handle_reply(struct redis *redis, const struct resp_reply *reply)
     } else if (redis->state == PENDING) {
         handle_command_reply(redis, reply);
     } else {
-        fail(redis, "it says something that nobody has asked for");
+        fail(redis, "unexpected reply without a request");
     }
 }
 
@@ -248,7 +248,7 @@ static void on_read(uv_stream_t *stream, ssize_t len, const uv_buf_t *buffer)
     if (redis->state == WAITING) { // activity after a timeout
         reconnect(redis);
     } else if (len < 0) {
-        fail(redis, len == UV_EOF ? "it has closed the connection" : uv_strerror((int)len));
+        fail(redis, len == UV_EOF ? "the server closed the connection" : uv_strerror((int)len));
     } else {
         resp_parser_feed(redis->parser, channel->bytes, (size_t)len);
         handle_replies(redis);
@@ -306,7 +306,7 @@ static void start_handshake(struct redis *redis)
         set_idle(redis);
         redis->ops->up(redis->context);
     } else if (!send_commands(redis, &commands)) {
-        fail(redis, "there is no memory, or the connection has ended");
+        fail(redis, "cannot send: out of memory, or the connection is closed");
     }
 }
 
@@ -337,7 +337,7 @@ static void start_connecting(struct redis *redis)
     redis->parser = resp_parser_new();
     if (channel == NULL || redis->parser == NULL) {
         free(channel);
-        fail(redis, "there is no memory");
+        fail(redis, "out of memory");
         return;
     }
     channel->owner = redis;
@@ -389,7 +389,7 @@ static void reconnect(struct redis *redis)
     redis->resolver =
         resolver_start(redis->loop, redis->place->host, redis->place->port, on_resolved, redis);
     if (redis->resolver == NULL) {
-        fail(redis, "there is no memory, no descriptor or no thread");
+        fail(redis, "cannot start a name lookup: out of memory or threads");
     }
 }
 

@@ -101,10 +101,10 @@ static void *make_array(const redisReadTask *task, item_count count)
         return reject_resp3(task);
     }
     if (depth_of(task) > DEPTH_MAX) {
-        return reject(task, "an answer is nested deeper than 7 lists");
+        return reject(task, "a reply is nested deeper than 7 arrays");
     }
     if (count > (item_count)RESP_MAX_ITEMS) {
-        return reject(task, "a list has more than 8192 items");
+        return reject(task, "a reply has an array of more than 8192 items");
     }
     struct resp_reply *reply = add_reply(task, RESP_ARRAY);
     if (reply != NULL && count > 0) {
@@ -196,7 +196,7 @@ struct resp_reply *resp_parser_next(struct resp_parser *parser, const char **err
     } else if (reply != NULL) {
         parser->unanswered = parser->reader->len - parser->reader->pos;
     } else if (parser->unanswered > RESP_MAX_BYTES) {
-        *error = "an answer has more than 65536 bytes";
+        *error = "a reply has more than 65536 bytes";
     }
     return reply;
 }
