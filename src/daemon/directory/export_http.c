@@ -6,7 +6,6 @@
 #include "daemon/agent/agent.h"
 #include "daemon/agent/uv_handle.h"
 #include "daemon/base/log.h"
-#include "daemon/base/trouble.h"
 #include "daemon/http/client.h"
 #include "directory.h"
 #include "os/backoff.h"

@@ -5,7 +5,6 @@
 #include "daemon/agent/module.h"
 
 #include "daemon/base/log.h"
-#include "daemon/base/trouble.h"
 #include "daemon/redis/redis.h"
 #include "directory.h"
 #include "util/time_units.h"
