@@ -292,17 +292,17 @@ def bloc_options(world: World) -> None:
             (f"127.0.0.1:{taken.getsockname()[1]}",): ("cannot listen", "in use"),
             ("127.0.0.1",): ("HOST:PORT",), ("127.0.0.1:0",): ("65535",),
             ("127.0.0.1:70000",): ("65535",), (":80",): ("HOST:PORT",),
-            ("300.1.1.1:80",): ("no address",), ("192.0.2.1:9999",): ("cannot listen",),
+            ("300.1.1.1:80",): ("cannot resolve",), ("192.0.2.1:9999",): ("cannot listen",),
             (f"127.0.0.1:{port}", "--bloc-settle", "4"): ("--bloc-settle", "9.00 "),
             (f"127.0.0.1:{port}", "--bloc-timeout", "4", "--bloc-settle", "6"): (
                 "9.00 ", "6 is enough with --gap 0.5 or less"),
-            ("tcp:0",): ("65535",), ("tcp:8989:interface=::1",): ("no address",),
+            ("tcp:0",): ("65535",), ("tcp:8989:interface=::1",): ("cannot resolve",),
             (f"127.0.0.1:{port}", "--bloc-settle", "0"): ("3600 s",),
             (f"127.0.0.1:{port}", "--bloc-timeout", "soon"): ("seconds",),
         }.items():
             done = world.run("-t", bus, "--bloc", *options)
             told = f"--bloc {' '.join(options)}: status {done.returncode}, {done.stderr.strip()!r}"
-            later = words[0] in ("cannot listen", "no address")
+            later = words[0] in ("cannot listen", "cannot resolve")
             check(done.returncode == (1 if later else 2), told)
             for word in words:
                 check(word in done.stderr, f"{told}; it should have {word}")
@@ -374,7 +374,7 @@ def bloc_few_descriptors(world: World) -> None:
     port = free_port()
     node = world.node("a", "--bloc", f"127.0.0.1:{port}", prefix=["prlimit", "--nofile=200:200"])
     world.await_event("link-up", 5)
-    world.wait("the bound in its log", 5, lambda: node.said("--bloc: 128 clients can be connected"))
+    world.wait("the bound in its log", 5, lambda: node.said("allows only 128 of 4096 client connections"))
     idle = [socket.create_connection(("127.0.0.1", port), timeout=5) for _ in range(150)]
     check(ask(port, "GET", "/index", {HEADER: "x"})[0] == 200, "a newcomer is not answered")
     for number, one in enumerate(idle):

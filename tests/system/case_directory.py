@@ -372,7 +372,7 @@ def directory_unwritable(world: World) -> None:
     world.await_event("tag", 10)
     place.mkdir()
     world.wait("file", 8, (place / "peers.json").exists)
-    world.wait("end of the complaint", 2, lambda: node.said("peers.json is written again"))
+    world.wait("end of the complaint", 2, lambda: node.said("peers.json is writable again"))
     check(len([line for line in node.log if "cannot be written" in line]) == 2, "it is said often")
 
 

@@ -76,7 +76,7 @@ def redis_killed(world: World) -> None:
         shelf.change()
         time.sleep(3)
         shelf.await_right(redis.start(), "its restart")
-        world.await_word(shelf.a, "the Redis at 127.0.0.1: it has closed the connection")
+        world.await_word(shelf.a, "the Redis at 127.0.0.1: the server closed the connection")
         world.await_word(shelf.a, "the Redis takes the directory again")
     live_through(world, shelf, die)
 
@@ -208,7 +208,7 @@ def redis_passwords(world: World) -> None:
 def redis_options(world: World) -> None:
     """What is no place of a Redis: status 2, and what is allowed, without the password."""
     for url, words in {
-        "rediss://:secret@x": "no TLS", "http://x": "redis://", "redis://": "host is missing",
+        "rediss://:secret@x": "TLS to Redis is not supported", "http://x": "redis://", "redis://": "host is missing",
         "redis://:secret@x:0": "1 to 65535", "redis://x/db": "0 to 65535",
         "unix://x": "redis://", "redis://secret@x": "USER:PASSWORD@",
     }.items():

@@ -42,15 +42,24 @@ END_TEST
 static const struct {
     const char *url, *error;
 } no_places[] = {
-    {"", "must be redis://"},           {"redis:h", "must be redis://"},
-    {"unix://h/x", "must be redis://"}, {"unix:///", "2 to 107 bytes"},
-    {"rediss://h", "there is no TLS"},  {"redis://", "host is missing"},
-    {"redis://:1", "host is missing"},  {"redis://[::1", "host is missing"},
-    {"redis://h:", "1 to 65535"},       {"redis://h:0", "1 to 65535"},
-    {"redis://h:65536", "1 to 65535"},  {"redis://h:1x", "1 to 65535"},
-    {"redis://[::1]x", "1 to 65535"},   {"redis://h/65536", "0 to 65535"},
-    {"redis://h/one", "0 to 65535"},    {"redis://u@h", "USER:PASSWORD@"},
-    {"redis://:%4@h", "%XX"},           {"redis://:%00@h", "%XX"},
+    {"", "must be redis://"},
+    {"redis:h", "must be redis://"},
+    {"unix://h/x", "must be redis://"},
+    {"unix:///", "2 to 107 bytes"},
+    {"rediss://h", "TLS to Redis is not supported"},
+    {"redis://", "host is missing"},
+    {"redis://:1", "host is missing"},
+    {"redis://[::1", "host is missing"},
+    {"redis://h:", "1 to 65535"},
+    {"redis://h:0", "1 to 65535"},
+    {"redis://h:65536", "1 to 65535"},
+    {"redis://h:1x", "1 to 65535"},
+    {"redis://[::1]x", "1 to 65535"},
+    {"redis://h/65536", "0 to 65535"},
+    {"redis://h/one", "0 to 65535"},
+    {"redis://u@h", "USER:PASSWORD@"},
+    {"redis://:%4@h", "%XX"},
+    {"redis://:%00@h", "%XX"},
     {"redis://:%zz@h", "%XX"},
 };
 
@@ -186,7 +195,7 @@ START_TEST(an_answer_has_an_end)
         sent += sizeof part;
         ck_assert_ptr_null(resp_parser_next(replies, &why));
     }
-    ck_assert_str_eq(why, "an answer has more than 65536 bytes");
+    ck_assert_str_eq(why, "a reply has more than 65536 bytes");
     ck_assert_uint_ge(sent, RESP_MAX_BYTES);
     ck_assert_uint_lt(sent, RESP_MAX_BYTES + 2 * sizeof part);
 }
