@@ -15,7 +15,7 @@ static void dispatch_event(struct agent_group *group, const struct actor_event *
 {
     char json[ACTOR_EVENT_JSON_MAX];
     if (actor_event_json(event, json, sizeof json) < 0) {
-        log_printf(ACTOR_LOG_ERROR, "%s: an event is too long: %s", event->group,
+        log_printf(ACTOR_LOG_ERROR, "group %s: cannot encode the event %s: too long", event->group,
                    actor_event_name(event->type));
         return;
     }
@@ -23,8 +23,8 @@ static void dispatch_event(struct agent_group *group, const struct actor_event *
     modules_event(group, event, json);
     if (event->type == ACTOR_EVENT_NAME_TAKEN) {
         log_printf(ACTOR_LOG_ERROR,
-                   "group %s: another process is node %s already -> this one ends (allowed: one "
-                   "process for each name; see --name)",
+                   "group %s: another process already uses the node name %s -> exiting (give each "
+                   "process a unique --name)",
                    event->group, event->node);
         group->agent->end(group->agent, STATUS_ERROR);
     } else if (event->type == ACTOR_EVENT_STRICT_FAILED) {

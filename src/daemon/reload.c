@@ -176,11 +176,11 @@ static void leave_group(struct reload *reload, struct agent_group *group)
     group->rejoins = settings_group(reload->next, name) != NULL;
     if (group->rejoins) {
         log_printf(
-            ACTOR_LOG_NOTICE, "group %s: %s changed -> left and joined again", name,
+            ACTOR_LOG_NOTICE, "group %s: %s changed -> leaving and rejoining", name,
             raw_values_first_difference(reload->current->raw_values, reload->next->raw_values, name)
                 ->name);
     } else {
-        log_printf(ACTOR_LOG_NOTICE, "group %s: no longer there -> left", name);
+        log_printf(ACTOR_LOG_NOTICE, "group %s: removed from the settings -> leaving", name);
     }
     if (!reload->is_rollback) {
         snprintf(report->left[report->left_count++], sizeof *report->left, "%s", name);

@@ -150,8 +150,8 @@ def ctl_refused(world: World) -> None:
     for command, status, why in (
             ("-g g value", 2, "write: actorctl"), ("-g g value ready", 2, "a text needs quotes"),
             ("enable", 2, "choose one of the groups with -g: g, h"),
-            ("-g other status", 1, "takes no part in the group other"),
-            ("-g g set gap=9", 1, "at least 3 gap"), ("-g g set colour=9", 1, "there is no such parameter"),
+            ("-g other status", 1, "is not a member of the group other"),
+            ("-g g set gap=9", 1, "at least 3 gap"), ("-g g set colour=9", 1, "unknown parameter"),
             ("-g g handover nobody", 1, "")):
         done = ctl(node, *command.split())
         check(done.returncode == status and why in done.stderr and done.stderr.startswith("actorctl: "),

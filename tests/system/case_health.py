@@ -71,7 +71,7 @@ def health_over_http(world: World) -> None:
     node = world.node("a", "--health", json.dumps({"http": service.url, "interval": OFTEN, "fall": 2}))
     up = world.await_event("link-up", 5, node=node)
     world.wait("more checks", 5, lambda: len([one for one in service.told if one[0] > up.mono]) > 5)
-    world.await_word(node, "answers with status 503 -> this node does not lead")
+    world.await_word(node, "responded with status 503 -> this node does not lead")
     for _ in range(2):
         at = now()
         service.status = 204

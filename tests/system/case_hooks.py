@@ -61,7 +61,7 @@ def hooks_in_order(world: World) -> None:
     check(hooked.wait(2) == 0, "it ended badly")
     took = now() - at
     check_time(took <= 2 + allowance(), f"it took {took:.3f} s to end")
-    check_time(not hooked.said("has not ended in time"), "a hook was too slow for the end of its agent")
+    check_time(not hooked.said("timed out and was terminated"), "a hook was too slow for the end of its agent")
     events = told(path)
     check([event["event"] for event in events[:2]] == ["untag", "unsteady"], f"the start: {events[:2]}")
     check(all(event["reason"] == "reassert" for event in events[:2]), f"the start: {events[:2]}")
@@ -77,9 +77,9 @@ def hooks_that_hang(world: World) -> None:
     node = world.node("a", "--on", json.dumps(hang), "--on", f"tag={KEEP.format(path)}",
                       "--on", "tag=exit 3", "--on", '{"event": "tag", "exec": ["/no/such"]}')
     first = world.await_event("tag", world.timing.rescue_max)
-    world.wait("report of the hook that hangs", 5, lambda: node.said("hook on tag: sh: has not ended in time"))
+    world.wait("report of the hook that hangs", 5, lambda: node.said("hook on tag: sh: timed out and was terminated"))
     world.wait("next hook", 5, lambda: told(path))
-    world.wait("report of a status", 5, lambda: node.said("hook on tag: exit 3: has ended with status 3"))
+    world.wait("report of a status", 5, lambda: node.said("hook on tag: exit 3: exited with status 3"))
     world.wait("report of a missing one", 5, lambda: node.said("/no/such: cannot be run: No such file"))
     check(told(path)[0]["mono"] == first.mono, f"told {told(path)}")
     world.await_turns(2, after=first.mono)
@@ -194,4 +194,4 @@ def receivers_that_come_back(world: World) -> None:
     latest = [event for event in node.events if event.kind in ("tag", "untag") and event.mono < since][-1]
     first = [event for at, event in server.told if at > since][0]
     check(first["mono"] >= latest.mono, f"told {first} after {latest.data}")
-    check(node.said("answers with status 503") and not node.said("status 503.*status 503"), "it is not reported")
+    check(node.said("responded with status 503") and not node.said("status 503.*status 503"), "it is not reported")

@@ -171,7 +171,7 @@ def run_status(world: World) -> None:
     check(abs(known[slot] - until) < 0.002, f"slot {slot} until {until}; there were {known}")
     check(view >= 0, f"view {view}")
     refused = ctl(node, "-g", "other", "run", "--", "true")
-    check(refused.returncode == 125 and "takes no part in the group other" in refused.stderr,
+    check(refused.returncode == 125 and "is not a member of the group other" in refused.stderr,
           f"{refused.returncode}: {refused.stderr}")
 
 

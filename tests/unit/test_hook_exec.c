@@ -92,8 +92,8 @@ START_TEST(its_end_is_told)
     char *const words[] = {"/nowhere/x", NULL};
     const struct child_options plan = {.words = words, .environment = environ, .timeout_ms = 5000};
     struct child *child;
-    ck_assert_str_eq(run("exit 3", NULL, 20000), "has ended with status 3");
-    ck_assert_str_eq(run("kill -9 $$", NULL, 20000), "was ended by signal 9 (Killed)");
+    ck_assert_str_eq(run("exit 3", NULL, 20000), "exited with status 3");
+    ck_assert_str_eq(run("kill -9 $$", NULL, 20000), "was killed by signal 9 (Killed)");
     ck_assert_int_eq(child_start(&child, &loop, &plan, on_ended, NULL), 0);
     uv_run(&loop, UV_RUN_DEFAULT);
     ck_assert_str_eq(child_text(&result).text, "cannot be run: No such file or directory");
@@ -109,7 +109,7 @@ START_TEST(its_input_is_a_line_of_any_length)
     run("cat /dev/stdin >/dev/null; wc -lc <&0 >$OUT", line, 20000);
     ck_assert_int_eq(strtol(written(), NULL, 10), 1);
     ck_assert_ptr_nonnull(strstr(written(), " 200001"));
-    ck_assert_str_eq(run("read x", NULL, 20000), "has ended with status 1"); // there is none
+    ck_assert_str_eq(run("read x", NULL, 20000), "exited with status 1"); // there is none
     free(line);
 }
 END_TEST
@@ -142,7 +142,7 @@ START_TEST(its_group_is_ended_when_its_time_is_over)
     snprintf(command, sizeof command, "exec 3>%s; %s", fifo, stubborn[_i]);
     ck_assert_int_eq(mkfifo(fifo, 0600), 0);
     int fd = open(fifo, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
-    ck_assert_str_eq(run(command, NULL, 100), "has not ended in time, and was ended");
+    ck_assert_str_eq(run(command, NULL, 100), "timed out and was terminated");
     fcntl(fd, F_SETFL, 0); // waits while anybody has it open
     ck_assert_int_eq(read(fd, &byte, 1), 0);
     close(fd);

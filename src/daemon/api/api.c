@@ -68,7 +68,7 @@ static struct agent_group *find_group(struct api *api, const char *name, struct 
     if (name == NULL || settings_group(api->agent->settings, name) != NULL) {
         response_error(response, 503, "this agent is stopping, or has not joined the group yet");
     } else {
-        response_error(response, 404, "this agent takes no part in the group %s", name);
+        response_error(response, 404, "this agent is not a member of the group %s", name);
     }
     return NULL;
 }
@@ -166,9 +166,9 @@ static void get_record(void *context, const struct request *request, struct resp
         return;
     }
     free(text);
-    response_error(response, 503,
-                   "there is no record: the group has over 2,000 nodes, or the memory "
-                   "of this host is short");
+    response_error(
+        response, 503,
+        "no record is available: the group has over 2,000 nodes, or the agent is out of memory");
 }
 
 static void get_events(void *context, const struct request *request, struct response *response)
@@ -184,7 +184,8 @@ static void get_events(void *context, const struct request *request, struct resp
         event_stream_subscribe(api->events, name, request_header(request, "Last-Event-ID"),
                                request_query(request, "past") != NULL, &has_missed);
     if (stream == NULL) {
-        response_error(response, 503, "%d readers are there already", EVENT_STREAM_READERS_MAX);
+        response_error(response, 503, "too many event stream readers (limit: %d)",
+                       EVENT_STREAM_READERS_MAX);
         return;
     }
     struct agent_group *followed =
@@ -217,10 +218,9 @@ static void post_decode(void *context, const struct request *request, struct res
     json_decref(body);
     if (len == 0 || len == SIZE_MAX ||
         actor_message_json(packet, len, text, sizeof text) != ACTOR_OK) {
-        response_error(
-            response, 400,
-            "must be a message of up to 4096 bytes, as a string of hexadecimal digits; a "
-            "sealed one cannot be read");
+        response_error(response, 400,
+                       "the body must be an unencrypted message of up to 4096 bytes, as a string "
+                       "of hexadecimal digits");
         return;
     }
     response->body = strdup(text);
@@ -522,7 +522,7 @@ static void listen_at_default(struct api *api)
     }
     api->default_listener = find_listener(api, endpoint);
     if (error != 0) {
-        log_printf(ACTOR_LOG_INFO, "%s: %s -> actorctl cannot ask this agent (see --listen)",
+        log_printf(ACTOR_LOG_INFO, "%s: %s -> actorctl cannot reach this agent (see --listen)",
                    endpoint, cause);
     }
 }

@@ -10,8 +10,8 @@ static enum status open_api(struct agent *agent, void **self)
     if (agent->settings->listen_count == 0) {
         return STATUS_OK;
     }
-    log_printf(ACTOR_LOG_ERROR, "--listen: this build has no HTTP (it was left out with "
-                                "--without-microhttpd)");
+    log_printf(ACTOR_LOG_ERROR,
+               "--listen: this build has no HTTP support (configured --without-microhttpd)");
     return STATUS_USAGE;
 }
 

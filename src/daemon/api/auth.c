@@ -123,10 +123,10 @@ bool auth_admit(const void *context, const struct request *request, struct respo
     }
     const char *host = request_header(request, "Host");
     if (!is_host_allowed(auth, host)) {
-        response_error(response, 403,
-                       "the host %s is not allowed (allowed: %s, localhost and what "
-                       "--allow-host names)",
-                       host, auth->host);
+        response_error(
+            response, 403,
+            "the host %s is not allowed (allowed: %s, localhost and the hosts of --allow-host)",
+            host, auth->host);
         return false;
     }
     const struct sockaddr *peer = peer_of(request);
@@ -135,10 +135,9 @@ bool auth_admit(const void *context, const struct request *request, struct respo
     if (is_page || (only_reads && is_loopback(peer)) || has_token(auth->agent, request)) {
         return true;
     }
-    response_error(
-        response, 401,
-        "%s over TCP needs the header \"Authorization: Bearer TOKEN\", with what stands in "
-        "--token-file",
-        only_reads ? "a question from another host" : "to change something");
+    response_error(response, 401,
+                   "%s over TCP needs the header \"Authorization: Bearer TOKEN\", with the token "
+                   "from --token-file",
+                   only_reads ? "a request from another host" : "a modifying request");
     return false;
 }

@@ -49,11 +49,12 @@ void control_enabled(struct agent_group *group, const json_t *body, struct respo
     if (!json_is_boolean(body) && !drained) {
         response_error(response, BAD_REQUEST, "must be true, false or \"drain\"");
     } else if (drained && serves_bloc(group)) {
-        response_error(response, CONFLICT, "clients of bloc need this group (see --bloc)");
+        response_error(response, CONFLICT,
+                       "cannot drain the group: bloc clients need this group (see --bloc)");
     } else {
         agent_group_set_disabled(group, DISABLED_BY_OPERATOR, !json_is_true(body));
         if (!group->agent->set_drained(group, drained)) {
-            response_error(response, 503, "cannot join the group just now");
+            response_error(response, 503, "cannot rejoin the group; the agent's log has the cause");
         }
         maintenance_store(group->agent, group->settings->name, agent_group_participation(group));
     }
@@ -74,8 +75,7 @@ void control_handover(struct agent_group *group, const json_t *body, struct resp
     const char *node = json_string_value(body);
     int error = node != NULL ? actor_hand_over(group->actor, node) : ACTOR_EINVAL;
     if (error == ACTOR_ESTATE) {
-        response_error(response, CONFLICT,
-                       "this node does not have the turn, so it cannot give it away");
+        response_error(response, CONFLICT, "cannot hand over: this node does not have the turn");
     } else if (error != ACTOR_OK) {
         response_error(response, BAD_REQUEST, "must be the name of a node that may lead now");
     }
@@ -192,7 +192,7 @@ static bool set_parameters(struct actor_config *config, const json_t *changes,
     {
         if (!set_parameter(config, key, value, &error)) {
             response_error(response, BAD_REQUEST,
-                           "%s: there is no such parameter (allowed: cycle, gap, nodes, splits, "
+                           "%s: unknown parameter (allowed: cycle, gap, nodes, splits, "
                            "n_hosts, force_in, version)",
                            key);
             return false;
@@ -210,7 +210,7 @@ void control_parameters(struct agent_group *group, const json_t *body, struct re
 {
     struct actor_config *config = actor_config_new();
     if (config == NULL) {
-        response_error(response, 503, "no memory");
+        response_error(response, 503, "out of memory");
     } else if (!json_is_object(body) || json_object_size(body) == 0) {
         response_error(response, BAD_REQUEST, "must be an object, such as {\"cycle\": 5}");
     } else {
@@ -231,7 +231,8 @@ void control_tell(struct agent_group *group, const json_t *body, struct response
     size_t len = json_dumpb(body, NULL, 0, JSON_ENCODE_ANY | JSON_COMPACT);
     char *payload = len + prefix_len <= limit ? malloc(len + prefix_len) : NULL;
     if (payload == NULL) {
-        response_error(response, 413, "at most %zu bytes can be told here",
+        response_error(response, 413,
+                       "the message is too long: at most %zu bytes fit this transport",
                        limit > prefix_len ? limit - prefix_len : 0);
         return;
     }

@@ -7,7 +7,7 @@ void listener_check(const struct settings *settings, struct diagnostics *errors)
     if (settings->listen_count > 0 || settings->sync_listen != NULL ||
         settings->bloc.place != NULL) {
         diagnostics_add(errors, "listen, sync-listen, bloc",
-                        "this build has no HTTP (it was left out with --without-microhttpd)");
+                        "this build has no HTTP support (configured --without-microhttpd)");
     }
 }
 

@@ -87,16 +87,17 @@ static struct sample sample_of(size_t i, const struct agent_group *group,
          actor != NULL && actor_tagged_until(actor) != 0},
         {"steady_leader", "gauge", "Whether this node is the steady leader.",
          actor != NULL && actor_steady_until(actor) != 0},
-        {"members", "gauge", "Nodes that are there, this one included.",
+        {"members", "gauge", "Number of members, including this node.",
          actor != NULL ? 1 + group->state.others : 0},
-        {"index", "gauge", "The place of this node among the members; 0: they settle.",
+        {"index", "gauge", "Index of this node among the members; 0 while the group settles.",
          metrics->index},
-        {"places", "gauge", "Members that have a place; 0: they settle.", metrics->total},
+        {"places", "gauge", "Number of members with an index; 0 while the group settles.",
+         metrics->total},
         {"beacons_sent_total", "counter", "Beacons that this node has sent.",
          actor != NULL ? (double)actor_beacons_sent(actor) : 0},
-        {"beacons_heard_total", "counter", "Beacons that this node has heard.",
+        {"beacons_heard_total", "counter", "Beacons that this node has received.",
          actor != NULL ? (double)actor_beacons_heard(actor) : 0},
-        {"collisions_total", "counter", "Turns that a better beacon took away.",
+        {"collisions_total", "counter", "Turns lost to a competing beacon.",
          (double)metrics->events[ACTOR_EVENT_DETAG]},
         {0},
     };
@@ -147,7 +148,7 @@ static void print_drops(FILE *out, struct agent *agent)
 static void print_takeovers(FILE *out, struct agent *agent, const struct metrics *metrics)
 {
     print_header(out, "takeover_seconds", "histogram",
-                 "How long nobody led after a leader was found to be gone.");
+                 "Time without a leader after a leader's departure was detected.");
     for (struct agent_group *group = agent_next_group(agent, NULL); group != NULL;
          group = agent_next_group(agent, group)) {
         uint64_t count = 0;
@@ -175,7 +176,7 @@ static void print_link(FILE *out, struct agent *agent)
     print_header(out, "link_up", "gauge", "Whether the link is up.");
     fprintf(out, "actord_link_up %d\n", actor_link_is_up(agent->link));
     print_header(out, "link_proof_age_seconds", "gauge",
-                 "Age of the last proof that the other end hears this node.");
+                 "Age of the last acknowledgement from the transport.");
     if (proven_ns != 0) {
         fprintf(out, "actord_link_proof_age_seconds %.6f\n",
                 (double)(clock_boottime_ns() - proven_ns) / 1e9);

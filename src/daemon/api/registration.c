@@ -45,9 +45,9 @@ static const char *add(struct agent_group *group, const struct request *request,
         return "its id must be 1 to 32 letters, digits, dots or hyphens";
     }
     if (!auth_may_change(group->agent, request)) {
-        return "over TCP it needs --token-file";
+        return "registration over TCP needs --token-file";
     }
-    return runners_add(group, &options) ? NULL : "there are too many";
+    return runners_add(group, &options) ? NULL : "too many runners";
 }
 
 // A failed registration does not end the stream: the events suffice to keep a command within the

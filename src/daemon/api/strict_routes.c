@@ -27,7 +27,7 @@ enum { BAD_REQUEST = 400, CONFLICT = 409, UNAVAILABLE = 503, STATUS_MAX = 65536 
 static bool is_strict(const struct agent_group *group, struct response *response)
 {
     if (group->strict == NULL) {
-        response_error(response, CONFLICT, "%s is no strict group (see actord --strict)",
+        response_error(response, CONFLICT, "%s is not a strict group (see actord --strict)",
                        group->settings->name);
     }
     return group->strict != NULL;
@@ -76,7 +76,7 @@ static struct pending *defer_response(const struct agent_group *group, struct re
     struct pending *pending = calloc(1, sizeof *pending);
     struct stream *stream = pending != NULL ? stream_new(on_disconnect, pending) : NULL;
     if (stream == NULL) {
-        response_error(response, UNAVAILABLE, "no memory");
+        response_error(response, UNAVAILABLE, "out of memory");
         free(pending);
         return NULL;
     }
@@ -371,7 +371,7 @@ static void back_up(struct agent_group *group, const char *file, struct response
 {
     struct pending *pending = file != NULL ? defer_response(group, response) : NULL;
     if (file == NULL) {
-        response_error(response, BAD_REQUEST, "the name of a file is missing");
+        response_error(response, BAD_REQUEST, "the file name is missing");
     } else if (pending != NULL &&
                actor_strict_backup(group->strict, file, on_result, pending) != ACTOR_OK) {
         on_result(pending, ACTOR_NONE, NULL, 0, 0);
@@ -402,7 +402,7 @@ static void restore(struct agent_group *group, const char *file, struct response
     bool is_free = json_is_null(json_object_get(status, "cluster"));
     json_decref(status);
     if (file == NULL || file[0] != '/') {
-        response_error(response, BAD_REQUEST, "the path of a backup is wanted, from / on");
+        response_error(response, BAD_REQUEST, "the backup must be given as an absolute path");
     } else if (!is_free) {
         response_error(response, CONFLICT, "this node is in a cluster: reset it first");
     } else if (access(file, R_OK) != 0) {
@@ -418,7 +418,7 @@ static void set_version(struct agent_group *group, const json_t *body, struct re
     const json_t *version = json_object_get(body, "what");
     json_int_t number = json_integer_value(version);
     if (!json_is_integer(version) || number < 0 || number > INT32_MAX) {
-        response_error(response, BAD_REQUEST, "the number of a version is wanted");
+        response_error(response, BAD_REQUEST, "the version must be a non-negative integer");
         return;
     }
     struct pending *pending = defer_response(group, response);
@@ -465,7 +465,7 @@ void strict_routes_change(struct agent_group *group, const json_t *body, struct 
         create(group, response);
     } else if (strcmp(action, "solo") == 0) {
         respond_done(actor_strict_solo(group->strict),
-                     "this node is of no cluster, or busy: try again", response);
+                     "this node is not in a cluster, or is busy: try again", response);
     } else if (strcmp(action, "handover") == 0) {
         node = json_string_value(json_object_get(body, "what"));
         respond_done(actor_hand_over(group->actor, node != NULL ? node : ""),
@@ -553,7 +553,8 @@ void strict_routes_lock(struct agent_group *group, const struct request *request
     }
     if (name == NULL || strlen(name) >= sizeof lock_client->name ||
         !(seconds >= 1 && seconds <= 3600)) {
-        response_error(response, BAD_REQUEST, "name=NAME is wanted, and a ttl of 1 to 3600 s");
+        response_error(response, BAD_REQUEST,
+                       "the query needs name=NAME, and ttl must be 1 to 3600 s");
         free(lock_client);
         return;
     }
@@ -564,7 +565,7 @@ void strict_routes_lock(struct agent_group *group, const struct request *request
         actor_lock(group->strict, name, (int64_t)(seconds * 1e9),
                    request_query(request, "wait") != NULL, on_lock, lock_client) != ACTOR_OK) {
         lock_client->is_released = true;
-        response_error(response, CONFLICT, "this node has the lock %s, or waits for it already",
+        response_error(response, CONFLICT, "this node already holds or waits for the lock %s",
                        name);
         if (lock_client->stream != NULL) {
             stream_free(lock_client->stream);

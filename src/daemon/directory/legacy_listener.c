@@ -42,14 +42,13 @@ static bool is_loopback(const char *ip)
 static const char *find_ip(const char *reported, const char *client_ip, struct response *response)
 {
     if (reported != NULL && !endpoint_is_ip(reported)) {
-        response_error(response, 400, "\"ip\" must be an IP address, or be left out");
+        response_error(response, 400, "\"ip\" must be an IP address, or be omitted");
         return NULL;
     }
     if (is_loopback(client_ip) || reported == NULL || strcmp(reported, client_ip) == 0) {
         return reported != NULL ? reported : client_ip;
     }
-    response_error(response, 403, "this call comes from %s, and can tell no other address",
-                   client_ip);
+    response_error(response, 403, "a request from %s may report only that address", client_ip);
     return NULL;
 }
 

@@ -9,8 +9,8 @@ static enum status open_nothing(struct agent *agent, void **self)
     if (agent->settings->sync_listen == NULL) {
         return STATUS_OK;
     }
-    log_printf(ACTOR_LOG_ERROR, "--sync-listen: this build has no HTTP (it was left out with "
-                                "--without-microhttpd)");
+    log_printf(ACTOR_LOG_ERROR,
+               "--sync-listen: this build has no HTTP support (configured --without-microhttpd)");
     return STATUS_USAGE;
 }
 

@@ -263,14 +263,14 @@ struct child_text child_text(const struct child_result *result)
     struct child_text text;
     switch (result->end) {
     case CHILD_EXITED:
-        snprintf(text.text, sizeof text.text, "has ended with status %d", result->number);
+        snprintf(text.text, sizeof text.text, "exited with status %d", result->number);
         break;
     case CHILD_KILLED:
-        snprintf(text.text, sizeof text.text, "was ended by signal %d (%s)", result->number,
+        snprintf(text.text, sizeof text.text, "was killed by signal %d (%s)", result->number,
                  strsignal(result->number));
         break;
     case CHILD_TIMED_OUT:
-        snprintf(text.text, sizeof text.text, "has not ended in time, and was ended");
+        snprintf(text.text, sizeof text.text, "timed out and was terminated");
         break;
     case CHILD_NOT_RUN:
         snprintf(text.text, sizeof text.text, "cannot be run: %s", strerror(result->number));

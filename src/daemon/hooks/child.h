@@ -46,7 +46,7 @@ void child_limit(struct child *child, int64_t timeout_ms, int64_t grace_ms);
 // Kills the process group and frees the child without calling `ended`. Accepts NULL.
 void child_kill(struct child *child);
 
-// Describes a result as a sentence without a subject, such as "has ended with status 3".
+// Describes a result as a sentence without a subject, such as "exited with status 3".
 struct child_text {
     char text[120];
 };

@@ -68,7 +68,7 @@ static void record_result(struct checker *checker, bool has_passed, const char *
         log_printf(is_healthy ? ACTOR_LOG_NOTICE : ACTOR_LOG_WARNING,
                    "group %s: health: %s %s -> %s", group->settings->name,
                    hook_action_name(&checker->check->task).text, outcome,
-                   is_healthy ? "it allows this node to lead" : "this node does not lead");
+                   is_healthy ? "this node may lead" : "this node does not lead");
         update_group_health(group, checker->health->per_group[group->number]);
     }
     schedule(checker);
@@ -86,9 +86,9 @@ static void on_response(void *context, int status, const char *cause)
 {
     char text[400];
     if (status != 0) {
-        snprintf(text, sizeof text, "answers with status %d", status);
+        snprintf(text, sizeof text, "responded with status %d", status);
     } else {
-        snprintf(text, sizeof text, "gives no answer: %s", cause);
+        snprintf(text, sizeof text, "did not respond: %s", cause);
     }
     record_result(context, status >= 200 && status < 300, text);
 }
@@ -116,7 +116,7 @@ static void on_due(uv_timer_t *timer)
     if (checker->check->task.words != NULL) {
         run_program(checker);
     } else if (!http_target_send(checker->target, NULL)) {
-        on_response(checker, 0, "there is no memory");
+        on_response(checker, 0, "out of memory");
     }
 }
 

@@ -96,7 +96,7 @@ static void start(struct hook_exec *exec)
     }
     if (error != 0) {
         char cause[120];
-        snprintf(cause, sizeof cause, "waits, since it cannot be run now: %s", strerror(-error));
+        snprintf(cause, sizeof cause, "cannot start: %s -> retrying", strerror(-error));
         log_hook(exec, ACTOR_LOG_WARNING, cause);
         uv_timer_start(&exec->retry, on_retry, RETRY_MS, 0);
     }
@@ -108,7 +108,7 @@ static void log_dropped(struct hook_exec *exec)
 {
     if (exec->is_dropping) {
         log_printf(ACTOR_LOG_WARNING,
-                   "group %s: %" PRIu64 " events were left out, since hooks were slow",
+                   "group %s: %" PRIu64 " events were dropped because the hooks were too slow",
                    exec->settings->name, exec->queue.dropped);
         exec->queue.dropped = 0;
         exec->is_dropping = false;
@@ -193,13 +193,13 @@ void hook_exec_enqueue(struct hook_exec *exec, enum actor_event_type type, const
         return;
     }
     if (!hook_queue_push(&exec->queue, type, json, is_reassert)) {
-        log_printf(ACTOR_LOG_ERROR, "group %s: no hook is run on %s: there is no memory",
+        log_printf(ACTOR_LOG_ERROR, "group %s: cannot run the hooks on %s: out of memory",
                    exec->settings->name, actor_event_name(type));
     }
     if (exec->queue.dropped > 0 && !exec->is_dropping) {
         exec->is_dropping = true;
         log_printf(ACTOR_LOG_WARNING,
-                   "group %s: %d events wait for hooks -> the oldest are left out",
+                   "group %s: %d events are queued for hooks -> dropping the oldest",
                    exec->settings->name, HOOK_QUEUE_MAX);
     }
     if (exec->event == NULL && !uv_is_active((uv_handle_t *)&exec->retry)) {

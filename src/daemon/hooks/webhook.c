@@ -72,9 +72,9 @@ static void on_response(void *context, int status, const char *cause)
         status >= 300 && status < 500 && status != 408 && status != 425 && status != 429;
     char text[400];
     if (status != 0) {
-        snprintf(text, sizeof text, "answers with status %d", status);
+        snprintf(text, sizeof text, "responded with status %d", status);
     } else {
-        snprintf(text, sizeof text, "gives no answer: %s", cause);
+        snprintf(text, sizeof text, "did not respond: %s", cause);
     }
     if (!is_accepted && !is_refused && !receiver->is_shutting_down) {
         back_off(receiver, text);
@@ -83,7 +83,7 @@ static void on_response(void *context, int status, const char *cause)
     if (!is_accepted) {
         log_receiver(receiver, ACTOR_LOG_WARNING, text);
     } else if (backoff_is_active(&receiver->backoff)) {
-        log_receiver(receiver, ACTOR_LOG_NOTICE, "answers again");
+        log_receiver(receiver, ACTOR_LOG_NOTICE, "responds again");
     }
     backoff_reset(&receiver->backoff);
     free(receiver->event);
@@ -104,7 +104,7 @@ static void send_next(struct receiver *receiver)
     }
     char *json = hook_event_json(receiver->events, receiver->event->type, receiver->event->json);
     if (json == NULL || !http_target_send(receiver->target, json)) {
-        back_off(receiver, "is not told now: there is no memory");
+        back_off(receiver, "cannot be notified now: out of memory");
     }
     free(json);
 }
@@ -116,7 +116,7 @@ static void enqueue(struct receiver *receiver, enum actor_event_type type, const
         return;
     }
     if (!hook_queue_push(&receiver->queue, type, json, is_reassert)) {
-        log_receiver(receiver, ACTOR_LOG_ERROR, "is not told of an event: there is no memory");
+        log_receiver(receiver, ACTOR_LOG_ERROR, "misses an event: out of memory");
     }
     if (receiver->event == NULL && !uv_is_active((uv_handle_t *)&receiver->retry)) {
         if (file_wait_applies(type) && !receiver->is_shutting_down) {
