@@ -72,16 +72,16 @@ static bool set_grace(struct args *args, const char *text)
 {
     char *end;
     double seconds = strtod(text, &end);
-    bool is_right = end != text && *end == '\0' && seconds >= 0 && seconds <= 86400;
-    args->grace_ns = is_right ? (int64_t)llround(seconds * 1e9) : -1;
-    return is_right;
+    bool is_valid = end != text && *end == '\0' && seconds >= 0 && seconds <= 86400;
+    args->grace_ns = is_valid ? (int64_t)llround(seconds * 1e9) : -1;
+    return is_valid;
 }
 
-static bool set_seconds(double *to, const char *text, double least, double most)
+static bool set_seconds(double *to, const char *text, double min, double max)
 {
     char *end;
     *to = strtod(text, &end);
-    return end != text && *end == '\0' && *to >= least && *to <= most;
+    return end != text && *end == '\0' && *to >= min && *to <= max;
 }
 
 static bool set_timeout(struct args *args, const char *text)
@@ -129,7 +129,7 @@ static const struct option_row options[] = {
 
 enum { OPTIONS = sizeof options / sizeof *options, FIRST = 256 };
 
-// --- Reading -------------------------------------------------------------------------------------
+// --- Parsing -------------------------------------------------------------------------------------
 
 // Builds the option tables for getopt_long(). The "+" disables the reordering of arguments.
 static void describe_options(struct option described[OPTIONS + 1], char letters[2 * OPTIONS + 3])
@@ -206,8 +206,8 @@ static bool belongs_to(const struct option_row *option, const struct command *co
 
 // Parses options, and leaves the arguments from `optind` on. `command` is NULL for the options
 // before the command.
-static bool read_options(struct args *args, int argc, char **argv, const struct command *command,
-                         char *why, size_t why_size)
+static bool parse_options(struct args *args, int argc, char **argv, const struct command *command,
+                          char *error_text, size_t error_size)
 {
     struct option described[OPTIONS + 1];
     char letters[2 * OPTIONS + 3];
@@ -220,17 +220,17 @@ static bool read_options(struct args *args, int argc, char **argv, const struct 
         const struct option_row *option = find_option(found);
         const char *word = argv[optind - 1];
         if (option == NULL) {
-            snprintf(why, why_size, found == ':' ? "%s needs a value" : "there is no option %s",
-                     word);
+            snprintf(error_text, error_size,
+                     found == ':' ? "%s needs a value" : "there is no option %s", word);
             return false;
         }
         if (!belongs_to(option, command)) {
-            snprintf(why, why_size, "--%s is valid only after these commands: %s", option->name,
-                     option->commands);
+            snprintf(error_text, error_size, "--%s is valid only after these commands: %s",
+                     option->name, option->commands);
             return false;
         }
         if (!set_option(option, args, optarg)) {
-            snprintf(why, why_size, "--%s %s: %s", option->name, optarg, option->help);
+            snprintf(error_text, error_size, "--%s %s: %s", option->name, optarg, option->help);
             return false;
         }
     }
@@ -249,18 +249,19 @@ static const struct command *find_command(const char *name)
     return NULL;
 }
 
-static bool read_command(struct args *args, int argc, char **argv, char *why, size_t why_size)
+static bool parse_command(struct args *args, int argc, char **argv, char *error_text,
+                          size_t error_size)
 {
     const char *name = optind < argc ? argv[optind] : NULL;
     args->command = name != NULL ? find_command(name) : NULL;
     if (args->command == NULL) {
         size_t used = (size_t)snprintf(
-            why, why_size,
+            error_text, error_size,
             "%s%s (allowed:", name != NULL ? "there is no command " : "a command is missing",
             name != NULL ? name : "");
-        for (int i = 0; i < COMMANDS && used < why_size; i++) {
-            used += (size_t)snprintf(why + used, why_size - used, " %s%s", commands[i].name,
-                                     i + 1 < COMMANDS ? "," : ")");
+        for (int i = 0; i < COMMANDS && used < error_size; i++) {
+            used += (size_t)snprintf(error_text + used, error_size - used, " %s%s",
+                                     commands[i].name, i + 1 < COMMANDS ? "," : ")");
         }
         return false;
     }
@@ -268,46 +269,46 @@ static bool read_command(struct args *args, int argc, char **argv, char *why, si
 }
 
 // Options may also follow the lock's name, which serves as argv[0] for getopt_long().
-static bool read_lock(struct args *args, char *why, size_t why_size)
+static bool parse_lock(struct args *args, char *error_text, size_t error_size)
 {
     args->lock = args->arguments[0];
-    if (!read_options(args, args->count, args->arguments, args->command, why, why_size)) {
+    if (!parse_options(args, args->count, args->arguments, args->command, error_text, error_size)) {
         return false;
     }
     args->arguments += optind;
     args->count -= optind;
     if (args->count == 0) {
-        snprintf(why, why_size, "write: actorctl lock %s -- COMMAND...", args->lock);
+        snprintf(error_text, error_size, "write: actorctl lock %s -- COMMAND...", args->lock);
     }
     return args->count > 0;
 }
 
-bool commands_parse(struct args *args, int argc, char **argv, char *why, size_t why_size)
+bool commands_parse(struct args *args, int argc, char **argv, char *error_text, size_t error_size)
 {
     *args = (struct args){.grace_ns = -1};
-    if (!read_options(args, argc, argv, NULL, why, why_size)) {
+    if (!parse_options(args, argc, argv, NULL, error_text, error_size)) {
         return false;
     }
     if (args->wants_help || args->wants_version) {
         return true;
     }
-    if (!read_command(args, argc, argv, why, why_size)) {
+    if (!parse_command(args, argc, argv, error_text, error_size)) {
         return false;
     }
     const struct command *command = args->command;
     argc -= optind;
     argv += optind; // the command's name serves as argv[0]
-    if (!read_options(args, argc, argv, command, why, why_size)) {
+    if (!parse_options(args, argc, argv, command, error_text, error_size)) {
         return false;
     }
     args->arguments = argv + optind;
     args->count = argc - optind;
     if (command->handler == cmd_lock && args->count > 0) {
-        return read_lock(args, why, why_size);
+        return parse_lock(args, error_text, error_size);
     }
     if (!args->wants_help &&
         (args->count < command->min_arguments || args->count > command->max_arguments)) {
-        snprintf(why, why_size, "write: actorctl [OPTION]... %s %s", command->name,
+        snprintf(error_text, error_size, "write: actorctl [OPTION]... %s %s", command->name,
                  command->arguments);
         return false;
     }
@@ -338,11 +339,11 @@ void commands_print_help(FILE *out)
     }
 }
 
-static void print_if(FILE *out, const char *before, const char *name, const char *begun)
+static void print_if(FILE *out, const char *before, const char *name, const char *partial)
 {
     char word[80];
     snprintf(word, sizeof word, "%s%s", before, name);
-    if (strncmp(word, begun, strlen(begun)) == 0) {
+    if (strncmp(word, partial, strlen(partial)) == 0) {
         fprintf(out, "%s\n", word);
     }
 }
@@ -361,7 +362,7 @@ static const struct option_row *find_option_by_word(const char *word)
 
 void commands_complete(FILE *out, int count, char *const *words)
 {
-    const char *begun = count > 1 ? words[count - 1] : "";
+    const char *partial = count > 1 ? words[count - 1] : "";
     const struct command *command = NULL;
     for (int i = 1; i < count - 1; i++) {
         const struct option_row *option = find_option_by_word(words[i]);
@@ -376,11 +377,11 @@ void commands_complete(FILE *out, int count, char *const *words)
         }
     }
     for (int i = 0; i < COMMANDS && command == NULL; i++) {
-        print_if(out, "", commands[i].name, begun);
+        print_if(out, "", commands[i].name, partial);
     }
-    for (int i = 0; i < OPTIONS && *begun == '-'; i++) {
+    for (int i = 0; i < OPTIONS && *partial == '-'; i++) {
         if (belongs_to(&options[i], command)) {
-            print_if(out, "--", options[i].name, begun);
+            print_if(out, "--", options[i].name, partial);
         }
     }
 }

@@ -22,8 +22,8 @@ struct command {
     const char *help;
 };
 
-// Parses a command line. Returns false with an error message in `why`.
-bool commands_parse(struct args *args, int argc, char **argv, char *why, size_t why_size);
+// Parses a command line. Returns false with an error message in `error_text`.
+bool commands_parse(struct args *args, int argc, char **argv, char *error_text, size_t error_size);
 
 void commands_print_help(FILE *out);
 

@@ -10,13 +10,13 @@ int main(int argc, char **argv)
 {
     struct args args;
     struct agent agent = {0};
-    char why[ERROR_MAX_BYTES];
+    char error_text[ERROR_MAX_BYTES];
     if (argc > 1 && strcmp(argv[1], "--complete") == 0) {
         commands_complete(stdout, argc - 2, argv + 2);
         return STATUS_OK;
     }
-    if (!commands_parse(&args, argc, argv, why, sizeof why)) {
-        return fail(STATUS_USAGE, "%s", why);
+    if (!commands_parse(&args, argc, argv, error_text, sizeof error_text)) {
+        return fail(STATUS_USAGE, "%s", error_text);
     }
     if (args.wants_help) {
         commands_print_help(stdout);
@@ -29,9 +29,9 @@ int main(int argc, char **argv)
     agent.group = args.group;
     agent.token_file = args.token_file;
     bool may_wait = args.command->agent == AGENT_AWAITED && !args.never_waits;
-    if (args.command->agent != AGENT_UNUSED && !find_socket(&agent, args.socket, why) &&
+    if (args.command->agent != AGENT_UNUSED && !find_socket(&agent, args.socket, error_text) &&
         (agent.endpoint[0] != '\0' || !may_wait)) {
-        return fail(STATUS_NO_AGENT, "%s", why);
+        return fail(STATUS_NO_AGENT, "%s", error_text);
     }
     return args.command->handler(&agent, &args);
 }

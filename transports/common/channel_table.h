@@ -26,15 +26,15 @@ void channel_list_free(struct channel_entry **first);
 // A hash table over a list, for a transport that looks up a group for every packet. Zero-initialize
 // before use.
 struct channel_table {
-    struct channel_entry **buckets; // `room` buckets
+    struct channel_entry **buckets; // `capacity` buckets
     unsigned count, capacity;
 };
 
 // Returns false, with the index unchanged, when out of memory.
-bool channel_table_add(struct channel_table *index, struct channel_entry *group);
-void channel_table_remove(struct channel_table *index, const struct channel_entry *group);
-struct channel_entry *channel_table_find(const struct channel_table *index,
+bool channel_table_add(struct channel_table *table, struct channel_entry *group);
+void channel_table_remove(struct channel_table *table, const struct channel_entry *group);
+struct channel_entry *channel_table_find(const struct channel_table *table,
                                          const char *name); // or NULL
-void channel_table_free(struct channel_table *index);
+void channel_table_free(struct channel_table *table);
 
 #endif

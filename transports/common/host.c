@@ -56,7 +56,7 @@ void host_report_peer(const struct actor_transport_config *config, const char *n
     config->host_ops->peer(config->host, NULL, &peer);
 }
 
-int host_store_about(char **kept, const char *about, size_t max)
+int host_store_about(char **stored, const char *about, size_t max)
 {
     if (strlen(about) > max) {
         return -EMSGSIZE;
@@ -65,8 +65,8 @@ int host_store_about(char **kept, const char *about, size_t max)
     if (copy == NULL) {
         return -ENOMEM;
     }
-    free(*kept);
-    *kept = copy;
+    free(*stored);
+    *stored = copy;
     return 0;
 }
 

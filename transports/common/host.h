@@ -36,9 +36,9 @@ bool host_report_ack(const struct actor_transport_config *config, struct host_st
 void host_report_peer(const struct actor_transport_config *config, const char *name,
                       const char *about);
 
-// Replaces *kept with a copy of this node's announcement, which may be up to `max` bytes long.
-// Returns 0, -EMSGSIZE or -ENOMEM. On error *kept is unchanged.
-int host_store_about(char **kept, const char *about, size_t max);
+// Replaces *stored with a copy of this node's announcement, which may be up to `max` bytes long.
+// Returns 0, -EMSGSIZE or -ENOMEM. On error *stored is unchanged.
+int host_store_about(char **stored, const char *about, size_t max);
 
 // Returns the value of a URL option, or NULL.
 const char *host_option(const struct actor_transport_config *config, const char *key);

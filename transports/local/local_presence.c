@@ -29,9 +29,9 @@ struct known_peer {
 struct sockaddr_un local_member_address(const char *dir, const char *dot, const char *member)
 {
     struct sockaddr_un address = {.sun_family = AF_UNIX};
-    size_t dir_len = strlen(dir), room = sizeof address.sun_path - dir_len;
+    size_t dir_len = strlen(dir), capacity = sizeof address.sun_path - dir_len;
     memcpy(address.sun_path, dir, dir_len);
-    snprintf(address.sun_path + dir_len, room, "/%s%s", dot, member);
+    snprintf(address.sun_path + dir_len, capacity, "/%s%s", dot, member);
     return address;
 }
 
@@ -51,7 +51,7 @@ bool local_presence_is_about_file(const struct local_presence *m, const char *fi
 {
     snprintf(member, MEMBER_DIGITS + 1, "%.*s", MEMBER_DIGITS, file);
     return local_is_member_file(member) && strcmp(file + MEMBER_DIGITS, ABOUT_SUFFIX) == 0 &&
-           strcmp(member, m->own) != 0;
+           strcmp(member, m->self) != 0;
 }
 
 // The probe only connects, so the member receives nothing.
@@ -87,19 +87,19 @@ static bool write_about(const struct local_presence *m, int fd, const char *abou
 // Writes to a temporary name that readers ignore, then renames the complete file.
 void local_presence_publish(struct local_presence *m, const char *about, mode_t mode, gid_t gid)
 {
-    char unready[PATH_MAX], path[PATH_MAX];
-    about_path(m, ".", m->own, unready);
-    about_path(m, "", m->own, path);
-    int fd = open(unready, O_WRONLY | O_CREAT | O_TRUNC | O_NOFOLLOW | O_CLOEXEC, mode);
+    char temporary[PATH_MAX], path[PATH_MAX];
+    about_path(m, ".", m->self, temporary);
+    about_path(m, "", m->self, path);
+    int fd = open(temporary, O_WRONLY | O_CREAT | O_TRUNC | O_NOFOLLOW | O_CLOEXEC, mode);
     if (fd >= 0 && write_about(m, fd, about) && fchmod(fd, mode) == 0 &&
-        local_member_set_gid(unready, gid) && rename(unready, path) == 0) {
+        local_member_set_gid(temporary, gid) && rename(temporary, path) == 0) {
         int before = m->about_fd;
         m->about_fd = fd;
         if (before >= 0) {
             close(before);
         }
     } else if (fd >= 0) {
-        unlink(unready);
+        unlink(temporary);
         close(fd);
     }
 }
@@ -108,7 +108,7 @@ void local_presence_withdraw(struct local_presence *m)
 {
     if (m->about_fd >= 0) {
         char path[PATH_MAX];
-        about_path(m, "", m->own, path);
+        about_path(m, "", m->self, path);
         unlink(path);
         close(m->about_fd);
         m->about_fd = -1;
@@ -117,7 +117,8 @@ void local_presence_withdraw(struct local_presence *m)
 
 // --- Peers ---------------------------------------------------------------------------------------
 
-static void tell(const struct local_presence *m, const struct known_peer *seen, const char *about)
+static void report_peer(const struct local_presence *m, const struct known_peer *seen,
+                        const char *about)
 {
     const struct actor_transport_peer peer = {
         .name = seen->name,
@@ -130,11 +131,11 @@ static void tell(const struct local_presence *m, const struct known_peer *seen, 
 
 static struct known_peer **find_seen(struct local_presence *m, const char *member)
 {
-    struct known_peer **place = &m->seen;
-    while (*place != NULL && strcmp((*place)->member, member) != 0) {
-        place = &(*place)->next;
+    struct known_peer **position = &m->seen;
+    while (*position != NULL && strcmp((*position)->member, member) != 0) {
+        position = &(*position)->next;
     }
-    return place;
+    return position;
 }
 
 static struct known_peer *add_seen(struct local_presence *m, const char *member, const char *name)
@@ -182,7 +183,7 @@ void local_presence_poll(struct local_presence *m, const char *member)
         seen = add_seen(m, member, text);
     }
     if (about != NULL && seen != NULL) {
-        tell(m, seen, about);
+        report_peer(m, seen, about);
     }
 }
 
@@ -203,7 +204,7 @@ void local_presence_poll_all(struct local_presence *m)
 }
 
 // Two processes may share a node name. The node is reported as gone only when neither remains.
-static void tell_gone(struct local_presence *m, const struct known_peer *gone)
+static void report_gone(struct local_presence *m, const struct known_peer *gone)
 {
     const struct known_peer *left = m->seen;
     while (left != NULL && strcmp(left->name, gone->name) != 0) {
@@ -212,7 +213,7 @@ static void tell_gone(struct local_presence *m, const struct known_peer *gone)
     if (left != NULL) {
         local_presence_poll(m, left->member);
     } else {
-        tell(m, gone, NULL);
+        report_peer(m, gone, NULL);
     }
 }
 
@@ -225,12 +226,12 @@ void local_presence_remove_files(const struct local_presence *m, const char *mem
     unlink(path);
 }
 
-static void bury(struct local_presence *m, struct known_peer *seen)
+static void remove_dead(struct local_presence *m, struct known_peer *seen)
 {
     local_presence_remove_files(m, seen->member);
     *find_seen(m, seen->member) = seen->next;
     m->seen_count--;
-    tell_gone(m, seen);
+    report_gone(m, seen);
     free(seen);
 }
 
@@ -254,7 +255,7 @@ void local_presence_reap_dead(struct local_presence *m)
         int error = local_member_probe(m->dir, seen->member);
         seen->probed = true;
         if (error == ECONNREFUSED || error == ENOENT) {
-            bury(m, seen);
+            remove_dead(m, seen);
         }
     }
 }

@@ -20,8 +20,8 @@ struct known_peer;
 // The members of one group.
 struct local_presence {
     const struct actor_transport_config *config;
-    const char *group, *dir, *own; // borrowed; `own` is this node's member ID
-    int about_fd;                  // this node's .about file, kept open, or -1
+    const char *group, *dir, *self; // borrowed; `self` is this node's member ID
+    int about_fd;                   // this node's .about file, kept open, or -1
     bool is_scanned;         // the directory was scanned since the last local_presence_reset()
     struct known_peer *seen; // peers that were reported to the host
     int seen_count;

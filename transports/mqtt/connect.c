@@ -22,8 +22,8 @@ static void add_family(struct mqtt_addresses *addresses, const struct addrinfo *
     }
 }
 
-bool mqtt_connect_resolve(struct mqtt_addresses *addresses, const char *host, int port, char *why,
-                          size_t why_size)
+bool mqtt_connect_resolve(struct mqtt_addresses *addresses, const char *host, int port,
+                          char *error_text, size_t error_size)
 {
     const struct addrinfo hints = {.ai_family = AF_UNSPEC, .ai_socktype = SOCK_STREAM};
     struct addrinfo *found = NULL;
@@ -31,9 +31,10 @@ bool mqtt_connect_resolve(struct mqtt_addresses *addresses, const char *host, in
     snprintf(service, sizeof service, "%u", (unsigned)(uint16_t)port);
     int error = getaddrinfo(host, service, &hints, &found);
     if (error == EAI_NONAME) {
-        snprintf(why, why_size, "host not found: %s", host);
+        snprintf(error_text, error_size, "host not found: %s", host);
     } else if (error != 0) {
-        snprintf(why, why_size, "the name lookup of %s failed: %s", host, gai_strerror(error));
+        snprintf(error_text, error_size, "the name lookup of %s failed: %s", host,
+                 gai_strerror(error));
     }
     if (error != 0) {
         return false;

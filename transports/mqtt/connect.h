@@ -23,9 +23,10 @@ struct mqtt_addresses {
     bool works; // the last connect to the chosen address succeeded
 };
 
-// Resolves a host name; may block for a long time. Returns false with an error message in `why`.
-bool mqtt_connect_resolve(struct mqtt_addresses *addresses, const char *host, int port, char *why,
-                          size_t why_size);
+// Resolves a host name; may block for a long time. Returns false with an error message in
+// `error_text`.
+bool mqtt_connect_resolve(struct mqtt_addresses *addresses, const char *host, int port,
+                          char *error_text, size_t error_size);
 // Chooses the address to connect to. If there are several and none is known to work, probes each
 // for up to a second. If `any` is false, only the first address is eligible. Returns 0, or an errno
 // if no address accepts a connection.

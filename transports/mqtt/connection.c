@@ -26,7 +26,7 @@ void mqtt_connection_start(struct actor_transport *transport)
     transport->generation =
         mqtt_worker_connect(transport->worker, &transport->negotiation.connect_params);
     if (transport->generation == 0) {
-        mqtt_connection_set_state(transport, WAITING, RETRY_LAST_MS);
+        mqtt_connection_set_state(transport, WAITING, RETRY_MAX_MS);
     } else {
         mqtt_publish_schedule_flush(transport);
         mqtt_connection_set_state(transport, CONNECTING, 0);
@@ -121,7 +121,7 @@ void mqtt_connection_accepted(struct actor_transport *transport, const struct mq
     char found[HOST_REASON_MAX];
     transport->limits = item->limits;
     mqtt_negotiation_merge_limits(&transport->negotiation, &transport->limits);
-    transport->proof = NOOP_SUBSCRIBE; // every usable broker answers SUBSCRIBE
+    transport->noop_type = NOOP_SUBSCRIBE; // every usable broker answers SUBSCRIBE
     transport->noop_sent_ns = 0;
     transport->connected_ms = uv_now(transport->config.loop);
     snprintf(transport->broker_address, sizeof transport->broker_address, "%s", item->text);
@@ -168,7 +168,7 @@ void mqtt_connection_failed(struct actor_transport *transport, const struct mqtt
     }
 }
 
-static void warn_of_throws(struct actor_transport *transport, int code)
+static void warn_of_flapping(struct actor_transport *transport, int code)
 {
     char cause[HOST_REASON_MAX];
     mqtt_describe_cause(code, transport->client_id, cause, sizeof cause);
@@ -193,7 +193,7 @@ static uint64_t delay_after_loss(struct actor_transport *transport, int code)
         return backoff_take_ms(&transport->retry);
     }
     if (++transport->flap_count == FLAP_WARN_COUNT) {
-        warn_of_throws(transport, code);
+        warn_of_flapping(transport, code);
     }
     return backoff_take_ms(transport->flap_count == 1 ? &transport->retry
                                                       : &transport->flap_backoff);

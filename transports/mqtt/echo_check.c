@@ -38,7 +38,7 @@ int mqtt_echo_check_publish(struct actor_transport *transport, struct topic *top
 
 // Sends a probe. A listen-only node sends nothing, so its topic counts as verified. Returns false
 // if the probe is too large for the broker.
-static bool greet(struct actor_transport *transport, struct topic *topic)
+static bool send_probe(struct actor_transport *transport, struct topic *topic)
 {
     unsigned char packet[PACKET_MAX];
     const struct actor_transport_config *config = &transport->config;
@@ -60,7 +60,7 @@ int64_t mqtt_echo_check_missing_ns(const struct actor_transport *transport)
 void mqtt_echo_check_probe(struct actor_transport *transport, struct topic *topic)
 {
     char reason[HOST_REASON_MAX];
-    if (greet(transport, topic)) {
+    if (send_probe(transport, topic)) {
         mqtt_connection_report_up_if_verified(transport);
         return;
     }
@@ -79,7 +79,7 @@ void mqtt_echo_check_defer_probe(struct actor_transport *transport, struct topic
     }
 }
 
-static struct topic *find_ungreeted(const struct actor_transport *transport)
+static struct topic *find_deferred(const struct actor_transport *transport)
 {
     struct topic *topic;
     CHANNEL_LIST_EACH(topic, transport->groups)
@@ -91,10 +91,10 @@ static struct topic *find_ungreeted(const struct actor_transport *transport)
     return NULL;
 }
 
-static void greet_unheard(struct actor_transport *transport)
+static void send_deferred_probes(struct actor_transport *transport)
 {
     struct topic *topic;
-    while (mqtt_is_connected(transport) && (topic = find_ungreeted(transport)) != NULL) {
+    while (mqtt_is_connected(transport) && (topic = find_deferred(transport)) != NULL) {
         topic->is_probe_deferred = false;
         if (!topic->is_verified) {
             mqtt_echo_check_probe(transport, topic); // the host may leave the group or close
@@ -102,28 +102,28 @@ static void greet_unheard(struct actor_transport *transport)
     }
 }
 
-static void greet_again(struct actor_transport *transport)
+static void reprobe_all(struct actor_transport *transport)
 {
     struct topic *topic;
     transport->reprobed_ns = clock_boottime_ns();
     CHANNEL_LIST_EACH(topic, transport->groups)
     {
-        greet(transport, topic);
+        send_probe(transport, topic);
     }
     if (transport->limits.qos == 0) { // with QoS 1 the probes are acknowledged
-        mqtt_publish_noop(transport, transport->proof);
+        mqtt_publish_noop(transport, transport->noop_type);
     }
 }
 
 // A QoS 0 packet without an echo may be lost, withheld or delayed. An acknowledged probe sent after
 // it distinguishes these cases.
-static void greet_behind_missing(struct actor_transport *transport, int64_t due_ns)
+static void probe_after_missing_qos0(struct actor_transport *transport, int64_t due_ns)
 {
     struct topic *topic;
     CHANNEL_LIST_EACH(topic, transport->groups)
     {
         if (topic->is_last_qos0 && mqtt_echoes_missing_ns(&topic->echoes) <= due_ns) {
-            greet(transport, topic);
+            send_probe(transport, topic);
         }
     }
 }
@@ -150,7 +150,7 @@ static bool is_subscribing(const struct actor_transport *transport, bool for_lon
 // Finds a topic with an overdue echo. Picks the earliest joined, so that the reported reason is
 // stable. Unacknowledged packets get a much longer timeout, because the broker may just be slow and
 // a probe would add to its load.
-static const struct topic *find_deaf(const struct actor_transport *transport, int64_t due_ns)
+static const struct topic *find_send_only(const struct actor_transport *transport, int64_t due_ns)
 {
     int64_t long_due_ns = due_ns - SUBSCRIBE_MS * NS_PER_MS;
     const struct topic *topic;
@@ -169,18 +169,19 @@ static const struct topic *find_deaf(const struct actor_transport *transport, in
 static void on_echo_due(uv_timer_t *timer)
 {
     struct actor_transport *transport = timer->data;
-    greet_unheard(transport);
+    send_deferred_probes(transport);
     if (!mqtt_is_connected(transport)) {
         return;
     }
     int64_t due_ns = clock_boottime_ns() - ECHO_MS * NS_PER_MS;
-    greet_behind_missing(transport, due_ns);
-    const struct topic *deaf = find_deaf(transport, due_ns);
+    probe_after_missing_qos0(transport, due_ns);
+    const struct topic *send_only = find_send_only(transport, due_ns);
     int64_t reprobed_ns = transport->reprobed_ns;
-    if (deaf != NULL && reprobed_ns == 0) {
-        greet_again(transport);
-    } else if (deaf != NULL && reprobed_ns <= due_ns && reprobed_ns <= transport->confirmed_ns) {
-        mqtt_connection_report_send_only(transport, deaf);
+    if (send_only != NULL && reprobed_ns == 0) {
+        reprobe_all(transport);
+    } else if (send_only != NULL && reprobed_ns <= due_ns &&
+               reprobed_ns <= transport->confirmed_ns) {
+        mqtt_connection_report_send_only(transport, send_only);
         return;
     }
     if (is_subscribing(transport, true)) {

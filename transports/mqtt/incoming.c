@@ -48,11 +48,11 @@ static void on_published(struct actor_transport *transport, const struct mqtt_it
     }
     size_t bytes =
         mqtt_publish_overhead_bytes(transport, strlen(item->text), item->expiry_s) + item->len;
-    bool is_news = mqtt_negotiation_learn_limit(&transport->negotiation, item->code, bytes);
+    bool is_new = mqtt_negotiation_learn_limit(&transport->negotiation, item->code, bytes);
     snprintf(reason, sizeof reason, "the broker does not allow publishing to %s (%s)", item->text,
              mqtt_reason_name(item->code));
     if (topic != NULL) {
-        mqtt_connection_retry_later(transport, is_news ? RETRY_FIRST_MS : RETRY_REFUSED_MS, reason);
+        mqtt_connection_retry_later(transport, is_new ? RETRY_FIRST_MS : RETRY_REFUSED_MS, reason);
     } else if (ratelimit_allow(&transport->refused, clock_boottime_ns())) {
         host_log(&transport->config, ACTOR_LOG_WARNING, "%s: %" PRIu64 " refused so far", reason,
                  transport->refused.count);
@@ -121,7 +121,7 @@ static void on_confirmed(struct actor_transport *transport, int64_t sent_ns)
 static void on_unsubscribed(struct actor_transport *transport, const struct mqtt_item *item)
 {
     if (item->code >= 0 && mqtt_is_noop_topic(item->text)) {
-        transport->proof = NOOP_UNSUBSCRIBE;
+        transport->noop_type = NOOP_UNSUBSCRIBE;
     }
 }
 
@@ -138,7 +138,7 @@ static void on_unanswered(struct actor_transport *transport, const struct mqtt_i
 }
 
 // A refusal also shows that the broker is responding.
-static bool is_answer(const struct mqtt_item *item)
+static bool is_response(const struct mqtt_item *item)
 {
     return item->sent_ns != 0 &&
            (item->code == 0 || (item->code > 0 && item->type != MQTT_CONNECT));
@@ -172,7 +172,7 @@ void mqtt_incoming_handle(struct actor_transport *transport, const struct mqtt_i
         on_unanswered(transport, item);
         break;
     }
-    if (is_answer(item)) {
+    if (is_response(item)) {
         on_confirmed(transport, item->sent_ns);
     }
 }

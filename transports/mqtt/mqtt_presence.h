@@ -4,8 +4,7 @@
 //
 // A broker restored from disk keeps retained messages but loses the wills, so retained presence may
 // be stale. Such nodes are queried, a few at a time, and a node that does not announce itself again
-// is reported gone. In the identifiers, a "doubt" is an unconfirmed retained presence and a
-// "question" is a query.
+// is reported gone.
 #ifndef TRANSPORTS_MQTT_MQTT_PRESENCE_H
 #define TRANSPORTS_MQTT_MQTT_PRESENCE_H
 
@@ -24,7 +23,7 @@ typedef void mqtt_presence_request_ack_fn(void *context);
 // Returns NULL when out of memory. `config` is borrowed. `context` is passed to every callback.
 struct mqtt_presence *mqtt_presence_new(const struct actor_transport_config *config,
                                         mqtt_presence_send_fn *send,
-                                        mqtt_presence_request_ack_fn *prove, void *context);
+                                        mqtt_presence_request_ack_fn *request_ack, void *context);
 // Frees the object asynchronously, then calls closed().
 void mqtt_presence_close(struct mqtt_presence *presence, void (*closed)(void *context));
 
@@ -35,9 +34,9 @@ const char *mqtt_presence_filter(const struct mqtt_presence *presence); // match
 // Sets this node's announcement. Returns 0 or a negative errno.
 int mqtt_presence_announce(struct mqtt_presence *presence, const char *about);
 
-// `is_kept` means that the broker supports retained messages; otherwise this node queries all
+// `has_retain` means that the broker supports retained messages; otherwise this node queries all
 // peers. A node that does not respond is reported gone only after more than `keepalive_s`.
-void mqtt_presence_up(struct mqtt_presence *presence, bool is_kept, int keepalive_s);
+void mqtt_presence_up(struct mqtt_presence *presence, bool has_retain, int keepalive_s);
 void mqtt_presence_down(struct mqtt_presence *presence);
 void mqtt_presence_withdraw(struct mqtt_presence *presence); // withdraws this node, if up
 
@@ -54,8 +53,8 @@ bool mqtt_presence_is_withheld(const struct mqtt_presence *presence);
 // same messages.
 bool mqtt_presence_is_crowded(const struct mqtt_presence *presence);
 
-// Handles a message and returns true if `topic` is a presence topic. `kept` is the retain flag.
+// Handles a message and returns true if `topic` is a presence topic. `retained` is the retain flag.
 bool mqtt_presence_receive(struct mqtt_presence *presence, const char *topic, const void *bytes,
-                           size_t len, bool kept);
+                           size_t len, bool retained);
 
 #endif

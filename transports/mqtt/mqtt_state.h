@@ -15,12 +15,12 @@
 
 enum {
     RETRY_FIRST_MS = 100,         // initial backoff, doubled after each failure
-    RETRY_LAST_MS = 1200,         // maximum backoff: reconnects within 2 s of the broker's return
+    RETRY_MAX_MS = 1200,          // maximum backoff: reconnects within 2 s of the broker's return
     RETRY_REFUSED_MS = 5000,      // after an error that needs a configuration change
     RETRY_LIMITS_MS = 60000,      // after an error that needs higher broker limits
     STABLE_CONNECTION_MS = 10000, // minimum lifetime of a connection that resets the backoff
     FLAP_FIRST_MS = 1000,         // initial backoff from the second short-lived connection in a row
-    FLAP_LAST_MS = 180000,        // maximum of that backoff
+    FLAP_MAX_MS = 180000,         // maximum of that backoff
     FLAP_WARN_COUNT = 4,          // short-lived connections in a row that trigger a warning
     SUBSCRIBE_MS = 10000,         // timeout for the confirmation of all subscriptions
     PACKET_MAX = 4096,            // PROTOCOL.md M2
@@ -71,7 +71,7 @@ struct actor_transport {
     unsigned generation;
     struct mqtt_negotiation negotiation;
     struct mqtt_limits limits; // of the current broker
-    enum noop_type proof;      // no-op request type used on this connection
+    enum noop_type noop_type;  // no-op request type used on this connection
     int64_t noop_sent_ns;      // when the last no-op request was sent for the host
     bool wants_ack;            // an acknowledgement was requested in this loop iteration
     struct backoff retry;

@@ -6,15 +6,15 @@
 #include <stdio.h>
 
 // The first reconnect after this interval requests all features again, to detect a broker upgrade.
-#define ASK_AGAIN_NS (600 * NS_PER_S)
+#define RENEGOTIATE_NS (600 * NS_PER_S)
 // A broker that responds more slowly is overloaded, so its earlier silence says little about the
 // versions that it supports.
 #define LATE_NS NS_PER_S
 
 enum {
-    PATIENCE_FIRST_S = 3, // Paho checks every 3 s
-    PATIENCE_LAST_S = 24, // for a broker flooded with connects
-    SUSPECT_WILL = 4,     // unanswered connects, two per version, before dropping the will
+    TIMEOUT_FIRST_S = 3, // Paho checks every 3 s
+    TIMEOUT_MAX_S = 24,  // for a broker flooded with connects
+    SUSPECT_WILL = 4,    // unanswered connects, two per version, before dropping the will
     // Unanswered connects before leaving MQTT 5 if it has worked before: a hung broker is silent
     // too.
     SUSPECT_VERSION5 = 3
@@ -35,14 +35,14 @@ void mqtt_negotiation_init(struct mqtt_negotiation *negotiation, int keepalive_s
 void mqtt_negotiation_begin(struct mqtt_negotiation *negotiation, int64_t now_ns)
 {
     if (negotiation->unanswered == 0) {
-        negotiation->connect_params.timeout_s = PATIENCE_FIRST_S;
+        negotiation->connect_params.timeout_s = TIMEOUT_FIRST_S;
     }
     if (negotiation->is_busy) {
         negotiation->connect_params.version = MQTT_5;
         negotiation->connect_params.will = MQTT_WILL_EMPTY;
         negotiation->is_busy = false;
     }
-    if (negotiation->unanswered == 0 && now_ns - negotiation->v5_requested_ns > ASK_AGAIN_NS) {
+    if (negotiation->unanswered == 0 && now_ns - negotiation->v5_requested_ns > RENEGOTIATE_NS) {
         negotiation->connect_params.version = MQTT_5;
         negotiation->refuses_retained = false;
         negotiation->packet_max = SIZE_MAX;
@@ -104,7 +104,7 @@ static const char *change_version(struct mqtt_negotiation *negotiation)
 // Handles a connect without a response. Some brokers close the connection or stay silent when the
 // version or the will is unsupported, and so do servers that are not brokers. All combinations are
 // therefore tried in turn.
-static const char *change_silently(struct mqtt_negotiation *negotiation)
+static const char *fall_back_after_silence(struct mqtt_negotiation *negotiation)
 {
     struct mqtt_connect_params *connect_params = &negotiation->connect_params;
     negotiation->unanswered++;
@@ -112,9 +112,9 @@ static const char *change_silently(struct mqtt_negotiation *negotiation)
         return NULL;
     }
     if (connect_params->version == MQTT_5) {
-        bool is_news = !negotiation->has_v5_worked && negotiation->unanswered == 1;
+        bool is_new = !negotiation->has_v5_worked && negotiation->unanswered == 1;
         connect_params->version = MQTT_3_1_1;
-        return is_news ? "the broker does not answer MQTT 5 -> trying MQTT 3.1.1" : "";
+        return is_new ? "the broker does not answer MQTT 5 -> trying MQTT 3.1.1" : "";
     }
     connect_params->version = MQTT_5;
     if (negotiation->unanswered >= SUSPECT_WILL) {
@@ -126,11 +126,11 @@ static const char *change_silently(struct mqtt_negotiation *negotiation)
 
 // Doubles the timeout only when MQTT 5 is retried, so that the first fallback to 3.1.1 comes
 // quickly.
-static void be_patient(struct mqtt_connect_params *connect_params)
+static void extend_timeout(struct mqtt_connect_params *connect_params)
 {
     int more_s = 2 * connect_params->timeout_s;
     if (connect_params->version == MQTT_5) {
-        connect_params->timeout_s = more_s < PATIENCE_LAST_S ? more_s : PATIENCE_LAST_S;
+        connect_params->timeout_s = more_s < TIMEOUT_MAX_S ? more_s : TIMEOUT_MAX_S;
     }
 }
 
@@ -161,7 +161,7 @@ static const char *change_will(struct mqtt_negotiation *negotiation, int reason)
 
 // Some brokers refuse the login if the user may not publish to the will topic. The fallback is
 // tried only once, because the broker may count failed logins.
-static const char *doubt_login(struct mqtt_negotiation *negotiation)
+static const char *retry_login_without_will(struct mqtt_negotiation *negotiation)
 {
     enum mqtt_will *will = &negotiation->connect_params.will;
     if (!negotiation->is_login_refused && *will != MQTT_WILL_NONE) {
@@ -176,13 +176,13 @@ static const char *doubt_login(struct mqtt_negotiation *negotiation)
 const char *mqtt_negotiation_refused(struct mqtt_negotiation *negotiation, int reason)
 {
     if (reason == 0) {
-        const char *next = change_silently(negotiation);
-        be_patient(&negotiation->connect_params);
+        const char *next = fall_back_after_silence(negotiation);
+        extend_timeout(&negotiation->connect_params);
         return next;
     }
     negotiation->unanswered = 0;
     return mqtt_is_version_refusal(reason) ? change_version(negotiation)
-           : mqtt_is_login_refusal(reason) ? doubt_login(negotiation)
+           : mqtt_is_login_refusal(reason) ? retry_login_without_will(negotiation)
            : is_about_packet(reason)       ? change_will(negotiation, reason)
                                            : NULL;
 }
@@ -201,16 +201,17 @@ void mqtt_negotiation_accepted(struct mqtt_negotiation *negotiation, int64_t too
     negotiation->is_busy = negotiation->unanswered > 0 && took_ns > LATE_NS;
     enum mqtt_version version = negotiation->connect_params.version;
     bool has_no_will = negotiation->connect_params.will == MQTT_WILL_NONE;
-    const char *spoken = version == negotiation->logged_version ? ""
-                         : version == MQTT_5                    ? "the broker speaks MQTT 5"
-                         : negotiation->is_busy
-                             ? "the broker is busy, and has answered MQTT 3.1.1 first"
-                             : "the broker speaks MQTT 3.1.1, and not 5";
+    const char *version_text = version == negotiation->logged_version ? ""
+                               : version == MQTT_5                    ? "the broker speaks MQTT 5"
+                               : negotiation->is_busy
+                                   ? "the broker is busy, and has answered MQTT 3.1.1 first"
+                                   : "the broker speaks MQTT 3.1.1, and not 5";
     const char *will = has_no_will && !negotiation->is_will_logged
                            ? "the broker takes no will: when this node has died the others notice "
                              "by its silence alone"
                            : "";
-    snprintf(text, size, "%s%s%s", spoken, *spoken != '\0' && *will != '\0' ? "; " : "", will);
+    snprintf(text, size, "%s%s%s", version_text, *version_text != '\0' && *will != '\0' ? "; " : "",
+             will);
     negotiation->logged_version = version;
     negotiation->has_v5_worked |= version == MQTT_5;
     negotiation->is_downgraded &= version == MQTT_5;

@@ -4,7 +4,7 @@
 // Three kinds of thread are involved: the loop queues requests, the worker calls Paho, and Paho's
 // threads run the callbacks. `lock` protects the shared queues. No thread holds the lock while
 // calling Paho, because the callbacks take it. A request moves from `requests` to `in_flight` to
-// `news` and returns to the loop with its result, so reporting a result never allocates.
+// `results` and returns to the loop with its result, so reporting a result never allocates.
 #include "paho_worker.h"
 #include "os/thread.h"
 #include "os/timer.h"
@@ -20,8 +20,8 @@
 #include <uv.h>
 
 enum {
-    PUBLISHES_LEAST = 256,           // minimum capacity of the publish queue
-    PUBLISHES_A_TOPIC = 4,           // capacity per topic
+    PUBLISHES_MIN = 256,             // minimum capacity of the publish queue
+    PUBLISHES_PER_TOPIC = 4,         // capacity per topic
     MESSAGES_MAX = 4096,             // received messages queued for the loop
     MESSAGE_BYTES_MAX = 4096 * 1024, // total size of those messages
     WINDOW = 16,          // unacknowledged requests; the broker may allow fewer publishes
@@ -30,25 +30,25 @@ enum {
 };
 
 // Request timeout. A request that times out releases its slot in the window.
-#define ANSWER_NS (10 * NS_PER_S)
+#define RESPONSE_TIMEOUT_NS (10 * NS_PER_S)
 // Shorter timeout for a request that a later request has overtaken.
-#define PASSED_OVER_NS NS_PER_S
+#define OVERTAKEN_TIMEOUT_NS NS_PER_S
 // Grace period before the loop is considered hung, in case the whole process was stopped.
-#define MOMENT_NS (500 * NS_PER_MS)
+#define LOOP_GRACE_NS (500 * NS_PER_MS)
 // Delay for batching events.
-#define GATHER_NS (3 * NS_PER_MS)
+#define BATCH_NS (3 * NS_PER_MS)
 // Paho's sender is woken this long after the last request, and then at doubling intervals while
 // a request is unanswered (see mqtt_paho_wake_sender()).
 #define WAKE_FIRST_NS (5 * NS_PER_MS)
 #define WAKE_LAST_NS (500 * NS_PER_MS)
 // Time limit for withdrawing this node's presence when the loop hangs.
-#define PARTING_NS NS_PER_S
+#define WITHDRAW_NS NS_PER_S
 
 enum phase {
     IDLE,
     CONNECTING,
     CONNECTED,
-    PARTING, // the loop hangs; withdrawing presence before disconnecting
+    WITHDRAWING, // the loop hangs; withdrawing presence before disconnecting
     BROKEN
 };
 
@@ -62,7 +62,7 @@ struct mqtt_worker {
     struct uv_async_s *wake;
     int batch_fd; // timerfd that wakes the loop when batching, or -1
     enum phase phase;
-    unsigned asked;      // generation of the loop's latest connect request
+    unsigned requested;  // generation of the loop's latest connect request
     unsigned generation; // generation of the worker's current connection
     struct mqtt_limits limits;
     int64_t answered_ns; // send time of the newest answered request
@@ -73,15 +73,15 @@ struct mqtt_worker {
     size_t published;   // QoS 1 publishes in in_flight, including timed-out ones
     size_t publishes;   // publishes in `requests`
     size_t publishes_max;
-    size_t messages; // messages in `news`
+    size_t messages; // messages in `results`
     size_t message_bytes;
     uint64_t overrun;
     struct mqtt_items requests;
     struct mqtt_items in_flight;
-    struct mqtt_items news;
-    int64_t news_since_ns;     // CLOCK_MONOTONIC time of the oldest item in `news`, or 0
-    int64_t patience_ns;       // how long the loop may leave `news` uncollected
-    bool is_loop_doubted;      // the worker is waiting out the loop's grace period
+    struct mqtt_items results;
+    int64_t results_since_ns;  // CLOCK_MONOTONIC time of the oldest item in `results`, or 0
+    int64_t loop_timeout_ns;   // how long the loop may leave `results` uncollected
+    bool is_in_grace;          // the worker is waiting out the loop's grace period
     struct mqtt_item *connect; // the running connect, until its result is posted
     struct mqtt_item *lost;    // preallocated MQTT_LOST event
     int64_t end_by_ns;         // shutdown deadline, CLOCK_MONOTONIC; 0 if not requested
@@ -135,13 +135,13 @@ static struct mqtt_item *remove_oldest(struct mqtt_items *items, enum mqtt_item_
 // Returns true if the loop hangs or the whole process was stopped.
 static bool is_loop_late(const struct mqtt_worker *worker)
 {
-    return worker->phase == CONNECTED && worker->news_since_ns != 0 &&
-           clock_monotonic_ns() - worker->news_since_ns > worker->patience_ns;
+    return worker->phase == CONNECTED && worker->results_since_ns != 0 &&
+           clock_monotonic_ns() - worker->results_since_ns > worker->loop_timeout_ns;
 }
 
 static void wake_loop(const struct mqtt_worker *worker)
 {
-    if (worker->batch_fd < 0 || !timer_set_after(worker->batch_fd, GATHER_NS)) {
+    if (worker->batch_fd < 0 || !timer_set_after(worker->batch_fd, BATCH_NS)) {
         uv_async_send(worker->wake);
     }
 }
@@ -150,10 +150,10 @@ static void wake_loop(const struct mqtt_worker *worker)
 // is needed.
 static void post(struct mqtt_worker *worker, struct mqtt_item *item)
 {
-    bool is_first = worker->news_since_ns == 0;
-    TAILQ_INSERT_TAIL(&worker->news, item, entry);
+    bool is_first = worker->results_since_ns == 0;
+    TAILQ_INSERT_TAIL(&worker->results, item, entry);
     if (is_first) {
-        worker->news_since_ns = clock_monotonic_ns();
+        worker->results_since_ns = clock_monotonic_ns();
     } else if (is_loop_late(worker)) {
         pthread_cond_signal(&worker->changed);
     }
@@ -163,11 +163,11 @@ static void post(struct mqtt_worker *worker, struct mqtt_item *item)
 }
 
 // If the loop falls behind, drops the oldest messages, but never results or connection events.
-static void make_room(struct mqtt_worker *worker, size_t len)
+static void drop_oldest_messages(struct mqtt_worker *worker, size_t len)
 {
     while (worker->messages >= MESSAGES_MAX ||
            (worker->messages > 0 && worker->message_bytes + len > MESSAGE_BYTES_MAX)) {
-        struct mqtt_item *item = remove_oldest(&worker->news, MQTT_MESSAGE);
+        struct mqtt_item *item = remove_oldest(&worker->results, MQTT_MESSAGE);
         worker->messages--;
         worker->message_bytes -= item->len;
         worker->overrun++;
@@ -209,7 +209,7 @@ static void on_connect_failed(void *context, int code, bool was_closed)
     pthread_mutex_unlock(&worker->lock);
 }
 
-static void lose(struct mqtt_worker *worker, int code)
+static void post_lost(struct mqtt_worker *worker, int code)
 {
     worker->phase = BROKEN;
     worker->lost->code = code;
@@ -222,7 +222,7 @@ static void on_lost(void *context, int code)
     struct mqtt_worker *worker = context;
     pthread_mutex_lock(&worker->lock);
     if (worker->phase == CONNECTED) {
-        lose(worker, code);
+        post_lost(worker, code);
         pthread_cond_signal(&worker->changed);
     }
     pthread_mutex_unlock(&worker->lock);
@@ -240,7 +240,7 @@ static void on_completed(void *context, struct mqtt_item *item, int code)
         worker->answered_ns = item->sent_ns;
     }
     post(worker, item);
-    if (worker->end_by_ns != 0 || worker->phase == PARTING || !TAILQ_EMPTY(&worker->requests)) {
+    if (worker->end_by_ns != 0 || worker->phase == WITHDRAWING || !TAILQ_EMPTY(&worker->requests)) {
         pthread_cond_signal(&worker->changed); // only if the worker has work to do
     }
     pthread_mutex_unlock(&worker->lock);
@@ -256,7 +256,7 @@ static void on_arrived(void *context, const char *topic, const void *bytes, size
     if (item == NULL) {
         worker->overrun++;
     } else {
-        make_room(worker, len);
+        drop_oldest_messages(worker, len);
         item->generation = worker->generation;
         item->retain = retained;
         worker->messages++;
@@ -276,31 +276,32 @@ static const struct mqtt_paho_ops paho_ops = {
 
 // --- The worker thread; holds the lock except while calling Paho ---------------------------------
 
-static void give_up(struct mqtt_worker *worker, struct mqtt_item *item)
+static void expire_request(struct mqtt_worker *worker, struct mqtt_item *item)
 {
-    struct mqtt_item *news = item_new(MQTT_UNANSWERED, item->text, NULL, 0);
+    struct mqtt_item *event = item_new(MQTT_UNANSWERED, item->text, NULL, 0);
     item->unanswered = true;
     worker->unconfirmed--;
     worker->unanswered++;
-    if (news != NULL) {
-        news->generation = worker->generation;
-        post(worker, news);
+    if (event != NULL) {
+        event->generation = worker->generation;
+        post(worker, event);
     }
 }
 
 static bool is_overdue(const struct mqtt_worker *worker, const struct mqtt_item *item)
 {
     int64_t waits_ns = clock_boottime_ns() - item->sent_ns;
-    return waits_ns > (item->sent_ns < worker->answered_ns ? PASSED_OVER_NS : ANSWER_NS);
+    return waits_ns >
+           (item->sent_ns < worker->answered_ns ? OVERTAKEN_TIMEOUT_NS : RESPONSE_TIMEOUT_NS);
 }
 
 // Some brokers never answer certain requests, so overdue requests release their window slots.
-static void give_up_old(struct mqtt_worker *worker)
+static void expire_overdue(struct mqtt_worker *worker)
 {
     struct mqtt_item *item = TAILQ_FIRST(&worker->in_flight);
     for (; item != NULL; item = TAILQ_NEXT(item, entry)) {
         if (item->sent_ns != 0 && !item->unanswered && is_overdue(worker, item)) {
-            give_up(worker, item);
+            expire_request(worker, item);
         }
     }
 }
@@ -308,12 +309,12 @@ static void give_up_old(struct mqtt_worker *worker)
 // Returns whether the connection can take another request now. The broker's Receive Maximum is
 // enforced here, because Paho stalls for up to a second when it reaches that limit. A connection
 // with too many unanswered requests cannot recover and is closed.
-static bool has_room(struct mqtt_worker *worker, const struct mqtt_item *next)
+static bool can_submit(struct mqtt_worker *worker, const struct mqtt_item *next)
 {
-    give_up_old(worker);
+    expire_overdue(worker);
     bool is_full = worker->published >= (size_t)worker->limits.receive_max;
     if (worker->unanswered >= UNANSWERED_MAX || (is_full && worker->unconfirmed == 0)) {
-        lose(worker, MQTT_SILENT);
+        post_lost(worker, MQTT_SILENT);
     }
     return worker->phase == CONNECTED &&
            worker->unconfirmed < (next->is_qos0 ? WINDOW_QOS0 : WINDOW) && !is_full;
@@ -326,7 +327,7 @@ static struct mqtt_item *next_request(struct mqtt_worker *worker)
     struct mqtt_item *item;
     while ((item = TAILQ_FIRST(&worker->requests)) != NULL) {
         bool connected = worker->phase == CONNECTED;
-        if (connected && !has_room(worker, item)) {
+        if (connected && !can_submit(worker, item)) {
             return NULL;
         }
         TAILQ_REMOVE(&worker->requests, item, entry);
@@ -428,31 +429,31 @@ static void wait_for_change(struct mqtt_worker *worker)
     } else if (worker->end_by_ns != 0) {
         wait_until(worker, worker->end_by_ns);
     } else if (!TAILQ_EMPTY(&worker->requests)) { // the window is full: poll for timeouts
-        wait_until(worker, clock_monotonic_ns() + PASSED_OVER_NS);
+        wait_until(worker, clock_monotonic_ns() + OVERTAKEN_TIMEOUT_NS);
     } else {
         pthread_cond_wait(&worker->changed, &worker->lock);
     }
 }
 
 // Waits out the grace period. Returns true if the loop has resumed or shutdown was requested.
-static bool comes_after_all(struct mqtt_worker *worker)
+static bool loop_resumes(struct mqtt_worker *worker)
 {
-    int64_t until_ns = clock_monotonic_ns() + MOMENT_NS;
-    worker->is_loop_doubted = true;
+    int64_t until_ns = clock_monotonic_ns() + LOOP_GRACE_NS;
+    worker->is_in_grace = true;
     while (is_loop_late(worker) && worker->end_by_ns == 0 && clock_monotonic_ns() < until_ns) {
         wait_until(worker, until_ns);
     }
-    worker->is_loop_doubted = false;
+    worker->is_in_grace = false;
     return !is_loop_late(worker) || worker->end_by_ns != 0;
 }
 
 // Disconnects because the application hangs; Paho would otherwise keep the connection alive
 // forever. A clean disconnect discards the will, so the presence is cleared explicitly first.
-static void part(struct mqtt_worker *worker)
+static void withdraw(struct mqtt_worker *worker)
 {
-    int64_t until_ns = clock_monotonic_ns() + PARTING_NS;
+    int64_t until_ns = clock_monotonic_ns() + WITHDRAW_NS;
     struct mqtt_item *item = item_new(MQTT_PUBLISH, worker->broker.will, NULL, 0);
-    worker->phase = PARTING;
+    worker->phase = WITHDRAWING;
     if (item != NULL) {
         item->generation = worker->generation;
         item->retain = worker->limits.retains;
@@ -461,7 +462,7 @@ static void part(struct mqtt_worker *worker)
     while (worker->unconfirmed > 0 && worker->end_by_ns == 0 && clock_monotonic_ns() < until_ns) {
         wait_until(worker, until_ns);
     }
-    lose(worker, MQTT_NOT_READ);
+    post_lost(worker, MQTT_NOT_READ);
 }
 
 static void free_secret(char *secret)
@@ -476,7 +477,7 @@ static void dispose(struct mqtt_worker *worker)
 {
     free_all(&worker->requests);
     free_all(&worker->in_flight);
-    free_all(&worker->news);
+    free_all(&worker->results);
     free(worker->connect);
     free(worker->lost);
     pthread_cond_destroy(&worker->changed);
@@ -495,7 +496,7 @@ static void dispose(struct mqtt_worker *worker)
     free(worker);
 }
 
-static void *work(void *context)
+static void *run_thread(void *context)
 {
     struct mqtt_worker *worker = context;
     pthread_mutex_lock(&worker->lock);
@@ -503,8 +504,8 @@ static void *work(void *context)
         struct mqtt_item *item;
         if (worker->phase == BROKEN) {
             clean_up(worker);
-        } else if (is_loop_late(worker) && !comes_after_all(worker)) {
-            part(worker);
+        } else if (is_loop_late(worker) && !loop_resumes(worker)) {
+            withdraw(worker);
         } else if ((item = next_request(worker)) != NULL) {
             (item->type == MQTT_CONNECT ? run_connect : run)(worker, item);
         } else if (may_sender_sleep(worker) && clock_monotonic_ns() >= worker->wake_ns) {
@@ -553,7 +554,7 @@ static bool copy_broker(struct mqtt_broker *copy, const struct mqtt_broker *brok
 
 static bool start_thread(struct mqtt_worker *worker)
 {
-    bool started = thread_start(&worker->thread, work, worker);
+    bool started = thread_start(&worker->thread, run_thread, worker);
     if (started) {
         pthread_setname_np(worker->thread, "actor-mqtt");
     }
@@ -579,10 +580,10 @@ struct mqtt_worker *mqtt_worker_start(const struct mqtt_broker *broker, struct u
     init_lock(worker);
     TAILQ_INIT(&worker->requests);
     TAILQ_INIT(&worker->in_flight);
-    TAILQ_INIT(&worker->news);
+    TAILQ_INIT(&worker->results);
     worker->wake = wake;
     worker->batch_fd = -1;
-    worker->publishes_max = PUBLISHES_LEAST;
+    worker->publishes_max = PUBLISHES_MIN;
     worker->paho.ops = &paho_ops;
     worker->paho.context = worker;
     worker->paho.broker = &worker->broker;
@@ -593,9 +594,9 @@ struct mqtt_worker *mqtt_worker_start(const struct mqtt_broker *broker, struct u
     return worker;
 }
 
-static void ask(struct mqtt_worker *worker, struct mqtt_item *item)
+static void enqueue(struct mqtt_worker *worker, struct mqtt_item *item)
 {
-    item->generation = worker->asked;
+    item->generation = worker->requested;
     TAILQ_INSERT_TAIL(&worker->requests, item, entry);
     worker->publishes += item->type == MQTT_PUBLISH;
 }
@@ -613,12 +614,12 @@ unsigned mqtt_worker_connect(struct mqtt_worker *worker,
     }
     item->connect_params = *connect_params;
     pthread_mutex_lock(&worker->lock);
-    worker->patience_ns = connect_params->keepalive_s * NS_PER_S;
-    worker->asked = worker->asked == UINT_MAX ? 1 : worker->asked + 1;
-    unsigned generation = lost->generation = worker->asked;
+    worker->loop_timeout_ns = connect_params->keepalive_s * NS_PER_S;
+    worker->requested = worker->requested == UINT_MAX ? 1 : worker->requested + 1;
+    unsigned generation = lost->generation = worker->requested;
     free(worker->lost);
     worker->lost = lost;
-    ask(worker, item);
+    enqueue(worker, item);
     pthread_mutex_unlock(&worker->lock);
     return generation;
 }
@@ -633,8 +634,8 @@ void mqtt_worker_disconnect(struct mqtt_worker *worker)
     pthread_mutex_unlock(&worker->lock);
 }
 
-static int ask_about(struct mqtt_worker *worker, enum mqtt_item_type type, const char *filter,
-                     bool no_local)
+static int enqueue_filter(struct mqtt_worker *worker, enum mqtt_item_type type, const char *filter,
+                          bool no_local)
 {
     struct mqtt_item *item = item_new(type, filter, NULL, 0);
     if (item == NULL) {
@@ -642,26 +643,26 @@ static int ask_about(struct mqtt_worker *worker, enum mqtt_item_type type, const
     }
     item->no_local = no_local;
     pthread_mutex_lock(&worker->lock);
-    ask(worker, item);
+    enqueue(worker, item);
     pthread_mutex_unlock(&worker->lock);
     return 0;
 }
 
 int mqtt_worker_subscribe(struct mqtt_worker *worker, const char *filter, bool no_local)
 {
-    return ask_about(worker, MQTT_SUBSCRIBE, filter, no_local);
+    return enqueue_filter(worker, MQTT_SUBSCRIBE, filter, no_local);
 }
 
 int mqtt_worker_unsubscribe(struct mqtt_worker *worker, const char *filter)
 {
-    return ask_about(worker, MQTT_UNSUBSCRIBE, filter, false);
+    return enqueue_filter(worker, MQTT_UNSUBSCRIBE, filter, false);
 }
 
 void mqtt_worker_size_queue(struct mqtt_worker *worker, unsigned topics)
 {
-    size_t most = (size_t)topics * PUBLISHES_A_TOPIC;
+    size_t capacity = (size_t)topics * PUBLISHES_PER_TOPIC;
     pthread_mutex_lock(&worker->lock);
-    worker->publishes_max = most > PUBLISHES_LEAST ? most : PUBLISHES_LEAST;
+    worker->publishes_max = capacity > PUBLISHES_MIN ? capacity : PUBLISHES_MIN;
     pthread_mutex_unlock(&worker->lock);
 }
 
@@ -681,7 +682,7 @@ int mqtt_worker_publish(struct mqtt_worker *worker, const char *topic, const voi
         dropped = remove_oldest(&worker->requests, MQTT_PUBLISH);
         worker->publishes--;
     }
-    ask(worker, item);
+    enqueue(worker, item);
     pthread_mutex_unlock(&worker->lock);
     free(dropped);
     return dropped != NULL;
@@ -697,9 +698,9 @@ void mqtt_worker_set_batching(struct mqtt_worker *worker, int timer_fd)
 void mqtt_worker_flush(struct mqtt_worker *worker)
 {
     pthread_mutex_lock(&worker->lock);
-    bool asked = !TAILQ_EMPTY(&worker->requests);
+    bool requested = !TAILQ_EMPTY(&worker->requests);
     pthread_mutex_unlock(&worker->lock);
-    if (asked) {
+    if (requested) {
         pthread_cond_signal(&worker->changed); // after unlocking, so the worker need not block
     }
 }
@@ -707,13 +708,13 @@ void mqtt_worker_flush(struct mqtt_worker *worker)
 bool mqtt_worker_collect(struct mqtt_worker *worker, struct mqtt_items *items, uint64_t *overrun)
 {
     pthread_mutex_lock(&worker->lock);
-    TAILQ_CONCAT(items, &worker->news, entry);
+    TAILQ_CONCAT(items, &worker->results, entry);
     worker->messages = 0;
     worker->message_bytes = 0;
     *overrun = worker->overrun;
     worker->overrun = 0;
-    worker->news_since_ns = 0;
-    if (worker->is_loop_doubted) {
+    worker->results_since_ns = 0;
+    if (worker->is_in_grace) {
         pthread_cond_signal(&worker->changed);
     }
     bool alive = !worker->ended;
@@ -721,10 +722,10 @@ bool mqtt_worker_collect(struct mqtt_worker *worker, struct mqtt_items *items, u
     return alive;
 }
 
-void mqtt_worker_stop(struct mqtt_worker *worker, int64_t patience_ns)
+void mqtt_worker_stop(struct mqtt_worker *worker, int64_t timeout_ns)
 {
     pthread_mutex_lock(&worker->lock);
-    worker->end_by_ns = clock_monotonic_ns() + patience_ns;
+    worker->end_by_ns = clock_monotonic_ns() + timeout_ns;
     pthread_cond_signal(&worker->changed);
     pthread_mutex_unlock(&worker->lock);
 }

@@ -112,8 +112,8 @@ void mqtt_worker_disconnect(struct mqtt_worker *worker);
 // more will follow.
 bool mqtt_worker_collect(struct mqtt_worker *worker, struct mqtt_items *items, uint64_t *overrun);
 
-// Asks the thread to end once pending requests are complete, or after `patience_ns` at the latest.
-void mqtt_worker_stop(struct mqtt_worker *worker, int64_t patience_ns);
+// Asks the thread to end once pending requests are complete, or after `timeout_ns` at the latest.
+void mqtt_worker_stop(struct mqtt_worker *worker, int64_t timeout_ns);
 // Frees the worker. If the thread is still blocked in Paho, the thread frees the worker when it
 // ends.
 void mqtt_worker_free(struct mqtt_worker *worker);

@@ -14,7 +14,7 @@ enum {
 };
 
 // Appended to the prefix. No node has this name, and no other client subscribes to the topic.
-#define PROOF_TOPIC "/@/@/prove"
+#define NOOP_TOPIC "/@/@/prove"
 
 static void on_requests(uv_idle_t *idle);
 
@@ -61,11 +61,11 @@ bool mqtt_has_many_groups(const struct actor_transport *transport)
     return transport->topics.count >= TOPICS_MANY;
 }
 
-void mqtt_publish_noop(struct actor_transport *transport, enum noop_type proof)
+void mqtt_publish_noop(struct actor_transport *transport, enum noop_type noop_type)
 {
     char topic[TOPIC_MAX];
-    snprintf(topic, sizeof topic, "%s" PROOF_TOPIC, transport->config.prefix);
-    switch (proof) {
+    snprintf(topic, sizeof topic, "%s" NOOP_TOPIC, transport->config.prefix);
+    switch (noop_type) {
     case NOOP_UNSUBSCRIBE: // a no-op without a subscription
         mqtt_worker_unsubscribe(transport->worker, topic);
         break;
@@ -85,23 +85,23 @@ void mqtt_publish_noop(struct actor_transport *transport, enum noop_type proof)
 
 void mqtt_publish_next_noop_type(struct actor_transport *transport)
 {
-    transport->proof = (transport->proof + 1) % NOOP_TYPE_COUNT;
+    transport->noop_type = (transport->noop_type + 1) % NOOP_TYPE_COUNT;
 }
 
-static void ask_for_wanted_proof(struct actor_transport *transport)
+static void request_ack(struct actor_transport *transport)
 {
     if (transport->confirmed_ns < transport->noop_sent_ns) {
         mqtt_publish_next_noop_type(transport);
     }
     transport->noop_sent_ns = clock_boottime_ns();
-    mqtt_publish_noop(transport, transport->proof);
+    mqtt_publish_noop(transport, transport->noop_type);
 }
 
 static void on_requests(uv_idle_t *idle)
 {
     struct actor_transport *transport = idle->data;
     if (transport->wants_ack && transport->state == UP) {
-        ask_for_wanted_proof(transport);
+        request_ack(transport);
     }
     transport->wants_ack = false;
     uv_idle_stop(idle);
@@ -110,6 +110,6 @@ static void on_requests(uv_idle_t *idle)
 
 bool mqtt_is_noop_topic(const char *topic)
 {
-    size_t len = strlen(topic), end = strlen(PROOF_TOPIC);
-    return len >= end && strcmp(topic + len - end, PROOF_TOPIC) == 0;
+    size_t len = strlen(topic), end = strlen(NOOP_TOPIC);
+    return len >= end && strcmp(topic + len - end, NOOP_TOPIC) == 0;
 }

@@ -27,7 +27,7 @@ int mqtt_publish(struct actor_transport *transport, const char *topic, const voi
 bool mqtt_has_many_groups(const struct actor_transport *transport);
 
 // Sends a no-op request of the given type. The broker's response verifies the link (J3).
-void mqtt_publish_noop(struct actor_transport *transport, enum noop_type proof);
+void mqtt_publish_noop(struct actor_transport *transport, enum noop_type noop_type);
 
 // Switches to the next type of no-op request.
 void mqtt_publish_next_noop_type(struct actor_transport *transport);

@@ -12,7 +12,7 @@
 
 enum {
     HANDSHAKE_MS = 3000, // timeout for each response
-    VERDICT_MS = 500     // wait for a rejection, which TLS 1.3 sends after the handshake
+    REJECTION_MS = 500   // wait for a rejection, which TLS 1.3 sends after the handshake
 };
 
 // OpenSSL calls this when the server requests a client certificate and none is configured.
@@ -43,7 +43,7 @@ static SSL *prepare(SSL_CTX *context, int fd, const char *host, bool *is_wanted)
 }
 
 // Waits for the I/O that the last SSL call needs. Returns false on any other error, or on timeout.
-static bool is_worth_another(SSL *ssl, int result, int fd, int timeout_ms)
+static bool wait_for_io(SSL *ssl, int result, int fd, int timeout_ms)
 {
     int error = SSL_get_error(ssl, result);
     struct pollfd ready = {.fd = fd, .events = error == SSL_ERROR_WANT_WRITE ? POLLOUT : POLLIN};
@@ -51,9 +51,9 @@ static bool is_worth_another(SSL *ssl, int result, int fd, int timeout_ms)
            poll(&ready, 1, timeout_ms) > 0;
 }
 
-static const char *name_certificate_fault(long fault)
+static const char *describe_certificate_error(long code)
 {
-    switch (fault) {
+    switch (code) {
     case X509_V_ERR_HOSTNAME_MISMATCH:
     case X509_V_ERR_IP_ADDRESS_MISMATCH:
         return "TLS: the certificate is for another name";
@@ -72,13 +72,13 @@ static const char *name_certificate_fault(long fault)
     }
 }
 
-static const char *name_fault(const SSL *ssl, bool is_wanted, char *text, size_t size)
+static const char *describe_error(const SSL *ssl, bool is_wanted, char *text, size_t size)
 {
     long certificate = SSL_get_verify_result(ssl);
     unsigned long error = ERR_peek_error();
     const char *reason = ERR_reason_error_string(error);
     if (certificate != X509_V_OK) {
-        const char *named = name_certificate_fault(certificate);
+        const char *named = describe_certificate_error(certificate);
         snprintf(text, size, "TLS: the certificate is refused: %s",
                  X509_verify_cert_error_string(certificate));
         return named != NULL ? named : text;
@@ -95,25 +95,25 @@ static const char *name_fault(const SSL *ssl, bool is_wanted, char *text, size_t
 }
 
 // A server may reject the client certificate, or its absence, only after the handshake.
-static const char *shake_hands(SSL *ssl, int fd, const bool *is_wanted, char *text, size_t size)
+static const char *handshake(SSL *ssl, int fd, const bool *is_wanted, char *text, size_t size)
 {
-    bool is_judged = SSL_get_certificate(ssl) != NULL;
+    bool has_certificate = SSL_get_certificate(ssl) != NULL;
     char byte;
     int result = SSL_connect(ssl);
-    while (result != 1 && is_worth_another(ssl, result, fd, HANDSHAKE_MS)) {
+    while (result != 1 && wait_for_io(ssl, result, fd, HANDSHAKE_MS)) {
         ERR_clear_error();
         result = SSL_connect(ssl);
     }
-    if (result == 1 && (*is_wanted || is_judged)) {
+    if (result == 1 && (*is_wanted || has_certificate)) {
         result = SSL_read(ssl, &byte, 1);
-        while (result != 1 && is_worth_another(ssl, result, fd, VERDICT_MS)) {
+        while (result != 1 && wait_for_io(ssl, result, fd, REJECTION_MS)) {
             ERR_clear_error();
             result = SSL_read(ssl, &byte, 1);
         }
         int error = SSL_get_error(ssl, result);
         result = error == SSL_ERROR_WANT_READ ? 1 : result; // no rejection arrived
     }
-    return result == 1 ? NULL : name_fault(ssl, *is_wanted, text, size);
+    return result == 1 ? NULL : describe_error(ssl, *is_wanted, text, size);
 }
 
 // Loads the CA, certificate and key files. Returns an error message in `text`, or NULL on success.
@@ -138,11 +138,11 @@ static const char *load_files(SSL_CTX *context, const struct mqtt_broker *broker
 const char *mqtt_tls_diagnose(int fd, const struct mqtt_broker *broker, const unsigned char *alpn,
                               size_t alpn_len, char *text, size_t size)
 {
-    const char *fault = "TLS: no memory";
+    const char *error_message = "TLS: no memory";
     bool is_wanted = false;
     SSL_CTX *context = SSL_CTX_new(TLS_client_method());
     if (context == NULL) {
-        return fault;
+        return error_message;
     }
     if (broker->ca_file == NULL) {
         SSL_CTX_set_default_verify_paths(context);
@@ -153,14 +153,14 @@ const char *mqtt_tls_diagnose(int fd, const struct mqtt_broker *broker, const un
     }
     SSL_CTX_set_alpn_protos(context, alpn, (unsigned)alpn_len);
     ERR_clear_error();
-    const char *file_fault = load_files(context, broker, text, size);
-    SSL *ssl = file_fault == NULL ? prepare(context, fd, broker->host, &is_wanted) : NULL;
-    fault = file_fault != NULL ? file_fault : fault;
+    const char *file_error = load_files(context, broker, text, size);
+    SSL *ssl = file_error == NULL ? prepare(context, fd, broker->host, &is_wanted) : NULL;
+    error_message = file_error != NULL ? file_error : error_message;
     if (ssl != NULL) {
-        fault = shake_hands(ssl, fd, &is_wanted, text, size);
+        error_message = handshake(ssl, fd, &is_wanted, text, size);
     }
     ERR_clear_error();
     SSL_free(ssl);
     SSL_CTX_free(context);
-    return fault;
+    return error_message;
 }

@@ -40,6 +40,6 @@ struct serf_lamport {
 
 // Records an event with Lamport time `number` and returns whether the event is stale. `now_ms` must
 // come from one monotonic clock.
-bool serf_lamport_is_stale(struct serf_lamport *late, uint64_t number, int64_t now_ms);
+bool serf_lamport_is_stale(struct serf_lamport *filter, uint64_t number, int64_t now_ms);
 
 #endif

@@ -19,7 +19,7 @@
 enum {
     DEPTH_MAX = 4,
     REASON_MAX = 512,
-    WORDS_MAX = 128, // buffer size for an error message from the agent
+    ERROR_MAX = 128, // buffer size for an error message from the agent
     LATE_MS = 100,   // a timer later than this means that the process was stalled
 };
 
@@ -28,7 +28,7 @@ struct request {
     uint64_t seq;
     enum serf_request_type kind;
     int64_t requested_ns;
-    uint64_t asked_ms; // loop clock
+    uint64_t requested_ms; // loop clock
 };
 
 struct serf_rpc {
@@ -45,56 +45,56 @@ struct serf_rpc {
     uint64_t due_ms;  // when the timer is due
     uint64_t woke_ms; // when the process last resumed after a stall
     bool tcp_open;
-    int parts; // open handles; the connection is freed at 0
+    int open_handles; // open handles; the connection is freed at 0
     bool connected;
     bool has_answered; // a valid response was received
     bool closing;
     const char *broken; // pending error, which the timer reports
     // Sending.
-    STAILQ_HEAD(questions, request) questions; // pending requests
-    uint64_t seq;                              // last sequence number, without a stream's low bit
-    uint64_t probe;                            // sequence number of the pending probe, or 0
+    STAILQ_HEAD(pending, request) pending; // pending requests
+    uint64_t seq;                          // last sequence number, without a stream's low bit
+    uint64_t probe;                        // sequence number of the pending probe, or 0
     bool probe_again;
     uv_write_t write;
     bool holds_sigpipe; // SIGPIPE stays blocked until the write completes
     bool writing;
-    msgpack_sbuffer unsent, flying;
+    msgpack_sbuffer unsent, in_flight;
     msgpack_packer packer; // writes to `unsent`
     // Receiving.
-    uint64_t heard_ms;  // time of the last input
-    uint64_t record_of; // stream whose record body comes next, or 0 if a header comes next
-    bool list_comes;    // the member list comes next
-    uint64_t watch;     // ID of the membership stream, or 0
-    size_t wanted;      // bytes needed before parsing can continue
+    uint64_t received_ms; // time of the last input
+    uint64_t record_of;   // stream whose record body comes next, or 0 if a header comes next
+    bool expects_members; // the member list comes next
+    uint64_t watch;       // ID of the membership stream, or 0
+    size_t wanted;        // bytes needed before parsing can continue
     size_t len;
     uint8_t bytes[]; // message_max bytes
 };
 
 // --- Closing -------------------------------------------------------------------------------------
 
-static void part_has_ended(struct serf_rpc *rpc)
+static void release(struct serf_rpc *rpc)
 {
     const struct serf_rpc_config config = rpc->config;
     struct request *request;
-    if (--rpc->parts > 0) {
+    if (--rpc->open_handles > 0) {
         return;
     }
-    while ((request = STAILQ_FIRST(&rpc->questions)) != NULL) {
-        STAILQ_REMOVE_HEAD(&rpc->questions, entry);
+    while ((request = STAILQ_FIRST(&rpc->pending)) != NULL) {
+        STAILQ_REMOVE_HEAD(&rpc->pending, entry);
         free(request);
     }
     if (rpc->found != NULL) {
         freeaddrinfo(rpc->found);
     }
     msgpack_sbuffer_destroy(&rpc->unsent);
-    msgpack_sbuffer_destroy(&rpc->flying);
+    msgpack_sbuffer_destroy(&rpc->in_flight);
     free(rpc);
     config.ops->closed(config.context);
 }
 
 static void on_closed(uv_handle_t *handle)
 {
-    part_has_ended(handle->data);
+    release(handle->data);
 }
 
 void serf_rpc_close(struct serf_rpc *rpc)
@@ -141,7 +141,7 @@ static void fail_soon(struct serf_rpc *rpc, const char *reason)
     set_timer(rpc, 0);
 }
 
-static void give_up_address(struct serf_rpc *rpc, int error);
+static void abandon_address(struct serf_rpc *rpc, int error);
 
 static uint64_t later_of(uint64_t a, uint64_t b)
 {
@@ -151,22 +151,22 @@ static uint64_t later_of(uint64_t a, uint64_t b)
 // A request sent while the timer is running has a later deadline, so sending need not reset the
 // timer. After a stall the process has not yet read the input that arrived meanwhile, so the
 // response timeout restarts.
-static void watch_answers(struct serf_rpc *rpc, uint64_t now_ms)
+static void check_timeouts(struct serf_rpc *rpc, uint64_t now_ms)
 {
-    const struct request *oldest = STAILQ_FIRST(&rpc->questions);
+    const struct request *oldest = STAILQ_FIRST(&rpc->pending);
     uint64_t response_timeout_ms = rpc->config.response_timeout_ms;
     if (now_ms - rpc->due_ms > LATE_MS) {
         rpc->woke_ms = now_ms;
     }
-    if (oldest == NULL && now_ms - rpc->heard_ms >= response_timeout_ms / 2) {
+    if (oldest == NULL && now_ms - rpc->received_ms >= response_timeout_ms / 2) {
         serf_rpc_probe(rpc);
         set_timer(rpc, now_ms + response_timeout_ms);
     } else if (oldest == NULL) {
-        set_timer(rpc, rpc->heard_ms + response_timeout_ms / 2);
-    } else if (now_ms - later_of(oldest->asked_ms, rpc->woke_ms) >= response_timeout_ms) {
+        set_timer(rpc, rpc->received_ms + response_timeout_ms / 2);
+    } else if (now_ms - later_of(oldest->requested_ms, rpc->woke_ms) >= response_timeout_ms) {
         fail(rpc, "the agent does not answer");
     } else {
-        set_timer(rpc, later_of(oldest->asked_ms, rpc->woke_ms) + response_timeout_ms);
+        set_timer(rpc, later_of(oldest->requested_ms, rpc->woke_ms) + response_timeout_ms);
     }
 }
 
@@ -176,9 +176,9 @@ static void on_timer(uv_timer_t *timer)
     if (rpc->broken != NULL) {
         fail(rpc, rpc->broken);
     } else if (!rpc->connected) {
-        give_up_address(rpc, UV_ETIMEDOUT);
+        abandon_address(rpc, UV_ETIMEDOUT);
     } else {
-        watch_answers(rpc, uv_now(rpc->config.loop));
+        check_timeouts(rpc, uv_now(rpc->config.loop));
     }
 }
 
@@ -192,8 +192,8 @@ static void on_written(uv_write_t *write, int status)
     rpc->writing = false;
     thread_unblock_sigpipe(rpc->holds_sigpipe);
     rpc->holds_sigpipe = false;
-    explicit_bzero(rpc->flying.data, rpc->flying.size); // may contain the auth key
-    msgpack_sbuffer_clear(&rpc->flying);
+    explicit_bzero(rpc->in_flight.data, rpc->in_flight.size); // may contain the auth key
+    msgpack_sbuffer_clear(&rpc->in_flight);
     if (status == 0) { // a write error is detected by on_read()
         flush(rpc);
     }
@@ -206,8 +206,8 @@ static void flush(struct serf_rpc *rpc)
         return;
     }
     msgpack_sbuffer full = rpc->unsent;
-    rpc->unsent = rpc->flying;
-    rpc->flying = full;
+    rpc->unsent = rpc->in_flight;
+    rpc->in_flight = full;
     uv_buf_t buffer = uv_buf_init(full.data, (unsigned)full.size);
     bool is_held = thread_block_sigpipe();
     rpc->writing = uv_write(&rpc->write, (uv_stream_t *)&rpc->tcp, &buffer, 1, on_written) == 0;
@@ -246,8 +246,8 @@ static uint64_t next_seq(struct serf_rpc *rpc, enum serf_request_type kind)
 }
 
 // Queues a request, and packs its header and the start of a body map with `pairs` entries.
-static uint64_t ask(struct serf_rpc *rpc, enum serf_request_type kind, const char *command,
-                    unsigned pairs)
+static uint64_t begin_request(struct serf_rpc *rpc, enum serf_request_type kind,
+                              const char *command, unsigned pairs)
 {
     struct request *request = calloc(1, sizeof *request);
     if (request == NULL) {
@@ -258,8 +258,8 @@ static uint64_t ask(struct serf_rpc *rpc, enum serf_request_type kind, const cha
     request->kind = kind;
     request->seq = next_seq(rpc, kind);
     request->requested_ns = clock_boottime_ns();
-    request->asked_ms = uv_now(rpc->config.loop);
-    STAILQ_INSERT_TAIL(&rpc->questions, request, entry);
+    request->requested_ms = uv_now(rpc->config.loop);
+    STAILQ_INSERT_TAIL(&rpc->pending, request, entry);
     msgpack_pack_map(&rpc->packer, 2);
     pack_text(rpc, "Command");
     pack_text(rpc, command);
@@ -271,7 +271,7 @@ static uint64_t ask(struct serf_rpc *rpc, enum serf_request_type kind, const cha
 
 void serf_rpc_handshake(struct serf_rpc *rpc)
 {
-    ask(rpc, SERF_HANDSHAKE, "handshake", 1);
+    begin_request(rpc, SERF_HANDSHAKE, "handshake", 1);
     pack_text(rpc, "Version");
     msgpack_pack_int(&rpc->packer, 1);
     flush(rpc);
@@ -287,7 +287,7 @@ bool serf_rpc_auth(struct serf_rpc *rpc, const char *key, const char *file)
     if (key == NULL) {
         return false;
     }
-    ask(rpc, SERF_AUTH, "auth", 1);
+    begin_request(rpc, SERF_AUTH, "auth", 1);
     pack_text(rpc, "AuthKey");
     pack_text(rpc, key);
     flush(rpc);
@@ -299,7 +299,7 @@ bool serf_rpc_auth(struct serf_rpc *rpc, const char *key, const char *file)
 uint64_t serf_rpc_stream(struct serf_rpc *rpc, const char *name)
 {
     static const char type[] = "user:";
-    uint64_t stream = ask(rpc, SERF_STREAM, "stream", 1);
+    uint64_t stream = begin_request(rpc, SERF_STREAM, "stream", 1);
     pack_text(rpc, "Type");
     if (strchr(name, ',') != NULL) {
         pack_text(rpc, "user");
@@ -314,7 +314,7 @@ uint64_t serf_rpc_stream(struct serf_rpc *rpc, const char *name)
 
 static uint64_t stop(struct serf_rpc *rpc, uint64_t stream)
 {
-    uint64_t seq = ask(rpc, SERF_STOP, "stop", 1);
+    uint64_t seq = begin_request(rpc, SERF_STOP, "stop", 1);
     pack_text(rpc, "Stop");
     msgpack_pack_uint64(&rpc->packer, stream);
     flush(rpc);
@@ -328,7 +328,7 @@ void serf_rpc_stop(struct serf_rpc *rpc, uint64_t stream)
 
 void serf_rpc_watch(struct serf_rpc *rpc)
 {
-    rpc->watch = ask(rpc, SERF_STREAM, "stream", 1);
+    rpc->watch = begin_request(rpc, SERF_STREAM, "stream", 1);
     pack_text(rpc, "Type");
     pack_text(rpc, "member-join,member-leave,member-failed,member-update,member-reap");
     flush(rpc);
@@ -336,7 +336,7 @@ void serf_rpc_watch(struct serf_rpc *rpc)
 
 void serf_rpc_members(struct serf_rpc *rpc)
 {
-    ask(rpc, SERF_MEMBERS, "members-filtered", 1);
+    begin_request(rpc, SERF_MEMBERS, "members-filtered", 1);
     pack_text(rpc, "Status");
     pack_text(rpc, "alive");
     flush(rpc);
@@ -344,7 +344,7 @@ void serf_rpc_members(struct serf_rpc *rpc)
 
 void serf_rpc_tag(struct serf_rpc *rpc, const char *key, const char *text)
 {
-    ask(rpc, SERF_TAGS, "tags", 1);
+    begin_request(rpc, SERF_TAGS, "tags", 1);
     if (text != NULL) {
         pack_text(rpc, "Tags");
         msgpack_pack_map(&rpc->packer, 1);
@@ -360,7 +360,7 @@ void serf_rpc_tag(struct serf_rpc *rpc, const char *key, const char *text)
 
 void serf_rpc_event(struct serf_rpc *rpc, const char *name, const void *payload, size_t len)
 {
-    ask(rpc, SERF_EVENT, "event", 3);
+    begin_request(rpc, SERF_EVENT, "event", 3);
     pack_text(rpc, "Name");
     pack_text(rpc, name);
     pack_text(rpc, "Payload");
@@ -395,60 +395,61 @@ static const msgpack_object *find(const msgpack_object *map, const char *key,
     return NULL;
 }
 
-static void take_answer(struct serf_rpc *rpc, const char *error)
+static void handle_response(struct serf_rpc *rpc, const char *error)
 {
-    struct request *request = STAILQ_FIRST(&rpc->questions);
-    const struct serf_response answer = {request->kind, request->seq, request->requested_ns, error};
-    STAILQ_REMOVE_HEAD(&rpc->questions, entry);
+    struct request *request = STAILQ_FIRST(&rpc->pending);
+    const struct serf_response response = {request->kind, request->seq, request->requested_ns,
+                                           error};
+    STAILQ_REMOVE_HEAD(&rpc->pending, entry);
     free(request);
     rpc->has_answered = true;
-    if (STAILQ_EMPTY(&rpc->questions) && rpc->broken == NULL) {
-        set_timer(rpc, rpc->heard_ms + rpc->config.response_timeout_ms / 2);
+    if (STAILQ_EMPTY(&rpc->pending) && rpc->broken == NULL) {
+        set_timer(rpc, rpc->received_ms + rpc->config.response_timeout_ms / 2);
     }
-    if (answer.seq == rpc->probe) {
+    if (response.seq == rpc->probe) {
         rpc->probe = 0;
         if (rpc->probe_again) {
             serf_rpc_probe(rpc);
         }
     }
-    rpc->config.ops->response_received(rpc->config.context, &answer);
+    rpc->config.ops->response_received(rpc->config.context, &response);
 }
 
 // Sanitizes the agent's error message, which ends up in logs and JSON.
-static void copy_words(char *words, size_t size, const msgpack_object_str *from)
+static void sanitize(char *error_message, size_t size, const msgpack_object_str *from)
 {
     size_t len = from->size < size ? from->size : size - 1;
-    memcpy(words, from->ptr, len);
+    memcpy(error_message, from->ptr, len);
     for (size_t i = 0; i < len; i++) {
-        if (words[i] < ' ' || words[i] > '~') {
-            words[i] = '?';
+        if (error_message[i] < ' ' || error_message[i] > '~') {
+            error_message[i] = '?';
         }
     }
-    words[len] = '\0';
+    error_message[len] = '\0';
 }
 
-static void fail_of_sense(struct serf_rpc *rpc)
+static void fail_protocol(struct serf_rpc *rpc)
 {
     fail(rpc,
          rpc->has_answered ? "the agent sends what is no answer" : "what answers is no Serf agent");
 }
 
 // A stream record carries the stream's sequence number, and has a body unless it reports an error.
-static void take_header(struct serf_rpc *rpc, const msgpack_object *header)
+static void handle_header(struct serf_rpc *rpc, const msgpack_object *header)
 {
-    char words[WORDS_MAX];
+    char error_message[ERROR_MAX];
     const msgpack_object *error = find(header, "Error", MSGPACK_OBJECT_STR);
     const msgpack_object *seq = find(header, "Seq", MSGPACK_OBJECT_POSITIVE_INTEGER);
-    const struct request *asked = STAILQ_FIRST(&rpc->questions);
+    const struct request *oldest = STAILQ_FIRST(&rpc->pending);
     if (error == NULL || seq == NULL) {
-        fail_of_sense(rpc);
-    } else if (asked != NULL && seq->via.u64 == asked->seq) {
-        rpc->list_comes = asked->kind == SERF_MEMBERS && error->via.str.size == 0;
-        if (rpc->list_comes) {
+        fail_protocol(rpc);
+    } else if (oldest != NULL && seq->via.u64 == oldest->seq) {
+        rpc->expects_members = oldest->kind == SERF_MEMBERS && error->via.str.size == 0;
+        if (rpc->expects_members) {
             return;
         }
-        copy_words(words, sizeof words, &error->via.str);
-        take_answer(rpc, words);
+        sanitize(error_message, sizeof error_message, &error->via.str);
+        handle_response(rpc, error_message);
     } else if (seq->via.u64 % 2 == 1 && seq->via.u64 < rpc->seq + 2) {
         rpc->record_of = error->via.str.size == 0 ? seq->via.u64 : 0;
     } else {
@@ -456,8 +457,8 @@ static void take_header(struct serf_rpc *rpc, const msgpack_object *header)
     }
 }
 
-static void tell_tags(struct serf_rpc *rpc, const msgpack_object_str *agent,
-                      const msgpack_object_map *tags)
+static void report_tags(struct serf_rpc *rpc, const msgpack_object_str *agent,
+                        const msgpack_object_map *tags)
 {
     for (uint32_t i = 0; i < tags->size; i++) {
         const msgpack_object *key = &tags->ptr[i].key, *text = &tags->ptr[i].val;
@@ -475,7 +476,7 @@ static void tell_tags(struct serf_rpc *rpc, const msgpack_object_str *agent,
     }
 }
 
-static bool tell_member(struct serf_rpc *rpc, const msgpack_object *member)
+static bool report_member(struct serf_rpc *rpc, const msgpack_object *member)
 {
     if (member->type != MSGPACK_OBJECT_MAP) {
         return false;
@@ -483,27 +484,27 @@ static bool tell_member(struct serf_rpc *rpc, const msgpack_object *member)
     const msgpack_object *name = find(member, "Name", MSGPACK_OBJECT_STR);
     const msgpack_object *tags = find(member, "Tags", MSGPACK_OBJECT_MAP);
     if (name != NULL && tags != NULL) {
-        tell_tags(rpc, &name->via.str, &tags->via.map);
+        report_tags(rpc, &name->via.str, &tags->via.map);
     }
     return name != NULL;
 }
 
-static void take_list(struct serf_rpc *rpc, const msgpack_object *answer)
+static void handle_members(struct serf_rpc *rpc, const msgpack_object *response)
 {
-    const msgpack_object *members = find(answer, "Members", MSGPACK_OBJECT_ARRAY);
+    const msgpack_object *members = find(response, "Members", MSGPACK_OBJECT_ARRAY);
     bool good = members != NULL;
-    rpc->list_comes = false;
+    rpc->expects_members = false;
     for (uint32_t i = 0; good && i < members->via.array.size; i++) {
-        good = tell_member(rpc, &members->via.array.ptr[i]);
+        good = report_member(rpc, &members->via.array.ptr[i]);
     }
     if (good) {
-        take_answer(rpc, "");
+        handle_response(rpc, "");
     } else {
         fail(rpc, "the agent sends what is no list of members");
     }
 }
 
-static void take_record(struct serf_rpc *rpc, const msgpack_object *record)
+static void handle_record(struct serf_rpc *rpc, const msgpack_object *record)
 {
     if (rpc->record_of == rpc->watch) {
         rpc->record_of = 0;
@@ -530,32 +531,32 @@ static void take_record(struct serf_rpc *rpc, const msgpack_object *record)
     rpc->config.ops->event(rpc->config.context, &event);
 }
 
-static void take_item(struct serf_rpc *rpc, const uint8_t *bytes, size_t len)
+static void handle_item(struct serf_rpc *rpc, const uint8_t *bytes, size_t len)
 {
     msgpack_unpacked item;
     msgpack_unpacked_init(&item);
     if (msgpack_unpack_next(&item, (const char *)bytes, len, NULL) != MSGPACK_UNPACK_SUCCESS) {
         fail(rpc, "no memory");
     } else if (item.data.type != MSGPACK_OBJECT_MAP) {
-        fail_of_sense(rpc);
-    } else if (rpc->list_comes) {
-        take_list(rpc, &item.data);
+        fail_protocol(rpc);
+    } else if (rpc->expects_members) {
+        handle_members(rpc, &item.data);
     } else if (rpc->record_of != 0) {
-        take_record(rpc, &item.data);
+        handle_record(rpc, &item.data);
     } else {
-        take_header(rpc, &item.data);
+        handle_header(rpc, &item.data);
     }
     msgpack_unpacked_destroy(&item);
 }
 
-static void take_items(struct serf_rpc *rpc)
+static void parse_input(struct serf_rpc *rpc)
 {
     size_t at = 0, size = 0;
     enum msgpack_scan_result found = MSGPACK_COMPLETE;
     while (found == MSGPACK_COMPLETE && !rpc->closing) {
         found = msgpack_scan(rpc->bytes + at, rpc->len - at, DEPTH_MAX, &size);
         if (found == MSGPACK_COMPLETE) {
-            take_item(rpc, rpc->bytes + at, size);
+            handle_item(rpc, rpc->bytes + at, size);
             at += size;
         }
     }
@@ -563,7 +564,7 @@ static void take_items(struct serf_rpc *rpc)
     memmove(rpc->bytes, rpc->bytes + at, rpc->len);
     rpc->wanted = size;
     if (found == MSGPACK_INVALID || (size > rpc->config.message_max && !rpc->has_answered)) {
-        fail_of_sense(rpc);
+        fail_protocol(rpc);
     } else if (size > rpc->config.message_max) {
         char reason[REASON_MAX];
         snprintf(reason, sizeof reason, "the agent sends a message of over %zu KiB",
@@ -589,10 +590,10 @@ static void on_read(uv_stream_t *stream, ssize_t count, const uv_buf_t *buffer)
                                     : "the connection was closed before an answer came");
         return;
     }
-    rpc->heard_ms = uv_now(rpc->config.loop);
+    rpc->received_ms = uv_now(rpc->config.loop);
     rpc->len += (size_t)count;
     if (rpc->len >= rpc->wanted) {
-        take_items(rpc);
+        parse_input(rpc);
     }
 }
 
@@ -605,12 +606,12 @@ static void on_connect(uv_connect_t *connect, int status)
         return;
     }
     if (status < 0) {
-        give_up_address(rpc, status);
+        abandon_address(rpc, status);
         return;
     }
     rpc->connected = true;
-    rpc->heard_ms = uv_now(rpc->config.loop);
-    set_timer(rpc, rpc->heard_ms + rpc->config.response_timeout_ms / 2);
+    rpc->received_ms = uv_now(rpc->config.loop);
+    set_timer(rpc, rpc->received_ms + rpc->config.response_timeout_ms / 2);
     uv_read_start((uv_stream_t *)&rpc->tcp, on_alloc, on_read);
     rpc->config.ops->connected(rpc->config.context);
 }
@@ -626,13 +627,13 @@ static void try_next_address(struct serf_rpc *rpc)
     rpc->address = address->ai_next;
     uv_tcp_init(rpc->config.loop, &rpc->tcp);
     rpc->tcp_open = true;
-    rpc->parts++;
+    rpc->open_handles++;
     uv_tcp_nodelay(&rpc->tcp, 1);
     uv_update_time(rpc->config.loop);
     set_timer(rpc, uv_now(rpc->config.loop) + rpc->config.response_timeout_ms);
     int error = uv_tcp_connect(&rpc->connect, &rpc->tcp, address->ai_addr, on_connect);
     if (error != 0) {
-        give_up_address(rpc, error);
+        abandon_address(rpc, error);
     }
 }
 
@@ -642,10 +643,10 @@ static void on_attempt_closed(uv_handle_t *handle)
     if (!rpc->closing) {
         try_next_address(rpc);
     }
-    part_has_ended(rpc);
+    release(rpc);
 }
 
-static void give_up_address(struct serf_rpc *rpc, int error)
+static void abandon_address(struct serf_rpc *rpc, int error)
 {
     rpc->connect_error = error;
     rpc->tcp_open = false;
@@ -699,14 +700,14 @@ struct serf_rpc *serf_rpc_open(const struct serf_rpc_config *config)
         return NULL;
     }
     rpc->config = *config;
-    STAILQ_INIT(&rpc->questions);
+    STAILQ_INIT(&rpc->pending);
     msgpack_sbuffer_init(&rpc->unsent);
-    msgpack_sbuffer_init(&rpc->flying);
+    msgpack_sbuffer_init(&rpc->in_flight);
     msgpack_packer_init(&rpc->packer, rpc, write_bytes);
     rpc->tcp.data = rpc->connect.data = rpc->timer.data = rpc;
     rpc->write.data = rpc;
     uv_timer_init(config->loop, &rpc->timer);
-    rpc->parts = 1;
+    rpc->open_handles = 1;
     find_address(rpc);
     return rpc;
 }

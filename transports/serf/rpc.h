@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: MIT
-// A connection to a Serf agent's RPC port: sends requests ("questions") and receives responses
-// ("answers") and events.
+// A connection to a Serf agent's RPC port: sends requests and receives responses and events.
 //
 // Each message is a MessagePack header map, {Command, Seq} or {Error, Seq}, usually followed by a
 // body map. There is no framing, so a reader that misjudges whether a body follows misreads the
@@ -53,11 +52,12 @@ struct serf_tag {
 struct serf_rpc_ops {
     void (*connected)(void *context);
     // Called once per request, in request order.
-    void (*response_received)(void *context, const struct serf_response *answer);
+    void (*response_received)(void *context, const struct serf_response *response);
     void (*event)(void *context, const struct serf_event *event);
     // An agent joined, left or changed its tags. Requires serf_rpc_watch().
     void (*changed)(void *context);
-    // Called for each tag, before answered() for serf_rpc_members(). Must not close the connection.
+    // Called for each tag, before response_received() for serf_rpc_members(). Must not close the
+    // connection.
     void (*tag)(void *context, const struct serf_tag *tag);
     // The connection has failed. The owner must call serf_rpc_close().
     void (*failed)(void *context, const char *reason);

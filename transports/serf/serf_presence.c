@@ -10,29 +10,29 @@
 #include <uv.h>
 
 enum {
-    LIST_MAX = 512 * 1024, // bytes; enough for about 1000 agents
-    PATIENCE_MS = 60000,   // response timeout; the beacon connection detects failures sooner
+    LIST_MAX = 512 * 1024,       // bytes; enough for about 1000 agents
+    RESPONSE_TIMEOUT_MS = 60000, // response timeout; the beacon connection detects failures sooner
     RETRY_MS = 2000,
     // Jitter before setting a tag. An agent may keep only one of two simultaneous updates.
     SPREAD_MS = 500,
     MISSING_MS = 2000, // delay before a missing tag is set again, plus the jitter below
-    MISSING_MORE_MS = 2000,
+    MISSING_JITTER_MS = 2000,
     // Delay before each tag update is repeated. With five agents on a busy machine, gossip misses
     // an agent about once in 100 times, and that agent learns of the change up to 30 s later.
-    AGAIN_MS = 700,
+    REPEAT_MS = 700,
     ORDERLY_MS = 500,
     ABOUT_MAX = 4096, // bytes
     SEEN_MAX = 1024,
     NAME_MAX_BYTES = 64,
     KEY_MAX = 512,
-    WORDS_MAX = 512,
+    ERROR_MAX = 512,
 };
 
 // A presence tag of a live agent.
-struct seen {
-    struct seen *next;
+struct peer_tag {
+    struct peer_tag *next;
     bool here; // present in the latest member list
-    bool told;
+    bool reported;
     const char *name, *about;
     char agent[]; // followed by the strings `name` and `about`
 };
@@ -44,10 +44,10 @@ struct serf_presence {
     struct serf_rpc *rpc; // NULL while disconnected
     uv_timer_t retry;     // reconnect delay, or the close timeout
     uv_timer_t due;       // delay before the tag is set
-    int parts;            // open timers and connections; the object is freed at 0
+    int open_handles;     // open timers and connections; the object is freed at 0
     bool is_up;           // the transport's link is up
     bool closing;
-    bool greeted;  // handshake and authentication are complete
+    bool is_ready; // handshake and authentication are complete
     bool listing;  // a member list request is pending
     bool relist;   // membership changed during that request
     int tagging;   // pending tag requests
@@ -58,10 +58,10 @@ struct serf_presence {
     bool own_seen; // this node's tag is in the list being received
     bool missing;  // this node's tag was absent from the last list
     // The last connection error, the last connection error logged, and the last tag error logged.
-    char reason[WORDS_MAX], told[WORDS_MAX], words[WORDS_MAX];
-    char *about; // this node's announcement, or NULL
-    char *shown; // the announcement, truncated to the agent's tag size limit
-    struct seen *seen;
+    char reason[ERROR_MAX], logged_reason[ERROR_MAX], logged_tag_error[ERROR_MAX];
+    char *about;     // this node's announcement, or NULL
+    char *tag_value; // the announcement, truncated to the agent's tag size limit
+    struct peer_tag *seen;
     int seen_count;
     size_t prefix_len; // length of `key` without the node name
     char key[KEY_MAX];
@@ -76,15 +76,15 @@ static void set_tag(struct serf_presence *p)
         return;
     }
     p->tagging++;
-    serf_rpc_tag(p->rpc, p->key, p->shown);
+    serf_rpc_tag(p->rpc, p->key, p->tag_value);
 }
 
-static bool show_all(struct serf_presence *p)
+static bool reset_tag_value(struct serf_presence *p)
 {
     char *copy = strdup(p->about);
     if (copy != NULL) {
-        free(p->shown);
-        p->shown = copy;
+        free(p->tag_value);
+        p->tag_value = copy;
     }
     return copy != NULL;
 }
@@ -92,7 +92,7 @@ static bool show_all(struct serf_presence *p)
 static void on_due(uv_timer_t *timer)
 {
     struct serf_presence *p = timer->data;
-    if ((p->unset || p->missing) && show_all(p)) {
+    if ((p->unset || p->missing) && reset_tag_value(p)) {
         p->unset = p->missing = false;
         p->again = true;
         set_tag(p);
@@ -104,17 +104,17 @@ static void on_due(uv_timer_t *timer)
 
 static void set_tag_soon(struct serf_presence *p)
 {
-    if (p->greeted && p->about != NULL) {
+    if (p->is_ready && p->about != NULL) {
         p->unset = true;
         uv_timer_start(&p->due, on_due, jitter_within_ms(SPREAD_MS), 0);
     }
 }
 
-static void look_for_own(struct serf_presence *p)
+static void check_own_tag(struct serf_presence *p)
 {
     p->missing = !p->own_seen && p->about != NULL;
     if (p->missing && !uv_is_active((uv_handle_t *)&p->due)) {
-        uv_timer_start(&p->due, on_due, MISSING_MS + jitter_within_ms(MISSING_MORE_MS), 0);
+        uv_timer_start(&p->due, on_due, MISSING_MS + jitter_within_ms(MISSING_JITTER_MS), 0);
     }
 }
 
@@ -149,39 +149,40 @@ static bool cut_last_pair(char *object)
     return comma != NULL;
 }
 
-static void on_tag_refused(struct serf_presence *p, const char *words)
+static void on_tag_refused(struct serf_presence *p, const char *error_message)
 {
-    if (strstr(words, "limit") != NULL && cut_last_pair(p->shown)) {
+    if (strstr(error_message, "limit") != NULL && cut_last_pair(p->tag_value)) {
         set_tag(p);
-    } else if (strcmp(p->words, words) != 0) {
-        snprintf(p->words, sizeof p->words, "%s", words);
+    } else if (strcmp(p->logged_tag_error, error_message) != 0) {
+        snprintf(p->logged_tag_error, sizeof p->logged_tag_error, "%s", error_message);
         host_log(p->config, ACTOR_LOG_WARNING,
-                 "the agent refuses the tag that tells others of this node (\"%s\")", words);
+                 "the agent refuses the tag that tells others of this node (\"%s\")",
+                 error_message);
     }
 }
 
 static void on_tag_set(struct serf_presence *p)
 {
-    size_t all = strlen(p->about), shown = strlen(p->shown);
-    p->words[0] = '\0';
+    size_t all = strlen(p->about), tag_len = strlen(p->tag_value);
+    p->logged_tag_error[0] = '\0';
     if (p->unset) {
         return; // the response is for an outdated announcement
     }
     if (p->again) {
-        uv_timer_start(&p->due, on_due, AGAIN_MS, 0);
+        uv_timer_start(&p->due, on_due, REPEAT_MS, 0);
     }
-    if (shown < all && !p->cut) {
+    if (tag_len < all && !p->cut) {
         host_log(p->config, ACTOR_LOG_NOTICE,
                  "the agent's tags have room for %zu of the %zu bytes that this node announces -> "
                  "the end is left out",
-                 shown, all);
+                 tag_len, all);
     }
-    p->cut = shown < all;
+    p->cut = tag_len < all;
 }
 
 static void finish(struct serf_presence *p);
 
-static void on_tag_answered(struct serf_presence *p, const char *error)
+static void on_tag_response(struct serf_presence *p, const char *error)
 {
     p->tagging--;
     if (p->closing) {
@@ -200,10 +201,10 @@ static void on_tag_answered(struct serf_presence *p, const char *error)
 
 // --- Peers ---------------------------------------------------------------------------------------
 
-static void forget(struct serf_presence *p, struct seen **place)
+static void forget(struct serf_presence *p, struct peer_tag **position)
 {
-    struct seen *seen = *place;
-    *place = seen->next;
+    struct peer_tag *seen = *position;
+    *position = seen->next;
     p->seen_count--;
     free(seen);
 }
@@ -215,9 +216,9 @@ static void forget_all(struct serf_presence *p)
     }
 }
 
-static struct seen *make_seen(const struct serf_tag *tag, const char *name, size_t name_len)
+static struct peer_tag *new_peer_tag(const struct serf_tag *tag, const char *name, size_t name_len)
 {
-    struct seen *seen =
+    struct peer_tag *seen =
         calloc(1, sizeof *seen + tag->agent_len + 1 + name_len + 1 + tag->text_len + 1);
     if (seen != NULL) {
         char *at = seen->agent + tag->agent_len + 1;
@@ -231,15 +232,15 @@ static struct seen *make_seen(const struct serf_tag *tag, const char *name, size
     return seen;
 }
 
-static bool is_same(const struct seen *one, const struct seen *other)
+static bool is_same(const struct peer_tag *one, const struct peer_tag *other)
 {
     return strcmp(one->agent, other->agent) == 0 && strcmp(one->name, other->name) == 0 &&
            strcmp(one->about, other->about) == 0;
 }
 
-static void see(struct serf_presence *p, struct seen *seen)
+static void add_or_refresh(struct serf_presence *p, struct peer_tag *seen)
 {
-    struct seen *known = p->seen;
+    struct peer_tag *known = p->seen;
     while (known != NULL && !is_same(known, seen)) {
         known = known->next;
     }
@@ -266,26 +267,26 @@ static void on_tag(void *context, const struct serf_tag *tag)
     if (name_len == strlen(own) && memcmp(name, own, name_len) == 0) {
         p->own_seen = true;
     } else if (name_len <= NAME_MAX_BYTES && tag->text_len <= ABOUT_MAX) {
-        struct seen *seen = make_seen(tag, name, name_len);
+        struct peer_tag *seen = new_peer_tag(tag, name, name_len);
         if (seen != NULL) {
-            see(p, seen);
+            add_or_refresh(p, seen);
         }
     }
 }
 
-static struct seen **find_vanished(struct serf_presence *p)
+static struct peer_tag **find_vanished(struct serf_presence *p)
 {
-    struct seen **place = &p->seen;
-    while (*place != NULL && (*place)->here) {
-        place = &(*place)->next;
+    struct peer_tag **position = &p->seen;
+    while (*position != NULL && (*position)->here) {
+        position = &(*position)->next;
     }
-    return place;
+    return position;
 }
 
-static struct seen *find_untold(const struct serf_presence *p)
+static struct peer_tag *find_unreported(const struct serf_presence *p)
 {
-    struct seen *seen = p->seen;
-    while (seen != NULL && seen->told) {
+    struct peer_tag *seen = p->seen;
+    while (seen != NULL && seen->reported) {
         seen = seen->next;
     }
     return seen;
@@ -293,39 +294,39 @@ static struct seen *find_untold(const struct serf_presence *p)
 
 // Two agents may carry a tag for the same node name. The node is reported as gone only when neither
 // tag remains.
-static void tell_vanished(struct serf_presence *p, struct seen **place)
+static void report_vanished(struct serf_presence *p, struct peer_tag **position)
 {
-    struct seen *left = p->seen;
-    while (left != NULL && (!left->here || strcmp(left->name, (*place)->name) != 0)) {
+    struct peer_tag *left = p->seen;
+    while (left != NULL && (!left->here || strcmp(left->name, (*position)->name) != 0)) {
         left = left->next;
     }
     if (left != NULL) {
-        left->told = false;
-        forget(p, place);
+        left->reported = false;
+        forget(p, position);
     } else {
         char name[NAME_MAX_BYTES + 1];
-        snprintf(name, sizeof name, "%s", (*place)->name);
-        forget(p, place);
+        snprintf(name, sizeof name, "%s", (*position)->name);
+        forget(p, position);
         host_report_peer(p->config, name, NULL);
     }
 }
 
 // The host may close the transport in a callback.
-static void tell_changes(struct serf_presence *p)
+static void report_changes(struct serf_presence *p)
 {
-    struct seen **vanished, *untold;
+    struct peer_tag **vanished, *unreported;
     while (p->is_up && *(vanished = find_vanished(p)) != NULL) {
-        tell_vanished(p, vanished);
+        report_vanished(p, vanished);
     }
-    while (p->is_up && (untold = find_untold(p)) != NULL) {
-        untold->told = true;
-        host_report_peer(p->config, untold->name, untold->about);
+    while (p->is_up && (unreported = find_unreported(p)) != NULL) {
+        unreported->reported = true;
+        host_report_peer(p->config, unreported->name, unreported->about);
     }
 }
 
 // Requests the whole member list. Membership events only trigger this request: they arrive a second
 // late, and the list covers all five event types.
-static void ask_who_is_there(struct serf_presence *p)
+static void request_members(struct serf_presence *p)
 {
     p->relist = p->listing;
     if (p->listing) {
@@ -333,7 +334,7 @@ static void ask_who_is_there(struct serf_presence *p)
     }
     p->listing = true;
     p->own_seen = false;
-    for (struct seen *seen = p->seen; seen != NULL; seen = seen->next) {
+    for (struct peer_tag *seen = p->seen; seen != NULL; seen = seen->next) {
         seen->here = false;
     }
     serf_rpc_members(p->rpc);
@@ -342,11 +343,11 @@ static void ask_who_is_there(struct serf_presence *p)
 static void on_listed(struct serf_presence *p)
 {
     p->listing = false;
-    p->told[0] = '\0';
-    look_for_own(p);
-    tell_changes(p);
+    p->logged_reason[0] = '\0';
+    check_own_tag(p);
+    report_changes(p);
     if (p->is_up && p->relist) {
-        ask_who_is_there(p);
+        request_members(p);
     }
 }
 
@@ -354,7 +355,7 @@ static void on_changed(void *context)
 {
     struct serf_presence *p = context;
     if (p->is_up) {
-        ask_who_is_there(p);
+        request_members(p);
     }
 }
 
@@ -362,13 +363,13 @@ static void on_changed(void *context)
 
 static void connect_rpc(struct serf_presence *p);
 
-static void hang_up(struct serf_presence *p)
+static void disconnect(struct serf_presence *p)
 {
     if (p->rpc != NULL) {
         serf_rpc_close(p->rpc);
         p->rpc = NULL;
     }
-    p->greeted = p->listing = p->relist = p->retag = p->missing = p->again = false;
+    p->is_ready = p->listing = p->relist = p->retag = p->missing = p->again = false;
     p->tagging = 0;
     uv_timer_stop(&p->due);
 }
@@ -382,17 +383,17 @@ static void on_retry(uv_timer_t *timer)
         finish(p);
         return;
     }
-    if (strcmp(p->told, p->reason) != 0) {
-        memcpy(p->told, p->reason, sizeof p->told);
+    if (strcmp(p->logged_reason, p->reason) != 0) {
+        memcpy(p->logged_reason, p->reason, sizeof p->logged_reason);
         host_log(p->config, ACTOR_LOG_WARNING,
                  "who is there is not known, and nobody told of this node: %s", p->reason);
     }
     connect_rpc(p);
 }
 
-static void give_up(struct serf_presence *p, const char *reason)
+static void retry_later(struct serf_presence *p, const char *reason)
 {
-    hang_up(p);
+    disconnect(p);
     if (p->closing) {
         finish(p);
         return;
@@ -409,9 +410,9 @@ static void on_connected(void *context)
 
 static void begin(struct serf_presence *p)
 {
-    p->greeted = true;
+    p->is_ready = true;
     serf_rpc_watch(p->rpc);
-    ask_who_is_there(p);
+    request_members(p);
     set_tag_soon(p);
 }
 
@@ -437,58 +438,58 @@ static void on_accepted(struct serf_presence *p, enum serf_request_type request)
     }
 }
 
-static void on_answered(void *context, const struct serf_response *answer)
+static void on_response(void *context, const struct serf_response *response)
 {
     struct serf_presence *p = context;
-    if (answer->request == SERF_TAGS) {
-        on_tag_answered(p, answer->error);
+    if (response->request == SERF_TAGS) {
+        on_tag_response(p, response->error);
     } else if (p->closing) {
         return;
-    } else if (answer->error[0] == '\0') {
-        on_accepted(p, answer->request);
+    } else if (response->error[0] == '\0') {
+        on_accepted(p, response->request);
     } else {
-        char reason[WORDS_MAX];
+        char reason[ERROR_MAX];
         snprintf(reason, sizeof reason, "the agent refuses what Serf agents do (\"%s\")",
-                 answer->error);
-        give_up(p, reason);
+                 response->error);
+        retry_later(p, reason);
     }
 }
 
 static void on_failed(void *context, const char *reason)
 {
-    give_up(context, reason);
+    retry_later(context, reason);
 }
 
 // --- Lifecycle -----------------------------------------------------------------------------------
 
-static void part_has_ended(struct serf_presence *p)
+static void release(struct serf_presence *p)
 {
     void (*closed)(void *) = p->closed;
     void *context = p->context;
-    if (--p->parts > 0) {
+    if (--p->open_handles > 0) {
         return;
     }
     forget_all(p);
     free(p->about);
-    free(p->shown);
+    free(p->tag_value);
     free(p);
     closed(context);
 }
 
 static void on_rpc_closed(void *context)
 {
-    part_has_ended(context);
+    release(context);
 }
 
 static void on_timer_closed(uv_handle_t *timer)
 {
-    part_has_ended(timer->data);
+    release(timer->data);
 }
 
 static void finish(struct serf_presence *p)
 {
     if (!uv_is_closing((uv_handle_t *)&p->retry)) {
-        hang_up(p);
+        disconnect(p);
         uv_close((uv_handle_t *)&p->retry, on_timer_closed);
         uv_close((uv_handle_t *)&p->due, on_timer_closed);
     }
@@ -496,7 +497,7 @@ static void finish(struct serf_presence *p)
 
 static const struct serf_rpc_ops rpc_ops = {
     .connected = on_connected,
-    .response_received = on_answered,
+    .response_received = on_response,
     .changed = on_changed,
     .tag = on_tag,
     .failed = on_failed,
@@ -511,21 +512,21 @@ static void connect_rpc(struct serf_presence *p)
         .context = p,
         .host = p->config->address,
         .port = p->config->port != 0 ? p->config->port : SERF_PORT,
-        .response_timeout_ms = PATIENCE_MS,
+        .response_timeout_ms = RESPONSE_TIMEOUT_MS,
         .message_max = LIST_MAX,
     };
     p->rpc = serf_rpc_open(&to);
     if (p->rpc == NULL) {
-        give_up(p, "no memory");
+        retry_later(p, "no memory");
         return;
     }
-    p->parts++;
+    p->open_handles++;
 }
 
 void serf_presence_up(struct serf_presence *p)
 {
     p->is_up = true;
-    p->told[0] = p->words[0] = '\0';
+    p->logged_reason[0] = p->logged_tag_error[0] = '\0';
     p->cut = false;
     connect_rpc(p);
 }
@@ -536,22 +537,22 @@ void serf_presence_down(struct serf_presence *p)
     p->is_up = false;
     if (!p->closing) {
         uv_timer_stop(&p->retry);
-        hang_up(p);
+        disconnect(p);
         forget_all(p);
     }
 }
 
 void serf_presence_close(struct serf_presence *p, bool orderly)
 {
-    bool told = p->greeted && p->about != NULL;
+    bool has_tag = p->is_ready && p->about != NULL;
     p->is_up = false;
     p->closing = true;
     uv_timer_stop(&p->due);
-    if (told) {
+    if (has_tag) {
         p->tagging++;
         serf_rpc_tag(p->rpc, p->key, NULL);
     }
-    if (told && orderly) {
+    if (has_tag && orderly) {
         uv_timer_start(&p->retry, on_retry, ORDERLY_MS, 0);
     } else {
         finish(p);
@@ -573,6 +574,6 @@ struct serf_presence *serf_presence_new(const struct actor_transport_config *con
     p->retry.data = p->due.data = p;
     uv_timer_init(config->loop, &p->retry);
     uv_timer_init(config->loop, &p->due);
-    p->parts = 2;
+    p->open_handles = 2;
     return p;
 }

@@ -20,21 +20,21 @@ enum {
 
 // --- Addresses ---------------------------------------------------------------------------------
 
-static bool is_ipv6(const struct udp_endpoint *m)
+static bool is_ipv6(const struct udp_endpoint *endpoint)
 {
-    return m->address.any.sa_family == AF_INET6;
+    return endpoint->address.any.sa_family == AF_INET6;
 }
 
-static socklen_t address_len(const struct udp_endpoint *m)
+static socklen_t address_len(const struct udp_endpoint *endpoint)
 {
-    return is_ipv6(m) ? sizeof m->address.v6 : sizeof m->address.v4;
+    return is_ipv6(endpoint) ? sizeof endpoint->address.v6 : sizeof endpoint->address.v4;
 }
 
-bool udp_parse_address(struct udp_endpoint *m, const char *text, int port)
+bool udp_parse_address(struct udp_endpoint *endpoint, const char *text, int port)
 {
-    union udp_address *to = &m->address;
+    union udp_address *to = &endpoint->address;
     memset(to, 0, sizeof *to);
-    snprintf(m->text, sizeof m->text, "%s", text);
+    snprintf(endpoint->text, sizeof endpoint->text, "%s", text);
     if (inet_pton(AF_INET, text, &to->v4.sin_addr) == 1) {
         to->v4.sin_family = AF_INET;
         to->v4.sin_port = htons((uint16_t)port);
@@ -48,10 +48,10 @@ bool udp_parse_address(struct udp_endpoint *m, const char *text, int port)
     return false;
 }
 
-bool udp_needs_iface(const struct udp_endpoint *m)
+bool udp_needs_iface(const struct udp_endpoint *endpoint)
 {
-    return is_ipv6(m) && (IN6_IS_ADDR_MC_LINKLOCAL(&m->address.v6.sin6_addr) ||
-                          IN6_IS_ADDR_MC_NODELOCAL(&m->address.v6.sin6_addr));
+    return is_ipv6(endpoint) && (IN6_IS_ADDR_MC_LINKLOCAL(&endpoint->address.v6.sin6_addr) ||
+                                 IN6_IS_ADDR_MC_NODELOCAL(&endpoint->address.v6.sin6_addr));
 }
 
 // Returns the bytes of an IP address and sets *len. Returns NULL for any other address.
@@ -100,50 +100,52 @@ static const struct ifaddrs *find_entry(const struct ifaddrs *all, const char *n
 }
 
 static bool choose_interface(const struct ifaddrs *all, const char *name,
-                             struct udp_interface *place, char why[HOST_REASON_MAX])
+                             struct udp_interface *interface, char error_text[HOST_REASON_MAX])
 {
     const struct ifaddrs *link = find_entry(all, name, AF_PACKET);
     if (link == NULL) {
-        return host_error(why, "%s: there is no such interface", name);
+        return host_error(error_text, "%s: there is no such interface", name);
     }
     if ((link->ifa_flags & IFF_UP) == 0) {
-        return host_error(why, "%s is down", name);
+        return host_error(error_text, "%s is down", name);
     }
     if ((link->ifa_flags & IFF_RUNNING) == 0) {
-        return host_error(why, "%s has no carrier: is it plugged in?", name);
+        return host_error(error_text, "%s has no carrier: is it plugged in?", name);
     }
-    place->index = (unsigned)((const struct sockaddr_ll *)link->ifa_addr)->sll_ifindex;
-    snprintf(place->name, sizeof place->name, "%s", name);
+    interface->index = (unsigned)((const struct sockaddr_ll *)link->ifa_addr)->sll_ifindex;
+    snprintf(interface->name, sizeof interface->name, "%s", name);
     return true;
 }
 
 // Returns the multicast address, with the interface as its scope ID if the address needs a scope.
 // Index 0 leaves the choice to the routing table.
-static union udp_address address_at(const struct udp_endpoint *m, unsigned index)
+static union udp_address address_at(const struct udp_endpoint *endpoint, unsigned index)
 {
-    union udp_address address = m->address;
-    if (udp_needs_iface(m)) {
+    union udp_address address = endpoint->address;
+    if (udp_needs_iface(endpoint)) {
         address.v6.sin6_scope_id = index;
     }
     return address;
 }
 
-static bool send_from(int fd, const struct udp_endpoint *m, unsigned index)
+static bool send_from(int fd, const struct udp_endpoint *endpoint, unsigned index)
 {
     struct ip_mreqn request = {.imr_ifindex = (int)index};
-    return is_ipv6(m) ? setsockopt(fd, IPPROTO_IPV6, IPV6_MULTICAST_IF, &index, sizeof index) == 0
-                      : setsockopt(fd, IPPROTO_IP, IP_MULTICAST_IF, &request, sizeof request) == 0;
+    return is_ipv6(endpoint)
+               ? setsockopt(fd, IPPROTO_IPV6, IPV6_MULTICAST_IF, &index, sizeof index) == 0
+               : setsockopt(fd, IPPROTO_IP, IP_MULTICAST_IF, &request, sizeof request) == 0;
 }
 
 // Finds the source address that the kernel would use for a datagram. Returns 0 or an errno.
-static int ask_source(const struct udp_endpoint *m, unsigned index, union udp_address *source)
+static int query_source(const struct udp_endpoint *endpoint, unsigned index,
+                        union udp_address *source)
 {
-    int fd = socket(m->address.any.sa_family, SOCK_DGRAM | SOCK_CLOEXEC, 0);
-    union udp_address to = address_at(m, index);
+    int fd = socket(endpoint->address.any.sa_family, SOCK_DGRAM | SOCK_CLOEXEC, 0);
+    union udp_address to = address_at(endpoint, index);
     socklen_t len = sizeof *source;
     memset(source, 0, sizeof *source);
-    bool answered = fd >= 0 && (index == 0 || send_from(fd, m, index)) &&
-                    connect(fd, &to.any, address_len(m)) == 0 &&
+    bool answered = fd >= 0 && (index == 0 || send_from(fd, endpoint, index)) &&
+                    connect(fd, &to.any, address_len(endpoint)) == 0 &&
                     getsockname(fd, &source->any, &len) == 0;
     int error = answered ? 0 : errno;
     if (fd >= 0) {
@@ -163,93 +165,94 @@ static const struct ifaddrs *find_owner(const struct ifaddrs *all, const union u
     return all;
 }
 
-static bool choose_named(const struct udp_endpoint *m, const struct ifaddrs *all,
-                         struct udp_interface *place, char why[HOST_REASON_MAX])
+static bool choose_named(const struct udp_endpoint *endpoint, const struct ifaddrs *all,
+                         struct udp_interface *interface, char error_text[HOST_REASON_MAX])
 {
     union udp_address source;
-    if (!choose_interface(all, m->iface, place, why)) {
+    if (!choose_interface(all, endpoint->iface, interface, error_text)) {
         return false;
     }
-    int error = ask_source(m, place->index, &source);
+    int error = query_source(endpoint, interface->index, &source);
     // If the interface has no address, IPv4 would borrow another interface's address. An IPv6
     // address may exist but not be usable yet.
-    if (find_entry(all, m->iface, m->address.any.sa_family) == NULL || error == EADDRNOTAVAIL ||
-        (error == 0 && find_owner(all, &source, m->iface) == NULL)) {
-        return host_error(why, "%s has no IPv%c address that can be used", m->iface,
-                          is_ipv6(m) ? '6' : '4');
+    if (find_entry(all, endpoint->iface, endpoint->address.any.sa_family) == NULL ||
+        error == EADDRNOTAVAIL ||
+        (error == 0 && find_owner(all, &source, endpoint->iface) == NULL)) {
+        return host_error(error_text, "%s has no IPv%c address that can be used", endpoint->iface,
+                          is_ipv6(endpoint) ? '6' : '4');
     }
-    return error == 0 ||
-           host_error(why, "%s cannot be reached by %s: %s", m->text, m->iface, strerror(error));
+    return error == 0 || host_error(error_text, "%s cannot be reached by %s: %s", endpoint->text,
+                                    endpoint->iface, strerror(error));
 }
 
-static bool choose_by_route(const struct udp_endpoint *m, const struct ifaddrs *all,
-                            struct udp_interface *place, char why[HOST_REASON_MAX])
+static bool choose_by_route(const struct udp_endpoint *endpoint, const struct ifaddrs *all,
+                            struct udp_interface *interface, char error_text[HOST_REASON_MAX])
 {
     union udp_address source;
-    int error = ask_source(m, 0, &source);
+    int error = query_source(endpoint, 0, &source);
     if (error != 0) {
-        return host_error(why,
+        return host_error(error_text,
                           "no interface leads to %s: %s (a default route does, or ?iface=NAME)",
-                          m->text, strerror(error));
+                          endpoint->text, strerror(error));
     }
     const struct ifaddrs *owner = find_owner(all, &source, NULL);
     if (owner == NULL) {
-        return host_error(why, "the interface that leads to %s has gone", m->text);
+        return host_error(error_text, "the interface that leads to %s has gone", endpoint->text);
     }
     char name[IF_NAMESIZE];
     snprintf(name, sizeof name, "%.*s", (int)strcspn(owner->ifa_name, ":"), owner->ifa_name);
-    return choose_interface(all, name, place, why);
+    return choose_interface(all, name, interface, error_text);
 }
 
-static void add_network(struct udp_interface *place, const struct sockaddr *address,
+static void add_network(struct udp_interface *interface, const struct sockaddr *address,
                         const struct sockaddr *mask)
 {
     size_t len, mask_len;
     const unsigned char *bytes = bytes_of(address, &len);
     const unsigned char *mask_bytes = bytes_of(mask, &mask_len);
-    if (bytes != NULL && mask_bytes != NULL && place->network_count < UDP_NETWORKS_MAX) {
-        struct udp_network *network = &place->networks[place->network_count++];
+    if (bytes != NULL && mask_bytes != NULL && interface->network_count < UDP_NETWORKS_MAX) {
+        struct udp_network *network = &interface->networks[interface->network_count++];
         memcpy(network->address, bytes, len);
         memcpy(network->mask, mask_bytes, len);
     }
 }
 
-static void list_networks(const struct udp_endpoint *m, const struct ifaddrs *all,
-                          struct udp_interface *place)
+static void list_networks(const struct udp_endpoint *endpoint, const struct ifaddrs *all,
+                          struct udp_interface *interface)
 {
-    place->network_count = 0;
+    interface->network_count = 0;
     for (; all != NULL; all = all->ifa_next) {
-        if (is_of(all, place->name) && is_family(all, m->address.any.sa_family)) {
-            add_network(place, all->ifa_addr, all->ifa_netmask);
+        if (is_of(all, interface->name) && is_family(all, endpoint->address.any.sa_family)) {
+            add_network(interface, all->ifa_addr, all->ifa_netmask);
             if ((all->ifa_flags & IFF_POINTOPOINT) != 0) {
-                add_network(place, all->ifa_dstaddr, all->ifa_netmask);
+                add_network(interface, all->ifa_dstaddr, all->ifa_netmask);
             }
         }
     }
 }
 
-bool udp_find_interface(const struct udp_endpoint *m, struct udp_interface *place,
-                        char why[HOST_REASON_MAX])
+bool udp_find_interface(const struct udp_endpoint *endpoint, struct udp_interface *interface,
+                        char error_text[HOST_REASON_MAX])
 {
     struct ifaddrs *all;
     if (getifaddrs(&all) != 0) {
-        return host_error(why, "the interfaces cannot be listed: %s", strerror(errno));
+        return host_error(error_text, "the interfaces cannot be listed: %s", strerror(errno));
     }
-    bool found =
-        m->iface != NULL ? choose_named(m, all, place, why) : choose_by_route(m, all, place, why);
+    bool found = endpoint->iface != NULL ? choose_named(endpoint, all, interface, error_text)
+                                         : choose_by_route(endpoint, all, interface, error_text);
     if (found) {
-        list_networks(m, all, place);
+        list_networks(endpoint, all, interface);
     }
     freeifaddrs(all);
     return found;
 }
 
-bool udp_is_neighbour(const struct udp_interface *place, const union udp_address *from)
+bool udp_is_neighbour(const struct udp_interface *interface, const union udp_address *from)
 {
     size_t len;
     const unsigned char *bytes = bytes_of(&from->any, &len);
-    for (size_t i = 0; bytes != NULL && i < place->network_count; i++) {
-        const struct udp_network *network = &place->networks[i];
+    for (size_t i = 0; bytes != NULL && i < interface->network_count; i++) {
+        const struct udp_network *network = &interface->networks[i];
         size_t at = 0;
         while (at < len && ((bytes[at] ^ network->address[at]) & network->mask[at]) == 0) {
             at++;
@@ -280,7 +283,7 @@ static bool set_options(int fd, const struct option *options, size_t count)
 
 // Enables fragmentation, by routers in IPv4 and by the sender in IPv6, because the sender is not
 // notified when a multicast datagram exceeds a link's MTU.
-static bool set_up_socket(int fd, const struct udp_endpoint *m)
+static bool set_up_socket(int fd, const struct udp_endpoint *endpoint)
 {
     const struct option both[] = {
         {SOL_SOCKET, SO_REUSEADDR, 1}, // agents on one host share the port
@@ -288,43 +291,44 @@ static bool set_up_socket(int fd, const struct udp_endpoint *m)
     };
     const struct option v4[] = {
         {IPPROTO_IP, IP_MULTICAST_ALL, 0}, // ignore groups that other sockets have joined
-        {IPPROTO_IP, IP_MULTICAST_TTL, m->ttl},
+        {IPPROTO_IP, IP_MULTICAST_TTL, endpoint->ttl},
         {IPPROTO_IP, IP_MTU_DISCOVER, IP_PMTUDISC_DONT},
         {IPPROTO_IP, IP_PKTINFO, 1},
     };
     const struct option v6[] = {
         {IPPROTO_IPV6, IPV6_V6ONLY, 1},
         {IPPROTO_IPV6, IPV6_MULTICAST_ALL, 0},
-        {IPPROTO_IPV6, IPV6_MULTICAST_HOPS, m->ttl},
+        {IPPROTO_IPV6, IPV6_MULTICAST_HOPS, endpoint->ttl},
         {IPPROTO_IPV6, IPV6_MTU, IPV6_MTU_BYTES},
         {IPPROTO_IPV6, IPV6_RECVPKTINFO, 1},
     };
     return set_options(fd, both, sizeof both / sizeof *both) &&
-           (is_ipv6(m) ? set_options(fd, v6, sizeof v6 / sizeof *v6)
-                       : set_options(fd, v4, sizeof v4 / sizeof *v4));
+           (is_ipv6(endpoint) ? set_options(fd, v6, sizeof v6 / sizeof *v6)
+                              : set_options(fd, v4, sizeof v4 / sizeof *v4));
 }
 
-static bool join(int fd, const struct udp_endpoint *m, unsigned index)
+static bool join(int fd, const struct udp_endpoint *endpoint, unsigned index)
 {
     struct group_req request = {.gr_interface = index};
-    memcpy(&request.gr_group, &m->address, sizeof m->address);
-    return setsockopt(fd, is_ipv6(m) ? IPPROTO_IPV6 : IPPROTO_IP, MCAST_JOIN_GROUP, &request,
+    memcpy(&request.gr_group, &endpoint->address, sizeof endpoint->address);
+    return setsockopt(fd, is_ipv6(endpoint) ? IPPROTO_IPV6 : IPPROTO_IP, MCAST_JOIN_GROUP, &request,
                       sizeof request) == 0;
 }
 
 // Binds to the multicast address, so that the kernel rejects unicast datagrams to the same port.
-int udp_open_socket(const struct udp_endpoint *m, const struct udp_interface *place,
-                    char why[HOST_REASON_MAX])
+int udp_open_socket(const struct udp_endpoint *endpoint, const struct udp_interface *interface,
+                    char error_text[HOST_REASON_MAX])
 {
-    union udp_address at = address_at(m, place->index);
-    int fd = socket(m->address.any.sa_family, SOCK_DGRAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
-    if (fd < 0 || !set_up_socket(fd, m) || !send_from(fd, m, place->index)) {
-        host_error(why, "%s: no socket can be made: %s", place->name, strerror(errno));
-    } else if (bind(fd, &at.any, address_len(m)) != 0) {
-        host_error(why, "%s: port %d cannot be used: %s", place->name,
-                   ntohs(m->address.v4.sin_port), strerror(errno));
-    } else if (!join(fd, m, place->index)) {
-        host_error(why, "%s: %s cannot be joined: %s", place->name, m->text, strerror(errno));
+    union udp_address at = address_at(endpoint, interface->index);
+    int fd = socket(endpoint->address.any.sa_family, SOCK_DGRAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
+    if (fd < 0 || !set_up_socket(fd, endpoint) || !send_from(fd, endpoint, interface->index)) {
+        host_error(error_text, "%s: no socket can be made: %s", interface->name, strerror(errno));
+    } else if (bind(fd, &at.any, address_len(endpoint)) != 0) {
+        host_error(error_text, "%s: port %d cannot be used: %s", interface->name,
+                   ntohs(endpoint->address.v4.sin_port), strerror(errno));
+    } else if (!join(fd, endpoint, interface->index)) {
+        host_error(error_text, "%s: %s cannot be joined: %s", interface->name, endpoint->text,
+                   strerror(errno));
     } else {
         return fd;
     }
@@ -334,13 +338,13 @@ int udp_open_socket(const struct udp_endpoint *m, const struct udp_interface *pl
     return -1;
 }
 
-int udp_open_netlink(const struct udp_endpoint *m)
+int udp_open_netlink(const struct udp_endpoint *endpoint)
 {
-    unsigned routes = is_ipv6(m) ? RTMGRP_IPV6_ROUTE : RTMGRP_IPV4_ROUTE;
-    unsigned addresses = is_ipv6(m) ? RTMGRP_IPV6_IFADDR : RTMGRP_IPV4_IFADDR;
+    unsigned routes = is_ipv6(endpoint) ? RTMGRP_IPV6_ROUTE : RTMGRP_IPV4_ROUTE;
+    unsigned addresses = is_ipv6(endpoint) ? RTMGRP_IPV6_IFADDR : RTMGRP_IPV4_IFADDR;
     struct sockaddr_nl address = {
         .nl_family = AF_NETLINK,
-        .nl_groups = RTMGRP_LINK | addresses | (m->iface == NULL ? routes : 0),
+        .nl_groups = RTMGRP_LINK | addresses | (endpoint->iface == NULL ? routes : 0),
     };
     int fd = socket(AF_NETLINK, SOCK_RAW | SOCK_NONBLOCK | SOCK_CLOEXEC, NETLINK_ROUTE);
     if (fd >= 0 && bind(fd, (const struct sockaddr *)&address, sizeof address) != 0) {

@@ -40,7 +40,7 @@ struct udp_interface {
     struct udp_network networks[UDP_NETWORKS_MAX];
 };
 
-// Sets meeting->address and meeting->text. Returns whether `text` is an IPv4 or IPv6 multicast
+// Sets endpoint->address and endpoint->text. Returns whether `text` is an IPv4 or IPv6 multicast
 // address.
 bool udp_parse_address(struct udp_endpoint *endpoint, const char *text, int port);
 
@@ -49,13 +49,13 @@ bool udp_needs_iface(const struct udp_endpoint *endpoint);
 
 // Finds the interface for the multicast address. Returns false, with an error message, if no
 // interface is usable.
-bool udp_find_interface(const struct udp_endpoint *endpoint, struct udp_interface *place,
-                        char why[HOST_REASON_MAX]);
+bool udp_find_interface(const struct udp_endpoint *endpoint, struct udp_interface *interface,
+                        char error_text[HOST_REASON_MAX]);
 
 // Opens a socket that joins the multicast group on the interface and receives only datagrams for
 // that address and port. Returns -1, with an error message, on failure.
-int udp_open_socket(const struct udp_endpoint *endpoint, const struct udp_interface *place,
-                    char why[HOST_REASON_MAX]);
+int udp_open_socket(const struct udp_endpoint *endpoint, const struct udp_interface *interface,
+                    char error_text[HOST_REASON_MAX]);
 
 // Opens an rtnetlink socket that signals changes of interfaces, addresses and, if no interface is
 // named, routes. Call udp_find_interface() for the new state. Returns -1 and sets errno on failure.
@@ -64,6 +64,6 @@ int udp_open_netlink(const struct udp_endpoint *endpoint);
 // Returns whether the sender is on one of the interface's subnets. Requiring a TTL of 255 would
 // prove that a datagram is local, but datagrams sent with that TTL could leave the LAN. Routers do
 // not forward multicast by default, and should filter forged internal source addresses.
-bool udp_is_neighbour(const struct udp_interface *place, const union udp_address *from);
+bool udp_is_neighbour(const struct udp_interface *interface, const union udp_address *from);
 
 #endif

@@ -14,32 +14,32 @@ static const char system_directory[] = "/run/actord";
 
 struct search {
     const char *directory;
-    bool asks;         // count a socket only if its agent responds
-    const char *group; // with `asks`: a group that the agent must have; NULL: any
+    bool probes;       // count a socket only if its agent responds
+    const char *group; // with `probes`: a group that the agent must have; NULL: any
     int count;
     int error; // errno of opendir(), or 0
     char first[ENDPOINT_MAX_BYTES];
     char names[ERROR_MAX_BYTES / 2];
 };
 
-static bool answers(struct agent *agent, const char *group)
+static bool responds(struct agent *agent, const char *group)
 {
-    char path[ENDPOINT_MAX_BYTES], why[ERROR_MAX_BYTES];
+    char path[ENDPOINT_MAX_BYTES], error_text[ERROR_MAX_BYTES];
     long status = 0;
     char *escaped = group != NULL ? curl_easy_escape(NULL, group, 0) : NULL;
     snprintf(path, sizeof path, "/v1/groups%s%s", escaped != NULL ? "/" : "",
              escaped != NULL ? escaped : "");
     curl_free(escaped);
     agent->response_timeout_s = 1;
-    free(http_request_send(agent, "GET", path, NULL, &status, why));
+    free(http_request_send(agent, "GET", path, NULL, &status, error_text));
     return status == HTTP_OK;
 }
 
-static void note_socket(struct search *search, const char *name)
+static void add_socket(struct search *search, const char *name)
 {
     struct agent agent = {0};
     snprintf(agent.endpoint, sizeof agent.endpoint, "%.128s/%.108s", search->directory, name);
-    if (search->asks && !answers(&agent, search->group)) {
+    if (search->probes && !responds(&agent, search->group)) {
         return;
     }
     size_t used = strlen(search->names);
@@ -50,16 +50,18 @@ static void note_socket(struct search *search, const char *name)
     }
 }
 
-static struct search search_directory(const char *directory, bool asks, const char *group)
+static struct search search_directory(const char *directory, bool probes, const char *group)
 {
     DIR *opened = opendir(directory);
-    struct search search = {
-        .directory = directory, .asks = asks, .group = group, .error = opened == NULL ? errno : 0};
+    struct search search = {.directory = directory,
+                            .probes = probes,
+                            .group = group,
+                            .error = opened == NULL ? errno : 0};
     const struct dirent *entry;
     while (opened != NULL && (entry = readdir(opened)) != NULL) {
         const char *end = strrchr(entry->d_name, '.');
         if (end != NULL && strcmp(end, ".sock") == 0) {
-            note_socket(&search, entry->d_name);
+            add_socket(&search, entry->d_name);
         }
     }
     if (opened != NULL) {
@@ -68,18 +70,18 @@ static struct search search_directory(const char *directory, bool asks, const ch
     return search;
 }
 
-static void explain_absence(const struct search *search, char why[ERROR_MAX_BYTES])
+static void explain_absence(const struct search *search, char error_text[ERROR_MAX_BYTES])
 {
     if (search->error == EACCES) {
-        snprintf(why, ERROR_MAX_BYTES,
+        snprintf(error_text, ERROR_MAX_BYTES,
                  "cannot look for an agent's socket in %s: %s (use sudo, or join the group actord)",
                  search->directory, strerror(search->error));
     } else if (search->group != NULL) {
-        snprintf(why, ERROR_MAX_BYTES,
+        snprintf(error_text, ERROR_MAX_BYTES,
                  "there is no agent's socket for the group %.64s in %s (see --socket)",
                  search->group, search->directory);
     } else {
-        snprintf(why, ERROR_MAX_BYTES, "there is no agent's socket in %s (see --socket)",
+        snprintf(error_text, ERROR_MAX_BYTES, "there is no agent's socket in %s (see --socket)",
                  search->directory);
     }
 }
@@ -87,7 +89,7 @@ static void explain_absence(const struct search *search, char why[ERROR_MAX_BYTE
 // A login sets XDG_RUNTIME_DIR, but the system service has its socket in /run. The search falls
 // back to /run only if the user has no actord directory: a user whose own agent is down must not
 // reach the service by accident.
-static bool find_only_one(struct agent *agent, char why[ERROR_MAX_BYTES])
+static bool find_only_one(struct agent *agent, char error_text[ERROR_MAX_BYTES])
 {
     char directory[ENDPOINT_MAX_BYTES / 2];
     const char *user = getenv("XDG_RUNTIME_DIR");
@@ -99,27 +101,29 @@ static bool find_only_one(struct agent *agent, char why[ERROR_MAX_BYTES])
         search = search_directory(directory, true, agent->group);
     }
     if (search.count == 0) {
-        explain_absence(&search, why);
+        explain_absence(&search, error_text);
     } else if (search.count > 1) {
-        snprintf(why, ERROR_MAX_BYTES, "choose one of the agents in %s with -g or --socket: %s",
-                 search.directory, search.names);
+        snprintf(error_text, ERROR_MAX_BYTES,
+                 "choose one of the agents in %s with -g or --socket: %s", search.directory,
+                 search.names);
     }
     snprintf(agent->endpoint, sizeof agent->endpoint, "%s", search.first);
     agent->is_searched = true;
     return search.count == 1;
 }
 
-bool find_socket(struct agent *agent, const char *requested, char why[ERROR_MAX_BYTES])
+bool find_socket(struct agent *agent, const char *requested, char error_text[ERROR_MAX_BYTES])
 {
     const char *endpoint = requested != NULL ? requested : getenv("ACTORCTL_SOCKET");
     if (endpoint == NULL || *endpoint == '\0') {
-        return find_only_one(agent, why);
+        return find_only_one(agent, error_text);
     }
     bool is_named = strchr(endpoint, '/') != NULL || strchr(endpoint, ':') != NULL;
     int len =
         snprintf(agent->endpoint, sizeof agent->endpoint, "%s%s", is_named ? "" : "./", endpoint);
     if (len >= (int)sizeof agent->endpoint) {
-        snprintf(why, ERROR_MAX_BYTES, "a place has at most %d bytes", ENDPOINT_MAX_BYTES - 1);
+        snprintf(error_text, ERROR_MAX_BYTES, "a place has at most %d bytes",
+                 ENDPOINT_MAX_BYTES - 1);
         return false;
     }
     return true;
@@ -127,10 +131,10 @@ bool find_socket(struct agent *agent, const char *requested, char why[ERROR_MAX_
 
 bool agent_is_local(const struct agent *agent)
 {
-    static const char *const here[] = {"127.", "localhost:", "[::1]:"};
-    bool is_here = strchr(agent->endpoint, '/') != NULL;
-    for (size_t i = 0; i < sizeof here / sizeof *here; i++) {
-        is_here |= strncmp(agent->endpoint, here[i], strlen(here[i])) == 0;
+    static const char *const loopback[] = {"127.", "localhost:", "[::1]:"};
+    bool is_local = strchr(agent->endpoint, '/') != NULL;
+    for (size_t i = 0; i < sizeof loopback / sizeof *loopback; i++) {
+        is_local |= strncmp(agent->endpoint, loopback[i], strlen(loopback[i])) == 0;
     }
-    return is_here;
+    return is_local;
 }

@@ -7,7 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-enum { PATIENCE_S = 10, TOKEN_MAX_BYTES = 4096 };
+enum { DEFAULT_TIMEOUT_S = 10, TOKEN_MAX_BYTES = 4096 };
 
 static bool is_path(const char *endpoint)
 {
@@ -24,7 +24,8 @@ void http_request_add_header(struct http_request *request, const char *header)
 }
 
 // Sends the first line of the file as the bearer token.
-static bool add_token(struct http_request *request, const char *file, char why[ERROR_MAX_BYTES])
+static bool add_token(struct http_request *request, const char *file,
+                      char error_text[ERROR_MAX_BYTES])
 {
     static const char scheme[] = "Authorization: Bearer ";
     char header[sizeof scheme + TOKEN_MAX_BYTES];
@@ -42,7 +43,7 @@ static bool add_token(struct http_request *request, const char *file, char why[E
         }
         http_request_add_header(request, header);
     } else {
-        snprintf(why, ERROR_MAX_BYTES, "cannot read a token from %s: %s", file,
+        snprintf(error_text, ERROR_MAX_BYTES, "cannot read a token from %s: %s", file,
                  stream == NULL ? strerror(errno) : "the file is empty");
     }
     if (stream != NULL) {
@@ -53,13 +54,13 @@ static bool add_token(struct http_request *request, const char *file, char why[E
 }
 
 bool http_request_open(struct http_request *request, const struct agent *agent, const char *path,
-                       char why[ERROR_MAX_BYTES])
+                       char error_text[ERROR_MAX_BYTES])
 {
     char url[2048];
     bool has_socket = is_path(agent->endpoint);
     *request = (struct http_request){.handle = curl_easy_init()};
     if (request->handle == NULL) {
-        snprintf(why, ERROR_MAX_BYTES, "there is no memory");
+        snprintf(error_text, ERROR_MAX_BYTES, "there is no memory");
         return false;
     }
     snprintf(url, sizeof url, "http://%s%s", has_socket ? "localhost" : agent->endpoint, path);
@@ -68,10 +69,10 @@ bool http_request_open(struct http_request *request, const struct agent *agent, 
     curl_easy_setopt(request->handle, CURLOPT_PROXY, "");
     curl_easy_setopt(request->handle, CURLOPT_NOSIGNAL, 1L);
     curl_easy_setopt(request->handle, CURLOPT_TCP_KEEPALIVE, 1L);
-    curl_easy_setopt(request->handle, CURLOPT_CONNECTTIMEOUT, (long)PATIENCE_S);
+    curl_easy_setopt(request->handle, CURLOPT_CONNECTTIMEOUT, (long)DEFAULT_TIMEOUT_S);
     if (has_socket) {
         curl_easy_setopt(request->handle, CURLOPT_UNIX_SOCKET_PATH, agent->endpoint);
-    } else if (agent->token_file != NULL && !add_token(request, agent->token_file, why)) {
+    } else if (agent->token_file != NULL && !add_token(request, agent->token_file, error_text)) {
         http_request_close(request);
         return false;
     }
@@ -101,13 +102,13 @@ bool http_request_found_no_agent(const struct http_request *request, CURLcode re
 }
 
 void http_request_error(const struct http_request *request, const struct agent *agent,
-                        CURLcode result, char why[ERROR_MAX_BYTES])
+                        CURLcode result, char error_text[ERROR_MAX_BYTES])
 {
     long error = system_error(request);
     if (http_request_found_no_agent(request, result)) {
-        snprintf(why, ERROR_MAX_BYTES, "no agent answers at %s", agent->endpoint);
+        snprintf(error_text, ERROR_MAX_BYTES, "no agent answers at %s", agent->endpoint);
     } else {
-        snprintf(why, ERROR_MAX_BYTES, "cannot ask the agent at %s: %s", agent->endpoint,
+        snprintf(error_text, ERROR_MAX_BYTES, "cannot ask the agent at %s: %s", agent->endpoint,
                  result == CURLE_COULDNT_CONNECT && error != 0 ? strerror((int)error)
                                                                : curl_easy_strerror(result));
     }
@@ -115,50 +116,51 @@ void http_request_error(const struct http_request *request, const struct agent *
 
 // --- Blocking requests ---------------------------------------------------------------------------
 
-struct answer {
+struct response {
     size_t len;
     char *text;
 };
 
-static size_t on_answer(char *bytes, size_t unit, size_t count, void *context)
+static size_t on_body(char *bytes, size_t unit, size_t count, void *context)
 {
-    struct answer *answer = context;
+    struct response *response = context;
     size_t len = unit * count;
-    char *text = realloc(answer->text, answer->len + len + 1);
+    char *text = realloc(response->text, response->len + len + 1);
     if (text == NULL) {
         return 0;
     }
-    memcpy(text + answer->len, bytes, len);
-    answer->text = text;
-    answer->len += len;
-    text[answer->len] = '\0';
+    memcpy(text + response->len, bytes, len);
+    response->text = text;
+    response->len += len;
+    text[response->len] = '\0';
     return len;
 }
 
 char *http_request_send(const struct agent *agent, const char *method, const char *path,
-                        const char *body, long *status, char why[ERROR_MAX_BYTES])
+                        const char *body, long *status, char error_text[ERROR_MAX_BYTES])
 {
     struct http_request request;
-    struct answer answer = {0};
-    if (!http_request_open(&request, agent, path, why)) {
+    struct response response = {0};
+    if (!http_request_open(&request, agent, path, error_text)) {
         return NULL;
     }
     curl_easy_setopt(request.handle, CURLOPT_CUSTOMREQUEST, method);
     curl_easy_setopt(request.handle, CURLOPT_TIMEOUT,
-                     agent->response_timeout_s > 0 ? agent->response_timeout_s : (long)PATIENCE_S);
-    curl_easy_setopt(request.handle, CURLOPT_WRITEFUNCTION, on_answer);
-    curl_easy_setopt(request.handle, CURLOPT_WRITEDATA, &answer);
+                     agent->response_timeout_s > 0 ? agent->response_timeout_s
+                                                   : (long)DEFAULT_TIMEOUT_S);
+    curl_easy_setopt(request.handle, CURLOPT_WRITEFUNCTION, on_body);
+    curl_easy_setopt(request.handle, CURLOPT_WRITEDATA, &response);
     if (body != NULL) {
         http_request_add_header(&request, "Content-Type: application/json");
         curl_easy_setopt(request.handle, CURLOPT_POSTFIELDS, body);
     }
     CURLcode result = curl_easy_perform(request.handle);
     curl_easy_getinfo(request.handle, CURLINFO_RESPONSE_CODE, status);
-    if (result != CURLE_OK || answer.text == NULL) {
-        http_request_error(&request, agent, result, why);
-        free(answer.text);
-        answer.text = NULL;
+    if (result != CURLE_OK || response.text == NULL) {
+        http_request_error(&request, agent, result, error_text);
+        free(response.text);
+        response.text = NULL;
     }
     http_request_close(&request);
-    return answer.text;
+    return response.text;
 }

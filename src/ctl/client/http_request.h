@@ -22,10 +22,10 @@ struct http_request {
     struct curl_slist *headers;
 };
 
-// Prepares a request for a path that begins with /v1/. Returns false, with a message in `why`, if
-// the token cannot be read or memory runs out.
+// Prepares a request for a path that begins with /v1/. Returns false, with a message in
+// `error_text`, if the token cannot be read or memory runs out.
 bool http_request_open(struct http_request *request, const struct agent *agent, const char *path,
-                       char why[ERROR_MAX_BYTES]);
+                       char error_text[ERROR_MAX_BYTES]);
 void http_request_close(struct http_request *request);
 
 // Adds a header "NAME: VALUE". Must be called before the request is sent.
@@ -37,12 +37,12 @@ bool http_request_found_no_agent(const struct http_request *request, CURLcode re
 
 // Writes the error message for a failed request.
 void http_request_error(const struct http_request *request, const struct agent *agent,
-                        CURLcode result, char why[ERROR_MAX_BYTES]);
+                        CURLcode result, char error_text[ERROR_MAX_BYTES]);
 
 // Sends a request and waits for the response until the agent's timeout. `body` is JSON or NULL.
-// Returns the response body, which the caller frees, or NULL with a message in `why` if the request
-// failed or the body is empty.
+// Returns the response body, which the caller frees, or NULL with a message in `error_text` if the
+// request failed or the body is empty.
 char *http_request_send(const struct agent *agent, const char *method, const char *path,
-                        const char *body, long *status, char why[ERROR_MAX_BYTES]);
+                        const char *body, long *status, char error_text[ERROR_MAX_BYTES]);
 
 #endif

@@ -5,13 +5,13 @@
 #include <stdlib.h>
 #include <string.h>
 
-enum { ROOM_BYTES = 4096 };
+enum { INITIAL_CAPACITY = 4096 };
 
 static bool append(struct sse *sse, char byte)
 {
     size_t used = sse->data_len + sse->line_len;
     if (used + 2 > sse->capacity) {
-        size_t capacity = sse->capacity > 0 ? 2 * sse->capacity : ROOM_BYTES;
+        size_t capacity = sse->capacity > 0 ? 2 * sse->capacity : INITIAL_CAPACITY;
         char *text = realloc(sse->text, capacity);
         if (text == NULL) {
             return false;
@@ -46,7 +46,7 @@ static void end_event(struct sse *sse, sse_event_fn *on_event, void *context)
 }
 
 // Appends the value and a newline to the data of the event's earlier lines.
-static void keep_data(struct sse *sse, const char *value)
+static void append_data(struct sse *sse, const char *value)
 {
     size_t len = strlen(value);
     memmove(sse->text + sse->data_len, value, len);
@@ -67,7 +67,7 @@ static void end_line(struct sse *sse, sse_event_fn *on_event, void *context)
     if (id != NULL && strlen(id) < sizeof sse->id) {
         memcpy(sse->id, id, strlen(id) + 1);
     } else if (data != NULL) {
-        keep_data(sse, data);
+        append_data(sse, data);
     }
 }
 

@@ -7,7 +7,7 @@
 #include <stdio.h>
 #include <string.h>
 
-enum { AGAIN_MIN_MS = 5, AGAIN_MAX_MS = 320, MISSING_MS = 2000, READS_MAX = 64 };
+enum { BACKOFF_MIN_MS = 5, BACKOFF_MAX_MS = 320, MISSING_MS = 2000, READS_MAX = 64 };
 enum { OK = 200, NOT_FOUND = 404 };
 
 // --- Receiving -----------------------------------------------------------------------------------
@@ -23,13 +23,13 @@ static void on_data(void *context, const char *data)
     json_decref(event);
 }
 
-static void keep_refusal(struct subscription *subscription, const char *bytes, size_t len)
+static void append_error_body(struct subscription *subscription, const char *bytes, size_t len)
 {
-    size_t room = sizeof subscription->refusal - 1 - subscription->refusal_len;
-    size_t more = len < room ? len : room;
-    memcpy(subscription->refusal + subscription->refusal_len, bytes, more);
-    subscription->refusal_len += more;
-    subscription->refusal[subscription->refusal_len] = '\0';
+    size_t capacity = sizeof subscription->error_body - 1 - subscription->error_body_len;
+    size_t more = len < capacity ? len : capacity;
+    memcpy(subscription->error_body + subscription->error_body_len, bytes, more);
+    subscription->error_body_len += more;
+    subscription->error_body[subscription->error_body_len] = '\0';
 }
 
 static size_t on_bytes(char *bytes, size_t unit, size_t count, void *context)
@@ -39,7 +39,7 @@ static size_t on_bytes(char *bytes, size_t unit, size_t count, void *context)
     long status = 0;
     curl_easy_getinfo(subscription->request.handle, CURLINFO_RESPONSE_CODE, &status);
     if (status != OK) {
-        keep_refusal(subscription, bytes, len);
+        append_error_body(subscription, bytes, len);
         return len;
     }
     return sse_read(&subscription->sse, bytes, len, on_data, subscription) ? len : 0;
@@ -55,7 +55,7 @@ static int on_socket(void *context, curl_socket_t fd, curlsocktype purpose)
     return CURL_SOCKOPT_OK;
 }
 
-static bool ask(struct subscription *subscription)
+static bool start_request(struct subscription *subscription)
 {
     char path[512] = "/v1/events";
     if (subscription->path != NULL) {
@@ -72,10 +72,11 @@ static bool ask(struct subscription *subscription)
     }
     if (subscription->multi == NULL) {
         subscription->multi = curl_multi_init();
-        subscription->backoff = backoff_make(AGAIN_MIN_MS, AGAIN_MAX_MS);
+        subscription->backoff = backoff_make(BACKOFF_MIN_MS, BACKOFF_MAX_MS);
     }
     if (subscription->multi == NULL ||
-        !http_request_open(&subscription->request, subscription->agent, path, subscription->why)) {
+        !http_request_open(&subscription->request, subscription->agent, path,
+                           subscription->error_text)) {
         return false;
     }
     if (subscription->replays_missed && subscription->sse.id[0] != '\0') {
@@ -83,7 +84,7 @@ static bool ask(struct subscription *subscription)
         snprintf(header, sizeof header, "Last-Event-ID: %s", subscription->sse.id);
         http_request_add_header(&subscription->request, header);
     }
-    subscription->refusal_len = 0;
+    subscription->error_body_len = 0;
     sse_restart(&subscription->sse);
     curl_easy_setopt(subscription->request.handle, CURLOPT_WRITEFUNCTION, on_bytes);
     curl_easy_setopt(subscription->request.handle, CURLOPT_WRITEDATA, subscription);
@@ -107,18 +108,18 @@ static int64_t now_ms(void)
     return clock_monotonic_ns() / NS_PER_MS;
 }
 
-static void read_refusal(struct subscription *subscription)
+static void parse_error_body(struct subscription *subscription)
 {
-    json_t *refusal = json_loads(subscription->refusal, 0, NULL);
-    const char *sentence = json_string_value(json_object_get(refusal, "error"));
-    snprintf(subscription->why, sizeof subscription->why, "the agent refuses: %.400s",
-             sentence != NULL ? sentence : subscription->refusal);
-    json_decref(refusal);
+    json_t *error_body = json_loads(subscription->error_body, 0, NULL);
+    const char *cause = json_string_value(json_object_get(error_body, "error"));
+    snprintf(subscription->error_text, sizeof subscription->error_text, "the agent refuses: %.400s",
+             cause != NULL ? cause : subscription->error_body);
+    json_decref(error_body);
 }
 
 // An agent that stops or reloads has no groups for a while. A missing group is fatal only if the
 // group stays missing and no event has ever arrived.
-static enum subscription_state judge_missing(struct subscription *subscription)
+static enum subscription_state classify_not_found(struct subscription *subscription)
 {
     subscription->missing_ms = subscription->missing_ms != 0 ? subscription->missing_ms : now_ms();
     if (now_ms() - subscription->missing_ms < MISSING_MS) {
@@ -130,7 +131,7 @@ static enum subscription_state judge_missing(struct subscription *subscription)
 // A stream that was established is requested again without backoff: either the agent has exited,
 // which the new request detects, or the agent has dropped a slow reader. An exiting agent may still
 // accept a connection and send no response.
-static enum subscription_state judge_end(struct subscription *subscription, CURLcode result)
+static enum subscription_state classify_end(struct subscription *subscription, CURLcode result)
 {
     long status = 0;
     curl_easy_getinfo(subscription->request.handle, CURLINFO_RESPONSE_CODE, &status);
@@ -142,25 +143,26 @@ static enum subscription_state judge_end(struct subscription *subscription, CURL
     int64_t delay_ms = (int64_t)backoff_take_ms(&subscription->backoff);
     subscription->next_ms = now_ms() + delay_ms;
     if (status >= 400) {
-        read_refusal(subscription);
-        return status == NOT_FOUND ? judge_missing(subscription)
+        parse_error_body(subscription);
+        return status == NOT_FOUND ? classify_not_found(subscription)
                : status < 500      ? SUBSCRIPTION_REFUSED
                                    : SUBSCRIPTION_RETRY;
     }
-    http_request_error(&subscription->request, subscription->agent, result, subscription->why);
+    http_request_error(&subscription->request, subscription->agent, result,
+                       subscription->error_text);
     if (http_request_found_no_agent(&subscription->request, result)) {
         return SUBSCRIPTION_NO_AGENT;
     }
-    return delay_ms < AGAIN_MAX_MS ? SUBSCRIPTION_OK : SUBSCRIPTION_RETRY;
+    return delay_ms < BACKOFF_MAX_MS ? SUBSCRIPTION_OK : SUBSCRIPTION_RETRY;
 }
 
-static enum subscription_state look_for_end(struct subscription *subscription)
+static enum subscription_state check_completion(struct subscription *subscription)
 {
     int left = 0;
     enum subscription_state state = SUBSCRIPTION_OK;
     const CURLMsg *message = curl_multi_info_read(subscription->multi, &left);
     if (message != NULL && message->msg == CURLMSG_DONE) {
-        state = judge_end(subscription, message->data.result);
+        state = classify_end(subscription, message->data.result);
         end_request(subscription);
     }
     return state;
@@ -182,21 +184,21 @@ enum subscription_state subscription_wait(struct subscription *subscription,
                                           struct curl_waitfd *others, unsigned count,
                                           int timeout_ms)
 {
-    int patience_ms = timeout_ms;
+    int wait_ms = timeout_ms;
     int64_t backoff_ms = subscription->next_ms - now_ms();
-    if (subscription->request.handle == NULL && backoff_ms <= 0 && !ask(subscription)) {
+    if (subscription->request.handle == NULL && backoff_ms <= 0 && !start_request(subscription)) {
         return SUBSCRIPTION_REFUSED;
     }
     if (subscription->request.handle != NULL) {
         bool has_events = read_pending(subscription);
-        enum subscription_state state = look_for_end(subscription);
+        enum subscription_state state = check_completion(subscription);
         if (has_events || subscription->request.handle == NULL) {
             return state;
         }
     } else if (backoff_ms < timeout_ms) {
-        patience_ms = (int)backoff_ms;
+        wait_ms = (int)backoff_ms;
     }
-    curl_multi_poll(subscription->multi, others, count, patience_ms, NULL);
+    curl_multi_poll(subscription->multi, others, count, wait_ms, NULL);
     return SUBSCRIPTION_OK;
 }
 

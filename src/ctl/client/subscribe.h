@@ -37,9 +37,9 @@ struct subscription {
     int64_t missing_ms; // the time of the first 404 in the current series; 0: none
     int64_t next_ms;    // the earliest time of the next request (CLOCK_MONOTONIC)
     struct backoff backoff;
-    char refusal[ERROR_MAX_BYTES];
-    size_t refusal_len;
-    char why[ERROR_MAX_BYTES]; // the error message, unless the state is SUBSCRIPTION_OK
+    char error_body[ERROR_MAX_BYTES];
+    size_t error_body_len;
+    char error_text[ERROR_MAX_BYTES]; // the error message, unless the state is SUBSCRIPTION_OK
 };
 
 // Passes all pending events to on_event and returns at once. Without pending events, waits up to

@@ -23,13 +23,13 @@ struct download {
     bool is_unsupported;
 };
 
-static int refuse_file(const char *file, int error)
+static int fail_file(const char *file, int error)
 {
     return fail(STATUS_REFUSED, "cannot write the backup to %.400s: %s", file, strerror(error));
 }
 
 // Prints the cause from an error response or a failed result.
-static int refuse_response(const json_t *response)
+static int fail_response(const json_t *response)
 {
     static const char *const keys[] = {"error", "answer", "result"};
     for (size_t i = 0; i < sizeof keys / sizeof *keys; i++) {
@@ -45,12 +45,12 @@ static int refuse_response(const json_t *response)
 
 static int start_export(struct download *download)
 {
-    char why[ERROR_MAX_BYTES];
+    char error_text[ERROR_MAX_BYTES];
     long code = 0;
     char *text = http_request_send(&download->agent, "POST", download->path, "{\"do\": \"export\"}",
-                                   &code, why);
+                                   &code, error_text);
     if (text == NULL) {
-        return fail(STATUS_NO_AGENT, "%s", why);
+        return fail(STATUS_NO_AGENT, "%s", error_text);
     }
     json_t *response = json_loads(text, 0, NULL);
     int status = STATUS_OK;
@@ -59,7 +59,7 @@ static int start_export(struct download *download)
         status = STATUS_REFUSED;
     } else if (json_unpack(response, "{s:{s:I, s:I}}", "answer", "id", &download->id, "bytes",
                            &download->bytes) != 0) {
-        status = refuse_response(response);
+        status = fail_response(response);
     }
     json_decref(response);
     free(text);
@@ -70,9 +70,9 @@ static int start_export(struct download *download)
 static int request_part(const struct download *download, json_int_t offset, FILE *part, long *code)
 {
     struct http_request request;
-    char why[ERROR_MAX_BYTES], body[128];
-    if (!http_request_open(&request, &download->agent, download->path, why)) {
-        return fail(STATUS_NO_AGENT, "%s", why);
+    char error_text[ERROR_MAX_BYTES], body[128];
+    if (!http_request_open(&request, &download->agent, download->path, error_text)) {
+        return fail(STATUS_NO_AGENT, "%s", error_text);
     }
     snprintf(body, sizeof body, "{\"do\": \"download\", \"what\": %lld, \"offset\": %lld}",
              (long long)download->id, (long long)offset);
@@ -83,10 +83,10 @@ static int request_part(const struct download *download, json_int_t offset, FILE
     CURLcode result = curl_easy_perform(request.handle);
     curl_easy_getinfo(request.handle, CURLINFO_RESPONSE_CODE, code);
     if (result != CURLE_OK) {
-        http_request_error(&request, &download->agent, result, why);
+        http_request_error(&request, &download->agent, result, error_text);
     }
     http_request_close(&request);
-    return result == CURLE_OK ? STATUS_OK : fail(STATUS_NO_AGENT, "%s", why);
+    return result == CURLE_OK ? STATUS_OK : fail(STATUS_NO_AGENT, "%s", error_text);
 }
 
 // --- The file ------------------------------------------------------------------------------------
@@ -111,16 +111,16 @@ static int append_part(const struct download *download, json_int_t *offset)
     long code = 0;
     FILE *part = open_memstream(&bytes, &len);
     if (part == NULL) {
-        return refuse_file(download->file, errno);
+        return fail_file(download->file, errno);
     }
     int status = request_part(download, *offset, part, &code);
     fclose(part);
     if (status == STATUS_OK && (code != HTTP_OK || len == 0)) {
         json_t *response = json_loadb(bytes, len, 0, NULL);
-        status = refuse_response(response);
+        status = fail_response(response);
         json_decref(response);
     } else if (status == STATUS_OK && !write_all(download->fd, bytes, len)) {
-        status = refuse_file(download->file, errno);
+        status = fail_file(download->file, errno);
     }
     *offset += (json_int_t)len;
     free(bytes);
@@ -149,7 +149,7 @@ static int transfer(struct download *download, const char *temporary)
         return status;
     }
     if (fsync(download->fd) != 0 || rename(temporary, download->file) != 0) {
-        return refuse_file(download->file, errno);
+        return fail_file(download->file, errno);
     }
     sync_directory(download->file);
     return STATUS_OK;
@@ -169,7 +169,7 @@ static int open_temporary(const char *file, char temporary[PATH_MAX])
     return fd >= 0 ? fd : -errno;
 }
 
-static bool leave_to_agent(const char *reason)
+static bool fall_back_to_agent(const char *reason)
 {
     fprintf(stderr, "actorctl: %s, so the agent writes the file, within its own sandbox\n", reason);
     return false;
@@ -186,10 +186,10 @@ bool cmd_backup_download(const struct agent *agent, const struct args *args, con
     download.agent.response_timeout_s = args->timeout_s > 0 ? (long)args->timeout_s + 1 : EXPORT_S;
     download.fd = open_temporary(file, temporary);
     if (download.fd == -EACCES && file[0] == '/') {
-        return leave_to_agent("this user may not write to that directory");
+        return fall_back_to_agent("this user may not write to that directory");
     }
     if (download.fd < 0) {
-        *status = refuse_file(file, -download.fd);
+        *status = fail_file(file, -download.fd);
         return true;
     }
     *status = transfer(&download, temporary);
@@ -199,5 +199,5 @@ bool cmd_backup_download(const struct agent *agent, const struct args *args, con
     } else if (args->is_json) {
         puts("{\"result\": \"done\", \"answer\": null, \"index\": 0}");
     }
-    return !download.is_unsupported || leave_to_agent("the agent is too old to send its store");
+    return !download.is_unsupported || fall_back_to_agent("the agent is too old to send its store");
 }

@@ -13,16 +13,16 @@ enum { DIGITS_MAX = 2 * 4096 };
 int cmd_why(const struct agent *agent, const struct args *args)
 {
     int status = STATUS_REFUSED;
-    json_t *answer = rest_group_call(agent, args, "GET", "/why", NULL, &status);
-    if (answer == NULL) {
+    json_t *response = rest_group_call(agent, args, "GET", "/why", NULL, &status);
+    if (response == NULL) {
         return status;
     }
     if (args->is_json) {
-        print_json(answer);
+        print_json(response);
     }
     const json_t *reason;
     size_t i;
-    json_array_foreach(json_object_get(answer, "because"), i, reason)
+    json_array_foreach(json_object_get(response, "because"), i, reason)
     {
         if (!args->is_json) {
             printf("%s  ", json_string_value(json_object_get(reason, "time")));
@@ -30,7 +30,7 @@ int cmd_why(const struct agent *agent, const struct args *args)
             putchar('\n');
         }
     }
-    json_decref(answer);
+    json_decref(response);
     return STATUS_OK;
 }
 
@@ -38,25 +38,25 @@ int cmd_why(const struct agent *agent, const struct args *args)
 int cmd_record(const struct agent *agent, const struct args *args)
 {
     int status = STATUS_REFUSED;
-    char path[512], why[ERROR_MAX_BYTES];
+    char path[512], error_text[ERROR_MAX_BYTES];
     long code = 0;
     if (!rest_group_path(agent, args, "/record", path, sizeof path, &status)) {
         return status;
     }
-    char *answer = http_request_send(agent, "GET", path, NULL, &code, why);
-    if (answer == NULL) {
-        return fail(STATUS_NO_AGENT, "%s", why);
+    char *response = http_request_send(agent, "GET", path, NULL, &code, error_text);
+    if (response == NULL) {
+        return fail(STATUS_NO_AGENT, "%s", error_text);
     }
     if (code == 200) {
-        fputs(answer, stdout);
+        fputs(response, stdout);
         status = fflush(stdout) == 0 ? STATUS_OK : fail(STATUS_REFUSED, "it cannot be written");
     } else {
-        json_t *fault = json_loads(answer, 0, NULL);
-        const char *sentence = json_string_value(json_object_get(fault, "error"));
-        status = fail(STATUS_REFUSED, "%s", sentence != NULL ? sentence : "there is no record");
-        json_decref(fault);
+        json_t *error_body = json_loads(response, 0, NULL);
+        const char *cause = json_string_value(json_object_get(error_body, "error"));
+        status = fail(STATUS_REFUSED, "%s", cause != NULL ? cause : "there is no record");
+        json_decref(error_body);
     }
-    free(answer);
+    free(response);
     return status;
 }
 
@@ -82,11 +82,11 @@ int cmd_decode(const struct agent *agent, const struct args *args)
         read_digits(digits);
         text = digits;
     }
-    json_t *answer = rest_call(agent, "POST", "/v1/decode", json_string(text), &status);
-    if (answer == NULL) {
+    json_t *response = rest_call(agent, "POST", "/v1/decode", json_string(text), &status);
+    if (response == NULL) {
         return status;
     }
-    print_json(answer);
-    json_decref(answer);
+    print_json(response);
+    json_decref(response);
     return STATUS_OK;
 }

@@ -29,7 +29,7 @@ static bool has_moved(const json_t *group, const char *target)
                              : leader[0] != '\0' && strcmp(leader, text_of(group, "node")) != 0;
 }
 
-static int fail_late(const json_t *group, const char *target, double timeout_s)
+static int fail_timeout(const json_t *group, const char *target, double timeout_s)
 {
     const char *leader = text_of(group, "steady");
     return fail(STATUS_REFUSED,
@@ -60,7 +60,7 @@ int cmd_handover_steady(const struct agent *agent, const struct args *args)
     if (group == NULL) {
         return status;
     }
-    status = has_moved(group, target) ? STATUS_OK : fail_late(group, target, timeout_s);
+    status = has_moved(group, target) ? STATUS_OK : fail_timeout(group, target, timeout_s);
     if (status == STATUS_OK && args->is_json) {
         print_json(group);
     }

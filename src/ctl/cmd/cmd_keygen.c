@@ -23,7 +23,7 @@ static bool write_key(int fd)
     return dprintf(fd, "%s\n", text) == (int)sizeof text;
 }
 
-static int refuse(const char *path)
+static int fail_write(const char *path)
 {
     fprintf(stderr, "actorctl: cannot write a key to %s: %s\n", path, strerror(errno));
     return STATUS_REFUSED;
@@ -35,13 +35,13 @@ int cmd_keygen(const struct agent *agent, const struct args *args)
     const char *path = args->count > 0 ? args->arguments[0] : NULL;
     (void)agent;
     if (path == NULL) {
-        return write_key(STDOUT_FILENO) ? STATUS_OK : refuse("standard output");
+        return write_key(STDOUT_FILENO) ? STATUS_OK : fail_write("standard output");
     }
     int fd = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
     if (fd < 0) {
-        return refuse(path);
+        return fail_write(path);
     }
-    int status = write_key(fd) && fsync(fd) == 0 ? STATUS_OK : refuse(path);
+    int status = write_key(fd) && fsync(fd) == 0 ? STATUS_OK : fail_write(path);
     close(fd);
     if (status != STATUS_OK) {
         unlink(path);

@@ -49,9 +49,9 @@ static void print_report(const json_t *report, const char *result)
 int cmd_reload(const struct agent *agent, const struct args *args)
 {
     int status = STATUS_REFUSED;
-    struct agent patient = *agent;
-    patient.response_timeout_s = args->timeout_s > 0 ? (long)ceil(args->timeout_s) : TIMEOUT_S;
-    json_t *report = rest_call(&patient, "POST", "/v1/reload", json_object(), &status);
+    struct agent long_wait = *agent;
+    long_wait.response_timeout_s = args->timeout_s > 0 ? (long)ceil(args->timeout_s) : TIMEOUT_S;
+    json_t *report = rest_call(&long_wait, "POST", "/v1/reload", json_object(), &status);
     if (report == NULL) {
         return status;
     }

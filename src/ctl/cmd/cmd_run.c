@@ -6,7 +6,7 @@
 #include "os/clock.h"
 #include "rest.h"
 
-enum { ANSWER_S = 10 }; // how long `run --no-wait` waits for the agent by default
+enum { RESPONSE_TIMEOUT_S = 10 }; // how long `run --no-wait` waits for the agent by default
 
 static int64_t ns_of(double seconds)
 {
@@ -25,7 +25,8 @@ static bool is_local(const struct agent *agent)
 
 int cmd_run(const struct agent *agent, const struct args *args)
 {
-    double timeout_s = args->timeout_s == 0 && args->never_waits ? ANSWER_S : args->timeout_s;
+    double timeout_s =
+        args->timeout_s == 0 && args->never_waits ? RESPONSE_TIMEOUT_S : args->timeout_s;
     const struct run_settings settings = {.kind = args->is_turn ? ROLE_TURN : ROLE_STEADY,
                                           .group = args->group,
                                           .grace_ns = args->grace_ns,
@@ -51,7 +52,7 @@ int cmd_lock(const struct agent *agent, const struct args *args)
 {
     int status = STATUS_USAGE;
     char path[1024];
-    int64_t asked_ns = clock_boottime_ns();
+    int64_t requested_ns = clock_boottime_ns();
     json_t *group = is_local(agent) ? rest_group_call(agent, args, "GET", "", NULL, &status) : NULL;
     if (group == NULL) {
         return status;
@@ -64,7 +65,7 @@ int cmd_lock(const struct agent *agent, const struct args *args)
         .grace_ns = args->grace_ns,
         .timeout_ns = ns_of(args->timeout_s),
         .task = task_from_command(args->arguments)};
-    bool shares_clock = role_shares_clock(group, asked_ns, clock_boottime_ns());
+    bool shares_clock = role_shares_clock(group, requested_ns, clock_boottime_ns());
     json_decref(group);
     if (!shares_clock) {
         fail(STATUS_REFUSED, "%s", run_clock_error);

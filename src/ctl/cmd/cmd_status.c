@@ -13,7 +13,7 @@
 
 enum { CELL_MAX = 512, WAIT_MS = 60000 };
 
-static const char *word(const json_t *object, const char *key)
+static const char *string_of(const json_t *object, const char *key)
 {
     return json_string_value(json_object_get(object, key));
 }
@@ -31,7 +31,7 @@ static json_t *fetch_groups(const struct agent *agent, const struct args *args, 
 }
 
 // Adds the columns INDEX and MEMBERS.
-static void add_share(struct columns *table, const json_t *group)
+static void add_index_columns(struct columns *table, const json_t *group)
 {
     char cell[CELL_MAX];
     json_int_t index = json_integer_value(json_object_get(group, "index"));
@@ -44,22 +44,22 @@ static void add_share(struct columns *table, const json_t *group)
 
 static void add_status(struct columns *table, const json_t *group)
 {
-    columns_add(table, word(group, "group"));
-    columns_add(table, word(group, "node"));
-    columns_add(table, word(group, "role"));
-    columns_add(table, word(group, "leader"));
-    columns_add(table, word(group, "steady"));
-    add_share(table, group);
+    columns_add(table, string_of(group, "group"));
+    columns_add(table, string_of(group, "node"));
+    columns_add(table, string_of(group, "role"));
+    columns_add(table, string_of(group, "leader"));
+    columns_add(table, string_of(group, "steady"));
+    add_index_columns(table, group);
 }
 
 typedef void add_fn(struct columns *table, const json_t *group);
 
 // Calls `add` for each group in the response.
-static void fill(struct columns *table, const json_t *answer, add_fn *add)
+static void fill(struct columns *table, const json_t *response, add_fn *add)
 {
     const json_t *group;
     size_t i;
-    json_array_foreach(json_object_get(answer, "groups"), i, group)
+    json_array_foreach(json_object_get(response, "groups"), i, group)
     {
         add(table, group);
     }
@@ -69,29 +69,29 @@ static int show(const struct agent *agent, const struct args *args, struct colum
                 add_fn *add)
 {
     int status = STATUS_REFUSED;
-    json_t *answer = fetch_groups(agent, args, &status);
-    if (answer == NULL) {
+    json_t *response = fetch_groups(agent, args, &status);
+    if (response == NULL) {
         return status;
     }
     if (args->is_json) {
-        print_json(args->group == NULL ? answer
-                                       : json_array_get(json_object_get(answer, "groups"), 0));
+        print_json(args->group == NULL ? response
+                                       : json_array_get(json_object_get(response, "groups"), 0));
     } else {
-        fill(table, answer, add);
+        fill(table, response, add);
         columns_print(table, stdout, isatty(STDOUT_FILENO));
     }
     columns_free(table);
-    json_decref(answer);
+    json_decref(response);
     return STATUS_OK;
 }
 
-static const char *verdict(const json_t *group, bool is_link_up)
+static const char *state_summary(const json_t *group, bool is_link_up)
 {
-    const char *role = word(group, "role");
+    const char *role = string_of(group, "role");
     return !is_link_up                                        ? "not connected"
            : role != NULL && strcmp(role, "silent") == 0      ? "name in use"
            : json_is_false(json_object_get(group, "enabled")) ? "disabled"
-           : word(group, "steady") == NULL                    ? "no leader"
+           : string_of(group, "steady") == NULL               ? "no leader"
            : json_is_null(json_object_get(group, "value"))    ? "not ready"
                                                               : "ok";
 }
@@ -106,22 +106,22 @@ static void print_state(const json_t *state, const char *only_group)
     size_t i;
     json_array_foreach(json_object_get(state, "groups"), i, group)
     {
-        const char *name = word(group, "group");
+        const char *name = string_of(group, "group");
         if (only_group == NULL || (name != NULL && strcmp(name, only_group) == 0)) {
             columns_add(&table, name);
-            columns_add(&table, word(group, "steady"));
+            columns_add(&table, string_of(group, "steady"));
             columns_add(&table, is_up ? "up" : "down");
-            columns_add(&table, verdict(group, is_up));
-            columns_add(&table, word(group, "node"));
-            columns_add(&table, word(group, "leader"));
-            add_share(&table, group);
+            columns_add(&table, state_summary(group, is_up));
+            columns_add(&table, string_of(group, "node"));
+            columns_add(&table, string_of(group, "leader"));
+            add_index_columns(&table, group);
         }
     }
     columns_print(&table, stdout, true);
     columns_free(&table);
-    if (!is_up && word(link, "reason") != NULL) {
+    if (!is_up && string_of(link, "reason") != NULL) {
         printf("The link is down: ");
-        escape_print(stdout, word(link, "reason"));
+        escape_print(stdout, string_of(link, "reason"));
         putchar('\n');
     }
 }
@@ -151,7 +151,7 @@ int cmd_status(const struct agent *agent, const struct args *args)
 
 static const char *role_of(const json_t *group, const char *node)
 {
-    const char *leader = word(group, "leader"), *steady = word(group, "steady");
+    const char *leader = string_of(group, "leader"), *steady = string_of(group, "steady");
     bool leads = leader != NULL && strcmp(leader, node) == 0;
     bool is_steady = steady != NULL && strcmp(steady, node) == 0;
     return leads && is_steady ? "turn, steady" : leads ? "turn" : is_steady ? "steady" : NULL;
@@ -188,23 +188,23 @@ static void add_tags(struct columns *table, json_t *tags)
 static void add_member(struct columns *table, const json_t *group, const char *node,
                        const json_t *about)
 {
-    columns_add(table, word(group, "group"));
+    columns_add(table, string_of(group, "group"));
     columns_add(table, node);
     columns_add(table, role_of(group, node));
-    columns_add(table, word(about, "version"));
+    columns_add(table, string_of(about, "version"));
     add_list(table, json_object_get(about, "addresses"));
     add_tags(table, json_object_get(about, "tags"));
 }
 
 static void add_members(struct columns *table, const json_t *group)
 {
-    const char *self = word(group, "node");
+    const char *self = string_of(group, "node");
     const json_t *member;
     size_t i;
     add_member(table, group, self != NULL ? self : "", NULL);
     json_array_foreach(json_object_get(group, "members"), i, member)
     {
-        const char *name = word(member, "name");
+        const char *name = string_of(member, "name");
         if (name != NULL) {
             add_member(table, group, name, json_object_get(member, "about"));
         }
@@ -219,7 +219,7 @@ int cmd_members(const struct agent *agent, const struct args *args)
 
 // --- Events --------------------------------------------------------------------------------------
 
-static bool is_told_before(const char *key)
+static bool is_prefix_field(const char *key)
 {
     static const char *const keys[] = {"event", "group", "node", "time", "mono"};
     for (size_t i = 0; i < sizeof keys / sizeof *keys; i++) {
@@ -233,12 +233,13 @@ static bool is_told_before(const char *key)
 // Prints "TIME GROUP EVENT KEY=VALUE...".
 static void print_line(const json_t *event)
 {
-    const char *time = word(event, "time"), *key;
+    const char *time = string_of(event, "time"), *key;
     json_t *value;
-    printf("%s %s %s", time != NULL ? time : "-", word(event, "group"), word(event, "event"));
+    printf("%s %s %s", time != NULL ? time : "-", string_of(event, "group"),
+           string_of(event, "event"));
     json_object_foreach((json_t *)event, key, value)
     {
-        char *text = is_told_before(key) || json_is_null(value)
+        char *text = is_prefix_field(key) || json_is_null(value)
                          ? NULL
                          : exact_json_dumps(value, JSON_COMPACT);
         if (text != NULL) {
@@ -254,14 +255,14 @@ static void print_line(const json_t *event)
 static void on_event(void *context, const json_t *event)
 {
     const struct args *args = context;
-    const char *name = word(event, "event");
+    const char *name = string_of(event, "event");
     if (args->is_json) {
         print_json(event);
     } else if (name != NULL && strcmp(name, "state") == 0) {
         if (isatty(STDOUT_FILENO)) {
             print_state(event, args->group);
         }
-    } else if (name != NULL && word(event, "group") != NULL) {
+    } else if (name != NULL && string_of(event, "group") != NULL) {
         print_line(event);
     }
 }
@@ -273,13 +274,13 @@ int cmd_watch(const struct agent *agent, const struct args *args)
                                         .replays_missed = true,
                                         .on_event = on_event,
                                         .context = (void *)args};
-    enum subscription_state state = SUBSCRIPTION_OK, told = SUBSCRIPTION_OK;
+    enum subscription_state state = SUBSCRIPTION_OK, logged_state = SUBSCRIPTION_OK;
     while (state != SUBSCRIPTION_REFUSED) {
         state = subscription_wait(&subscription, NULL, 0, WAIT_MS);
-        if (state != SUBSCRIPTION_OK && state != told) {
-            fail(STATUS_NO_AGENT, "%s", subscription.why);
+        if (state != SUBSCRIPTION_OK && state != logged_state) {
+            fail(STATUS_NO_AGENT, "%s", subscription.error_text);
         }
-        told = state;
+        logged_state = state;
     }
     subscription_close(&subscription);
     return STATUS_REFUSED;

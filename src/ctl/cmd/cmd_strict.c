@@ -6,7 +6,7 @@
 
 #include <string.h>
 
-enum { ANSWER_S = 5 }; // extra wait for the response, beyond the agent's own timeout
+enum { RESPONSE_TIMEOUT_S = 5 }; // extra wait for the response, beyond the agent's own timeout
 
 // --- Calls ---------------------------------------------------------------------------------------
 
@@ -45,25 +45,25 @@ static json_t *read_arguments(char *const *arguments, int count)
 }
 
 // A null result is printed for a read, but not for a write.
-static void print_answer(const json_t *answer, bool reads)
+static void print_value(const json_t *response, bool reads)
 {
-    if (reads || (answer != NULL && !json_is_null(answer))) {
-        print_json(answer);
+    if (reads || (response != NULL && !json_is_null(response))) {
+        print_json(response);
     }
 }
 
 // Prints the answer of a successful call, or the error otherwise. Returns the exit status.
-static int tell_result(const json_t *answer, bool is_json, bool reads)
+static int print_result(const json_t *response, bool is_json, bool reads)
 {
-    const char *result = json_string_value(json_object_get(answer, "result"));
+    const char *result = json_string_value(json_object_get(response, "result"));
     bool is_done = result != NULL && strcmp(result, "done") == 0;
     if (is_json) {
-        print_json(answer);
+        print_json(response);
     } else if (is_done) {
-        print_answer(json_object_get(answer, "answer"), reads);
+        print_value(json_object_get(response, "answer"), reads);
     } else if (result != NULL && strcmp(result, "bad") == 0 &&
-               json_is_string(json_object_get(answer, "answer"))) {
-        return fail(STATUS_REFUSED, "%s", json_string_value(json_object_get(answer, "answer")));
+               json_is_string(json_object_get(response, "answer"))) {
+        return fail(STATUS_REFUSED, "%s", json_string_value(json_object_get(response, "answer")));
     } else {
         return fail(STATUS_REFUSED, "%s",
                     result != NULL ? result : "the answer is not that of an agent");
@@ -71,12 +71,12 @@ static int tell_result(const json_t *answer, bool is_json, bool reads)
     return is_done ? STATUS_OK : STATUS_REFUSED;
 }
 
-static int ask(const struct agent *agent, const struct args *args, const char *resource,
-               json_t *body, bool reads)
+static int post(const struct agent *agent, const struct args *args, const char *resource,
+                json_t *body, bool reads)
 {
     int status = STATUS_REFUSED;
     char path[512];
-    struct agent patient = *agent;
+    struct agent long_wait = *agent;
     if (!rest_group_path(agent, args, resource, path, sizeof path, &status)) {
         json_decref(body);
         return status;
@@ -84,11 +84,12 @@ static int ask(const struct agent *agent, const struct args *args, const char *r
     if (args->timeout_s > 0) {
         json_object_set_new(body, "timeout", json_real(args->timeout_s));
     }
-    patient.response_timeout_s = (long)(args->timeout_s > 0 ? args->timeout_s : 10) + ANSWER_S;
-    json_t *answer = rest_call(&patient, "POST", path, body, &status);
-    if (answer != NULL) {
-        status = tell_result(answer, args->is_json, reads);
-        json_decref(answer);
+    long_wait.response_timeout_s =
+        (long)(args->timeout_s > 0 ? args->timeout_s : 10) + RESPONSE_TIMEOUT_S;
+    json_t *response = rest_call(&long_wait, "POST", path, body, &status);
+    if (response != NULL) {
+        status = print_result(response, args->is_json, reads);
+        json_decref(response);
     }
     return status;
 }
@@ -104,7 +105,7 @@ static int call_object(const struct agent *agent, const struct args *args, bool 
     if (reads) {
         json_object_set_new(body, "read", json_string(args->level != NULL ? args->level : "sure"));
     }
-    return ask(agent, args, "/call", body, reads);
+    return post(agent, args, "/call", body, reads);
 }
 
 int cmd_call(const struct agent *agent, const struct args *args)
@@ -148,12 +149,12 @@ static int show_members(const struct agent *agent, const struct args *args)
 }
 
 // Changes the nodes in order, and stops at the first failure.
-static int change_nodes(const struct agent *agent, const struct args *args, const char *word)
+static int change_nodes(const struct agent *agent, const struct args *args, const char *action)
 {
     int status = STATUS_OK;
     for (int i = 1; i < args->count && status == STATUS_OK; i++) {
-        status = ask(agent, args, "/strict",
-                     json_pack("{s:s, s:s}", "do", word, "node", args->arguments[i]), false);
+        status = post(agent, args, "/strict",
+                      json_pack("{s:s, s:s}", "do", action, "node", args->arguments[i]), false);
     }
     return status;
 }
@@ -162,38 +163,38 @@ static int change_nodes(const struct agent *agent, const struct args *args, cons
 static int back_up_in_agent(const struct agent *agent, const struct args *args)
 {
     json_t *body = json_pack("{s:s, s:s}", "do", "backup", "what", args->arguments[1]);
-    return body != NULL ? ask(agent, args, "/strict", body, false)
+    return body != NULL ? post(agent, args, "/strict", body, false)
                         : fail(STATUS_USAGE, "texts must be UTF-8");
 }
 
 int cmd_strict(const struct agent *agent, const struct args *args)
 {
-    const char *word = args->arguments[0];
-    const char *more = args->count > 1 ? args->arguments[1] : NULL;
-    if (strcmp(word, "status") == 0) {
+    const char *action = args->arguments[0];
+    const char *operand = args->count > 1 ? args->arguments[1] : NULL;
+    if (strcmp(action, "status") == 0) {
         return show_members(agent, args);
     }
-    if (strcmp(word, "solo") == 0 && !args->abandons_others) {
+    if (strcmp(action, "solo") == 0 && !args->abandons_others) {
         return fail(STATUS_USAGE,
                     "what only the other members have stored will be lost: say so with "
                     "--lose-quorum");
     }
-    if (strcmp(word, "reset") == 0 && !args->deletes) {
+    if (strcmp(action, "reset") == 0 && !args->deletes) {
         return fail(STATUS_USAGE, "all that this member has will be lost: say so with --delete");
     }
-    if (more != NULL && strcmp(word, "backup") == 0) {
+    if (operand != NULL && strcmp(action, "backup") == 0) {
         int status = STATUS_REFUSED;
-        return cmd_backup_download(agent, args, more, &status) ? status
-                                                               : back_up_in_agent(agent, args);
+        return cmd_backup_download(agent, args, operand, &status) ? status
+                                                                  : back_up_in_agent(agent, args);
     }
-    if (more != NULL && strcmp(word, "restore") != 0 && strcmp(word, "version") != 0 &&
-        strcmp(word, "handover") != 0) {
-        return change_nodes(agent, args, word);
+    if (operand != NULL && strcmp(action, "restore") != 0 && strcmp(action, "version") != 0 &&
+        strcmp(action, "handover") != 0) {
+        return change_nodes(agent, args, action);
     }
-    json_t *body = json_pack("{s:s}", "do", word);
-    if (more != NULL && json_object_set_new(body, "what", read_argument(more)) != 0) {
+    json_t *body = json_pack("{s:s}", "do", action);
+    if (operand != NULL && json_object_set_new(body, "what", read_argument(operand)) != 0) {
         json_decref(body);
         return STATUS_USAGE;
     }
-    return ask(agent, args, "/strict", body, false);
+    return post(agent, args, "/strict", body, false);
 }

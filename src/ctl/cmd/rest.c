@@ -46,30 +46,30 @@ json_t *rest_call(const struct agent *agent, const char *method, const char *pat
                   int *status)
 {
     long code = 0;
-    char why[ERROR_MAX_BYTES];
+    char error_text[ERROR_MAX_BYTES];
     char *text = body != NULL ? exact_json_dumps(body, 0) : NULL;
-    char *answer = http_request_send(agent, method, path, text, &code, why);
+    char *response = http_request_send(agent, method, path, text, &code, error_text);
     free(text);
     json_decref(body);
-    if (answer == NULL) {
-        *status = fail(STATUS_NO_AGENT, "%s", why);
+    if (response == NULL) {
+        *status = fail(STATUS_NO_AGENT, "%s", error_text);
         return NULL;
     }
     json_error_t error;
-    json_t *json = json_loads(answer, JSON_DECODE_ANY | JSON_ALLOW_NUL, &error);
+    json_t *json = json_loads(response, JSON_DECODE_ANY | JSON_ALLOW_NUL, &error);
     if (json == NULL && exceeds_json_parser(&error)) {
         // Only the library can store such a value. The answer is shown, since the call was made.
         fprintf(stderr, "actorctl: cannot parse the answer (%s); the agent sent: %s\n", error.text,
-                answer);
-        free(answer);
+                response);
+        free(response);
         *status = STATUS_REFUSED;
         return NULL;
     }
-    free(answer);
+    free(response);
     if (json == NULL || code != OK) {
-        const char *sentence = json_string_value(json_object_get(json, "error"));
+        const char *cause = json_string_value(json_object_get(json, "error"));
         *status = fail(STATUS_REFUSED, "%s",
-                       sentence != NULL ? sentence : "the answer is not that of an agent");
+                       cause != NULL ? cause : "the answer is not that of an agent");
         json_decref(json);
         return NULL;
     }
@@ -86,18 +86,18 @@ static bool write_path(const char *group, const char *resource, char *path, size
     return len < (int)size;
 }
 
-static int refuse_choice(const json_t *groups)
+static int fail_ambiguous_group(const json_t *groups)
 {
-    char why[ERROR_MAX_BYTES] = "choose one of the groups with -g:";
+    char error_text[ERROR_MAX_BYTES] = "choose one of the groups with -g:";
     const json_t *group;
     size_t i;
     json_array_foreach(groups, i, group)
     {
-        size_t used = strlen(why);
-        snprintf(why + used, sizeof why - used, "%s %s", i > 0 ? "," : "",
+        size_t used = strlen(error_text);
+        snprintf(error_text + used, sizeof error_text - used, "%s %s", i > 0 ? "," : "",
                  json_string_value(json_object_get(group, "group")));
     }
-    return fail(STATUS_USAGE, "%s", why);
+    return fail(STATUS_USAGE, "%s", error_text);
 }
 
 bool rest_group_path(const struct agent *agent, const struct args *args, const char *resource,
@@ -114,7 +114,7 @@ bool rest_group_path(const struct agent *agent, const struct args *args, const c
     const char *only = json_string_value(json_object_get(json_array_get(groups, 0), "group"));
     bool is_one = json_array_size(groups) == 1 && only != NULL;
     if (!is_one) {
-        *status = refuse_choice(groups);
+        *status = fail_ambiguous_group(groups);
     }
     bool is_found = is_one && write_path(only, resource, path, size);
     json_decref(all);

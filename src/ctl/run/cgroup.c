@@ -11,14 +11,14 @@
 enum { PATH_BYTES = 2048 };
 
 // Finds the cgroup2 mount point in lines of the form "DEVICE MOUNT_POINT cgroup2 OPTIONS 0 0".
-static bool find_mount(char endpoint[PATH_BYTES])
+static bool find_mount(char mount_point[PATH_BYTES])
 {
     FILE *mounts = fopen("/proc/self/mounts", "re");
     char line[2 * PATH_BYTES], type[32];
     bool is_found = false;
     while (mounts != NULL && !is_found && fgets(line, sizeof line, mounts) != NULL) {
         is_found =
-            sscanf(line, "%*s %2047s %31s", endpoint, type) == 2 && strcmp(type, "cgroup2") == 0;
+            sscanf(line, "%*s %2047s %31s", mount_point, type) == 2 && strcmp(type, "cgroup2") == 0;
     }
     if (mounts != NULL) {
         fclose(mounts);
@@ -27,7 +27,7 @@ static bool find_mount(char endpoint[PATH_BYTES])
 }
 
 // Finds this process's cgroup in the line "0::PATH".
-static bool find_own(char path[PATH_BYTES])
+static bool find_current(char path[PATH_BYTES])
 {
     FILE *groups = fopen("/proc/self/cgroup", "re");
     char line[PATH_BYTES];
@@ -43,13 +43,13 @@ static bool find_own(char path[PATH_BYTES])
 
 void cgroup_create(struct cgroup *cgroup)
 {
-    char endpoint[PATH_BYTES], own[PATH_BYTES];
+    char mount_point[PATH_BYTES], current[PATH_BYTES];
     cgroup->fd = -1;
-    if (!find_mount(endpoint) || !find_own(own)) {
+    if (!find_mount(mount_point) || !find_current(current)) {
         return;
     }
-    int len = snprintf(cgroup->path, sizeof cgroup->path, "%s%s/actorctl-%d", endpoint,
-                       strcmp(own, "/") != 0 ? own : "", (int)getpid());
+    int len = snprintf(cgroup->path, sizeof cgroup->path, "%s%s/actorctl-%d", mount_point,
+                       strcmp(current, "/") != 0 ? current : "", (int)getpid());
     if (len < (int)sizeof cgroup->path && mkdir(cgroup->path, 0755) == 0) {
         cgroup->fd = open(cgroup->path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     }

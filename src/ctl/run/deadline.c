@@ -10,8 +10,8 @@ enum {
     // A busy machine fires timers late, and the kernel needs time to end many processes.
     KILL_EARLY_NS = 50 * NS_PER_MS,
     // SIGKILL is repeated because a process may have forked. The interval grows over time.
-    AGAIN_MIN_NS = 2 * NS_PER_MS,
-    AGAIN_MAX_NS = 250 * NS_PER_MS
+    REPEAT_MIN_NS = 2 * NS_PER_MS,
+    REPEAT_MAX_NS = 250 * NS_PER_MS
 };
 
 static int64_t kill_margin_ns(const struct deadline *deadline)
@@ -36,16 +36,16 @@ int64_t deadline_kill_ns(const struct deadline *deadline)
 enum deadline_action deadline_next_action(const struct deadline *deadline, int64_t now_ns,
                                           int64_t *next_ns)
 {
-    int64_t kill_ns = deadline_kill_ns(deadline), ask_ns = deadline_term_ns(deadline);
+    int64_t kill_ns = deadline_kill_ns(deadline), term_ns = deadline_term_ns(deadline);
     if (now_ns >= kill_ns) {
-        int64_t pause_ns = MAX((now_ns - kill_ns) / 4, AGAIN_MIN_NS);
-        *next_ns = now_ns + MIN(pause_ns, AGAIN_MAX_NS);
+        int64_t interval_ns = MAX((now_ns - kill_ns) / 4, REPEAT_MIN_NS);
+        *next_ns = now_ns + MIN(interval_ns, REPEAT_MAX_NS);
         return DEADLINE_KILL;
     }
-    if (deadline->term_sent_ns == 0 && now_ns >= ask_ns) {
+    if (deadline->term_sent_ns == 0 && now_ns >= term_ns) {
         *next_ns = MIN(now_ns + deadline->grace_ns, kill_ns);
         return DEADLINE_TERM;
     }
-    *next_ns = deadline->term_sent_ns != 0 ? kill_ns : ask_ns;
+    *next_ns = deadline->term_sent_ns != 0 ? kill_ns : term_ns;
     return DEADLINE_WAIT;
 }

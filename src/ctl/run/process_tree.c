@@ -19,7 +19,7 @@ struct walk {
     pid_t group;
     int signal;
     struct survivor survivor;
-    size_t count, room;
+    size_t count, capacity;
     pid_t *pids; // the processes signalled so far, in order
 };
 
@@ -34,17 +34,17 @@ static bool has_visited(const struct walk *walk, pid_t pid)
 }
 
 // If memory runs out, the process's children are missed. A later walk finds them as orphans.
-static void remember(struct walk *walk, pid_t pid)
+static void add_visited(struct walk *walk, pid_t pid)
 {
-    if (walk->count == walk->room && walk->room < PROCESSES_MAX) {
-        size_t room = walk->room > 0 ? 2 * walk->room : 256;
-        pid_t *pids = realloc(walk->pids, room * sizeof *pids);
+    if (walk->count == walk->capacity && walk->capacity < PROCESSES_MAX) {
+        size_t capacity = walk->capacity > 0 ? 2 * walk->capacity : 256;
+        pid_t *pids = realloc(walk->pids, capacity * sizeof *pids);
         if (pids != NULL) {
             walk->pids = pids;
-            walk->room = room;
+            walk->capacity = capacity;
         }
     }
-    if (walk->count < walk->room) {
+    if (walk->count < walk->capacity) {
         walk->pids[walk->count++] = pid;
     }
 }
@@ -60,7 +60,7 @@ static void visit(struct walk *walk, pid_t pid)
     if (error != ESRCH && walk->survivor.error == 0) {
         walk->survivor = (struct survivor){.pid = pid, .error = error};
     }
-    remember(walk, pid);
+    add_visited(walk, pid);
 }
 
 // Returns 0 at the end, and skips entries that are not numbers.

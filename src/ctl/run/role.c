@@ -30,7 +30,7 @@ static void shorten(struct role *role, int64_t now_ns)
 }
 
 // The first event of a stream describes the whole group.
-static void take_state(struct role *role, const json_t *event, int64_t now_ns)
+static void apply_state(struct role *role, const json_t *event, int64_t now_ns)
 {
     const json_t *group = json_array_get(json_object_get(event, "groups"), 0);
     const char *name = json_string_value(json_object_get(group, "group"));
@@ -50,7 +50,7 @@ static void take_state(struct role *role, const json_t *event, int64_t now_ns)
     role->epoch = role->kind == ROLE_STEADY ? number_of(group, "epoch") : 0;
 }
 
-static void take_slot(struct role *role, const json_t *event, int64_t now_ns)
+static void apply_slot(struct role *role, const json_t *event, int64_t now_ns)
 {
     (void)now_ns;
     role->slot = MAX(role->slot, number_of(event, "slot"));
@@ -70,7 +70,7 @@ static void begin(struct role *role, const json_t *event, int64_t now_ns)
     role->turn_ns = MAX(role->turn_ns, role->ends_ns - now_ns);
     role->fence = fence != 0 ? fence : role->fence;
     role->epoch = role->kind == ROLE_STEADY ? number_of(event, "epoch") : 0;
-    take_slot(role, event, now_ns);
+    apply_slot(role, event, now_ns);
 }
 
 static void end(struct role *role, const json_t *event, int64_t now_ns)
@@ -85,7 +85,7 @@ static void end(struct role *role, const json_t *event, int64_t now_ns)
 }
 
 // The role is being released, and the agent renews the lease while the command stops.
-static void take_stopping(struct role *role, const json_t *event, int64_t now_ns)
+static void apply_stopping(struct role *role, const json_t *event, int64_t now_ns)
 {
     int64_t until_ns = time_of(event, "until");
     (void)now_ns;
@@ -93,7 +93,7 @@ static void take_stopping(struct role *role, const json_t *event, int64_t now_ns
 }
 
 // The other nodes may be notified that this node is gone, as if its agent had died.
-static void take_link_down(struct role *role, const json_t *event, int64_t now_ns)
+static void apply_link_down(struct role *role, const json_t *event, int64_t now_ns)
 {
     (void)event;
     if (!role->is_strict) {
@@ -101,13 +101,13 @@ static void take_link_down(struct role *role, const json_t *event, int64_t now_n
     }
 }
 
-static void take_view(struct role *role, const json_t *event, int64_t now_ns)
+static void apply_view(struct role *role, const json_t *event, int64_t now_ns)
 {
     (void)now_ns;
     role->view = number_of(event, "view");
 }
 
-static void take_setup(struct role *role, const json_t *event, int64_t now_ns)
+static void apply_setup(struct role *role, const json_t *event, int64_t now_ns)
 {
     int64_t gap_ns = time_of(event, "gap");
     (void)now_ns;
@@ -126,12 +126,12 @@ static const struct {
     int kinds;
     void (*apply)(struct role *role, const json_t *event, int64_t now_ns);
 } changes[] = {
-    {"state", GROUP, take_state},
-    {"slot", GROUP, take_slot},
-    {"settled", GROUP, take_view},
-    {"settling", GROUP, take_view},
-    {"setup", GROUP, take_setup},
-    {"link-down", GROUP, take_link_down},
+    {"state", GROUP, apply_state},
+    {"slot", GROUP, apply_slot},
+    {"settled", GROUP, apply_view},
+    {"settling", GROUP, apply_view},
+    {"setup", GROUP, apply_setup},
+    {"link-down", GROUP, apply_link_down},
     {"tag", TURN, begin},
     {"renew", TURN, begin},
     {"untag", TURN, end},
@@ -140,7 +140,7 @@ static const struct {
     {"unsteady", STEADY, end},
     {"lock", LOCK, begin},
     {"unlock", LOCK, end},
-    {"stopping", STEADY, take_stopping},
+    {"stopping", STEADY, apply_stopping},
 };
 
 void role_event(struct role *role, const json_t *event, int64_t now_ns)
@@ -173,19 +173,20 @@ int64_t role_gap_ns(const struct role *role)
     return role->span_ns > 0 ? MIN(role->gap_ns, role->span_ns / 5 * 3) : role->gap_ns;
 }
 
-bool role_shares_clock(const json_t *answer, int64_t asked_ns, int64_t now_ns)
+bool role_shares_clock(const json_t *response, int64_t requested_ns, int64_t now_ns)
 {
-    int64_t mono_ns = time_of(answer, "mono");
-    return mono_ns >= asked_ns - ROUNDING_NS && mono_ns <= now_ns + ROUNDING_NS;
+    int64_t mono_ns = time_of(response, "mono");
+    return mono_ns >= requested_ns - ROUNDING_NS && mono_ns <= now_ns + ROUNDING_NS;
 }
 
 // --- Orders for the supervisor -------------------------------------------------------------------
 
-static struct deadline deadline_of(const struct role_control *duty, const struct role *role)
+static struct deadline deadline_of(const struct role_control *control, const struct role *role)
 {
     struct deadline deadline = {.until_ns = role->until_ns,
                                 .gap_ns = role_gap_ns(role),
-                                .grace_ns = duty->grace_ns >= 0 ? duty->grace_ns : role->gap_ns};
+                                .grace_ns =
+                                    control->grace_ns >= 0 ? control->grace_ns : role->gap_ns};
     // The grace period precedes the planned end of a turn, if the turn is long enough.
     if (role->kind == ROLE_TURN && !role->is_strict) {
         bool fits = role->turn_ns == 0 || deadline.grace_ns < role->turn_ns - deadline.gap_ns / 4;
@@ -195,36 +196,37 @@ static struct deadline deadline_of(const struct role_control *duty, const struct
     return deadline;
 }
 
-struct order role_control_next(struct role_control *duty, const struct role *role, int64_t now_ns)
+struct order role_control_next(struct role_control *control, const struct role *role,
+                               int64_t now_ns)
 {
-    struct order order = {.deadline = deadline_of(duty, role),
+    struct order order = {.deadline = deadline_of(control, role),
                           .is_lock = role->kind == ROLE_LOCK,
                           .slot = role->slot,
                           .view = role->view,
                           .fence = role->fence,
                           .epoch = role->epoch};
-    bool may_run = role->is_held && !duty->is_leaving;
+    bool may_run = role->is_held && !control->is_leaving;
     // A command with an old epoch would be fenced off, so it is restarted with the new epoch.
-    bool is_stale = duty->epoch != 0 && role->epoch != 0 && role->epoch != duty->epoch;
-    if (!duty->is_running) {
+    bool is_stale = control->epoch != 0 && role->epoch != 0 && role->epoch != control->epoch;
+    if (!control->is_running) {
         if (may_run && now_ns < deadline_term_ns(&order.deadline)) {
             order.kind = ORDER_START;
-            duty->is_running = true;
-            duty->epoch = role->epoch;
+            control->is_running = true;
+            control->epoch = role->epoch;
         }
-    } else if (!duty->is_ending && (!may_run || is_stale)) {
+    } else if (!control->is_ending && (!may_run || is_stale)) {
         order.kind = ORDER_STOP;
-        duty->is_ending = true;
-    } else if (role->until_ns != duty->deadline.until_ns) {
+        control->is_ending = true;
+    } else if (role->until_ns != control->deadline.until_ns) {
         order.kind = ORDER_RENEW;
     }
     if (order.kind != ORDER_NONE) {
-        duty->deadline = order.deadline;
+        control->deadline = order.deadline;
     }
     return order;
 }
 
-void role_control_ended(struct role_control *duty)
+void role_control_ended(struct role_control *control)
 {
-    duty->is_running = duty->is_ending = false;
+    control->is_running = control->is_ending = false;
 }

@@ -45,7 +45,7 @@ int64_t role_gap_ns(const struct role *role);
 // Whether the agent and this process share a clock: `mono` in the response must lie between the
 // time of the request and now. The check fails for another time namespace, or for a socket
 // forwarded from another host.
-bool role_shares_clock(const struct json_t *answer, int64_t asked_ns, int64_t now_ns);
+bool role_shares_clock(const struct json_t *response, int64_t requested_ns, int64_t now_ns);
 
 struct role_control {
     int64_t grace_ns;         // negative: use the group's gap
@@ -57,9 +57,10 @@ struct role_control {
 };
 
 // Returns the next order, which the caller must send. Call repeatedly until ORDER_NONE.
-struct order role_control_next(struct role_control *duty, const struct role *role, int64_t now_ns);
+struct order role_control_next(struct role_control *control, const struct role *role,
+                               int64_t now_ns);
 
 // Records that the command and all its descendants have exited.
-void role_control_ended(struct role_control *duty);
+void role_control_ended(struct role_control *control);
 
 #endif

@@ -27,7 +27,7 @@ enum {
     KILL_AGAIN_MS = 5,
     KILLS_BEFORE_WARNING = 100,
     SEARCH_MS = 100,
-    PART_MS = 200,
+    SUPERVISOR_EXIT_MS = 200,
     IDLE_MS = 60000,
     SIGNALED = 128
 };
@@ -43,24 +43,24 @@ struct runner {
     struct supervisor supervisor;
     struct subscription subscription;
     struct role role;
-    struct role_control duty;
+    struct role_control control;
     struct runner_registration registration;
     const char *outcome; // reported to the agent when the runner exits
-    int signals, alarm;
-    int64_t asked_ns;             // no later than the request for the current stream
-    int64_t idle_ns;              // when the runner began to wait for the role
-    enum subscription_state told; // the last logged error state of the stream
-    bool has_answer;              // the current stream has delivered an event
-    bool has_started;             // the current ORDER_START has created a process
-    pid_t group;                  // the command's process group; 0: none
-    int failure;                  // an exit status that overrides the command's; 0: none
+    int signals, timer_fd;
+    int64_t requested_ns;                 // no later than the request for the current stream
+    int64_t idle_ns;                      // when the runner began to wait for the role
+    enum subscription_state logged_state; // the last logged error state of the stream
+    bool has_response;                    // the current stream has delivered an event
+    bool has_started;                     // the current ORDER_START has created a process
+    pid_t group;                          // the command's process group; 0: none
+    int failure;                          // an exit status that overrides the command's; 0: none
     bool has_ended;
     int status;
 };
 
-static void say(const char *sentence)
+static void log_error(const char *cause)
 {
-    fprintf(stderr, "actorctl: %s\n", sentence);
+    fprintf(stderr, "actorctl: %s\n", cause);
 }
 
 static void finish(struct runner *runner, int status)
@@ -69,16 +69,16 @@ static void finish(struct runner *runner, int status)
     runner->status = runner->failure != 0 ? runner->failure : status;
 }
 
-// Makes the runner stop the command and then exit with `status`. `why` may be NULL.
-static void give_up(struct runner *runner, int status, const char *why)
+// Makes the runner stop the command and then exit with `status`. `error_text` may be NULL.
+static void stop_and_exit(struct runner *runner, int status, const char *error_text)
 {
     if (runner->failure == 0) {
         runner->failure = status;
-        if (why != NULL) {
-            say(why);
+        if (error_text != NULL) {
+            log_error(error_text);
         }
     }
-    runner->duty.is_leaving = true;
+    runner->control.is_leaving = true;
 }
 
 // --- Orders --------------------------------------------------------------------------------------
@@ -87,7 +87,7 @@ static void give_up(struct runner *runner, int status, const char *why)
 static void send_orders(struct runner *runner)
 {
     struct order order;
-    while ((order = role_control_next(&runner->duty, &runner->role, clock_boottime_ns())).kind !=
+    while ((order = role_control_next(&runner->control, &runner->role, clock_boottime_ns())).kind !=
            ORDER_NONE) {
         // The agent releases a lock when its connection closes, so the supervisor keeps the
         // connection open. The connection of a registered runner likewise shows that the command
@@ -105,53 +105,53 @@ static void send_orders(struct runner *runner)
 // Backs up the supervisor's timer, in case the supervisor is late or frozen.
 static void enforce_deadline(struct runner *runner)
 {
-    int64_t next_ns = deadline_kill_ns(&runner->duty.deadline), now_ns = clock_boottime_ns();
+    int64_t next_ns = deadline_kill_ns(&runner->control.deadline), now_ns = clock_boottime_ns();
     if (now_ns >= next_ns) {
-        runner->duty.is_ending = true;
+        runner->control.is_ending = true;
         cgroup_kill(&runner->cgroup);
         process_tree_signal(runner->supervisor.pid, runner->group, SIGKILL);
         task_clean_up(&runner->settings->task);
         supervisor_order(&runner->supervisor, &(struct order){.kind = ORDER_KILL}, -1);
-        deadline_next_action(&runner->duty.deadline, now_ns, &next_ns);
+        deadline_next_action(&runner->control.deadline, now_ns, &next_ns);
     }
-    timer_set_at(runner->alarm, next_ns);
+    timer_set_at(runner->timer_fd, next_ns);
 }
 
 static void limit_waiting(struct runner *runner)
 {
     const struct run_settings *settings = runner->settings;
     int64_t end_ns = runner->idle_ns + settings->timeout_ns;
-    if (settings->never_waits && runner->has_answer && !runner->role.is_held) {
-        give_up(runner, RUN_NOT_LEADER, NULL); // silently, or cron would send mail
+    if (settings->never_waits && runner->has_response && !runner->role.is_held) {
+        stop_and_exit(runner, RUN_NOT_LEADER, NULL); // silently, or cron would send mail
     } else if (settings->timeout_ns == 0) {
         return;
     } else if (clock_boottime_ns() < end_ns) {
-        timer_set_at(runner->alarm, end_ns);
-    } else if (!runner->has_answer) {
-        give_up(runner, RUN_NO_AGENT, "timeout: the agent has not answered");
+        timer_set_at(runner->timer_fd, end_ns);
+    } else if (!runner->has_response) {
+        stop_and_exit(runner, RUN_NO_AGENT, "timeout: the agent has not answered");
     } else if (settings->kind == ROLE_LOCK) {
-        give_up(runner, RUN_NO_LOCK, "timeout: the lock was not granted");
+        stop_and_exit(runner, RUN_NO_LOCK, "timeout: the lock was not granted");
     } else {
-        give_up(runner, RUN_NOT_LEADER, "timeout: this node does not have the role");
+        stop_and_exit(runner, RUN_NOT_LEADER, "timeout: this node does not have the role");
     }
 }
 
-static void do_duty(struct runner *runner)
+static void update_command(struct runner *runner)
 {
-    if (!runner->duty.is_leaving) {
+    if (!runner->control.is_leaving) {
         runner_registration_update(&runner->registration, &runner->agent, runner->role.is_held,
-                                   runner->duty.is_running);
+                                   runner->control.is_running);
     }
     send_orders(runner);
-    timer_set_at(runner->alarm, TIMER_NEVER);
-    if (runner->duty.is_running) {
+    timer_set_at(runner->timer_fd, TIMER_NEVER);
+    if (runner->control.is_running) {
         enforce_deadline(runner);
         return;
     }
-    if (!runner->duty.is_leaving) {
+    if (!runner->control.is_leaving) {
         limit_waiting(runner);
     }
-    if (runner->duty.is_leaving) {
+    if (runner->control.is_leaving) {
         finish(runner, 0);
     }
 }
@@ -169,10 +169,10 @@ static void on_event(void *context, const json_t *event)
 {
     struct runner *runner = context;
     int64_t now_ns = clock_boottime_ns();
-    runner->told = SUBSCRIPTION_OK;
-    runner->has_answer = true;
-    if (is_event(event, "state") && !role_shares_clock(event, runner->asked_ns, now_ns)) {
-        give_up(runner, RUN_ERROR, run_clock_error);
+    runner->logged_state = SUBSCRIPTION_OK;
+    runner->has_response = true;
+    if (is_event(event, "state") && !role_shares_clock(event, runner->requested_ns, now_ns)) {
+        stop_and_exit(runner, RUN_ERROR, run_clock_error);
     }
     if (runner->failure == RUN_ERROR) {
         return;
@@ -182,7 +182,7 @@ static void on_event(void *context, const json_t *event)
     // A lost lock is not requested again: another node may have done the work.
     if (runner->role.kind == ROLE_LOCK && is_event(event, "unlock")) {
         const char *reason = json_string_value(json_object_get(event, "reason"));
-        give_up(runner, RUN_NO_LOCK, reason != NULL ? reason : "the lock is lost");
+        stop_and_exit(runner, RUN_NO_LOCK, reason != NULL ? reason : "the lock is lost");
     }
     if (!runner->role.is_held) {
         send_orders(runner);
@@ -191,55 +191,55 @@ static void on_event(void *context, const json_t *event)
 
 // An agent that has only dropped the stream still holds the role, and reports it on the next
 // stream.
-static void note_disconnect(struct runner *runner)
+static void handle_disconnect(struct runner *runner)
 {
     if (runner->role.kind == ROLE_LOCK && runner->role.is_held) {
-        give_up(runner, RUN_NO_LOCK, "the lock is lost: the agent has closed the connection");
+        stop_and_exit(runner, RUN_NO_LOCK, "the lock is lost: the agent has closed the connection");
     }
-    runner->has_answer = false;
+    runner->has_response = false;
     runner_registration_disconnect(&runner->registration);
     role_disconnect(&runner->role, clock_boottime_ns());
-    runner->role.is_held &= runner->duty.is_running;
+    runner->role.is_held &= runner->control.is_running;
 }
 
-static void note_state(struct runner *runner, enum subscription_state state)
+static void handle_stream_state(struct runner *runner, enum subscription_state state)
 {
-    if (runner->has_answer && !subscription_is_open(&runner->subscription)) {
-        note_disconnect(runner);
+    if (runner->has_response && !subscription_is_open(&runner->subscription)) {
+        handle_disconnect(runner);
     }
     if (state == SUBSCRIPTION_NO_AGENT || state == SUBSCRIPTION_REFUSED) {
         runner->role.is_held = false;
     }
     if (state == SUBSCRIPTION_REFUSED) {
-        give_up(runner, RUN_ERROR, NULL);
+        stop_and_exit(runner, RUN_ERROR, NULL);
     } else if (state == SUBSCRIPTION_NO_AGENT && runner->settings->never_waits &&
-               !runner->duty.is_running) {
-        give_up(runner, RUN_NO_AGENT, NULL);
+               !runner->control.is_running) {
+        stop_and_exit(runner, RUN_NO_AGENT, NULL);
     }
-    if (state != SUBSCRIPTION_OK && state != runner->told) {
-        say(runner->subscription.why);
-        runner->told = state;
+    if (state != SUBSCRIPTION_OK && state != runner->logged_state) {
+        log_error(runner->subscription.error_text);
+        runner->logged_state = state;
     }
 }
 
-static enum subscription_state wait_for_news(struct runner *runner)
+static enum subscription_state wait_for_input(struct runner *runner)
 {
     struct curl_waitfd others[] = {{.fd = runner->supervisor.fd, .events = CURL_WAIT_POLLIN},
                                    {.fd = runner->signals, .events = CURL_WAIT_POLLIN},
-                                   {.fd = runner->alarm, .events = CURL_WAIT_POLLIN}};
+                                   {.fd = runner->timer_fd, .events = CURL_WAIT_POLLIN}};
     // The group's agent may come back at another socket, if the host has several agents.
-    if (runner->told == SUBSCRIPTION_NO_AGENT && runner->agent.is_searched &&
-        runner->agent.group != NULL && !runner->duty.is_running &&
+    if (runner->logged_state == SUBSCRIPTION_NO_AGENT && runner->agent.is_searched &&
+        runner->agent.group != NULL && !runner->control.is_running &&
         !subscription_is_open(&runner->subscription)) {
         runner->agent.endpoint[0] = '\0';
     }
     if (runner->agent.endpoint[0] == '\0' &&
-        !find_socket(&runner->agent, NULL, runner->subscription.why)) {
+        !find_socket(&runner->agent, NULL, runner->subscription.error_text)) {
         poll(NULL, 0, SEARCH_MS);
         return runner->agent.endpoint[0] == '\0' ? SUBSCRIPTION_NO_AGENT : SUBSCRIPTION_REFUSED;
     }
     if (!subscription_is_open(&runner->subscription)) {
-        runner->asked_ns = clock_boottime_ns();
+        runner->requested_ns = clock_boottime_ns();
     }
     return subscription_wait(&runner->subscription, others, sizeof others / sizeof *others,
                              IDLE_MS);
@@ -248,7 +248,7 @@ static enum subscription_state wait_for_news(struct runner *runner)
 // --- The supervisor ------------------------------------------------------------------------------
 
 // Kills the processes of a dead supervisor, which have become children of this process.
-static void replace_supervisor(struct runner *runner)
+static void handle_supervisor_death(struct runner *runner)
 {
     pid_t pid = 0;
     for (int kills = 1; pid >= 0; kills++) {
@@ -262,40 +262,40 @@ static void replace_supervisor(struct runner *runner)
         while ((pid = waitpid(-1, NULL, WNOHANG)) > 0) {
         }
     }
-    if (runner->duty.is_running) {
+    if (runner->control.is_running) {
         task_clean_up(&runner->settings->task);
     }
-    say("the supervisor of the command was killed, so the command is ended too");
+    log_error("the supervisor of the command was killed, so the command is ended too");
     finish(runner, RUN_ERROR);
 }
 
-static void note_end(struct runner *runner, const struct report *report)
+static void handle_command_end(struct runner *runner, const struct report *report)
 {
-    bool was_stopped = report->was_terminated || runner->duty.is_ending;
+    bool was_stopped = report->was_terminated || runner->control.is_ending;
     bool has_started = runner->has_started, is_lock = runner->role.kind == ROLE_LOCK;
-    role_control_ended(&runner->duty);
+    role_control_ended(&runner->control);
     runner->has_started = false;
     if (!has_started) {
         return;
     }
     runner->idle_ns = clock_boottime_ns();
-    if (is_lock && was_stopped && !runner->duty.is_leaving) {
-        give_up(runner, RUN_NO_LOCK,
-                "the lock was not renewed in time, so the command was stopped");
+    if (is_lock && was_stopped && !runner->control.is_leaving) {
+        stop_and_exit(runner, RUN_NO_LOCK,
+                      "the lock was not renewed in time, so the command was stopped");
     }
-    if (runner->settings->never_waits && was_stopped && !runner->duty.is_leaving) {
-        give_up(runner, RUN_NOT_LEADER, "the role has ended, so the command was stopped");
+    if (runner->settings->never_waits && was_stopped && !runner->control.is_leaving) {
+        stop_and_exit(runner, RUN_NOT_LEADER, "the role has ended, so the command was stopped");
     }
-    if (!was_stopped && !runner->duty.is_leaving) {
+    if (!was_stopped && !runner->control.is_leaving) {
         runner->outcome = report->status == 0 ? "finished" : "failed";
     }
-    if (!was_stopped || runner->duty.is_leaving) {
+    if (!was_stopped || runner->control.is_leaving) {
         finish(runner, WIFEXITED(report->status) ? WEXITSTATUS(report->status)
                                                  : SIGNALED + WTERMSIG(report->status));
     }
 }
 
-static void take_reports(struct runner *runner)
+static void read_reports(struct runner *runner)
 {
     struct report report;
     bool has_ended = false;
@@ -303,37 +303,37 @@ static void take_reports(struct runner *runner)
         runner->group = report.pid;
         runner->has_started |= report.kind == REPORT_STARTED;
         if (report.kind == REPORT_ENDED) {
-            note_end(runner, &report);
+            handle_command_end(runner, &report);
         }
     }
     if (has_ended) {
-        replace_supervisor(runner);
+        handle_supervisor_death(runner);
     }
 }
 
 // --- The loop ------------------------------------------------------------------------------------
 
-static void take_signal(struct runner *runner)
+static void read_signal(struct runner *runner)
 {
     struct signalfd_siginfo unused;
     if (read(runner->signals, &unused, sizeof unused) < 0) {
         return;
     }
-    if (runner->duty.is_leaving) {
+    if (runner->control.is_leaving) {
         supervisor_order(&runner->supervisor, &(struct order){.kind = ORDER_KILL}, -1);
     }
-    runner->duty.is_leaving = true;
+    runner->control.is_leaving = true;
 }
 
 static void follow_role(struct runner *runner)
 {
-    do_duty(runner);
+    update_command(runner);
     while (!runner->has_ended) {
-        note_state(runner, wait_for_news(runner));
-        take_signal(runner); // first, because a service manager signals the command too
-        take_reports(runner);
+        handle_stream_state(runner, wait_for_input(runner));
+        read_signal(runner); // first, because a service manager signals the command too
+        read_reports(runner);
         if (!runner->has_ended) {
-            do_duty(runner);
+            update_command(runner);
         }
     }
 }
@@ -354,15 +354,15 @@ static int watch_signals(void)
 }
 
 // Waits briefly for the idle supervisor to exit: service managers complain of leftover processes.
-static void part(struct runner *runner)
+static void close_runner(struct runner *runner)
 {
     struct pollfd end = {.fd = runner->supervisor.fd, .events = POLLIN};
     runner_registration_end(&runner->registration, &runner->agent, runner->outcome);
     shutdown(end.fd, SHUT_WR);
-    poll(&end, 1, PART_MS);
+    poll(&end, 1, SUPERVISOR_EXIT_MS);
     close(end.fd);
     close(runner->signals);
-    close(runner->alarm);
+    close(runner->timer_fd);
     cgroup_remove(&runner->cgroup);
     subscription_close(&runner->subscription);
 }
@@ -373,7 +373,7 @@ int run_task(const struct agent *agent, const struct run_settings *settings)
         .settings = settings,
         .agent = *agent,
         .role = {.kind = settings->kind, .gap_ns = settings->gap_ns},
-        .duty = {.grace_ns = settings->grace_ns},
+        .control = {.grace_ns = settings->grace_ns},
         .subscription = {.path = settings->lock, .group = settings->group, .on_event = on_event},
         .outcome = "left",
         .idle_ns = clock_boottime_ns()};
@@ -391,12 +391,12 @@ int run_task(const struct agent *agent, const struct run_settings *settings)
         return RUN_ERROR;
     }
     runner.signals = watch_signals();
-    runner.alarm = timer_open(CLOCK_BOOTTIME);
-    if (runner.signals < 0 || runner.alarm < 0) {
+    runner.timer_fd = timer_open(CLOCK_BOOTTIME);
+    if (runner.signals < 0 || runner.timer_fd < 0) {
         fprintf(stderr, "actorctl: cannot watch signals and the time: %s\n", strerror(errno));
-        give_up(&runner, RUN_ERROR, NULL);
+        stop_and_exit(&runner, RUN_ERROR, NULL);
     }
     follow_role(&runner);
-    part(&runner);
+    close_runner(&runner);
     return runner.status;
 }

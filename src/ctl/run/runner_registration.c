@@ -53,15 +53,15 @@ void runner_registration_disconnect(struct runner_registration *registration)
 static bool report(const struct runner_registration *registration, const struct agent *agent,
                    const char *state)
 {
-    char path[256], body[96], why[ERROR_MAX_BYTES];
+    char path[256], body[96], error_text[ERROR_MAX_BYTES];
     long status = 0;
-    struct agent hurried = *agent;
+    struct agent short_wait = *agent;
     char *group = curl_easy_escape(NULL, registration->group, 0);
-    hurried.response_timeout_s = 1;
+    short_wait.response_timeout_s = 1;
     snprintf(path, sizeof path, "/v1/groups/%s/runner", group != NULL ? group : "");
     snprintf(body, sizeof body, "{\"id\": \"%s\", \"state\": \"%s\"}", registration->id, state);
     curl_free(group);
-    free(http_request_send(&hurried, "PUT", path, body, &status, why));
+    free(http_request_send(&short_wait, "PUT", path, body, &status, error_text));
     return status != 0;
 }
 

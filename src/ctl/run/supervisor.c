@@ -23,9 +23,9 @@ enum { SURVIVAL_NS = 500 * NS_PER_MS }; // a process that outlives SIGKILL this 
 struct watch {
     const struct task *task;
     const struct cgroup *cgroup;
-    sigset_t signals;            // the mask that the command inherits
-    int runner, children, alarm; // descriptors for orders, SIGCHLD and the timer
-    int held;                    // a descriptor that stays open while the command runs, or -1
+    sigset_t signals;               // the mask that the command inherits
+    int runner, children, timer_fd; // descriptors for orders, SIGCHLD and the timer
+    int held;                       // a descriptor that stays open while the command runs, or -1
     bool has_runner;
     bool is_busy;       // an ORDER_START has not been answered by REPORT_ENDED
     struct order start; // ORDER_START while the start is pending
@@ -104,7 +104,7 @@ static void start_command(struct watch *watch)
 
 // --- Stopping ------------------------------------------------------------------------------------
 
-static void ask_to_end(struct watch *watch)
+static void terminate(struct watch *watch)
 {
     watch->start.kind = ORDER_NONE;
     if (watch->deadline.term_sent_ns != 0) {
@@ -131,7 +131,7 @@ static void kill_all(struct watch *watch, int64_t now_ns)
 
 // Releases the connection to the agent. After a missed deadline the runner may be frozen, so the
 // connection is shut down to show the agent that the command has stopped. A live runner reconnects.
-static void let_go(struct watch *watch)
+static void release_connection(struct watch *watch)
 {
     if (watch->held < 0) {
         return;
@@ -156,18 +156,18 @@ static void reap(struct watch *watch)
         }
     }
     if (pid == 0 && watch->pid == 0) {
-        ask_to_end(watch); // the processes that the command has left behind
+        terminate(watch); // the processes that the command has left behind
     } else if (pid < 0) {
         watch->is_busy = false;
         task_clean_up(watch->task);
-        let_go(watch);
+        release_connection(watch);
         send_report(watch, watch->report);
     }
 }
 
 // --- Orders --------------------------------------------------------------------------------------
 
-static void carry_out(struct watch *watch, const struct order *order)
+static void execute_order(struct watch *watch, const struct order *order)
 {
     if (order->kind == ORDER_START) {
         watch->start = *order;
@@ -186,7 +186,7 @@ static void carry_out(struct watch *watch, const struct order *order)
         watch->deadline.notice_ns = order->deadline.notice_ns;
     }
     if (order->kind != ORDER_RENEW && watch->is_busy) {
-        ask_to_end(watch);
+        terminate(watch);
     }
 }
 
@@ -206,12 +206,12 @@ static ssize_t receive_order(struct watch *watch, struct order *order)
 }
 
 // Reads all pending orders before starting the command: a later order may cancel the start.
-static void take_orders(struct watch *watch)
+static void read_orders(struct watch *watch)
 {
     struct order order;
     ssize_t len = 0;
     while ((len = receive_order(watch, &order)) > 0) {
-        carry_out(watch, &order);
+        execute_order(watch, &order);
     }
     if (len == 0 || errno != EAGAIN) {
         watch->has_runner = false;
@@ -221,7 +221,7 @@ static void take_orders(struct watch *watch)
         if (!watch->start.is_lock && latest_ns < watch->deadline.until_ns) {
             watch->deadline.until_ns = latest_ns;
         }
-        carry_out(watch, &(struct order){.kind = ORDER_STOP, .deadline = watch->deadline});
+        execute_order(watch, &(struct order){.kind = ORDER_STOP, .deadline = watch->deadline});
     }
     if (watch->start.kind == ORDER_START) {
         start_command(watch);
@@ -230,38 +230,38 @@ static void take_orders(struct watch *watch)
 
 // --- The process ---------------------------------------------------------------------------------
 
-static void keep_time(struct watch *watch)
+static void enforce_deadline(struct watch *watch)
 {
     int64_t now_ns = clock_boottime_ns(), next_ns = 0;
-    enum deadline_action deed = deadline_next_action(&watch->deadline, now_ns, &next_ns);
-    watch->is_overdue |= deed != DEADLINE_WAIT && watch->deadline.term_sent_ns == 0;
-    if (deed == DEADLINE_TERM) {
-        ask_to_end(watch);
-    } else if (deed == DEADLINE_KILL) {
+    enum deadline_action action = deadline_next_action(&watch->deadline, now_ns, &next_ns);
+    watch->is_overdue |= action != DEADLINE_WAIT && watch->deadline.term_sent_ns == 0;
+    if (action == DEADLINE_TERM) {
+        terminate(watch);
+    } else if (action == DEADLINE_KILL) {
         kill_all(watch, now_ns);
     }
-    timer_set_at(watch->alarm, next_ns);
+    timer_set_at(watch->timer_fd, next_ns);
 }
 
 // Runs until both the runner and the command have exited.
-static void keep_watch(struct watch *watch)
+static void run_loop(struct watch *watch)
 {
     while (watch->has_runner || watch->is_busy) {
         struct pollfd ready[] = {{.fd = watch->children, .events = POLLIN},
-                                 {.fd = watch->alarm, .events = POLLIN},
+                                 {.fd = watch->timer_fd, .events = POLLIN},
                                  {.fd = watch->has_runner ? watch->runner : -1, .events = POLLIN}};
         struct signalfd_siginfo unused;
         poll(ready, sizeof ready / sizeof *ready, -1);
-        timer_set_at(watch->alarm, TIMER_NEVER);
+        timer_set_at(watch->timer_fd, TIMER_NEVER);
         (void)!read(watch->children, &unused, sizeof unused);
         if (watch->has_runner) {
-            take_orders(watch);
+            read_orders(watch);
         }
         if (watch->is_busy) {
             reap(watch);
         }
         if (watch->is_busy) {
-            keep_time(watch);
+            enforce_deadline(watch);
         }
     }
 }
@@ -280,9 +280,9 @@ static _Noreturn void supervise(int runner, const struct task *task, struct cgro
     sigemptyset(&child);
     sigaddset(&child, SIGCHLD);
     watch.children = signalfd(-1, &child, SFD_CLOEXEC | SFD_NONBLOCK);
-    watch.alarm = timer_open(CLOCK_BOOTTIME);
-    if (watch.children >= 0 && watch.alarm >= 0) {
-        keep_watch(&watch);
+    watch.timer_fd = timer_open(CLOCK_BOOTTIME);
+    if (watch.children >= 0 && watch.timer_fd >= 0) {
+        run_loop(&watch);
     }
     cgroup_remove(cgroup);
     _exit(0);

@@ -84,7 +84,7 @@ static char *unquote(char *word)
     return word;
 }
 
-static void note_cgroup(struct unit *unit, const char *path)
+static void set_kill_file(struct unit *unit, const char *path)
 {
     if (!unit->has_kill_file && path[0] == '/' && path[1] != '\0') {
         int len = snprintf(unit->kill_file, PATH_BYTES, "/sys/fs/cgroup%s/cgroup.kill", path);
@@ -117,7 +117,7 @@ static void on_property(void *context, char *line)
     } else if (strcmp(key, "Type") == 0) {
         poll->is_oneshot = strcmp(value, "oneshot") == 0;
     } else if (strcmp(key, "ControlGroup") == 0) {
-        note_cgroup(&poll->units->list[poll->at], value);
+        set_kill_file(&poll->units->list[poll->at], value);
     } else if (strcmp(key, "ConsistsOf") == 0 || strcmp(key, "BoundBy") == 0) {
         while (value != NULL && *value != '\0') {
             add_unit(poll, unquote(strsep(&value, " ")));
@@ -128,11 +128,11 @@ static void on_property(void *context, char *line)
 // Adds the units that are PartOf= or BindsTo= a listed unit, until the list is complete.
 static bool poll_units(struct units *units, struct poll_state *poll)
 {
-    bool has_answer = true;
-    for (size_t asked = 0; has_answer && asked < units->count;) {
-        asked = units->count;
+    bool has_response = true;
+    for (size_t queried = 0; has_response && queried < units->count;) {
+        queried = units->count;
         *poll = (struct poll_state){.units = units};
-        has_answer = call_for_all(
+        has_response = call_for_all(
             units, (struct systemctl_call){
                        .verb = "show",
                        .option = "--property=ActiveState,Type,ControlGroup,ConsistsOf,BoundBy",
@@ -140,7 +140,7 @@ static bool poll_units(struct units *units, struct poll_state *poll)
                        .context = poll});
         end_paragraph(poll);
     }
-    return has_answer;
+    return has_response;
 }
 
 // --- Starting and stopping -----------------------------------------------------------------------
@@ -172,14 +172,14 @@ static bool start_units(struct units *units)
 // Returns false when a unit fails, and true on SIGTERM.
 static bool watch_units(struct units *units, const sigset_t *stop)
 {
-    struct timespec pause = {.tv_nsec = POLL_MIN_NS};
-    while (sigtimedwait(stop, NULL, &pause) != SIGTERM) {
+    struct timespec interval = {.tv_nsec = POLL_MIN_NS};
+    while (sigtimedwait(stop, NULL, &interval) != SIGTERM) {
         struct poll_state poll = {0};
         if (poll_units(units, &poll) && poll.failed != NULL) {
             dprintf(STDERR_FILENO, "actorctl: %s has failed: giving up the role\n", poll.failed);
             return false;
         }
-        pause.tv_nsec = MIN(2 * pause.tv_nsec, POLL_MAX_NS);
+        interval.tv_nsec = MIN(2 * interval.tv_nsec, POLL_MAX_NS);
     }
     return true;
 }
@@ -192,11 +192,11 @@ static int run_units(const void *context)
     sigemptyset(&stop);
     sigaddset(&stop, SIGTERM);
     sigprocmask(SIG_BLOCK, &stop, NULL);
-    bool is_well = start_units(units) && watch_units(units, &stop);
+    bool is_ok = start_units(units) && watch_units(units, &stop);
     if (units->may_run && call_for_all(units, (struct systemctl_call){.verb = "stop"})) {
         units->may_run = false;
     }
-    return is_well ? 0 : 1;
+    return is_ok ? 0 : 1;
 }
 
 // cgroup.kill acts at once, however busy systemd is. The stop keeps Restart= from undoing the kill,

@@ -14,7 +14,7 @@
 #include <sys/wait.h>
 #include <time.h>
 
-static const struct timespec device_poll = {.tv_nsec = 300000000}, retry_pause = {.tv_sec = 1};
+static const struct timespec device_poll = {.tv_nsec = 300000000}, retry_delay = {.tv_sec = 1};
 
 static bool parse_arguments(struct vip *vip, char *const *arguments)
 {
@@ -29,7 +29,7 @@ static bool parse_arguments(struct vip *vip, char *const *arguments)
     return problem == NULL;
 }
 
-static bool refuse(const struct vip *vip, const char *what, int error)
+static bool report_error(const struct vip *vip, const char *what, int error)
 {
     vip_log(vip, what, error);
     if (error == -EPERM) {
@@ -45,14 +45,15 @@ static bool prepare(struct vip *vip)
     struct netdev device;
     int error = netdev_find(&device, vip->device);
     if (error != 0) {
-        return refuse(vip, "cannot find the device (see `ip link`)", error);
+        return report_error(vip, "cannot find the device (see `ip link`)", error);
     }
     error = netdev_check_unused(&vip->address);
     if (error == -EEXIST) {
-        return refuse(vip,
-                      "this host is configured with that address; choose an unused address, or "
-                      "remove it with `ip address delete`",
-                      0);
+        return report_error(
+            vip,
+            "this host is configured with that address; choose an unused address, or "
+            "remove it with `ip address delete`",
+            0);
     }
     if (error == 0) {
         error = netdev_remove_address(&device, &vip->address);
@@ -61,11 +62,11 @@ static bool prepare(struct vip *vip)
         error = netdev_keep_secondaries(&device);
     }
     if (error != 0) {
-        return refuse(vip, "cannot change the addresses of the device", error);
+        return report_error(vip, "cannot change the addresses of the device", error);
     }
     vip->announcer = neighbors_open(&vip->address);
     return vip->announcer >= 0 ||
-           refuse(vip, "cannot open a socket for announcements", vip->announcer);
+           report_error(vip, "cannot open a socket for announcements", vip->announcer);
 }
 
 // Returns false if a signal asks this process to exit.
@@ -100,7 +101,7 @@ static int follow_while_up(const struct agent *agent, const struct run_settings 
         if (status != VIP_UNAVAILABLE) {
             return status;
         }
-        if (sigtimedwait(&exits, NULL, &retry_pause) > 0) {
+        if (sigtimedwait(&exits, NULL, &retry_delay) > 0) {
             break;
         }
         while (waitpid(-1, NULL, WNOHANG) > 0) { // the runner's supervisor

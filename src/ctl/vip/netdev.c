@@ -95,7 +95,7 @@ int netdev_keep_secondaries(const struct netdev *device)
 
 // --- The host's own addresses --------------------------------------------------------------------
 
-struct survey {
+struct address_scan {
     const struct ip_prefix *address;
     unsigned index;   // the device to which has_subnet refers
     bool has_address; // on any device
@@ -126,38 +126,38 @@ static int on_address_attribute(const struct nlattr *attribute, void *context)
 static int on_address(const struct nlmsghdr *message, void *context)
 {
     const struct ifaddrmsg *found = mnl_nlmsg_get_payload(message);
-    struct survey *survey = context;
-    const struct ip_prefix *address = survey->address;
+    struct address_scan *scan = context;
+    const struct ip_prefix *address = scan->address;
     struct entry entry = {.lifetimes.ifa_valid = UINT32_MAX};
     mnl_attr_parse(message, sizeof *found, on_address_attribute, &entry);
     if (found->ifa_family == address->family && entry.lifetimes.ifa_valid > NETDEV_LIFETIME_S) {
-        survey->has_address |= memcmp(entry.bytes, address->bytes, address->size) == 0;
-        survey->has_subnet |= found->ifa_index == survey->index &&
-                              found->ifa_prefixlen == address->length &&
-                              ip_prefix_contains(address, entry.bytes);
+        scan->has_address |= memcmp(entry.bytes, address->bytes, address->size) == 0;
+        scan->has_subnet |= found->ifa_index == scan->index &&
+                            found->ifa_prefixlen == address->length &&
+                            ip_prefix_contains(address, entry.bytes);
     }
     return MNL_CB_OK;
 }
 
 // A dump fails with EINTR if an address changes meanwhile.
-static int take_survey(struct survey *survey)
+static int scan_addresses(struct address_scan *scan)
 {
     enum { ATTEMPTS = 10 };
     union request request;
     struct ifaddrmsg *wanted = begin_request(&request, RTM_GETADDR, NLM_F_DUMP, sizeof *wanted);
-    wanted->ifa_family = survey->address->family;
+    wanted->ifa_family = scan->address->family;
     int error = -EINTR;
     for (int i = 0; i < ATTEMPTS && error == -EINTR; i++) {
-        error = transact(&request, on_address, survey);
+        error = transact(&request, on_address, scan);
     }
     return error;
 }
 
 int netdev_check_unused(const struct ip_prefix *address)
 {
-    struct survey survey = {.address = address};
-    int error = take_survey(&survey);
-    return survey.has_address ? -EEXIST : error;
+    struct address_scan scan = {.address = address};
+    int error = scan_addresses(&scan);
+    return scan.has_address ? -EEXIST : error;
 }
 
 // --- The floating address ------------------------------------------------------------------------
@@ -177,9 +177,9 @@ static void begin_change(union request *request, uint16_t type, uint16_t flags,
 // left alone: Linux would give that route the short lifetime of this address.
 static uint32_t ipv6_flags(const struct netdev *device, const struct ip_prefix *address)
 {
-    struct survey survey = {.address = address, .index = device->index};
+    struct address_scan scan = {.address = address, .index = device->index};
     bool needs_route =
-        !ip_prefix_is_host(address) && take_survey(&survey) == 0 && !survey.has_subnet;
+        !ip_prefix_is_host(address) && scan_addresses(&scan) == 0 && !scan.has_subnet;
     return IFA_F_NODAD | (needs_route ? 0 : IFA_F_NOPREFIXROUTE);
 }
 
