@@ -40,14 +40,14 @@ def notify_receivers(world: World) -> None:
     world.wait("third try", 10, lambda: len(busy.told) >= 3)
     busy.status = 200
     world.wait("word at the one that was in trouble", 6, lambda: node.said(
-        "is told the address of this node again"))
+        "receives this node's address again"))
     redis.ask("SADD", "actor:g:notify", late.url, "no URL")
     world.wait("word at one that came later", 5, lambda: told(late) == [first])
     tries = len(busy.told)
     time.sleep(2)
     counts = [len(one.told) for one in (good, busy, strict, late)]
     check(counts == [1, tries, 1, 1], f"they were told {counts} times, though nothing has changed")
-    world.await_word(node, "refuses the address of this node: status 403")
+    world.await_word(node, "rejected this node's address: status 403")
 
 
 @case(seconds=15, long_lease=True)

@@ -51,8 +51,7 @@ static void on_retry(uv_timer_t *timer)
 
 static void back_off(struct receiver *receiver, const char *cause)
 {
-    log_failure_warn(&receiver->failure,
-                     "%s is not told the address of this node: %s -> it is told again",
+    log_failure_warn(&receiver->failure, "cannot send this node's address to %s: %s -> retrying",
                      hook_action_name(&receiver->task).text, cause);
     uv_timer_start(&receiver->retry, on_retry, backoff_take_ms(&receiver->backoff), 0);
 }
@@ -72,11 +71,11 @@ static void on_response(void *context, int status, const char *cause)
     char text[24];
     snprintf(text, sizeof text, "status %d", status);
     if (status >= 200 && status < 300) {
-        log_failure_end(&receiver->failure, "%s is told the address of this node again",
+        log_failure_end(&receiver->failure, "%s receives this node's address again",
                         hook_action_name(&receiver->task).text);
         mark_delivered(receiver);
     } else if (status >= 300 && status < 500 && status != 408 && status != 429) {
-        log_printf(ACTOR_LOG_WARNING, "%s refuses the address of this node: %s",
+        log_printf(ACTOR_LOG_WARNING, "%s rejected this node's address: %s",
                    hook_action_name(&receiver->task).text, text);
         mark_delivered(receiver);
     } else {
@@ -100,7 +99,7 @@ static void send_address(struct receiver *receiver)
     if (receiver->in_flight == NULL || !http_target_send(receiver->target, text)) {
         free(receiver->in_flight);
         receiver->in_flight = NULL;
-        back_off(receiver, "there is no memory");
+        back_off(receiver, "out of memory");
     }
 }
 

@@ -240,7 +240,7 @@ static void finish_writing(struct exporter *exporter, struct group_export *state
         uint64_t retry_ms = RETRY_MS + RETRY_PER_KB_MS * exporter->written / 1024;
         uv_timer_start(&exporter->retry, on_retry, retry_ms, 0);
     } else {
-        log_failure_end(&exporter->writing, "the Redis takes the directory again");
+        log_failure_end(&exporter->writing, "Redis accepts the directory again");
     }
 }
 
@@ -263,8 +263,8 @@ static void on_reply(void *context, const struct resp_reply *reply, bool is_last
         snprintf(exporter->failure, sizeof exporter->failure, "%s", error);
         bool is_writing = exporter->job == WRITE;
         log_failure_warn(
-            is_writing ? &exporter->writing : &exporter->reading, "the Redis refuses to %s: %s",
-            is_writing ? "take the directory" : "tell what is written beside it", error);
+            is_writing ? &exporter->writing : &exporter->reading, "Redis refuses to %s: %s",
+            is_writing ? "store the directory" : "read or refresh the keys of the group", error);
     }
     if (state->group == NULL) { // the group was left during the job
         if (is_last) {
@@ -333,8 +333,8 @@ static void on_failed(void *context, const char *cause)
 {
     struct exporter *exporter = context;
     const struct redis_place *place = &exporter->place;
-    log_failure_warn(&exporter->writing, "the Redis at %s%s: %s -> it is tried again", place->host,
-                     place->path, cause);
+    log_failure_warn(&exporter->writing, "Redis at %s%s: %s -> retrying", place->host, place->path,
+                     cause);
 }
 
 static void on_interval(uv_timer_t *timer)
