@@ -121,7 +121,7 @@ def stream_events() -> dict[str, set[str]]:
             events[members["event"].strip('"')] = set(members)
     events["lost"] |= set(re.findall(r'\\"(\w+)\\":', body(code("src/daemon/output/stdout.c"), "format_lost")))
     events["state"] |= added_keys(body(api, "get_events")).union(*packed_objects(body(api, "agent_json")))
-    for name in re.findall(r'\bsend_lock_event\(lock_client,  "([\w-]+)"', api):
+    for name in re.findall(r'\bsend_lock_event\(lock_client, "([\w-]+)"', api):
         events[name] = next(set(members) for members in packed_objects(api) if {"event", "lock"} <= set(members))
     return events
 
