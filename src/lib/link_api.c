@@ -8,14 +8,14 @@
 
 int actor_link_read_keys(struct actor_link *link)
 {
-    char why[ERROR_MESSAGE_MAX];
+    char error_text[ERROR_MESSAGE_MAX];
     if (link == NULL) {
         return ACTOR_EINVAL;
     }
     LINK_LOCK_SCOPE(link);
-    int error = link_load_keys(link, why, sizeof why);
+    int error = link_load_keys(link, error_text, sizeof error_text);
     if (error != ACTOR_OK) {
-        link_log(link, ACTOR_LOG_ERROR, "%s -> the old ones stay", why);
+        link_log(link, ACTOR_LOG_ERROR, "%s -> the old ones stay", error_text);
     }
     return error;
 }
@@ -43,7 +43,7 @@ const char *actor_link_name(const struct actor_link *link)
 
 const char *actor_link_url(const struct actor_link *link)
 {
-    return link != NULL ? link->url_text : "";
+    return link != NULL ? link->config.url.text : "";
 }
 
 const char *actor_link_prefix(const struct actor_link *link)

@@ -10,25 +10,25 @@
 #include <stdlib.h>
 
 // Whether the caller is inside a callback or the running loop, which must not be re-entered.
-static bool is_called(const struct actor_link *link)
+static bool is_reentered(const struct actor_link *link)
 {
-    return link->busy || link->runs;
+    return link->busy || link->is_running;
 }
 
 // --- Run by the application ----------------------------------------------------------------------
 
 static void run(struct actor_link *link, uv_run_mode mode)
 {
-    link->runs = true;
+    link->is_running = true;
     uv_run(&link->loop, mode);
-    link->runs = false;
+    link->is_running = false;
 }
 
 // Waits for the thread that runs the loop.
 static int join_thread(struct actor_link *link)
 {
     link_lock(link);
-    bool may_wait = !is_called(link) && !link->is_joined;
+    bool may_wait = !is_reentered(link) && !link->is_joined;
     link->is_joined |= may_wait;
     link_unlock(link);
     if (!may_wait) {
@@ -47,7 +47,7 @@ int actor_link_run(struct actor_link *link)
     if (link->has_thread) {
         return join_thread(link);
     }
-    if (is_called(link)) {
+    if (is_reentered(link)) {
         return ACTOR_ESTATE;
     }
     if (link->state != LINK_CLOSED) {
@@ -60,7 +60,7 @@ void actor_link_stop(struct actor_link *link)
 {
     if (link != NULL) {
         LINK_LOCK_SCOPE(link);
-        link->stops = true; // ends the link's thread
+        link->stop_requested = true; // ends the link's thread
         uv_stop(&link->loop);
         link_wake(link);
     }
@@ -82,7 +82,7 @@ int actor_link_fd(const struct actor_link *link)
 
 int actor_link_timeout_ms(struct actor_link *link)
 {
-    if (link == NULL || is_called(link) || link->has_thread) {
+    if (link == NULL || is_reentered(link) || link->has_thread) {
         return 0;
     }
     // libuv watches a handle that was started outside the loop only after one iteration.
@@ -96,7 +96,7 @@ int actor_link_dispatch(struct actor_link *link)
     if (link == NULL) {
         return ACTOR_EINVAL;
     }
-    if (is_called(link) || link->has_thread) {
+    if (is_reentered(link) || link->has_thread) {
         return ACTOR_ESTATE;
     }
     run(link, UV_RUN_NOWAIT);
@@ -111,7 +111,7 @@ void *actor_link_loop(struct actor_link *link)
 // --- Run by a thread -----------------------------------------------------------------------------
 
 // Releases the lock while waiting, so other threads can call the library.
-static void wait_for_more(struct actor_link *link)
+static void wait_for_input(struct actor_link *link)
 {
     int timeout_ms = uv_backend_timeout(&link->loop);
     struct pollfd all = {.fd = uv_backend_fd(&link->loop), .events = POLLIN};
@@ -120,22 +120,22 @@ static void wait_for_more(struct actor_link *link)
     link_lock(link);
 }
 
-static bool goes_on(const struct actor_link *link)
+static bool should_run(const struct actor_link *link)
 {
-    return !link->stops && link->state != LINK_CLOSED;
+    return !link->stop_requested && link->state != LINK_CLOSED;
 }
 
-static void run_alone(void *context)
+static void thread_main(void *context)
 {
     struct actor_link *link = context;
     link_lock(link);
-    while (goes_on(link)) {
+    while (should_run(link)) {
         run(link, UV_RUN_NOWAIT);
-        if (goes_on(link)) {
-            wait_for_more(link);
+        if (should_run(link)) {
+            wait_for_input(link);
         }
     }
-    link->is_over = true;
+    link->has_ended = true;
     event_queue_end(&link->event_queue);
     link_unlock(link);
 }
@@ -146,7 +146,7 @@ static int start_thread(struct actor_link *link)
 {
     sigset_t saved;
     thread_block_signals(&saved);
-    int error = uv_thread_create(&link->thread, run_alone, link);
+    int error = uv_thread_create(&link->thread, thread_main, link);
     thread_restore_signals(&saved);
     return error == 0 ? ACTOR_OK : ACTOR_ESTATE;
 }
@@ -156,12 +156,12 @@ int actor_link_start(struct actor_link *link)
     if (link == NULL) {
         return ACTOR_EINVAL;
     }
-    if (is_called(link) || link->has_thread || link->state == LINK_CLOSED ||
+    if (is_reentered(link) || link->has_thread || link->state == LINK_CLOSED ||
         event_queue_fd(&link->event_queue) < 0) {
         return ACTOR_ESTATE;
     }
     link_lock_enable(link);
-    link->stops = link->is_over = false;
+    link->stop_requested = link->has_ended = false;
     link->has_thread = true;
     int error = start_thread(link);
     link->has_thread = error == ACTOR_OK;
@@ -183,7 +183,7 @@ void actor_link_free(struct actor_link *link)
         return;
     }
     link_lock(link);
-    if (is_called(link)) {
+    if (is_reentered(link)) {
         abort_misuse(
             "actor_link_free() was called by a callback of that link, which needs it still; "
             "call actor_link_stop() there, and free the link after its loop has ended");
@@ -223,15 +223,18 @@ int actor_link_events_fd(struct actor_link *link)
 }
 
 // Returns 1 for an event, 0 if the queue is empty, or an error.
-static int take_event(struct actor_link *link, const struct actor_event **event)
+static int pop_event(struct actor_link *link, const struct actor_event **event)
 {
     LINK_LOCK_SCOPE(link);
-    if (is_called(link)) {
+    if (is_reentered(link)) {
         return ACTOR_ESTATE;
     }
     *event = event_queue_pop(&link->event_queue);
-    bool is_over = link->has_thread ? link->is_over : link->state == LINK_CLOSED;
-    return *event != NULL ? 1 : !is_over ? 0 : link->error != ACTOR_OK ? link->error : ACTOR_ESTATE;
+    bool has_ended = link->has_thread ? link->has_ended : link->state == LINK_CLOSED;
+    return *event != NULL            ? 1
+           : !has_ended              ? 0
+           : link->error != ACTOR_OK ? link->error
+                                     : ACTOR_ESTATE;
 }
 
 // Waits until an event may be available, or until `until_ns`. A link without a thread runs its loop
@@ -261,10 +264,10 @@ int actor_link_next(struct actor_link *link, const struct actor_event **event, i
     int64_t now_ns = clock_boottime_ns();
     bool is_endless = timeout_ns < 0 || timeout_ns > NEVER - now_ns;
     int64_t until_ns = is_endless ? NEVER : now_ns + timeout_ns;
-    int taken = take_event(link, event);
-    while (taken == 0 && clock_boottime_ns() < until_ns) {
+    int result = pop_event(link, event);
+    while (result == 0 && clock_boottime_ns() < until_ns) {
         wait_until(link, until_ns);
-        taken = take_event(link, event);
+        result = pop_event(link, event);
     }
-    return taken;
+    return result;
 }

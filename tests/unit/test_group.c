@@ -403,7 +403,7 @@ END_TEST
 
 START_TEST(what_may_linger_is_believed_when_a_view_names_it)
 {
-    node->peers.lingers = true;
+    node->peers.needs_confirmation = true;
     come_up();
     b_is(true);
     ck_assert_str_eq(taken(told), "");

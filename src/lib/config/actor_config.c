@@ -33,7 +33,7 @@ void actor_config_free(struct actor_config *config)
 
 const char *actor_config_why(const struct actor_config *config)
 {
-    return config != NULL ? config->errors.why : actor_strerror(ACTOR_ENOMEM);
+    return config != NULL ? config->errors.message : actor_strerror(ACTOR_ENOMEM);
 }
 
 int actor_config_set_group(struct actor_config *config, const char *group)
@@ -60,9 +60,9 @@ static int set_params(struct actor_config *config, const char *setter, const str
     } else {
         alone.cycle_ns = 86400 * NS_PER_S;
     }
-    const char *fault = params_validate(&alone);
-    if (fault != NULL) {
-        return config_error(&config->errors, setter, "%s", fault);
+    const char *problem = params_validate(&alone);
+    if (problem != NULL) {
+        return config_error(&config->errors, setter, "%s", problem);
     }
     config->params = *changed;
     return config_error_clear(&config->errors, setter);
@@ -182,13 +182,13 @@ int actor_config_set_prefer(struct actor_config *config, int prefer)
     if (prefer < 0 || prefer > PREFER_MAX) {
         return config_error(&config->errors, __func__, "prefer must be 0 to 100");
     }
-    config->wish.prefer = (uint8_t)prefer;
+    config->preference.prefer = (uint8_t)prefer;
     return config_error_clear(&config->errors, __func__);
 }
 
 int actor_config_prefer(const struct actor_config *config)
 {
-    return config != NULL ? config->wish.prefer : 0;
+    return config != NULL ? config->preference.prefer : 0;
 }
 
 int actor_config_set_never(struct actor_config *config, bool never)
@@ -196,7 +196,7 @@ int actor_config_set_never(struct actor_config *config, bool never)
     if (config == NULL) {
         return config_error_null(CONFIG_ERRORS_OF(config), __func__);
     }
-    config->wish.never = never;
+    config->preference.never = never;
     return config_error_clear(&config->errors, __func__);
 }
 
@@ -205,7 +205,7 @@ int actor_config_set_preempt(struct actor_config *config, bool preempt)
     if (config == NULL) {
         return config_error_null(CONFIG_ERRORS_OF(config), __func__);
     }
-    config->wish.preempt = preempt;
+    config->preference.preempt = preempt;
     return config_error_clear(&config->errors, __func__);
 }
 
@@ -223,11 +223,11 @@ int actor_config_set_value(struct actor_config *config, const char *json)
     if (config == NULL || json == NULL) {
         return config_error_null(CONFIG_ERRORS_OF(config), __func__);
     }
-    char why[ERROR_MESSAGE_MAX];
+    char error_text[ERROR_MESSAGE_MAX];
     uint8_t value[VALUE_MAX_BYTES];
     size_t len = 0;
-    if (json_value_to_cbor(json, value, sizeof value, &len, why, sizeof why) != 0) {
-        return config_error(&config->errors, __func__, "%s", why);
+    if (json_value_to_cbor(json, value, sizeof value, &len, error_text, sizeof error_text) != 0) {
+        return config_error(&config->errors, __func__, "%s", error_text);
     }
     memcpy(config->value, value, len);
     config->value_len = len;
@@ -332,27 +332,27 @@ int64_t actor_config_steady_time(const struct actor_config *config, enum actor_s
     return 0;
 }
 
-static const char *lease_fault(const struct actor_config *config)
+static const char *check_lease(const struct actor_config *config)
 {
     bool is_allowed = config->lease_ns <= 0 ||
                       params_lease_ns(&config->params, config->lease_ns) == config->lease_ns;
     return is_allowed ? NULL : LEASE_BOUNDS;
 }
 
-static const char *settle_fault(const struct actor_config *config)
+static const char *check_settle(const struct actor_config *config)
 {
-    int64_t least_ns = config->params.cycle_ns + config->params.gap_ns * 9 / 2;
-    return config->settle_ns != 0 && config->settle_ns < least_ns
+    int64_t min_ns = config->params.cycle_ns + config->params.gap_ns * 9 / 2;
+    return config->settle_ns != 0 && config->settle_ns < min_ns
                ? "settle must be at least cycle + 4.5 gap"
                : NULL;
 }
 
 // Checks the constraints between settings, which may have been set in any order.
-static const char *config_fault(const struct actor_config *config)
+static const char *check_constraints(const struct actor_config *config)
 {
-    const char *fault = params_validate(&config->params);
-    fault = fault != NULL ? fault : lease_fault(config);
-    return fault != NULL ? fault : settle_fault(config);
+    const char *problem = params_validate(&config->params);
+    problem = problem != NULL ? problem : check_lease(config);
+    return problem != NULL ? problem : check_settle(config);
 }
 
 int actor_config_check(struct actor_config *config)
@@ -361,6 +361,6 @@ int actor_config_check(struct actor_config *config)
         return config_error_null(NULL, __func__);
     }
     int error = config_error_check(&config->errors);
-    const char *fault = error == ACTOR_OK ? config_fault(config) : NULL;
-    return fault != NULL ? config_error(&config->errors, NULL, "%s", fault) : error;
+    const char *problem = error == ACTOR_OK ? check_constraints(config) : NULL;
+    return problem != NULL ? config_error(&config->errors, NULL, "%s", problem) : error;
 }

@@ -14,7 +14,7 @@ struct actor_config {
     bool locked, enabled, raw, recorded;
     int64_t settle_ns; // 0: derived from the parameters
     int64_t lease_ns;  // or ACTOR_LEASE_LONGEST, ACTOR_LEASE_SHORTEST
-    struct preference wish;
+    struct preference preference;
     int64_t drain_ns;
     enum takeover takeover;
     actor_told_fn *on_told;

@@ -46,14 +46,14 @@ int config_error(struct config_errors *errors, const char *setter, const char *f
 {
     va_list args;
     va_start(args, format);
-    vsnprintf(errors->why, sizeof errors->why, format, args);
+    vsnprintf(errors->message, sizeof errors->message, format, args);
     va_end(args);
     int at = setter != NULL ? find(errors, setter) : CONFIG_ERRORS_MAX;
     if (at == errors->count && at < CONFIG_ERRORS_MAX) {
         errors->setters[errors->count++] = setter;
     }
     if (at == 0) {
-        memcpy(errors->first_message, errors->why, sizeof errors->why);
+        memcpy(errors->first_message, errors->message, sizeof errors->message);
     }
     return ACTOR_EINVAL;
 }

@@ -9,7 +9,7 @@ enum { ERROR_MESSAGE_MAX = 512, CONFIG_ERRORS_MAX = 32 };
 
 // Zero-initialize before use.
 struct config_errors {
-    char why[ERROR_MESSAGE_MAX];            // the message of the last failed call
+    char message[ERROR_MESSAGE_MAX];        // the message of the last failed call
     const char *setters[CONFIG_ERRORS_MAX]; // setters whose last call failed, oldest first
     int count;
     char first_message[ERROR_MESSAGE_MAX]; // the message of setters[0]; "": no longer known
@@ -25,7 +25,7 @@ int config_error_null(struct config_errors *errors, const char *setter);
 // Clears the setter's earlier failure. Returns ACTOR_OK.
 int config_error_clear(struct config_errors *errors, const char *setter);
 
-// Returns ACTOR_OK, or ACTOR_EINVAL with a `why` that names the first setter that failed.
+// Returns ACTOR_OK, or ACTOR_EINVAL with a `message` that names the first setter that failed.
 int config_error_check(struct config_errors *errors);
 
 #endif

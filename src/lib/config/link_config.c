@@ -55,7 +55,7 @@ void actor_link_config_free(struct actor_link_config *config)
 
 const char *actor_link_config_why(const struct actor_link_config *config)
 {
-    return config != NULL ? config->errors.why : actor_strerror(ACTOR_ENOMEM);
+    return config != NULL ? config->errors.message : actor_strerror(ACTOR_ENOMEM);
 }
 
 int actor_link_config_set_name(struct actor_link_config *config, const char *name)
@@ -75,14 +75,14 @@ int actor_link_config_set_name(struct actor_link_config *config, const char *nam
 // actor_link_config_check() looks up the scheme, because a custom transport may be set later.
 int actor_link_config_set_url(struct actor_link_config *config, const char *text)
 {
-    char why[ERROR_MESSAGE_MAX];
+    char error_text[ERROR_MESSAGE_MAX];
     struct url url;
     if (config == NULL || text == NULL) {
         return config_error_null(CONFIG_ERRORS_OF(config), __func__);
     }
-    if (url_parse(text, &url, why, sizeof why) != 0) {
+    if (url_parse(text, &url, error_text, sizeof error_text) != 0) {
         explicit_bzero(url.password, sizeof url.password);
-        return config_error(&config->errors, __func__, "%s", why);
+        return config_error(&config->errors, __func__, "%s", error_text);
     }
     config->url = url;
     explicit_bzero(url.password, sizeof url.password);

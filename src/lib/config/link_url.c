@@ -9,10 +9,10 @@
 #include <string.h>
 
 // The message shows only the text before the first colon: a password must not reach a log.
-static int fail(char *why, size_t why_size, const char *text, const char *problem)
+static int fail(char *error_text, size_t error_size, const char *text, const char *problem)
 {
     snprintf(
-        why, why_size,
+        error_text, error_size,
         "URL %.*s: %s; allowed: local:[DIR], mqtt://[USER[:PASSWORD]@]HOST[:PORT], mqtts://..., "
         "ws://HOST[:PORT][/PATH], wss://..., serf://[:KEY@]HOST[:PORT], "
         "udp://ADDRESS[:PORT][?iface=NAME&ttl=N]",
@@ -104,7 +104,7 @@ static const char *parse_path(struct url *url, const char *text, const char **pr
 }
 
 // Stores the URL without its password, for logs and events. `at` is the login's '@', or NULL.
-static void keep_text(struct url *url, const char *authority, const char *at)
+static void store_text(struct url *url, const char *authority, const char *at)
 {
     const char *colon = at != NULL ? memchr(authority, ':', (size_t)(at - authority)) : NULL;
     const char *rest = colon == NULL ? authority : colon == authority ? at + 1 : at;
@@ -114,11 +114,11 @@ static void keep_text(struct url *url, const char *authority, const char *at)
 
 static const char *parse_authority(struct url *url, const char *text)
 {
-    const char *fault = NULL;
+    const char *path_problem = NULL;
     size_t len = strcspn(text, "/?#");
-    const char *rest = parse_path(url, text + len, &fault);
-    if (fault != NULL) {
-        return fault;
+    const char *rest = parse_path(url, text + len, &path_problem);
+    if (path_problem != NULL) {
+        return path_problem;
     }
     if (*rest == '?') {
         const char *problem = parse_options(url, rest + 1);
@@ -129,19 +129,19 @@ static const char *parse_authority(struct url *url, const char *text)
         return "nothing but ?OPTIONS may follow the host and port";
     }
     struct url_authority parts = url_split_authority(text, len);
-    keep_text(url, text, memrchr(text, '@', len));
+    store_text(url, text, memrchr(text, '@', len));
     return store_authority(url, &parts);
 }
 
-int url_parse(const char *text, struct url *url, char *why, size_t why_size)
+int url_parse(const char *text, struct url *url, char *error_text, size_t error_size)
 {
     size_t scheme = strcspn(text, ":");
     memset(url, 0, sizeof *url);
     if (!text_is_plain(text, strlen(text))) {
-        return fail(why, why_size, "", "it has control characters, or is not UTF-8");
+        return fail(error_text, error_size, "", "it has control characters, or is not UTF-8");
     }
     if (text[scheme] == '\0' || scheme == 0 || scheme >= sizeof url->scheme) {
-        return fail(why, why_size, text, "it must begin with a scheme and a colon");
+        return fail(error_text, error_size, text, "it must begin with a scheme and a colon");
     }
     memcpy(url->scheme, text, scheme);
     const char *rest = text + scheme + 1;
@@ -156,5 +156,5 @@ int url_parse(const char *text, struct url *url, char *why, size_t why_size)
         memcpy(url->address, rest, strlen(rest) + 1);
         snprintf(url->text, sizeof url->text, "%s", text);
     }
-    return problem == NULL ? 0 : fail(why, why_size, text, problem);
+    return problem == NULL ? 0 : fail(error_text, error_size, text, problem);
 }

@@ -27,7 +27,7 @@ struct url {
 };
 
 // Parses "local:[PATH]" or "SCHEME://[USER[:PASSWORD]@]HOST[:PORT][?KEY=VALUE[&KEY=VALUE]...]".
-// With ws and wss, a path may precede the '?'. Returns 0, or -1 with a message in `why`.
-int url_parse(const char *text, struct url *url, char *why, size_t why_size);
+// With ws and wss, a path may precede the '?'. Returns 0, or -1 with a message in `error_text`.
+int url_parse(const char *text, struct url *url, char *error_text, size_t error_size);
 
 #endif

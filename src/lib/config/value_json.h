@@ -7,8 +7,8 @@
 #include <stdint.h>
 
 // Encodes a JSON value as at most `size` bytes of CBOR. The value must be null, a boolean, a finite
-// number, a string, or an array of these. Returns 0, or -1 with a message in `why`.
-int json_value_to_cbor(const char *json, uint8_t *buffer, size_t size, size_t *len, char *why,
-                       size_t why_size);
+// number, a string, or an array of these. Returns 0, or -1 with a message in `error_text`.
+int json_value_to_cbor(const char *json, uint8_t *buffer, size_t size, size_t *len,
+                       char *error_text, size_t error_size);
 
 #endif

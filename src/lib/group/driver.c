@@ -32,53 +32,53 @@ static enum actor_log_level level_of(struct actor *actor, enum note note)
     return is_known ? ACTOR_LOG_DEBUG : events_level(note);
 }
 
-static void carry_note(struct actor *actor, enum note note, struct name who)
+static void log_note(struct actor *actor, enum note note, struct name node)
 {
     link_log(actor->link, level_of(actor, note), "%s: %s%s%.*s%s", actor->group, note_text(note),
-             name_is_none(who) ? "" : " (", (int)who.len, name_is_none(who) ? "" : who.text,
-             name_is_none(who) ? "" : ")");
+             name_is_none(node) ? "" : " (", (int)node.len, name_is_none(node) ? "" : node.text,
+             name_is_none(node) ? "" : ")");
 }
 
 // V1: warns the operator that the group's parameters override the configured values.
-static void log_takeover(const struct actor *actor, const struct event *setup)
+static void log_params_override(const struct actor *actor, const struct event *setup)
 {
-    char wanted[EXPLAIN_PARAMS_MAX], given[EXPLAIN_PARAMS_MAX];
+    char wanted[EXPLAIN_PARAMS_MAX], adopted[EXPLAIN_PARAMS_MAX];
     explain_params(&actor->wanted, setup->params, wanted);
-    explain_params(setup->params, &actor->wanted, given);
+    explain_params(setup->params, &actor->wanted, adopted);
     if (wanted[0] != '\0') {
         link_log(actor->link, ACTOR_LOG_WARNING,
                  "%s: this node was to use %s; the group uses %s, says %.*s -> that is in force "
                  "(actord --locked refuses it)",
-                 actor->group, wanted, given, (int)setup->who.len, setup->who.text);
+                 actor->group, wanted, adopted, (int)setup->who.len, setup->who.text);
     }
 }
 
-static void keep_name(char to[NAME_MAX_BYTES + 1], struct name name)
+static void copy_name(char to[NAME_MAX_BYTES + 1], struct name name)
 {
     memcpy(to, name.len > 0 ? name.text : "", name.len);
     to[name.len] = '\0';
 }
 
 // Caches the state that the query functions return.
-static void note_event(struct actor *actor, const struct event *event)
+static void cache_event(struct actor *actor, const struct event *event)
 {
     switch (event->type) {
     case EVENT_PING:
-        keep_name(actor->leader, event->who);
+        copy_name(actor->leader, event->who);
         break;
     case EVENT_TAG:
     case EVENT_RENEW:
-        keep_name(actor->leader, name_of(actor->link->config.name));
+        copy_name(actor->leader, name_of(actor->link->config.name));
         break;
     case EVENT_UNTAG:
     case EVENT_DETAG:
         actor->leader[0] = '\0';
         break;
     case EVENT_STEADY:
-        keep_name(actor->steady_leader, name_of(actor->link->config.name));
+        copy_name(actor->steady_leader, name_of(actor->link->config.name));
         break;
     case EVENT_STEADY_PING:
-        keep_name(actor->steady_leader, event->who);
+        copy_name(actor->steady_leader, event->who);
         break;
     case EVENT_UNSTEADY:
         actor->steady_leader[0] = '\0';
@@ -106,7 +106,7 @@ static void note_event(struct actor *actor, const struct event *event)
         actor->silent = true;
         break;
     case EVENT_SETUP:
-        log_takeover(actor, event);
+        log_params_override(actor, event);
         break;
     case EVENT_SLOT:
     case EVENT_GOOD_NODE:
@@ -118,11 +118,11 @@ static void note_event(struct actor *actor, const struct event *event)
     }
 }
 
-static void carry_event(struct actor *actor, const struct event *event)
+static void emit_event(struct actor *actor, const struct event *event)
 {
     bool was_steady = strcmp(actor->steady_leader, actor->link->config.name) == 0;
     actor->is_unacked &= event->type != EVENT_TAG;
-    note_event(actor, event);
+    cache_event(actor, event);
     turn_report_event(&actor->turn, &actor->listener, event);
     events_emit(&actor->listener, event, 1 + actor->others, was_steady);
     peer_events_on_event(&actor->peer_events, &actor->listener, &actor->link->peers, event);
@@ -159,19 +159,19 @@ void driver_send(struct actor *actor, const struct message *message, int64_t now
     }
 }
 
-static void carry_effect(struct actor *actor, const struct effect *effect, int64_t now_ns)
+static void apply_effect(struct actor *actor, const struct effect *effect, int64_t now_ns)
 {
     struct actor_link *link = actor->link;
-    explain_record(&actor->why, explain_now(), effect, engine_params(actor->engine)->gap_ns);
+    explain_record(&actor->explain, explain_now(), effect, engine_params(actor->engine)->gap_ns);
     switch (effect->type) {
     case EFFECT_SEND:
         driver_send(actor, &effect->send, now_ns);
         break;
     case EFFECT_EVENT:
-        carry_event(actor, &effect->event);
+        emit_event(actor, &effect->event);
         break;
     case EFFECT_NOTE:
-        carry_note(actor, effect->noted.note, effect->noted.who);
+        log_note(actor, effect->noted.note, effect->noted.who);
         break;
     case EFFECT_DROP:
         driver_count_drop(actor, effect->drop, 1);
@@ -187,20 +187,20 @@ static void carry_effect(struct actor *actor, const struct effect *effect, int64
 // Random numbers must differ between the nodes of a group, but not between the groups of a node. On
 // a link with very many groups, draws within the same second differ only in the top three bits, so
 // the groups send in 8 batches.
-static uint32_t draw_in_step(struct actor_link *link)
+static uint32_t batched_random(struct actor_link *link)
 {
     enum { GROUPS_IN_STEP = 100 };
-    const uint32_t own_bits =
+    const uint32_t group_bits =
         link->group_table.count < GROUPS_IN_STEP ? UINT32_MAX : UINT32_C(7) << 29;
     uint64_t shared = hash_mix(link->nonce + (uint64_t)(clock_boottime_ns() / NS_PER_S));
-    return (link_random(link) & own_bits) | ((uint32_t)shared & ~own_bits);
+    return (link_random(link) & group_bits) | ((uint32_t)shared & ~group_bits);
 }
 
 // The engine's random source.
-static uint32_t draw(void *context)
+static uint32_t next_random(void *context)
 {
     const struct actor *actor = context;
-    uint32_t number = draw_in_step(actor->link);
+    uint32_t number = batched_random(actor->link);
     if (actor->recorder != NULL) {
         recorder_add_random(actor->recorder, number);
     }
@@ -222,77 +222,77 @@ void driver_publish_roles(struct actor *actor)
     }
 }
 
-enum { ROOM_FIRST = 4 };
+enum { INITIAL_CAPACITY = 4 };
 
 // H4: the table of known nodes grows on demand. Returns false if out of memory.
-static bool make_room(struct actor *actor, uint32_t needed)
+static bool grow_engine(struct actor *actor, uint32_t needed)
 {
-    uint32_t room = engine_entries_allocated(actor->engine);
-    while (room < needed) {
-        room = room < ENGINE_NODES_MAX / 3 * 2 ? room + room / 2 : ENGINE_NODES_MAX;
+    uint32_t capacity = engine_entries_allocated(actor->engine);
+    while (capacity < needed) {
+        capacity = capacity < ENGINE_NODES_MAX / 3 * 2 ? capacity + capacity / 2 : ENGINE_NODES_MAX;
     }
-    void *memory = malloc(engine_bytes(room));
+    void *memory = malloc(engine_bytes(capacity));
     if (memory == NULL) {
         return false;
     }
     struct engine *old = actor->engine;
-    actor->engine = engine_relocate(old, memory, room);
+    actor->engine = engine_relocate(old, memory, capacity);
     free(old);
     return true;
 }
 
-static void carry_effects(struct actor *actor, int64_t now_ns)
+static void apply_effects(struct actor *actor, int64_t now_ns)
 {
     struct actor_link *link = actor->link;
-    bool needs_proof = false;
+    bool needs_ack = false;
     bool was_busy = link_begin_callback(link);
     for (uint32_t i = 0; i < link->effects.count; i++) {
         enum effect_type type = link->effects.items[i].type;
-        needs_proof |= type == EFFECT_SEND || type == EFFECT_REQUEST_ACK;
-        carry_effect(actor, &link->effects.items[i], now_ns);
+        needs_ack |= type == EFFECT_SEND || type == EFFECT_REQUEST_ACK;
+        apply_effect(actor, &link->effects.items[i], now_ns);
     }
     turn_report_update(&actor->turn, &actor->listener);
     link_end_callback(link, was_busy);
-    if (needs_proof && link->ops->proves) {
+    if (needs_ack && link->ops->proves) {
         actor->last_send_ns = now_ns;
         link_await_ack(link, &actor->handle, now_ns);
     }
 }
 
-// `heard` is the packet of a message input, otherwise NULL.
+// `received` is the packet of a message input, otherwise NULL.
 static void step_with(struct actor *actor, const struct input *input,
-                      const struct received_packet *heard)
+                      const struct received_packet *received)
 {
     struct actor_link *link = actor->link;
     uint32_t needed = engine_entries_needed(actor->engine, input);
-    if (needed > engine_entries_allocated(actor->engine) && !make_room(actor, needed)) {
+    if (needed > engine_entries_allocated(actor->engine) && !grow_engine(actor, needed)) {
         driver_count_drop(actor, DROP_OVERRUN, 1);
         return;
     }
     if (actor->recorder != NULL) {
-        recorder_begin(actor->recorder, actor->engine, input, heard);
+        recorder_begin(actor->recorder, actor->engine, input, received);
     }
     engine_step(actor->engine, input, &link->effects);
     if (actor->recorder != NULL) {
         recorder_end(actor->recorder, actor->engine, &link->effects);
     }
     driver_publish_roles(actor); // before the events, because a callback may query the roles
-    carry_effects(actor, input->now_ns);
+    apply_effects(actor, input->now_ns);
 }
 
 // J3: delivers the latest acknowledgement before any other input, dated at its arrival. Earlier
 // acknowledgements add no information.
-static void tell_proof(struct actor *actor, int64_t now_ns)
+static void deliver_ack(struct actor *actor, int64_t now_ns)
 {
     struct actor_link *link = actor->link;
     if (link->acked_ns > actor->acknowledged_ns) {
-        struct input proof = {.type = INPUT_ACK};
+        struct input ack = {.type = INPUT_ACK};
         actor->acknowledged_ns = link->acked_ns;
-        proof.sent_ns = send_window_correct(actor->beacon, link->acked_ns);
-        proof.sent_ns = send_window_correct(actor->renewal, proof.sent_ns);
-        proof.now_ns = link->ack_received_ns < now_ns ? link->ack_received_ns : now_ns;
-        actor->engine_acked_ns = proof.sent_ns;
-        step_with(actor, &proof, NULL);
+        ack.sent_ns = send_window_correct(actor->beacon, link->acked_ns);
+        ack.sent_ns = send_window_correct(actor->renewal, ack.sent_ns);
+        ack.now_ns = link->ack_received_ns < now_ns ? link->ack_received_ns : now_ns;
+        actor->engine_acked_ns = ack.sent_ns;
+        step_with(actor, &ack, NULL);
     }
     if (actor->last_send_ns > actor->engine_acked_ns) {
         link_await_ack(link, &actor->handle, actor->last_send_ns);
@@ -314,25 +314,25 @@ static void update_wall_clock(struct actor *actor, int64_t now_ns)
 
 void driver_step(struct actor *actor, const struct input *input)
 {
-    tell_proof(actor, input->now_ns);
+    deliver_ack(actor, input->now_ns);
     update_wall_clock(actor, input->now_ns);
     step_with(actor, input, NULL);
 }
 
-void driver_step_packet(struct actor *actor, const struct received_packet *heard)
+void driver_step_packet(struct actor *actor, const struct received_packet *received)
 {
     int64_t now_ns = clock_boottime_ns();
-    tell_proof(actor, now_ns);
+    deliver_ack(actor, now_ns);
     step_with(
         actor,
         &(struct input){.type = INPUT_MESSAGE, .now_ns = now_ns, .message = &actor->link->message},
-        heard);
+        received);
 }
 
 void driver_on_input(struct link_group *handle, const struct input *input)
 {
     if (input->type == INPUT_ACK) {
-        tell_proof(actor_of(handle), input->now_ns);
+        deliver_ack(actor_of(handle), input->now_ns);
     } else {
         driver_step(actor_of(handle), input);
     }
@@ -349,8 +349,8 @@ int64_t driver_deadline_ns(const struct link_group *handle)
     if (actor->link->group_table.count < MANY_GROUPS || at_ns == NEVER || at_ns <= 0) {
         return at_ns;
     }
-    int64_t step_ns = 1, most_ns = params_slack_ns(engine_params(actor->engine)) / 4;
-    while (2 * step_ns <= most_ns) { // powers of two align across groups
+    int64_t step_ns = 1, max_ns = params_slack_ns(engine_params(actor->engine)) / 4;
+    while (2 * step_ns <= max_ns) { // powers of two align across groups
         step_ns *= 2;
     }
     return (at_ns + step_ns - 1) & -step_ns;
@@ -360,7 +360,7 @@ struct engine *driver_new_engine(struct actor *actor, const struct actor_config 
 {
     struct actor_link *link = actor->link;
     bool has_roster = actor->views[0] != '\0';
-    void *memory = malloc(engine_bytes(ROOM_FIRST));
+    void *memory = malloc(engine_bytes(INITIAL_CAPACITY));
     if (memory == NULL) {
         return NULL;
     }
@@ -379,13 +379,13 @@ struct engine *driver_new_engine(struct actor *actor, const struct actor_config 
         .steady_lease_ns = config->lease_ns,
         .has_roster = has_roster,
         .settle_ns = config->settle_ns,
-        .wish = config->wish,
+        .wish = config->preference,
         .drain_ns = config->drain_ns,
         .packet_max = packet_max(link, config->group),
         .view_max = has_roster ? packet_max(link, actor->views) : 0,
         .capacity = ENGINE_NODES_MAX,
-        .room = ROOM_FIRST,
-        .draw = draw,
+        .room = INITIAL_CAPACITY,
+        .draw = next_random,
         .draw_context = actor,
     };
     return engine_init(memory, &to);

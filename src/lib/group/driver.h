@@ -13,7 +13,7 @@ struct engine *driver_new_engine(struct actor *actor, const struct actor_config 
 void driver_step(struct actor *actor, const struct input *input);
 
 // Like driver_step(), for the message that packet_decode() has stored in the link.
-void driver_step_packet(struct actor *actor, const struct received_packet *heard);
+void driver_step_packet(struct actor *actor, const struct received_packet *received);
 
 // Encodes, encrypts and sends a message. `now_ns` is the time of the step. Logs a failure.
 void driver_send(struct actor *actor, const struct message *message, int64_t now_ns);

@@ -18,7 +18,7 @@ struct strings {
     char value[VALUE_JSON_MAX];
 };
 
-static const char *keep(struct strings *strings, struct name name)
+static const char *copy_name(struct strings *strings, struct name name)
 {
     if (name_is_none(name)) {
         return NULL;
@@ -30,20 +30,20 @@ static const char *keep(struct strings *strings, struct name name)
     return text;
 }
 
-static struct actor_names keep_all(struct strings *strings, const char **names,
-                                   const struct history *history)
+static struct actor_names copy_history(struct strings *strings, const char **names,
+                                       const struct history *history)
 {
     for (size_t i = 0; i < history->count; i++) {
-        names[i] = keep(strings, history->names[i]);
+        names[i] = copy_name(strings, history->names[i]);
     }
     return (struct actor_names){history->count, names};
 }
 
 // A view fits into one packet, so its names fit into `strings`.
-static struct actor_names keep_members(struct strings *strings, const struct members *members)
+static struct actor_names copy_members(struct strings *strings, const struct members *members)
 {
     for (size_t i = 0; i < members->count; i++) {
-        strings->roster[i] = keep(strings, members->names[i]);
+        strings->roster[i] = copy_name(strings, members->names[i]);
     }
     return (struct actor_names){members->count, strings->roster};
 }
@@ -160,10 +160,10 @@ void events_emit(const struct event_listener *to, const struct event *from, uint
     event.slot = from->slot;
     event.epoch = (uint64_t)from->epoch;
     event.value = value_text(&strings, from->value);
-    event.ring = keep_all(&strings, strings.ring, &from->ring);
-    event.remote = keep_all(&strings, strings.remote, &from->remote);
-    event.roster = keep_members(&strings, &from->roster);
-    event.by = event.leader = event.member = keep(&strings, from->who);
+    event.ring = copy_history(&strings, strings.ring, &from->ring);
+    event.remote = copy_history(&strings, strings.remote, &from->remote);
+    event.roster = copy_members(&strings, &from->roster);
+    event.by = event.leader = event.member = copy_name(&strings, from->who);
     if (from->type == EVENT_TAG || from->type == EVENT_RENEW) {
         event.until_ns = events_turn_until_ns(to, from->until_ns);
         event.ends_ns = from->until_ns;
@@ -194,11 +194,11 @@ void events_emit(const struct event_listener *to, const struct event *from, uint
 
 void events_emit_other(const struct event_listener *to, struct actor_event *event)
 {
-    struct actor_event whole = new_event(to, event->type);
-    event->group = whole.group;
-    event->node = whole.node;
-    event->time_ms = whole.time_ms;
-    event->mono_ns = whole.mono_ns;
+    struct actor_event common = new_event(to, event->type);
+    event->group = common.group;
+    event->node = common.node;
+    event->time_ms = common.time_ms;
+    event->mono_ns = common.mono_ns;
     deliver_event(to, event);
 }
 
@@ -212,19 +212,6 @@ void events_emit_raw(const struct event_listener *to, const uint8_t *cbor, size_
         event.value = json;
         deliver_event(to, &event);
     }
-}
-
-void events_emit_peer(const struct event_listener *to, const struct events_peer *peer)
-{
-    struct actor_event event = new_event(to, ACTOR_EVENT_PEER);
-    event.member = peer->node;
-    event.here = peer->here;
-    event.ip = peer->ip;
-    event.uuid = peer->uuid;
-    event.addresses = peer->addresses;
-    event.tags = peer->tags;
-    event.since_ms = peer->since_ms;
-    deliver_event(to, &event);
 }
 
 void events_emit_link(const struct event_listener *to, bool up, const char *url, const char *reason)

@@ -29,18 +29,6 @@ int64_t events_turn_until_ns(const struct event_listener *to, int64_t ends_ns);
 // Fills in the event's group, node and times, and delivers the event.
 void events_emit_other(const struct event_listener *to, struct actor_event *event);
 
-// The metadata of another node. Only `ip` may be NULL.
-struct events_peer {
-    const char *node;
-    bool here; // the node is a member
-    const char *ip, *uuid;
-    const char *addresses, *tags; // as JSON
-    int64_t since_ms;             // when the node joined or left
-};
-
-// Delivers a `peer` event.
-void events_emit_peer(const struct event_listener *to, const struct events_peer *peer);
-
 // Delivers `link-up`, or `link-down` with the reason. Must not be called while the effects of a
 // step are being applied.
 void events_emit_link(const struct event_listener *to, bool up, const char *url,

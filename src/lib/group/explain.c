@@ -13,24 +13,24 @@
 #define NAME(name) (int)(name).len, (name).text
 
 // The history and the timestamp for the current call.
-struct story {
-    struct explain_log *why;
+struct recording {
+    struct explain_log *history;
     struct explain_time at;
 };
 
-void explain_free(struct explain_log *why)
+void explain_free(struct explain_log *history)
 {
     for (int i = 0; i < EXPLAIN_TOPIC_COUNT * EXPLAIN_ENTRIES_PER_TOPIC; i++) {
-        free(why->entries[i / EXPLAIN_ENTRIES_PER_TOPIC][i % EXPLAIN_ENTRIES_PER_TOPIC]);
+        free(history->entries[i / EXPLAIN_ENTRIES_PER_TOPIC][i % EXPLAIN_ENTRIES_PER_TOPIC]);
     }
 }
 
 __attribute__((format(printf, 3, 4))) static void
-say(const struct story *story, enum explain_topic topic, const char *format, ...)
+add_entry(const struct recording *recording, enum explain_topic topic, const char *format, ...)
 {
-    struct explain_log *why = story->why;
+    struct explain_log *history = recording->history;
     struct explain_entry **entries =
-        &why->entries[topic][why->counts[topic]++ % EXPLAIN_ENTRIES_PER_TOPIC];
+        &history->entries[topic][history->counts[topic]++ % EXPLAIN_ENTRIES_PER_TOPIC];
     char sentence[EXPLAIN_TEXT_MAX];
     va_list args;
     va_start(args, format);
@@ -40,19 +40,20 @@ say(const struct story *story, enum explain_topic topic, const char *format, ...
     free(*entries);
     *entries = malloc(sizeof **entries + size);
     if (*entries != NULL) {
-        **entries = (struct explain_entry){++why->count, story->at.time_ms, story->at.mono_ns};
+        **entries =
+            (struct explain_entry){++history->count, recording->at.time_ms, recording->at.mono_ns};
         memcpy((*entries)->sentence, sentence, size);
     }
 }
 
-static void keep_name(char to[NAME_MAX_BYTES + 1], struct name name)
+static void copy_name(char to[NAME_MAX_BYTES + 1], struct name name)
 {
     snprintf(to, NAME_MAX_BYTES + 1, "%.*s", NAME(name));
 }
 
 // --- Events --------------------------------------------------------------------------------------
 
-static const char *why_given_up(enum untag_reason reason)
+static const char *untag_cause(enum untag_reason reason)
 {
     switch (reason) {
     case UNTAG_END:
@@ -73,7 +74,7 @@ static const char *why_given_up(enum untag_reason reason)
     return "?";
 }
 
-static const char *why_gone(enum member_reason reason)
+static const char *leave_cause(enum member_reason reason)
 {
     switch (reason) {
     case MEMBER_LEFT:
@@ -92,7 +93,7 @@ static const char *why_gone(enum member_reason reason)
 }
 
 // H2: describes when the turn of a lost leader becomes free.
-static const char *free_turn(enum takeover takeover)
+static const char *takeover_text(enum takeover takeover)
 {
     switch (takeover) {
     case TAKEOVER_AT_ONCE:
@@ -105,83 +106,90 @@ static const char *free_turn(enum takeover takeover)
     return "?";
 }
 
-static void say_gone(const struct story *story, const struct event *event)
+static void record_leave(const struct recording *recording, const struct event *event)
 {
-    struct explain_log *why = story->why;
-    enum takeover takeover = event->member_reason == MEMBER_LOST ? why->takeover : TAKEOVER_AT_ONCE;
-    bool had_turn = name_equal(event->who, name_of(why->leader));
-    say(story, EXPLAIN_MEMBERS, "%.*s %s -> %s", NAME(event->who), why_gone(event->member_reason),
-        had_turn ? free_turn(takeover) : "it is no member any longer");
+    struct explain_log *history = recording->history;
+    enum takeover takeover =
+        event->member_reason == MEMBER_LOST ? history->takeover : TAKEOVER_AT_ONCE;
+    bool had_turn = name_equal(event->who, name_of(history->leader));
+    add_entry(recording, EXPLAIN_MEMBERS, "%.*s %s -> %s", NAME(event->who),
+              leave_cause(event->member_reason),
+              had_turn ? takeover_text(takeover) : "it is no member any longer");
 }
 
 // The event repeats with each heartbeat, so only a change of leader is recorded.
-static void say_steady(const struct story *story, struct name who, bool is_me)
+static void record_steady(const struct recording *recording, struct name node, bool is_self)
 {
-    char *steady = story->why->steady;
-    struct name present = is_me ? name_of(".") : who;
-    if (!name_equal(present, name_of(steady))) {
-        keep_name(steady, present);
-        who = is_me ? name_of("this node") : who;
-        say(story, EXPLAIN_STEADY, "%.*s holds the lease -> it is the steady leader", NAME(who));
+    char *steady = recording->history->steady;
+    struct name current = is_self ? name_of(".") : node;
+    if (!name_equal(current, name_of(steady))) {
+        copy_name(steady, current);
+        node = is_self ? name_of("this node") : node;
+        add_entry(recording, EXPLAIN_STEADY, "%.*s holds the lease -> it is the steady leader",
+                  NAME(node));
     }
 }
 
-static struct decimal seconds_until(const struct story *story, int64_t until_ns)
+static struct decimal seconds_until(const struct recording *recording, int64_t until_ns)
 {
-    return decimal_fixed((double)(until_ns - story->at.mono_ns) / 1e9, 1);
+    return decimal_fixed((double)(until_ns - recording->at.mono_ns) / 1e9, 1);
 }
 
-static void take_event(const struct story *story, const struct event *event)
+static void record_event(const struct recording *recording, const struct event *event)
 {
     switch (event->type) {
     case EVENT_TAG:
-        say(story, EXPLAIN_TURN, "the turn is this node's -> it leads for the next %s s",
-            seconds_until(story, event->until_ns).text);
+        add_entry(recording, EXPLAIN_TURN, "the turn is this node's -> it leads for the next %s s",
+                  seconds_until(recording, event->until_ns).text);
         break;
     case EVENT_RENEW:
-        say(story, EXPLAIN_TURN, "the next turn is this node's too -> it leads for another %s s",
-            seconds_until(story, event->until_ns).text);
+        add_entry(recording, EXPLAIN_TURN,
+                  "the next turn is this node's too -> it leads for another %s s",
+                  seconds_until(recording, event->until_ns).text);
         break;
     case EVENT_UNTAG:
-        say(story, EXPLAIN_TURN, "%s -> this node leads no longer", why_given_up(event->reason));
+        add_entry(recording, EXPLAIN_TURN, "%s -> this node leads no longer",
+                  untag_cause(event->reason));
         break;
     case EVENT_DETAG:
-        say(story, EXPLAIN_TURN,
-            "%.*s spoke at the same time, and comes first -> this node leads no longer",
-            NAME(event->who));
+        add_entry(recording, EXPLAIN_TURN,
+                  "%.*s spoke at the same time, and comes first -> this node leads no longer",
+                  NAME(event->who));
         break;
     case EVENT_PING:
-        say(story, EXPLAIN_TURN, "the turn is that of %.*s -> this node follows", NAME(event->who));
+        add_entry(recording, EXPLAIN_TURN, "the turn is that of %.*s -> this node follows",
+                  NAME(event->who));
         break;
     case EVENT_JOIN:
-        say(story, EXPLAIN_MEMBERS, "%.*s %s -> it is a member", NAME(event->who),
-            event->member_reason == MEMBER_NEW ? "has come" : "is back");
+        add_entry(recording, EXPLAIN_MEMBERS, "%.*s %s -> it is a member", NAME(event->who),
+                  event->member_reason == MEMBER_NEW ? "has come" : "is back");
         break;
     case EVENT_LEAVE:
-        say_gone(story, event);
+        record_leave(recording, event);
         break;
     case EVENT_SETTLING:
-        say(story, EXPLAIN_INDEX, "it is not sure who the members are -> this node has no index");
+        add_entry(recording, EXPLAIN_INDEX,
+                  "it is not sure who the members are -> this node has no index");
         break;
     case EVENT_SETTLED:
-        say(story, EXPLAIN_INDEX,
-            "the members have not changed for a while -> this node is %u of %zu", event->index,
-            event->roster.count);
+        add_entry(recording, EXPLAIN_INDEX,
+                  "the members have not changed for a while -> this node is %u of %zu",
+                  event->index, event->roster.count);
         break;
     case EVENT_STEADY:
-        say_steady(story, NAME_NONE, true);
+        record_steady(recording, NAME_NONE, true);
         break;
     case EVENT_STEADY_PING:
-        say_steady(story, event->who, false);
+        record_steady(recording, event->who, false);
         break;
     case EVENT_UNSTEADY:
-        story->why->steady[0] = '\0';
-        say(story, EXPLAIN_STEADY, "%s -> this node is the steady leader no longer",
-            why_given_up(event->reason));
+        recording->history->steady[0] = '\0';
+        add_entry(recording, EXPLAIN_STEADY, "%s -> this node is the steady leader no longer",
+                  untag_cause(event->reason));
         break;
     case EVENT_NAME_TAKEN:
-        say(story, EXPLAIN_LINK,
-            "another process has this node's name -> this one is silent for good");
+        add_entry(recording, EXPLAIN_LINK,
+                  "another process has this node's name -> this one is silent for good");
         break;
     case EVENT_SETUP:
     case EVENT_SLOT:
@@ -201,8 +209,8 @@ static void take_event(const struct story *story, const struct event *event)
 static const struct {
     enum explain_topic topic;
     bool has_name; // the node's name precedes the words
-    const char *words;
-} of_notes[] = {
+    const char *phrase;
+} note_texts[] = {
     [NOTE_JOIN_LISTEN] = {EXPLAIN_LINK, false,
                           "the link is up -> this node listens before it speaks"},
     [NOTE_JOIN_FIRST] = {EXPLAIN_LINK, false, "nobody spoke -> this node begins"},
@@ -257,52 +265,55 @@ static bool begins_turn(enum note note)
            note == NOTE_HIST_ADOPTED;
 }
 
-static void take_note(const struct story *story, enum note note, struct name who)
+static void record_note(const struct recording *recording, enum note note, struct name node)
 {
     if (begins_turn(note)) {
-        keep_name(story->why->leader, who);
+        copy_name(recording->history->leader, node);
     }
-    const char *words = of_notes[note].words;
-    if (words != NULL && of_notes[note].has_name) {
-        say(story, of_notes[note].topic, "%.*s %s", NAME(who), words);
-    } else if (words != NULL) {
-        say(story, of_notes[note].topic, "%s", words);
+    const char *phrase = note_texts[note].phrase;
+    if (phrase != NULL && note_texts[note].has_name) {
+        add_entry(recording, note_texts[note].topic, "%.*s %s", NAME(node), phrase);
+    } else if (phrase != NULL) {
+        add_entry(recording, note_texts[note].topic, "%s", phrase);
     }
 }
 
 // --- Recording and reading -----------------------------------------------------------------------
 
-void explain_record(struct explain_log *why, struct explain_time at, const struct effect *effect,
-                    int64_t gap_ns)
+void explain_record(struct explain_log *history, struct explain_time at,
+                    const struct effect *effect, int64_t gap_ns)
 {
-    const struct story story = {why, at};
+    const struct recording recording = {history, at};
     if (effect->type == EFFECT_EVENT) {
-        take_event(&story, &effect->event);
+        record_event(&recording, &effect->event);
     } else if (effect->type == EFFECT_NOTE) {
-        take_note(&story, effect->noted.note, effect->noted.who);
+        record_note(&recording, effect->noted.note, effect->noted.who);
     } else if (effect->type == EFFECT_SEND && effect->send.type == MESSAGE_PING) {
-        why->leader[0] = '\0';
-        say(&story, EXPLAIN_TURN,
+        history->leader[0] = '\0';
+        add_entry(
+            &recording, EXPLAIN_TURN,
             "it is for this node to lead next -> it says so, and leads unless another that comes "
             "first speaks within %s s",
             decimal_short((double)gap_ns / 1e9, 3).text);
     }
 }
 
-void explain_record_link_down(struct explain_log *why, struct explain_time at, const char *reason)
+void explain_record_link_down(struct explain_log *history, struct explain_time at,
+                              const char *reason)
 {
-    const struct story story = {why, at};
-    say(&story, EXPLAIN_LINK, "the link is down (%.180s) -> this node leads nothing", reason);
-    why->steady[0] = '\0';
+    const struct recording recording = {history, at};
+    add_entry(&recording, EXPLAIN_LINK, "the link is down (%.180s) -> this node leads nothing",
+              reason);
+    history->steady[0] = '\0';
 }
 
 // Returns the first entry after `number`, or NULL.
-static const struct explain_entry *next_reason(const struct explain_log *why, uint64_t number)
+static const struct explain_entry *next_entry(const struct explain_log *history, uint64_t number)
 {
     const struct explain_entry *next = NULL;
     for (int i = 0; i < EXPLAIN_TOPIC_COUNT * EXPLAIN_ENTRIES_PER_TOPIC; i++) {
         const struct explain_entry *reason =
-            why->entries[i / EXPLAIN_ENTRIES_PER_TOPIC][i % EXPLAIN_ENTRIES_PER_TOPIC];
+            history->entries[i / EXPLAIN_ENTRIES_PER_TOPIC][i % EXPLAIN_ENTRIES_PER_TOPIC];
         bool is_later = reason != NULL && reason->number > number;
         if (is_later && (next == NULL || reason->number < next->number)) {
             next = reason;
@@ -311,56 +322,58 @@ static const struct explain_entry *next_reason(const struct explain_log *why, ui
     return next;
 }
 
-void explain_each(const struct explain_log *why, actor_reason_fn *tell, void *context)
+void explain_each(const struct explain_log *history, actor_reason_fn *callback, void *context)
 {
-    const struct explain_entry *reason = next_reason(why, 0);
-    for (; reason != NULL; reason = next_reason(why, reason->number)) {
-        tell(context, &(struct actor_reason){reason->time_ms, reason->mono_ns, reason->sentence});
+    const struct explain_entry *reason = next_entry(history, 0);
+    for (; reason != NULL; reason = next_entry(history, reason->number)) {
+        callback(context,
+                 &(struct actor_reason){reason->time_ms, reason->mono_ns, reason->sentence});
     }
 }
 
 // --- Differences between parameters --------------------------------------------------------------
 
-struct words {
+struct phrase {
     char *text;
     size_t len;
 };
 
-__attribute__((format(printf, 2, 3))) static void add(struct words *words, const char *format, ...)
+__attribute__((format(printf, 2, 3))) static void add(struct phrase *phrase, const char *format,
+                                                      ...)
 {
     va_list args;
     va_start(args, format);
-    int len = vsnprintf(words->text + words->len, EXPLAIN_PARAMS_MAX - words->len, format, args);
+    int len = vsnprintf(phrase->text + phrase->len, EXPLAIN_PARAMS_MAX - phrase->len, format, args);
     va_end(args);
-    words->len += (size_t)len;
+    phrase->len += (size_t)len;
 }
 
-static void add_seconds(struct words *words, const char *name, int64_t ns, int64_t other_ns)
+static void add_seconds(struct phrase *phrase, const char *name, int64_t ns, int64_t other_ns)
 {
     if (ns != other_ns) {
-        add(words, "%s%s %s s", words->len > 0 ? ", " : "", name,
+        add(phrase, "%s%s %s s", phrase->len > 0 ? ", " : "", name,
             decimal_short((double)ns / 1e9, 9).text);
     }
 }
 
-static void add_number(struct words *words, const char *name, int number, int other)
+static void add_number(struct phrase *phrase, const char *name, int number, int other)
 {
     if (number != other) {
-        add(words, "%s%s %d", words->len > 0 ? ", " : "", name, number);
+        add(phrase, "%s%s %d", phrase->len > 0 ? ", " : "", name, number);
     }
 }
 
 void explain_params(const struct params *p, const struct params *other,
                     char text[EXPLAIN_PARAMS_MAX])
 {
-    struct words words = {text, 0};
+    struct phrase phrase = {text, 0};
     text[0] = '\0';
-    add_seconds(&words, "cycle", p->cycle_ns, other->cycle_ns);
-    add_seconds(&words, "gap", p->gap_ns, other->gap_ns);
-    add_number(&words, "nodes", p->nodes, other->nodes);
-    add_number(&words, "splits", p->splits, other->splits);
-    add_number(&words, "n_hosts", p->n_hosts, other->n_hosts);
+    add_seconds(&phrase, "cycle", p->cycle_ns, other->cycle_ns);
+    add_seconds(&phrase, "gap", p->gap_ns, other->gap_ns);
+    add_number(&phrase, "nodes", p->nodes, other->nodes);
+    add_number(&phrase, "splits", p->splits, other->splits);
+    add_number(&phrase, "n_hosts", p->n_hosts, other->n_hosts);
     if (p->force_in != other->force_in) {
-        add(&words, "%sforce_in %s", words.len > 0 ? ", " : "", p->force_in ? "true" : "false");
+        add(&phrase, "%sforce_in %s", phrase.len > 0 ? ", " : "", p->force_in ? "true" : "false");
     }
 }

@@ -37,7 +37,7 @@ struct explain_log {
                 [EXPLAIN_ENTRIES_PER_TOPIC]; // ring buffers; NULL: unused, or out of memory
 };
 
-void explain_free(struct explain_log *why);
+void explain_free(struct explain_log *history);
 
 // A timestamp on CLOCK_REALTIME and on CLOCK_BOOTTIME.
 struct explain_time {
@@ -50,12 +50,13 @@ static inline struct explain_time explain_now(void)
 }
 
 // Records an effect of an engine step. `gap_ns` is the group's gap.
-void explain_record(struct explain_log *why, struct explain_time at, const struct effect *effect,
-                    int64_t gap_ns);
-void explain_record_link_down(struct explain_log *why, struct explain_time at, const char *reason);
+void explain_record(struct explain_log *history, struct explain_time at,
+                    const struct effect *effect, int64_t gap_ns);
+void explain_record_link_down(struct explain_log *history, struct explain_time at,
+                              const char *reason);
 
-// Calls `tell` for each entry, oldest first.
-void explain_each(const struct explain_log *why, actor_reason_fn *tell, void *context);
+// Calls `callback` for each entry, oldest first.
+void explain_each(const struct explain_log *history, actor_reason_fn *callback, void *context);
 
 enum { EXPLAIN_PARAMS_MAX = 160 }; // enough for all parameters and the NUL
 

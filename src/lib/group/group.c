@@ -46,7 +46,7 @@ void group_request(struct actor *actor, enum request_type request)
     link_schedule_requests(actor->link, &actor->handle);
 }
 
-static enum request_type take_request(struct actor *actor)
+static enum request_type pop_request(struct actor *actor)
 {
     enum request_type request = (enum request_type)actor->pending[0];
     memmove(actor->pending, actor->pending + 1, --actor->pending_count);
@@ -125,7 +125,7 @@ static bool run_requests(struct link_group *handle)
 {
     struct actor *actor = actor_of(handle);
     while (actor->pending_count > 0) {
-        enum request_type request = take_request(actor);
+        enum request_type request = pop_request(actor);
         if (request == REQUEST_LEAVE) {
             group_close(actor);
             return false;
@@ -144,13 +144,13 @@ static int64_t gap_ns(const struct link_group *handle)
     return engine_params(((const struct actor *)handle)->engine)->gap_ns;
 }
 
-static const struct link_group_ops link_group_callbacks = {
+static const struct link_group_ops group_ops = {
     .deadline_ns = driver_deadline_ns,
     .gap_ns = gap_ns,
     .step = driver_on_input,
     .packet = receive_packet,
     .overrun = receive_overrun,
-    .greeting = receive_probe_request,
+    .probe = receive_probe_request,
     .changed = receive_link_change,
     .announce = receive_announce_request,
     .peer_changed = receive_peer_change,
@@ -186,30 +186,10 @@ static void free_memory(struct actor *actor)
 {
     free(actor->engine);
     recorder_free(actor->recorder);
-    explain_free(&actor->why);
+    explain_free(&actor->explain);
     free(actor->args);
     free(actor->drops);
     peer_events_free(&actor->peer_events);
-}
-
-// A failure undoes everything.
-static int take_part(struct actor *actor, struct actor_config *config)
-{
-    struct actor_link *link = actor->link;
-    int joined = link->ops->join(link->transport, actor->group);
-    if (joined != 0) {
-        return config_error(&config->errors, NULL, "the transport cannot take part in group %s: %s",
-                            actor->group, strerror(-joined));
-    }
-    join_views(actor);
-    actor->engine = driver_new_engine(actor, config);
-    actor->recorder = config->recorded ? recorder_new() : NULL;
-    if (actor->engine == NULL || (config->recorded && actor->recorder == NULL)) {
-        leave_channels(actor);
-        free_memory(actor);
-        return ACTOR_ENOMEM;
-    }
-    return ACTOR_OK;
 }
 
 int group_open(struct actor *actor, struct actor_link *link, struct actor_config *config)
@@ -217,40 +197,46 @@ int group_open(struct actor *actor, struct actor_link *link, struct actor_config
     memcpy(actor->group, config->group, sizeof actor->group);
     actor->link = link;
     actor->wanted = config->params;
-    actor->why.takeover = config->takeover;
-    actor->handle = (struct link_group){.ops = &link_group_callbacks, .group = actor->group};
-    int error = take_part(actor, config);
-    if (error == ACTOR_OK && !link_add_group(link, &actor->handle)) {
+    actor->explain.takeover = config->takeover;
+    actor->handle = (struct link_group){.ops = &group_ops, .group = actor->group};
+    int joined = link->ops->join(link->transport, actor->group);
+    if (joined != 0) {
+        return config_error(&config->errors, NULL, "the transport cannot join group %s: %s",
+                            actor->group, strerror(-joined));
+    }
+    join_views(actor);
+    actor->engine = driver_new_engine(actor, config);
+    actor->recorder = config->recorded ? recorder_new() : NULL;
+    if (actor->engine == NULL || (config->recorded && actor->recorder == NULL) ||
+        !link_add_group(link, &actor->handle)) {
         leave_channels(actor);
         free_memory(actor);
-        error = ACTOR_ENOMEM;
+        return ACTOR_ENOMEM;
     }
-    if (error == ACTOR_OK) {
-        actor->engine_acked_ns = actor->acknowledged_ns = link->acked_ns;
-        actor->pending[actor->pending_count++] = REQUEST_BEGIN;
-    }
-    return error;
+    actor->engine_acked_ns = actor->acknowledged_ns = link->acked_ns;
+    actor->pending[actor->pending_count++] = REQUEST_BEGIN;
+    return ACTOR_OK;
 }
 
-static void keep_text(char to[NAME_MAX_BYTES + 1], const char *name)
+static void copy_name(char to[NAME_MAX_BYTES + 1], const char *name)
 {
     snprintf(to, NAME_MAX_BYTES + 1, "%s", name != NULL ? name : "");
 }
 
 void group_emit(struct actor *actor, struct actor_event *event)
 {
-    const char *mine = actor->link->config.name;
+    const char *self = actor->link->config.name;
     actor->term = event->term > actor->term ? event->term : actor->term;
     if (event->type == ACTOR_EVENT_STEADY || event->type == ACTOR_EVENT_UNSTEADY ||
         event->type == ACTOR_EVENT_STEADY_PING) {
         event->epoch = event->term;
     }
     if (event->type == ACTOR_EVENT_TAG || event->type == ACTOR_EVENT_PING) {
-        keep_text(actor->leader, event->type == ACTOR_EVENT_TAG ? mine : event->leader);
+        copy_name(actor->leader, event->type == ACTOR_EVENT_TAG ? self : event->leader);
     } else if (event->type == ACTOR_EVENT_STEADY || event->type == ACTOR_EVENT_STEADY_PING) {
-        keep_text(actor->steady_leader, event->type == ACTOR_EVENT_STEADY ? mine : event->leader);
+        copy_name(actor->steady_leader, event->type == ACTOR_EVENT_STEADY ? self : event->leader);
     } else if (event->type == ACTOR_EVENT_UNTAG || event->type == ACTOR_EVENT_UNSTEADY) {
-        keep_text(event->type == ACTOR_EVENT_UNTAG ? actor->leader : actor->steady_leader, NULL);
+        copy_name(event->type == ACTOR_EVENT_UNTAG ? actor->leader : actor->steady_leader, NULL);
     }
     bool was_busy = link_begin_callback(actor->link);
     events_emit_other(&actor->listener, event);

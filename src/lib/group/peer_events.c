@@ -11,13 +11,13 @@
 // --- Validating metadata -------------------------------------------------------------------------
 
 // Returns the text if it is an IP address, else NULL.
-static const char *read_ip(const json_t *item)
+static const char *parse_ip(const json_t *item)
 {
     const char *text = json_string_value(item);
     return endpoint_is_ip(text) ? text : NULL;
 }
 
-static const char *read_uuid(const json_t *item, const char *node)
+static const char *parse_uuid(const json_t *item, const char *node)
 {
     const char *text = json_string_value(item);
     size_t len = json_string_length(item);
@@ -32,7 +32,7 @@ static char *write_addresses(const json_t *all)
     json_t *item;
     json_array_foreach(all, index, item)
     {
-        if (read_ip(item) != NULL) {
+        if (parse_ip(item) != NULL) {
             json_array_append(addresses, item);
         }
     }
@@ -58,22 +58,24 @@ static char *write_tags(json_t *all)
 
 // --- The event -----------------------------------------------------------------------------------
 
-static void tell(const struct event_listener *to, const struct peers *peers, const char *node,
+static void emit(const struct event_listener *to, const struct peers *peers, const char *node,
                  bool here, int64_t since_ms)
 {
     json_t *about = peers_get_metadata(peers, node);
     char *addresses = write_addresses(json_object_get(about, "addresses"));
     char *tags = write_tags(json_object_get(about, "tags"));
-    const struct events_peer peer = {
-        .node = node,
+    struct actor_event event = {
+        .type = ACTOR_EVENT_PEER,
+        .until_ns = atomic_load_explicit(&to->until_ns[0], memory_order_relaxed),
+        .member = node,
         .here = here,
-        .ip = read_ip(json_object_get(about, "ip")),
-        .uuid = read_uuid(json_object_get(about, "uuid"), node),
+        .ip = parse_ip(json_object_get(about, "ip")),
+        .uuid = parse_uuid(json_object_get(about, "uuid"), node),
         .addresses = addresses != NULL ? addresses : "[]",
         .tags = tags != NULL ? tags : "{}",
         .since_ms = since_ms,
     };
-    events_emit_peer(to, &peer);
+    events_emit_other(to, &event);
     free(addresses);
     free(tags);
     json_decref(about);
@@ -97,7 +99,7 @@ void peer_events_on_event(struct peer_events *peer_events, const struct event_li
     } else {
         json_object_del(peer_events->since, node);
     }
-    tell(to, peers, node, is_here, now_ms);
+    emit(to, peers, node, is_here, now_ms);
 }
 
 void peer_events_on_change(const struct peer_events *peer_events, const struct event_listener *to,
@@ -105,7 +107,7 @@ void peer_events_on_change(const struct peer_events *peer_events, const struct e
 {
     const json_t *since = json_object_get(peer_events->since, node);
     if (since != NULL) {
-        tell(to, peers, node, true, json_integer_value(since));
+        emit(to, peers, node, true, json_integer_value(since));
     }
 }
 

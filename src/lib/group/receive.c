@@ -10,74 +10,77 @@
 // --- Announcements and application messages ------------------------------------------------------
 
 // S6: the prefix of a node's announcement, where the transport has no announcements of its own.
-#define ABOUT_MARK "about"
+#define ANNOUNCE_PREFIX "about"
 
 void receive_announce_request(struct link_group *handle, const char *about)
 {
     struct actor *actor = actor_of(handle);
-    char text[sizeof ABOUT_MARK + MESSAGE_MAX_BYTES];
-    int len = snprintf(text, sizeof text, ABOUT_MARK "%s", about);
-    const struct message tell = {.type = MESSAGE_TELL,
-                                 .node = name_of(actor->link->config.name),
-                                 .nonce = actor->link->nonce,
-                                 .data = (const uint8_t *)text,
-                                 .data_len = (size_t)len};
+    char text[sizeof ANNOUNCE_PREFIX + MESSAGE_MAX_BYTES];
+    int len = snprintf(text, sizeof text, ANNOUNCE_PREFIX "%s", about);
+    const struct message message = {.type = MESSAGE_TELL,
+                                    .node = name_of(actor->link->config.name),
+                                    .nonce = actor->link->nonce,
+                                    .data = (const uint8_t *)text,
+                                    .data_len = (size_t)len};
     if (actor->views[0] != '\0' && !actor->silent) {
-        driver_send(actor, &tell, clock_boottime_ns());
+        driver_send(actor, &message, clock_boottime_ns());
     }
 }
 
 // Returns whether the message is an announcement.
-static bool take_about(struct actor_link *link, const char *who, const struct message *tell)
+static bool receive_announcement(struct actor_link *link, const char *sender,
+                                 const struct message *message)
 {
     char about[MESSAGE_MAX_BYTES];
-    size_t mark = strlen(ABOUT_MARK);
-    if (tell->data_len <= mark || memcmp(tell->data, ABOUT_MARK, mark) != 0) {
+    size_t prefix_len = strlen(ANNOUNCE_PREFIX);
+    if (message->data_len <= prefix_len ||
+        memcmp(message->data, ANNOUNCE_PREFIX, prefix_len) != 0) {
         return false;
     }
-    snprintf(about, sizeof about, "%.*s", (int)(tell->data_len - mark),
-             (const char *)tell->data + mark);
+    snprintf(about, sizeof about, "%.*s", (int)(message->data_len - prefix_len),
+             (const char *)message->data + prefix_len);
     if (link->ops->announce == NULL) {
-        peers_store_metadata(&link->peers, who, about);
+        peers_store_metadata(&link->peers, sender, about);
     }
     return true;
 }
 
 // S6: delivers an application message from another node. This node's own echo is ignored.
-static void hear_tell(struct actor *actor, const struct message *tell)
+static void receive_app_message(struct actor *actor, const struct message *message)
 {
     struct actor_link *link = actor->link;
-    char who[NAME_MAX_BYTES + 1] = "";
-    if (name_equal(tell->node, name_of(link->config.name))) {
-        if (tell->nonce != link->nonce) {
+    char sender[NAME_MAX_BYTES + 1] = "";
+    if (name_equal(message->node, name_of(link->config.name))) {
+        if (message->nonce != link->nonce) {
             driver_count_drop(actor, DROP_OWN_NAME, 1);
         }
         return;
     }
-    memcpy(who, tell->node.text, tell->node.len);
+    memcpy(sender, message->node.text, message->node.len);
     if (link->peers.has_unconfirmed) {
-        peers_confirm(&link->peers, tell->node);
+        peers_confirm(&link->peers, message->node);
     }
-    if (take_about(link, who, tell) ||
+    if (receive_announcement(link, sender, message) ||
         (actor->election_ops != NULL &&
-         actor->election_ops->told(actor->election_context, who, tell->data, tell->data_len))) {
+         actor->election_ops->told(actor->election_context, sender, message->data,
+                                   message->data_len))) {
         return;
     }
     if (actor->on_told != NULL) {
         bool was_busy = link_begin_callback(link);
-        actor->on_told(actor->told_context, actor, who, tell->data, tell->data_len);
+        actor->on_told(actor->told_context, actor, sender, message->data, message->data_len);
         link_end_callback(link, was_busy);
     }
 }
 
 // H1: marks the sender, and the members of a view, as heard. A set message does not count, because
 // a Python node repeats it under another node's name.
-static void meet_those(struct peers *peers, const struct message *m)
+static void confirm_peers(struct peers *peers, const struct message *m)
 {
-    bool is_its_own = m->type == MESSAGE_INIT || m->type == MESSAGE_PING ||
-                      m->type == MESSAGE_BEAT ||
-                      (m->type == MESSAGE_VERS && m->nonce != 0 && !m->left);
-    if (is_its_own) {
+    bool is_from_node = m->type == MESSAGE_INIT || m->type == MESSAGE_PING ||
+                        m->type == MESSAGE_BEAT ||
+                        (m->type == MESSAGE_VERS && m->nonce != 0 && !m->left);
+    if (is_from_node) {
         peers_confirm(peers, m->node);
     }
     for (size_t i = 0; m->type == MESSAGE_VIEW && i < m->members.count; i++) {
@@ -95,26 +98,26 @@ void receive_packet(struct link_group *handle, const char *channel, const void *
     if (!is_view && strcmp(actor->group, channel) != 0) {
         return;
     }
-    struct received_packet heard = {.packet = bytes, .len = len, .is_view = is_view};
-    enum drop drop = packet_decode(link, channel, &heard, &link->message);
+    struct received_packet received = {.packet = bytes, .len = len, .is_view = is_view};
+    enum drop drop = packet_decode(link, channel, &received, &link->message);
     if (drop != DROP_NONE) {
         driver_count_drop(actor, drop, 1);
         return;
     }
     if (actor->emits_raw) {
         bool was_busy = link_begin_callback(link);
-        events_emit_raw(&actor->listener, heard.packet, heard.len);
+        events_emit_raw(&actor->listener, received.packet, received.len);
         link_end_callback(link, was_busy);
     }
     if (link->message.type == MESSAGE_TELL) {
-        hear_tell(actor, &link->message);
+        receive_app_message(actor, &link->message);
         return;
     }
     actor->beacons_received += link->message.type == MESSAGE_PING;
     if (link->peers.has_unconfirmed) {
-        meet_those(&link->peers, &link->message);
+        confirm_peers(&link->peers, &link->message);
     }
-    driver_step_packet(actor, &heard);
+    driver_step_packet(actor, &received);
 }
 
 size_t receive_probe_request(const struct link_group *handle, const char *channel, uint8_t *packet)
@@ -163,11 +166,11 @@ void receive_link_change(struct link_group *handle, bool up)
     }
     if (!up) {
         actor->leader[0] = actor->steady_leader[0] = '\0';
-        explain_record_link_down(&actor->why, explain_now(), link->down_reason);
+        explain_record_link_down(&actor->explain, explain_now(), link->down_reason);
         driver_step(actor, &input);
     }
     bool was_busy = link_begin_callback(link);
-    events_emit_link(&actor->listener, up, link->url_text, link->down_reason);
+    events_emit_link(&actor->listener, up, link->config.url.text, link->down_reason);
     link_end_callback(link, was_busy);
     if (actor->election_ops != NULL) {
         actor->election_ops->link_changed(actor->election_context, up);

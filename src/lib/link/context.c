@@ -69,7 +69,7 @@ void link_end_callback(struct actor_link *link, bool was_busy)
 
 void link_wake(struct actor_link *link)
 {
-    if (link->lock.is_shared && !link->runs) {
+    if (link->lock.is_shared && !link->is_running) {
         uv_async_send(&link->wakeup);
     }
 }

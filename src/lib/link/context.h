@@ -36,7 +36,7 @@ struct link_group_ops {
     void (*overrun)(struct link_group *handle, uint64_t count);
     // Writes a probe (M4) for a channel into MESSAGE_MAX_BYTES. Returns its length, or 0 if the
     // channel is not the group's or the actor only listens.
-    size_t (*greeting)(const struct link_group *handle, const char *channel, uint8_t *packet);
+    size_t (*probe)(const struct link_group *handle, const char *channel, uint8_t *packet);
     // Sends this node's metadata to the group, for a transport that cannot carry metadata.
     void (*announce)(struct link_group *handle, const char *about);
     // Reports that another node's metadata has changed.
@@ -62,7 +62,6 @@ enum link_state { LINK_DOWN, LINK_UP, LINK_CLOSING, LINK_CLOSED };
 
 struct actor_link {
     struct actor_link_config config;
-    char url_text[1024];
     struct actor_transport_option options[URL_OPTIONS_MAX + 1]; // from the URL
     uv_loop_t loop;
     struct link_timer timer;
@@ -82,13 +81,14 @@ struct actor_link {
     struct event_queue event_queue; // the event queue of actor_link_next()
     uv_async_t wakeup;              // schedules work for the next loop iteration
     bool busy;                      // an application callback is running; see link_begin_callback()
-    bool runs;                      // the loop is running
+    bool is_running;                // the loop is running
     int error;                      // the error that ended the loop
     pthread_t thread;               // the link's own thread, which runs the loop
-    bool has_thread, stops, is_over, is_joined; // written while no other thread is in the link
-    bool has_state_change;                      // the groups have not yet seen a change of `is_up`
-    bool is_up;                                 // the state last reported by the transport
-    int64_t acked_ns;                           // the send time of the last acknowledged packet
+    bool has_thread, stop_requested, has_ended,
+        is_joined;         // written while no other thread is in the link
+    bool has_state_change; // the groups have not yet seen a change of `is_up`
+    bool is_up;            // the state last reported by the transport
+    int64_t acked_ns;      // the send time of the last acknowledged packet
     int64_t ack_received_ns;
     unsigned closing_members; // freed strict members, whose stores close in the thread pool
     bool shutdown;            // requested by the application
@@ -96,8 +96,8 @@ struct actor_link {
     // Scratch space shared by all groups, for the effects of a step and the message being decoded.
     struct effects effects;
     struct message message;
-    struct members_buffer room;             // the names of the view being decoded
-    uint8_t opened[MESSAGE_MAX_BYTES];      // the decrypted packet
+    struct members_buffer view_names;       // the names of the view being decoded
+    uint8_t decrypted[MESSAGE_MAX_BYTES];   // the decrypted packet
     uint8_t transcoded[TRANSCODE_CBOR_MAX]; // the packet as CBOR, if it arrived as MessagePack
 };
 
@@ -137,7 +137,8 @@ static inline void link_unlock_scope(struct actor_link **link)
     link_unlock(*link);
 }
 
-// For public calls: locks the link until the end of the enclosing block, and names the link `held`.
+// For public calls: locks the link until the end of the enclosing block, and names the link
+// `held`.
 #define LINK_LOCK_SCOPE(link)                                                              \
     __attribute__((cleanup(link_unlock_scope))) struct actor_link *held = link_lock(link); \
     (void)held

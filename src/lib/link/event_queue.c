@@ -82,43 +82,43 @@ static struct queued_event *copy_event(const struct actor_event *original)
 // --- Overflow ------------------------------------------------------------------------------------
 
 // The states whose events must stay consistent. Each state begins, may be renewed, and ends.
-enum role { NO_ROLE, THE_LINK, THE_TURN, THE_STEADY_ROLE, THE_INDEX, A_LOCK, FOR_GOOD };
-enum word { BEGINS, GOES_ON, ENDS };
+enum role { ROLE_NONE, ROLE_LINK, ROLE_TURN, ROLE_STEADY, ROLE_INDEX, ROLE_LOCK, ROLE_FATAL };
+enum phase { BEGINS, CONTINUES, ENDS };
 
-struct news {
+struct transition {
     enum role role;
-    enum word word;
+    enum phase phase;
 };
 
-static struct news news_of(const struct queued_event *queued_event)
+static struct transition transition_of(const struct queued_event *item)
 {
-    switch (queued_event->event.type) {
+    switch (item->event.type) {
     case ACTOR_EVENT_LINK_UP:
-        return (struct news){THE_LINK, BEGINS};
+        return (struct transition){ROLE_LINK, BEGINS};
     case ACTOR_EVENT_LINK_DOWN:
-        return (struct news){THE_LINK, ENDS};
+        return (struct transition){ROLE_LINK, ENDS};
     case ACTOR_EVENT_TAG:
-        return (struct news){THE_TURN, BEGINS};
+        return (struct transition){ROLE_TURN, BEGINS};
     case ACTOR_EVENT_RENEW:
-        return (struct news){THE_TURN, GOES_ON};
+        return (struct transition){ROLE_TURN, CONTINUES};
     case ACTOR_EVENT_UNTAG:
     case ACTOR_EVENT_DETAG:
-        return (struct news){THE_TURN, ENDS};
+        return (struct transition){ROLE_TURN, ENDS};
     case ACTOR_EVENT_STEADY:
-        return (struct news){THE_STEADY_ROLE, queued_event->event.again ? GOES_ON : BEGINS};
+        return (struct transition){ROLE_STEADY, item->event.again ? CONTINUES : BEGINS};
     case ACTOR_EVENT_UNSTEADY:
-        return (struct news){THE_STEADY_ROLE, ENDS};
+        return (struct transition){ROLE_STEADY, ENDS};
     case ACTOR_EVENT_SETTLED:
-        return (struct news){THE_INDEX, BEGINS};
+        return (struct transition){ROLE_INDEX, BEGINS};
     case ACTOR_EVENT_SETTLING:
-        return (struct news){THE_INDEX, ENDS};
+        return (struct transition){ROLE_INDEX, ENDS};
     case ACTOR_EVENT_LOCK: // a grant cannot be distinguished from a renewal
-        return (struct news){A_LOCK, GOES_ON};
+        return (struct transition){ROLE_LOCK, CONTINUES};
     case ACTOR_EVENT_UNLOCK:
-        return (struct news){A_LOCK, ENDS};
+        return (struct transition){ROLE_LOCK, ENDS};
     case ACTOR_EVENT_NAME_TAKEN:
     case ACTOR_EVENT_STRICT_FAILED:
-        return (struct news){FOR_GOOD, ENDS};
+        return (struct transition){ROLE_FATAL, ENDS};
     case ACTOR_EVENT_SETUP:
     case ACTOR_EVENT_PING:
     case ACTOR_EVENT_SLOT:
@@ -139,23 +139,23 @@ static struct news news_of(const struct queued_event *queued_event)
     case ACTOR_EVENT_STOPPING:
         break;
     }
-    return (struct news){NO_ROLE, GOES_ON};
+    return (struct transition){ROLE_NONE, CONTINUES};
 }
 
-static void take_out(struct event_queue *event_queue, struct queued_event *queued_event)
+static void unlink_event(struct event_queue *queue, struct queued_event *item)
 {
-    TAILQ_REMOVE(&event_queue->queued_events, queued_event, entry);
-    if (news_of(queued_event).role == NO_ROLE) {
-        TAILQ_REMOVE(&event_queue->plain, queued_event, plain);
+    TAILQ_REMOVE(&queue->queued_events, item, entry);
+    if (transition_of(item).role == ROLE_NONE) {
+        TAILQ_REMOVE(&queue->plain, item, plain);
     }
-    event_queue->count--;
+    queue->count--;
 }
 
-static void drop(struct event_queue *event_queue, struct queued_event *queued_event)
+static void drop(struct event_queue *queue, struct queued_event *item)
 {
-    take_out(event_queue, queued_event);
-    event_queue->skipped++;
-    free(queued_event);
+    unlink_event(queue, item);
+    queue->skipped++;
+    free(item);
 }
 
 static bool is_same(const char *a, const char *b)
@@ -164,54 +164,52 @@ static bool is_same(const char *a, const char *b)
 }
 
 // Whether the event concerns `role` in the same group as `other` and, for a lock, the same lock.
-static bool is_about(const struct queued_event *queued_event, enum role role,
+static bool concerns(const struct queued_event *item, enum role role,
                      const struct queued_event *other)
 {
-    return news_of(queued_event).role == role &&
-           is_same(queued_event->event.group, other->event.group) &&
-           (role != A_LOCK || is_same(queued_event->event.object, other->event.object));
+    return transition_of(item).role == role && is_same(item->event.group, other->event.group) &&
+           (role != ROLE_LOCK || is_same(item->event.object, other->event.object));
 }
 
 // Merges an event with the next event of its role, or drops the events that have become obsolete.
 // Returns whether an event was dropped.
-static bool shorten(struct event_queue *event_queue, struct queued_event *queued_event)
+static bool compact(struct event_queue *queue, struct queued_event *item)
 {
-    struct news news = news_of(queued_event);
-    struct queued_event *next = TAILQ_NEXT(queued_event, entry);
-    while (next != NULL && !is_about(next, news.role, queued_event)) {
+    struct transition transition = transition_of(item);
+    struct queued_event *next = TAILQ_NEXT(item, entry);
+    while (next != NULL && !concerns(next, transition.role, item)) {
         next = TAILQ_NEXT(next, entry);
     }
-    enum word then = next != NULL ? news_of(next).word : BEGINS;
-    if (next == NULL || (news.word == ENDS && then == BEGINS)) {
+    enum phase then = next != NULL ? transition_of(next).phase : BEGINS;
+    if (next == NULL || (transition.phase == ENDS && then == BEGINS)) {
         return false;
     }
-    if (news.word == BEGINS && then == GOES_ON) {
-        queued_event->event.until_ns = next->event.until_ns;
-        queued_event->event.epoch = next->event.epoch;
-        drop(event_queue, next);
+    if (transition.phase == BEGINS && then == CONTINUES) {
+        item->event.until_ns = next->event.until_ns;
+        item->event.epoch = next->event.epoch;
+        drop(queue, next);
         return true;
     }
-    if (news.word == BEGINS && then == ENDS) {
-        drop(event_queue, next);
+    if (transition.phase == BEGINS && then == ENDS) {
+        drop(queue, next);
     }
-    drop(event_queue, queued_event);
+    drop(queue, item);
     return true;
 }
 
 // Drops the oldest event that concerns no role. Without such an event, compacts the events of the
 // newest event's role, so that few events remain for each group.
-static void keep_bounded(struct event_queue *event_queue, const struct queued_event *last)
+static void handle_overflow(struct event_queue *queue, const struct queued_event *last)
 {
-    struct queued_event *plain = TAILQ_FIRST(&event_queue->plain), *queued_event;
+    struct queued_event *plain = TAILQ_FIRST(&queue->plain), *item;
     if (plain != NULL) {
-        drop(event_queue, plain);
+        drop(queue, plain);
         return;
     }
-    enum role role = news_of(last).role;
-    TAILQ_FOREACH(queued_event, &event_queue->queued_events, entry)
+    enum role role = transition_of(last).role;
+    TAILQ_FOREACH(item, &queue->queued_events, entry)
     {
-        if (queued_event != last && is_about(queued_event, role, last) &&
-            shorten(event_queue, queued_event)) {
+        if (item != last && concerns(item, role, last) && compact(queue, item)) {
             return;
         }
     }
@@ -219,70 +217,70 @@ static void keep_bounded(struct event_queue *event_queue, const struct queued_ev
 
 // --- Queue operations ----------------------------------------------------------------------------
 
-void event_queue_open(struct event_queue *event_queue)
+void event_queue_open(struct event_queue *queue)
 {
-    *event_queue = (struct event_queue){.fd = -1};
-    TAILQ_INIT(&event_queue->queued_events);
-    TAILQ_INIT(&event_queue->plain);
+    *queue = (struct event_queue){.fd = -1};
+    TAILQ_INIT(&queue->queued_events);
+    TAILQ_INIT(&queue->plain);
 }
 
-void event_queue_close(struct event_queue *event_queue)
+void event_queue_close(struct event_queue *queue)
 {
-    while (event_queue_pop(event_queue) != NULL) {
+    while (event_queue_pop(queue) != NULL) {
     }
-    if (event_queue->fd >= 0) {
-        close(event_queue->fd);
-    }
-}
-
-int event_queue_fd(struct event_queue *event_queue)
-{
-    if (event_queue->fd < 0) {
-        event_queue->fd = eventfd(event_queue->count > 0, EFD_CLOEXEC | EFD_NONBLOCK);
-    }
-    return event_queue->fd;
-}
-
-void event_queue_end(struct event_queue *event_queue)
-{
-    if (event_queue->fd >= 0) {
-        eventfd_write(event_queue->fd, 1);
+    if (queue->fd >= 0) {
+        close(queue->fd);
     }
 }
 
-void event_queue_push(struct event_queue *event_queue, const struct actor_event *event)
+int event_queue_fd(struct event_queue *queue)
 {
-    struct queued_event *queued_event = copy_event(event);
-    if (queued_event == NULL) {
-        event_queue->skipped++;
+    if (queue->fd < 0) {
+        queue->fd = eventfd(queue->count > 0, EFD_CLOEXEC | EFD_NONBLOCK);
+    }
+    return queue->fd;
+}
+
+void event_queue_end(struct event_queue *queue)
+{
+    if (queue->fd >= 0) {
+        eventfd_write(queue->fd, 1);
+    }
+}
+
+void event_queue_push(struct event_queue *queue, const struct actor_event *event)
+{
+    struct queued_event *item = copy_event(event);
+    if (item == NULL) {
+        queue->skipped++;
         return;
     }
-    queued_event->event.skipped = event_queue->skipped;
-    event_queue->skipped = 0;
-    TAILQ_INSERT_TAIL(&event_queue->queued_events, queued_event, entry);
-    if (news_of(queued_event).role == NO_ROLE) {
-        TAILQ_INSERT_TAIL(&event_queue->plain, queued_event, plain);
+    item->event.skipped = queue->skipped;
+    queue->skipped = 0;
+    TAILQ_INSERT_TAIL(&queue->queued_events, item, entry);
+    if (transition_of(item).role == ROLE_NONE) {
+        TAILQ_INSERT_TAIL(&queue->plain, item, plain);
     }
-    if (event_queue->count++ == 0 && event_queue->fd >= 0) {
-        eventfd_write(event_queue->fd, 1);
+    if (queue->count++ == 0 && queue->fd >= 0) {
+        eventfd_write(queue->fd, 1);
     }
-    if (event_queue->count > EVENT_QUEUE_MAX) {
-        keep_bounded(event_queue, queued_event);
+    if (queue->count > EVENT_QUEUE_MAX) {
+        handle_overflow(queue, item);
     }
 }
 
-const struct actor_event *event_queue_pop(struct event_queue *event_queue)
+const struct actor_event *event_queue_pop(struct event_queue *queue)
 {
-    struct queued_event *queued_event = TAILQ_FIRST(&event_queue->queued_events);
-    free(event_queue->current);
-    event_queue->current = queued_event;
-    if (queued_event == NULL) {
+    struct queued_event *item = TAILQ_FIRST(&queue->queued_events);
+    free(queue->current);
+    queue->current = item;
+    if (item == NULL) {
         return NULL;
     }
-    take_out(event_queue, queued_event);
-    if (event_queue->count == 0 && event_queue->fd >= 0) {
+    unlink_event(queue, item);
+    if (queue->count == 0 && queue->fd >= 0) {
         eventfd_t count;
-        eventfd_read(event_queue->fd, &count);
+        eventfd_read(queue->fd, &count);
     }
-    return &queued_event->event;
+    return &item->event;
 }

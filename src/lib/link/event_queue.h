@@ -23,19 +23,19 @@ struct event_queue {
     struct queued_event *current; // the event that the application is reading
 };
 
-void event_queue_open(struct event_queue *event_queue);
-void event_queue_close(struct event_queue *event_queue);
+void event_queue_open(struct event_queue *queue);
+void event_queue_close(struct event_queue *queue);
 
 // Returns a descriptor that is readable while events are queued, or -1 if none can be created.
-int event_queue_fd(struct event_queue *event_queue);
+int event_queue_fd(struct event_queue *queue);
 
 // Queues a copy of the event. If memory runs out, the next event counts this event as skipped.
-void event_queue_push(struct event_queue *event_queue, const struct actor_event *event);
+void event_queue_push(struct event_queue *queue, const struct actor_event *event);
 
 // Wakes a reader that polls the descriptor, because no more events will arrive.
-void event_queue_end(struct event_queue *event_queue);
+void event_queue_end(struct event_queue *queue);
 
 // Removes and returns the oldest event, which is valid until the next call. NULL: empty queue.
-const struct actor_event *event_queue_pop(struct event_queue *event_queue);
+const struct actor_event *event_queue_pop(struct event_queue *queue);
 
 #endif

@@ -7,7 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-enum { ROOM_FIRST = 4 };
+enum { INITIAL_CAPACITY = 4 };
 
 // --- Hash table by name --------------------------------------------------------------------------
 
@@ -17,31 +17,31 @@ static struct name group_of(const char *channel)
     return (struct name){channel, strcspn(channel, "/")};
 }
 
-static struct link_group **list_of(const struct group_table *group_table, struct name group)
+static struct link_group **bucket_of(const struct group_table *table, struct name group)
 {
-    return &group_table->by_group[name_hash(group) & (group_table->capacity - 1)];
+    return &table->by_group[name_hash(group) & (table->capacity - 1)];
 }
 
-static void list_by_group(const struct group_table *group_table, struct link_group *handle)
+static void add_to_bucket(const struct group_table *table, struct link_group *handle)
 {
-    struct link_group **list = list_of(group_table, name_of(handle->group));
+    struct link_group **list = bucket_of(table, name_of(handle->group));
     handle->next_in_bucket = *list;
     *list = handle;
 }
 
-static void unlist(const struct group_table *group_table, const struct link_group *handle)
+static void remove_from_bucket(const struct group_table *table, const struct link_group *handle)
 {
-    struct link_group **at = list_of(group_table, name_of(handle->group));
+    struct link_group **at = bucket_of(table, name_of(handle->group));
     while (*at != handle) {
         at = &(*at)->next_in_bucket;
     }
     *at = handle->next_in_bucket;
 }
 
-struct link_group *group_table_find(const struct group_table *group_table, const char *channel)
+struct link_group *group_table_find(const struct group_table *table, const char *channel)
 {
     struct name group = group_of(channel);
-    struct link_group *handle = group_table->capacity > 0 ? *list_of(group_table, group) : NULL;
+    struct link_group *handle = table->capacity > 0 ? *bucket_of(table, group) : NULL;
     while (handle != NULL && !name_equal(name_of(handle->group), group)) {
         handle = handle->next_in_bucket;
     }
@@ -55,112 +55,109 @@ static bool is_before(struct group_deadline a, struct group_deadline b)
     return a.at_ns != b.at_ns ? a.at_ns < b.at_ns : a.number < b.number;
 }
 
-static void put(const struct group_table *group_table, uint32_t place, struct group_deadline due)
+static void put(const struct group_table *table, uint32_t position, struct group_deadline due)
 {
-    group_table->due[place] = due;
-    due.handle->heap_position = place;
+    table->due[position] = due;
+    due.handle->heap_position = position;
 }
 
-static uint32_t rise(const struct group_table *group_table, uint32_t place,
-                     struct group_deadline due)
+static uint32_t sift_up(const struct group_table *table, uint32_t position,
+                        struct group_deadline due)
 {
-    while (place > 0 && is_before(due, group_table->due[(place - 1) / 2])) {
-        put(group_table, place, group_table->due[(place - 1) / 2]);
-        place = (place - 1) / 2;
+    while (position > 0 && is_before(due, table->due[(position - 1) / 2])) {
+        put(table, position, table->due[(position - 1) / 2]);
+        position = (position - 1) / 2;
     }
-    return place;
+    return position;
 }
 
-static uint32_t sink(const struct group_table *group_table, uint32_t place,
-                     struct group_deadline due)
+static uint32_t sift_down(const struct group_table *table, uint32_t position,
+                          struct group_deadline due)
 {
-    for (uint32_t below = 2 * place + 1; below < group_table->count; below = 2 * place + 1) {
-        if (below + 1 < group_table->count &&
-            is_before(group_table->due[below + 1], group_table->due[below])) {
-            below++;
+    for (uint32_t child = 2 * position + 1; child < table->count; child = 2 * position + 1) {
+        if (child + 1 < table->count && is_before(table->due[child + 1], table->due[child])) {
+            child++;
         }
-        if (!is_before(group_table->due[below], due)) {
+        if (!is_before(table->due[child], due)) {
             break;
         }
-        put(group_table, place, group_table->due[below]);
-        place = below;
+        put(table, position, table->due[child]);
+        position = child;
     }
-    return place;
+    return position;
 }
 
-static void put_in_order(const struct group_table *group_table, uint32_t place,
+static void put_in_order(const struct group_table *table, uint32_t position,
                          struct link_group *handle)
 {
     const struct group_deadline due = {handle->due_ns, handle->number, handle};
-    put(group_table, sink(group_table, rise(group_table, place, due), due), due);
+    put(table, sift_down(table, sift_up(table, position, due), due), due);
 }
 
-void group_table_set_deadline(struct group_table *group_table, struct link_group *handle,
-                              int64_t at_ns)
+void group_table_set_deadline(struct group_table *table, struct link_group *handle, int64_t at_ns)
 {
     if (handle->due_ns != at_ns) {
         handle->due_ns = at_ns;
-        put_in_order(group_table, handle->heap_position, handle);
+        put_in_order(table, handle->heap_position, handle);
     }
 }
 
-struct link_group *group_table_earliest(const struct group_table *group_table)
+struct link_group *group_table_earliest(const struct group_table *table)
 {
-    return group_table->count > 0 ? group_table->due[0].handle : NULL;
+    return table->count > 0 ? table->due[0].handle : NULL;
 }
 
 // --- Adding and removing -------------------------------------------------------------------------
 
 // The hash table and the heap share one allocation.
-static bool make_room(struct group_table *group_table)
+static bool grow(struct group_table *table)
 {
-    uint32_t capacity = group_table->capacity > 0 ? 2 * group_table->capacity : ROOM_FIRST;
-    struct link_group **tables =
-        calloc(capacity, sizeof(struct link_group *) + sizeof *group_table->due);
-    if (tables == NULL) {
+    uint32_t capacity = table->capacity > 0 ? 2 * table->capacity : INITIAL_CAPACITY;
+    struct link_group **memory = calloc(capacity, sizeof(struct link_group *) + sizeof *table->due);
+    if (memory == NULL) {
         return false;
     }
-    if (group_table->count > 0) {
-        memcpy(tables + capacity, group_table->due, group_table->count * sizeof *group_table->due);
+    if (table->count > 0) {
+        memcpy(memory + capacity, table->due, table->count * sizeof *table->due);
     }
-    free(group_table->by_group);
-    group_table->by_group = tables;
-    group_table->due = (void *)(tables + capacity);
-    group_table->capacity = capacity;
-    for (struct link_group *handle = group_table->first; handle != NULL; handle = handle->next) {
-        list_by_group(group_table, handle);
+    free(table->by_group);
+    table->by_group = memory;
+    table->due = (void *)(memory + capacity);
+    table->capacity = capacity;
+    for (struct link_group *handle = table->first; handle != NULL; handle = handle->next) {
+        add_to_bucket(table, handle);
     }
     return true;
 }
 
-bool group_table_add(struct group_table *group_table, struct link_group *handle)
+bool group_table_add(struct group_table *table, struct link_group *handle)
 {
-    if (group_table->count == group_table->capacity && !make_room(group_table)) {
+    if (table->count == table->capacity && !grow(table)) {
         return false;
     }
     handle->next = NULL;
-    handle->at = group_table->last;
-    *group_table->last = handle;
-    group_table->last = &handle->next;
-    list_by_group(group_table, handle);
-    handle->number = group_table->added++;
+    handle->at = table->last;
+    *table->last = handle;
+    table->last = &handle->next;
+    add_to_bucket(table, handle);
+    handle->number = table->added++;
     handle->due_ns = INT64_MAX;
-    put_in_order(group_table, group_table->count++, handle);
+    put_in_order(table, table->count++, handle);
     return true;
 }
 
-void group_table_remove(struct group_table *group_table, struct link_group *handle)
+void group_table_remove(struct group_table *table, struct link_group *handle)
 {
     *handle->at = handle->next;
-    *(handle->next != NULL ? &handle->next->at : &group_table->last) = handle->at;
-    unlist(group_table, handle);
-    struct link_group *last = group_table->due[--group_table->count].handle;
+    *(handle->next != NULL ? &handle->next->at : &table->last) = handle->at;
+    remove_from_bucket(table, handle);
+    struct link_group *last = table->due[--table->count].handle;
     if (last != handle) {
-        put_in_order(group_table, handle->heap_position, last);
+        put_in_order(table, handle->heap_position, last);
     }
 }
 
-void group_table_free(struct group_table *group_table)
+void group_table_free(struct group_table *table)
 {
-    free(group_table->by_group);
+    free(table->by_group);
 }

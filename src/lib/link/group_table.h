@@ -37,23 +37,21 @@ struct group_deadline {
 // Zero-initialize, then point `last` at `first`.
 struct group_table {
     struct link_group *first, **last;
-    struct link_group **by_group; // a hash table with `room` buckets
+    struct link_group **by_group; // a hash table with `capacity` buckets
     struct group_deadline *due;   // a min-heap of deadlines
-    uint32_t count, capacity;     // `room` is a power of two, or 0
+    uint32_t count, capacity;     // `capacity` is a power of two, or 0
     uint64_t added;               // the number of groups ever added
 };
 
 // Adds a group without a deadline. Returns false, and changes nothing, if memory runs out.
-bool group_table_add(struct group_table *group_table, struct link_group *handle);
-void group_table_remove(struct group_table *group_table, struct link_group *handle);
-void group_table_free(
-    struct group_table *group_table); // frees the tables; the caller owns the groups
+bool group_table_add(struct group_table *table, struct link_group *handle);
+void group_table_remove(struct group_table *table, struct link_group *handle);
+void group_table_free(struct group_table *table); // frees the tables; the caller owns the groups
 
 // Finds a group by its name or by a channel "GROUP/...". Returns NULL if the group is unknown.
-struct link_group *group_table_find(const struct group_table *group_table, const char *channel);
+struct link_group *group_table_find(const struct group_table *table, const char *channel);
 
-void group_table_set_deadline(struct group_table *group_table, struct link_group *handle,
-                              int64_t at_ns);
-struct link_group *group_table_earliest(const struct group_table *group_table); // NULL: no groups
+void group_table_set_deadline(struct group_table *table, struct link_group *handle, int64_t at_ns);
+struct link_group *group_table_earliest(const struct group_table *table); // NULL: no groups
 
 #endif

@@ -19,7 +19,7 @@ static void arm_timer(struct actor_link *link)
 }
 
 // Must follow each call into a group that may have changed the group's deadline.
-static void note_deadline(struct actor_link *link, struct link_group *handle)
+static void update_deadline(struct actor_link *link, struct link_group *handle)
 {
     group_table_set_deadline(&link->group_table, handle, handle->ops->deadline_ns(handle));
 }
@@ -27,7 +27,7 @@ static void note_deadline(struct actor_link *link, struct link_group *handle)
 static void step(struct actor_link *link, struct link_group *handle, const struct input *input)
 {
     handle->ops->step(handle, input);
-    note_deadline(link, handle);
+    update_deadline(link, handle);
 }
 
 static void on_timer(void *context, int64_t now_ns)
@@ -70,7 +70,7 @@ static void shut_down(struct actor_link *link)
 }
 
 // Reports a change of the link's state to all groups. Their callbacks may cause another change.
-static void spread_news(struct actor_link *link)
+static void report_state_change(struct actor_link *link)
 {
     while (link->has_state_change && link_is_open(link)) {
         link->has_state_change = false;
@@ -78,7 +78,7 @@ static void spread_news(struct actor_link *link)
         for (struct link_group *handle = link->group_table.first; handle != NULL;
              handle = handle->next) {
             handle->ops->changed(handle, link->is_up);
-            note_deadline(link, handle);
+            update_deadline(link, handle);
         }
     }
 }
@@ -90,7 +90,7 @@ static void run_requests(struct actor_link *link)
         TAILQ_REMOVE(&link->requesting, handle, requesting);
         handle->has_requests = false;
         if (handle->ops->run_requests(handle)) { // false: the group was freed
-            note_deadline(link, handle);
+            update_deadline(link, handle);
         }
     }
 }
@@ -104,14 +104,14 @@ void link_run_deferred(struct actor_link *link)
         shut_down(link);
     }
     do {
-        spread_news(link);
+        report_state_change(link);
         run_requests(link);
     } while ((link->has_state_change && link_is_open(link)) || !TAILQ_EMPTY(&link->requesting));
     arm_timer(link);
     link_wake(link);
 }
 
-static void on_nudge(uv_async_t *wakeup)
+static void on_wakeup(uv_async_t *wakeup)
 {
     struct actor_link *link = wakeup->data;
     if (link->announcer.is_pending) {
@@ -146,7 +146,7 @@ static void on_up(void *host)
     link->is_up = link->has_state_change = true;
     link->presence_complete = false;
     peers_link_up(&link->peers);
-    link_log(link, ACTOR_LOG_NOTICE, "link is up: %s", link->url_text);
+    link_log(link, ACTOR_LOG_NOTICE, "link is up: %s", link->config.url.text);
     announce_link_up(link);
     link_run_deferred(link);
 }
@@ -158,7 +158,7 @@ static void on_down(void *host, const char *reason)
     link->has_state_change = true;
     peers_link_down(&link->peers);
     snprintf(link->down_reason, sizeof link->down_reason, "%s", reason);
-    link_log(link, ACTOR_LOG_WARNING, "link is down: %s: %s", link->url_text, reason);
+    link_log(link, ACTOR_LOG_WARNING, "link is down: %s: %s", link->config.url.text, reason);
     link_run_deferred(link);
 }
 
@@ -168,22 +168,22 @@ static void on_message(void *host, const char *group, const void *bytes, size_t 
     struct link_group *handle = group_table_find(&link->group_table, group);
     if (handle != NULL) {
         handle->ops->packet(handle, group, bytes, len);
-        note_deadline(link, handle);
+        update_deadline(link, handle);
     }
     link_run_deferred(link);
 }
 
 // Only the groups that wait for this acknowledgement are woken; the others learn of it at their
 // next step. A group that waits again during this call is served by the next acknowledgement.
-static void on_proof(void *host, int64_t sent_ns)
+static void on_ack(void *host, int64_t sent_ns)
 {
     struct actor_link *link = host;
     const struct link_group *last = TAILQ_LAST(&link->awaiting, link_group_list);
     struct link_group *handle = TAILQ_FIRST(&link->awaiting);
     link->acked_ns = sent_ns;
     link->ack_received_ns = clock_boottime_ns();
-    for (bool goes_on = handle != NULL; goes_on && handle->awaits_ns <= sent_ns;) {
-        goes_on = handle != last;
+    for (bool has_more = handle != NULL; has_more && handle->awaits_ns <= sent_ns;) {
+        has_more = handle != last;
         TAILQ_REMOVE(&link->awaiting, handle, awaiting);
         handle->is_awaiting = false;
         step(link, handle,
@@ -228,11 +228,11 @@ static void on_peer(void *host, const char *group, const struct actor_transport_
     link_run_deferred(link);
 }
 
-static size_t on_greeting(void *host, const char *group, void *packet)
+static size_t on_probe(void *host, const char *group, void *packet)
 {
     const struct actor_link *link = host;
     const struct link_group *handle = group_table_find(&link->group_table, group);
-    return handle != NULL ? handle->ops->greeting(handle, group, packet) : 0;
+    return handle != NULL ? handle->ops->probe(handle, group, packet) : 0;
 }
 
 // M5: a tenth of the shortest gap. A gap above the default counts as the default, because leases
@@ -240,25 +240,25 @@ static size_t on_greeting(void *host, const char *group, void *packet)
 static int64_t on_batch(void *host)
 {
     const struct actor_link *link = host;
-    int64_t least_ns = params_default.gap_ns;
+    int64_t min_ns = params_default.gap_ns;
     for (const struct link_group *handle = link->group_table.first; handle != NULL;
          handle = handle->next) {
         int64_t gap_ns = handle->ops->gap_ns(handle);
-        least_ns = gap_ns < least_ns ? gap_ns : least_ns;
+        min_ns = gap_ns < min_ns ? gap_ns : min_ns;
     }
-    return least_ns / 10;
+    return min_ns / 10;
 }
 
 static const struct actor_transport_host_ops host_ops = {
     .up = on_up,
     .down = on_down,
     .message = on_message,
-    .proof = on_proof,
+    .proof = on_ack,
     .overrun = on_overrun,
     .closed = on_closed,
     .log = on_log,
     .peer = on_peer,
-    .greeting = on_greeting,
+    .greeting = on_probe,
     .batch_ns = on_batch,
 };
 
@@ -267,8 +267,8 @@ static const struct actor_transport_host_ops host_ops = {
 static const char *on_other_end(void *context)
 {
     const struct actor_link *link = context;
-    const char *told = link->ops->other_end != NULL ? link->ops->other_end(link->transport) : "";
-    return told[0] != '\0' ? told : link->config.url.address;
+    const char *address = link->ops->other_end != NULL ? link->ops->other_end(link->transport) : "";
+    return address[0] != '\0' ? address : link->config.url.address;
 }
 
 static void on_peer_changed(void *context, const char *node)
@@ -285,32 +285,32 @@ static void on_addresses_changed(void *context)
     announce_node(context);
 }
 
-static void pass_on(struct actor_link *link, struct link_group *handle,
-                    const struct peers_presence *hint)
+static void notify_group(struct actor_link *link, struct link_group *handle,
+                         const struct peers_presence *presence)
 {
-    if (peers_presence_concerns(hint, handle->group)) {
+    if (peers_presence_concerns(presence, handle->group)) {
         step(link, handle,
-             &(struct input){.type = hint->here ? INPUT_PEER_PRESENT : INPUT_PEER_GONE,
+             &(struct input){.type = presence->here ? INPUT_PEER_PRESENT : INPUT_PEER_GONE,
                              .now_ns = clock_boottime_ns(),
-                             .peer = {name_of(hint->name), hint->incarnation}});
+                             .peer = {name_of(presence->name), presence->incarnation}});
     }
 }
 
-static void on_hint(void *context, const struct peers_presence *hint)
+static void on_presence(void *context, const struct peers_presence *presence)
 {
     struct actor_link *link = context;
-    struct link_group *one =
-        hint->group != NULL ? group_table_find(&link->group_table, hint->group) : NULL;
-    if (one != NULL) {
-        pass_on(link, one, hint);
+    struct link_group *target =
+        presence->group != NULL ? group_table_find(&link->group_table, presence->group) : NULL;
+    if (target != NULL) {
+        notify_group(link, target, presence);
     }
-    for (struct link_group *handle = link->group_table.first; handle != NULL && hint->group == NULL;
-         handle = handle->next) {
-        pass_on(link, handle, hint);
+    for (struct link_group *handle = link->group_table.first;
+         handle != NULL && presence->group == NULL; handle = handle->next) {
+        notify_group(link, handle, presence);
     }
 }
 
-static void on_all_told(void *context)
+static void on_presence_complete(void *context)
 {
     struct actor_link *link = context;
     link->presence_complete = true;
@@ -320,8 +320,8 @@ static void on_all_told(void *context)
 static const struct peers_ops peers_ops = {
     .announce = announce_publish,
     .addresses_changed = on_addresses_changed,
-    .hint = on_hint,
-    .presence_complete = on_all_told,
+    .presence = on_presence,
+    .presence_complete = on_presence_complete,
     .other_end = on_other_end,
     .changed = on_peer_changed,
 };
@@ -372,8 +372,8 @@ static bool has_option(const struct actor_transport_ops *ops, const char *key)
     return false;
 }
 
-static int refuse_option(const struct actor_transport_ops *ops, const char *key, char *why,
-                         size_t why_size)
+static int reject_option(const struct actor_transport_ops *ops, const char *key, char *error_text,
+                         size_t error_size)
 {
     char allowed[256] = "";
     size_t used = 0;
@@ -382,8 +382,8 @@ static int refuse_option(const struct actor_transport_ops *ops, const char *key,
             used += (size_t)snprintf(allowed + used, sizeof allowed - used, " %s", *known);
         }
     }
-    snprintf(why, why_size, "URL %s: there is no option %s; allowed:%s", ops->schemes[0], key,
-             used > 0 ? allowed : " none");
+    snprintf(error_text, error_size, "URL %s: there is no option %s; allowed:%s", ops->schemes[0],
+             key, used > 0 ? allowed : " none");
     return ACTOR_EINVAL;
 }
 
@@ -410,7 +410,7 @@ static const char *text_or_null(const char *text)
     return text[0] != '\0' ? text : NULL;
 }
 
-static int open_transport(struct actor_link *link, char *why, size_t why_size)
+static int open_transport(struct actor_link *link, char *error_text, size_t error_size)
 {
     const struct actor_link_config *config = &link->config;
     struct actor_transport_config to = {
@@ -435,7 +435,7 @@ static int open_transport(struct actor_link *link, char *why, size_t why_size)
     };
     link->ops = link_config_transport(config);
     if (link->ops->encoding == ACTOR_TRANSPORT_MSGPACK && !transcode_is_available()) {
-        snprintf(why, why_size,
+        snprintf(error_text, error_size,
                  "URL %s: this build has no MessagePack (it was left out with "
                  "--without-serf)",
                  config->url.scheme);
@@ -445,14 +445,14 @@ static int open_transport(struct actor_link *link, char *why, size_t why_size)
         const struct url_option *option = &config->url.options[i];
         link->options[i] = (struct actor_transport_option){option->key, option->value};
         if (!has_option(link->ops, option->key)) {
-            return refuse_option(link->ops, option->key, why, why_size);
+            return reject_option(link->ops, option->key, error_text, error_size);
         }
     }
     // Presence notifications are not authenticated, so an encrypted link trusts only packets to
     // show that a node is present.
-    link->peers.ghosts = link->ops->ghosts || link->seal != NULL;
-    link->peers.lingers = link->ops->lingers;
-    return error_of(link->ops->open(&link->transport, &to, why, why_size));
+    link->peers.ignores_presence = link->ops->ghosts || link->seal != NULL;
+    link->peers.needs_confirmation = link->ops->lingers;
+    return error_of(link->ops->open(&link->transport, &to, error_text, error_size));
 }
 
 static void close_loop(struct actor_link *link)
@@ -468,36 +468,36 @@ static void close_loop(struct actor_link *link)
     uv_loop_close(&link->loop);
 }
 
-int link_load_keys(struct actor_link *link, char *why, size_t why_size)
+int link_load_keys(struct actor_link *link, char *error_text, size_t error_size)
 {
-    char fault[200];
+    char cause[200];
     const char *path = link->config.keys_file;
-    if (path[0] == '\0' || seal_load_keys(&link->seal, path, fault, sizeof fault) == 0) {
+    if (path[0] == '\0' || seal_load_keys(&link->seal, path, cause, sizeof cause) == 0) {
         return ACTOR_OK;
     }
-    snprintf(why, why_size, "the keys in %s: %s", path, fault);
+    snprintf(error_text, error_size, "the keys in %s: %s", path, cause);
     return ACTOR_EINVAL;
 }
 
-static int open_all(struct actor_link *link, char *why, size_t why_size)
+static int open_all(struct actor_link *link, char *error_text, size_t error_size)
 {
     uint64_t seed[2];
-    uv_async_init(&link->loop, &link->wakeup, on_nudge);
+    uv_async_init(&link->loop, &link->wakeup, on_wakeup);
     link->wakeup.data = link;
     announce_open(link);
     peers_open(&link->peers, &link->loop, &link->config, &peers_ops, link);
     if (!link_timer_open(&link->timer, &link->loop, on_timer, link)) {
-        snprintf(why, why_size, "no timer: %s", strerror(errno));
+        snprintf(error_text, error_size, "no timer: %s", strerror(errno));
         return ACTOR_ESTATE;
     }
     if (getrandom(seed, sizeof seed, 0) != sizeof seed) {
-        snprintf(why, why_size, "no random numbers: %s", strerror(errno));
+        snprintf(error_text, error_size, "no random numbers: %s", strerror(errno));
         return ACTOR_EIO;
     }
     link->nonce = (seed[0] & NONCE_MAX) | 1;
     link->random = seed[1];
-    int error = link_load_keys(link, why, why_size);
-    return error == ACTOR_OK ? open_transport(link, why, why_size) : error;
+    int error = link_load_keys(link, error_text, error_size);
+    return error == ACTOR_OK ? open_transport(link, error_text, error_size) : error;
 }
 
 static void free_link(struct actor_link *link)
@@ -516,7 +516,6 @@ static struct actor_link *make_link(const struct actor_link_config *config)
     if (link != NULL) {
         link->config = *config;
         strcpy(link->down_reason, "not connected yet");
-        snprintf(link->url_text, sizeof link->url_text, "%s", config->url.text);
         link->group_table.last = &link->group_table.first;
         TAILQ_INIT(&link->requesting);
         TAILQ_INIT(&link->awaiting);
@@ -535,18 +534,18 @@ int actor_link_new(struct actor_link **result, struct actor_link_config *config)
     if (error != ACTOR_OK) {
         return error;
     }
-    char *why = config->errors.why;
+    char *error_text = config->errors.message;
     struct actor_link *link = make_link(config);
-    snprintf(why, ERROR_MESSAGE_MAX, "%s", actor_strerror(ACTOR_ENOMEM));
+    snprintf(error_text, ERROR_MESSAGE_MAX, "%s", actor_strerror(ACTOR_ENOMEM));
     error = link != NULL ? uv_loop_init(&link->loop) : -ENOMEM;
     if (link != NULL && error != 0) {
-        snprintf(why, ERROR_MESSAGE_MAX, "no loop of events: %s", strerror(-error));
+        snprintf(error_text, ERROR_MESSAGE_MAX, "no loop of events: %s", strerror(-error));
         free_link(link);
     }
     if (error != 0) {
         return error_of(error);
     }
-    error = open_all(link, why, ERROR_MESSAGE_MAX);
+    error = open_all(link, error_text, ERROR_MESSAGE_MAX);
     if (error != ACTOR_OK) {
         close_loop(link);
         free_link(link);

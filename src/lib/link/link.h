@@ -31,8 +31,8 @@ void link_await_ack(struct actor_link *link, struct link_group *handle, int64_t 
 void link_run_deferred(struct actor_link *link);
 
 // Loads the keys for packet encryption, if the link has a keys file. A failure keeps the previous
-// keys, and returns ACTOR_EINVAL with a message in `why`.
-int link_load_keys(struct actor_link *link, char *why, size_t why_size);
+// keys, and returns ACTOR_EINVAL with a message in `error_text`.
+int link_load_keys(struct actor_link *link, char *error_text, size_t error_size);
 
 // Closes and frees the link. Its loop must not be running.
 void link_close(struct actor_link *link);

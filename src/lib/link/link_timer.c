@@ -10,17 +10,17 @@
 // ready, and the check costs one system call and no wake-up.
 //
 // The check cannot see packets that a transport's thread has not read yet. A late timer suggests
-// that the process was paused, including that thread, so the timer first waits for MOMENT_NS.
+// that the process was paused, including that thread, so the timer first waits for GRACE_NS.
 #include "link_timer.h"
 #include "os/timer.h"
 
 #include <poll.h>
 
 // An endless stream of packets must not delay a timer forever.
-enum { ROUNDS_MAX = 256 };
+enum { ITERATIONS_MAX = 256 };
 
-#define LATE_NS (NS_PER_S / 10)   // longer than a normal loop iteration
-#define MOMENT_NS (NS_PER_S / 50) // enough for a thread to drain its socket
+#define LATE_NS (NS_PER_S / 10)  // longer than a normal loop iteration
+#define GRACE_NS (NS_PER_S / 50) // enough for a thread to drain its socket
 
 static void arm(struct link_timer *timer, int64_t at_ns)
 {
@@ -39,16 +39,16 @@ static void on_awake(uv_idle_t *idle)
     (void)idle;
 }
 
-static void on_round_over(uv_check_t *check);
+static void on_iteration_end(uv_check_t *check);
 
 // The clock is read before the check, so all packets that arrived by `now_ns` have been read.
-static void act_or_read(struct link_timer *timer)
+static void fire_or_read(struct link_timer *timer)
 {
     int64_t now_ns = clock_boottime_ns();
-    if (timer->iterations < ROUNDS_MAX && is_anything_ready(timer)) {
+    if (timer->iterations < ITERATIONS_MAX && is_anything_ready(timer)) {
         timer->stage = LINK_TIMER_READING;
         timer->iterations++;
-        uv_check_start(&timer->after_reading, on_round_over);
+        uv_check_start(&timer->after_reading, on_iteration_end);
         uv_idle_start(&timer->stay_awake, on_awake);
     } else {
         uv_check_stop(&timer->after_reading);
@@ -58,15 +58,15 @@ static void act_or_read(struct link_timer *timer)
     }
 }
 
-static void on_round_over(uv_check_t *check)
+static void on_iteration_end(uv_check_t *check)
 {
-    act_or_read(check->data);
+    fire_or_read(check->data);
 }
 
 static void start_reading(struct link_timer *timer)
 {
     timer->iterations = 0;
-    act_or_read(timer);
+    fire_or_read(timer);
 }
 
 static void on_expiry(uv_poll_t *poll, int status, int events)
@@ -82,7 +82,7 @@ static void on_expiry(uv_poll_t *poll, int status, int events)
     timer->at_ns = TIMER_NEVER;
     if (timer->stage == LINK_TIMER_SET && is_late) {
         timer->stage = LINK_TIMER_LATE;
-        arm(timer, now_ns + MOMENT_NS);
+        arm(timer, now_ns + GRACE_NS);
     } else if (timer->stage != LINK_TIMER_READING) {
         start_reading(timer);
     }

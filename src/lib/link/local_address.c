@@ -18,7 +18,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-enum { ADDRESSES_MAX = 16, SETTLE_MS = 200, ROUNDS_MAX = 5 };
+enum { ADDRESSES_MAX = 16, SETTLE_MS = 200, EXTENSIONS_MAX = 5 };
 
 // --- Listing -----------------------------------------------------------------------------------
 
@@ -57,15 +57,15 @@ json_t *local_address_list(void)
 
 // --- Watching for changes ----------------------------------------------------------------------
 
-static void on_news(uv_poll_t *poll, int status, int events);
+static void on_notification(uv_poll_t *poll, int status, int events);
 
 // Discards pending notifications, and returns whether there were any. Their content is irrelevant,
 // because all addresses are read again.
-static bool drop_news(const struct local_address_watcher *addresses)
+static bool drain_notifications(const struct local_address_watcher *addresses)
 {
-    char news[8192];
+    char buffer[8192];
     bool had_some = false;
-    while (recv(addresses->fd, news, sizeof news, MSG_DONTWAIT) > 0) {
+    while (recv(addresses->fd, buffer, sizeof buffer, MSG_DONTWAIT) > 0) {
         had_some = true;
     }
     return had_some;
@@ -75,29 +75,29 @@ static bool drop_news(const struct local_address_watcher *addresses)
 static void on_settled(uv_timer_t *timer)
 {
     struct local_address_watcher *addresses = timer->data;
-    if (drop_news(addresses) && ++addresses->extensions < ROUNDS_MAX) {
+    if (drain_notifications(addresses) && ++addresses->extensions < EXTENSIONS_MAX) {
         return;
     }
     uv_timer_stop(timer);
-    uv_poll_start(&addresses->poll, UV_READABLE, on_news);
+    uv_poll_start(&addresses->poll, UV_READABLE, on_notification);
     addresses->changed(addresses->context);
 }
 
 // The socket is not polled during the wait, so a burst of changes causes few wake-ups.
-static void on_news(uv_poll_t *poll, int status, int events)
+static void on_notification(uv_poll_t *poll, int status, int events)
 {
     struct local_address_watcher *addresses = poll->data;
     (void)status;
     (void)events;
     uv_poll_stop(poll);
-    drop_news(addresses);
+    drain_notifications(addresses);
     addresses->extensions = 0;
     uv_timer_start(&addresses->settle, on_settled, SETTLE_MS, SETTLE_MS);
 }
 
 // An overflow must not raise ENOBUFS, which would end the poll. The queued notifications suffice to
 // trigger a refresh.
-static bool open_for_news(int fd, const struct sockaddr_nl *groups)
+static bool subscribe(int fd, const struct sockaddr_nl *groups)
 {
     const int on = 1;
     return setsockopt(fd, SOL_NETLINK, NETLINK_NO_ENOBUFS, &on, sizeof on) == 0 &&
@@ -111,7 +111,7 @@ static int open_netlink(void)
                                                     RTMGRP_IPV6_IFADDR | RTMGRP_IPV4_ROUTE |
                                                     RTMGRP_IPV6_ROUTE};
     int fd = socket(AF_NETLINK, SOCK_RAW | SOCK_NONBLOCK | SOCK_CLOEXEC, NETLINK_ROUTE);
-    if (fd >= 0 && !open_for_news(fd, &groups)) {
+    if (fd >= 0 && !subscribe(fd, &groups)) {
         close(fd);
         fd = -1;
     }
@@ -128,7 +128,7 @@ void local_address_watch(struct local_address_watcher *addresses, uv_loop_t *loo
     addresses->settle.data = addresses->poll.data = addresses;
     if (addresses->fd >= 0) {
         uv_poll_init(loop, &addresses->poll, addresses->fd);
-        uv_poll_start(&addresses->poll, UV_READABLE, on_news);
+        uv_poll_start(&addresses->poll, UV_READABLE, on_notification);
     }
 }
 
@@ -151,12 +151,12 @@ union address {
     struct sockaddr_in6 v6;
 };
 
-static bool is_of(const struct floating_addresses *floating, const struct ifaddrs *one,
-                  const char *interface, int family)
+static bool is_usable(const struct floating_addresses *floating, const struct ifaddrs *entry,
+                      const char *interface, int family)
 {
-    const union address *address = (const union address *)one->ifa_addr;
+    const union address *address = (const union address *)entry->ifa_addr;
     return address != NULL && address->any.sa_family == family &&
-           strcmp(one->ifa_name, interface) == 0 &&
+           strcmp(entry->ifa_name, interface) == 0 &&
            floating_address_interface(floating, &address->any) == 0 &&
            (family == AF_INET || !IN6_IS_ADDR_LINKLOCAL(&address->v6.sin6_addr));
 }
@@ -172,9 +172,10 @@ static bool find_on_interface(const struct floating_addresses *floating, const c
         return false;
     }
     for (int i = 0; i < 2 && !is_found; i++) {
-        for (const struct ifaddrs *one = all; one != NULL && !is_found; one = one->ifa_next) {
-            is_found = is_of(floating, one, interface, families[i]) &&
-                       endpoint_format_ip(one->ifa_addr, text);
+        for (const struct ifaddrs *entry = all; entry != NULL && !is_found;
+             entry = entry->ifa_next) {
+            is_found = is_usable(floating, entry, interface, families[i]) &&
+                       endpoint_format_ip(entry->ifa_addr, text);
         }
     }
     freeifaddrs(all);
@@ -183,7 +184,7 @@ static bool find_on_interface(const struct floating_addresses *floating, const c
 
 // --- Selecting by route --------------------------------------------------------------------------
 
-static bool read_address(const char *text, union address *address)
+static bool parse_address(const char *text, union address *address)
 {
     const struct addrinfo numbers = {.ai_socktype = SOCK_DGRAM,
                                      .ai_flags = AI_NUMERICHOST | AI_NUMERICSERV};
@@ -225,8 +226,8 @@ static bool find_by_route(const struct floating_addresses *floating, const char 
                           char text[INET6_ADDRSTRLEN])
 {
     union address to = {0}, from = {0};
-    char there[INET6_ADDRSTRLEN];
-    if (!read_address(other_end, &to) || !find_source(&to, &from) || is_loopback(&from)) {
+    char remote[INET6_ADDRSTRLEN];
+    if (!parse_address(other_end, &to) || !find_source(&to, &from) || is_loopback(&from)) {
         return false;
     }
     // The kernel selects a floating address if that is the oldest address of its subnet.
@@ -236,27 +237,27 @@ static bool find_by_route(const struct floating_addresses *floating, const char 
         return if_indextoname(index, interface) != NULL &&
                find_on_interface(floating, interface, text);
     }
-    return endpoint_format_ip(&to.any, there) && endpoint_format_ip(&from.any, text) &&
-           strcmp(there, text) != 0;
+    return endpoint_format_ip(&to.any, remote) && endpoint_format_ip(&from.any, text) &&
+           strcmp(remote, text) != 0;
 }
 
 // --- Selection -----------------------------------------------------------------------------------
 
 // The fallback for a host without a default route. Gives no result if several interfaces have
 // addresses, as on a host with containers.
-static void take_only_interface(const struct floating_addresses *floating,
-                                char text[INET6_ADDRSTRLEN])
+static void find_on_only_interface(const struct floating_addresses *floating,
+                                   char text[INET6_ADDRSTRLEN])
 {
     char name[IF_NAMESIZE] = "";
     struct ifaddrs *all = NULL;
     bool is_only = getifaddrs(&all) == 0;
-    for (const struct ifaddrs *one = all; one != NULL; one = one->ifa_next) {
-        bool counts = (one->ifa_flags & (IFF_LOOPBACK | IFF_UP)) == IFF_UP &&
-                      (is_of(floating, one, one->ifa_name, AF_INET) ||
-                       is_of(floating, one, one->ifa_name, AF_INET6));
-        is_only &= !counts || name[0] == '\0' || strcmp(name, one->ifa_name) == 0;
+    for (const struct ifaddrs *entry = all; entry != NULL; entry = entry->ifa_next) {
+        bool counts = (entry->ifa_flags & (IFF_LOOPBACK | IFF_UP)) == IFF_UP &&
+                      (is_usable(floating, entry, entry->ifa_name, AF_INET) ||
+                       is_usable(floating, entry, entry->ifa_name, AF_INET6));
+        is_only &= !counts || name[0] == '\0' || strcmp(name, entry->ifa_name) == 0;
         if (counts) {
-            snprintf(name, sizeof name, "%s", one->ifa_name);
+            snprintf(name, sizeof name, "%s", entry->ifa_name);
         }
     }
     freeifaddrs(all);
@@ -268,19 +269,19 @@ static void take_only_interface(const struct floating_addresses *floating,
 void local_address_select(const struct local_address_hints *hints, char text[INET6_ADDRSTRLEN])
 {
     // No host has these documentation addresses, so they select the default routes.
-    static const char *const world[] = {"198.51.100.1", "2001:db8::1"};
+    static const char *const remote_hosts[] = {"198.51.100.1", "2001:db8::1"};
     union address chosen;
     struct floating_addresses floating;
     floating_address_read_all(&floating);
     text[0] = '\0';
-    if (read_address(hints->chosen, &chosen)) {
+    if (parse_address(hints->chosen, &chosen)) {
         endpoint_format_ip(&chosen.any, text);
     } else if (hints->chosen[0] != '\0') {
         find_on_interface(&floating, hints->chosen, text);
     } else if (!find_on_interface(&floating, hints->interface, text) &&
                !find_by_route(&floating, hints->other_end, text) &&
-               !find_by_route(&floating, world[0], text) &&
-               !find_by_route(&floating, world[1], text)) {
-        take_only_interface(&floating, text);
+               !find_by_route(&floating, remote_hosts[0], text) &&
+               !find_by_route(&floating, remote_hosts[1], text)) {
+        find_on_only_interface(&floating, text);
     }
 }

@@ -15,13 +15,13 @@ size_t packet_max(const struct actor_link *link, const char *group)
 {
     size_t seal = link->seal != NULL ? SEAL_OVERHEAD_BYTES : 0, max = MESSAGE_MAX_BYTES;
     if (link->ops->packet_max != NULL) {
-        size_t passes = link->ops->packet_max(link->transport, group);
-        max = passes < max ? passes : max;
+        size_t limit = link->ops->packet_max(link->transport, group);
+        max = limit < max ? limit : max;
     }
     return max > seal ? max - seal : 0;
 }
 
-static struct seal_context mark_of(const struct actor_link *link, const char *channel)
+static struct seal_context context_of(const struct actor_link *link, const char *channel)
 {
     return (struct seal_context){link->nonce, link->config.prefix, channel,
                                  clock_realtime_ms() / MS_PER_S, link->ops->echoes};
@@ -33,34 +33,35 @@ size_t packet_encrypt(const struct actor_link *link, const char *channel, uint8_
     if (link->seal == NULL || len == 0 || len + SEAL_OVERHEAD_BYTES > MESSAGE_MAX_BYTES) {
         return link->seal == NULL ? len : 0;
     }
-    struct seal_context mark = mark_of(link, channel);
-    return seal_encrypt(link->seal, &mark, packet, len);
+    struct seal_context context = context_of(link, channel);
+    return seal_encrypt(link->seal, &context, packet, len);
 }
 
-enum drop packet_decode(struct actor_link *link, const char *channel, struct received_packet *heard,
-                        struct message *message)
+enum drop packet_decode(struct actor_link *link, const char *channel,
+                        struct received_packet *received, struct message *message)
 {
     if (link->seal != NULL) {
-        struct seal_context mark = mark_of(link, channel);
-        enum drop drop =
-            seal_decrypt(link->seal, &mark, heard->packet, heard->len, link->opened, &heard->len);
+        struct seal_context context = context_of(link, channel);
+        enum drop drop = seal_decrypt(link->seal, &context, received->packet, received->len,
+                                      link->decrypted, &received->len);
         if (drop != DROP_NONE) {
             return drop;
         }
-        heard->packet = link->opened;
-    } else if (seal_is_encrypted(heard->packet, heard->len)) {
+        received->packet = link->decrypted;
+    } else if (seal_is_encrypted(received->packet, received->len)) {
         return DROP_ENCRYPTED;
     }
     if (link->ops->encoding == ACTOR_TRANSPORT_MSGPACK) {
         enum drop drop =
-            transcode_to_cbor(heard->packet, heard->len, link->transcoded, &heard->len);
+            transcode_to_cbor(received->packet, received->len, link->transcoded, &received->len);
         if (drop != DROP_NONE) {
             return drop;
         }
-        heard->packet = link->transcoded;
+        received->packet = link->transcoded;
     }
-    return heard->is_view ? codec_decode_view(heard->packet, heard->len, &link->room, message)
-                          : codec_decode(heard->packet, heard->len, message);
+    return received->is_view
+               ? codec_decode_view(received->packet, received->len, &link->view_names, message)
+               : codec_decode(received->packet, received->len, message);
 }
 
 size_t packet_encode(const struct actor_link *link, const struct message *message, uint8_t *packet)
@@ -79,16 +80,16 @@ size_t packet_encode(const struct actor_link *link, const struct message *messag
 size_t packet_encode_probe(const struct actor_link *link, bool is_view, uint64_t number,
                            uint8_t *packet)
 {
-    struct message greeting = {.type = MESSAGE_VERS, .params = params_default, .nonce = number};
-    char nobody[NAME_MAX_BYTES + 1];
-    snprintf(nobody, sizeof nobody, "@%" PRIx64, number);
-    greeting.node = name_of(nobody);
-    greeting.left = greeting.unready = true;
+    struct message probe = {.type = MESSAGE_VERS, .params = params_default, .nonce = number};
+    char name[NAME_MAX_BYTES + 1];
+    snprintf(name, sizeof name, "@%" PRIx64, number);
+    probe.node = name_of(name);
+    probe.left = probe.unready = true;
     if (is_view) {
-        greeting.type = MESSAGE_DRAINED;
-        greeting.view = 1;
+        probe.type = MESSAGE_DRAINED;
+        probe.view = 1;
     }
-    return packet_encode(link, &greeting, packet);
+    return packet_encode(link, &probe, packet);
 }
 
 // --- Size limits -------------------------------------------------------------------------------
@@ -98,10 +99,10 @@ enum { DATA_HEAD_BYTES = 3 };
 
 size_t packet_tell_max(const struct actor_link *link, const char *group)
 {
-    struct message tell = {.type = MESSAGE_TELL, .nonce = NONCE_MAX};
+    struct message message = {.type = MESSAGE_TELL, .nonce = NONCE_MAX};
     uint8_t packet[MESSAGE_MAX_BYTES];
-    tell.node = name_of(link->config.name);
-    size_t max = packet_max(link, group), used = packet_encode(link, &tell, packet);
+    message.node = name_of(link->config.name);
+    size_t max = packet_max(link, group), used = packet_encode(link, &message, packet);
     used += DATA_HEAD_BYTES;
     return used < max ? max - used : 0;
 }
@@ -120,8 +121,8 @@ static size_t longest_vers(const struct actor_link *link, uint8_t *packet)
     return packet_encode(link, &vers, packet);
 }
 
-int packet_check(const struct actor_link *link, const char *group, struct value value, char *why,
-                 size_t why_size)
+int packet_check(const struct actor_link *link, const char *group, struct value value,
+                 char *error_text, size_t error_size)
 {
     struct message beacon = {.type = MESSAGE_PING, .value = value, .history.count = NAMES_MIN};
     uint8_t packet[MESSAGE_MAX_BYTES];
@@ -132,7 +133,7 @@ int packet_check(const struct actor_link *link, const char *group, struct value 
     }
     size_t len = packet_encode(link, &beacon, packet);
     if (len > max) {
-        snprintf(why, why_size,
+        snprintf(error_text, error_size,
                  "a beacon of %zu bytes would not fit (the name with %zu, the value with %zu, %d "
                  "names like this one in its history with %zu, and what is between them); group %s "
                  "takes %zu on this transport: shorten the name or the value",
@@ -142,7 +143,7 @@ int packet_check(const struct actor_link *link, const char *group, struct value 
     }
     len = longest_vers(link, packet);
     if (len > max) {
-        snprintf(why, why_size,
+        snprintf(error_text, error_size,
                  "an introduction of %zu bytes would not fit (the name has %zu of them); group %s "
                  "takes %zu on this transport: shorten the name",
                  len, beacon.node.len, group, max);

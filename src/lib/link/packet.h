@@ -9,10 +9,11 @@
 // Returns the maximum length of a packet in this group, before encryption.
 size_t packet_max(const struct actor_link *link, const char *group);
 
-// Decrypts and decodes a packet from the view channel or the group's channel. Afterwards `heard`
-// holds plain CBOR. `heard` and `message` borrow from the packet and the link until the next call.
-enum drop packet_decode(struct actor_link *link, const char *channel, struct received_packet *heard,
-                        struct message *message);
+// Decrypts and decodes a packet from the view channel or the group's channel. Afterwards `received`
+// holds plain CBOR. `received` and `message` borrow from the packet and the link until the next
+// call.
+enum drop packet_decode(struct actor_link *link, const char *channel,
+                        struct received_packet *received, struct message *message);
 
 // Encrypts a packet in place for a channel, if the link has keys. Returns the new length, or 0 if
 // the result would be too long.
@@ -33,7 +34,7 @@ size_t packet_tell_max(const struct actor_link *link, const char *group);
 // Checks that the node's mandatory messages fit into a packet: its `vers`, and a beacon with this
 // value and the minimum history (F3), assuming names as long as the node's own. Returns 0, or -1
 // with a message that itemizes the size.
-int packet_check(const struct actor_link *link, const char *group, struct value value, char *why,
-                 size_t why_size);
+int packet_check(const struct actor_link *link, const char *group, struct value value,
+                 char *error_text, size_t error_size);
 
 #endif

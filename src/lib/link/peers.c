@@ -15,20 +15,20 @@ enum { PEERS_MAX = 4096 };
 // The keys of a node's entry in `known`:
 //   text         its announcement, unparsed: 4 KiB of JSON may take 66 KiB as Jansson values
 //   incarnation  from the announcement
-//   link         `downs` at the last report, or IN_DOUBT, or BY_ITSELF (announced in a packet)
-//   twice        another process with this name was reported, and never reported as gone
-//   heard        the announcement is trusted to show that the node is present (H1)
+//   link         `downs` at the last report, or IN_DOUBT, or FROM_PACKET (announced in a packet)
+//   duplicate    another process with this name was reported, and never reported as gone
+//   confirmed    the announcement is trusted to show that the node is present (H1)
 #define TEXT_KEY "text"
 #define INCARNATION_KEY "incarnation"
 #define LINK_KEY "link"
-#define TWICE_KEY "twice"
-#define HEARD_KEY "heard"
+#define DUPLICATE_KEY "duplicate"
+#define CONFIRMED_KEY "confirmed"
 #define GROUPS_KEY "groups" // the node's groups, if the transport reports presence per group
 
-enum { IN_DOUBT = -1, BY_ITSELF = -2 };
+enum { IN_DOUBT = -1, FROM_PACKET = -2 };
 
 // The time in which the transport reports all present nodes, after a link-up or a doubt.
-enum { TOLD_WITHIN_MS = 5000 };
+enum { REPORT_TIMEOUT_MS = 5000 };
 
 // --- This node's metadata ----------------------------------------------------------------------
 
@@ -52,7 +52,7 @@ static const char *option_of(const struct url *url, const char *key)
 }
 
 // Returns NULL if the host has no suitable address.
-static const char *find_own_address(const struct peers *peers, char text[INET6_ADDRSTRLEN])
+static const char *find_local_address(const struct peers *peers, char text[INET6_ADDRSTRLEN])
 {
     const struct local_address_hints hints = {
         .chosen = peers->config->address,
@@ -70,7 +70,7 @@ int peers_announce(struct peers *peers, uint64_t incarnation, json_t *groups)
     const char *uuid = peers->config->uuid[0] != '\0' ? peers->config->uuid : NULL;
     json_t *about = json_pack(
         "{s:I, s:o, s:s*, s:s*, s:o, s:o, s:s}", "incarnation", (json_int_t)incarnation, "groups",
-        groups, "ip", find_own_address(peers, ip), "uuid", uuid, "tags", tags_of(peers->config),
+        groups, "ip", find_local_address(peers, ip), "uuid", uuid, "tags", tags_of(peers->config),
         "addresses", local_address_list(), "version", PACKAGE_VERSION);
     char *text = about != NULL ? json_dumps(about, JSON_COMPACT) : NULL;
     json_decref(about);
@@ -79,12 +79,6 @@ int peers_announce(struct peers *peers, uint64_t incarnation, json_t *groups)
     free(peers->announced);
     peers->announced = text;
     return error;
-}
-
-static void on_addresses_changed(void *context)
-{
-    const struct peers *peers = context;
-    peers->ops->addresses_changed(peers->context);
 }
 
 // --- Other nodes' metadata ---------------------------------------------------------------------
@@ -114,7 +108,7 @@ static uint64_t incarnation_of(const json_t *about)
     return number > 0 && (uint64_t)number <= NONCE_MAX ? (uint64_t)number : 0;
 }
 
-static bool takes_part(const json_t *about, const char *group)
+static bool lists_group(const json_t *about, const char *group)
 {
     size_t index;
     const json_t *name;
@@ -127,59 +121,59 @@ static bool takes_part(const json_t *about, const char *group)
     return false;
 }
 
-bool peers_presence_concerns(const struct peers_presence *hint, const char *group)
+bool peers_presence_concerns(const struct peers_presence *presence, const char *group)
 {
-    if (hint->group != NULL) {
-        return strcmp(hint->group, group) == 0;
+    if (presence->group != NULL) {
+        return strcmp(presence->group, group) == 0;
     }
-    return hint->about == NULL || takes_part(hint->about, group);
+    return presence->about == NULL || lists_group(presence->about, group);
 }
 
-static void give_hint(const struct peers *peers, struct peers_presence hint)
+static void notify(const struct peers *peers, struct peers_presence presence)
 {
-    peers->ops->hint(peers->context, &hint);
+    peers->ops->presence(peers->context, &presence);
 }
 
 // Notifies only the groups that the announcement lists.
-static void hint_here(const struct peers *peers, const char *name, const json_t *about)
+static void notify_present(const struct peers *peers, const char *name, const json_t *about)
 {
-    if (!peers->ghosts) {
-        give_hint(peers, (struct peers_presence){.name = name,
-                                                 .incarnation = incarnation_of(about),
-                                                 .here = true,
-                                                 .about = about});
+    if (!peers->ignores_presence) {
+        notify(peers, (struct peers_presence){.name = name,
+                                              .incarnation = incarnation_of(about),
+                                              .here = true,
+                                              .about = about});
     }
 }
 
-static void hint_one(const struct peers *peers, const char *group,
-                     const struct actor_transport_peer *peer)
+static void notify_group(const struct peers *peers, const char *group,
+                         const struct actor_transport_peer *peer)
 {
-    give_hint(peers, (struct peers_presence){.name = peer->name,
-                                             .incarnation = peer->incarnation,
-                                             .here = peer->here,
-                                             .group = group});
+    notify(peers, (struct peers_presence){.name = peer->name,
+                                          .incarnation = peer->incarnation,
+                                          .here = peer->here,
+                                          .group = group});
 }
 
-static void forget(struct peers *peers, const char *name)
+static void remove_peer(struct peers *peers, const char *name)
 {
     uint64_t incarnation = incarnation_of(json_object_get(peers->known, name));
-    give_hint(peers, (struct peers_presence){.name = name, .incarnation = incarnation});
+    notify(peers, (struct peers_presence){.name = name, .incarnation = incarnation});
     json_object_del(peers->known, name); // last: the notified groups may read the entry
 }
 
-static bool was_told(const struct peers *peers, const json_t *known)
+static bool is_reported(const struct peers *peers, const json_t *known)
 {
     json_int_t link = json_integer_value(json_object_get(known, LINK_KEY));
-    return link == BY_ITSELF || link == (json_int_t)peers->downs;
+    return link == FROM_PACKET || link == (json_int_t)peers->downs;
 }
 
-static const char *find_untold(const struct peers *peers)
+static const char *find_unreported(const struct peers *peers)
 {
     const char *name;
     json_t *known;
     json_object_foreach(peers->known, name, known)
     {
-        if (!was_told(peers, known)) {
+        if (!is_reported(peers, known)) {
             return name;
         }
     }
@@ -189,14 +183,14 @@ static const char *find_untold(const struct peers *peers)
 void peers_remove_unreported(struct peers *peers)
 {
     char name[NAME_MAX_BYTES + 1];
-    const char *untold;
-    while ((untold = find_untold(peers)) != NULL) {
-        snprintf(name, sizeof name, "%s", untold); // the key is freed with the entry
-        forget(peers, name);
+    const char *unreported;
+    while ((unreported = find_unreported(peers)) != NULL) {
+        snprintf(name, sizeof name, "%s", unreported); // the key is freed with the entry
+        remove_peer(peers, name);
     }
 }
 
-static void on_all_told(uv_timer_t *timer)
+static void on_report_timeout(uv_timer_t *timer)
 {
     const struct peers *peers = timer->data;
     peers->ops->presence_complete(peers->context);
@@ -204,36 +198,36 @@ static void on_all_told(uv_timer_t *timer)
 
 // H1: a "gone" notification may not identify the process. If two processes had this name, the entry
 // is only marked as doubtful, and a surviving process announces itself again.
-static void forget_or_doubt(struct peers *peers, const char *name)
+static void remove_or_doubt(struct peers *peers, const char *name)
 {
     json_t *known = json_object_get(peers->known, name);
-    if (!json_is_true(json_object_get(known, TWICE_KEY))) {
-        forget(peers, name);
+    if (!json_is_true(json_object_get(known, DUPLICATE_KEY))) {
+        remove_peer(peers, name);
         return;
     }
     json_object_set_new(known, LINK_KEY, json_integer(IN_DOUBT));
     if (!uv_is_active((uv_handle_t *)&peers->timer)) {
-        uv_timer_start(&peers->timer, on_all_told, TOLD_WITHIN_MS, 0);
+        uv_timer_start(&peers->timer, on_report_timeout, REPORT_TIMEOUT_MS, 0);
     }
 }
 
 // Whether two processes share the name. An entry from before the link went down does not count,
 // because the notification of that process's exit may have been missed.
-static bool is_twice(const struct peers *peers, const json_t *old, const json_t *new)
+static bool is_duplicate(const struct peers *peers, const json_t *old, const json_t *new)
 {
     uint64_t before = incarnation_of(old), now = incarnation_of(new);
-    if (old == NULL || !was_told(peers, old) || peers->ghosts) {
+    if (old == NULL || !is_reported(peers, old) || peers->ignores_presence) {
         return false;
     }
     return (before != 0 && now != 0 && before != now) ||
-           json_is_true(json_object_get(old, TWICE_KEY));
+           json_is_true(json_object_get(old, DUPLICATE_KEY));
 }
 
 // H1: a record that a broker has retained, or a bridge redelivers, may belong to a dead process.
-static bool is_heard(const struct peers *peers, const json_t *old, const json_t *new)
+static bool is_confirmed(const struct peers *peers, const json_t *old, const json_t *new)
 {
-    return !peers->lingers || (json_is_true(json_object_get(old, HEARD_KEY)) &&
-                               incarnation_of(old) == incarnation_of(new));
+    return !peers->needs_confirmation || (json_is_true(json_object_get(old, CONFIRMED_KEY)) &&
+                                          incarnation_of(old) == incarnation_of(new));
 }
 
 // Whether the metadata has changed, apart from the incarnation and the groups.
@@ -252,7 +246,7 @@ static bool differs(const json_t *known, const json_t *new)
 
 // Stores an announcement, and returns a new reference to its parsed form. Returns NULL if the text
 // is not a JSON object or the table is full.
-static json_t *keep(struct peers *peers, const char *name, const char *text)
+static json_t *store(struct peers *peers, const char *name, const char *text)
 {
     json_t *about = parse(text);
     const json_t *old = json_object_get(peers->known, name);
@@ -260,25 +254,25 @@ static json_t *keep(struct peers *peers, const char *name, const char *text)
         json_decref(about);
         return NULL;
     }
-    bool heard = is_heard(peers, old, about), is_new = differs(old, about);
-    peers->has_unconfirmed |= !heard;
+    bool confirmed = is_confirmed(peers, old, about), is_new = differs(old, about);
+    peers->has_unconfirmed |= !confirmed;
     json_object_set_new(peers->known, name,
                         json_pack("{s:s, s:I, s:I, s:b, s:b}", TEXT_KEY, text, INCARNATION_KEY,
                                   (json_int_t)incarnation_of(about), LINK_KEY,
-                                  (json_int_t)peers->downs, TWICE_KEY, is_twice(peers, old, about),
-                                  HEARD_KEY, heard));
+                                  (json_int_t)peers->downs, DUPLICATE_KEY,
+                                  is_duplicate(peers, old, about), CONFIRMED_KEY, confirmed));
     if (is_new) {
         peers->ops->changed(peers->context, name);
     }
     return about;
 }
 
-static void remember(struct peers *peers, const char *name, const char *text)
+static void store_and_notify(struct peers *peers, const char *name, const char *text)
 {
-    json_t *about = keep(peers, name, text);
+    json_t *about = store(peers, name, text);
     if (about != NULL &&
-        json_is_true(json_object_get(json_object_get(peers->known, name), HEARD_KEY))) {
-        hint_here(peers, name, about);
+        json_is_true(json_object_get(json_object_get(peers->known, name), CONFIRMED_KEY))) {
+        notify_present(peers, name, about);
     }
     json_decref(about);
 }
@@ -288,23 +282,23 @@ void peers_confirm(struct peers *peers, struct name name)
     char key[NAME_MAX_BYTES + 1] = "";
     memcpy(key, name.text, name.len);
     json_t *known = json_object_get(peers->known, key);
-    if (known != NULL && !json_is_true(json_object_get(known, HEARD_KEY))) {
-        json_object_set_new(known, HEARD_KEY, json_true());
+    if (known != NULL && !json_is_true(json_object_get(known, CONFIRMED_KEY))) {
+        json_object_set_new(known, CONFIRMED_KEY, json_true());
         json_t *about = about_of(known);
-        hint_here(peers, key, about);
+        notify_present(peers, key, about);
         json_decref(about);
     }
 }
 
 // A notification for a group affects only that group. The entry stays until the node has left its
 // last group, because the notified group may read the metadata.
-static void take_in_group(struct peers *peers, const char *group,
-                          const struct actor_transport_peer *peer)
+static void on_group_report(struct peers *peers, const char *group,
+                            const struct actor_transport_peer *peer)
 {
     json_t *old = json_object_get(json_object_get(peers->known, peer->name), GROUPS_KEY);
     json_t *groups = old != NULL ? json_incref(old) : json_object();
-    json_t *about = keep(peers, peer->name, peer->about);
-    hint_one(peers, group, peer);
+    json_t *about = store(peers, peer->name, peer->about);
+    notify_group(peers, group, peer);
     if (about != NULL) {
         json_object_set_new(groups, group, json_true());
     } else {
@@ -338,11 +332,11 @@ void peers_store_metadata(struct peers *peers, const char *name, const char *tex
         json_object_get(peers->known, name) == NULL) {
         json_object_del(peers->known, json_object_iter_key(json_object_iter(peers->known)));
     }
-    json_t *about = keep(peers, name, text);
+    json_t *about = store(peers, name, text);
     json_t *known = json_object_get(peers->known, name);
     if (about != NULL && known != NULL) {
-        json_object_set_new(known, LINK_KEY, json_integer(BY_ITSELF));
-        json_object_set_new(known, HEARD_KEY, json_false());
+        json_object_set_new(known, LINK_KEY, json_integer(FROM_PACKET));
+        json_object_set_new(known, CONFIRMED_KEY, json_false());
     }
     json_decref(about);
 }
@@ -352,7 +346,7 @@ void peers_remove_metadata(struct peers *peers, struct name name)
     char key[NAME_MAX_BYTES + 1] = "";
     memcpy(key, name.text, name.len);
     const json_t *known = json_object_get(peers->known, key);
-    if (json_integer_value(json_object_get(known, LINK_KEY)) == BY_ITSELF) {
+    if (json_integer_value(json_object_get(known, LINK_KEY)) == FROM_PACKET) {
         json_object_del(peers->known, key);
     }
 }
@@ -364,11 +358,11 @@ void peers_on_report(struct peers *peers, const char *group,
         return;
     }
     if (group != NULL) {
-        take_in_group(peers, group, peer);
+        on_group_report(peers, group, peer);
     } else if (!peer->here) {
-        forget_or_doubt(peers, peer->name);
+        remove_or_doubt(peers, peer->name);
     } else if (peer->about != NULL) {
-        remember(peers, peer->name, peer->about);
+        store_and_notify(peers, peer->name, peer->about);
     }
 }
 
@@ -376,17 +370,17 @@ void peers_replay_presence(struct peers *peers, const char *group)
 {
     const char *name;
     json_t *known;
-    if (peers->ghosts) {
+    if (peers->ignores_presence) {
         return;
     }
     json_object_foreach(peers->known, name, known)
     {
         json_t *about = about_of(known);
-        if (takes_part(about, group) && json_is_true(json_object_get(known, HEARD_KEY))) {
-            give_hint(peers, (struct peers_presence){.name = name,
-                                                     .incarnation = incarnation_of(about),
-                                                     .here = true,
-                                                     .group = group});
+        if (lists_group(about, group) && json_is_true(json_object_get(known, CONFIRMED_KEY))) {
+            notify(peers, (struct peers_presence){.name = name,
+                                                  .incarnation = incarnation_of(about),
+                                                  .here = true,
+                                                  .group = group});
         }
         json_decref(about);
     }
@@ -394,7 +388,7 @@ void peers_replay_presence(struct peers *peers, const char *group)
 
 // Searches the text as peers_announce() writes it, which avoids parsing every announcement of a
 // large group. Misses a group name that JSON escapes.
-static bool seems_to_take_part(const json_t *known, const char *quoted_group)
+static bool may_list_group(const json_t *known, const char *quoted_group)
 {
     const char *text = json_string_value(json_object_get(known, TEXT_KEY));
     const char *key = text != NULL ? strstr(text, "\"groups\":[") : NULL;
@@ -409,10 +403,10 @@ uint32_t peers_count(const struct peers *peers, const char *group)
     json_t *known;
     uint32_t count = 0;
     snprintf(quoted, sizeof quoted, "\"%s\"", group);
-    json_object_foreach(peers->ghosts ? NULL : peers->known, name, known)
+    json_object_foreach(peers->ignores_presence ? NULL : peers->known, name, known)
     {
         json_int_t link = json_integer_value(json_object_get(known, LINK_KEY));
-        count += link == (json_int_t)peers->downs && seems_to_take_part(known, quoted);
+        count += link == (json_int_t)peers->downs && may_list_group(known, quoted);
     }
     return count;
 }
@@ -439,7 +433,7 @@ int peers_format_metadata(const struct peers *peers, const char *node, char *jso
 
 void peers_link_up(struct peers *peers)
 {
-    uv_timer_start(&peers->timer, on_all_told, TOLD_WITHIN_MS, 0);
+    uv_timer_start(&peers->timer, on_report_timeout, REPORT_TIMEOUT_MS, 0);
 }
 
 void peers_link_down(struct peers *peers)
@@ -456,7 +450,7 @@ void peers_open(struct peers *peers, uv_loop_t *loop, const struct actor_link_co
     peers->config = config;
     uv_timer_init(loop, &peers->timer);
     peers->timer.data = peers;
-    local_address_watch(&peers->addresses, loop, on_addresses_changed, peers);
+    local_address_watch(&peers->addresses, loop, ops->addresses_changed, context);
 }
 
 void peers_close(struct peers *peers)

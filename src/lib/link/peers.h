@@ -28,7 +28,7 @@ struct peers_ops {
     // An address of this host has changed, so this node must be announced again.
     void (*addresses_changed)(void *context);
     // Passes a presence notification to the engines.
-    void (*hint)(void *context, const struct peers_presence *hint);
+    void (*presence)(void *context, const struct peers_presence *presence);
     // The transport has had time to report all present nodes: peers_remove_unreported() is due.
     void (*presence_complete)(void *context);
     // Returns the numeric address of the link's other end, or "" if unknown.
@@ -41,10 +41,12 @@ struct peers {
     const struct peers_ops *ops;
     void *context;
     const struct actor_link_config *config;
-    bool ghosts, lingers; // as in actor_transport_ops; set before the transport opens
-    bool has_unconfirmed; // a reported node may still await its first packet
-    struct json_t *known; // one entry for each node, by name
-    uint64_t downs;
+    // Both are set before the transport opens.
+    bool ignores_presence;   // a report does not show that a node is present; only its packets do
+    bool needs_confirmation; // a report may be stale, and counts after the node's first packet
+    bool has_unconfirmed;    // a reported node may still await its first packet
+    struct json_t *known;    // one entry for each node, by name
+    uint64_t downs;          // how often the link has gone down
     uv_timer_t timer;
     char *announced; // this node's last announcement
     struct local_address_watcher addresses;
@@ -93,7 +95,7 @@ void peers_link_down(struct peers *peers);
 void peers_remove_unreported(struct peers *peers);
 
 // Whether a notification concerns the group.
-bool peers_presence_concerns(const struct peers_presence *hint, const char *group);
+bool peers_presence_concerns(const struct peers_presence *presence, const char *group);
 
 // Returns a new reference to a node's metadata, a JSON object, or NULL if the node is unknown.
 struct json_t *peers_get_metadata(const struct peers *peers, const char *node);

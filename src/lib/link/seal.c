@@ -15,37 +15,37 @@
 // follows: the sender's incarnation (8 bytes), a sequence number (8), the time in seconds (4), and
 // a random number (4).
 enum {
-    SEALED = 0xc1,
+    MARKER = 0xc1,
     NONCE_BYTES = crypto_aead_xchacha20poly1305_ietf_NPUBBYTES,
     TAG_BYTES = crypto_aead_xchacha20poly1305_ietf_ABYTES,
     KEY_BYTES = crypto_aead_xchacha20poly1305_ietf_KEYBYTES,
     KEYS_MAX = 8,
     LINE_MAX_BYTES = 256,
-    ABOUT_MAX = 320,
+    AAD_MAX = 320,
 };
-_Static_assert(SEAL_OVERHEAD_BYTES == 1 + NONCE_BYTES + TAG_BYTES, "what a seal takes");
+_Static_assert(SEAL_OVERHEAD_BYTES == 1 + NONCE_BYTES + TAG_BYTES, "marker, nonce and tag");
 
 // Replay protection tracks up to 2,048 pairs of sender and channel. A bitmap accepts packets that
 // arrive up to 63 sequence numbers late.
-enum { SPEAKERS_MAX = 2048, WINDOW = 64, AGE_MAX_S = 300 };
+enum { WINDOWS_MAX = 2048, WINDOW_BITS = 64, AGE_MAX_S = 300 };
 
-struct speaker {
-    uint64_t who; // from name_speaker(); 0: unused
+struct replay_window {
+    uint64_t key; // from window_key(); 0: unused
     uint64_t newest;
     uint64_t seen; // bit i: sequence number `newest` - i was received
-    uint64_t used; // the value of `opened` at the last use, for eviction
+    uint64_t used; // the value of `received` at the last use, for eviction
 };
 
 struct seal {
     int key_count;
     uint8_t keys[KEYS_MAX][KEY_BYTES];
-    uint64_t sent, opened;
-    struct speaker speakers[SPEAKERS_MAX];
+    uint64_t sent, received;
+    struct replay_window windows[WINDOWS_MAX];
 };
 
 // --- Keys ----------------------------------------------------------------------------------------
 
-static bool read_key(const char *line, uint8_t key[KEY_BYTES])
+static bool parse_key(const char *line, uint8_t key[KEY_BYTES])
 {
     const char *end = NULL;
     size_t len = 0;
@@ -61,7 +61,8 @@ static bool is_blank(const char *line)
     return line[strspn(line, " \t\r\n")] == '\0' || line[0] == '#';
 }
 
-static int read_keys(FILE *file, uint8_t keys[KEYS_MAX][KEY_BYTES], char *why, size_t why_size)
+static int read_keys(FILE *file, uint8_t keys[KEYS_MAX][KEY_BYTES], char *error_text,
+                     size_t error_size)
 {
     char line[LINE_MAX_BYTES];
     int count = 0;
@@ -72,16 +73,17 @@ static int read_keys(FILE *file, uint8_t keys[KEYS_MAX][KEY_BYTES], char *why, s
         if (is_blank(text)) {
             continue;
         }
-        if (count == KEYS_MAX || !read_key(text, keys[count])) {
-            snprintf(why, why_size, "line %d: a key is 64 hexadecimal digits, and %d are allowed",
-                     number, KEYS_MAX);
+        if (count == KEYS_MAX || !parse_key(text, keys[count])) {
+            snprintf(error_text, error_size,
+                     "line %d: a key is 64 hexadecimal digits, and %d are allowed", number,
+                     KEYS_MAX);
             count = -1;
             break;
         }
         count++;
     }
     if (count == 0) {
-        snprintf(why, why_size, "%s",
+        snprintf(error_text, error_size, "%s",
                  ferror(file) ? strerror(errno)
                               : "there is no key (allowed: 64 hexadecimal digits a line)");
     }
@@ -89,15 +91,15 @@ static int read_keys(FILE *file, uint8_t keys[KEYS_MAX][KEY_BYTES], char *why, s
     return count > 0 ? count : -1;
 }
 
-int seal_load_keys(struct seal **seal, const char *path, char *why, size_t why_size)
+int seal_load_keys(struct seal **seal, const char *path, char *error_text, size_t error_size)
 {
     uint8_t keys[KEYS_MAX][KEY_BYTES];
     FILE *file = sodium_init() < 0 ? NULL : fopen(path, "re");
     if (file == NULL) {
-        snprintf(why, why_size, "%s", strerror(errno));
+        snprintf(error_text, error_size, "%s", strerror(errno));
         return -1;
     }
-    int count = read_keys(file, keys, why, why_size);
+    int count = read_keys(file, keys, error_text, error_size);
     fclose(file);
     if (count > 0 && *seal == NULL) {
         *seal = calloc(1, sizeof **seal);
@@ -106,7 +108,7 @@ int seal_load_keys(struct seal **seal, const char *path, char *why, size_t why_s
         (*seal)->key_count = count;
         memcpy((*seal)->keys, keys, sizeof keys);
     } else if (count > 0) {
-        snprintf(why, why_size, "no memory");
+        snprintf(error_text, error_size, "no memory");
     }
     sodium_memzero(keys, sizeof keys);
     return count > 0 && *seal != NULL ? 0 : -1;
@@ -123,114 +125,115 @@ void seal_free(struct seal *seal)
 // --- Encryption ----------------------------------------------------------------------------------
 
 // Writes the associated data, which binds a packet to its channel.
-static size_t print_about(const struct seal_context *mark, char about[ABOUT_MAX])
+static size_t format_aad(const struct seal_context *context, char aad[AAD_MAX])
 {
-    int len = snprintf(about, ABOUT_MAX, "%s/%s", mark->prefix, mark->channel);
-    return len < ABOUT_MAX ? (size_t)len : ABOUT_MAX - 1;
+    int len = snprintf(aad, AAD_MAX, "%s/%s", context->prefix, context->channel);
+    return len < AAD_MAX ? (size_t)len : AAD_MAX - 1;
 }
 
-size_t seal_encrypt(struct seal *seal, const struct seal_context *mark, uint8_t *packet, size_t len)
+size_t seal_encrypt(struct seal *seal, const struct seal_context *context, uint8_t *packet,
+                    size_t len)
 {
-    uint8_t nonce[NONCE_BYTES], sealed[MESSAGE_MAX_BYTES];
-    char about[ABOUT_MAX];
-    unsigned long long sealed_len = 0;
-    be_store(nonce, mark->incarnation, 8);
+    uint8_t nonce[NONCE_BYTES], ciphertext[MESSAGE_MAX_BYTES];
+    char aad[AAD_MAX];
+    unsigned long long ciphertext_len = 0;
+    be_store(nonce, context->incarnation, 8);
     be_store(nonce + 8, ++seal->sent, 8);
-    be_store(nonce + 16, (uint64_t)mark->time_s, 4);
+    be_store(nonce + 16, (uint64_t)context->time_s, 4);
     be_store(nonce + 20, randombytes_random(), 4);
-    crypto_aead_xchacha20poly1305_ietf_encrypt(sealed, &sealed_len, packet, len,
-                                               (const uint8_t *)about, print_about(mark, about),
-                                               NULL, nonce, seal->keys[0]);
-    packet[0] = SEALED;
+    crypto_aead_xchacha20poly1305_ietf_encrypt(ciphertext, &ciphertext_len, packet, len,
+                                               (const uint8_t *)aad, format_aad(context, aad), NULL,
+                                               nonce, seal->keys[0]);
+    packet[0] = MARKER;
     memcpy(packet + 1, nonce, NONCE_BYTES);
-    memcpy(packet + 1 + NONCE_BYTES, sealed, (size_t)sealed_len);
-    return 1 + NONCE_BYTES + (size_t)sealed_len;
+    memcpy(packet + 1 + NONCE_BYTES, ciphertext, (size_t)ciphertext_len);
+    return 1 + NONCE_BYTES + (size_t)ciphertext_len;
 }
 
 // --- Decryption ----------------------------------------------------------------------------------
 
 bool seal_is_encrypted(const uint8_t *bytes, size_t len)
 {
-    return len > SEAL_OVERHEAD_BYTES && bytes[0] == SEALED;
+    return len > SEAL_OVERHEAD_BYTES && bytes[0] == MARKER;
 }
 
-static bool decrypt(const struct seal *seal, const struct seal_context *mark, const uint8_t *bytes,
-                    size_t len, uint8_t *packet, size_t *packet_len)
+static bool decrypt(const struct seal *seal, const struct seal_context *context,
+                    const uint8_t *bytes, size_t len, uint8_t *packet, size_t *packet_len)
 {
-    char about[ABOUT_MAX];
-    size_t about_len = print_about(mark, about);
-    unsigned long long opened_len = 0;
-    bool is_open = false;
-    for (int i = 0; i < seal->key_count && !is_open; i++) {
-        is_open = crypto_aead_xchacha20poly1305_ietf_decrypt(
-                      packet, &opened_len, NULL, bytes + 1 + NONCE_BYTES, len - 1 - NONCE_BYTES,
-                      (const uint8_t *)about, about_len, bytes + 1, seal->keys[i]) == 0;
+    char aad[AAD_MAX];
+    size_t aad_len = format_aad(context, aad);
+    unsigned long long plain_len = 0;
+    bool is_valid = false;
+    for (int i = 0; i < seal->key_count && !is_valid; i++) {
+        is_valid = crypto_aead_xchacha20poly1305_ietf_decrypt(
+                       packet, &plain_len, NULL, bytes + 1 + NONCE_BYTES, len - 1 - NONCE_BYTES,
+                       (const uint8_t *)aad, aad_len, bytes + 1, seal->keys[i]) == 0;
     }
-    *packet_len = (size_t)opened_len;
-    return is_open;
+    *packet_len = (size_t)plain_len;
+    return is_valid;
 }
 
 // Returns the sender's entry. An unknown sender replaces the least recently used entry.
-static struct speaker *find_speaker(struct seal *seal, uint64_t who)
+static struct replay_window *find_window(struct seal *seal, uint64_t key)
 {
-    struct speaker *found = &seal->speakers[0];
-    for (int i = 0; i < SPEAKERS_MAX; i++) {
-        struct speaker *speaker = &seal->speakers[i];
-        if (speaker->who == who) {
-            return speaker;
+    struct replay_window *found = &seal->windows[0];
+    for (int i = 0; i < WINDOWS_MAX; i++) {
+        struct replay_window *window = &seal->windows[i];
+        if (window->key == key) {
+            return window;
         }
-        if (speaker->used < found->used) {
-            found = speaker;
+        if (window->used < found->used) {
+            found = window;
         }
-        if (speaker->who == 0) {
+        if (window->key == 0) {
             break; // all later entries are unused too
         }
     }
-    *found = (struct speaker){.who = who};
+    *found = (struct replay_window){.key = key};
     return found;
 }
 
 // Records a sequence number. Returns false for a replay, or a number older than the window.
-static bool is_new(struct seal *seal, uint64_t who, uint64_t number)
+static bool is_new(struct seal *seal, uint64_t key, uint64_t number)
 {
-    struct speaker *speaker = find_speaker(seal, who);
-    speaker->used = ++seal->opened;
-    if (number > speaker->newest) {
-        uint64_t ahead = number - speaker->newest;
-        speaker->seen = (ahead < WINDOW ? speaker->seen << ahead : 0) | 1;
-        speaker->newest = number;
+    struct replay_window *window = find_window(seal, key);
+    window->used = ++seal->received;
+    if (number > window->newest) {
+        uint64_t ahead = number - window->newest;
+        window->seen = (ahead < WINDOW_BITS ? window->seen << ahead : 0) | 1;
+        window->newest = number;
         return true;
     }
-    uint64_t late = speaker->newest - number, bit = late < WINDOW ? UINT64_C(1) << late : 0;
-    bool was_seen = bit == 0 || (speaker->seen & bit) != 0;
-    speaker->seen |= bit;
+    uint64_t late = window->newest - number, bit = late < WINDOW_BITS ? UINT64_C(1) << late : 0;
+    bool was_seen = bit == 0 || (window->seen & bit) != 0;
+    window->seen |= bit;
     return !was_seen;
 }
 
 // Hashes the sender with the channel, so each channel has its own replay window.
-static uint64_t name_speaker(const struct seal_context *mark, uint64_t incarnation)
+static uint64_t window_key(const struct seal_context *context, uint64_t incarnation)
 {
-    uint64_t hash = fnv1a(incarnation, mark->channel, strlen(mark->channel));
+    uint64_t hash = fnv1a(incarnation, context->channel, strlen(context->channel));
     return hash != 0 ? hash : 1;
 }
 
-enum drop seal_decrypt(struct seal *seal, const struct seal_context *mark, const uint8_t *bytes,
+enum drop seal_decrypt(struct seal *seal, const struct seal_context *context, const uint8_t *bytes,
                        size_t len, uint8_t *packet, size_t *packet_len)
 {
     if (!seal_is_encrypted(bytes, len)) {
         return DROP_UNENCRYPTED;
     }
-    if (len > MESSAGE_MAX_BYTES || !decrypt(seal, mark, bytes, len, packet, packet_len)) {
+    if (len > MESSAGE_MAX_BYTES || !decrypt(seal, context, bytes, len, packet, packet_len)) {
         return DROP_AUTHENTICATION;
     }
     uint64_t incarnation = be_load(bytes + 1, 8);
-    int64_t age_s = mark->time_s - (int64_t)be_load(bytes + 17, 4);
-    if (incarnation == mark->incarnation && !mark->hears_itself) {
+    int64_t age_s = context->time_s - (int64_t)be_load(bytes + 17, 4);
+    if (incarnation == context->incarnation && !context->hears_itself) {
         return DROP_REPLAY;
     }
     if (age_s > AGE_MAX_S || age_s < -AGE_MAX_S) {
         return DROP_TIMESTAMP;
     }
-    return is_new(seal, name_speaker(mark, incarnation), be_load(bytes + 9, 8)) ? DROP_NONE
-                                                                                : DROP_REPLAY;
+    return is_new(seal, window_key(context, incarnation), be_load(bytes + 9, 8)) ? DROP_NONE
+                                                                                 : DROP_REPLAY;
 }

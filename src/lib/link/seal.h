@@ -16,8 +16,8 @@ struct seal;
 
 // Reads a file of up to 8 keys, each a line of 64 hexadecimal digits. The first key encrypts, and
 // all keys decrypt. Allocates `*seal` if that is NULL, and otherwise replaces only the keys.
-// Returns 0, or -1 with a message in `why` and `*seal` unchanged.
-int seal_load_keys(struct seal **seal, const char *path, char *why, size_t why_size);
+// Returns 0, or -1 with a message in `error_text` and `*seal` unchanged.
+int seal_load_keys(struct seal **seal, const char *path, char *error_text, size_t error_size);
 void seal_free(struct seal *seal);
 
 // The context of a packet: the local link, the channel and the current time.
@@ -30,14 +30,14 @@ struct seal_context {
 
 // Encrypts a packet in place; the buffer needs SEAL_OVERHEAD_BYTES of spare capacity. Returns the
 // new length.
-size_t seal_encrypt(struct seal *seal, const struct seal_context *mark, uint8_t *packet,
+size_t seal_encrypt(struct seal *seal, const struct seal_context *context, uint8_t *packet,
                     size_t len);
 
 // Whether a packet has the marker and the minimum length of an encrypted packet.
 bool seal_is_encrypted(const uint8_t *bytes, size_t len);
 
 // Authenticates and decrypts into MESSAGE_MAX_BYTES at `packet`. Rejects replayed and old packets.
-enum drop seal_decrypt(struct seal *seal, const struct seal_context *mark, const uint8_t *bytes,
+enum drop seal_decrypt(struct seal *seal, const struct seal_context *context, const uint8_t *bytes,
                        size_t len, uint8_t *packet, size_t *packet_len);
 
 #endif

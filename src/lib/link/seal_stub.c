@@ -4,11 +4,12 @@
 
 #include <stdio.h>
 
-int seal_load_keys(struct seal **seal, const char *path, char *why, size_t why_size)
+int seal_load_keys(struct seal **seal, const char *path, char *error_text, size_t error_size)
 {
     (void)seal;
     (void)path;
-    snprintf(why, why_size, "this build cannot seal (it was left out with --without-sodium)");
+    snprintf(error_text, error_size,
+             "this build cannot seal (it was left out with --without-sodium)");
     return -1;
 }
 
@@ -17,10 +18,11 @@ void seal_free(struct seal *seal)
     (void)seal;
 }
 
-size_t seal_encrypt(struct seal *seal, const struct seal_context *mark, uint8_t *packet, size_t len)
+size_t seal_encrypt(struct seal *seal, const struct seal_context *context, uint8_t *packet,
+                    size_t len)
 {
     (void)seal;
-    (void)mark;
+    (void)context;
     (void)packet;
     return len;
 }
@@ -32,11 +34,11 @@ bool seal_is_encrypted(const uint8_t *bytes, size_t len)
     return false;
 }
 
-enum drop seal_decrypt(struct seal *seal, const struct seal_context *mark, const uint8_t *bytes,
+enum drop seal_decrypt(struct seal *seal, const struct seal_context *context, const uint8_t *bytes,
                        size_t len, uint8_t *packet, size_t *packet_len)
 {
     (void)seal;
-    (void)mark;
+    (void)context;
     (void)bytes;
     (void)len;
     (void)packet;
