@@ -15,7 +15,7 @@ int actor_link_read_keys(struct actor_link *link)
     LINK_LOCK_SCOPE(link);
     int error = link_load_keys(link, error_text, sizeof error_text);
     if (error != ACTOR_OK) {
-        link_log(link, ACTOR_LOG_ERROR, "%s -> the old ones stay", error_text);
+        link_log(link, ACTOR_LOG_ERROR, "%s; the previous keys stay in use", error_text);
     }
     return error;
 }

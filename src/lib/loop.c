@@ -184,9 +184,8 @@ void actor_link_free(struct actor_link *link)
     }
     link_lock(link);
     if (is_reentered(link)) {
-        abort_misuse(
-            "actor_link_free() was called by a callback of that link, which needs it still; "
-            "call actor_link_stop() there, and free the link after its loop has ended");
+        abort_misuse("actor_link_free() was called from a callback of the same link; "
+                     "call actor_link_stop() there, and free the link after its loop has ended");
     }
     link_unlock(link);
     if (link->has_thread) {
@@ -194,8 +193,8 @@ void actor_link_free(struct actor_link *link)
         join_thread(link);
     }
     if (link->group_table.count > 0) {
-        abort_misuse("actor_link_free() was called for a link that has groups still; call "
-                     "actor_free() for each of them before");
+        abort_misuse("actor_link_free() was called for a link that still has groups; call "
+                     "actor_free() for each group first");
     }
     link_close(link);
 }

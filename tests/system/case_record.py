@@ -111,10 +111,10 @@ def why_of_a_take_over(world: World) -> None:
     def tells_all(node: Node) -> bool:
         told = sentences(node)
         after = told[told.index(lost) + 1:] if lost in told else []
-        return any("the turn is " in sentence for sentence in after)
+        return any(" has the turn " in sentence for sentence in after)
 
-    lost = f"{dead.name} was lost (its connection) -> its turn is free"
+    lost = f"{dead.name} lost its connection -> its turn is free"
     for node in left:
         world.wait(f"reason why {node.name} leads or follows", 5, lambda one=node: tells_all(one))
     world.wait("node that says that it leads", world.timing.turn_max, lambda: any(
-        sentence.startswith("the turn is this node's") for node in left for sentence in sentences(node)[-4:]))
+        sentence.startswith("this node has the turn") for node in left for sentence in sentences(node)[-4:]))

@@ -66,12 +66,11 @@ START_TEST(a_take_over_is_told_in_its_order)
     lose(2, "gw-01", MEMBER_LOST);
     take(2, &(struct effect){.type = EFFECT_SEND, .send = {.type = MESSAGE_PING}});
     take_event(4, (struct event){.type = EVENT_TAG, .until_ns = 12 * NS_PER_S});
-    ck_assert_str_eq(tell(),
-                     "1: the turn is that of gw-01 -> this node follows\n"
-                     "2: gw-01 was lost (its connection) -> its turn is free\n"
-                     "2: it is for this node to lead next -> it says so, and leads unless another "
-                     "that comes first speaks within 1.5 s\n"
-                     "4: the turn is this node's -> it leads for the next 8.0 s\n");
+    ck_assert_str_eq(tell(), "1: gw-01 has the turn -> this node follows\n"
+                             "2: gw-01 lost its connection -> its turn is free\n"
+                             "2: this node is next in the election order -> it sends a beacon, and "
+                             "leads unless a node with priority sends one within 1.5 s\n"
+                             "4: this node has the turn -> it leads for the next 8.0 s\n");
 }
 END_TEST
 
@@ -81,12 +80,12 @@ static const struct {
     enum member_reason reason;
     const char *who, *sentence;
 } gone[] = {
-    {TAKEOVER_AT_ONCE, MEMBER_LOST, "a", "a was lost (its connection) -> its turn is free\n"},
+    {TAKEOVER_AT_ONCE, MEMBER_LOST, "a", "a lost its connection -> its turn is free\n"},
     {TAKEOVER_AFTER_LEASE, MEMBER_LOST, "a", "-> its turn is free one keepalive later\n"},
     {TAKEOVER_SLOT, MEMBER_LOST, "a", "-> its turn is free when it would have ended\n"},
-    {TAKEOVER_SLOT, MEMBER_LEFT, "a", "a said good-bye -> its turn is free\n"},
-    {TAKEOVER_AT_ONCE, MEMBER_EXPIRED, "a", "a was not heard for too long -> its turn is free\n"},
-    {TAKEOVER_AT_ONCE, MEMBER_LOST, "b", "-> it is no member any longer\n"},
+    {TAKEOVER_SLOT, MEMBER_LEFT, "a", "a left the group -> its turn is free\n"},
+    {TAKEOVER_AT_ONCE, MEMBER_EXPIRED, "a", "a timed out -> its turn is free\n"},
+    {TAKEOVER_AT_ONCE, MEMBER_LOST, "b", "-> it is no longer a member\n"},
 };
 
 START_TEST(the_turn_of_one_that_has_gone_is_free)
@@ -104,8 +103,7 @@ START_TEST(the_turn_of_one_that_has_just_spoken_is_free_too)
     take_turn_of(1, "a");
     begin_turn_of(9, "b");
     lose(9, "b", MEMBER_LOST);
-    ck_assert_msg(strstr(tell(), "b was lost (its connection) -> its turn is free") != NULL, "%s",
-                  told);
+    ck_assert_msg(strstr(tell(), "b lost its connection -> its turn is free") != NULL, "%s", told);
 }
 END_TEST
 
@@ -115,8 +113,8 @@ START_TEST(turns_push_out_nothing_but_turns)
     for (int turn = 2; turn < 100; turn++) {
         take_turn_of(turn, "gw-01");
     }
-    ck_assert_ptr_nonnull(strstr(tell(), "1: gw-09 said good-bye"));
-    ck_assert_ptr_nonnull(strstr(told, "\n99: the turn is that of gw-01"));
+    ck_assert_ptr_nonnull(strstr(tell(), "1: gw-09 left the group"));
+    ck_assert_ptr_nonnull(strstr(told, "\n99: gw-01 has the turn"));
     ck_assert_ptr_nonnull(strstr(told, "\n94: "));
     ck_assert_ptr_null(strstr(told, "\n93: "));
 }
@@ -132,7 +130,7 @@ START_TEST(a_steady_leader_is_told_once)
     take_event(6, (struct event){.type = EVENT_STEADY});
     ck_assert_str_eq(tell(), "1: a holds the lease -> it is the steady leader\n"
                              "3: this node holds the lease -> it is the steady leader\n"
-                             "5: the link is down -> this node is the steady leader no longer\n"
+                             "5: the link is down -> this node is no longer the steady leader\n"
                              "6: this node holds the lease -> it is the steady leader\n");
 }
 END_TEST

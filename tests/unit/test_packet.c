@@ -142,7 +142,7 @@ START_TEST(a_value_that_cannot_fit_is_refused_with_the_sum)
     ck_assert_ptr_null(join(value));
     const char *why = actor_config_why(config);
     ck_assert_msg(strstr(why, "454 bytes would not fit") != NULL, "%s", why);
-    ck_assert_msg(strstr(why, "group default takes 453") != NULL, "%s", why);
+    ck_assert_msg(strstr(why, "group default allows 453") != NULL, "%s", why);
     value[95] = '\0';
     value[94] = '"';
     struct actor *actor = join(value);
@@ -185,7 +185,7 @@ START_TEST(an_option_that_a_transport_has_not_is_refused)
     ck_assert_ptr_null(opened.options[2].key);
     actor_link_free(node);
     ck_assert_str_eq(open_link("a", "never://h?ttl=3&mtu=9"),
-                     "URL never: there is no option mtu; allowed: iface ttl");
+                     "URL never: unknown option mtu; allowed: iface ttl");
 }
 END_TEST
 

@@ -15,15 +15,15 @@ const char *actor_strerror(int error)
     case ACTOR_OK:
         return "no error";
     case ACTOR_EINVAL:
-        return "an argument is not allowed";
+        return "invalid argument";
     case ACTOR_ENOMEM:
-        return "no memory";
+        return "out of memory";
     case ACTOR_ESTATE:
         return "not possible in this state";
     case ACTOR_EIO:
-        return "the transport cannot work";
+        return "the transport has failed";
     case ACTOR_EUNSUPPORTED:
-        return "this transport cannot do that";
+        return "not supported by this transport";
     }
     return "unknown error";
 }
@@ -60,7 +60,7 @@ int config_error(struct config_errors *errors, const char *setter, const char *f
 
 int config_error_null(struct config_errors *errors, const char *setter)
 {
-    return errors != NULL ? config_error(errors, setter, "it was given NULL") : ACTOR_EINVAL;
+    return errors != NULL ? config_error(errors, setter, "an argument is NULL") : ACTOR_EINVAL;
 }
 
 int config_error_clear(struct config_errors *errors, const char *setter)

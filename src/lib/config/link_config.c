@@ -136,7 +136,7 @@ static int set_file(struct actor_link_config *config, const char *setter, size_t
     char *file = (char *)config + offset;
     size_t len = path != NULL ? strlen(path) : 0;
     if (len > FILE_MAX) {
-        return config_error(&config->errors, setter, "the path of a file has at most %d bytes here",
+        return config_error(&config->errors, setter, "a file path must be at most %d bytes",
                             FILE_MAX);
     }
     memcpy(file, path != NULL ? path : "", len + 1);

@@ -30,13 +30,13 @@ static const char *store_authority(struct url *url, const struct url_authority *
 {
     if (!url_decode(url->user, sizeof url->user, parts->user, URL_STRICT) ||
         !url_decode(url->password, sizeof url->password, parts->password, URL_STRICT)) {
-        return "the user or password is too long or badly written";
+        return "the user or password is too long or malformed";
     }
     if (parts->host.len == 0) {
         return parts->host.at == NULL ? "']' is missing" : "the host is missing";
     }
     if (!url_decode(url->address, sizeof url->address, parts->host, URL_STRICT)) {
-        return "the host is too long or badly written";
+        return "the host is too long or malformed";
     }
     url->port = parts->port;
     return parts->port < 0 ? "the port must be 1 to 65535" : NULL;
@@ -50,16 +50,16 @@ static const char *parse_option(struct url *url, const char *text, size_t len)
         return "an option must be KEY=VALUE";
     }
     if (url->option_count == URL_OPTIONS_MAX) {
-        return "it has too many options";
+        return "too many options";
     }
     size_t key = (size_t)(equals - text);
     if (!decode(option->key, sizeof option->key, text, key) ||
         !decode(option->value, sizeof option->value, equals + 1, len - key - 1)) {
-        return "an option is too long or badly written";
+        return "an option is too long or malformed";
     }
     for (size_t i = 0; i < url->option_count; i++) {
         if (strcmp(url->options[i].key, option->key) == 0) {
-            return "an option stands twice";
+            return "an option is repeated";
         }
     }
     url->option_count++;
@@ -126,7 +126,7 @@ static const char *parse_authority(struct url *url, const char *text)
             return problem;
         }
     } else if (*rest != '\0') {
-        return "nothing but ?OPTIONS may follow the host and port";
+        return "only ?OPTIONS may follow the host and port";
     }
     struct url_authority parts = url_split_authority(text, len);
     store_text(url, text, memrchr(text, '@', len));
@@ -138,10 +138,10 @@ int url_parse(const char *text, struct url *url, char *error_text, size_t error_
     size_t scheme = strcspn(text, ":");
     memset(url, 0, sizeof *url);
     if (!text_is_plain(text, strlen(text))) {
-        return fail(error_text, error_size, "", "it has control characters, or is not UTF-8");
+        return fail(error_text, error_size, "", "control characters or invalid UTF-8");
     }
     if (text[scheme] == '\0' || scheme == 0 || scheme >= sizeof url->scheme) {
-        return fail(error_text, error_size, text, "it must begin with a scheme and a colon");
+        return fail(error_text, error_size, text, "the URL must begin with a scheme and a colon");
     }
     memcpy(url->scheme, text, scheme);
     const char *rest = text + scheme + 1;

@@ -47,8 +47,8 @@ static void log_params_override(const struct actor *actor, const struct event *s
     explain_params(setup->params, &actor->wanted, adopted);
     if (wanted[0] != '\0') {
         link_log(actor->link, ACTOR_LOG_WARNING,
-                 "%s: this node was to use %s; the group uses %s, says %.*s -> that is in force "
-                 "(actord --locked refuses it)",
+                 "%s: this node is configured with %s, but the group uses %s (from %.*s); adopting "
+                 "the group's parameters (actord --locked prevents this)",
                  actor->group, wanted, adopted, (int)setup->who.len, setup->who.text);
     }
 }
@@ -155,7 +155,8 @@ void driver_send(struct actor *actor, const struct message *message, int64_t now
     }
     int error = link->ops->send(link->transport, channel, packet, len);
     if (error != 0) {
-        link_log(link, ACTOR_LOG_INFO, "%s: not sent: %s", actor->group, strerror(-error));
+        link_log(link, ACTOR_LOG_INFO, "%s: cannot send a packet: %s", actor->group,
+                 strerror(-error));
     }
 }
 

@@ -57,19 +57,19 @@ static const char *untag_cause(enum untag_reason reason)
 {
     switch (reason) {
     case UNTAG_END:
-        return "its time is over";
+        return "the term of the role has ended";
     case UNTAG_HANDOVER:
-        return "the turn has gone to another node";
+        return "another node has taken over";
     case UNTAG_DISABLED:
-        return "this node was disabled, or is not ready any longer";
+        return "this node was disabled, or is no longer ready";
     case UNTAG_LEASE:
-        return "the other end of the link has not answered for too long";
+        return "the link sent no acknowledgement in time";
     case UNTAG_SUSPEND:
-        return "this node slept, or was held up, past its end";
+        return "this node was suspended or stalled past the end of the role";
     case UNTAG_LINK:
         return "the link is down";
     case UNTAG_STOP:
-        return "this node leaves the group";
+        return "this node is leaving the group";
     }
     return "?";
 }
@@ -78,13 +78,13 @@ static const char *leave_cause(enum member_reason reason)
 {
     switch (reason) {
     case MEMBER_LEFT:
-        return "said good-bye";
+        return "left the group";
     case MEMBER_LOST:
-        return "was lost (its connection)";
+        return "lost its connection";
     case MEMBER_EXPIRED:
-        return "was not heard for too long";
+        return "timed out";
     case MEMBER_SEND_ONLY:
-        return "does not hear this node";
+        return "does not receive from this node";
     case MEMBER_NEW:
     case MEMBER_RETURNED:
         break;
@@ -114,7 +114,7 @@ static void record_leave(const struct recording *recording, const struct event *
     bool had_turn = name_equal(event->who, name_of(history->leader));
     add_entry(recording, EXPLAIN_MEMBERS, "%.*s %s -> %s", NAME(event->who),
               leave_cause(event->member_reason),
-              had_turn ? takeover_text(takeover) : "it is no member any longer");
+              had_turn ? takeover_text(takeover) : "it is no longer a member");
 }
 
 // The event repeats with each heartbeat, so only a change of leader is recorded.
@@ -139,41 +139,41 @@ static void record_event(const struct recording *recording, const struct event *
 {
     switch (event->type) {
     case EVENT_TAG:
-        add_entry(recording, EXPLAIN_TURN, "the turn is this node's -> it leads for the next %s s",
+        add_entry(recording, EXPLAIN_TURN, "this node has the turn -> it leads for the next %s s",
                   seconds_until(recording, event->until_ns).text);
         break;
     case EVENT_RENEW:
         add_entry(recording, EXPLAIN_TURN,
-                  "the next turn is this node's too -> it leads for another %s s",
+                  "this node also has the next turn -> it leads for another %s s",
                   seconds_until(recording, event->until_ns).text);
         break;
     case EVENT_UNTAG:
-        add_entry(recording, EXPLAIN_TURN, "%s -> this node leads no longer",
+        add_entry(recording, EXPLAIN_TURN, "%s -> this node no longer leads",
                   untag_cause(event->reason));
         break;
     case EVENT_DETAG:
-        add_entry(recording, EXPLAIN_TURN,
-                  "%.*s spoke at the same time, and comes first -> this node leads no longer",
-                  NAME(event->who));
+        add_entry(
+            recording, EXPLAIN_TURN,
+            "%.*s sent a beacon at the same time and has priority -> this node no longer leads",
+            NAME(event->who));
         break;
     case EVENT_PING:
-        add_entry(recording, EXPLAIN_TURN, "the turn is that of %.*s -> this node follows",
+        add_entry(recording, EXPLAIN_TURN, "%.*s has the turn -> this node follows",
                   NAME(event->who));
         break;
     case EVENT_JOIN:
         add_entry(recording, EXPLAIN_MEMBERS, "%.*s %s -> it is a member", NAME(event->who),
-                  event->member_reason == MEMBER_NEW ? "has come" : "is back");
+                  event->member_reason == MEMBER_NEW ? "joined" : "returned");
         break;
     case EVENT_LEAVE:
         record_leave(recording, event);
         break;
     case EVENT_SETTLING:
         add_entry(recording, EXPLAIN_INDEX,
-                  "it is not sure who the members are -> this node has no index");
+                  "the membership is not settled -> this node has no index");
         break;
     case EVENT_SETTLED:
-        add_entry(recording, EXPLAIN_INDEX,
-                  "the members have not changed for a while -> this node is %u of %zu",
+        add_entry(recording, EXPLAIN_INDEX, "the membership has settled -> this node is %u of %zu",
                   event->index, event->roster.count);
         break;
     case EVENT_STEADY:
@@ -184,12 +184,12 @@ static void record_event(const struct recording *recording, const struct event *
         break;
     case EVENT_UNSTEADY:
         recording->history->steady[0] = '\0';
-        add_entry(recording, EXPLAIN_STEADY, "%s -> this node is the steady leader no longer",
+        add_entry(recording, EXPLAIN_STEADY, "%s -> this node is no longer the steady leader",
                   untag_cause(event->reason));
         break;
     case EVENT_NAME_TAKEN:
         add_entry(recording, EXPLAIN_LINK,
-                  "another process has this node's name -> this one is silent for good");
+                  "another process has this node's name -> this node stops sending permanently");
         break;
     case EVENT_SETUP:
     case EVENT_SLOT:
@@ -212,43 +212,44 @@ static const struct {
     const char *phrase;
 } note_texts[] = {
     [NOTE_JOIN_LISTEN] = {EXPLAIN_LINK, false,
-                          "the link is up -> this node listens before it speaks"},
-    [NOTE_JOIN_FIRST] = {EXPLAIN_LINK, false, "nobody spoke -> this node begins"},
-    [NOTE_JOIN_RING] = {EXPLAIN_LINK, true, "leads already -> this node gets in line"},
-    [NOTE_MERGE] =
+                          "the link is up -> this node listens before it sends"},
+    [NOTE_JOIN_FIRST] = {EXPLAIN_LINK, false,
+                         "no beacon was received -> this node starts the first turn"},
+    [NOTE_JOIN_RING] = {EXPLAIN_LINK, true, "already leads -> this node joins the election order"},
+    [NOTE_MERGE] = {EXPLAIN_TURN, true,
+                    "led a partition that is now reachable -> this node follows"},
+    [NOTE_COLLISION_WON] =
         {EXPLAIN_TURN, true,
-         "led a part of the group that this node did not hear, and now does -> it follows"},
-    [NOTE_COLLISION_WON] = {EXPLAIN_TURN, true,
-                            "spoke at the same time as the leader, which comes first -> the leader "
-                            "stays"},
-    [NOTE_COLLISION_LOST] = {EXPLAIN_TURN, true,
-                             "spoke at the same time as the leader, and comes first -> the turn is "
-                             "its own"},
+         "sent a beacon at the same time as the leader, which has priority -> the leader "
+         "stays"},
+    [NOTE_COLLISION_LOST] =
+        {EXPLAIN_TURN, true,
+         "sent a beacon at the same time as the leader and has priority -> it takes the turn"},
     [NOTE_HIST_ADOPTED] = {EXPLAIN_TURN, false,
-                           "this node was told of a turn that it had not heard -> it follows"},
+                           "this node learned of a turn whose beacon it missed -> it follows"},
     [NOTE_SUSPENDED] = {EXPLAIN_TURN, false,
-                        "this node slept, or was held up -> it says nothing for one gap"},
+                        "this node was suspended or stalled -> it sends nothing for one gap"},
     [NOTE_NO_ACK] = {EXPLAIN_TURN, false,
-                     "the other end of the link does not answer -> this node cannot lead"},
+                     "the link sends no acknowledgements -> this node cannot lead"},
     [NOTE_SEND_ONLY] = {EXPLAIN_MEMBERS, true,
-                        "goes on as if this node had said nothing -> it is deaf to it"},
+                        "does not react to this node's packets -> it is send-only (deaf)"},
     [NOTE_PARAMS_LOCKED] = {EXPLAIN_TURN, false,
                             "the group uses other parameters, and this node keeps its own (locked) "
-                            "-> two may lead"},
+                            "-> two nodes may lead"},
     [NOTE_LEGACY_RULES] = {EXPLAIN_MEMBERS, true,
-                           "is of an older version -> two may lead for a moment"},
+                           "runs an older version -> two nodes may lead briefly"},
     [NOTE_VIEW_MISSED] = {EXPLAIN_INDEX, true,
-                          "leads, and its list of members is not heard -> no index"},
+                          "leads, but its member list does not arrive -> no index"},
     [NOTE_VIEW_TOO_LONG] = {EXPLAIN_INDEX, false,
-                            "there are more members than a message can name -> no index"},
-    [NOTE_VIEW_NO_CANDIDATE] = {EXPLAIN_INDEX, false,
-                                "nobody may be index 1 -> no index, and no steady leader"},
+                            "the member list does not fit into a packet -> no index"},
+    [NOTE_VIEW_NO_CANDIDATE] =
+        {EXPLAIN_INDEX, false, "no node is eligible for index 1 -> no index, and no steady leader"},
     [NOTE_CLAIM] = {EXPLAIN_STEADY, false,
                     "no heartbeat from a steady leader -> this node claims the role"},
     [NOTE_INHERIT] = {EXPLAIN_STEADY, false,
                       "the steady leader hands over -> this node takes the role"},
     [NOTE_LEASE_EXPIRED] = {EXPLAIN_STEADY, true,
-                            "sent no heartbeat for a whole lease -> it is gone"},
+                            "sent no heartbeat for a whole lease -> it is considered failed"},
     [NOTE_OTHER_LEADER] = {EXPLAIN_STEADY, true,
                            "leads too, with a higher epoch -> this node yields"},
     [NOTE_FORCED_OUT] = {EXPLAIN_STEADY, true,
@@ -290,11 +291,10 @@ void explain_record(struct explain_log *history, struct explain_time at,
         record_note(&recording, effect->noted.note, effect->noted.who);
     } else if (effect->type == EFFECT_SEND && effect->send.type == MESSAGE_PING) {
         history->leader[0] = '\0';
-        add_entry(
-            &recording, EXPLAIN_TURN,
-            "it is for this node to lead next -> it says so, and leads unless another that comes "
-            "first speaks within %s s",
-            decimal_short((double)gap_ns / 1e9, 3).text);
+        add_entry(&recording, EXPLAIN_TURN,
+                  "this node is next in the election order -> it sends a beacon, and leads unless "
+                  "a node with priority sends one within %s s",
+                  decimal_short((double)gap_ns / 1e9, 3).text);
     }
 }
 
@@ -302,7 +302,7 @@ void explain_record_link_down(struct explain_log *history, struct explain_time a
                               const char *reason)
 {
     const struct recording recording = {history, at};
-    add_entry(&recording, EXPLAIN_LINK, "the link is down (%.180s) -> this node leads nothing",
+    add_entry(&recording, EXPLAIN_LINK, "the link is down (%.180s) -> this node holds no role",
               reason);
     history->steady[0] = '\0';
 }

@@ -167,8 +167,8 @@ static void join_views(struct actor *actor)
     int joined = link->ops->join(link->transport, actor->views);
     if (joined != 0) {
         link_log(link, ACTOR_LOG_WARNING,
-                 "%s: the transport has no channel for %s: %s -> no roster", actor->group,
-                 actor->views, strerror(-joined));
+                 "%s: cannot join channel %s: %s; this node gets no member list and no index",
+                 actor->group, actor->views, strerror(-joined));
         actor->views[0] = '\0';
     }
 }

@@ -73,7 +73,7 @@ static void receive_app_message(struct actor *actor, const struct message *messa
     }
 }
 
-// H1: marks the sender, and the members of a view, as heard. A set message does not count, because
+// H1: marks the sender, and the members of a view, as present. A set message does not count, since
 // a Python node repeats it under another node's name.
 static void confirm_peers(struct peers *peers, const struct message *m)
 {

@@ -30,7 +30,7 @@ enum {
 struct event_field {
     const char *name; // the JSON key
     enum event_field_type type;
-    size_t offset;   // in struct actor_event
+    unsigned offset; // in struct actor_event
     uint64_t events; // bit N: the JSON of event type N has this field
     unsigned flags;
 };

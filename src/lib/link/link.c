@@ -382,8 +382,8 @@ static int reject_option(const struct actor_transport_ops *ops, const char *key,
             used += (size_t)snprintf(allowed + used, sizeof allowed - used, " %s", *known);
         }
     }
-    snprintf(error_text, error_size, "URL %s: there is no option %s; allowed:%s", ops->schemes[0],
-             key, used > 0 ? allowed : " none");
+    snprintf(error_text, error_size, "URL %s: unknown option %s; allowed:%s", ops->schemes[0], key,
+             used > 0 ? allowed : " none");
     return ACTOR_EINVAL;
 }
 
@@ -436,8 +436,7 @@ static int open_transport(struct actor_link *link, char *error_text, size_t erro
     link->ops = link_config_transport(config);
     if (link->ops->encoding == ACTOR_TRANSPORT_MSGPACK && !transcode_is_available()) {
         snprintf(error_text, error_size,
-                 "URL %s: this build has no MessagePack (it was left out with "
-                 "--without-serf)",
+                 "URL %s: this build has no MessagePack (configured with --without-serf)",
                  config->url.scheme);
         return ACTOR_EINVAL;
     }
@@ -475,7 +474,7 @@ int link_load_keys(struct actor_link *link, char *error_text, size_t error_size)
     if (path[0] == '\0' || seal_load_keys(&link->seal, path, cause, sizeof cause) == 0) {
         return ACTOR_OK;
     }
-    snprintf(error_text, error_size, "the keys in %s: %s", path, cause);
+    snprintf(error_text, error_size, "cannot load the keys in %s: %s", path, cause);
     return ACTOR_EINVAL;
 }
 
@@ -487,11 +486,11 @@ static int open_all(struct actor_link *link, char *error_text, size_t error_size
     announce_open(link);
     peers_open(&link->peers, &link->loop, &link->config, &peers_ops, link);
     if (!link_timer_open(&link->timer, &link->loop, on_timer, link)) {
-        snprintf(error_text, error_size, "no timer: %s", strerror(errno));
+        snprintf(error_text, error_size, "cannot create a timer: %s", strerror(errno));
         return ACTOR_ESTATE;
     }
     if (getrandom(seed, sizeof seed, 0) != sizeof seed) {
-        snprintf(error_text, error_size, "no random numbers: %s", strerror(errno));
+        snprintf(error_text, error_size, "cannot get random numbers: %s", strerror(errno));
         return ACTOR_EIO;
     }
     link->nonce = (seed[0] & NONCE_MAX) | 1;
@@ -539,7 +538,8 @@ int actor_link_new(struct actor_link **result, struct actor_link_config *config)
     snprintf(error_text, ERROR_MESSAGE_MAX, "%s", actor_strerror(ACTOR_ENOMEM));
     error = link != NULL ? uv_loop_init(&link->loop) : -ENOMEM;
     if (link != NULL && error != 0) {
-        snprintf(error_text, ERROR_MESSAGE_MAX, "no loop of events: %s", strerror(-error));
+        snprintf(error_text, ERROR_MESSAGE_MAX, "cannot create an event loop: %s",
+                 strerror(-error));
         free_link(link);
     }
     if (error != 0) {

@@ -133,19 +133,18 @@ int packet_check(const struct actor_link *link, const char *group, struct value 
     }
     size_t len = packet_encode(link, &beacon, packet);
     if (len > max) {
-        snprintf(error_text, error_size,
-                 "a beacon of %zu bytes would not fit (the name with %zu, the value with %zu, %d "
-                 "names like this one in its history with %zu, and what is between them); group %s "
-                 "takes %zu on this transport: shorten the name or the value",
-                 len, beacon.node.len, value.len, NAMES_MIN, NAMES_MIN * beacon.node.len, group,
-                 max);
+        snprintf(
+            error_text, error_size,
+            "a beacon of %zu bytes would not fit (name: %zu, value: %zu, history of %d names: %zu, "
+            "plus framing); group %s allows %zu on this transport: shorten the name or the value",
+            len, beacon.node.len, value.len, NAMES_MIN, NAMES_MIN * beacon.node.len, group, max);
         return -1;
     }
     len = longest_vers(link, packet);
     if (len > max) {
         snprintf(error_text, error_size,
-                 "an introduction of %zu bytes would not fit (the name has %zu of them); group %s "
-                 "takes %zu on this transport: shorten the name",
+                 "a vers message of %zu bytes would not fit (name: %zu); group %s allows %zu on "
+                 "this transport: shorten the name",
                  len, beacon.node.len, group, max);
         return -1;
     }

@@ -75,7 +75,7 @@ static int read_keys(FILE *file, uint8_t keys[KEYS_MAX][KEY_BYTES], char *error_
         }
         if (count == KEYS_MAX || !parse_key(text, keys[count])) {
             snprintf(error_text, error_size,
-                     "line %d: a key is 64 hexadecimal digits, and %d are allowed", number,
+                     "line %d: expected a key of 64 hexadecimal digits (at most %d keys)", number,
                      KEYS_MAX);
             count = -1;
             break;
@@ -85,7 +85,7 @@ static int read_keys(FILE *file, uint8_t keys[KEYS_MAX][KEY_BYTES], char *error_
     if (count == 0) {
         snprintf(error_text, error_size, "%s",
                  ferror(file) ? strerror(errno)
-                              : "there is no key (allowed: 64 hexadecimal digits a line)");
+                              : "no key found (expected 64 hexadecimal digits per line)");
     }
     sodium_memzero(line, sizeof line);
     return count > 0 ? count : -1;
@@ -108,7 +108,7 @@ int seal_load_keys(struct seal **seal, const char *path, char *error_text, size_
         (*seal)->key_count = count;
         memcpy((*seal)->keys, keys, sizeof keys);
     } else if (count > 0) {
-        snprintf(error_text, error_size, "no memory");
+        snprintf(error_text, error_size, "out of memory");
     }
     sodium_memzero(keys, sizeof keys);
     return count > 0 && *seal != NULL ? 0 : -1;

@@ -9,7 +9,7 @@ int seal_load_keys(struct seal **seal, const char *path, char *error_text, size_
     (void)seal;
     (void)path;
     snprintf(error_text, error_size,
-             "this build cannot seal (it was left out with --without-sodium)");
+             "this build has no encryption (configured with --without-sodium)");
     return -1;
 }
 
