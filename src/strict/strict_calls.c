@@ -143,7 +143,7 @@ static void wait_for_response(struct actor_link *link, const struct waiting *wai
 static bool is_within_callback(const struct actor_strict *s)
 {
     STRICT_LOCK_SCOPE(s);
-    return s->is_in_callback || held->busy || held->runs;
+    return s->is_in_callback || held->busy || held->is_running;
 }
 
 int actor_call_wait(struct actor_strict *s, const char *object, const char *operation,

@@ -93,7 +93,7 @@ static void release(void *context)
     replica_schedule_poll(s->replica, replica_now_ns());
 }
 
-const struct election_ops strict_election_ops = {.told = on_message,
+const struct election_ops strict_election_ops = {.on_message = on_message,
                                                  .link_changed = on_link_changed,
                                                  .until_ns = until_ns,
                                                  .hand_over = hand_over,

@@ -60,7 +60,7 @@ enum { ROLE_COUNT = 3 };
 // An election method that replaces the engine's turns. Used by strict groups.
 struct election_ops {
     // Offers a message from another node. Returns true if the election has consumed the message.
-    bool (*told)(void *context, const char *sender, const void *bytes, size_t len);
+    bool (*on_message)(void *context, const char *sender, const void *bytes, size_t len);
     void (*link_changed)(void *context, bool up);
     int64_t (*until_ns)(const void *context); // end of this node's lease; 0: not the leader
     int (*hand_over)(void *context, const char *node);

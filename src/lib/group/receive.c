@@ -62,8 +62,8 @@ static void receive_app_message(struct actor *actor, const struct message *messa
     }
     if (receive_announcement(link, sender, message) ||
         (actor->election_ops != NULL &&
-         actor->election_ops->told(actor->election_context, sender, message->data,
-                                   message->data_len))) {
+         actor->election_ops->on_message(actor->election_context, sender, message->data,
+                                         message->data_len))) {
         return;
     }
     if (actor->on_told != NULL) {
