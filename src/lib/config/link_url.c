@@ -138,7 +138,7 @@ int url_parse(const char *text, struct url *url, char *error_text, size_t error_
     size_t scheme = strcspn(text, ":");
     memset(url, 0, sizeof *url);
     if (!text_is_plain(text, strlen(text))) {
-        return fail(error_text, error_size, "", "control characters or invalid UTF-8");
+        return fail(error_text, error_size, "", "the URL has control characters or is not UTF-8");
     }
     if (text[scheme] == '\0' || scheme == 0 || scheme >= sizeof url->scheme) {
         return fail(error_text, error_size, text, "the URL must begin with a scheme and a colon");
