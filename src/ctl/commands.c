@@ -221,7 +221,7 @@ static bool parse_options(struct args *args, int argc, char **argv, const struct
         const char *word = argv[optind - 1];
         if (option == NULL) {
             snprintf(error_text, error_size,
-                     found == ':' ? "%s needs a value" : "there is no option %s", word);
+                     found == ':' ? "%s needs a value" : "unknown option %s", word);
             return false;
         }
         if (!belongs_to(option, command)) {
@@ -255,10 +255,9 @@ static bool parse_command(struct args *args, int argc, char **argv, char *error_
     const char *name = optind < argc ? argv[optind] : NULL;
     args->command = name != NULL ? find_command(name) : NULL;
     if (args->command == NULL) {
-        size_t used = (size_t)snprintf(
-            error_text, error_size,
-            "%s%s (allowed:", name != NULL ? "there is no command " : "a command is missing",
-            name != NULL ? name : "");
+        size_t used = (size_t)snprintf(error_text, error_size, "%s%s (allowed:",
+                                       name != NULL ? "unknown command " : "a command is missing",
+                                       name != NULL ? name : "");
         for (int i = 0; i < COMMANDS && used < error_size; i++) {
             used += (size_t)snprintf(error_text + used, error_size - used, " %s%s",
                                      commands[i].name, i + 1 < COMMANDS ? "," : ")");
@@ -278,7 +277,7 @@ static bool parse_lock(struct args *args, char *error_text, size_t error_size)
     args->arguments += optind;
     args->count -= optind;
     if (args->count == 0) {
-        snprintf(error_text, error_size, "write: actorctl lock %s -- COMMAND...", args->lock);
+        snprintf(error_text, error_size, "usage: actorctl lock %s -- COMMAND...", args->lock);
     }
     return args->count > 0;
 }
@@ -308,7 +307,7 @@ bool commands_parse(struct args *args, int argc, char **argv, char *error_text, 
     }
     if (!args->wants_help &&
         (args->count < command->min_arguments || args->count > command->max_arguments)) {
-        snprintf(error_text, error_size, "write: actorctl [OPTION]... %s %s", command->name,
+        snprintf(error_text, error_size, "usage: actorctl [OPTION]... %s %s", command->name,
                  command->arguments);
         return false;
     }

@@ -148,7 +148,7 @@ def ctl_refused(world: World) -> None:
     """What is wrong is said in words, and by the status."""
     node = start_agent(world, "a", groups=["g", "h"])
     for command, status, why in (
-            ("-g g value", 2, "write: actorctl"), ("-g g value ready", 2, "a text needs quotes"),
+            ("-g g value", 2, "usage: actorctl"), ("-g g value ready", 2, "a string needs quotes"),
             ("enable", 2, "choose one of the groups with -g: g, h"),
             ("-g other status", 1, "is not a member of the group other"),
             ("-g g set gap=9", 1, "at least 3 gap"), ("-g g set colour=9", 1, "unknown parameter"),

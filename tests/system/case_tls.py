@@ -55,7 +55,7 @@ def tls_certificates(world: World) -> None:
     node = world.node("a", *right, url=url)
     faults = {
         "unknown CA": ("--ca", str(other.certificate), *right[2:]),
-        "wants a client certificate": right[:2],
+        "requires a client certificate": right[:2],
         "cannot be used": ("--ca", str(world.dir / "nowhere"), *right[2:]),
         "TLS: ": (*right[:2], "--cert", str(foreign_cert), "--key", str(foreign_key)),
     }

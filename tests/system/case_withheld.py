@@ -12,7 +12,7 @@ from world import NAMED, TURN, World
 
 RELOAD_MAX = 0.2  # s until mosquitto has read its rules again
 FOUND_MAX = 2.1  # s from when something was said that does not come back (J3)
-REASON = "the broker takes what is published to actor/g and does not send it back"
+REASON = "the broker accepts messages on actor/g but does not deliver them"
 
 
 class Rules:

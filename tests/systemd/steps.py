@@ -275,7 +275,7 @@ def shared_bus(site: Site) -> None:
         for agent in (f"-g {group}", *(f"-s /run/{name}-{group}/s" for name in users)):
             is_settled = f"actorctl {agent} --json status | grep -E '\"total\": ?3'"
             wait(f"three members in actorctl {agent} status", 90, functools.partial(guest.succeeds, is_settled))
-    lost = guest.attempt("journalctl --grep 'not taken by a reader.*denied|cannot be shared' --quiet").stdout
+    lost = guest.attempt("journalctl --grep 'not delivered to a reader.*denied|cannot be shared' --quiet").stdout
     check(not lost, lost)
     guest.run("systemctl stop user-early user-late root-early root-late")
 

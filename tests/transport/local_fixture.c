@@ -55,7 +55,7 @@ static void put_file_there(int end)
 // The sender tells, since a reader cannot know what it missed.
 static uint64_t lost_in_line(const char *line)
 {
-    const char *count = strstr(line, "not taken by a reader: ");
+    const char *count = strstr(line, "not delivered to a reader: ");
     return count != NULL ? strtoull(strchr(count, ':') + 1, NULL, 10) : 0;
 }
 

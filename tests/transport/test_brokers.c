@@ -105,7 +105,7 @@ START_TEST(a_broker_that_does_not_answer_mqtt_5_is_asked_in_3_1_1)
     ck_assert_int_eq(fake.connections, 2);
     ck_assert_int_eq(fake.versions[0], 5);
     ck_assert_int_eq(fake.versions[1], 4);
-    ck_assert(contains(a.logs, "the broker speaks MQTT 3.1.1, and not 5\n"));
+    ck_assert(contains(a.logs, "the broker supports MQTT 3.1.1 but not MQTT 5\n"));
     fake_broker_drop(&fake);
     RUN_UNTIL(a.ups == 2, SOON_MS);
     ck_assert_int_eq(fake.connections, 3); // it is remembered
@@ -117,7 +117,8 @@ START_TEST(one_that_answers_neither_is_told_as_down)
 {
     fake.connack5_len = fake.connack4_len = 0;
     host_open(&a);
-    RUN_UNTIL(contains(a.reasons, ": the connection was closed before an answer came\n"), SOON_MS);
+    RUN_UNTIL(contains(a.reasons, ": the connection was closed before a response arrived\n"),
+              SOON_MS);
     ck_assert_int_eq(fake.versions[1], 4);
     fake.connack5_len = 5;
     RUN_UNTIL(a.is_up, SOON_MS);
@@ -147,7 +148,7 @@ START_TEST(a_broker_that_withholds_presences_is_asked_in_3_1_1)
     announce_to(FAKE_UNRETAINED5);
     RUN_UNTIL(a.ups == 2, SOON_MS);
     ck_assert_int_eq(fake.versions[1], 4);
-    ck_assert(contains(a.reasons, "passes no presence on by MQTT 5"));
+    ck_assert(contains(a.reasons, "does not forward presence messages over MQTT 5"));
 }
 END_TEST
 
@@ -178,8 +179,8 @@ static const struct {
 } wills[] = {
     {0, 5, 2, 1, ""},
     {1, 5, 3, -1,
-     "the broker takes no will: when this node has died the others notice by its silence alone\n"},
-    {1, 4, 4, -1, "the broker takes no will"},
+     "the broker accepts no will: other nodes detect a crash of this node only by timeout\n"},
+    {1, 4, 4, -1, "the broker accepts no will"},
 };
 
 START_TEST(a_will_that_is_refused_is_given_up)
@@ -221,7 +222,7 @@ START_TEST(no_packet_is_larger_than_the_broker_allows)
     memset(text, 'x', sizeof text - 1);
     ck_assert_int_eq(host_publish(&a, "actor/g/event", text, false), -EMSGSIZE);
     settle();
-    ck_assert(contains(a.logs, "is too large for the broker, which takes 256 -> not sent"));
+    ck_assert(contains(a.logs, "exceeds the broker's limit of 256 bytes and was not sent"));
     ck_assert_uint_le(fake.largest, 256);
     ck_assert_uint_gt(fake.largest, 250);
     ck_assert_int_eq(a.downs, 0);
@@ -355,7 +356,7 @@ START_TEST(publishes_that_are_not_confirmed_hold_up_nobody)
     int64_t last_ns = now_ns();
     host_say(&a, "g", "last");
     RUN_UNTIL(a.proved_ns >= last_ns, 45000); // it has come back
-    ck_assert(contains(a.logs, "the broker has not answered what was asked for "));
+    ck_assert(contains(a.logs, "the broker did not acknowledge a request for "));
 }
 END_TEST
 
@@ -370,7 +371,7 @@ START_TEST(a_group_that_falls_silent_is_told_as_down)
         hosts_run_for(100);
     }
     ck_assert_msg(a.downs > 0, "not in time: the link stays up");
-    ck_assert(contains(a.reasons, "published to actor/g and does not send it back"));
+    ck_assert(contains(a.reasons, "accepts messages on actor/g but does not deliver them"));
 }
 END_TEST
 
@@ -389,8 +390,7 @@ START_TEST(one_that_is_thrown_off_waits_longer_each_time)
     hosts_run_for(10000);
     ck_assert_int_ge(fake.connections, 5);
     ck_assert_int_le(fake.connections, 9); // 0.1 s, doubled each time
-    ck_assert(
-        contains(a.logs, "The likely cause: another client connects with the same identifier"));
+    ck_assert(contains(a.logs, "Likely cause: another client connects with the same identifier"));
 }
 END_TEST
 
@@ -514,14 +514,14 @@ static const struct {
     const char *lines, *reason;
 } faults[] = {
     {"localhost", -1, 1, false, "",
-     "TLS: unknown CA: this host trusts nobody who vouches for the certificate\n"},
+     "TLS: unknown CA: the certificate is not signed by a trusted CA\n"},
     {"localhost", -2, -1, true, "", "TLS: the certificate has expired\n"},
     {"localhost", 1, 2, true, "", "TLS: the certificate is not yet valid, by this host's clock\n"},
     {"127.0.0.1", -1, 1, true, "", "TLS: the certificate is for another name\n"},
     {"localhost", -1, 1, true, "require_certificate true\n",
-     "TLS: the broker wants a client certificate, and this node has none\n"},
+     "TLS: the broker requires a client certificate, and this node has none\n"},
     {"localhost", -1, 1, true, "require_certificate true\ntls_version tlsv1.2\n",
-     "TLS: the broker wants a client certificate, and this node has none\n"},
+     "TLS: the broker requires a client certificate, and this node has none\n"},
 };
 
 START_TEST(each_fault_of_tls_has_its_name)
@@ -542,7 +542,7 @@ START_TEST(a_port_without_tls_is_told)
     a.config.scheme = "mqtts";
     host_open(&a);
     RUN_UNTIL(a.downs == 1, 15000);
-    ck_assert_msg(contains(a.reasons, "the other end does not speak TLS\n"), "%s", a.reasons);
+    ck_assert_msg(contains(a.reasons, "the server does not speak TLS\n"), "%s", a.reasons);
 }
 END_TEST
 

@@ -35,7 +35,7 @@ static void drain(void)
 
 static void count_untaken(struct host *host, const char *line)
 {
-    const char *count = strstr(line, "not taken by a reader: ");
+    const char *count = strstr(line, "not delivered to a reader: ");
     (void)host;
     if (count != NULL) {
         untaken += strtoull(strchr(count, ':') + 1, NULL, 10);
@@ -387,7 +387,7 @@ START_TEST(refuses_a_directory_that_is_not_safe)
     snprintf(slash, sizeof slash, "%s/", link);
     ck_assert_int_eq(mkdir(bus, 0700), 0);
     ck_assert_int_eq(chmod(bus, 01777), 0);
-    check_refused(bus, "may be written by everybody");
+    check_refused(bus, "is world-writable");
     ck_assert_int_eq(chmod(bus, 0700), 0);
     ck_assert_int_eq(symlink(bus, link), 0);
     check_refused(link, "symbolic link");
@@ -435,15 +435,15 @@ START_TEST(refuses_what_has_no_room_for_a_sockets_name)
     // DIR + "/actor.g" + "/." + 16 digits = 107 bytes
     ck_assert_int_eq(try_open(&n, long_dir(81), why, sizeof why), 0);
     ck_assert_int_eq(host_try_join(&n, "gg"), -ENAMETOOLONG);
-    ck_assert_ptr_nonnull(strstr(n.logs, "108 bytes, at most 107"));
+    ck_assert_ptr_nonnull(strstr(n.logs, "108 bytes, but the limit is 107"));
     host_join(&n, "g");
     RUN_UNTIL(n.ups == 1, SOON_MS);
     host_stop(&n);
     ck_assert_int_eq(try_open(&n, long_dir(82), why, sizeof why), -ENAMETOOLONG);
-    ck_assert_ptr_nonnull(strstr(why, "108 bytes, at most 107"));
+    ck_assert_ptr_nonnull(strstr(why, "108 bytes, but the limit is 107"));
     host_stop(&n);
     ck_assert_int_eq(try_open(&n, long_dir(180), why, sizeof why), -ENAMETOOLONG);
-    ck_assert_ptr_nonnull(strstr(why, "206 bytes, at most 107"));
+    ck_assert_ptr_nonnull(strstr(why, "206 bytes, but the limit is 107"));
     host_stop(&n);
 }
 END_TEST

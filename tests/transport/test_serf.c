@@ -143,8 +143,8 @@ START_TEST(says_that_a_key_is_wanted)
     prepare_host(&a, "a", agents.all[0].rpc_port);
     host_open(&a); // also without a group
     RUN_UNTIL(a.downs == 1, SOON_MS);
-    ck_assert_str_eq(a.reasons, "the agent wants a key: its rpc_auth belongs into the URL, "
-                                "serf://:KEY@HOST\n");
+    ck_assert_str_eq(a.reasons,
+                     "the agent requires a key: put its rpc_auth into the URL, serf://:KEY@HOST\n");
     host_stop(&a);
 }
 END_TEST
@@ -155,8 +155,9 @@ START_TEST(says_that_the_key_is_wrong)
     serf_agents_run(&agents, 0, "");
     open_host(&a, 0, "wrong");
     RUN_UNTIL(a.downs == 1, SOON_MS);
-    ck_assert_str_eq(a.reasons, "the agent refuses the key (\"Invalid authentication token\"): it "
-                                "must be its rpc_auth, and none where it has none\n");
+    ck_assert_str_eq(a.reasons,
+                     "the agent refuses the key (\"Invalid authentication token\"): the key must "
+                     "match the agent's rpc_auth; omit it if the agent has none\n");
     start_host(&b, 0);
     ck_assert_int_eq(a.downs, 1);
     host_stop(&a);
@@ -172,7 +173,7 @@ START_TEST(needs_no_key_where_there_is_none)
     open_host(&a, 0, NULL);
     RUN_UNTIL(a.is_up, SOON_MS);
     open_host(&b, 0, SERF_KEY);
-    RUN_UNTIL(contains(b.reasons, "and none where it has none\n"), SOON_MS);
+    RUN_UNTIL(contains(b.reasons, "omit it if the agent has none\n"), SOON_MS);
     host_stop(&a);
     host_stop(&b);
 }
@@ -222,7 +223,7 @@ START_TEST(says_that_the_agent_is_too_old)
 {
     expect_refusal("handshake", "Unsupported IPC version",
                    "the agent does not speak version 1 of Serf's RPC protocol (\"Unsupported IPC "
-                   "version\"): it must be of another version\n");
+                   "version\"): the agent's version is incompatible\n");
 }
 END_TEST
 
@@ -233,7 +234,7 @@ START_TEST(says_that_a_stream_is_refused)
         "stream", "no\nsuch \x1b[31mthing\xff",
         "the agent refuses to stream the user event actor.g (\"no?such ?[31mthing?\")\n");
     expect_refusal("stop", "never heard of it",
-                   "the agent refuses what Serf agents do (\"never heard of it\")\n");
+                   "the agent refuses a standard RPC request (\"never heard of it\")\n");
 }
 END_TEST
 
@@ -253,7 +254,7 @@ static void expect_nonsense(const char *nonsense, const char *end_of_reason)
 
 START_TEST(says_what_is_no_agent)
 {
-    static const char no_agent[] = "what answers is no Serf agent";
+    static const char no_agent[] = "the server is not a Serf agent";
     expect_nonsense("HTTP/1.1 400 Bad Request\r\n\r\n", no_agent);
     expect_nonsense("\x82\xa5"
                     "Error\xc0\xa3"
@@ -265,7 +266,7 @@ START_TEST(says_what_is_no_agent)
     expect_nonsense("\x91\x01", no_agent);
     expect_nonsense("\xc1", no_agent);
     expect_nonsense("\xdd\xff\xff\xff\xff", no_agent);
-    expect_nonsense("", "the connection was closed before an answer came");
+    expect_nonsense("", "the connection was closed before a response arrived");
 }
 END_TEST
 
@@ -337,19 +338,19 @@ static void expect_loss(const void *bytes, size_t len, const char *reason)
 
 START_TEST(leaves_an_agent_that_talks_nonsense)
 {
-    static const char no_answer[] = "the agent sends what is no answer\n";
+    static const char no_answer[] = "the agent sent a malformed response\n";
     expect_loss("\xc1", 1, no_answer);
     expect_loss("\x05", 1, no_answer);
     expect_loss("\x91\x91\x91\x91\x91\x01", 6, no_answer);
     expect_loss("\x82\xa5"
                 "Error\xa0\xa3"
                 "Seq\x08",
-                13, "the agent answers what was not asked\n");
+                13, "the agent sent an unexpected response\n");
     expect_loss("\x82\xa5"
                 "Error\xa0\xa3"
                 "Seq\x03\x81\xa4"
                 "Name\xa1g",
-                21, "the agent sends what is no user event\n");
+                21, "the agent sent a malformed user event\n");
 }
 END_TEST
 
@@ -434,9 +435,9 @@ START_TEST(refuses_a_name_that_leaves_no_room)
     a.config.prefix = prefix;
     host_open(&a);
     ck_assert_int_eq(host_try_join(&a, "gg"), -ENAMETOOLONG);
-    ck_assert(contains(a.logs,
-                       "the name of a user event has 397 bytes and may have 396, since name "
-                       "and packet share 460 with Serf, and a packet needs 64: ppp"));
+    ck_assert(
+        contains(a.logs, "the user event name has 397 bytes, but the limit is 396: Serf allows 460 "
+                         "for name and packet together, and a packet needs 64: ppp"));
     host_join(&a, "g");
     ck_assert_uint_eq(transport_serf.packet_max(a.transport, "g"), 64);
     RUN_UNTIL(a.is_up, SOON_MS);
@@ -455,7 +456,7 @@ START_TEST(tells_that_an_event_is_refused)
     int64_t sent_ns = now_ns();
     ck_assert_int_eq(host_send(&a, "g", packet, sizeof packet), 0);
     RUN_UNTIL(contains(a.logs, "the agent refuses an event (\"user event exceeds configured limit "
-                               "of 100 bytes before encoding\") -> lost: 1 so far\n"),
+                               "of 100 bytes before encoding\"), so the event is lost: 1 so far\n"),
               SOON_MS);
     ck_assert_int_lt(a.proved_ns, sent_ns);
     host_say(&a, "g", "short");
@@ -559,8 +560,8 @@ START_TEST(drops_the_oldest_that_waits_to_be_sent)
     send_many(&a, 10000);
     ck_assert_str_eq(a.logs, "");
     send_many(&a, 10000);
-    ck_assert(contains(a.logs, "gossip is too slow -> the oldest of what waits to be sent is "
-                               "dropped: 1 so far\n"));
+    ck_assert(
+        contains(a.logs, "gossip is too slow; dropping the oldest queued messages: 1 so far\n"));
     settle(&a);
     ck_assert_int_eq(a.downs, 0);
     stop_fake(&a, &fake);
@@ -668,13 +669,13 @@ START_TEST(refuses_what_can_never_work)
 {
     struct host a;
     prepare_host(&a, "a", 70000);
-    refuse_to_open(&a, "a port is 1 to 65535");
+    refuse_to_open(&a, "the port must be 1 to 65535");
     a.config.port = 0;
     a.config.address = "";
     refuse_to_open(&a, "a Serf URL needs a host");
     a.config.address = "127.0.0.1";
     a.config.user = "me";
-    refuse_to_open(&a, "a Serf agent has a key, and no users: serf://:KEY@HOST");
+    refuse_to_open(&a, "Serf takes a key but no user name: serf://:KEY@HOST");
     host_stop(&a);
 }
 END_TEST
@@ -692,7 +693,7 @@ START_TEST(drops_what_comes_too_late)
         fake_agent_send_event(&fake, "actor.g", 9, "old");
         hosts_run_for(50);
     }
-    ck_assert_str_eq(a.logs, "an event of actor.g came too late -> dropped: 1 so far\n");
+    ck_assert_str_eq(a.logs, "an event of actor.g came too late and was dropped: 1 so far\n");
     int messages = a.messages;
     ck_assert_int_gt(messages, 5); // those of the first 2 s
     fake_agent_send_event(&fake, "actor.g", 8, "old");

@@ -104,7 +104,7 @@ START_TEST(takes_what_its_agent_has_room_for)
     announce(&a, about);
     RUN_UNTIL(contains(b.peers, "+a {\"incarnation\":5,\"groups\":[\"g\"]}\n"), TOLD_MS);
     RUN_UNTIL(contains(a.logs, "the agent's tags have room for 32 of the 641 bytes that this node "
-                               "announces -> the end is left out\n"),
+                               "announces; the announcement is truncated\n"),
               TOLD_MS);
     announce(&a, "{\"incarnation\":5}");
     RUN_UNTIL(contains(b.peers, "+a {\"incarnation\":5}\n"), TOLD_MS);
@@ -245,9 +245,8 @@ START_TEST(leaves_out_what_stands_last)
     RUN_UNTIL(contains(fake.set, "actor/@/a {\"incarnation\":5}\n"), SOON_MS);
     fake.tag_max = 5;
     announce(&a, ABOUT);
-    RUN_UNTIL(contains(a.logs,
-                       "the agent refuses the tag that tells others of this node (\"Encoded "
-                       "length of tags exceeds limit of 512 bytes\")\n"),
+    RUN_UNTIL(contains(a.logs, "the agent refuses this node's presence tag (\"Encoded length of "
+                               "tags exceeds limit of 512 bytes\")\n"),
               SOON_MS);
     fake.tag_max = 0;
     announce(&a, "no object");
@@ -412,8 +411,7 @@ END_TEST
 static void expect_loss(struct host *host, const char *reason)
 {
     char line[256];
-    snprintf(line, sizeof line, "who is there is not known, and nobody told of this node: %s\n",
-             reason);
+    snprintf(line, sizeof line, "cannot list peers or announce this node: %s\n", reason);
     RUN_UNTIL(contains(host->logs, line), 12000);
     ck_assert_int_eq(host->downs, 0);
 }
@@ -422,7 +420,8 @@ static void expect_loss(struct host *host, const char *reason)
 START_TEST(goes_on_without_a_list)
 {
     struct host a;
-    static const char reason[] = "the agent refuses what Serf agents do (\"Unsupported command\")";
+    static const char reason[] =
+        "the agent refuses a standard RPC request (\"Unsupported command\")";
     prepare_fake(&a);
     fake.refused = "members-filtered";
     fake.words = "Unsupported command";
@@ -449,8 +448,7 @@ START_TEST(goes_on_without_a_tag)
     host_open(&a);
     announce(&a, ABOUT);
     RUN_UNTIL(contains(a.logs,
-                       "the agent refuses the tag that tells others of this node (\"the file "
-                       "is read-only\")\n"),
+                       "the agent refuses this node's presence tag (\"the file is read-only\")\n"),
               SOON_MS);
     list_again();
     hosts_run_for(4500);
@@ -468,12 +466,12 @@ static const struct nonsense {
     size_t len;
     const char *reason;
 } nonsense[] = {
-    {"\xc1", 1, "the agent sends what is no answer"},
+    {"\xc1", 1, "the agent sent a malformed response"},
     {"\xdd\xff\xff\xff\xff", 5, "the agent sends a message of over 512 KiB"},
     {"\x82\xa5"
      "Error\xa0\xa3"
      "Seq\x08",
-     13, "the agent answers what was not asked"},
+     13, "the agent sent an unexpected response"},
 };
 
 START_TEST(leaves_an_agent_that_talks_nonsense)
@@ -510,7 +508,7 @@ START_TEST(leaves_an_agent_that_lists_nonsense)
     list_again();
     fake_agent_answer(&fake, no_lists[_i].bytes, no_lists[_i].len);
     fake.ignored = NULL;
-    expect_loss(&a, "the agent sends what is no list of members");
+    expect_loss(&a, "the agent sent a malformed member list");
     stop_fake(&a);
 }
 END_TEST

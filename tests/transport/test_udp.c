@@ -316,10 +316,11 @@ START_TEST(what_is_no_letter_is_refused_by_its_kind)
                   "datagrams refused: 1 (not from an actord; the last from 10.77.0.2)");
     memcpy(bad, good, len);
     bad[4] = 2;
-    check_refused(&host, fd, bad, len, "refused: 1 (of another version of actord");
-    check_refused(&host, fd, good, 4, "refused: 1 (cut off or badly written");
+    check_refused(&host, fd, bad, len, "refused: 1 (from an incompatible version of actord");
+    check_refused(&host, fd, good, 4, "refused: 1 (truncated or malformed");
     memcpy(bad, good, sizeof bad);
-    check_refused(&host, fd, bad, len - 1 + PACKET_MAX + 1, "refused: 1 (longer than a packet");
+    check_refused(&host, fd, bad, len - 1 + PACKET_MAX + 1,
+                  "refused: 1 (larger than the maximum packet");
     // Each has been told within this minute.
     host.logs[0] = '\0';
     for (size_t cut = 0; cut < len - 1; cut++) {
@@ -337,9 +338,9 @@ START_TEST(what_is_no_letter_is_refused_by_its_kind)
     ck_assert_str_eq(host.first, "x");
     ck_assert_str_eq(host.logs, "");
     host_stop(&host);
-    ck_assert_msg(contains(host.logs, "refused up to the end: 4 (not from"), "%s", host.logs);
-    ck_assert_msg(contains(host.logs, "refused up to the end: 19 (cut off"), "%s", host.logs);
-    ck_assert_msg(contains(host.logs, "refused up to the end: 1 (longer"), "%s", host.logs);
+    ck_assert_msg(contains(host.logs, "refused before closing: 4 (not from"), "%s", host.logs);
+    ck_assert_msg(contains(host.logs, "refused before closing: 19 (truncated"), "%s", host.logs);
+    ck_assert_msg(contains(host.logs, "refused before closing: 1 (larger"), "%s", host.logs);
     close(fd);
 }
 END_TEST
@@ -428,11 +429,11 @@ END_TEST
 static const struct {
     const char *address, *iface, *ttl, *user, *sentence;
 } bad_urls[] = {
-    {"10.77.0.1", NULL, NULL, NULL, "must be of multicast"},
-    {"fd77::1", "eth0", NULL, NULL, "must be of multicast"},
-    {"broker.example", NULL, NULL, NULL, "must be of multicast"},
-    {"ff02::1%eth0", "eth0", NULL, NULL, "must be of multicast"},
-    {"", NULL, NULL, NULL, "must be of multicast"},
+    {"10.77.0.1", NULL, NULL, NULL, "must be a multicast address"},
+    {"fd77::1", "eth0", NULL, NULL, "must be a multicast address"},
+    {"broker.example", NULL, NULL, NULL, "must be a multicast address"},
+    {"ff02::1%eth0", "eth0", NULL, NULL, "must be a multicast address"},
+    {"", NULL, NULL, NULL, "must be a multicast address"},
     {"ff02::1", NULL, NULL, NULL, "?iface=NAME"},
     {"239.1.1.1", "", NULL, NULL, "name of an interface"},
     {"239.1.1.1", "sixteen-letters-", NULL, NULL, "name of an interface"},
@@ -539,7 +540,7 @@ START_TEST(another_interface_of_the_name_is_another_link)
     network_plug();
     host.frozen = false;
     RUN_UNTIL(host.downs == 1, AT_ONCE_MS);
-    ck_assert_msg(contains(host.reasons, "taken the place of another"), "%s", host.reasons);
+    ck_assert_msg(contains(host.reasons, "replaced the previous"), "%s", host.reasons);
     RUN_UNTIL(host.is_up, CABLE_MS);
     host_stop(&host);
 }
@@ -578,7 +579,7 @@ START_TEST(without_a_route_and_a_name_it_waits_for_one)
 {
     struct host host;
     start(&host, group_v4, NULL, "g");
-    RUN_UNTIL(contains(host.reasons, "no interface leads to 239.255.77.77"), AT_ONCE_MS);
+    RUN_UNTIL(contains(host.reasons, "no route to 239.255.77.77"), AT_ONCE_MS);
     network_run("ip route add default dev eth1");
     RUN_UNTIL(host.is_up, AT_ONCE_MS);
     ck_assert_int_eq(host.downs, 1);
@@ -703,7 +704,8 @@ START_TEST(a_firewall_that_forbids_to_send_is_told_once)
     network_run("nft delete table ip t");
     check_heard(&hosts[1], &hosts[0], "allowed again");
     host_stop(&hosts[0]);
-    ck_assert_msg(contains(hosts[0].logs, "not sent up to the end: 4 (eth0)"), "%s", hosts[0].logs);
+    ck_assert_msg(contains(hosts[0].logs, "not sent before closing: 4 (eth0)"), "%s",
+                  hosts[0].logs);
     ck_assert_int_eq(hosts[0].downs, 0);
     host_stop(&hosts[1]);
 }

@@ -86,16 +86,16 @@ static const struct {
     const char *line, *why;
 } bad[] = {
     {"actorctl", "a command is missing (allowed: status, "},
-    {"actorctl frob", "there is no command frob (allowed: status, "},
-    {"actorctl --frob status", "there is no option --frob"},
-    {"actorctl status --frob", "there is no option --frob"},
+    {"actorctl frob", "unknown command frob (allowed: status, "},
+    {"actorctl --frob status", "unknown option --frob"},
+    {"actorctl status --frob", "unknown option --frob"},
     {"actorctl --socket", "--socket needs a value"},
     {"actorctl --turn status", "--turn is valid only after these commands: run, is-leader"},
     {"actorctl status --grace 5", "--grace is valid only after these commands: run, lock, unit"},
     {"actorctl run --grace -1 -- a", "--grace -1: "},
     {"actorctl run --grace 1x -- a", "--grace 1x: "},
-    {"actorctl run", "write: actorctl [OPTION]... run [--turn]"},
-    {"actorctl handover a b", "write: actorctl [OPTION]... handover [--steady] [NODE]"},
+    {"actorctl run", "usage: actorctl [OPTION]... run [--turn]"},
+    {"actorctl handover a b", "usage: actorctl [OPTION]... handover [--steady] [NODE]"},
 };
 
 START_TEST(a_fault_is_told_in_words)

@@ -138,7 +138,7 @@ START_TEST(the_log_hears_of_each_thing_once)
     char text[256];
     mqtt_negotiation_refused(&negotiation, REFUSED_VERSION);
     mqtt_negotiation_accepted(&negotiation, prompt_ns, text, sizeof text);
-    ck_assert_str_eq(text, "the broker speaks MQTT 3.1.1, and not 5");
+    ck_assert_str_eq(text, "the broker supports MQTT 3.1.1 but not MQTT 5");
     mqtt_negotiation_accepted(&negotiation, prompt_ns, text, sizeof text);
     ck_assert_str_eq(text, "");
 }

@@ -58,9 +58,10 @@ bool bus_group_fits(const struct bus_directory *bus, const char *group, char err
 {
     char dir[BUS_PATH_BYTES];
     size_t length = bus_group_path(bus, group, dir, sizeof dir) + 2 + MEMBER_DIGITS;
-    return length < BUS_PATH_BYTES ||
-           host_error(error, "socket names would have %zu bytes, at most %d are allowed, in %s",
-                      length, BUS_PATH_BYTES - 1, bus->path);
+    return length < BUS_PATH_BYTES || host_error(error,
+                                                 "socket paths would have %zu bytes, but the limit "
+                                                 "is %d; use a shorter directory than %s",
+                                                 length, BUS_PATH_BYTES - 1, bus->path);
 }
 
 void bus_init(struct bus_directory *bus, const char *address, const char *prefix)
@@ -115,7 +116,7 @@ static bool check_directory(const char *path, struct stat *found, char error[HOS
     }
     if ((found->st_mode & S_IWOTH) != 0) {
         return host_error(
-            error, "%s: may be written by everybody (allowed: by its owner and his group)", path);
+            error, "%s: is world-writable; allow writing only for its owner and group", path);
     }
     return true;
 }

@@ -75,7 +75,8 @@ void mqtt_connection_report_send_only(struct actor_transport *transport, const s
                              ? "write there, but not read"
                              : "not read there, or not write";
     snprintf(reason, sizeof reason,
-             "the broker takes what is published to %s and does not send it back: this user may %s",
+             "the broker accepts messages on %s but does not deliver them; check the ACL: this "
+             "user may %s",
              topic->text, rights);
     mqtt_presence_withdraw(transport->presence);
     mqtt_presence_down(transport->presence);
@@ -128,7 +129,7 @@ void mqtt_connection_accepted(struct actor_transport *transport, const struct mq
     if (mqtt_negotiation_shorten_keepalive(&transport->negotiation, item->limits.keepalive_s)) {
         // Paho keeps the keepalive that it was given, so the broker would drop the connection.
         host_log(&transport->config, ACTOR_LOG_INFO,
-                 "the broker wants a keepalive of %d s -> reconnecting", item->limits.keepalive_s);
+                 "the broker requires a keepalive of %d s; reconnecting", item->limits.keepalive_s);
         mqtt_worker_disconnect(transport->worker);
         mqtt_connection_start(transport);
         return;
@@ -173,8 +174,8 @@ static void warn_of_flapping(struct actor_transport *transport, int code)
     char cause[HOST_REASON_MAX];
     mqtt_describe_cause(code, transport->client_id, cause, sizeof cause);
     host_log(&transport->config, ACTOR_LOG_WARNING,
-             "the last %d connections to the broker were ended within seconds -> waiting longer "
-             "each time. The likely cause: %s",
+             "the last %d connections to the broker were closed within seconds; backing off. "
+             "Likely cause: %s",
              transport->flap_count, cause);
 }
 

@@ -65,7 +65,7 @@ void mqtt_echo_check_probe(struct actor_transport *transport, struct topic *topi
         return;
     }
     snprintf(reason, sizeof reason,
-             "the broker takes packets of %zu bytes, and those of a group are larger",
+             "the broker's packet size limit of %zu bytes is too small for a group's packets",
              transport->limits.packet_max);
     mqtt_connection_retry_later(transport, RETRY_LIMITS_MS, reason);
 }

@@ -86,7 +86,7 @@ static void on_message(struct actor_transport *transport, const struct mqtt_item
                    mqtt_negotiation_downgrade(&transport->negotiation)) {
             mqtt_connection_retry_later(
                 transport, RETRY_FIRST_MS,
-                "the broker passes no presence on by MQTT 5 -> trying MQTT 3.1.1");
+                "the broker does not forward presence messages over MQTT 5; trying MQTT 3.1.1");
         }
         return;
     }
@@ -98,7 +98,8 @@ static void on_message(struct actor_transport *transport, const struct mqtt_item
         on_packet(transport, topic, item);
     } else if (ratelimit_allow(&transport->retained, clock_boottime_ns())) {
         host_log(&transport->config, ACTOR_LOG_WARNING,
-                 "a retained message on %s is no packet of a group -> ignored: %" PRIu64 " so far",
+                 "a retained message on %s is not a group packet and was ignored: %" PRIu64
+                 " so far",
                  item->text, transport->retained.count);
     }
 }
@@ -132,8 +133,8 @@ static void on_unanswered(struct actor_transport *transport, const struct mqtt_i
         mqtt_publish_next_noop_type(transport);
     } else if (ratelimit_allow(&transport->unanswered, clock_boottime_ns())) {
         host_log(&transport->config, ACTOR_LOG_WARNING,
-                 "the broker has not answered what was asked for %s: %" PRIu64 " so far",
-                 item->text, transport->unanswered.count);
+                 "the broker did not acknowledge a request for %s: %" PRIu64 " so far", item->text,
+                 transport->unanswered.count);
     }
 }
 

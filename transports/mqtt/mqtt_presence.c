@@ -160,7 +160,8 @@ static void clear(struct mqtt_presence *p, const char *name)
 
 static void clear_stale(struct mqtt_presence *p, const char *name)
 {
-    host_log(p->config, ACTOR_LOG_NOTICE, "the broker kept a presence of %s, which is gone", name);
+    host_log(p->config, ACTOR_LOG_NOTICE,
+             "clearing the stale retained presence of %s, which does not respond", name);
     clear(p, name);
     host_report_peer(p->config, name, NULL);
 }

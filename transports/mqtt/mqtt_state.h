@@ -27,7 +27,7 @@ enum {
     CLIENT_ID_MAX = 128,
 };
 
-#define UNCONFIRMED "the broker does not confirm subscriptions"
+#define UNCONFIRMED "the broker does not acknowledge subscriptions"
 
 // No-op requests that the broker acknowledges; Paho has no call that sends a PINGREQ. For each
 // type, some brokers never respond.

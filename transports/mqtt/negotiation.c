@@ -95,7 +95,7 @@ static const char *change_version(struct mqtt_negotiation *negotiation)
 {
     if (negotiation->connect_params.version == MQTT_5) {
         negotiation->connect_params.version = MQTT_3_1_1;
-        return "the broker refuses MQTT 5 -> trying MQTT 3.1.1";
+        return "the broker refuses MQTT 5; trying MQTT 3.1.1";
     }
     negotiation->connect_params.version = MQTT_5;
     return NULL;
@@ -114,7 +114,7 @@ static const char *fall_back_after_silence(struct mqtt_negotiation *negotiation)
     if (connect_params->version == MQTT_5) {
         bool is_new = !negotiation->has_v5_worked && negotiation->unanswered == 1;
         connect_params->version = MQTT_3_1_1;
-        return is_new ? "the broker does not answer MQTT 5 -> trying MQTT 3.1.1" : "";
+        return is_new ? "the broker does not answer MQTT 5; trying MQTT 3.1.1" : "";
     }
     connect_params->version = MQTT_5;
     if (negotiation->unanswered >= SUSPECT_WILL) {
@@ -139,19 +139,19 @@ static const char *change_will(struct mqtt_negotiation *negotiation, int reason)
     struct mqtt_connect_params *connect_params = &negotiation->connect_params;
     if (reason == MQTTREASONCODE_RETAIN_NOT_SUPPORTED && connect_params->retains) {
         connect_params->retains = false;
-        return "the broker keeps no messages -> trying a will that is not retained";
+        return "the broker does not support retained messages; trying a will that is not retained";
     }
     if (reason == MQTTREASONCODE_QOS_NOT_SUPPORTED && connect_params->qos > 0) {
         connect_params->qos = 0;
-        return "the broker confirms no messages -> trying a will of QoS 0";
+        return "the broker does not support QoS 1; trying a will with QoS 0";
     }
     switch (connect_params->will) {
     case MQTT_WILL_EMPTY:
         connect_params->will = MQTT_WILL_BYTE;
-        return "the broker may not like an empty will -> trying one of one byte";
+        return "the broker may reject an empty will; trying a one-byte will";
     case MQTT_WILL_BYTE:
         connect_params->will = MQTT_WILL_NONE;
-        return "the broker may not like a will -> trying without";
+        return "the broker may reject any will; trying without a will";
     case MQTT_WILL_NONE:
         break;
     }
@@ -167,7 +167,7 @@ static const char *retry_login_without_will(struct mqtt_negotiation *negotiation
     if (!negotiation->is_login_refused && *will != MQTT_WILL_NONE) {
         negotiation->is_login_refused = true;
         *will = MQTT_WILL_NONE;
-        return "the broker refuses the login, or the will -> trying without a will";
+        return "the broker refuses the login or the will; trying without a will";
     }
     *will = MQTT_WILL_EMPTY;
     return NULL;
@@ -205,11 +205,11 @@ void mqtt_negotiation_accepted(struct mqtt_negotiation *negotiation, int64_t too
                                : version == MQTT_5                    ? "the broker speaks MQTT 5"
                                : negotiation->is_busy
                                    ? "the broker is busy, and has answered MQTT 3.1.1 first"
-                                   : "the broker speaks MQTT 3.1.1, and not 5";
-    const char *will = has_no_will && !negotiation->is_will_logged
-                           ? "the broker takes no will: when this node has died the others notice "
-                             "by its silence alone"
-                           : "";
+                                   : "the broker supports MQTT 3.1.1 but not MQTT 5";
+    const char *will =
+        has_no_will && !negotiation->is_will_logged
+            ? "the broker accepts no will: other nodes detect a crash of this node only by timeout"
+            : "";
     snprintf(text, size, "%s%s%s", version_text, *version_text != '\0' && *will != '\0' ? "; " : "",
              will);
     negotiation->logged_version = version;
@@ -267,7 +267,7 @@ void mqtt_describe_refusal(int reason, const char *user, char *text, size_t size
     if (mqtt_is_login_refusal(reason) && user != NULL) {
         snprintf(text, size, "the broker refuses the user \"%s\" or the password", user);
     } else if (mqtt_is_login_refusal(reason)) {
-        snprintf(text, size, "the broker wants a user and a password");
+        snprintf(text, size, "the broker requires a user name and password");
     } else if (mqtt_is_version_refusal(reason)) {
         snprintf(text, size, "the broker speaks neither MQTT 5 nor 3.1.1");
     } else if (reason == 2 || reason == MQTTREASONCODE_CLIENT_IDENTIFIER_NOT_VALID) {
@@ -282,10 +282,10 @@ void mqtt_describe_refusal(int reason, const char *user, char *text, size_t size
 void mqtt_describe_loss(int code, char *text, size_t size)
 {
     if (code == MQTT_SILENT) {
-        snprintf(text, size, "the broker does not answer what is asked of it");
+        snprintf(text, size, "the broker does not acknowledge requests");
     } else if (code == MQTT_NOT_READ) {
         snprintf(text, size,
-                 "this program hung for longer than the keepalive -> its connection was ended");
+                 "this program hung for longer than the keepalive, so its connection was closed");
     } else if (code > 0) {
         snprintf(text, size, "disconnected by the broker: %s", mqtt_reason_name(code));
     } else {
@@ -298,8 +298,8 @@ void mqtt_describe_cause(int code, const char *client_id, char *text, size_t siz
     switch (code) {
     case MQTTREASONCODE_SESSION_TAKEN_OVER:
         snprintf(text, size,
-                 "another client connects with the same identifier (%s), or with the same user "
-                 "where the broker takes that for the identifier",
+                 "another client connects with the same identifier (%s), or with the same user if "
+                 "the broker uses the user name as the identifier",
                  client_id);
         break;
     case MQTTREASONCODE_PACKET_TOO_LARGE:

@@ -38,7 +38,7 @@ bool mqtt_publish_fits(struct actor_transport *transport, const char *topic, siz
     bool is_small = bytes <= transport->limits.packet_max;
     if (!is_small && ratelimit_allow(&transport->too_large, clock_boottime_ns())) {
         host_log(&transport->config, ACTOR_LOG_WARNING,
-                 "a packet of %zu bytes to %s is too large for the broker, which takes %zu -> not "
+                 "a packet of %zu bytes to %s exceeds the broker's limit of %zu bytes and was not "
                  "sent: %" PRIu64 " so far",
                  bytes, topic, transport->limits.packet_max, transport->too_large.count);
     }

@@ -66,7 +66,7 @@ static const char *describe_certificate_error(long code)
     case X509_V_ERR_UNABLE_TO_GET_ISSUER_CERT:
     case X509_V_ERR_UNABLE_TO_GET_ISSUER_CERT_LOCALLY:
     case X509_V_ERR_UNABLE_TO_VERIFY_LEAF_SIGNATURE:
-        return "TLS: unknown CA: this host trusts nobody who vouches for the certificate";
+        return "TLS: unknown CA: the certificate is not signed by a trusted CA";
     default:
         return NULL;
     }
@@ -84,13 +84,13 @@ static const char *describe_error(const SSL *ssl, bool is_wanted, char *text, si
         return named != NULL ? named : text;
     }
     if (is_wanted) {
-        return "TLS: the broker wants a client certificate, and this node has none";
+        return "TLS: the broker requires a client certificate, and this node has none";
     }
     if (ERR_GET_REASON(error) == SSL_R_WRONG_VERSION_NUMBER ||
         BIO_number_read(SSL_get_rbio(ssl)) == 0) {
-        return "the other end does not speak TLS";
+        return "the server does not speak TLS";
     }
-    snprintf(text, size, "TLS: %s", reason != NULL ? reason : "the other end broke it off");
+    snprintf(text, size, "TLS: %s", reason != NULL ? reason : "the server aborted the handshake");
     return text;
 }
 
@@ -129,7 +129,7 @@ static const char *load_files(SSL_CTX *context, const struct mqtt_broker *broker
     if (bad != NULL) {
         const char *reason = ERR_reason_error_string(ERR_peek_error());
         snprintf(text, size, "TLS: the file %s cannot be used: %s", bad,
-                 reason != NULL ? reason : "it is not there, or no PEM");
+                 reason != NULL ? reason : "the file is missing or not in PEM format");
         return text;
     }
     return NULL;
@@ -138,7 +138,7 @@ static const char *load_files(SSL_CTX *context, const struct mqtt_broker *broker
 const char *mqtt_tls_diagnose(int fd, const struct mqtt_broker *broker, const unsigned char *alpn,
                               size_t alpn_len, char *text, size_t size)
 {
-    const char *error_message = "TLS: no memory";
+    const char *error_message = "TLS: out of memory";
     bool is_wanted = false;
     SSL_CTX *context = SSL_CTX_new(TLS_client_method());
     if (context == NULL) {

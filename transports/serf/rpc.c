@@ -216,7 +216,7 @@ static void flush(struct serf_rpc *rpc)
         is_held && rpc->writing && uv_stream_get_write_queue_size((uv_stream_t *)&rpc->tcp) > 0;
     thread_unblock_sigpipe(is_held && !rpc->holds_sigpipe);
     if (!rpc->writing) {
-        fail_soon(rpc, "nothing can be written to the connection");
+        fail_soon(rpc, "cannot write to the connection");
     }
 }
 
@@ -226,7 +226,7 @@ static int write_bytes(void *data, const char *bytes, size_t len)
 {
     struct serf_rpc *rpc = data;
     if (msgpack_sbuffer_write(&rpc->unsent, bytes, len) != 0) {
-        fail_soon(rpc, "no memory");
+        fail_soon(rpc, "out of memory");
         return -1;
     }
     return 0;
@@ -251,7 +251,7 @@ static uint64_t begin_request(struct serf_rpc *rpc, enum serf_request_type kind,
 {
     struct request *request = calloc(1, sizeof *request);
     if (request == NULL) {
-        fail_soon(rpc, "no memory");
+        fail_soon(rpc, "out of memory");
         return 0;
     }
     uv_update_time(rpc->config.loop);
@@ -430,8 +430,8 @@ static void sanitize(char *error_message, size_t size, const msgpack_object_str 
 
 static void fail_protocol(struct serf_rpc *rpc)
 {
-    fail(rpc,
-         rpc->has_answered ? "the agent sends what is no answer" : "what answers is no Serf agent");
+    fail(rpc, rpc->has_answered ? "the agent sent a malformed response"
+                                : "the server is not a Serf agent");
 }
 
 // A stream record carries the stream's sequence number, and has a body unless it reports an error.
@@ -453,7 +453,7 @@ static void handle_header(struct serf_rpc *rpc, const msgpack_object *header)
     } else if (seq->via.u64 % 2 == 1 && seq->via.u64 < rpc->seq + 2) {
         rpc->record_of = error->via.str.size == 0 ? seq->via.u64 : 0;
     } else {
-        fail(rpc, "the agent answers what was not asked");
+        fail(rpc, "the agent sent an unexpected response");
     }
 }
 
@@ -500,7 +500,7 @@ static void handle_members(struct serf_rpc *rpc, const msgpack_object *response)
     if (good) {
         handle_response(rpc, "");
     } else {
-        fail(rpc, "the agent sends what is no list of members");
+        fail(rpc, "the agent sent a malformed member list");
     }
 }
 
@@ -520,7 +520,7 @@ static void handle_record(struct serf_rpc *rpc, const msgpack_object *record)
     }
     rpc->record_of = 0;
     if (name == NULL || time == NULL || payload == NULL) {
-        fail(rpc, "the agent sends what is no user event");
+        fail(rpc, "the agent sent a malformed user event");
         return;
     }
     event.name = name->via.str.ptr;
@@ -536,7 +536,7 @@ static void handle_item(struct serf_rpc *rpc, const uint8_t *bytes, size_t len)
     msgpack_unpacked item;
     msgpack_unpacked_init(&item);
     if (msgpack_unpack_next(&item, (const char *)bytes, len, NULL) != MSGPACK_UNPACK_SUCCESS) {
-        fail(rpc, "no memory");
+        fail(rpc, "out of memory");
     } else if (item.data.type != MSGPACK_OBJECT_MAP) {
         fail_protocol(rpc);
     } else if (rpc->expects_members) {
@@ -587,7 +587,7 @@ static void on_read(uv_stream_t *stream, ssize_t count, const uv_buf_t *buffer)
     (void)buffer;
     if (count < 0) {
         fail(rpc, rpc->has_answered ? "the connection to the agent is lost"
-                                    : "the connection was closed before an answer came");
+                                    : "the connection was closed before a response arrived");
         return;
     }
     rpc->received_ms = uv_now(rpc->config.loop);
@@ -689,7 +689,7 @@ static void find_address(struct serf_rpc *rpc)
     rpc->lookup =
         resolver_start(rpc->config.loop, rpc->config.host, rpc->config.port, on_lookup_done, rpc);
     if (rpc->lookup == NULL) {
-        fail_soon(rpc, "no memory, or no thread");
+        fail_soon(rpc, "cannot allocate memory or start a thread");
     }
 }
 

@@ -156,8 +156,7 @@ static void on_tag_refused(struct serf_presence *p, const char *error_message)
     } else if (strcmp(p->logged_tag_error, error_message) != 0) {
         snprintf(p->logged_tag_error, sizeof p->logged_tag_error, "%s", error_message);
         host_log(p->config, ACTOR_LOG_WARNING,
-                 "the agent refuses the tag that tells others of this node (\"%s\")",
-                 error_message);
+                 "the agent refuses this node's presence tag (\"%s\")", error_message);
     }
 }
 
@@ -173,8 +172,8 @@ static void on_tag_set(struct serf_presence *p)
     }
     if (tag_len < all && !p->cut) {
         host_log(p->config, ACTOR_LOG_NOTICE,
-                 "the agent's tags have room for %zu of the %zu bytes that this node announces -> "
-                 "the end is left out",
+                 "the agent's tags have room for %zu of the %zu bytes that this node announces; "
+                 "the announcement is truncated",
                  tag_len, all);
     }
     p->cut = tag_len < all;
@@ -385,8 +384,8 @@ static void on_retry(uv_timer_t *timer)
     }
     if (strcmp(p->logged_reason, p->reason) != 0) {
         memcpy(p->logged_reason, p->reason, sizeof p->logged_reason);
-        host_log(p->config, ACTOR_LOG_WARNING,
-                 "who is there is not known, and nobody told of this node: %s", p->reason);
+        host_log(p->config, ACTOR_LOG_WARNING, "cannot list peers or announce this node: %s",
+                 p->reason);
     }
     connect_rpc(p);
 }
@@ -449,7 +448,7 @@ static void on_response(void *context, const struct serf_response *response)
         on_accepted(p, response->request);
     } else {
         char reason[ERROR_MAX];
-        snprintf(reason, sizeof reason, "the agent refuses what Serf agents do (\"%s\")",
+        snprintf(reason, sizeof reason, "the agent refuses a standard RPC request (\"%s\")",
                  response->error);
         retry_later(p, reason);
     }
@@ -517,7 +516,7 @@ static void connect_rpc(struct serf_presence *p)
     };
     p->rpc = serf_rpc_open(&to);
     if (p->rpc == NULL) {
-        retry_later(p, "no memory");
+        retry_later(p, "out of memory");
         return;
     }
     p->open_handles++;

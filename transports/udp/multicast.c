@@ -110,7 +110,7 @@ static bool choose_interface(const struct ifaddrs *all, const char *name,
         return host_error(error_text, "%s is down", name);
     }
     if ((link->ifa_flags & IFF_RUNNING) == 0) {
-        return host_error(error_text, "%s has no carrier: is it plugged in?", name);
+        return host_error(error_text, "%s has no carrier; check the cable", name);
     }
     interface->index = (unsigned)((const struct sockaddr_ll *)link->ifa_addr)->sll_ifindex;
     snprintf(interface->name, sizeof interface->name, "%s", name);
@@ -192,12 +192,13 @@ static bool choose_by_route(const struct udp_endpoint *endpoint, const struct if
     int error = query_source(endpoint, 0, &source);
     if (error != 0) {
         return host_error(error_text,
-                          "no interface leads to %s: %s (a default route does, or ?iface=NAME)",
+                          "no route to %s: %s (add a default route, or use ?iface=NAME)",
                           endpoint->text, strerror(error));
     }
     const struct ifaddrs *owner = find_owner(all, &source, NULL);
     if (owner == NULL) {
-        return host_error(error_text, "the interface that leads to %s has gone", endpoint->text);
+        return host_error(error_text, "the interface for the route to %s has disappeared",
+                          endpoint->text);
     }
     char name[IF_NAMESIZE];
     snprintf(name, sizeof name, "%.*s", (int)strcspn(owner->ifa_name, ":"), owner->ifa_name);
@@ -322,7 +323,7 @@ int udp_open_socket(const struct udp_endpoint *endpoint, const struct udp_interf
     union udp_address at = address_at(endpoint, interface->index);
     int fd = socket(endpoint->address.any.sa_family, SOCK_DGRAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
     if (fd < 0 || !set_up_socket(fd, endpoint) || !send_from(fd, endpoint, interface->index)) {
-        host_error(error_text, "%s: no socket can be made: %s", interface->name, strerror(errno));
+        host_error(error_text, "%s: cannot create a socket: %s", interface->name, strerror(errno));
     } else if (bind(fd, &at.any, address_len(endpoint)) != 0) {
         host_error(error_text, "%s: port %d cannot be used: %s", interface->name,
                    ntohs(endpoint->address.v4.sin_port), strerror(errno));

@@ -73,9 +73,10 @@ static struct search search_directory(const char *directory, bool probes, const 
 static void explain_absence(const struct search *search, char error_text[ERROR_MAX_BYTES])
 {
     if (search->error == EACCES) {
-        snprintf(error_text, ERROR_MAX_BYTES,
-                 "cannot look for an agent's socket in %s: %s (use sudo, or join the group actord)",
-                 search->directory, strerror(search->error));
+        snprintf(
+            error_text, ERROR_MAX_BYTES,
+            "cannot search for an agent's socket in %s: %s (use sudo, or join the group actord)",
+            search->directory, strerror(search->error));
     } else if (search->group != NULL) {
         snprintf(error_text, ERROR_MAX_BYTES,
                  "there is no agent's socket for the group %.64s in %s (see --socket)",
@@ -122,7 +123,7 @@ bool find_socket(struct agent *agent, const char *requested, char error_text[ERR
     int len =
         snprintf(agent->endpoint, sizeof agent->endpoint, "%s%s", is_named ? "" : "./", endpoint);
     if (len >= (int)sizeof agent->endpoint) {
-        snprintf(error_text, ERROR_MAX_BYTES, "a place has at most %d bytes",
+        snprintf(error_text, ERROR_MAX_BYTES, "the socket path or address is longer than %d bytes",
                  ENDPOINT_MAX_BYTES - 1);
         return false;
     }

@@ -60,7 +60,7 @@ bool http_request_open(struct http_request *request, const struct agent *agent, 
     bool has_socket = is_path(agent->endpoint);
     *request = (struct http_request){.handle = curl_easy_init()};
     if (request->handle == NULL) {
-        snprintf(error_text, ERROR_MAX_BYTES, "there is no memory");
+        snprintf(error_text, ERROR_MAX_BYTES, "out of memory");
         return false;
     }
     snprintf(url, sizeof url, "http://%s%s", has_socket ? "localhost" : agent->endpoint, path);
@@ -108,7 +108,7 @@ void http_request_error(const struct http_request *request, const struct agent *
     if (http_request_found_no_agent(request, result)) {
         snprintf(error_text, ERROR_MAX_BYTES, "no agent answers at %s", agent->endpoint);
     } else {
-        snprintf(error_text, ERROR_MAX_BYTES, "cannot ask the agent at %s: %s", agent->endpoint,
+        snprintf(error_text, ERROR_MAX_BYTES, "cannot reach the agent at %s: %s", agent->endpoint,
                  result == CURLE_COULDNT_CONNECT && error != 0 ? strerror((int)error)
                                                                : curl_easy_strerror(result));
     }

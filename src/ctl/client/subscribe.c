@@ -112,7 +112,8 @@ static void parse_error_body(struct subscription *subscription)
 {
     json_t *error_body = json_loads(subscription->error_body, 0, NULL);
     const char *cause = json_string_value(json_object_get(error_body, "error"));
-    snprintf(subscription->error_text, sizeof subscription->error_text, "the agent refuses: %.400s",
+    snprintf(subscription->error_text, sizeof subscription->error_text,
+             "the agent rejected the request: %.400s",
              cause != NULL ? cause : subscription->error_body);
     json_decref(error_body);
 }

@@ -38,7 +38,7 @@ static int fail_response(const json_t *response)
             return fail(STATUS_REFUSED, "%s", cause);
         }
     }
-    return fail(STATUS_REFUSED, "the answer is not that of an agent");
+    return fail(STATUS_REFUSED, "invalid response: the server is not an actord agent");
 }
 
 // --- Requests ------------------------------------------------------------------------------------

@@ -11,7 +11,7 @@ static json_t *read_json(const char *text)
 {
     json_t *json = json_loads(text, JSON_DECODE_ANY | JSON_ALLOW_NUL, NULL);
     if (json == NULL) {
-        fail(STATUS_USAGE, "%.200s is no JSON (a text needs quotes: '\"text\"')", text);
+        fail(STATUS_USAGE, "%.200s is not valid JSON (a string needs quotes: '\"text\"')", text);
     }
     return json;
 }
@@ -22,7 +22,7 @@ static bool add_change(json_t *changes, const char *text)
     char key[64];
     size_t len = strcspn(text, "=");
     if (text[len] == '\0' || len == 0 || len >= sizeof key) {
-        fail(STATUS_USAGE, "write KEY=VALUE, such as cycle=5");
+        fail(STATUS_USAGE, "expected KEY=VALUE, such as cycle=5");
         return false;
     }
     snprintf(key, sizeof key, "%.*s", (int)len, text);

@@ -49,11 +49,13 @@ int cmd_record(const struct agent *agent, const struct args *args)
     }
     if (code == 200) {
         fputs(response, stdout);
-        status = fflush(stdout) == 0 ? STATUS_OK : fail(STATUS_REFUSED, "it cannot be written");
+        status = fflush(stdout) == 0
+                     ? STATUS_OK
+                     : fail(STATUS_REFUSED, "cannot write the record to standard output");
     } else {
         json_t *error_body = json_loads(response, 0, NULL);
         const char *cause = json_string_value(json_object_get(error_body, "error"));
-        status = fail(STATUS_REFUSED, "%s", cause != NULL ? cause : "there is no record");
+        status = fail(STATUS_REFUSED, "%s", cause != NULL ? cause : "the agent returned no record");
         json_decref(error_body);
     }
     free(response);

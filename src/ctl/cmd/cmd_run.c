@@ -16,8 +16,8 @@ static int64_t ns_of(double seconds)
 static bool is_local(const struct agent *agent)
 {
     if (agent->endpoint[0] != '\0' && !agent_is_local(agent)) {
-        fail(STATUS_USAGE, "this command needs an agent on this host, since the clocks of others "
-                           "differ");
+        fail(STATUS_USAGE,
+             "this command needs an agent on this host, because it must share the agent's clock");
         return false;
     }
     return true;

@@ -27,7 +27,7 @@ static json_t *read_argument(const char *text)
     }
     json = json_string(text);
     if (json == NULL) {
-        fail(STATUS_USAGE, "texts must be UTF-8");
+        fail(STATUS_USAGE, "strings must be valid UTF-8");
     }
     return json;
 }
@@ -66,7 +66,8 @@ static int print_result(const json_t *response, bool is_json, bool reads)
         return fail(STATUS_REFUSED, "%s", json_string_value(json_object_get(response, "answer")));
     } else {
         return fail(STATUS_REFUSED, "%s",
-                    result != NULL ? result : "the answer is not that of an agent");
+                    result != NULL ? result
+                                   : "invalid response: the server is not an actord agent");
     }
     return is_done ? STATUS_OK : STATUS_REFUSED;
 }
@@ -164,7 +165,7 @@ static int back_up_in_agent(const struct agent *agent, const struct args *args)
 {
     json_t *body = json_pack("{s:s, s:s}", "do", "backup", "what", args->arguments[1]);
     return body != NULL ? post(agent, args, "/strict", body, false)
-                        : fail(STATUS_USAGE, "texts must be UTF-8");
+                        : fail(STATUS_USAGE, "strings must be valid UTF-8");
 }
 
 int cmd_strict(const struct agent *agent, const struct args *args)
@@ -175,12 +176,11 @@ int cmd_strict(const struct agent *agent, const struct args *args)
         return show_members(agent, args);
     }
     if (strcmp(action, "solo") == 0 && !args->abandons_others) {
-        return fail(STATUS_USAGE,
-                    "what only the other members have stored will be lost: say so with "
-                    "--lose-quorum");
+        return fail(STATUS_USAGE, "data that only the other members have stored will be lost; "
+                                  "confirm with --lose-quorum");
     }
     if (strcmp(action, "reset") == 0 && !args->deletes) {
-        return fail(STATUS_USAGE, "all that this member has will be lost: say so with --delete");
+        return fail(STATUS_USAGE, "all of this member's data will be lost; confirm with --delete");
     }
     if (operand != NULL && strcmp(action, "backup") == 0) {
         int status = STATUS_REFUSED;

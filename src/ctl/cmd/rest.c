@@ -59,8 +59,8 @@ json_t *rest_call(const struct agent *agent, const char *method, const char *pat
     json_t *json = json_loads(response, JSON_DECODE_ANY | JSON_ALLOW_NUL, &error);
     if (json == NULL && exceeds_json_parser(&error)) {
         // Only the library can store such a value. The answer is shown, since the call was made.
-        fprintf(stderr, "actorctl: cannot parse the answer (%s); the agent sent: %s\n", error.text,
-                response);
+        fprintf(stderr, "actorctl: cannot parse the response (%s); the agent sent: %s\n",
+                error.text, response);
         free(response);
         *status = STATUS_REFUSED;
         return NULL;
@@ -68,8 +68,9 @@ json_t *rest_call(const struct agent *agent, const char *method, const char *pat
     free(response);
     if (json == NULL || code != OK) {
         const char *cause = json_string_value(json_object_get(json, "error"));
-        *status = fail(STATUS_REFUSED, "%s",
-                       cause != NULL ? cause : "the answer is not that of an agent");
+        *status =
+            fail(STATUS_REFUSED, "%s",
+                 cause != NULL ? cause : "invalid response: the server is not an actord agent");
         json_decref(json);
         return NULL;
     }

@@ -265,7 +265,7 @@ static void handle_supervisor_death(struct runner *runner)
     if (runner->control.is_running) {
         task_clean_up(&runner->settings->task);
     }
-    log_error("the supervisor of the command was killed, so the command is ended too");
+    log_error("the supervisor of the command was killed, so the command was killed too");
     finish(runner, RUN_ERROR);
 }
 
@@ -393,7 +393,7 @@ int run_task(const struct agent *agent, const struct run_settings *settings)
     runner.signals = watch_signals();
     runner.timer_fd = timer_open(CLOCK_BOOTTIME);
     if (runner.signals < 0 || runner.timer_fd < 0) {
-        fprintf(stderr, "actorctl: cannot watch signals and the time: %s\n", strerror(errno));
+        fprintf(stderr, "actorctl: cannot create a signalfd or timerfd: %s\n", strerror(errno));
         stop_and_exit(&runner, RUN_ERROR, NULL);
     }
     follow_role(&runner);

@@ -21,7 +21,7 @@ static bool parse_arguments(struct vip *vip, char *const *arguments)
     *vip = (struct vip){.text = arguments[0], .device = arguments[1]};
     const char *problem = ip_prefix_parse(&vip->address, vip->text);
     if (problem == NULL && (vip->device[0] == '\0' || strlen(vip->device) >= IF_NAMESIZE)) {
-        problem = "the name of a device has 1 to 15 bytes";
+        problem = "a device name must have 1 to 15 bytes";
     }
     if (problem != NULL) {
         vip_log(vip, problem, 0);
