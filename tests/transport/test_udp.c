@@ -442,7 +442,7 @@ static const struct {
     {"239.1.1.1", NULL, "", NULL, "ttl must be 1 to 255"},
     {"239.1.1.1", NULL, "-1", NULL, "ttl must be 1 to 255"},
     {"239.1.1.1", NULL, "1e2", NULL, "ttl must be 1 to 255"},
-    {"239.1.1.1", NULL, NULL, "me", "no user"},
+    {"239.1.1.1", NULL, NULL, "me", "user or password is not supported"},
 };
 
 START_TEST(what_can_never_work_is_refused_in_words)
