@@ -30,16 +30,16 @@ static int open_stub(struct actor_transport **transport,
     bool has_tls = strcmp(scheme, "mqtts") == 0 || strcmp(scheme, "wss") == 0;
     (void)transport;
     if (strcmp(scheme, "serf") == 0 && config->user != NULL) {
-        error = "a Serf agent has a key, and no users: serf://:KEY@HOST";
+        error = "Serf takes a key but no user name: serf://:KEY@HOST";
     }
     for (const struct actor_transport_option *option = config->options; option->key != NULL;
          option++) {
         const char *value = option->value;
         if (strcmp(option->key, "alpn") == 0 && (!has_tls || value[0] == '\0')) {
-            error = "alpn is the name of a protocol, and goes with mqtts and wss";
+            error = "alpn must be a protocol name, and requires mqtts or wss";
         } else if (strcmp(option->key, "path") == 0 &&
                    (scheme[0] != 'w' || value[0] != '/' || strpbrk(value, " \r\n") != NULL)) {
-            error = "a path begins with a slash, has no spaces, and goes with ws and wss";
+            error = "path must begin with a slash, must not contain spaces, and requires ws or wss";
         }
     }
     snprintf(why, why_size, "%s", error);
