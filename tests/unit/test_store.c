@@ -294,6 +294,33 @@ START_TEST(everything_can_be_forgotten_in_one_transaction)
 }
 END_TEST
 
+static void print_value(void *context, const struct store_value *value)
+{
+    char *text = context;
+    size_t len = strlen(text);
+    snprintf(text + len, WHY_BYTES - len, "%s=%.*s;", value->name, (int)value->len, value->data);
+}
+
+START_TEST(named_values_are_set_replaced_and_deleted)
+{
+    const uint8_t *bytes = (const uint8_t *)"xyz";
+    const struct store_value first[] = {{"a", bytes, 3}, {"b", bytes, 2}, {"c", bytes, 1}};
+    const struct store_value second[] = {{"a", NULL, 0}, {"b", bytes + 2, 1}, {"d", bytes, 0}};
+    const struct store_entry entry = {1, 1, 0, bytes, 3};
+    char text[WHY_BYTES] = "";
+    ck_assert_int_eq(open_store(path), 0);
+    ck_assert_int_eq(write_batch(&(struct store_batch){.values = first, .value_count = 3}), 0);
+    ck_assert_int_eq(write_batch(&(struct store_batch){
+                         .values = second, .value_count = 3, .entries = &entry, .count = 1}),
+                     0);
+    close_store();
+    ck_assert_int_eq(open_store(path), 0);
+    ck_assert_int_eq(store_read_values(store, print_value, text), 0);
+    ck_assert_str_eq(text, "b=z;c=x;d=;");
+    close_store();
+}
+END_TEST
+
 START_TEST(a_write_need_not_wait_for_a_snapshot)
 {
     static uint8_t bytes[8 * 1024 * 1024];
@@ -481,7 +508,7 @@ static const struct {
     {make_homeless, "cannot open the database; use a regular file", "No such file"},
     {make_text, "the file is not a store", "file is not a database"},
     {make_foreign, "the database belongs to another program; use an existing store", ""},
-    {make_newer, "the store is from a newer version: its format is 7, and this version supports 1",
+    {make_newer, "the store is from a newer version: its format is 7, and this version supports 2",
      ""},
     {make_unwritable, "no permission to write the database",
      "attempt to write a readonly database"},
@@ -550,6 +577,12 @@ static const char *const damages[] = {
     "DELETE FROM snapshot",
     "DELETE FROM me",
     "DROP TABLE log",
+    "UPDATE log SET term = term + 1 WHERE i = (SELECT max(i) FROM log)",
+    "UPDATE log SET data = zeroblob(length(data)) WHERE i = (SELECT max(i) FROM log)",
+    "UPDATE part SET data = zeroblob(length(data))",
+    "UPDATE snapshot SET term = term + 1",
+    "UPDATE me SET vote = vote + 1",
+    "UPDATE me SET sum = NULL",
 };
 
 static void ignore_entry(void *context, const struct store_entry *entry)
@@ -570,7 +603,9 @@ START_TEST(a_damaged_file_is_refused)
     make_store();
     change(damages[_i]);
     if (open_store(path) != 0) {
-        ck_assert_ptr_nonnull(strstr(why, "(SQLite: "));
+        ck_assert_msg(strstr(why, "(SQLite: ") != NULL || strstr(why, "its checksum") != NULL ||
+                          strstr(why, "their checksum") != NULL,
+                      "%s", why);
         return;
     }
     bool is_complete = store_read_log(store, ignore_entry, NULL) == 0 &&
@@ -734,6 +769,7 @@ int main(void)
     tcase_add_test(files, what_is_stored_is_there_again);
     tcase_add_test(files, a_snapshot_without_a_batch_counts_for_nothing);
     tcase_add_test(files, everything_can_be_forgotten_in_one_transaction);
+    tcase_add_test(files, named_values_are_set_replaced_and_deleted);
     tcase_add_test(files, a_write_need_not_wait_for_a_snapshot);
     tcase_add_test(files, a_copy_is_made_while_writes_go_on);
     tcase_add_test(files, a_store_can_be_closed_while_it_works);

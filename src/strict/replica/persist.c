@@ -6,6 +6,7 @@
 #include <assert.h>
 #include <sodium.h>
 #include <stdio.h>
+#include <string.h>
 
 enum { TAIL_BYTES = 1024 * 1024 }; // the log tail that survives compaction
 
@@ -28,7 +29,7 @@ static void finish_save(struct replica *r)
 {
     bool has_snapshot = r->snapshots.stage == SNAPSHOTS_STORING;
     uint64_t index = r->snapshots.metadata.index;
-    r->is_writing = false;
+    r->is_writing = r->is_writing_values = false;
     r->stored_seq = r->save.seq;
     r->stored_snapshot = has_snapshot ? index : r->stored_snapshot;
     raft_driver_step(r, (struct raft_input){.type = RAFT_IN_STORED, .save = r->save});
@@ -77,7 +78,10 @@ static void write_file(struct replica *r)
     struct store_snapshot snapshot; // store_write() copies it
     bool has_snapshot = r->snapshots.stage == SNAPSHOTS_PREPARED;
     uint64_t done = has_snapshot ? r->snapshots.metadata.index : r->stored_snapshot;
-    struct store_batch batch = {.me = &r->me, .entries = r->to_store};
+    struct store_batch batch = {.me = &r->me,
+                                .values = r->values.list,
+                                .value_count = r->values.changed,
+                                .entries = r->to_store};
     batch.from = r->save.from > done ? r->save.from : done + 1;
     batch.count = choose_entries(r, batch.from);
     if (has_snapshot) {
@@ -89,6 +93,8 @@ static void write_file(struct replica *r)
         snapshots_on_store_begin(&r->snapshots);
     }
     r->is_writing = true;
+    r->is_writing_values = r->values.changed > 0;
+    r->values.changed = 0;
     r->is_metadata_dirty = false;
     store_write(r->store, &batch, on_stored, r);
 }
@@ -100,7 +106,7 @@ void persist_save(struct replica *r)
         return;
     }
     bool is_unsaved = raft_unsaved(r->raft, &r->save);
-    if (!is_unsaved && !has_snapshot && !r->is_metadata_dirty) {
+    if (!is_unsaved && !has_snapshot && !r->is_metadata_dirty && r->values.changed == 0) {
         return;
     }
     r->me.term = raft_term(r->raft);
@@ -113,8 +119,37 @@ void persist_save(struct replica *r)
         snapshots_on_store_begin(&r->snapshots);
     }
     r->is_metadata_dirty = false;
+    r->values.changed = 0;
     r->stored_bootstrap_vote = r->me.bootstrap_vote;
     finish_save(r);
+}
+
+// --- Named metadata ------------------------------------------------------------------------------
+
+const void *replica_meta(const struct replica *r, const char *name, size_t *len)
+{
+    const struct store_value *value = named_values_find(&r->values, name);
+    if (len != NULL) {
+        *len = value != NULL ? value->len : 0;
+    }
+    return value != NULL ? value->data : NULL;
+}
+
+void replica_set_meta(struct replica *r, const char *name, const void *bytes, size_t len)
+{
+    struct store_value value = {.data = bytes, .len = bytes != NULL ? len : 0};
+    assert(strlen(name) < sizeof value.name);
+    snprintf(value.name, sizeof value.name, "%s", name);
+    if (!named_values_set(&r->values, &value)) {
+        replica_fail(r, "out of memory");
+    } else if (r->values.changed > 0) {
+        replica_wake(r);
+    }
+}
+
+bool replica_is_meta_durable(const struct replica *r)
+{
+    return r->values.changed == 0 && !r->is_writing_values;
 }
 
 // --- Snapshots and backups -----------------------------------------------------------------------
@@ -186,6 +221,13 @@ struct restore_state {
     bool is_invalid;
 };
 
+static void restore_value(void *context, const struct store_value *value)
+{
+    struct restore_state *restore = context;
+    restore->is_invalid |= !named_values_set(&restore->replica->values, value);
+    restore->replica->values.changed = 0;
+}
+
 static void restore_entry(void *context, const struct store_entry *entry)
 {
     struct restore_state *restore = context;
@@ -210,6 +252,7 @@ static int read_store(struct replica *r, const struct store_snapshot *snapshot, 
     struct restore_state restore_state = {.replica = r};
     struct raft_snapshot metadata = {.index = snapshot->index, .term = snapshot->term};
     bool ok =
+        store_read_values(r->store, restore_value, &restore_state) == 0 &&
         raft_codec_decode_members(&metadata.members, snapshot->members, snapshot->members_len);
     if (snapshot->index > 0) {
         objects_load_begin(r->objects);

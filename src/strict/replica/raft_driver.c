@@ -19,7 +19,7 @@ static void do_nothing(uv_idle_t *idle)
 // Schedules run() for after the loop's next I/O phase.
 void replica_wake(struct replica *r)
 {
-    if (!r->is_closing) {
+    if (!r->is_closing && r->open_handles > 0) { // replica_open() wakes once the handles exist
         uv_idle_start(&r->idle, do_nothing);
     }
 }

@@ -272,6 +272,7 @@ static void free_replica(void *replica)
         objects_free(r->objects);
     }
     snapshots_free(&r->snapshots);
+    named_values_free(&r->values);
     buffer_free(&r->encoded);
     free(r->events);
     free(r->entries);

@@ -83,6 +83,14 @@ bool replica_bootstrap(struct replica *replica, uint64_t cluster, const uint64_t
 // committed become committed. Returns false if the member has no cluster or the store is busy.
 bool replica_force_new_cluster(struct replica *replica);
 
+// Named metadata of this member, kept in its store. replica_meta() returns NULL if the name has no
+// value. The value is followed by a NUL and is borrowed until the next change; `len` may be NULL.
+const void *replica_meta(const struct replica *replica, const char *name, size_t *len);
+// Copies a value, or deletes it if `bytes` is NULL. The change is part of the next transaction,
+// together with all Raft changes made until then. `name` must fit into STORE_NAME_BYTES.
+void replica_set_meta(struct replica *replica, const char *name, const void *bytes, size_t len);
+bool replica_is_meta_durable(const struct replica *replica); // all changes so far are stored
+
 // Requests a `poll` callback by `at_ns`. Each poll clears the request, so repeat it as needed.
 void replica_schedule_poll(struct replica *replica, int64_t at_ns);
 

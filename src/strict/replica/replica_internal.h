@@ -3,6 +3,7 @@
 #ifndef STRICT_REPLICA_REPLICA_INTERNAL_H
 #define STRICT_REPLICA_REPLICA_INTERNAL_H
 
+#include "named_values.h"
 #include "replica.h"
 #include "snapshots.h"
 
@@ -42,6 +43,8 @@ struct replica {
     uint64_t stored_seq, stored_bootstrap_vote;
     bool is_metadata_dirty;   // `me` has changes that are not in the file
     uint64_t stored_snapshot; // the index of the snapshot in the file
+    struct named_values values;
+    bool is_writing_values; // the running transaction changes named values
     STAILQ_HEAD(held_list, held) held;
     struct raft_effect *events; // effects queued for the `effect` callback
     size_t event_count, event_capacity;

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
-// The store's SQLite schema, statements and transactions.
+// The store's SQLite statements and transactions.
 #include "database.h"
+#include "schema.h"
 
 #include <stdarg.h>
 #include <stdio.h>
@@ -9,10 +10,8 @@
 #include <sys/stat.h>
 
 enum {
-    APPLICATION = 0x61637453, // "actS", the application id in the file header
-    FORMAT = 1,               // the schema version
     PART_BYTES = 256 * 1024,
-    WAL_PAGES = 1000, // the checkpoint threshold; SQLite's default
+    WAL_PAGES = 4000, // the checkpoint threshold: 4 MB, as by default in SQLite
     ERROR_BYTES = 320,
     // The obsolete rows that one transaction deletes. It also deletes two entries for each entry
     // that it adds, so the backlog shrinks.
@@ -24,6 +23,8 @@ enum statement {
     BEGIN,
     COMMIT,
     PUT_METADATA,
+    PUT_VALUE,
+    DELETE_VALUE,
     TRUNCATE_LOG,
     ADD_ENTRY,
     PUT_SNAPSHOT,
@@ -36,26 +37,18 @@ enum statement {
 static const char *const texts[STATEMENTS] = {
     [BEGIN] = "BEGIN",
     [COMMIT] = "COMMIT",
-    [PUT_METADATA] = "UPDATE me SET id = ?1, cluster = ?2, promise = ?3, term = ?4, vote = ?5",
+    [PUT_METADATA] = "UPDATE me SET id = ?1, cluster = ?2, promise = ?3, term = ?4, vote = ?5,"
+                     " sum = checksum(?1, ?2, ?3, ?4, ?5)",
+    [PUT_VALUE] = "REPLACE INTO meta VALUES (?1, ?2, checksum(?1, ?2))",
+    [DELETE_VALUE] = "DELETE FROM meta WHERE name = ?1",
     [TRUNCATE_LOG] = "DELETE FROM log WHERE i >= ?1",
-    [ADD_ENTRY] = "INSERT INTO log VALUES (?1, ?2, ?3, ?4)",
-    [PUT_SNAPSHOT] = "UPDATE snapshot SET i = ?1, term = ?2, members = ?3, first = ?4, bytes = ?5",
-    [ADD_PART] = "INSERT INTO part VALUES (?1, ?2)",
+    [ADD_ENTRY] = "INSERT INTO log VALUES (?1, ?2, ?3, ?4, checksum(?1, ?2, ?3, ?4))",
+    [PUT_SNAPSHOT] = "UPDATE snapshot SET i = ?1, term = ?2, members = ?3, first = ?4, bytes = ?5,"
+                     " sum = checksum(?1, ?2, ?3, ?4, ?5)",
+    [ADD_PART] = "INSERT INTO part VALUES (?1, ?2, checksum(?1, ?2))",
     [TRIM_LOG] = "DELETE FROM log WHERE i <= min(?1, (SELECT min(i) FROM log) + ?2)",
     [TRIM_PARTS] = "DELETE FROM part WHERE i < min(?1, (SELECT min(i) FROM part) + ?2)",
 };
-
-// A snapshot's chunks start at row `first` of `part` and total `bytes`. Earlier rows are obsolete.
-static const char tables[] =
-    "CREATE TABLE me (id INTEGER, cluster INTEGER, promise INTEGER, term INTEGER, vote INTEGER);"
-    "CREATE TABLE log (i INTEGER PRIMARY KEY, term INTEGER, kind INTEGER, data BLOB);"
-    "CREATE TABLE snapshot (i INTEGER, term INTEGER, members BLOB, first INTEGER, bytes INTEGER);"
-    "CREATE TABLE part (i INTEGER PRIMARY KEY, data BLOB);"
-    "INSERT INTO me VALUES (0, 0, 0, 0, 0);"
-    "INSERT INTO snapshot VALUES (0, 0, x'', 1, 0);"
-    "PRAGMA application_id = 1633907795;"
-    "PRAGMA user_version = 1;";
-_Static_assert(APPLICATION == 1633907795 && FORMAT == 1, "as in the tables");
 
 // The location and size of a snapshot's chunks.
 struct parts {
@@ -78,14 +71,15 @@ struct database {
 
 // --- Error messages ------------------------------------------------------------------------------
 
+#define REMEDY "restore a backup, or delete the store and join as a new member"
+
 static const struct {
     int code;
     const char *meaning;
 } errors[] = {
     {SQLITE_BUSY, "the store is locked by another process"},
     {SQLITE_CANTOPEN, "cannot open the database; use a regular file in a writable directory"},
-    {SQLITE_CORRUPT,
-     "the store is corrupt; restore a backup, or delete the store and join as a new member"},
+    {SQLITE_CORRUPT, "the store is corrupt; " REMEDY},
     {SQLITE_FULL, "the disk is full"},
     {SQLITE_IOERR, "cannot read or write the database"},
     {SQLITE_NOMEM, "out of memory"},
@@ -138,6 +132,12 @@ __attribute__((format(printf, 2, 3))) static bool set_error(struct database *d, 
     va_end(arguments);
     d->is_broken = true;
     return false;
+}
+
+// Marks the database as broken because its content is wrong. Returns false.
+static bool set_corrupt(struct database *d, const char *cause)
+{
+    return set_error(d, "the store is corrupt: %s; " REMEDY, cause);
 }
 
 static bool run_text(struct database *d, const char *text)
@@ -211,7 +211,8 @@ static bool open_file(struct database *d, const char *file)
         return false;
     }
     sqlite3_extended_result_codes(d->handle, 1);
-    return sqlite3_db_readonly(d->handle, "main") == 0 || check(d, SQLITE_READONLY);
+    return (sqlite3_db_readonly(d->handle, "main") == 0 || check(d, SQLITE_READONLY)) &&
+           check(d, schema_define_checksum(d->handle));
 }
 
 // Controls the checkpoint on close, which must not modify another program's file or a failed file.
@@ -222,13 +223,31 @@ static void skip_close_checkpoint(struct database *d, bool skip)
 
 // Takes a lock that lasts until the file is closed. The pragmas override two defaults of Debian's
 // SQLite: overwriting deleted data, and writing the rollback data of large transactions to other
-// directories.
+// directories. The page layout of a new file must be chosen before its first page is written.
 static bool lock(struct database *d)
 {
+    uint64_t pages;
     skip_close_checkpoint(d, true);
     return run_text(d, "PRAGMA locking_mode = EXCLUSIVE; PRAGMA synchronous = FULL;"
                        "PRAGMA secure_delete = OFF; PRAGMA temp_store = MEMORY;"
-                       "PRAGMA cache_size = -1024; BEGIN EXCLUSIVE");
+                       "PRAGMA cache_size = -1024") &&
+           query_number(d, "PRAGMA page_count", &pages) &&
+           run_text(d, pages == 0 ? schema_begin : "BEGIN EXCLUSIVE");
+}
+
+// Finds damage that the checksums cannot show, such as rows that have dropped out of a page.
+static bool check_pages(struct database *d)
+{
+    uint64_t is_intact;
+    return query_number(d, "SELECT quick_check = 'ok' FROM pragma_quick_check", &is_intact) &&
+           (is_intact || set_corrupt(d, "its pages are inconsistent"));
+}
+
+// Both steps are atomic, and release 0.2.0 can open the file until the second has completed.
+static bool migrate(struct database *d)
+{
+    return check_pages(d) && run_text(d, "COMMIT") && run_text(d, schema_reformat) &&
+           run_text(d, "BEGIN") && run_text(d, schema_migrate);
 }
 
 static bool recognize(struct database *d)
@@ -241,16 +260,19 @@ static bool recognize(struct database *d)
     }
     if (objects == 0 && application == 0) {
         chmod(sqlite3_db_filename(d->handle, "main"), S_IRUSR | S_IWUSR); // may hold secrets
-        return run_text(d, tables);
+        return run_text(d, schema_create) && run_text(d, schema_migrate);
     }
-    if (application != APPLICATION) {
+    if (application != SCHEMA_APPLICATION) {
         return set_error(
             d, "the database belongs to another program; use an existing store or a new file name");
     }
-    if (format != FORMAT) {
+    if (format == 1) {
+        return migrate(d);
+    }
+    if (format != SCHEMA_FORMAT) {
         return set_error(
             d, "the store is from a newer version: its format is %d, and this version supports %d",
-            (int)format, FORMAT);
+            (int)format, SCHEMA_FORMAT);
     }
     return true;
 }
@@ -292,10 +314,19 @@ static bool prepare_statements(struct database *d)
     return ready;
 }
 
+// The last column of a query tells whether the row matches its checksum.
+static bool is_row_intact(sqlite3_stmt *row)
+{
+    return column(row, sqlite3_column_count(row) - 1) != 0;
+}
+
 static bool read_metadata(struct database *d, struct store_metadata *me)
 {
-    sqlite3_stmt *row = find_row(d, "SELECT id, cluster, promise, term, vote FROM me");
-    if (row != NULL) {
+    sqlite3_stmt *row = find_row(d, "SELECT id, cluster, promise, term, vote,"
+                                    " sum = checksum(id, cluster, promise, term, vote) FROM me");
+    bool ok = row != NULL && (is_row_intact(row) ||
+                              set_corrupt(d, "the member's identity and term fail their checksum"));
+    if (ok) {
         *me = d->me = (struct store_metadata){
             .id = column(row, 0),
             .cluster = column(row, 1),
@@ -305,18 +336,20 @@ static bool read_metadata(struct database *d, struct store_metadata *me)
         };
     }
     sqlite3_finalize(row);
-    return row != NULL;
+    return ok;
 }
 
 static bool read_snapshot_metadata(struct database *d, struct store_snapshot *snapshot)
 {
-    sqlite3_stmt *row = find_row(d, "SELECT i, term, first, bytes, members FROM snapshot");
+    sqlite3_stmt *row =
+        find_row(d, "SELECT i, term, first, bytes, members,"
+                    " sum = checksum(i, term, members, first, bytes) FROM snapshot");
     if (row == NULL) {
         return false;
     }
     int len = sqlite3_column_bytes(row, 4);
-    bool fits = len <= STORE_MEMBERS_MAX;
-    if (fits) {
+    bool ok = is_row_intact(row) && len <= STORE_MEMBERS_MAX;
+    if (ok) {
         *snapshot = (struct store_snapshot){
             .index = column(row, 0), .term = column(row, 1), .members_len = (size_t)len};
         if (len > 0) {
@@ -326,7 +359,7 @@ static bool read_snapshot_metadata(struct database *d, struct store_snapshot *sn
         d->parts = (struct parts){.first = column(row, 2), .bytes = column(row, 3)};
     }
     sqlite3_finalize(row);
-    return fits || check(d, SQLITE_CORRUPT);
+    return ok || set_corrupt(d, "the snapshot's header fails its checksum");
 }
 
 int database_open(struct database **database, const char *file, struct store_metadata *me,
@@ -339,7 +372,8 @@ int database_open(struct database **database, const char *file, struct store_met
     }
     d->has_dead = true; // unknown until the next transaction checks
     if (open_file(d, file) && lock(d) && recognize(d) && run_text(d, "COMMIT") && flush_wal(d) &&
-        prepare_statements(d) && read_metadata(d, me) && read_snapshot_metadata(d, snapshot) &&
+        prepare_statements(d) && check_pages(d) && read_metadata(d, me) &&
+        read_snapshot_metadata(d, snapshot) &&
         query_number(d, "SELECT coalesce(max(i), 0) FROM log", &d->last) &&
         query_number(d, "SELECT coalesce(max(i), 0) + 1 FROM part", &d->next_part)) {
         *database = d;
@@ -375,14 +409,15 @@ static bool read_entry(sqlite3_stmt *row, uint64_t index, struct store_entry *en
         .data = sqlite3_column_blob(row, 3),
         .len = (size_t)sqlite3_column_bytes(row, 3),
     };
-    return entry->index == index + 1 && type <= UINT8_MAX &&
+    return is_row_intact(row) && entry->index == index + 1 && type <= UINT8_MAX &&
            sqlite3_column_type(row, 3) == SQLITE_BLOB;
 }
 
 static sqlite3_stmt *read_from(struct database *d, const char *text, uint64_t first)
 {
     sqlite3_stmt *rows = NULL;
-    if (!d->is_broken && check(d, sqlite3_prepare_v2(d->handle, text, -1, &rows, NULL))) {
+    if (!d->is_broken && check(d, sqlite3_prepare_v2(d->handle, text, -1, &rows, NULL)) &&
+        sqlite3_bind_parameter_count(rows) > 0) {
         sqlite3_bind_int64(rows, 1, (sqlite3_int64)first);
     }
     return rows;
@@ -393,17 +428,20 @@ bool database_read_log(struct database *d,
                        void *context)
 {
     struct store_entry entry = {.index = d->snapshot};
-    sqlite3_stmt *rows = read_from(
-        d, "SELECT i, term, kind, data FROM log WHERE i >= ?1 ORDER BY i", d->snapshot + 1);
+    sqlite3_stmt *rows =
+        read_from(d,
+                  "SELECT i, term, kind, data, sum = checksum(i, term, kind, data) FROM log"
+                  " WHERE i >= ?1 ORDER BY i",
+                  d->snapshot + 1);
     int code = SQLITE_ERROR;
     while (rows != NULL && (code = sqlite3_step(rows)) == SQLITE_ROW) {
         if (!read_entry(rows, entry.index, &entry)) {
-            code = SQLITE_CORRUPT;
+            set_corrupt(d, "a log entry is missing or fails its checksum");
             break;
         }
         on_entry(context, &entry);
     }
-    bool all = rows != NULL && check(d, code);
+    bool all = !d->is_broken && check(d, code);
     sqlite3_finalize(rows);
     return all;
 }
@@ -418,18 +456,41 @@ bool database_read_snapshot(struct database *d,
                             void *context)
 {
     uint64_t left = d->parts.bytes, next = d->parts.first;
-    sqlite3_stmt *rows = read_from(d, "SELECT i, data FROM part WHERE i >= ?1 ORDER BY i", next);
+    sqlite3_stmt *rows = read_from(
+        d, "SELECT i, data, sum = checksum(i, data) FROM part WHERE i >= ?1 ORDER BY i", next);
     int code = SQLITE_DONE;
     while (rows != NULL && left > 0 && (code = sqlite3_step(rows)) == SQLITE_ROW) {
         size_t len = (size_t)sqlite3_column_bytes(rows, 1);
-        if (column(rows, 0) != next++ || len != smaller(left, PART_BYTES)) {
+        if (!is_row_intact(rows) || column(rows, 0) != next++ || len != smaller(left, PART_BYTES)) {
             break;
         }
         on_part(context, sqlite3_column_blob(rows, 1), len);
         left -= len;
     }
-    bool is_missing = left > 0 && (code == SQLITE_ROW || code == SQLITE_DONE);
-    bool all = rows != NULL && check(d, is_missing ? SQLITE_CORRUPT : code);
+    bool all = rows != NULL && check(d, code) &&
+               (left == 0 || set_corrupt(d, "a snapshot chunk is missing or fails its checksum"));
+    sqlite3_finalize(rows);
+    return all;
+}
+
+bool database_read_values(struct database *d,
+                          void (*on_value)(void *context, const struct store_value *value),
+                          void *context)
+{
+    sqlite3_stmt *rows = read_from(d, "SELECT name, data, sum = checksum(name, data) FROM meta", 0);
+    int code = SQLITE_ERROR;
+    while (rows != NULL && (code = sqlite3_step(rows)) == SQLITE_ROW) {
+        if (!is_row_intact(rows)) {
+            set_corrupt(d, "a named value fails its checksum");
+            break;
+        }
+        const uint8_t *data = sqlite3_column_blob(rows, 1); // NULL if the value is empty
+        struct store_value value = {.data = data != NULL ? data : (const uint8_t *)"",
+                                    .len = (size_t)sqlite3_column_bytes(rows, 1)};
+        sqlite3_snprintf(sizeof value.name, value.name, "%s", sqlite3_column_text(rows, 0));
+        on_value(context, &value);
+    }
+    bool all = !d->is_broken && check(d, code);
     sqlite3_finalize(rows);
     return all;
 }
@@ -447,6 +508,21 @@ static bool put_metadata(struct database *d, const struct store_metadata *me)
         set_number(d, PUT_METADATA, i + 1, numbers[i]);
     }
     return run(d, PUT_METADATA);
+}
+
+static bool put_values(struct database *d, const struct store_batch *batch)
+{
+    bool ok = true;
+    for (size_t i = 0; i < batch->value_count && ok; i++) {
+        const struct store_value *value = &batch->values[i];
+        enum statement which = value->data != NULL ? PUT_VALUE : DELETE_VALUE;
+        sqlite3_bind_text(d->statements[which], 1, value->name, -1, SQLITE_STATIC);
+        if (value->data != NULL) {
+            set_bytes(d, which, 2, value->data, value->len);
+        }
+        ok = run(d, which);
+    }
+    return ok;
 }
 
 static bool truncate_log(struct database *d, uint64_t from)
@@ -509,7 +585,8 @@ static bool trim(struct database *d, uint64_t entries)
 bool database_write(struct database *d, const struct store_batch *batch)
 {
     return !d->is_broken && run(d, BEGIN) && (batch->me == NULL || put_metadata(d, batch->me)) &&
-           put_entries(d, batch) && (batch->snapshot == NULL || put_snapshot(d, batch->snapshot)) &&
+           put_values(d, batch) && put_entries(d, batch) &&
+           (batch->snapshot == NULL || put_snapshot(d, batch->snapshot)) &&
            trim(d, DEAD_ENTRIES + 2 * batch->count) && run(d, COMMIT);
 }
 

@@ -2,9 +2,8 @@
 // The store's SQLite file and its transactions. Every call blocks until its writes are durable.
 // Only one thread may use a database at a time.
 //
-// The tables `me` and `snapshot` have one row each, `log` has one row per entry, and `part` holds
-// snapshot data in chunks. Rows that a snapshot makes obsolete are ignored at once, and later
-// transactions delete them a few at a time so that no transaction takes long.
+// Rows that a snapshot makes obsolete are ignored at once, and later transactions delete them a few
+// at a time so that no transaction takes long.
 #ifndef STRICT_STORAGE_DATABASE_H
 #define STRICT_STORAGE_DATABASE_H
 
@@ -25,6 +24,9 @@ bool database_read_log(struct database *database,
 bool database_read_snapshot(struct database *database,
                             void (*on_part)(void *context, const uint8_t *bytes, size_t len),
                             void *context);
+bool database_read_values(struct database *database,
+                          void (*on_value)(void *context, const struct store_value *value),
+                          void *context);
 bool database_write(struct database *database, const struct store_batch *batch);
 // Writes the snapshot chunk that starts at offset `*done`, and advances `*done`.
 bool database_write_snapshot_chunk(struct database *database, const uint8_t *bytes, size_t len,

@@ -28,8 +28,9 @@ struct store {
         store_stored_fn *on_complete;
         void *context;
     } jobs[JOBS];
-    // WRITE: a copy of the caller's batch. `scratch` holds the entries and their payloads.
+    // WRITE: a copy of the caller's batch. `scratch` holds the entries, values and payloads.
     struct store_batch batch;
+    bool is_copied; // false: memory ran out
     struct store_metadata me;
     struct store_snapshot snapshot;
     void *scratch;
@@ -47,8 +48,7 @@ struct store {
 
 static enum progress write_batch(struct store *s)
 {
-    bool is_copied = s->batch.count == 0 || s->batch.entries != NULL;
-    return is_copied && database_write(s->database, &s->batch) ? DONE : FAILED;
+    return s->is_copied && database_write(s->database, &s->batch) ? DONE : FAILED;
 }
 
 static enum progress write_chunk(struct store *s)
@@ -189,7 +189,11 @@ static void begin(struct store *s, enum job job, store_stored_fn *on_complete, v
 
 static size_t size_of(const struct store_batch *batch)
 {
-    size_t size = batch->count * sizeof *batch->entries;
+    size_t size =
+        batch->count * sizeof *batch->entries + batch->value_count * sizeof *batch->values;
+    for (size_t i = 0; i < batch->value_count; i++) {
+        size += batch->values[i].len;
+    }
     for (size_t i = 0; i < batch->count; i++) {
         size += batch->entries[i].len;
     }
@@ -206,20 +210,33 @@ static bool reserve_scratch(struct store *s, size_t size)
     return size <= s->scratch_size;
 }
 
-// The buffer holds the entry structs first, then their payloads.
-static void copy_entries(struct store *s, const struct store_batch *batch)
+// Copies a payload to `*to`, advances `*to` and returns the copy.
+static const uint8_t *copy_payload(uint8_t **to, const uint8_t *data, size_t len)
+{
+    if (data == NULL) {
+        return NULL;
+    }
+    const uint8_t *copy = memcpy(*to, data, len);
+    *to += len;
+    return copy;
+}
+
+// The buffer holds the entry structs first, then the value structs, then the payloads.
+static void copy_arrays(struct store *s, const struct store_batch *batch)
 {
     struct store_entry *entries = s->scratch;
-    uint8_t *bytes = (uint8_t *)(entries + batch->count);
+    struct store_value *values = (void *)(entries + batch->count);
+    uint8_t *bytes = (uint8_t *)(values + batch->value_count);
     for (size_t i = 0; i < batch->count; i++) {
         entries[i] = batch->entries[i];
-        entries[i].data = bytes;
-        if (entries[i].len > 0) {
-            memcpy(bytes, batch->entries[i].data, entries[i].len);
-            bytes += entries[i].len;
-        }
+        entries[i].data = copy_payload(&bytes, entries[i].data, entries[i].len);
+    }
+    for (size_t i = 0; i < batch->value_count; i++) {
+        values[i] = batch->values[i];
+        values[i].data = copy_payload(&bytes, values[i].data, values[i].len);
     }
     s->batch.entries = entries;
+    s->batch.values = values;
 }
 
 void store_write(struct store *s, const struct store_batch *batch, store_stored_fn *on_stored,
@@ -235,9 +252,10 @@ void store_write(struct store *s, const struct store_batch *batch, store_stored_
         s->snapshot = *batch->snapshot;
         s->batch.snapshot = &s->snapshot;
     }
-    s->batch.entries = NULL;
-    if (batch->count > 0 && reserve_scratch(s, size_of(batch))) {
-        copy_entries(s, batch);
+    size_t size = size_of(batch);
+    s->is_copied = reserve_scratch(s, size);
+    if (s->is_copied && size > 0) {
+        copy_arrays(s, batch);
     }
     begin(s, WRITE, on_stored, context);
 }
@@ -268,6 +286,14 @@ static int result(struct store *s, bool ok)
         snprintf(s->errmsg, sizeof s->errmsg, "%s", database_error(s->database));
     }
     return ok ? 0 : -1;
+}
+
+int store_read_values(struct store *s,
+                      void (*on_value)(void *context, const struct store_value *value),
+                      void *context)
+{
+    assert(!s->is_running);
+    return result(s, database_read_values(s->database, on_value, context));
 }
 
 int store_read_log(struct store *s,

@@ -36,9 +36,20 @@ struct store_snapshot {
     size_t members_len;
 };
 
+enum { STORE_NAME_BYTES = 32 }; // includes the NUL
+
+// A named value: a small piece of the member's own metadata. `data` is borrowed.
+struct store_value {
+    char name[STORE_NAME_BYTES];
+    const uint8_t *data; // in a batch, NULL deletes the value
+    size_t len;
+};
+
 // One atomic transaction. Fields that are NULL or 0 leave the stored data unchanged.
 struct store_batch {
     const struct store_metadata *me;
+    const struct store_value *values; // other names keep their values
+    size_t value_count;
     uint64_t from; // `entries` replace the log from this index on; 0: nothing is replaced
     const struct store_entry *entries;
     size_t count;
@@ -52,16 +63,19 @@ struct store_batch {
 // fail.
 typedef void store_stored_fn(void *context, int error);
 
-// Opens or creates the file, and flushes any writes that a killed process left unflushed. Blocks.
+// Opens, migrates or creates the file, and flushes any writes that a killed process left. Blocks.
 // Returns 0, or -1 with a message in `errmsg` if the file is a directory, belongs to another
 // program or a newer version, is open in another process, is read-only or corrupt, or the disk is
 // full.
 int store_open(struct store **store, uv_loop_t *loop, const char *file, struct store_metadata *me,
                struct store_snapshot *snapshot, char *errmsg, size_t errmsg_size);
 
-// These functions read the entries after the snapshot, in order, and the snapshot data. Both block
-// and must be called before the first write. They return -1 if the file is corrupt (see
-// store_error()).
+// These functions read the named values, the entries after the snapshot, in order, and the snapshot
+// data. They block and must be called before the first write. They return -1 if the file is corrupt
+// (see store_error()), and never deliver data that fails its checksum.
+int store_read_values(struct store *store,
+                      void (*on_value)(void *context, const struct store_value *value),
+                      void *context);
 int store_read_log(struct store *store,
                    void (*on_entry)(void *context, const struct store_entry *entry), void *context);
 int store_read_snapshot(struct store *store,

@@ -19,6 +19,16 @@ int store_open(struct store **store, uv_loop_t *loop, const char *file, struct s
     return -1;
 }
 
+int store_read_values(struct store *store,
+                      void (*on_value)(void *context, const struct store_value *value),
+                      void *context)
+{
+    (void)store;
+    (void)on_value;
+    (void)context;
+    abort();
+}
+
 int store_read_log(struct store *store,
                    void (*on_entry)(void *context, const struct store_entry *entry), void *context)
 {

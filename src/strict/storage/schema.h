@@ -1,0 +1,28 @@
+// SPDX-License-Identifier: MIT
+// The tables of a store, their checksums, and the migration from earlier formats.
+//
+// `me` and `snapshot` have one row each, `log` has one row per entry, `part` holds snapshot data in
+// chunks, and `meta` holds the named values. The last column of every row is `sum`, the SQL
+// function checksum() of the other columns in their order.
+#ifndef STRICT_STORAGE_SCHEMA_H
+#define STRICT_STORAGE_SCHEMA_H
+
+#include <sqlite3.h>
+
+enum {
+    SCHEMA_APPLICATION = 0x61637453, // "actS", the application id in the file header
+    SCHEMA_FORMAT = 2,               // format 1 is that of release 0.2.0
+    // A transaction writes whole pages, and a small transaction changes about four of them.
+    SCHEMA_PAGE_BYTES = 1024,
+};
+
+// SQL texts. schema_create and schema_migrate run inside a transaction.
+extern const char schema_begin[];    // begins the first transaction of an empty file
+extern const char schema_create[];   // creates format 1 in an empty file
+extern const char schema_migrate[];  // converts format 1 to SCHEMA_FORMAT
+extern const char schema_reformat[]; // rewrites a file with the page layout of SCHEMA_FORMAT
+
+// Defines checksum() for a connection. Returns an SQLite result code.
+int schema_define_checksum(sqlite3 *handle);
+
+#endif
