@@ -5,7 +5,8 @@
 // Create a configuration, attach it to an actor and bootstrap the cluster once; then call, read and
 // lock. Threads, times, strings and error codes follow actor.h, but handles and callbacks must not
 // be NULL unless stated otherwise. Callbacks run in the link's loop, and may call any function of
-// this header except actor_strict_free() and actor_call_wait().
+// this header except actor_strict_free() and actor_call_wait(). In every function, a `timeout_ns`
+// of 0 means no timeout.
 #ifndef ASYNCACTOR_STRICT_H
 #define ASYNCACTOR_STRICT_H
 
@@ -30,6 +31,11 @@ enum actor_result {
 };
 // Returns the name of a result ("done", "no-leader", ...) as a static string.
 const char *actor_result_name(int result);
+// Writes why a call or read of a built-in object had the result ACTOR_BAD, for example `unknown
+// operation "inc" (use get, set, add)`. Returns the length, or ACTOR_EINVAL if `size` is too small;
+// 512 bytes suffice.
+int actor_explain_bad_call(const char *object, const char *operation, bool is_read, char *text,
+                           size_t size);
 
 // --- Joining -------------------------------------------------------------------------------------
 
@@ -132,14 +138,13 @@ void actor_strict_on_closed(struct actor_strict *strict, void (*on_closed)(void 
 typedef void actor_answer_fn(void *context, int result, const void *answer, size_t len,
                              uint64_t index);
 // Calls an operation on the object "KIND/NAME" (doc/objects.md) or on a custom object. `arguments`
-// is a CBOR array, or NULL for none. A `timeout_ns` of 0 means no timeout. The callback runs when a
-// majority has stored the call and this member has applied it. Errors: ACTOR_EINVAL for a malformed
-// call, and ACTOR_ENOMEM.
+// is a CBOR array, or NULL for none. The callback runs when a majority has stored the call and this
+// member has applied it. Errors: ACTOR_EINVAL for a malformed call, and ACTOR_ENOMEM.
 int actor_call(struct actor_strict *strict, const char *object, const char *operation,
                const void *arguments, size_t len, int64_t timeout_ns, actor_answer_fn *on_answer,
                void *context);
-// Stops waiting for the calls that were made with `context`. Their callbacks run soon, as if the
-// timeout had expired. A blocked call leaves its wait queue.
+// Stops waiting for the calls and reads that were made with `context`. Their callbacks run soon, as
+// if the timeout had expired. A blocked call leaves its wait queue.
 void actor_call_cancel(struct actor_strict *strict, const void *context);
 
 enum actor_read {
@@ -157,8 +162,9 @@ int64_t actor_strict_age(const struct actor_strict *strict);
 
 // Synchronous actor_call(). Runs the link's loop until the response arrives, or blocks if the link
 // has a thread (actor_link_start()). `*answer_len` is the capacity on entry and the length on
-// return; a response that does not fit is omitted. Returns the result, an error of actor_call(), or
-// ACTOR_ESTATE in a callback. Negative results and error codes share the same values.
+// return; a response that does not fit is omitted. Returns an actor_result: ACTOR_BAD also for a
+// malformed call, and ACTOR_BUSY also if memory runs out. In a callback, returns ACTOR_ESTATE,
+// which no call has as its result.
 int actor_call_wait(struct actor_strict *strict, const char *object, const char *operation,
                     const void *arguments, size_t len, int64_t timeout_ns, void *answer,
                     size_t *answer_len, uint64_t *index);
@@ -173,18 +179,32 @@ int actor_cbor_to_json(const void *bytes, size_t len, char *json, size_t size);
 
 // Reports the state of a lock. The application must stop acting by `until_ns`, and the callback
 // runs again whenever that time changes. `token` is the fencing token. If `until_ns` is 0, the lock
-// was lost or not acquired, for `reason`: "held", "lease", "no-leader", ...
+// was lost or not acquired, for `reason`: "held" (another request has it), "timeout", "no-leader"
+// (timed out without a leader), "lease" (not renewed in time), "stop", "busy" or "unknown".
 typedef void actor_lock_fn(void *context, const char *lock, int64_t until_ns, uint64_t token,
                            const char *reason);
-// Acquires a lock, or with `wait` queues for it. A holder that is silent for `ttl_ns` (1 s to 1 h)
-// loses the lock. The actor also emits `lock` and `unlock` events. Returns ACTOR_EINVAL for an
-// invalid TTL, and ACTOR_ESTATE if this node already holds or has requested the lock.
+// Acquires a lock, or with `wait` queues for it, for at most `timeout_ns`. A holder that is silent
+// for `ttl_ns` (1 s to 1 h) loses the lock. The actor also emits `lock` and `unlock` events.
+//
+// `lock` and `context` together identify the request. Requests of one node exclude each other like
+// those of different nodes, and are served in order. A request that fails leaves nothing behind.
+// Errors: ACTOR_EINVAL for an invalid TTL or name (1 to 251 bytes of UTF-8 without a slash), and
+// ACTOR_ESTATE if the same request exists or the node has 1,000 requests.
+int actor_lock_request(struct actor_strict *strict, const char *lock, int64_t ttl_ns, bool wait,
+                       int64_t timeout_ns, actor_lock_fn *on_lock, void *context);
+// Releases the lock or abandons the request, whose callback does not run again. Returns
+// ACTOR_ESTATE if the request does not exist or has already failed.
+int actor_lock_release(struct actor_strict *strict, const char *lock, const void *context);
+// Returns the time at which the request's lock expires, or 0 if it does not hold the lock now.
+int64_t actor_lock_held_until(const struct actor_strict *strict, const char *lock,
+                              const void *context);
+
+// Short forms for a program with one request for each lock. actor_lock() has no timeout, and
+// returns ACTOR_ESTATE if this node has any request for the lock. The other two functions refer to
+// this node's oldest request.
 int actor_lock(struct actor_strict *strict, const char *lock, int64_t ttl_ns, bool wait,
                actor_lock_fn *on_lock, void *context);
-// Releases a lock or abandons the request. The lock's callback does not run again. Returns
-// ACTOR_ESTATE if this node neither holds nor has requested the lock.
 int actor_unlock(struct actor_strict *strict, const char *lock);
-// Returns the time at which this node's lock expires, or 0 if the node does not hold the lock now.
 int64_t actor_locked_until(const struct actor_strict *strict, const char *lock);
 
 // Receives each change to an object or lock that this member applies. A new or lagging member loads

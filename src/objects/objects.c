@@ -308,6 +308,14 @@ bool objects_keepalive(struct objects *objects, uint64_t id, int64_t now_ns)
     return true;
 }
 
+int64_t objects_shortest_ttl_ns(const struct objects *objects, uint64_t id)
+{
+    const struct session *session = session_find(objects, id);
+    int64_t ttl_ns = session != NULL ? session->keepalive.shortest_ms * NS_PER_MS : 0;
+    return ttl_ns != 0 && ttl_ns < OBJECTS_WAIT_TTL_S * NS_PER_S ? ttl_ns
+                                                                 : OBJECTS_WAIT_TTL_S * NS_PER_S;
+}
+
 int64_t objects_due_ns(struct objects *objects)
 {
     const struct ttl *first = objects->ttls.is_leader ? ttl_first(&objects->ttls) : NULL;

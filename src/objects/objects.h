@@ -166,6 +166,8 @@ void objects_set_time(struct objects *objects, int64_t now_ns);
 // leases is expiring, or this member is not the leader. Acknowledging during an expiry would let
 // the node keep using a lock that is passing to the next holder.
 bool objects_keepalive(struct objects *objects, uint64_t session, int64_t now_ns);
+// Returns a lower bound of the TTLs that depend on a session's keepalives, on any member.
+int64_t objects_shortest_ttl_ns(const struct objects *objects, uint64_t session);
 int64_t objects_due_ns(struct objects *objects); // next lease expiry; INT64_MAX: none
 // Writes the command that ends one expired lease and returns its length. Call repeatedly until the
 // result is 0. A command that has not been applied after one second is produced again.

@@ -22,6 +22,16 @@ void admin_poll(struct actor_strict *s, int64_t now_ns)
     }
 }
 
+void admin_on_disconnect(struct actor_strict *s, uint64_t id)
+{
+    for (int i = 0; i < ADMIN_MAX; i++) {
+        if (s->admin[i].ticket != 0 && s->admin[i].leader == id) {
+            s->admin[i].until_ns = 0;
+            replica_schedule_poll(s->replica, replica_now_ns());
+        }
+    }
+}
+
 void admin_abort_all(struct actor_strict *s)
 {
     for (int i = 0; i < ADMIN_MAX; i++) {
@@ -53,8 +63,9 @@ static bool send_request(struct actor_strict *s, struct rpc_request request, int
     for (int i = 0; i < ADMIN_MAX; i++) {
         if (s->admin[i].ticket == 0) {
             request.ticket = ++s->ticket;
-            s->admin[i] = (struct admin_request){request.ticket, replica_now_ns() + timeout_ns,
-                                                 on_done, context};
+            s->admin[i] = (struct admin_request){
+                request.ticket, calls_deadline_ns(replica_now_ns(), timeout_ns), on_done, context,
+                raft_leader(replica_raft(s->replica))};
             if (!leader_rpc_send(&s->rpc, &request)) {
                 complete_request(&s->admin[i], ACTOR_NO_LEADER);
             }

@@ -53,6 +53,7 @@ static void on_connected(void *context, uint64_t id, uint64_t cluster, bool is_u
     membership_on_connection(&s->membership, id, cluster, is_up);
     if (!is_up) {
         replica_input(s->replica, (struct raft_input){.type = RAFT_IN_PEER_DOWN, .id = id});
+        admin_on_disconnect(s, id);
     } else if (id == raft_leader(replica_raft(s->replica))) {
         calls_resend_all(&s->calls);
     }
@@ -230,8 +231,8 @@ static void abort_requests(struct actor_strict *s)
 // protect may continue briefly.
 static void leave(struct actor_strict *s)
 {
+    bool holds_locks = locks_stop(&s->locks);
     abort_requests(s);
-    bool holds_locks = s->locks.count > 0;
     locks_free(&s->locks);
     if (!holds_locks) {
         calls_end_session(&s->calls);

@@ -2,6 +2,8 @@
 // The public API for calls and reads.
 #include "strict_internal.h"
 
+#include "strict/client/refusal.h"
+
 #include <stdlib.h>
 #include <string.h>
 #include <sys/eventfd.h>
@@ -50,7 +52,7 @@ int actor_call(struct actor_strict *s, const char *object, const char *operation
     }
     if (!calls_submit(&s->calls, &call)) {
         free(call.context);
-        return ACTOR_EINVAL;
+        return calls_is_well_formed(&call) ? ACTOR_ENOMEM : ACTOR_EINVAL;
     }
     return ACTOR_OK;
 }
@@ -64,6 +66,7 @@ void actor_call_cancel(struct actor_strict *s, const void *context)
 {
     STRICT_LOCK_SCOPE(s);
     calls_expire_matching(&s->calls, forward_response, has_context, context);
+    reads_expire_matching(&s->reads, has_context, context);
 }
 
 int actor_read(struct actor_strict *s, enum actor_read level, const char *object,
@@ -102,6 +105,13 @@ const char *actor_result_name(int result)
         return result <= ACTOR_BAD ? above[result] : "bad";
     }
     return result >= ACTOR_UNKNOWN ? below[-result] : "unknown";
+}
+
+int actor_explain_bad_call(const char *object, const char *operation, bool is_read, char *text,
+                           size_t size)
+{
+    int len = refusal_explain(object, operation, is_read, text, size);
+    return len >= 0 && (size_t)len < size ? len : ACTOR_EINVAL;
 }
 
 // --- Blocking calls ------------------------------------------------------------------------------
@@ -159,7 +169,7 @@ int actor_call_wait(struct actor_strict *s, const char *object, const char *oper
         return ACTOR_ESTATE;
     }
     if (link->has_thread && (waiting.fd = eventfd(0, EFD_CLOEXEC)) < 0) {
-        return ACTOR_ENOMEM;
+        return ACTOR_BUSY;
     }
     int error =
         actor_call(s, object, operation, arguments, len, timeout_ns, on_wait_done, &waiting);
@@ -175,5 +185,6 @@ int actor_call_wait(struct actor_strict *s, const char *object, const char *oper
     if (index != NULL) {
         *index = waiting.index;
     }
-    return error == ACTOR_OK ? waiting.result : error;
+    // ACTOR_EINVAL would read as ACTOR_NO_LEADER, which invites a retry.
+    return error == ACTOR_OK ? waiting.result : error == ACTOR_EINVAL ? ACTOR_BAD : ACTOR_BUSY;
 }

@@ -18,6 +18,7 @@ struct admin_request {
     int64_t until_ns;
     actor_answer_fn *on_response;
     void *context;
+    uint64_t leader; // the member that was asked
 };
 
 struct actor_strict {
@@ -90,6 +91,8 @@ bool strict_prepare_store(const struct actor_strict_config *config, char *errmsg
 // admin.c
 void admin_poll(struct actor_strict *s, int64_t now_ns); // completes the requests that timed out
 void admin_on_response(struct actor_strict *s, const struct rpc_response *response);
+// The connection to a member is lost, and its responses with it.
+void admin_on_disconnect(struct actor_strict *s, uint64_t id);
 void admin_abort_all(struct actor_strict *s);
 
 // member_address.c

@@ -206,6 +206,37 @@ int actor_cbor_to_json(const void *bytes, size_t len, char *json, size_t size)
     return ACTOR_EUNSUPPORTED;
 }
 
+int actor_explain_bad_call(const char *object, const char *operation, bool is_read, char *text,
+                           size_t size)
+{
+    (void)object;
+    (void)operation;
+    (void)is_read;
+    (void)text;
+    (void)size;
+    return ACTOR_EUNSUPPORTED;
+}
+
+int actor_lock_request(struct actor_strict *strict, const char *lock, int64_t ttl_ns, bool wait,
+                       int64_t timeout_ns, actor_lock_fn *on_lock, void *context)
+{
+    (void)timeout_ns;
+    return actor_lock(strict, lock, ttl_ns, wait, on_lock, context);
+}
+
+int actor_lock_release(struct actor_strict *strict, const char *lock, const void *context)
+{
+    (void)context;
+    return actor_unlock(strict, lock);
+}
+
+int64_t actor_lock_held_until(const struct actor_strict *strict, const char *lock,
+                              const void *context)
+{
+    (void)context;
+    return actor_locked_until(strict, lock);
+}
+
 int actor_lock(struct actor_strict *strict, const char *lock, int64_t ttl_ns, bool wait,
                actor_lock_fn *on_lock, void *context)
 {

@@ -33,7 +33,9 @@ static struct locks locks;
 static struct said {
     int64_t until_ns;
     int count;
-} said, second;
+    uint64_t token;
+    const char *reason;
+} said, second, third;
 
 int64_t replica_now_ns(void)
 {
@@ -153,7 +155,7 @@ static void set_up(void)
     const struct objects_config config = {
         .bytes_max = 1 << 24, .resize = resize, .on_answer = on_answer};
     memset(&member, 0, sizeof member);
-    said = second = (struct said){0};
+    said = second = third = (struct said){0};
     member.objects = objects_new(&config);
     member.now_ns = 1000 * NS_PER_S;
     calls_init(&calls, NULL, "a", NS_PER_S);
@@ -259,9 +261,24 @@ static void on_lock(void *context, const char *name, int64_t until_ns, uint64_t 
 {
     struct said *last = context;
     ck_assert_str_eq(name, "x");
-    ck_assert((until_ns == 0) == (reason != NULL) && token != 0);
-    last->until_ns = until_ns;
-    last->count++;
+    ck_assert((until_ns == 0) == (reason != NULL));
+    ck_assert(token != 0 || last->until_ns + until_ns == 0);
+    *last = (struct said){until_ns, last->count + 1, token, reason};
+}
+
+static void request(struct said *context, bool waits, int64_t timeout_ns)
+{
+    ck_assert(locks_acquire(&locks, &(struct lock_options){.name = "x",
+                                                           .ttl_ns = 10 * NS_PER_S,
+                                                           .timeout_ns = timeout_ns,
+                                                           .waits = waits,
+                                                           .on_lock = on_lock,
+                                                           .context = context}));
+}
+
+static void release(void)
+{
+    locks_release(locks_find_first(&locks, "x"));
 }
 
 static void confirm_sign(void)
@@ -281,7 +298,7 @@ static int held(void)
 // sent.
 START_TEST(a_lock_comes_while_a_sign_is_under_way)
 {
-    ck_assert(locks_acquire(&locks, "x", 10 * NS_PER_S, false, on_lock, &said));
+    request(&said, false, 0);
     run();
     ck_assert_int_eq(said.count, 0);
     locks_poll(&locks, member.now_ns);
@@ -290,11 +307,11 @@ START_TEST(a_lock_comes_while_a_sign_is_under_way)
     ck_assert_int_eq(said.count, 1);
     ck_assert_int_eq(said.until_ns, 1009 * NS_PER_S);
 
-    ck_assert(locks_release(&locks, "x"));
+    release();
     run();
     member.now_ns += NS_PER_S * 5;
     locks_poll(&locks, member.now_ns); // sends a sign
-    ck_assert(locks_acquire(&locks, "x", 10 * NS_PER_S, false, on_lock, &second));
+    request(&second, false, 0);
     run();
     confirm_sign();
     ck_assert_int_eq(second.count, 1);
@@ -306,7 +323,7 @@ END_TEST
 // leader has begun all leases anew, and later signs would hold it for ever.
 START_TEST(a_lock_that_is_lost_is_given_up)
 {
-    ck_assert(locks_acquire(&locks, "x", 10 * NS_PER_S, false, on_lock, &said));
+    request(&said, false, 0);
     run();
     locks_poll(&locks, member.now_ns);
     confirm_sign();
@@ -324,7 +341,7 @@ END_TEST
 START_TEST(a_lock_that_came_too_late_is_lost)
 {
     uint8_t command[OBJECTS_COMMAND_MAX];
-    ck_assert(locks_acquire(&locks, "x", 10 * NS_PER_S, false, on_lock, &said));
+    request(&said, false, 0);
     run();
     locks_poll(&locks, member.now_ns);
     locks_on_response(&locks, &(struct rpc_response){RPC_KEEPALIVE, member.ticket, RAFT_ACCEPTED,
@@ -357,13 +374,13 @@ static void observer(void *context, const char *name, int64_t until_ns, uint64_t
     snprintf(news->text + used, sizeof news->text - used, "%s%s ", until_ns != 0 ? "+" : "-",
              reason);
     if (news->gives_up && until_ns != 0) {
-        locks_release(&locks, "x");
+        release();
     }
 }
 
 static void hold(struct said *said)
 {
-    ck_assert(locks_acquire(&locks, "x", 10 * NS_PER_S, false, on_lock, said));
+    request(said, false, 0);
     run();
     locks_poll(&locks, member.now_ns);
     confirm_sign();
@@ -377,7 +394,7 @@ START_TEST(what_is_held_is_told_from_its_begin_to_its_end)
     member.now_ns += NS_PER_S;
     locks_poll(&locks, member.now_ns);
     confirm_sign();
-    locks_release(&locks, "x");
+    release();
     ck_assert_str_eq(news.text, "+new +renewed -released ");
     hold(&said);
     member.now_ns += 9 * NS_PER_S;
@@ -400,6 +417,156 @@ START_TEST(whoever_hears_of_a_lock_may_give_it_up)
 }
 END_TEST
 
+// Lets a millisecond pass, in which the cluster answers everything.
+static void settle(void)
+{
+    member.now_ns += NS_PER_S / 1000;
+    locks_poll(&locks, member.now_ns);
+    run();
+    locks_poll(&locks, member.now_ns);
+    confirm_sign();
+}
+
+START_TEST(requests_of_one_node_hold_a_lock_in_turn)
+{
+    request(&said, true, 0);
+    request(&second, true, 0);
+    request(&third, false, 0);
+    settle();
+    ck_assert(said.until_ns != 0 && second.count == 0);
+    ck_assert_str_eq(third.reason, "held");
+    ck_assert_int_eq(locks_until_ns(locks_find(&locks, "x", &second)), 0);
+    request(&third, true, 0);
+    release();
+    settle();
+    ck_assert(second.until_ns != 0 && second.token > said.token && third.count == 1);
+    locks_release(locks_find(&locks, "x", &third));
+    release();
+    settle();
+    ck_assert(held() == OBJECTS_NONE && third.count == 1 && locks.count == 0);
+}
+END_TEST
+
+START_TEST(a_local_waiter_times_out)
+{
+    hold(&said);
+    request(&second, true, NS_PER_S);
+    settle();
+    ck_assert_int_eq(second.count, 0);
+    member.now_ns += NS_PER_S;
+    settle();
+    ck_assert_str_eq(second.reason, "timeout");
+    ck_assert(said.until_ns != 0);
+}
+END_TEST
+
+// The `take` is in the leader's log when the request times out, and commits later.
+START_TEST(a_grant_after_the_timeout_is_released)
+{
+    hold(&said);
+    release();
+    settle();
+    request(&second, false, NS_PER_S);
+    calls_poll(&calls, member.now_ns);
+    member.now_ns += NS_PER_S;
+    locks_poll(&locks, member.now_ns);
+    calls_poll(&calls, member.now_ns);
+    ck_assert_str_eq(second.reason, "timeout");
+    run();
+    ck_assert(held() == OBJECTS_NONE && second.count == 1 && locks.count == 0);
+}
+END_TEST
+
+static void apply_as_other_node(uint64_t session, uint64_t number, const char *operation)
+{
+    uint8_t command[100];
+    const struct objects_call other = {
+        .session = session, .number = number, .object = "lock/x", .operation = operation};
+    objects_apply(member.objects, ++member.index, command,
+                  objects_command_call(command, sizeof command, &other));
+}
+
+START_TEST(an_abandoned_waiter_leaves_the_cluster_queue)
+{
+    uint8_t command[100];
+    uint64_t session = ++member.index;
+    objects_apply(member.objects, session, command,
+                  objects_command_open(command, sizeof command, "b", 1));
+    apply_as_other_node(session, 1, "take");
+    request(&said, true, 0);
+    settle();
+    release();
+    request(&second, false, 0);
+    settle();
+    settle();
+    ck_assert_str_eq(second.reason, "held");
+    apply_as_other_node(session, 2, "release");
+    ck_assert(held() == OBJECTS_NONE && said.count == 0);
+}
+END_TEST
+
+static void call_object(const char *object, const char *operation, const char *cbor, size_t len)
+{
+    ck_assert(calls_submit(&calls, &(struct calls_request){.object = object,
+                                                           .operation = operation,
+                                                           .arguments = (const uint8_t *)cbor,
+                                                           .len = len}));
+    run();
+}
+
+START_TEST(a_request_waits_for_a_plain_take_of_its_own_session)
+{
+    call_object("lock/x", "take", NULL, 0);
+    request(&said, true, 0);
+    settle();
+    uint64_t index = member.index;
+    settle();
+    ck_assert(said.count == 0 && member.index == index);
+    call_object("lock/x", "release", NULL, 0);
+    settle();
+    ck_assert(said.until_ns != 0);
+}
+END_TEST
+
+// Every acknowledgement arrives after several later keepalives were sent.
+START_TEST(a_lock_is_held_over_a_long_round_trip)
+{
+    enum { STEPS = 30 }; // of 0.1 s in a round trip
+    uint64_t tickets[STEPS] = {0};
+    request(&said, false, 0);
+    run();
+    for (int step = 0; step < 10 * STEPS; step++) {
+        member.now_ns += NS_PER_S / 10;
+        uint64_t *ticket = &tickets[step % STEPS];
+        if (*ticket != 0) {
+            locks_on_response(&locks,
+                              &(struct rpc_response){RPC_KEEPALIVE, *ticket, RAFT_ACCEPTED, 0});
+        }
+        member.ticket = 0;
+        locks_poll(&locks, member.now_ns);
+        *ticket = member.ticket;
+        ck_assert(step < STEPS || said.until_ns > member.now_ns);
+        ck_assert_int_le(said.until_ns, member.now_ns + 6 * NS_PER_S); // counted from the send
+    }
+}
+END_TEST
+
+START_TEST(keepalives_follow_the_shortest_ttl_of_the_session)
+{
+    // ["k", 1, {"ttl": 1, "session": true}]
+    static const char entry[] = "\x83\x61k\x01\xa2\x63ttl\x01\x67session\xf5";
+    call_object("dict/d", "set", entry, sizeof entry - 1);
+    settle();
+    member.now_ns += NS_PER_S / 3;
+    settle();
+    ck_assert_uint_eq(member.ticket, (uint64_t)member.now_ns);
+    call_object("dict/d", "clear", NULL, 0);
+    member.now_ns += NS_PER_S / 2;
+    settle();
+    ck_assert_uint_lt(member.ticket, (uint64_t)member.now_ns);
+}
+END_TEST
+
 int main(void)
 {
     Suite *suite = suite_create("caller");
@@ -413,6 +580,13 @@ int main(void)
     tcase_add_test(tcase, a_lock_that_came_too_late_is_lost);
     tcase_add_test(tcase, what_is_held_is_told_from_its_begin_to_its_end);
     tcase_add_test(tcase, whoever_hears_of_a_lock_may_give_it_up);
+    tcase_add_test(tcase, requests_of_one_node_hold_a_lock_in_turn);
+    tcase_add_test(tcase, a_local_waiter_times_out);
+    tcase_add_test(tcase, a_grant_after_the_timeout_is_released);
+    tcase_add_test(tcase, an_abandoned_waiter_leaves_the_cluster_queue);
+    tcase_add_test(tcase, a_request_waits_for_a_plain_take_of_its_own_session);
+    tcase_add_test(tcase, a_lock_is_held_over_a_long_round_trip);
+    tcase_add_test(tcase, keepalives_follow_the_shortest_ttl_of_the_session);
     suite_add_tcase(suite, tcase);
     SRunner *runner = srunner_create(suite);
     srunner_run_all(runner, CK_NORMAL);

@@ -65,6 +65,9 @@ static void link_to_session(struct ttl *ttl)
         ttl->link = NULL;
         return;
     }
+    if (ttl->ttl_ms != 0 && (keepalive->shortest_ms == 0 || ttl->ttl_ms < keepalive->shortest_ms)) {
+        keepalive->shortest_ms = ttl->ttl_ms;
+    }
     ttl->next = keepalive->first;
     ttl->link = &keepalive->first;
     if (ttl->next != NULL) {
@@ -101,6 +104,9 @@ void ttl_end(struct ttl_heap *ttls, struct ttl *ttl)
         *ttl->link = ttl->next;
         if (ttl->next != NULL) {
             ttl->next->link = ttl->link;
+        }
+        if (ttl->keepalive->first == NULL) {
+            ttl->keepalive->shortest_ms = 0;
         }
     }
     if (ttl->at != 0) {

@@ -15,6 +15,7 @@ struct keepalive {
     int64_t at_ns;
     uint32_t expiring_count; // number of the session's leases whose expiry has been proposed
     struct ttl *first;
+    uint32_t shortest_ms; // the shortest TTL since the list was last empty; 0: none
 };
 
 struct ttl {

@@ -25,6 +25,7 @@ struct pending_call {
     uint64_t number;   // the sequence number; 0: never sent
     uint64_t late_ack; // the blocked call that this call acknowledges; unchanged on resend
     int64_t until_ns;
+    bool needs_outcome, has_timed_out;
     calls_response_fn *on_response; // NULL: the result is not wanted
     void *context;
     int result;
@@ -127,6 +128,7 @@ static struct pending_call *new_pending(const struct calls_request *call)
     if (p != NULL) {
         p->on_response = call->on_response;
         p->context = call->context;
+        p->needs_outcome = call->needs_outcome;
         p->object_len = object_len;
         p->operation_len = operation_len;
         p->len = call->len;
@@ -157,25 +159,37 @@ static size_t write_call(const struct calls *c, const struct pending_call *p, ui
     return objects_command_call(to, size, &call);
 }
 
-bool calls_submit(struct calls *c, const struct calls_request *call)
+int64_t calls_deadline_ns(int64_t now_ns, int64_t timeout_ns)
+{
+    return timeout_ns > 0 && timeout_ns < INT64_MAX - now_ns ? now_ns + timeout_ns : INT64_MAX;
+}
+
+// The header is given its greatest length, so that the call fits whatever number it gets.
+bool calls_is_well_formed(const struct calls_request *call)
 {
     uint8_t command[OBJECTS_COMMAND_MAX];
-    struct pending_call *p = new_pending(call);
+    const struct objects_call longest = {.session = UINT64_MAX,
+                                         .number = UINT64_MAX,
+                                         .late_ack = UINT64_MAX,
+                                         .object = call->object,
+                                         .operation = call->operation,
+                                         .arguments = call->len > 0 ? call->arguments : NULL,
+                                         .len = call->len};
+    return objects_command_call(command, sizeof command, &longest) > 0;
+}
+
+bool calls_submit(struct calls *c, const struct calls_request *call)
+{
+    struct pending_call *p = calls_is_well_formed(call) ? new_pending(call) : NULL;
     if (p == NULL) {
         return false;
     }
-    p->number = 1;
-    bool is_call = write_call(c, p, command, sizeof command) > 0;
-    p->number = 0;
-    if (!is_call) {
-        free(p);
-        return false;
-    }
     int64_t now_ns = replica_now_ns();
-    p->until_ns = call->timeout_ns > 0 ? now_ns + call->timeout_ns : INT64_MAX;
+    p->until_ns = calls_deadline_ns(now_ns, call->timeout_ns);
     c->count++;
     c->bytes += p->len;
-    if (c->count > PENDING_MAX || c->bytes > PENDING_BYTES) {
+    // Calls without a callback release a lock or withdraw a wait, and nobody would repeat them.
+    if (p->on_response != NULL && (c->count > PENDING_MAX || c->bytes > PENDING_BYTES)) {
         finish(c, p, CALLS_BUSY);
     } else {
         STAILQ_INSERT_TAIL(&c->active, p, next);
@@ -261,7 +275,7 @@ void calls_on_response(struct calls *c, const struct objects_response *response)
         unlink_call(c, &c->active, p);
         if (response->result == OBJECTS_WAITING) {
             STAILQ_INSERT_TAIL(&c->waiting, p, next);
-            if (p->on_response == NULL) { // the call has already timed out, so withdraw it
+            if (p->has_timed_out) { // withdraw it at once
                 p->until_ns = c->due_ns = 0;
             }
             return;
@@ -458,14 +472,15 @@ static void withdraw(struct calls *c, struct pending_call *p)
 }
 
 // Reports a timeout for a call that was already sent. The call keeps its number and is still resent
-// if necessary, but its result is discarded.
+// if necessary, but its result is discarded unless the caller needs the outcome.
 static void report_unknown(struct pending_call *p)
 {
     struct calls_response response = {.result = CALLS_UNKNOWN, .number = p->number};
     calls_response_fn *on_response = p->on_response;
     p->until_ns = INT64_MAX;
-    p->on_response = NULL;
-    if (on_response != NULL) {
+    p->has_timed_out = true;
+    if (on_response != NULL && !p->needs_outcome) {
+        p->on_response = NULL;
         on_response(p->context, &response);
     }
 }

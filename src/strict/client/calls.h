@@ -31,6 +31,9 @@ struct calls_request {
     const uint8_t *arguments; // a CBOR array; copied
     size_t len;
     int64_t timeout_ns; // 0: no timeout
+    // A timeout only withdraws the call, and the callback waits for the call's true result instead
+    // of reporting CALLS_UNKNOWN.
+    bool needs_outcome;
     calls_response_fn *on_response;
     void *context;
 };
@@ -66,6 +69,11 @@ void calls_init(struct calls *calls, struct replica *replica, const char *name,
 void calls_abort_all(struct calls *calls);
 void calls_close(struct calls *calls); // frees all calls without running their callbacks
 
+// Returns the time at which a timeout ends; INT64_MAX for a timeout of 0 or less.
+int64_t calls_deadline_ns(int64_t now_ns, int64_t timeout_ns);
+
+// Whether the call can be encoded: valid names, and arguments that are a CBOR array and fit.
+bool calls_is_well_formed(const struct calls_request *call);
 // Queues a call. Returns false, and runs no callback, if the call is malformed or memory runs out.
 bool calls_submit(struct calls *calls, const struct calls_request *call);
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// Acquires and releases locks, and renews them with session keepalives.
+// Queues, acquires and releases locks, and renews them with session keepalives.
 #include "locks.h"
 
 #include "util/byte_order.h"
@@ -8,28 +8,62 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
-enum { NAME_BYTES = OBJECTS_KEY_MAX + 1 };
+#define PREFIX "lock/"
+
+enum lock_state {
+    LOCK_QUEUED,    // behind another request of this node
+    LOCK_FIRST,     // at the front of this node's queue; `take` is not submitted yet
+    LOCK_TAKING,    // `take` awaits its final response
+    LOCK_ABANDONED, // the same, but the request has ended, so a grant must be released
+    LOCK_GRANTED,
+    LOCK_ENDED, // only locks_poll() frees a request, so callbacks cannot break an iteration
+};
 
 struct lock_request {
+    TAILQ_ENTRY(lock_request) next;
     struct locks *locks;
-    char object[8 + NAME_BYTES]; // "lock/NAME"
-    int64_t ttl_ns, until_ns;    // until_ns is 0 until a keepalive confirms the lock
-    uint64_t token;              // the fencing token; 0: not granted yet
-    bool is_unwanted;            // released before it was granted
+    enum lock_state state;
+    char object[OBJECTS_KEY_MAX + 1]; // "lock/NAME"
+    bool waits;
+    int64_t ttl_ns;
+    int64_t deadline_ns; // when the request times out, unless the lock is confirmed
+    int64_t until_ns;    // 0 until a keepalive confirms the lock
+    uint64_t token;      // the fencing token; 0: not granted
+    // The token with which a plain `take` call of this session holds the lock; 0: none. The cluster
+    // does not queue a session behind itself.
+    uint64_t blocking_token;
     lock_fn *on_lock;
     void *context;
 };
 
 static const char *name_of(const struct lock_request *lock)
 {
-    return lock->object + strlen("lock/");
+    return lock->object + strlen(PREFIX);
+}
+
+static bool is_live(const struct lock_request *lock)
+{
+    return lock->state != LOCK_ABANDONED && lock->state != LOCK_ENDED;
+}
+
+// Returns the token of the lock's holder according to this member's replica; 0: the lock is free.
+static uint64_t current_token(const struct lock_request *lock)
+{
+    return objects_token(replica_objects(lock->locks->replica), lock->object);
+}
+
+static void poll_soon(struct locks *l)
+{
+    replica_schedule_poll(l->replica, replica_now_ns());
 }
 
 void locks_init(struct locks *l, struct replica *replica, struct leader_rpc *rpc,
                 struct calls *calls)
 {
     *l = (struct locks){.replica = replica, .rpc = rpc, .calls = calls};
+    TAILQ_INIT(&l->list);
 }
 
 void locks_set_observer(struct locks *l, lock_fn *observer, void *context)
@@ -38,83 +72,146 @@ void locks_set_observer(struct locks *l, lock_fn *observer, void *context)
     l->observer_context = context;
 }
 
-static struct lock_request *find(const struct locks *l, const char *name)
+// --- The local queue -----------------------------------------------------------------------------
+
+struct lock_request *locks_find_first(const struct locks *l, const char *name)
 {
-    for (uint32_t i = 0; i < l->count; i++) {
-        if (strcmp(name_of(l->list[i]), name) == 0) {
-            return l->list[i];
+    struct lock_request *lock;
+    TAILQ_FOREACH(lock, &l->list, next)
+    {
+        if (is_live(lock) && strcmp(name_of(lock), name) == 0) {
+            return lock;
         }
     }
     return NULL;
 }
 
-static void remove_lock(struct lock_request *lock)
+struct lock_request *locks_find(const struct locks *l, const char *name, const void *context)
+{
+    struct lock_request *lock;
+    TAILQ_FOREACH(lock, &l->list, next)
+    {
+        if (is_live(lock) && lock->context == context && strcmp(name_of(lock), name) == 0) {
+            return lock;
+        }
+    }
+    return NULL;
+}
+
+// Unlike locks_find_first(), this function also finds an abandoned request.
+static struct lock_request *front_of_queue(const struct locks *l, const char *name)
+{
+    struct lock_request *lock;
+    TAILQ_FOREACH(lock, &l->list, next)
+    {
+        if (lock->state != LOCK_ENDED && strcmp(name_of(lock), name) == 0) {
+            return lock;
+        }
+    }
+    return NULL;
+}
+
+static void leave_queue(struct lock_request *lock)
 {
     struct locks *l = lock->locks;
-    for (uint32_t i = 0; i < l->count; i++) {
-        if (l->list[i] == lock) {
-            l->list[i] = l->list[--l->count];
+    lock->state = LOCK_ENDED;
+    l->count--;
+    struct lock_request *front = front_of_queue(l, name_of(lock));
+    if (front != NULL && front->state == LOCK_QUEUED) {
+        front->state = LOCK_FIRST;
+    }
+    poll_soon(l);
+}
+
+// --- Ending a request ----------------------------------------------------------------------------
+
+// The calls of a session are applied in order, so the release precedes the next request's `take`.
+static void submit_release(const struct lock_request *lock)
+{
+    calls_submit(lock->locks->calls,
+                 &(struct calls_request){.object = lock->object, .operation = "release"});
+}
+
+static void on_response(void *context, const struct calls_response *response);
+
+static bool is_same(const void *context, const void *wanted)
+{
+    return context == wanted;
+}
+
+// Undoes the request in the cluster, and notifies the observer if the lock was ever held.
+static void end_request(struct lock_request *lock, const char *reason)
+{
+    struct locks *l = lock->locks;
+    if (lock->state == LOCK_TAKING) {
+        lock->state = LOCK_ABANDONED;
+        calls_expire_matching(l->calls, on_response, is_same, lock);
+        return;
+    }
+    if (lock->state == LOCK_GRANTED && !l->is_stopped) {
+        submit_release(lock);
+    }
+    leave_queue(lock);
+    if (lock->until_ns != 0 && l->observer != NULL) {
+        l->observer(l->observer_context, name_of(lock), 0, lock->token, reason);
+    }
+}
+
+static void fail_request(struct lock_request *lock, const char *reason)
+{
+    end_request(lock, reason);
+    lock->on_lock(lock->context, name_of(lock), 0, lock->token, reason);
+}
+
+void locks_release(struct lock_request *lock)
+{
+    end_request(lock, "released");
+}
+
+bool locks_stop(struct locks *l)
+{
+    struct lock_request *lock;
+    bool has_granted = false;
+    l->is_stopped = true;
+    TAILQ_FOREACH(lock, &l->list, next)
+    {
+        has_granted |= lock->state == LOCK_GRANTED;
+    }
+    TAILQ_FOREACH(lock, &l->list, next)
+    {
+        if (is_live(lock)) {
+            fail_request(lock, "stop");
+        }
+    }
+    return has_granted;
+}
+
+static void free_requests(struct locks *l, bool only_ended)
+{
+    struct lock_request *after;
+    for (struct lock_request *lock = TAILQ_FIRST(&l->list); lock != NULL; lock = after) {
+        after = TAILQ_NEXT(lock, next);
+        if (!only_ended || lock->state == LOCK_ENDED) {
+            TAILQ_REMOVE(&l->list, lock, next);
             free(lock);
-            return;
         }
     }
 }
 
-// Notifies the observer that a lock has ended, if the lock was ever held.
-static void notify_end(const struct lock_request *last, const char *reason)
-{
-    const struct locks *l = last->locks;
-    if (last->until_ns != 0 && l->observer != NULL) {
-        l->observer(l->observer_context, name_of(last), 0, last->token, reason);
-    }
-}
-
-static void lose(struct lock_request *lock, const char *reason)
-{
-    struct lock_request last = *lock;
-    remove_lock(lock);
-    notify_end(&last, reason);
-    last.on_lock(last.context, name_of(&last), 0, last.token, reason);
-}
-
 void locks_free(struct locks *l)
 {
-    while (l->count > 0) {
-        lose(l->list[l->count - 1], "stop");
-    }
+    locks_stop(l);
+    free_requests(l, false);
 }
 
-// The observer runs first and may release the lock, so the lock is looked up again.
-static void confirm(struct lock_request *lock, int64_t until_ns)
-{
-    struct locks *l = lock->locks;
-    bool is_new = lock->until_ns == 0;
-    lock->until_ns = until_ns;
-    struct lock_request now = *lock;
-    if (l->observer != NULL) {
-        l->observer(l->observer_context, name_of(&now), until_ns, now.token,
-                    is_new ? "new" : "renewed");
-        lock = find(l, name_of(&now));
-    }
-    if (lock != NULL && lock->token == now.token) {
-        now.on_lock(now.context, name_of(&now), until_ns, now.token, NULL);
-    }
-}
-
-// --- Acquiring and releasing ---------------------------------------------------------------------
-
-static void submit_release(struct locks *l, const char *object)
-{
-    calls_submit(l->calls, &(struct calls_request){.object = object, .operation = "release"});
-}
+// --- Acquiring -----------------------------------------------------------------------------------
 
 static const char *reason_of(int result)
 {
     switch (result) {
     case OBJECTS_HELD:
+    case OBJECTS_EXISTS:
         return "held";
-    case OBJECTS_NONE:
-        return "withdrawn";
     case CALLS_NO_LEADER:
         return "no-leader";
     case CALLS_UNKNOWN:
@@ -127,28 +224,38 @@ static const char *reason_of(int result)
     }
 }
 
+// A waiter asks again if this session holds the lock through a plain call, or if the cluster has
+// cancelled the wait or the session because this node was silent.
+static bool should_retry(const struct lock_request *lock, int result)
+{
+    return lock->waits &&
+           (result == OBJECTS_EXISTS || result == OBJECTS_NONE || result == CALLS_UNKNOWN);
+}
+
 // A granted lock becomes usable only when a keepalive is counted after this response. That
 // keepalive may have been sent earlier.
 static void on_response(void *context, const struct calls_response *response)
 {
     struct lock_request *lock = context;
-    struct locks *l = lock->locks;
-    if (response->result != OBJECTS_DONE) {
-        if (lock->is_unwanted) {
-            remove_lock(lock);
-        } else {
-            lose(lock, reason_of(response->result));
+    if (lock->state == LOCK_ABANDONED) {
+        if (response->result == OBJECTS_DONE) {
+            submit_release(lock);
         }
+        leave_queue(lock);
         return;
     }
-    if (lock->is_unwanted) {
-        submit_release(l, lock->object);
-        remove_lock(lock);
+    poll_soon(lock->locks);
+    if (response->result == OBJECTS_DONE) {
+        lock->state = LOCK_GRANTED;
+        lock->token = response->index;
+        lock->locks->is_keepalive_due = true;
         return;
     }
-    lock->token = response->index;
-    l->is_keepalive_due = true;
-    replica_schedule_poll(l->replica, replica_now_ns());
+    lock->state = LOCK_FIRST;
+    lock->blocking_token = response->result == OBJECTS_EXISTS ? current_token(lock) : 0;
+    if (!should_retry(lock, response->result)) {
+        fail_request(lock, reason_of(response->result));
+    }
 }
 
 // Encodes the arguments [{"ttl": SECONDS, "wait": WAITS}] as CBOR.
@@ -166,135 +273,209 @@ static size_t write_options(uint8_t *to, int64_t ttl_ns, bool waits)
     return sizeof ttl + 8 + sizeof wait + 1;
 }
 
-bool locks_acquire(struct locks *l, const char *name, int64_t ttl_ns, bool waits, lock_fn *on_lock,
-                   void *context)
+// The request stays in LOCK_FIRST if memory runs out.
+static bool submit_take(struct lock_request *lock)
 {
     uint8_t options[32];
-    struct lock_request *lock = calloc(1, sizeof *lock);
-    if (lock == NULL || l->count == LOCKS_MAX || strlen(name) >= NAME_BYTES ||
-        find(l, name) != NULL) {
-        free(lock);
+    struct calls_request take = {.object = lock->object,
+                                 .operation = "take",
+                                 .arguments = options,
+                                 .len = write_options(options, lock->ttl_ns, lock->waits),
+                                 .needs_outcome = true,
+                                 .on_response = on_response,
+                                 .context = lock};
+    bool is_submitted = calls_submit(lock->locks->calls, &take);
+    lock->state = is_submitted ? LOCK_TAKING : LOCK_FIRST;
+    return is_submitted;
+}
+
+bool locks_is_valid_name(const char *name)
+{
+    char object[OBJECTS_KEY_MAX + 1];
+    return name[0] != '\0' && strchr(name, '/') == NULL &&
+           snprintf(object, sizeof object, PREFIX "%s", name) < (int)sizeof object &&
+           calls_is_well_formed(&(struct calls_request){.object = object, .operation = "take"});
+}
+
+bool locks_acquire(struct locks *l, const struct lock_options *options)
+{
+    struct lock_request *lock =
+        l->count < LOCKS_MAX && !l->is_stopped ? malloc(sizeof *lock) : NULL;
+    if (lock == NULL) {
         return false;
     }
-    lock->locks = l;
-    lock->ttl_ns = ttl_ns;
-    lock->on_lock = on_lock;
-    lock->context = context;
-    snprintf(lock->object, sizeof lock->object, "lock/%s", name);
-    if (!calls_submit(l->calls,
-                      &(struct calls_request){.object = lock->object,
-                                              .operation = "take",
-                                              .arguments = options,
-                                              .len = write_options(options, ttl_ns, waits),
-                                              .on_response = on_response,
-                                              .context = lock})) {
-        free(lock);
-        return false;
+    *lock = (struct lock_request){
+        .locks = l,
+        .state = LOCK_QUEUED,
+        .waits = options->waits,
+        .ttl_ns = options->ttl_ns,
+        .deadline_ns = calls_deadline_ns(replica_now_ns(), options->timeout_ns),
+        .on_lock = options->on_lock,
+        .context = options->context,
+    };
+    snprintf(lock->object, sizeof lock->object, PREFIX "%s", options->name);
+    if (front_of_queue(l, options->name) == NULL) {
+        submit_take(lock);
     }
-    l->list[l->count++] = lock;
+    TAILQ_INSERT_TAIL(&l->list, lock, next);
+    l->count++;
+    poll_soon(l);
     return true;
 }
 
-bool locks_release(struct locks *l, const char *name)
+int64_t locks_until_ns(const struct lock_request *lock)
 {
-    struct lock_request *lock = find(l, name);
-    if (lock == NULL || lock->is_unwanted) {
-        return false;
-    }
-    if (lock->token == 0) {
-        lock->is_unwanted = true; // on_response() releases the lock once it is granted
-        return true;
-    }
-    struct lock_request last = *lock;
-    remove_lock(lock);
-    notify_end(&last, "released");
-    submit_release(l, last.object);
-    return true;
-}
-
-int64_t locks_until_ns(const struct locks *l, const char *name)
-{
-    const struct lock_request *lock = find(l, name);
     return lock != NULL && lock->until_ns > replica_now_ns() ? lock->until_ns : 0;
 }
 
 // --- Keepalives ----------------------------------------------------------------------------------
 
+// The observer runs first and may release the lock.
+static void confirm(struct lock_request *lock, int64_t until_ns)
+{
+    const struct locks *l = lock->locks;
+    bool is_new = lock->until_ns == 0;
+    lock->until_ns = until_ns;
+    if (l->observer != NULL) {
+        l->observer(l->observer_context, name_of(lock), until_ns, lock->token,
+                    is_new ? "new" : "renewed");
+    }
+    if (lock->state == LOCK_GRANTED) {
+        lock->on_lock(lock->context, name_of(lock), until_ns, lock->token, NULL);
+    }
+}
+
+// Extends a granted lock by a keepalive that was sent at `sent_ns`.
+static void renew(struct lock_request *lock, int64_t sent_ns)
+{
+    int64_t now_ns = replica_now_ns(), until_ns = sent_ns + lock->ttl_ns * 9 / 10;
+    bool is_confirmed = lock->until_ns != 0;
+    if (current_token(lock) != lock->token) {
+        lock->state = LOCK_FIRST; // nothing is left to release
+        if (lock->waits && !is_confirmed) {
+            lock->token = 0; // the application has not seen this grant, so the wait goes on
+            poll_soon(lock->locks);
+        } else {
+            fail_request(lock, "lease");
+        }
+    } else if (is_confirmed && lock->until_ns <= now_ns) {
+        fail_request(lock, "lease");
+    } else if (until_ns > MAX(lock->until_ns, now_ns)) {
+        confirm(lock, until_ns);
+    }
+}
+
 // The leader's acknowledgement proves that the session is alive, but not which locks it holds. A
 // node that was partitioned while it waited may learn of a grant after the lock has passed to
 // another node. A keepalive therefore counts only once this member has reached the leader's applied
 // index, and only for locks whose token still matches.
-static void apply_keepalive(struct locks *l)
+static void count_keepalives(struct locks *l)
 {
-    if (!l->is_confirmed || l->is_counted || replica_applied(l->replica) < l->index) {
-        return;
-    }
-    l->is_counted = true;
-    for (uint32_t i = l->count; i-- > 0 && i < l->count;) {
-        struct lock_request *lock = l->list[i];
-        if (lock->token == 0) {
-            continue;
+    while (l->oldest_ack.sent_ns != 0 && replica_applied(l->replica) >= l->oldest_ack.index) {
+        struct lock_request *lock;
+        int64_t sent_ns = l->oldest_ack.sent_ns;
+        l->oldest_ack = l->newest_ack;
+        l->newest_ack = (struct keepalive_ack){0};
+        TAILQ_FOREACH(lock, &l->list, next)
+        {
+            if (lock->state == LOCK_GRANTED) {
+                renew(lock, sent_ns);
+            }
         }
-        if (objects_token(replica_objects(l->replica), lock->object) != lock->token) {
-            lose(lock, "lease");
-            continue;
-        }
-        confirm(lock, l->keepalive_sent_ns + lock->ttl_ns * 9 / 10);
     }
 }
 
+// A keepalive's ticket is the time at which it was sent, so any number of keepalives may be in
+// flight, and a round trip may be longer than their interval.
 void locks_on_response(struct locks *l, const struct rpc_response *response)
 {
-    if (response->ticket != l->ticket || l->is_confirmed || response->result != RAFT_ACCEPTED) {
+    if (response->result != RAFT_ACCEPTED || response->ticket > (uint64_t)l->keepalive_sent_ns) {
         return;
     }
-    l->is_confirmed = true;
-    l->index = response->index;
-    apply_keepalive(l);
+    l->is_acknowledged = true;
+    *(l->oldest_ack.sent_ns == 0 ? &l->oldest_ack : &l->newest_ack) =
+        (struct keepalive_ack){(int64_t)response->ticket, response->index};
+    count_keepalives(l);
 }
 
-// The keepalive interval: a third of the shortest TTL, and at most one second for the session's
-// other state. An unacknowledged keepalive is repeated after a quarter of that.
+// The keepalive interval: a third of the shortest TTL that depends on the session, and at most one
+// second. An unacknowledged keepalive is repeated after a quarter of that.
 static int64_t interval_ns(const struct locks *l)
 {
-    int64_t interval = NS_PER_S;
-    for (uint32_t i = 0; i < l->count; i++) {
-        interval = l->list[i]->ttl_ns / 3 < interval ? l->list[i]->ttl_ns / 3 : interval;
-    }
-    return l->is_confirmed ? interval : interval / 4;
+    int64_t ttl_ns = objects_shortest_ttl_ns(replica_objects(l->replica), l->calls->session);
+    int64_t interval = MIN(NS_PER_S, ttl_ns / 3);
+    return l->is_acknowledged ? interval : interval / 4;
 }
 
-static void send_keepalive(struct locks *l, int64_t now_ns)
+// Returns when the next keepalive is due.
+static int64_t poll_keepalive(struct locks *l, int64_t now_ns)
 {
-    l->keepalive_sent_ns = now_ns;
-    l->is_keepalive_due = false;
-    l->is_confirmed = l->is_counted = false;
-    l->ticket++;
-    leader_rpc_send(
-        l->rpc,
-        &(struct rpc_request){.type = RPC_KEEPALIVE, .ticket = l->ticket, .id = l->calls->session});
+    if (l->calls->session == 0) {
+        return INT64_MAX;
+    }
+    if (l->is_keepalive_due || now_ns >= l->keepalive_sent_ns + interval_ns(l)) {
+        l->keepalive_sent_ns = now_ns;
+        l->is_keepalive_due = l->is_acknowledged = false;
+        leader_rpc_send(l->rpc, &(struct rpc_request){.type = RPC_KEEPALIVE,
+                                                      .ticket = (uint64_t)now_ns,
+                                                      .id = l->calls->session});
+    }
+    return l->keepalive_sent_ns + interval_ns(l);
+}
+
+// --- Polling -------------------------------------------------------------------------------------
+
+static int64_t due_ns(const struct lock_request *lock)
+{
+    return !is_live(lock) ? INT64_MAX : lock->until_ns != 0 ? lock->until_ns : lock->deadline_ns;
+}
+
+static const char *expiry_reason(const struct lock_request *lock)
+{
+    if (lock->until_ns != 0) {
+        return "lease";
+    }
+    return raft_leader(replica_raft(lock->locks->replica)) != 0 ? "timeout" : "no-leader";
+}
+
+// Behind an abandoned request, or while the lock is free, the outcome is still open.
+static bool is_refused_locally(const struct lock_request *lock)
+{
+    return lock->state == LOCK_QUEUED && !lock->waits && current_token(lock) != 0 &&
+           locks_find_first(lock->locks, name_of(lock)) != lock;
+}
+
+static bool may_take(const struct lock_request *lock)
+{
+    return lock->state == LOCK_FIRST &&
+           (lock->blocking_token == 0 || lock->blocking_token != current_token(lock));
+}
+
+static void poll_request(struct lock_request *lock, int64_t now_ns)
+{
+    if (due_ns(lock) <= now_ns) {
+        fail_request(lock, expiry_reason(lock));
+    } else if (is_refused_locally(lock)) {
+        fail_request(lock, "held");
+    } else if (may_take(lock) && !submit_take(lock)) {
+        fail_request(lock, "busy");
+    }
 }
 
 // Reports expired locks before doing anything else.
 void locks_poll(struct locks *l, int64_t now_ns)
 {
-    int64_t next_ns = INT64_MAX;
-    for (uint32_t i = l->count; i-- > 0 && i < l->count;) {
-        struct lock_request *lock = l->list[i];
-        if (lock->until_ns != 0 && lock->until_ns <= now_ns) {
-            submit_release(l, lock->object); // the cluster may still consider the lock held
-            lose(lock, "lease");
-        } else if (lock->until_ns != 0 && lock->until_ns < next_ns) {
-            next_ns = lock->until_ns;
-        }
+    struct lock_request *lock;
+    TAILQ_FOREACH(lock, &l->list, next)
+    {
+        poll_request(lock, now_ns);
     }
-    apply_keepalive(l);
-    if (l->calls->session != 0) {
-        if (l->is_keepalive_due || now_ns >= l->keepalive_sent_ns + interval_ns(l)) {
-            send_keepalive(l, now_ns);
-        }
-        int64_t keepalive_ns = l->keepalive_sent_ns + interval_ns(l);
-        next_ns = keepalive_ns < next_ns ? keepalive_ns : next_ns;
+    count_keepalives(l);
+    int64_t next_ns = poll_keepalive(l, now_ns);
+    free_requests(l, true);
+    TAILQ_FOREACH(lock, &l->list, next)
+    {
+        next_ns = MIN(next_ns, due_ns(lock));
     }
     replica_schedule_poll(l->replica, next_ns);
 }

@@ -2,6 +2,10 @@
 // The client side of distributed locks. By its own clock, a holder may act for 0.9 TTL after
 // sending the last keepalive that the leader acknowledged. The cluster waits a full TTL after that
 // keepalive arrived.
+//
+// The cluster grants a lock to a node's session. Requests of one node for one lock therefore queue
+// here, and only the first is known to the cluster. Each request gets a token of its own, and
+// waiters on other nodes take their turns between two local holders.
 #ifndef STRICT_CLIENT_LOCKS_H
 #define STRICT_CLIENT_LOCKS_H
 
@@ -14,21 +18,37 @@ enum { LOCKS_MAX = 1000 };
 typedef void lock_fn(void *context, const char *name, int64_t until_ns, uint64_t token,
                      const char *reason);
 
+struct lock_options {
+    const char *name;
+    int64_t ttl_ns;
+    int64_t timeout_ns; // the longest wait for the lock; 0: no timeout
+    bool waits;         // queue behind a holder instead of failing with "held"
+    lock_fn *on_lock;
+    void *context;
+};
+
 struct lock_request;
+
+// A keepalive that the leader has acknowledged.
+struct keepalive_ack {
+    int64_t sent_ns; // 0: none
+    uint64_t index;  // the leader's applied index in the acknowledgement
+};
 
 struct locks {
     struct replica *replica;
     struct leader_rpc *rpc;
     struct calls *calls;
-    struct lock_request *list[LOCKS_MAX];
-    uint32_t count;
-    uint64_t ticket;
-    int64_t keepalive_sent_ns; // when the last keepalive was sent
-    bool is_confirmed;         // the leader has acknowledged that keepalive
-    bool is_counted;           // that keepalive has extended the locks
-    uint64_t index;            // the leader's applied index in the acknowledgement
-    bool is_keepalive_due;     // a lock was just granted: send a keepalive now
-    lock_fn *observer;         // an observer of all locks; may be NULL
+    TAILQ_HEAD(, lock_request) list; // in the order of arrival
+    uint32_t count;                  // of the requests that have not ended
+    int64_t keepalive_sent_ns;       // when the last keepalive was sent
+    bool is_acknowledged;            // an acknowledgement has arrived since then
+    // Acknowledgements that wait for this member to apply their index. The oldest is kept, because
+    // under steady load the newest may always be ahead of this member.
+    struct keepalive_ack oldest_ack, newest_ack;
+    bool is_keepalive_due; // a lock was just granted: send a keepalive now
+    bool is_stopped;
+    lock_fn *observer; // an observer of all locks; may be NULL
     void *observer_context;
 };
 
@@ -37,15 +57,23 @@ void locks_init(struct locks *locks, struct replica *replica, struct leader_rpc 
 // Sets an observer that sees each lock's acquisition, renewal and end before the lock's own
 // callback does. Failed requests are not reported. The observer may acquire and release locks.
 void locks_set_observer(struct locks *locks, lock_fn *observer, void *context);
-// Reports all locks as lost, with reason "stop", and frees them.
+// Ends all requests with reason "stop", without releasing their locks, and refuses new requests.
+// Returns whether any lock had been granted.
+bool locks_stop(struct locks *locks);
+// Calls locks_stop() and frees the requests. No callback of `calls` may run afterwards.
 void locks_free(struct locks *locks);
 
-// Requests a lock, or with `waits` queues for it. Returns false if this node already holds or has
-// requested the lock, the name is invalid, LOCKS_MAX is reached, or memory runs out.
-bool locks_acquire(struct locks *locks, const char *name, int64_t ttl_ns, bool waits,
-                   lock_fn *on_lock, void *context);
-bool locks_release(struct locks *locks, const char *name);           // false: no such request
-int64_t locks_until_ns(const struct locks *locks, const char *name); // 0: not held
+bool locks_is_valid_name(const char *name);
+// Adds a request, whose name must be valid. Returns false if LOCKS_MAX is reached, the locks are
+// stopped, or memory runs out. The callback never runs from within this function.
+bool locks_acquire(struct locks *locks, const struct lock_options *options);
+// These functions return this node's first request for a lock, or the request made with `context`.
+// NULL: none. The result is valid until the next call of another function of this header.
+struct lock_request *locks_find_first(const struct locks *locks, const char *name);
+struct lock_request *locks_find(const struct locks *locks, const char *name, const void *context);
+// Releases the lock or abandons the request. Its callback does not run again.
+void locks_release(struct lock_request *lock);
+int64_t locks_until_ns(const struct lock_request *lock); // 0: not held, or `lock` is NULL
 
 void locks_on_response(struct locks *locks, const struct rpc_response *response);
 void locks_poll(struct locks *locks, int64_t now_ns);

@@ -55,7 +55,7 @@ bool reads_submit(struct reads *r, enum read_consistency level, const struct cal
     }
     int64_t now_ns = replica_now_ns();
     pending->level = level;
-    pending->until_ns = call->timeout_ns > 0 ? now_ns + call->timeout_ns : INT64_MAX;
+    pending->until_ns = calls_deadline_ns(now_ns, call->timeout_ns);
     pending->on_response = call->on_response;
     pending->context = call->context;
     pending->object_len = object_len;
@@ -73,6 +73,24 @@ bool reads_submit(struct reads *r, enum read_consistency level, const struct cal
     }
     replica_schedule_poll(r->replica, now_ns);
     return true;
+}
+
+// cppcheck-suppress constParameter ; a function cannot be const
+void reads_expire_matching(struct reads *r,
+                           bool (*matches)(const void *context, const void *wanted),
+                           const void *wanted)
+{
+    struct pending_read_list *const lists[] = {&r->unsent, &r->requested, &r->waiting};
+    for (size_t i = 0; i < sizeof lists / sizeof *lists; i++) {
+        struct pending_read *pending;
+        STAILQ_FOREACH(pending, lists[i], next)
+        {
+            if (matches(pending->context, wanted)) {
+                pending->until_ns = 0;
+            }
+        }
+    }
+    replica_schedule_poll(r->replica, replica_now_ns());
 }
 
 // --- Responses -----------------------------------------------------------------------------------

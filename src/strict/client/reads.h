@@ -34,6 +34,11 @@ void reads_free(struct reads *reads); // completes pending reads with CALLS_NO_L
 bool reads_submit(struct reads *reads, enum read_consistency level,
                   const struct calls_request *call);
 
+// Expires the timeout of each read whose context satisfies `matches`.
+void reads_expire_matching(struct reads *reads,
+                           bool (*matches)(const void *context, const void *wanted),
+                           const void *wanted);
+
 void reads_on_response(struct reads *reads, const struct rpc_response *response);
 void reads_poll(struct reads *reads, int64_t now_ns);
 
