@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 // C++17 wrapper for libasyncactor: RAII objects, std::function callbacks and std::chrono times.
-// actor.h documents the underlying functions; `c_link()` and `c_actor()` return the C handles.
+// actor.h and strict.h document the underlying functions; `c_link()`, `c_actor()` and `c_strict()`
+// return the C handles.
 //
 // A constructor that fails throws asyncactor::error. An exception from an event callback is passed
 // to the link's on_exception() handler, which by default writes it to std::cerr, and the loop
@@ -9,6 +10,7 @@
 #define ASYNCACTOR_ASYNCACTOR_HPP
 
 #include <asyncactor/actor.h>
+#include <asyncactor/strict.h>
 
 #include <array>
 #include <chrono>
@@ -147,6 +149,11 @@ class group_config
         actor_config_set_gap(get(), time.count());
         return *this;
     }
+    group_config &lease(nanoseconds time)
+    {
+        actor_config_set_lease(get(), time.count());
+        return *this;
+    }
     group_config &value(const std::string &json)
     {
         actor_config_set_value(get(), json.c_str());
@@ -222,11 +229,24 @@ class link
 
   private:
     friend class actor;
+    friend class strict;
     // Actors share ownership of this state, so links and actors may be destroyed in any order.
     struct inside {
         actor_link *link = nullptr;
         std::function<void(actor_log_level, const char *)> log;
         exception_handler on_exception;
+        // Runs a callback of the application. No exception may pass through the C library.
+        template <typename function> void guard(function &&callback) noexcept
+        {
+            try {
+                callback();
+            } catch (...) {
+                try {
+                    on_exception(std::current_exception());
+                } catch (...) { // the handler itself has thrown; no other handler exists
+                }
+            }
+        }
         inside() = default;
         inside(const inside &) = delete;
         inside &operator=(const inside &) = delete;
@@ -284,9 +304,12 @@ class actor
         leave();
     }
 
-    // Leaves the group. May be called from the actor's own callback.
+    // Leaves the group. May be called from the actor's own callback, unless the group is strict.
     void leave() noexcept
     {
+        if (state_ && state_->leave_strict) {
+            std::exchange(state_->leave_strict, nullptr)();
+        }
         if (state_ && state_->actor != nullptr) {
             actor_free(std::exchange(state_->actor, nullptr));
         }
@@ -304,6 +327,17 @@ class actor
         std::array<char, 65> name{};
         actor_leader(c_actor(), name.data(), name.size());
         return name.data();
+    }
+    std::string steady_leader() const
+    {
+        std::array<char, 65> name{};
+        actor_steady_leader(c_actor(), name.data(), name.size());
+        return name.data();
+    }
+    // Returns the highest known epoch. The event `steady` carries this node's own fencing token.
+    uint64_t epoch() const noexcept
+    {
+        return actor_epoch(c_actor());
     }
     // Returns the index (0: none) and the number of members.
     std::pair<unsigned, unsigned> index() const
@@ -335,6 +369,19 @@ class actor
     {
         check(actor_hand_over(c_actor(), node.c_str()));
     }
+    // Without a name, hands the steady role to the next candidate.
+    void hand_over_steady(const std::string &node = "")
+    {
+        check(actor_hand_over_steady(c_actor(), node.empty() ? nullptr : node.c_str()));
+    }
+    void retain_lease(bool retain = true)
+    {
+        check(actor_retain_lease(c_actor(), retain));
+    }
+    void release_lease()
+    {
+        check(actor_release_lease(c_actor()));
+    }
     void drained()
     {
         check(actor_drained(c_actor()));
@@ -345,7 +392,9 @@ class actor
     }
 
   private:
+    friend class strict;
     struct state : std::enable_shared_from_this<state> {
+        std::function<void()> leave_strict;
         ::actor *actor = nullptr;
         asyncactor::actor *self = nullptr;
         std::function<void(asyncactor::actor &, const event &)> on_event;
@@ -356,19 +405,207 @@ class actor
     {
         std::shared_ptr<state> kept = static_cast<state *>(context)->shared_from_this();
         kept->actor = c_actor; // the first event is emitted before actor_new() returns
-        try {
-            kept->on_event(*kept->self, *event);
-        } catch (...) {
-            try {
-                kept->link->on_exception(std::current_exception());
-            } catch (...) { // the handler itself has thrown; no other handler exists
-            }
-        }
+        kept->link->guard([&] { kept->on_event(*kept->self, *event); });
     }
     static void add_name(void *context, const char *name, uint32_t) noexcept
     {
         // members() has reserved the vector's capacity.
         static_cast<std::vector<std::string> *>(context)->emplace_back(name);
+    }
+    std::shared_ptr<state> state_;
+};
+
+// --- Strict groups -------------------------------------------------------------------------------
+
+// A setter throws if it refuses its value.
+class strict_config
+{
+  public:
+    strict_config() : config_(actor_strict_config_new(), actor_strict_config_free)
+    {
+        check(config_ ? ACTOR_OK : ACTOR_ENOMEM);
+    }
+    strict_config &store(const std::string &file)
+    {
+        return checked(actor_strict_config_set_store(get(), file.c_str()));
+    }
+    strict_config &key_file(const std::string &file)
+    {
+        return checked(actor_strict_config_set_key_file(get(), file.c_str()));
+    }
+    strict_config &listen(const std::string &endpoint)
+    {
+        return checked(actor_strict_config_set_listen(get(), endpoint.c_str()));
+    }
+    strict_config &expect(int count)
+    {
+        return checked(actor_strict_config_set_expect(get(), count));
+    }
+    strict_config &voters(int count)
+    {
+        return checked(actor_strict_config_set_voters(get(), count));
+    }
+    strict_config &election(nanoseconds time)
+    {
+        return checked(actor_strict_config_set_election(get(), time.count()));
+    }
+    // Returns the C configuration, for settings that have no wrapper.
+    actor_strict_config *get() const noexcept
+    {
+        return config_.get();
+    }
+
+  private:
+    strict_config &checked(int code)
+    {
+        check(code, actor_strict_config_why(get()));
+        return *this;
+    }
+    std::shared_ptr<actor_strict_config> config_;
+};
+
+// The outcome of a call or read.
+struct answer {
+    int result = ACTOR_UNKNOWN; // enum actor_result
+    std::vector<uint8_t> cbor;  // the response; empty if there is none
+    uint64_t index = 0;
+
+    explicit operator bool() const noexcept
+    {
+        return result == ACTOR_DONE;
+    }
+    // Returns the response as JSON, or "" if there is none.
+    std::string json() const
+    {
+        if (cbor.empty()) {
+            return "";
+        }
+        std::vector<char> text(8 * cbor.size() + 32);
+        check(actor_cbor_to_json(cbor.data(), cbor.size(), text.data(), text.size()));
+        return text.data();
+    }
+};
+
+// A member of a strict group. It leaves when it or its actor is destroyed, which must not happen in
+// a callback. The arguments of an operation are a JSON array.
+class strict
+{
+  public:
+    using answer_handler = std::function<void(const answer &)>;
+
+    strict(actor &of, const strict_config &config) : state_(std::make_shared<state>())
+    {
+        check(of.state_ ? ACTOR_OK : ACTOR_ESTATE);
+        state_->link = of.state_->link;
+        std::function<void()> leave = [kept = state_] { kept->leave(); };
+        int code = actor_strict_new(&state_->member, of.c_actor(), config.get());
+        check(code, actor_strict_config_why(config.get()));
+        of.state_->leave_strict = std::move(leave);
+    }
+    strict(const strict &) = delete;
+    strict &operator=(const strict &) = delete;
+    ~strict()
+    {
+        state_->leave();
+    }
+
+    // Waits for the outcome. Must not be called from a callback.
+    answer call(const std::string &object, const std::string &operation,
+                const std::string &arguments = "[]", nanoseconds timeout = std::chrono::seconds(10))
+    {
+        std::vector<uint8_t> given = to_cbor(arguments);
+        answer made;
+        made.cbor.resize(answer_max);
+        size_t len = made.cbor.size();
+        made.result =
+            actor_call_wait(member(), object.c_str(), operation.c_str(), given.data(), given.size(),
+                            timeout.count(), made.cbor.data(), &len, &made.index);
+        made.cbor.resize(made.result >= 0 ? len : 0);
+        return made;
+    }
+    void call(const std::string &object, const std::string &operation, const std::string &arguments,
+              nanoseconds timeout, answer_handler on_answer)
+    {
+        std::vector<uint8_t> given = to_cbor(arguments);
+        std::unique_ptr<request> made(new request{state_->link.get(), std::move(on_answer)});
+        check(actor_call(member(), object.c_str(), operation.c_str(), given.data(), given.size(),
+                         timeout.count(), answered, made.get()));
+        made.release(); // answered() deletes it
+    }
+    void read(enum actor_read level, const std::string &object, const std::string &operation,
+              const std::string &arguments, nanoseconds timeout, answer_handler on_answer)
+    {
+        std::vector<uint8_t> given = to_cbor(arguments);
+        std::unique_ptr<request> made(new request{state_->link.get(), std::move(on_answer)});
+        check(actor_read(member(), level, object.c_str(), operation.c_str(), given.data(),
+                         given.size(), timeout.count(), answered, made.get()));
+        made.release(); // answered() deletes it
+    }
+
+    // Queues for a lock. The actor's events `lock` and `unlock` report the grant and the loss.
+    void lock(const std::string &name, nanoseconds ttl)
+    {
+        check(actor_lock(member(), name.c_str(), ttl.count(), true, ignore_lock, nullptr));
+    }
+    // Has no effect if the lock was lost.
+    void unlock(const std::string &name)
+    {
+        actor_unlock(member(), name.c_str());
+    }
+    // Returns whether this node holds the lock now. Call it before each protected action.
+    bool holds(const std::string &name) const
+    {
+        return actor_locked_until(member(), name.c_str()) != 0;
+    }
+
+    // Returns the status as a JSON object.
+    std::string status() const
+    {
+        std::vector<char> text(answer_max);
+        check(actor_strict_status(member(), text.data(), text.size()));
+        return text.data();
+    }
+    actor_strict *c_strict() const noexcept
+    {
+        return state_->member;
+    }
+
+  private:
+    static constexpr size_t answer_max = 65536;
+    struct state {
+        actor_strict *member = nullptr;
+        std::shared_ptr<asyncactor::link::inside> link;
+        void leave() noexcept
+        {
+            actor_strict_free(std::exchange(member, nullptr));
+        }
+    };
+    struct request {
+        asyncactor::link::inside *link;
+        answer_handler on_answer;
+    };
+    actor_strict *member() const
+    {
+        check(c_strict() != nullptr ? ACTOR_OK : ACTOR_ESTATE, "the member has left the group");
+        return c_strict();
+    }
+    static std::vector<uint8_t> to_cbor(const std::string &json)
+    {
+        std::vector<uint8_t> cbor(3 * json.size() + 16);
+        int len = actor_json_to_cbor(json.c_str(), cbor.data(), cbor.size());
+        check(len, "the arguments are not valid JSON");
+        cbor.resize(static_cast<size_t>(len));
+        return cbor;
+    }
+    static void answered(void *context, int result, const void *cbor, size_t len,
+                         uint64_t index) noexcept
+    {
+        std::unique_ptr<request> done(static_cast<request *>(context));
+        const auto *bytes = static_cast<const uint8_t *>(cbor);
+        done->link->guard([&] { done->on_answer(answer{result, {bytes, bytes + len}, index}); });
+    }
+    static void ignore_lock(void *, const char *, int64_t, uint64_t, const char *) noexcept
+    {
     }
     std::shared_ptr<state> state_;
 };

@@ -92,11 +92,60 @@ static void test_refusal()
     expect(why.find("actor_link_config_set_name() was refused") == 0, "a refusal names its setter");
 }
 
+static const asyncactor::event *await(asyncactor::link &link, actor_event_type type)
+{
+    const asyncactor::event *event = link.next(20s);
+    while (event != nullptr && event->type != type) {
+        event = link.next(20s);
+    }
+    return event;
+}
+
+static void test_steady()
+{
+    asyncactor::link link(asyncactor::link_config().name("steady"));
+    asyncactor::actor actor(link, quick("cpp-4").lease(2s));
+    const asyncactor::event *event = await(link, ACTOR_EVENT_STEADY);
+    expect(event != nullptr && event->epoch == actor.epoch() && actor.steady_leader() == "steady",
+           "the steady leader has a name and an epoch");
+    actor.retain_lease();
+    actor.disable();
+    expect(await(link, ACTOR_EVENT_STOPPING) != nullptr, "a retained lease outlasts the role");
+    actor.release_lease();
+}
+
+static void test_strict()
+{
+    asyncactor::link link(asyncactor::link_config().name("strict"));
+    asyncactor::actor actor(link, quick("cpp-5"));
+    asyncactor::strict shared(actor, asyncactor::strict_config().expect(1));
+    expect(shared.call("counter/c", "add", "[2]").json() == "2", "a call returns its response");
+    expect(shared.call("dict/d", "get", R"(["k"])").result == ACTOR_NONE, "or its refusal");
+    std::string value;
+    shared.read(ACTOR_READ_SURE, "counter/c", "get", "[]", 20s, [&](const auto &answer) {
+        value = answer.json();
+        link.stop();
+    });
+    link.run();
+    expect(value == "2", "a read reaches its callback");
+    shared.lock("l", 10s);
+    expect(await(link, ACTOR_EVENT_LOCK) != nullptr && shared.holds("l"), "a lock is granted");
+    shared.unlock("l");
+    expect(!shared.holds("l"), "and released");
+    bool is_answered = false;
+    shared.call("queue/q", "take", R"([{"wait": true}])", 0s,
+                [&](const auto &answer) { is_answered = !answer; });
+    actor.leave(); // before its member
+    expect(is_answered && shared.c_strict() == nullptr, "a member leaves with its actor");
+}
+
 int main()
 {
     test_throw();
     test_end_in_callback();
     test_order_of_ends();
     test_refusal();
+    test_steady();
+    test_strict();
     return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }
