@@ -183,5 +183,5 @@ AC_SUBST([HOUSE_CFLAGS])
 AC_SUBST([HOUSE_LDFLAGS])
 
 AC_SUBST([PC_REQUIRES]) # what a program needs that is linked statically, beside what all need
-AC_CONFIG_FILES([Makefile asyncactor.pc asyncactor-config.cmake])
+AC_CONFIG_FILES([Makefile asyncactor.pc asyncactor-config.cmake asyncactor-config-version.cmake])
 AC_OUTPUT

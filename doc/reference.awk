@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: MIT
-# Makes libasyncactor(3) from actor.h: what stands above a declaration there stands below it here.
+# Makes libasyncactor(3) from the public headers. A declaration's comment follows it on the page.
 function escaped(line) {
     gsub(/\\/, "\\e", line)
     gsub(/-/, "\\-", line)
@@ -21,14 +21,22 @@ function tell_code() {
 }
 BEGIN {
     print ".\\\" SPDX-License-Identifier: MIT"
-    print ".\\\" Made from include/asyncactor/actor.h."
+    print ".\\\" Made from the headers in include/asyncactor."
     print ".nh"
     print ".TH LIBASYNCACTOR 3 \"\" \"libasyncactor " version "\""
-    print ".SH NAME\nlibasyncactor \\- small groups of programs that agree on who does what"
-    print ".SH SYNOPSIS\n.nf\n.B #include <asyncactor/actor.h>\n.PP"
+    print ".SH NAME\nlibasyncactor \\- leader election, membership and replicated objects"
+    print ".SH SYNOPSIS\n.nf\n.B #include <asyncactor/actor.h>\n.B #include <asyncactor/strict.h>"
+    print ".B #include <asyncactor/transport.h>\n.PP"
     print ".B cc program.c $(pkg\\-config \\-\\-cflags \\-\\-libs asyncactor)\n.fi\n.SH DESCRIPTION"
 }
-FNR <= 2 || /^#/ || /^extern "C"/ || (/^}$/ && code == "") { next }
+FNR == 1 && NR > 1 {
+    tell_code()
+    tell_text()
+    header = FILENAME
+    sub(/.*\//, "", header)
+    print ".SH " toupper(header)
+}
+FNR == 1 || NR == 2 || /^#/ || /^extern "C"/ || (/^}$/ && code == "") { next }
 /^\/\/ --- / {
     tell_code()
     tell_text()
