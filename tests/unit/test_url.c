@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 // URLs: what is read, what is refused in which words, and that no password is ever shown.
 #include <check.h>
+#include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -107,7 +108,10 @@ static const struct {
     {"mqtt://host:18x", "port must be 1 to 65535"},
     {"mqtt://host:123456", "port must be 1 to 65535"},
     {"mqtt://me:secret@host/topic", "may follow the host"},
-    {"ws://me:secret@host/123456789012345678901234567890123456789012345678901234567890123",
+    {"ws://me:secret@host/123456789012345678901234567890123456789012345678901234567890123"
+     "1234567890123456789012345678901234567890123456789012345678901234"
+     "1234567890123456789012345678901234567890123456789012345678901234"
+     "1234567890123456789012345678901234567890123456789012345678901234",
      "path is too long"},
     {"ws://me:secret@host/a?path=/b", "is repeated"},
     {"ws://me:secret@host/a#b", "may follow the host"},
@@ -158,6 +162,19 @@ START_TEST(a_part_that_is_too_long_is_refused)
 }
 END_TEST
 
+START_TEST(peers_may_be_repeated_up_to_their_limit)
+{
+    struct url url;
+    char text[512] = "udp://0.0.0.0?a=1", why[512];
+    for (size_t count = 1; count <= URL_PEERS_MAX + 1; count++) {
+        snprintf(text + strlen(text), sizeof text - strlen(text), "&peer=h%zu", count);
+        bool fits = count <= URL_PEERS_MAX;
+        ck_assert_int_eq(url_parse(text, &url, why, sizeof why), fits ? 0 : -1);
+        ck_assert(fits ? url_peer_count(&url) == count : strstr(why, "32 peers") != NULL);
+    }
+}
+END_TEST
+
 int main(void)
 {
     Suite *suite = suite_create("url");
@@ -167,6 +184,7 @@ int main(void)
     tcase_add_loop_test(tests, a_bad_url_is_refused_in_words_and_no_password_is_shown, 0,
                         sizeof bad / sizeof *bad);
     tcase_add_loop_test(tests, a_part_that_is_too_long_is_refused, 0, 5);
+    tcase_add_test(tests, peers_may_be_repeated_up_to_their_limit);
     suite_add_tcase(suite, tests);
     SRunner *runner = srunner_create(suite);
     srunner_run_all(runner, CK_NORMAL);

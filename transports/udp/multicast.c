@@ -4,19 +4,12 @@
 #include <arpa/inet.h>
 #include <errno.h>
 #include <ifaddrs.h>
-#include <linux/netlink.h>
-#include <linux/rtnetlink.h>
 #include <netpacket/packet.h>
 #include <stdint.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/socket.h>
 #include <unistd.h>
-
-enum {
-    RECEIVE_BYTES = 4 * 1024 * 1024, // SO_RCVBUF; the kernel caps it at net.core.rmem_max
-    IPV6_MTU_BYTES = 1280,           // the minimum MTU of IPv6
-};
 
 // --- Addresses ---------------------------------------------------------------------------------
 
@@ -52,29 +45,6 @@ bool udp_needs_iface(const struct udp_endpoint *endpoint)
 {
     return is_ipv6(endpoint) && (IN6_IS_ADDR_MC_LINKLOCAL(&endpoint->address.v6.sin6_addr) ||
                                  IN6_IS_ADDR_MC_NODELOCAL(&endpoint->address.v6.sin6_addr));
-}
-
-// Returns the bytes of an IP address and sets *len. Returns NULL for any other address.
-static const unsigned char *bytes_of(const struct sockaddr *address, size_t *len)
-{
-    if (address != NULL && address->sa_family == AF_INET) {
-        *len = sizeof(struct in_addr);
-        return (const unsigned char *)&((const struct sockaddr_in *)address)->sin_addr;
-    }
-    if (address != NULL && address->sa_family == AF_INET6) {
-        *len = sizeof(struct in6_addr);
-        return (const unsigned char *)&((const struct sockaddr_in6 *)address)->sin6_addr;
-    }
-    return NULL;
-}
-
-static bool is_same(const struct sockaddr *one, const struct sockaddr *other)
-{
-    size_t len, other_len;
-    const unsigned char *bytes = bytes_of(one, &len);
-    const unsigned char *other_bytes = bytes_of(other, &other_len);
-    return bytes != NULL && other_bytes != NULL && len == other_len &&
-           memcmp(bytes, other_bytes, len) == 0;
 }
 
 // --- Interfaces --------------------------------------------------------------------------------
@@ -159,7 +129,7 @@ static const struct ifaddrs *find_owner(const struct ifaddrs *all, const union u
                                         const char *name)
 {
     while (all != NULL &&
-           !(is_same(all->ifa_addr, &source->any) && (name == NULL || is_of(all, name)))) {
+           !(udp_is_same_ip(all->ifa_addr, &source->any) && (name == NULL || is_of(all, name)))) {
         all = all->ifa_next;
     }
     return all;
@@ -209,8 +179,8 @@ static void add_network(struct udp_interface *interface, const struct sockaddr *
                         const struct sockaddr *mask)
 {
     size_t len, mask_len;
-    const unsigned char *bytes = bytes_of(address, &len);
-    const unsigned char *mask_bytes = bytes_of(mask, &mask_len);
+    const unsigned char *bytes = udp_ip_bytes(address, &len);
+    const unsigned char *mask_bytes = udp_ip_bytes(mask, &mask_len);
     if (bytes != NULL && mask_bytes != NULL && interface->network_count < UDP_NETWORKS_MAX) {
         struct udp_network *network = &interface->networks[interface->network_count++];
         memcpy(network->address, bytes, len);
@@ -251,7 +221,7 @@ bool udp_find_interface(const struct udp_endpoint *endpoint, struct udp_interfac
 bool udp_is_neighbour(const struct udp_interface *interface, const union udp_address *from)
 {
     size_t len;
-    const unsigned char *bytes = bytes_of(&from->any, &len);
+    const unsigned char *bytes = udp_ip_bytes(&from->any, &len);
     for (size_t i = 0; bytes != NULL && i < interface->network_count; i++) {
         const struct udp_network *network = &interface->networks[i];
         size_t at = 0;
@@ -267,45 +237,30 @@ bool udp_is_neighbour(const struct udp_interface *interface, const union udp_add
 
 // --- Sockets -----------------------------------------------------------------------------------
 
-struct option {
-    int level, name, value;
-};
-
-static bool set_options(int fd, const struct option *options, size_t count)
-{
-    for (size_t i = 0; i < count; i++) {
-        if (setsockopt(fd, options[i].level, options[i].name, &options[i].value,
-                       sizeof options[i].value) != 0) {
-            return false;
-        }
-    }
-    return true;
-}
-
 // Enables fragmentation, by routers in IPv4 and by the sender in IPv6, because the sender is not
 // notified when a multicast datagram exceeds a link's MTU.
 static bool set_up_socket(int fd, const struct udp_endpoint *endpoint)
 {
-    const struct option both[] = {
+    const struct udp_option both[] = {
         {SOL_SOCKET, SO_REUSEADDR, 1}, // agents on one host share the port
-        {SOL_SOCKET, SO_RCVBUF, RECEIVE_BYTES},
+        {SOL_SOCKET, SO_RCVBUF, UDP_BUFFER_BYTES},
     };
-    const struct option v4[] = {
+    const struct udp_option v4[] = {
         {IPPROTO_IP, IP_MULTICAST_ALL, 0}, // ignore groups that other sockets have joined
         {IPPROTO_IP, IP_MULTICAST_TTL, endpoint->ttl},
         {IPPROTO_IP, IP_MTU_DISCOVER, IP_PMTUDISC_DONT},
         {IPPROTO_IP, IP_PKTINFO, 1},
     };
-    const struct option v6[] = {
+    const struct udp_option v6[] = {
         {IPPROTO_IPV6, IPV6_V6ONLY, 1},
         {IPPROTO_IPV6, IPV6_MULTICAST_ALL, 0},
         {IPPROTO_IPV6, IPV6_MULTICAST_HOPS, endpoint->ttl},
-        {IPPROTO_IPV6, IPV6_MTU, IPV6_MTU_BYTES},
+        {IPPROTO_IPV6, IPV6_MTU, UDP_IPV6_MTU_BYTES},
         {IPPROTO_IPV6, IPV6_RECVPKTINFO, 1},
     };
-    return set_options(fd, both, sizeof both / sizeof *both) &&
-           (is_ipv6(endpoint) ? set_options(fd, v6, sizeof v6 / sizeof *v6)
-                              : set_options(fd, v4, sizeof v4 / sizeof *v4));
+    return udp_set_options(fd, both, sizeof both / sizeof *both) &&
+           (is_ipv6(endpoint) ? udp_set_options(fd, v6, sizeof v6 / sizeof *v6)
+                              : udp_set_options(fd, v4, sizeof v4 / sizeof *v4));
 }
 
 static bool join(int fd, const struct udp_endpoint *endpoint, unsigned index)
@@ -337,22 +292,4 @@ int udp_open_socket(const struct udp_endpoint *endpoint, const struct udp_interf
         close(fd);
     }
     return -1;
-}
-
-int udp_open_netlink(const struct udp_endpoint *endpoint)
-{
-    unsigned routes = is_ipv6(endpoint) ? RTMGRP_IPV6_ROUTE : RTMGRP_IPV4_ROUTE;
-    unsigned addresses = is_ipv6(endpoint) ? RTMGRP_IPV6_IFADDR : RTMGRP_IPV4_IFADDR;
-    struct sockaddr_nl address = {
-        .nl_family = AF_NETLINK,
-        .nl_groups = RTMGRP_LINK | addresses | (endpoint->iface == NULL ? routes : 0),
-    };
-    int fd = socket(AF_NETLINK, SOCK_RAW | SOCK_NONBLOCK | SOCK_CLOEXEC, NETLINK_ROUTE);
-    if (fd >= 0 && bind(fd, (const struct sockaddr *)&address, sizeof address) != 0) {
-        int error = errno;
-        close(fd);
-        errno = error;
-        return -1;
-    }
-    return fd;
 }

@@ -5,6 +5,7 @@
 #define TRANSPORTS_UDP_MULTICAST_H
 
 #include "transports/common/host.h"
+#include "udp_socket.h"
 
 #include <net/if.h>
 #include <netinet/in.h>
@@ -12,12 +13,6 @@
 #include <stddef.h>
 
 enum { UDP_NETWORKS_MAX = 64, UDP_ADDRESS_BYTES = 16 };
-
-union udp_address {
-    struct sockaddr any;
-    struct sockaddr_in v4;
-    struct sockaddr_in6 v6;
-};
 
 // The multicast endpoint from the URL.
 struct udp_endpoint {
@@ -56,10 +51,6 @@ bool udp_find_interface(const struct udp_endpoint *endpoint, struct udp_interfac
 // that address and port. Returns -1, with an error message, on failure.
 int udp_open_socket(const struct udp_endpoint *endpoint, const struct udp_interface *interface,
                     char error_text[HOST_REASON_MAX]);
-
-// Opens an rtnetlink socket that signals changes of interfaces, addresses and, if no interface is
-// named, routes. Call udp_find_interface() for the new state. Returns -1 and sets errno on failure.
-int udp_open_netlink(const struct udp_endpoint *endpoint);
 
 // Returns whether the sender is on one of the interface's subnets. Requiring a TTL of 255 would
 // prove that a datagram is local, but datagrams sent with that TTL could leave the LAN. Routers do

@@ -42,7 +42,8 @@ const struct option_def options_table[] = {
      .argument = "URL",
      .help = "how the nodes communicate: local:[DIR], mqtt://[USER[:PASSWORD]@]HOST[:1883], "
              "mqtts://HOST[:8883], ws://HOST[:80][/mqtt], wss://HOST[:443][/mqtt], "
-             "serf://[:KEY@]HOST[:7373], udp://ADDRESS[:7777][?iface=NAME&ttl=1]",
+             "serf://[:KEY@]HOST[:7373], udp://ADDRESS[:7777][?iface=NAME&ttl=1], "
+             "udp://0.0.0.0[:7777]?peer=HOST[:PORT]&peer=...",
      .default_value = "local:",
      .is_mqtt_url = true,
      .set_value = option_set_transport},

@@ -15,7 +15,7 @@ static int fail(char *error_text, size_t error_size, const char *text, const cha
         error_text, error_size,
         "URL %.*s: %s; allowed: local:[DIR], mqtt://[USER[:PASSWORD]@]HOST[:PORT], mqtts://..., "
         "ws://HOST[:PORT][/PATH], wss://..., serf://[:KEY@]HOST[:PORT], "
-        "udp://ADDRESS[:PORT][?iface=NAME&ttl=N]",
+        "udp://ADDRESS[:PORT][?iface=NAME&ttl=N], udp://0.0.0.0[:PORT]?peer=HOST&peer=...",
         (int)strcspn(text, ":"), text, problem);
     return -1;
 }
@@ -42,6 +42,15 @@ static const char *store_authority(struct url *url, const struct url_authority *
     return parts->port < 0 ? "the port must be 1 to 65535" : NULL;
 }
 
+size_t url_peer_count(const struct url *url)
+{
+    size_t count = 0;
+    for (size_t i = 0; i < url->option_count; i++) {
+        count += strcmp(url->options[i].key, URL_PEER) == 0;
+    }
+    return count;
+}
+
 static const char *parse_option(struct url *url, const char *text, size_t len)
 {
     struct url_option *option = &url->options[url->option_count];
@@ -52,12 +61,19 @@ static const char *parse_option(struct url *url, const char *text, size_t len)
     if (url->option_count == URL_OPTIONS_MAX) {
         return "too many options";
     }
-    size_t key = (size_t)(equals - text);
+    size_t key = (size_t)(equals - text), peers = url_peer_count(url);
     if (!decode(option->key, sizeof option->key, text, key) ||
         !decode(option->value, sizeof option->value, equals + 1, len - key - 1)) {
         return "an option is too long or malformed";
     }
-    for (size_t i = 0; i < url->option_count; i++) {
+    bool is_peer = strcmp(option->key, URL_PEER) == 0;
+    if (is_peer && peers == URL_PEERS_MAX) {
+        return "more than 32 peers";
+    }
+    if (!is_peer && url->option_count - peers == URL_OPTIONS_MAX - URL_PEERS_MAX) {
+        return "too many options";
+    }
+    for (size_t i = 0; i < url->option_count && !is_peer; i++) {
         if (strcmp(url->options[i].key, option->key) == 0) {
             return "an option is repeated";
         }

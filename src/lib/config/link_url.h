@@ -5,14 +5,16 @@
 
 #include <stddef.h>
 
-enum { URL_OPTIONS_MAX = 8 };
+// URL_OPTIONS_MAX includes the peers.
+enum { URL_PEERS_MAX = 32, URL_OPTIONS_MAX = 8 + URL_PEERS_MAX };
 
 #define URL_PATH "path" // the option that holds a WebSocket URL's path
+#define URL_PEER "peer" // the only option that may be repeated
 
 // A query parameter.
 struct url_option {
     char key[16];
-    char value[64];
+    char value[256];
 };
 
 struct url {
@@ -29,5 +31,8 @@ struct url {
 // Parses "local:[PATH]" or "SCHEME://[USER[:PASSWORD]@]HOST[:PORT][?KEY=VALUE[&KEY=VALUE]...]".
 // With ws and wss, a path may precede the '?'. Returns 0, or -1 with a message in `error_text`.
 int url_parse(const char *text, struct url *url, char *error_text, size_t error_size);
+
+// Returns the number of `peer` options.
+size_t url_peer_count(const struct url *url);
 
 #endif

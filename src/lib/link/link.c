@@ -499,6 +499,17 @@ static int open_all(struct actor_link *link, char *error_text, size_t error_size
     return error == ACTOR_OK ? open_transport(link, error_text, error_size) : error;
 }
 
+// Unlike multicast, a unicast port can be reached from beyond the LAN.
+static void warn_if_open_to_forgery(struct actor_link *link)
+{
+    const struct url *url = &link->config.url;
+    if (link->seal == NULL && strcmp(url->scheme, "udp") == 0 && url_peer_count(url) > 0) {
+        link_log(link, ACTOR_LOG_WARNING,
+                 "unicast without a key: any host that forges a peer's address can take the role; "
+                 "use --key-file");
+    }
+}
+
 static void free_link(struct actor_link *link)
 {
     group_table_free(&link->group_table);
@@ -551,6 +562,7 @@ int actor_link_new(struct actor_link **result, struct actor_link_config *config)
         free_link(link);
         return error;
     }
+    warn_if_open_to_forgery(link);
     *result = link;
     return ACTOR_OK;
 }

@@ -1,0 +1,319 @@
+// SPDX-License-Identifier: MIT
+// UDP with listed peers, in network and mount namespaces: the list, source addresses, name lookups
+// and reachability. conform_unicast.c covers what all transports have in common.
+#include "transport/host.h"
+#include "transport/network.h"
+#include "transports/transports.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <netdb.h>
+#include <sched.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/mount.h>
+#include <sys/socket.h>
+#include <unistd.h>
+
+enum { PORT = 7777, PEERS_MAX = 4, LOOKUP_MS = 10000 };
+
+struct node {
+    struct host host;
+    struct actor_transport_option options[PEERS_MAX + 1];
+};
+
+#define PEERS(...) ((const char *const[]){__VA_ARGS__, NULL})
+
+static void prepare(struct node *node, const char *address, int port, const char *const *peers)
+{
+    memset(node->options, 0, sizeof node->options);
+    for (int i = 0; peers[i] != NULL; i++) {
+        node->options[i] = (struct actor_transport_option){"peer", peers[i]};
+    }
+    host_prepare(&node->host, &transport_udp, address);
+    node->host.config.address = address;
+    node->host.config.port = port;
+    node->host.config.options = node->options;
+}
+
+static void start(struct node *node, const char *address, int port, const char *const *peers)
+{
+    prepare(node, address, port, peers);
+    host_open(&node->host);
+    host_join(&node->host, "g");
+}
+
+static void start_up(struct node *node, const char *address, int port, const char *const *peers)
+{
+    start(node, address, port, peers);
+    RUN_UNTIL(node->host.is_up, SOON_MS);
+}
+
+static void check_heard(struct node *to, struct node *from)
+{
+    int before = to->host.messages;
+    host_say(&from->host, "g", "hello");
+    RUN_UNTIL(to->host.messages > before, SOON_MS);
+}
+
+// Sends on each call, for a receiver that has yet to learn an address.
+static bool is_heard(struct node *to, struct node *from, int before)
+{
+    host_send(&from->host, "g", "again", 5);
+    hosts_run_for(50);
+    return to->host.messages > before;
+}
+
+// --- Files in /etc, replaced in a mount namespace ----------------------------------------------
+
+static int hosts_fd = -1, nsswitch_fd = -1;
+
+static int cover(const char *path)
+{
+    char copy[] = "/tmp/test_unicast.XXXXXX";
+    int fd = mkstemp(copy);
+    ck_assert_int_ge(fd, 0);
+    ck_assert_msg(mount(copy, path, "", MS_BIND, NULL) == 0 || errno == ENOENT, "%s: %s", path,
+                  strerror(errno));
+    unlink(copy);
+    return fd;
+}
+
+static void rewrite(int fd, const char *text)
+{
+    ck_assert_int_eq(pwrite(fd, text, strlen(text), 0), (ssize_t)strlen(text));
+    ck_assert_int_eq(ftruncate(fd, (off_t)strlen(text)), 0);
+}
+
+// The namespace has no route, so a query for a name server fails at once.
+static void use_hosts(const char *text, const char *sources)
+{
+    ck_assert_int_eq(unshare(CLONE_NEWNS), 0);
+    ck_assert_int_eq(mount("", "/", "", MS_REC | MS_PRIVATE, NULL), 0);
+    hosts_fd = cover("/etc/hosts");
+    nsswitch_fd = cover("/etc/nsswitch.conf");
+    rewrite(hosts_fd, text);
+    rewrite(nsswitch_fd, sources);
+}
+
+// --- A socket on the far host ------------------------------------------------------------------
+
+static int open_far(int family)
+{
+    const struct sockaddr_in6 at = {.sin6_family = (sa_family_t)family, .sin6_port = htons(PORT)};
+    int fd = network_far_socket(family);
+    ck_assert_int_eq(bind(fd, (const struct sockaddr *)&at, sizeof at), 0);
+    return fd;
+}
+
+// Returns the length of the next datagram, and its source address without a zone.
+static ssize_t receive_far(int fd, char source[NI_MAXHOST])
+{
+    static char bytes[8192];
+    struct sockaddr_storage from;
+    socklen_t len = sizeof from;
+    RUN_UNTIL(recv(fd, bytes, 1, MSG_DONTWAIT | MSG_PEEK) > 0, SOON_MS);
+    ssize_t size = recvfrom(fd, bytes, sizeof bytes, 0, (struct sockaddr *)&from, &len);
+    getnameinfo((struct sockaddr *)&from, len, source, NI_MAXHOST, NULL, 0, NI_NUMERICHOST);
+    source[strcspn(source, "%")] = '\0';
+    return size;
+}
+
+// --- The list ----------------------------------------------------------------------------------
+
+static const struct {
+    const char *address, *peer, *message;
+} bad_urls[] = {
+    {"0.0.0.0", "", "must be HOST"},
+    {"0.0.0.0", "a,b", "repeat peer="},
+    {"0.0.0.0", "a:0", "must be HOST"},
+    {"0.0.0.0", "a:65536", "must be HOST"},
+    {"0.0.0.0", "a:", "must be HOST"},
+    {"0.0.0.0", "me@a", "must be HOST"},
+    {"0.0.0.0", "[fd77::2", "must be HOST"},
+    {"0.0.0.0", "udp://a", "must be HOST"},
+    {"0.0.0.0", "10.77.0.256", "not a valid address"},
+    {"0.0.0.0", "fd77:::2", "not a valid address"},
+    {"0.0.0.0", "fe80::2", "needs an interface"},
+    {"0.0.0.0", "0.0.0.0", "one host"},
+    {"0.0.0.0", "239.1.1.1", "one host"},
+    {"10.77.0.1", "fd77::2", "another IP version"},
+    {"239.1.1.1", "a", "cannot be combined"},
+    {"myself", "a", "must be 0.0.0.0"},
+};
+
+START_TEST(a_bad_list_is_refused)
+{
+    for (size_t i = 0; i < sizeof bad_urls / sizeof *bad_urls; i++) {
+        struct node a;
+        char why[256] = "";
+        prepare(&a, bad_urls[i].address, 0, PEERS(bad_urls[i].peer));
+        ck_assert_msg(host_try_open(&a.host, why, sizeof why) == -EINVAL, "%s", bad_urls[i].peer);
+        ck_assert_msg(contains(why, bad_urls[i].message), "%s: %s", bad_urls[i].peer, why);
+        host_stop(&a.host);
+    }
+}
+END_TEST
+
+START_TEST(an_unlisted_sender_is_refused)
+{
+    struct node a, b, stranger;
+    start_up(&a, "127.0.0.1", 0, PEERS("127.0.0.2", "127.0.0.1", "127.0.0.2:7777"));
+    start_up(&b, "127.0.0.2", 0, PEERS("127.0.0.1"));
+    start_up(&stranger, _i == 0 ? "127.0.0.3" : "127.0.0.2", _i == 0 ? 0 : 7778,
+             PEERS("127.0.0.1:7777"));
+    host_say(&stranger.host, "g", "unlisted");
+    RUN_UNTIL(contains(a.host.logs, _i == 0 ? "127.0.0.3 port 7777" : "127.0.0.2 port 7778"),
+              SOON_MS);
+    check_heard(&b, &a);
+    check_heard(&a, &b);
+    ck_assert_int_eq(a.host.messages, 1);
+    ck_assert_int_eq(b.host.messages, 1); // although b is listed twice
+    host_stop(&a.host);
+    host_stop(&b.host);
+    host_stop(&stranger.host);
+}
+END_TEST
+
+// The kernel would choose the host's other address in the first two rows.
+static const struct {
+    int family;
+    const char *set_up, *own, *other, *source;
+} sources[] = {
+    {AF_INET, "ip address add 10.77.0.9/24 dev eth0", "10.77.0.9", "10.77.0.2", "10.77.0.9"},
+    {AF_INET6, "ip address add fd77::3/64 dev eth0 nodad", "fd77::1", "[fd77::2]", "fd77::1"},
+    {AF_INET, "true", "127.0.1.1", "10.77.0.2", "10.77.0.1"}, // Debian's entry for the host name
+    {AF_INET6, "true", "fe80::1%eth0", "[fe80::2%eth0]:7777", "fe80::1"},
+};
+
+START_TEST(a_full_packet_comes_from_the_listed_address)
+{
+    static const char packet[4096];
+    struct node a;
+    char source[NI_MAXHOST];
+    int fd = open_far(sources[_i].family);
+    network_run(sources[_i].set_up);
+    start_up(&a, "0.0.0.0", 0, PEERS(sources[_i].own, "192.0.2.1", sources[_i].other));
+    ck_assert_int_eq(host_send(&a.host, "g", packet, sizeof packet), 0);
+    ck_assert_int_gt(receive_far(fd, source), sizeof packet);
+    ck_assert_str_eq(source, sources[_i].source);
+    host_stop(&a.host);
+    close(fd);
+}
+END_TEST
+
+START_TEST(a_port_in_use_is_waited_for)
+{
+    struct node a, b;
+    start_up(&a, "0.0.0.0", 0, PEERS("10.77.0.2"));
+    start(&b, "::", 0, PEERS("10.77.0.2"));
+    RUN_UNTIL(contains(b.host.reason, "cannot listen on port 7777"), SOON_MS);
+    host_stop(&a.host);
+    RUN_UNTIL(b.host.is_up, SOON_MS);
+    host_stop(&b.host);
+}
+END_TEST
+
+START_TEST(the_link_is_down_while_no_peer_has_a_route)
+{
+    struct node a;
+    start(&a, "0.0.0.0", 0, PEERS("10.77.0.1", "10.99.0.2"));
+    RUN_UNTIL(contains(a.host.reason, "no peer can be reached: 10.99.0.2"), SOON_MS);
+    network_run("ip route add 10.99.0.0/24 via 10.77.0.2");
+    RUN_UNTIL(a.host.is_up, SOON_MS);
+    ck_assert_str_eq(transport_udp.other_end(a.host.transport), "10.99.0.2");
+    host_stop(&a.host);
+}
+END_TEST
+
+// --- Names -------------------------------------------------------------------------------------
+
+START_TEST(a_peer_that_moves_is_found_when_it_sends)
+{
+    struct node a, b;
+    use_hosts("127.0.0.2 a\n127.0.0.3 b\n", "hosts: files\n");
+    start_up(&a, "127.0.0.2", 0, PEERS("a", "b", "missing"));
+    ck_assert(contains(a.host.logs, "cannot resolve the peer missing"));
+    rewrite(hosts_fd, "127.0.0.2 a\n127.0.0.4 b\n");
+    start_up(&b, "127.0.0.4", 0, PEERS("a", "b", "missing"));
+    RUN_UNTIL(is_heard(&a, &b, 0), LOOKUP_MS / 2);
+    RUN_UNTIL(is_heard(&b, &a, 0), SOON_MS);
+    ck_assert(contains(a.host.logs, "the peer b now resolves to 127.0.0.4"));
+    ck_assert_int_eq(a.host.downs, 0);
+    host_stop(&a.host);
+    host_stop(&b.host);
+}
+END_TEST
+
+START_TEST(names_are_resolved_again_and_a_failure_keeps_the_address)
+{
+    struct node a, b, c;
+    use_hosts("127.0.0.3 b\n127.0.0.9 c\n", "hosts: files\n");
+    start_up(&a, "127.0.0.2", 0, PEERS("b", "c"));
+    start_up(&b, "127.0.0.3", 0, PEERS("127.0.0.2"));
+    start_up(&c, "127.0.0.4", 0, PEERS("127.0.0.2"));
+    rewrite(hosts_fd, "127.0.0.4 c\n");
+    RUN_UNTIL(is_heard(&c, &a, 0), LOOKUP_MS + SOON_MS);
+    RUN_UNTIL(contains(a.host.logs, "keeping its last address"), SOON_MS);
+    check_heard(&a, &b);
+    int before = b.host.messages;
+    RUN_UNTIL(is_heard(&b, &a, before), SOON_MS);
+    host_stop(&a.host);
+    host_stop(&b.host);
+    host_stop(&c.host);
+}
+END_TEST
+
+START_TEST(a_host_with_both_families_gets_one_copy)
+{
+    struct node a, b;
+    use_hosts("10.77.0.1 here\nfd77::1 here\n", "hosts: files\n");
+    start_up(&a, "0.0.0.0", 7001, PEERS("here:7001", "here:7002"));
+    start_up(&b, "::", 7002, PEERS("here:7001", "here:7002"));
+    check_heard(&b, &a);
+    check_heard(&a, &b);
+    hosts_run_for(50);
+    ck_assert_int_eq(a.host.messages + b.host.messages, 2);
+    host_stop(&a.host);
+    host_stop(&b.host);
+}
+END_TEST
+
+START_TEST(without_a_name_service_a_node_does_not_start_alone)
+{
+    struct node a;
+    use_hosts("10.77.0.1 a\n", "hosts: files dns\n");
+    rewrite(cover("/etc/resolv.conf"), "nameserver 127.0.0.1\noptions timeout:1 attempts:1\n");
+    start(&a, "0.0.0.0", 0, PEERS("a", "b"));
+    RUN_UNTIL(contains(a.host.reason, "the name lookup of b failed"), 2 * SOON_MS);
+    ck_assert_int_eq(a.host.ups, 0);
+    rewrite(hosts_fd, "10.77.0.1 a\n10.77.0.2 b\n");
+    RUN_UNTIL(a.host.is_up, 2 * SOON_MS);
+    host_stop(&a.host);
+}
+END_TEST
+
+int main(void)
+{
+    network_need();
+    Suite *suite = suite_create("unicast");
+    TCase *tests = tcase_create("unicast");
+    tcase_set_timeout(tests, 60);
+    tcase_add_checked_fixture(tests, network_set_up, network_tear_down);
+    tcase_add_test(tests, a_bad_list_is_refused);
+    tcase_add_loop_test(tests, an_unlisted_sender_is_refused, 0, 2);
+    tcase_add_loop_test(tests, a_full_packet_comes_from_the_listed_address, 0,
+                        sizeof sources / sizeof *sources);
+    tcase_add_test(tests, a_port_in_use_is_waited_for);
+    tcase_add_test(tests, the_link_is_down_while_no_peer_has_a_route);
+    tcase_add_test(tests, a_peer_that_moves_is_found_when_it_sends);
+    tcase_add_test(tests, names_are_resolved_again_and_a_failure_keeps_the_address);
+    tcase_add_test(tests, a_host_with_both_families_gets_one_copy);
+    tcase_add_test(tests, without_a_name_service_a_node_does_not_start_alone);
+    suite_add_tcase(suite, tests);
+    SRunner *runner = srunner_create(suite);
+    srunner_run_all(runner, CK_NORMAL);
+    int failed = srunner_ntests_failed(runner);
+    srunner_free(runner);
+    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
+}

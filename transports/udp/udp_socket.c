@@ -1,0 +1,60 @@
+// SPDX-License-Identifier: MIT
+#include "udp_socket.h"
+
+#include <errno.h>
+#include <linux/netlink.h>
+#include <linux/rtnetlink.h>
+#include <string.h>
+#include <sys/socket.h>
+#include <unistd.h>
+
+const unsigned char *udp_ip_bytes(const struct sockaddr *address, size_t *len)
+{
+    if (address != NULL && address->sa_family == AF_INET) {
+        *len = sizeof(struct in_addr);
+        return (const unsigned char *)&((const struct sockaddr_in *)address)->sin_addr;
+    }
+    if (address != NULL && address->sa_family == AF_INET6) {
+        *len = sizeof(struct in6_addr);
+        return (const unsigned char *)&((const struct sockaddr_in6 *)address)->sin6_addr;
+    }
+    return NULL;
+}
+
+bool udp_is_same_ip(const struct sockaddr *one, const struct sockaddr *other)
+{
+    size_t len = 0, other_len = 0;
+    const unsigned char *bytes = udp_ip_bytes(one, &len);
+    const unsigned char *other_bytes = udp_ip_bytes(other, &other_len);
+    return bytes != NULL && other_bytes != NULL && len == other_len &&
+           memcmp(bytes, other_bytes, len) == 0;
+}
+
+bool udp_set_options(int fd, const struct udp_option *options, size_t count)
+{
+    for (size_t i = 0; i < count; i++) {
+        if (setsockopt(fd, options[i].level, options[i].name, &options[i].value,
+                       sizeof options[i].value) != 0) {
+            return false;
+        }
+    }
+    return true;
+}
+
+int udp_open_netlink(int family, bool with_routes)
+{
+    unsigned v4 = RTMGRP_IPV4_IFADDR | (with_routes ? RTMGRP_IPV4_ROUTE : 0);
+    unsigned v6 = RTMGRP_IPV6_IFADDR | (with_routes ? RTMGRP_IPV6_ROUTE : 0);
+    struct sockaddr_nl address = {
+        .nl_family = AF_NETLINK,
+        .nl_groups = RTMGRP_LINK | (family != AF_INET6 ? v4 : 0) | (family != AF_INET ? v6 : 0),
+    };
+    int fd = socket(AF_NETLINK, SOCK_RAW | SOCK_NONBLOCK | SOCK_CLOEXEC, NETLINK_ROUTE);
+    if (fd >= 0 && bind(fd, (const struct sockaddr *)&address, sizeof address) != 0) {
+        int error = errno;
+        close(fd);
+        errno = error;
+        return -1;
+    }
+    return fd;
+}

@@ -1,0 +1,38 @@
+// SPDX-License-Identifier: MIT
+// Addresses and socket options that multicast and unicast have in common.
+#ifndef TRANSPORTS_UDP_UDP_SOCKET_H
+#define TRANSPORTS_UDP_UDP_SOCKET_H
+
+#include <netinet/in.h>
+#include <stdbool.h>
+#include <stddef.h>
+
+enum {
+    UDP_BUFFER_BYTES = 4 * 1024 * 1024, // the kernel caps it at net.core.rmem_max or wmem_max
+    UDP_IPV6_MTU_BYTES = 1280,          // the minimum MTU of IPv6
+};
+
+union udp_address {
+    struct sockaddr any;
+    struct sockaddr_in v4;
+    struct sockaddr_in6 v6;
+};
+
+struct udp_option {
+    int level, name, value;
+};
+
+// Returns the bytes of an IP address and sets *len. Returns NULL for NULL or any other address.
+const unsigned char *udp_ip_bytes(const struct sockaddr *address, size_t *len);
+
+// Compares two IP addresses without their ports. False if either is not an IP address.
+bool udp_is_same_ip(const struct sockaddr *one, const struct sockaddr *other);
+
+// Returns false, with errno set, at the first option that fails.
+bool udp_set_options(int fd, const struct udp_option *options, size_t count);
+
+// Opens an rtnetlink socket that signals changes of interfaces, and of the addresses and optionally
+// the routes of `family` (AF_UNSPEC: both). Returns -1 and sets errno on failure.
+int udp_open_netlink(int family, bool with_routes);
+
+#endif

@@ -1,0 +1,299 @@
+// SPDX-License-Identifier: MIT
+#include "unicast.h"
+
+#include "os/endpoint.h"
+
+#include <errno.h>
+#include <ifaddrs.h>
+#include <net/if.h>
+#include <netdb.h>
+#include <string.h>
+#include <sys/socket.h>
+#include <unistd.h>
+
+static bool is_ipv6(const union udp_address *address)
+{
+    return address->any.sa_family == AF_INET6;
+}
+
+static socklen_t address_len(const union udp_address *address)
+{
+    return is_ipv6(address) ? sizeof address->v6 : sizeof address->v4;
+}
+
+// Both 0.0.0.0 and :: stand for all addresses of both families.
+static bool is_wildcard(const union udp_address *address)
+{
+    return is_ipv6(address) ? IN6_IS_ADDR_UNSPECIFIED(&address->v6.sin6_addr)
+                            : address->v4.sin_addr.s_addr == htonl(INADDR_ANY);
+}
+
+static bool has_family(const struct unicast *unicast, const union udp_address *address)
+{
+    return is_wildcard(&unicast->local) || is_ipv6(&unicast->local) == is_ipv6(address);
+}
+
+int unicast_configure(struct unicast *unicast, int port, char error_text[HOST_REASON_MAX])
+{
+    struct endpoint local;
+    if (!endpoint_from_ip(&local, unicast->peers.config->address, port)) {
+        host_error(error_text,
+                   "with peer=, the address must be 0.0.0.0 or an address of this host");
+        return -EINVAL;
+    }
+    memcpy(&unicast->local, &local.any, local.len);
+    peer_address_unmap(&unicast->local);
+    int result = peer_list_open(&unicast->peers, port, error_text);
+    for (size_t i = 0; result == 0 && i < unicast->peers.count; i++) {
+        const struct listed_peer *peer = &unicast->peers.peers[i];
+        if (!peer->is_name && !has_family(unicast, &peer->addresses[0])) {
+            host_error(error_text, "peer number %zu has another IP version; listen on 0.0.0.0",
+                       i + 1);
+            result = -EINVAL;
+        }
+    }
+    return result;
+}
+
+// --- Targets -----------------------------------------------------------------------------------
+
+struct scan {
+    struct unicast *unicast;
+    const struct ifaddrs *interfaces;
+    bool has_others;  // the list has an address that is not this node's
+    char *error_text; // the last reason why an address cannot be reached
+};
+
+static const struct ifaddrs *find_owner(const struct scan *scan, const union udp_address *address)
+{
+    const struct ifaddrs *entry = scan->interfaces;
+    while (entry != NULL && !udp_is_same_ip(entry->ifa_addr, &address->any)) {
+        entry = entry->ifa_next;
+    }
+    return entry;
+}
+
+static bool is_self(const struct scan *scan, const union udp_address *address)
+{
+    const union udp_address *local = &scan->unicast->local;
+    if (!is_wildcard(local)) {
+        return peer_address_equal(address, local);
+    }
+    return address->v4.sin_port == local->v4.sin_port &&
+           (endpoint_is_local(&address->any) || find_owner(scan, address) != NULL);
+}
+
+// Finds the source address of a datagram to `to`; connecting sends nothing. Returns 0 or an errno.
+static int query_source(const struct unicast *unicast, const union udp_address *to,
+                        union udp_address *source)
+{
+    socklen_t len = sizeof *source;
+    int fd = socket(to->any.sa_family, SOCK_DGRAM | SOCK_CLOEXEC, 0);
+    *source = unicast->local;
+    source->v4.sin_port = 0;
+    bool is_found =
+        fd >= 0 && (is_wildcard(source) || bind(fd, &source->any, address_len(source)) == 0) &&
+        connect(fd, &to->any, address_len(to)) == 0 && getsockname(fd, &source->any, &len) == 0;
+    int error = is_found ? 0 : errno;
+    if (fd >= 0) {
+        close(fd);
+    }
+    source->v4.sin_port = unicast->local.v4.sin_port;
+    return error;
+}
+
+static bool is_same_scope(const union udp_address *one, const union udp_address *other)
+{
+    return is_ipv6(one) == is_ipv6(other) &&
+           endpoint_is_local(&one->any) == endpoint_is_local(&other->any) &&
+           (!is_ipv6(one) || one->v6.sin6_scope_id == other->v6.sin6_scope_id);
+}
+
+// The peers accept listed senders only, but the kernel may prefer another address of this host,
+// such as a floating or a temporary one. Returns this node's listed address for `to`, or NULL.
+static const union udp_address *find_listed_source(const struct scan *scan,
+                                                   const union udp_address *to)
+{
+    const struct peer_list *list = &scan->unicast->peers;
+    for (size_t i = 0; i < list->count; i++) {
+        for (size_t j = 0; j < list->peers[i].address_count; j++) {
+            const union udp_address *address = &list->peers[i].addresses[j];
+            if (is_same_scope(address, to) && is_self(scan, address)) {
+                return address;
+            }
+        }
+    }
+    return NULL;
+}
+
+static bool find_route(const struct scan *scan, struct unicast_target *target)
+{
+    char ip[INET6_ADDRSTRLEN];
+    union udp_address source;
+    endpoint_format_ip(&target->to.any, ip);
+    int error = has_family(scan->unicast, &target->to)
+                    ? query_source(scan->unicast, &target->to, &source)
+                    : EAFNOSUPPORT;
+    if (error != 0) {
+        return host_error(scan->error_text, "no peer can be reached: %s: %s", ip, strerror(error));
+    }
+    const struct ifaddrs *owner = find_owner(scan, &source);
+    if (owner != NULL && (owner->ifa_flags & IFF_RUNNING) == 0) {
+        return host_error(scan->error_text, "%s has no carrier; check the cable", owner->ifa_name);
+    }
+    const union udp_address *listed = find_listed_source(scan, &target->to);
+    if (listed != NULL && !peer_list_contains(&scan->unicast->peers, &source)) {
+        target->from = *listed;
+    }
+    return true;
+}
+
+static void add_target(struct unicast *unicast, const struct unicast_target *target)
+{
+    for (size_t i = 0; i < unicast->target_count; i++) {
+        if (peer_address_equal(&unicast->targets[i].to, &target->to)) {
+            return;
+        }
+    }
+    if (unicast->target_count == UNICAST_TARGETS_MAX) {
+        char ip[INET6_ADDRSTRLEN];
+        endpoint_format_ip(&target->to.any, ip);
+        host_log(unicast->peers.config, ACTOR_LOG_WARNING,
+                 "the peers have more than %d addresses; not sending to %s", UNICAST_TARGETS_MAX,
+                 ip);
+        return;
+    }
+    unicast->targets[unicast->target_count++] = *target;
+    if (unicast->other_end[0] == '\0' && !endpoint_is_local(&target->to.any)) {
+        endpoint_format_ip(&target->to.any, unicast->other_end);
+    }
+}
+
+static bool is_own_name(const struct scan *scan, const struct listed_peer *peer)
+{
+    bool is_own = false;
+    for (size_t i = 0; i < peer->address_count; i++) {
+        is_own |= is_self(scan, &peer->addresses[i]);
+    }
+    return is_own;
+}
+
+// Adds the peer's reachable addresses of one family. Returns whether there are any.
+static bool add_family(struct scan *scan, const struct listed_peer *peer, int family)
+{
+    bool is_reachable = false;
+    for (size_t i = 0; i < peer->address_count; i++) {
+        struct unicast_target target = {.to = peer->addresses[i]};
+        if (target.to.any.sa_family != family || is_self(scan, &target.to)) {
+            continue;
+        }
+        scan->has_others |= has_family(scan->unicast, &target.to) || !is_own_name(scan, peer);
+        if (find_route(scan, &target)) {
+            add_target(scan->unicast, &target);
+            is_reachable = true;
+        }
+    }
+    return is_reachable;
+}
+
+bool unicast_scan(struct unicast *unicast, char error_text[HOST_REASON_MAX])
+{
+    struct ifaddrs *interfaces;
+    const struct listed_peer *peer = peer_list_pending(&unicast->peers);
+    if (peer != NULL) {
+        return host_error(error_text, "waiting for the name lookup of %s", peer->host);
+    }
+    if (getifaddrs(&interfaces) != 0) {
+        return host_error(error_text, "the interfaces cannot be listed: %s", strerror(errno));
+    }
+    struct scan scan = {.unicast = unicast, .interfaces = interfaces, .error_text = error_text};
+    unicast->target_count = 0;
+    unicast->other_end[0] = '\0';
+    for (size_t i = 0; i < unicast->peers.count; i++) {
+        // A host with addresses of both families must not get each datagram twice.
+        if (!add_family(&scan, &unicast->peers.peers[i], AF_INET)) {
+            add_family(&scan, &unicast->peers.peers[i], AF_INET6);
+        }
+    }
+    freeifaddrs(interfaces);
+    peer = peer_list_unknown(&unicast->peers);
+    if (unicast->target_count == 0 && peer != NULL) { // this node would lead beside that peer
+        return host_error(error_text, "the name lookup of %s failed: %s", peer->host,
+                          gai_strerror(peer->error));
+    }
+    return unicast->target_count > 0 || !scan.has_others;
+}
+
+// --- The socket --------------------------------------------------------------------------------
+
+// Datagrams for a dead neighbour occupy the send buffer until ARP gives up. Fragmentation is
+// enabled because many networks filter the ICMP messages of path MTU discovery.
+static bool set_up_socket(int fd, const union udp_address *at)
+{
+    const struct udp_option both[] = {
+        {SOL_SOCKET, SO_RCVBUF, UDP_BUFFER_BYTES},
+        {SOL_SOCKET, SO_SNDBUF, UDP_BUFFER_BYTES},
+        {IPPROTO_IP, IP_MTU_DISCOVER, IP_PMTUDISC_DONT},
+    };
+    const struct udp_option v6[] = {
+        {IPPROTO_IPV6, IPV6_V6ONLY, 0},
+        {IPPROTO_IPV6, IPV6_MTU, UDP_IPV6_MTU_BYTES},
+    };
+    return udp_set_options(fd, both, sizeof both / sizeof *both) &&
+           (!is_ipv6(at) || udp_set_options(fd, v6, sizeof v6 / sizeof *v6));
+}
+
+// Without SO_REUSEADDR: a second agent on the port would take the datagrams of the first.
+int unicast_open_socket(const struct unicast *unicast, char error_text[HOST_REASON_MAX])
+{
+    enum { TYPE = SOCK_DGRAM | SOCK_NONBLOCK | SOCK_CLOEXEC };
+    union udp_address at = unicast->local;
+    in_port_t port = at.v4.sin_port;
+    if (is_wildcard(&at)) {
+        at.v6 = (struct sockaddr_in6){.sin6_family = AF_INET6, .sin6_port = port};
+    }
+    int fd = socket(at.any.sa_family, TYPE, 0);
+    if (fd < 0 && errno == EAFNOSUPPORT && is_wildcard(&at)) { // a kernel without IPv6
+        at.v4 = (struct sockaddr_in){.sin_family = AF_INET, .sin_port = port};
+        fd = socket(AF_INET, TYPE, 0);
+    }
+    if (fd < 0 || !set_up_socket(fd, &at)) {
+        host_error(error_text, "cannot create a socket: %s", strerror(errno));
+    } else if (bind(fd, &at.any, address_len(&at)) != 0) {
+        host_error(error_text, "cannot listen on port %d of %s: %s", ntohs(port),
+                   unicast->peers.config->address, strerror(errno));
+    } else {
+        return fd;
+    }
+    if (fd >= 0) {
+        close(fd);
+    }
+    return -1;
+}
+
+static void set_source(struct msghdr *message, const union udp_address *from)
+{
+    const struct in_pktinfo v4 = {.ipi_spec_dst = from->v4.sin_addr};
+    const struct in6_pktinfo v6 = {.ipi6_addr = from->v6.sin6_addr};
+    size_t len = is_ipv6(from) ? sizeof v6 : sizeof v4;
+    struct cmsghdr *info = message->msg_control;
+    message->msg_controllen = CMSG_SPACE(len);
+    info->cmsg_len = CMSG_LEN(len);
+    info->cmsg_level = is_ipv6(from) ? IPPROTO_IPV6 : IPPROTO_IP;
+    info->cmsg_type = is_ipv6(from) ? IPV6_PKTINFO : IP_PKTINFO;
+    memcpy(CMSG_DATA(info), is_ipv6(from) ? (const void *)&v6 : (const void *)&v4, len);
+}
+
+// Linux accepts IPv4 destinations and control messages on a dual-stack socket.
+int unicast_send(const struct unicast_target *target, int fd, struct iovec parts[2])
+{
+    _Alignas(struct cmsghdr) char control[CMSG_SPACE(sizeof(struct in6_pktinfo))] = {0};
+    union udp_address to = target->to;
+    struct msghdr message = {
+        .msg_name = &to, .msg_namelen = address_len(&to), .msg_iov = parts, .msg_iovlen = 2};
+    if (target->from.any.sa_family != AF_UNSPEC) {
+        message.msg_control = control;
+        set_source(&message, &target->from);
+    }
+    return sendmsg(fd, &message, MSG_DONTWAIT | MSG_NOSIGNAL) >= 0 ? 0 : errno;
+}
