@@ -6,7 +6,6 @@
 
 #include <errno.h>
 #include <limits.h>
-#include <math.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -85,18 +84,6 @@ struct option_help option_help(const struct option_def *setting)
 
 // --- Parsing values ------------------------------------------------------------------------------
 
-const char *option_parse_seconds(const char *text, int64_t *ns)
-{
-    char *end;
-    errno = 0;
-    double seconds = strtod(text, &end);
-    if (end == text || *end != '\0' || errno != 0 || !(fabs(seconds) < 1e9)) {
-        return "must be a number of seconds, or a time such as 500ms, 20s or 5m";
-    }
-    *ns = (int64_t)llround(seconds * 1e9);
-    return NULL;
-}
-
 static const char *parse_number(const char *text, int *number)
 {
     char *end;
@@ -151,7 +138,7 @@ const char *option_parse(const struct option_def *setting, const char *text,
     case SWITCH:
         return parse_switch(text, &value->is_on);
     case SECONDS:
-        return option_parse_seconds(text, &value->ns);
+        return spelling_parse_seconds(text, &value->ns);
     case NUMBER:
         return parse_number(text, &value->number);
     case TEXT:

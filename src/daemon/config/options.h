@@ -82,8 +82,7 @@ struct option_help {
 };
 struct option_help option_help(const struct option_def *setting);
 
-// These parse a value, and return an error message or NULL.
-const char *option_parse_seconds(const char *text, int64_t *ns);
+// Parses a value. Returns NULL or an error message.
 const char *option_parse(const struct option_def *setting, const char *text,
                          struct option_value *value);
 

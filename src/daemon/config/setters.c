@@ -2,6 +2,7 @@
 #include "setters.h"
 
 #include "redis_place.h"
+#include "spelling.h"
 #include "util/time_units.h"
 
 #include "asyncactor/transport.h"
@@ -49,7 +50,7 @@ const char *option_set_lease(const struct option_value *value)
     if (strcmp(value->text, "shortest") == 0) {
         ns = ACTOR_LEASE_SHORTEST;
     } else if (strcmp(value->text, "longest") != 0 &&
-               (option_parse_seconds(value->text, &ns) != NULL || ns <= 0)) {
+               (spelling_parse_seconds(value->text, &ns) != NULL || ns <= 0)) {
         return "must be a number of seconds from 2 gap to 2 cycle + 2 gap, shortest or longest";
     }
     return group_error(value->group, actor_config_set_lease(value->group->config, ns));

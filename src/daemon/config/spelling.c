@@ -4,6 +4,7 @@
 #include "options.h"
 
 #include <ctype.h>
+#include <errno.h>
 #include <math.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -122,4 +123,16 @@ char *spelling_canonical(const struct option_def *setting, const char *text)
         }
     }
     return strdup(text);
+}
+
+const char *spelling_parse_seconds(const char *text, int64_t *ns)
+{
+    char *end;
+    errno = 0;
+    double seconds = strtod(text, &end);
+    if (end == text || *end != '\0' || errno != 0 || !(fabs(seconds) < 1e9)) {
+        return "must be a number of seconds, or a time such as 500ms, 20s or 5m";
+    }
+    *ns = (int64_t)llround(seconds * 1e9);
+    return NULL;
 }
