@@ -435,9 +435,9 @@ START_TEST(refuses_a_name_that_leaves_no_room)
     a.config.prefix = prefix;
     host_open(&a);
     ck_assert_int_eq(host_try_join(&a, "gg"), -ENAMETOOLONG);
-    ck_assert(
-        contains(a.logs, "the user event name has 397 bytes, but the limit is 396: Serf allows 460 "
-                         "for name and packet together, and a packet needs 64: ppp"));
+    ck_assert(contains(a.logs,
+                       "the user event name has 397 bytes, but the limit is 396: Serf allows 460 "
+                       "for name and packet together, and a packet needs 64: ppp"));
     host_join(&a, "g");
     ck_assert_uint_eq(transport_serf.packet_max(a.transport, "g"), 64);
     RUN_UNTIL(a.is_up, SOON_MS);
