@@ -43,7 +43,7 @@ const char *actor_link_name(const struct actor_link *link)
 
 const char *actor_link_url(const struct actor_link *link)
 {
-    return link != NULL ? link->config.url.text : "";
+    return link != NULL ? link->config.transports[0].url.text : "";
 }
 
 const char *actor_link_prefix(const struct actor_link *link)
@@ -75,6 +75,28 @@ bool actor_link_is_up(const struct actor_link *link)
     }
     LINK_LOCK_SCOPE(link);
     return link->state == LINK_UP;
+}
+
+unsigned actor_link_transports(const struct actor_link *link, actor_transport_state_fn *tell,
+                               void *context)
+{
+    if (link == NULL) {
+        return 0;
+    }
+    LINK_LOCK_SCOPE(link);
+    for (unsigned i = 0; tell != NULL && i < link->config.transport_count; i++) {
+        const struct transport_slot *slot = &link->slots[i];
+        bool is_up = slot->is_up && link_is_open(link);
+        tell(context, &(struct actor_transport_state){.url = slot->settings->url.text,
+                                                      .is_up = is_up,
+                                                      .reason = is_up         ? NULL
+                                                                : slot->is_up ? "closed"
+                                                                              : slot->reason,
+                                                      .received = slot->received,
+                                                      .outages = slot->outages,
+                                                      .received_ns = slot->received_ns});
+    }
+    return link->config.transport_count;
 }
 
 int actor_peer_about(const struct actor_link *link, const char *node, char *json, size_t size)

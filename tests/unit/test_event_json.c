@@ -240,16 +240,20 @@ static const struct {
      ", \"lock\": \"l\", \"token\": 7, \"reason\": \"lease\"}"},
     {{.type = ACTOR_EVENT_STOPPING, .until_ns = 1500000000, .epoch = 9007199254740991},
      ", \"until\": 1.500000000, \"epoch\": 9007199254740991}"},
+    {{.type = ACTOR_EVENT_TRANSPORT_UP, .url = "mqtt://b"}, ", \"url\": \"mqtt://b\"}"},
+    {{.type = ACTOR_EVENT_TRANSPORT_DOWN, .url = "mqtt://b", .reason = "refused"},
+     ", \"url\": \"mqtt://b\", \"reason\": \"refused\"}"},
     {{.type = ACTOR_EVENT_CHANGE, .object = "dict/d", .key = "k", .entry = 9},
      ", \"object\": \"dict/d\", \"key\": \"k\", \"index\": 9}"},
 };
 
 START_TEST(each_event_has_a_name)
 {
-    for (int type = 0; type <= ACTOR_EVENT_STOPPING; type++) {
+    for (int type = 0; type <= ACTOR_EVENT_TRANSPORT_DOWN; type++) {
         ck_assert_str_ne(actor_event_name((enum actor_event_type)type), "?");
     }
-    ck_assert_str_eq(actor_event_name((enum actor_event_type)(ACTOR_EVENT_STOPPING + 1)), "?");
+    ck_assert_str_eq(actor_event_name((enum actor_event_type)(ACTOR_EVENT_TRANSPORT_DOWN + 1)),
+                     "?");
 }
 END_TEST
 

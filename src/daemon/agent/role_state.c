@@ -55,6 +55,8 @@ enum event_subject event_subject_of(enum actor_event_type type)
     case ACTOR_EVENT_UNLOCK:
     case ACTOR_EVENT_CHANGE:
     case ACTOR_EVENT_STOPPING:
+    case ACTOR_EVENT_TRANSPORT_UP:
+    case ACTOR_EVENT_TRANSPORT_DOWN:
         break;
     }
     return SUBJECT_NONE;

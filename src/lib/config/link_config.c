@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 // The public setters of a link's configuration, and their validation.
 #include "link_config.h"
+#include "format/url.h"
 #include "os/endpoint.h"
 
 #include <net/if.h>
@@ -32,8 +33,9 @@ struct actor_link_config *actor_link_config_new(void)
     }
     set_host_name(config);
     strcpy(config->prefix, "actor");
-    strcpy(config->url.scheme, "local");
-    strcpy(config->url.text, "local:");
+    strcpy(config->transports[0].url.scheme, "local");
+    strcpy(config->transports[0].url.text, "local:");
+    config->transport_count = 1;
     config->keepalive_ns = 5 * NS_PER_S;
     config->log_level = ACTOR_LOG_NOTICE;
     return config;
@@ -41,8 +43,11 @@ struct actor_link_config *actor_link_config_new(void)
 
 void link_config_wipe(struct actor_link_config *config)
 {
-    explicit_bzero(config->url.password, sizeof config->url.password);
-    explicit_bzero(config->password, sizeof config->password);
+    for (unsigned i = 0; i < BOND_MAX; i++) {
+        struct transport_settings *settings = &config->transports[i];
+        explicit_bzero(settings->url.password, sizeof settings->url.password);
+        explicit_bzero(settings->password, sizeof settings->password);
+    }
 }
 
 void actor_link_config_free(struct actor_link_config *config)
@@ -84,9 +89,96 @@ int actor_link_config_set_url(struct actor_link_config *config, const char *text
         explicit_bzero(url.password, sizeof url.password);
         return config_error(&config->errors, __func__, "%s", error_text);
     }
-    config->url = url;
+    config->transports[0].url = url;
     explicit_bzero(url.password, sizeof url.password);
     return config_error_clear(&config->errors, __func__);
+}
+
+// Returns the member for a URL option that is a setting of the transport, or NULL. `option` is
+// "KEY=VALUE".
+static char *setting_for(struct transport_settings *to, const char *option, size_t *size)
+{
+    const struct {
+        const char *prefix;
+        char *member;
+        size_t size;
+    } known[] = {{"password-file=", to->password_file, sizeof to->password_file},
+                 {"ca=", to->ca_file, sizeof to->ca_file},
+                 {"cert=", to->cert_file, sizeof to->cert_file},
+                 {"key=", to->key_file, sizeof to->key_file},
+                 {"client-id=", to->client_id, sizeof to->client_id}};
+    for (size_t i = 0; i < sizeof known / sizeof *known; i++) {
+        if (strncmp(option, known[i].prefix, strlen(known[i].prefix)) == 0) {
+            *size = known[i].size;
+            return known[i].member;
+        }
+    }
+    return NULL;
+}
+
+// Moves the settings in the query of `url` to `to`, and leaves the other options in place. Returns
+// false for an invalid or repeated setting.
+static bool take_settings(struct transport_settings *to, char *url)
+{
+    char *query = strncmp(url, "local:", 6) != 0 ? strchr(url, '?') : NULL;
+    for (char *at = query; at != NULL && *at != '\0';) {
+        size_t size = 0, len = 1 + strcspn(at + 1, "&");
+        char *member = setting_for(to, at + 1, &size);
+        if (member == NULL) {
+            *at = at == query ? '?' : '&';
+            at += len;
+            continue;
+        }
+        const char *text = strchr(at, '=') + 1;
+        const struct url_span span = {text, (size_t)(at + len - text)};
+        if (member[0] != '\0' || span.len == 0 || !url_decode(member, size, span, URL_STRICT) ||
+            !text_is_plain(member, strlen(member))) {
+            return false;
+        }
+        memmove(at, at + len, strlen(at + len) + 1);
+    }
+    return true;
+}
+
+static int parse_added_url(struct transport_settings *to, const char *text, char *error_text,
+                           size_t error_size)
+{
+    char *url = strdup(text);
+    int error = -1;
+    *to = (struct transport_settings){0};
+    if (url == NULL) {
+        snprintf(error_text, error_size, "out of memory");
+        return -1;
+    }
+    if (take_settings(to, url)) {
+        error = url_parse(url, &to->url, error_text, error_size);
+    } else {
+        snprintf(error_text, error_size,
+                 "the options password-file, ca, cert and key take one path of 1 to %d bytes, and "
+                 "client-id takes 1 to %d bytes",
+                 FILE_MAX, CLIENT_ID_MAX);
+    }
+    explicit_bzero(url, strlen(text));
+    free(url);
+    return error;
+}
+
+int actor_link_config_add_url(struct actor_link_config *config, const char *text)
+{
+    char error_text[ERROR_MESSAGE_MAX];
+    if (config == NULL || text == NULL) {
+        return config_error_null(CONFIG_ERRORS_OF(config), __func__);
+    }
+    if (config->transport_count == BOND_MAX) {
+        return config_error(&config->errors, __func__, "at most %d links can be added to the first",
+                            BOND_MAX - 1);
+    }
+    if (parse_added_url(&config->transports[config->transport_count], text, error_text,
+                        sizeof error_text) != 0) {
+        return config_error(&config->errors, __func__, "%s", error_text);
+    }
+    config->transport_count++;
+    return ACTOR_OK; // an accepted URL does not clear the rejection of another URL
 }
 
 int actor_link_config_set_prefix(struct actor_link_config *config, const char *prefix)
@@ -115,14 +207,17 @@ int actor_link_config_set_login(struct actor_link_config *config, const char *us
     if (config == NULL) {
         return config_error_null(NULL, __func__);
     }
-    if (strlen(user) >= sizeof config->user || strlen(password) >= sizeof config->password) {
+    if (strlen(user) >= sizeof config->transports[0].user ||
+        strlen(password) >= sizeof config->transports[0].password) {
         return config_error(&config->errors, __func__,
-                            "user and password must be under %zu bytes each", sizeof config->user);
+                            "user and password must be under %zu bytes each",
+                            sizeof config->transports[0].user);
     }
-    explicit_bzero(config->password, sizeof config->password); // erases a longer old password
-    memcpy(config->user, user, strlen(user) + 1);
-    memcpy(config->password, password, strlen(password) + 1);
-    config->has_login = true;
+    explicit_bzero(config->transports[0].password,
+                   sizeof config->transports[0].password); // erases a longer old password
+    memcpy(config->transports[0].user, user, strlen(user) + 1);
+    memcpy(config->transports[0].password, password, strlen(password) + 1);
+    config->transports[0].has_login = true;
     return config_error_clear(&config->errors, __func__);
 }
 
@@ -145,7 +240,8 @@ static int set_file(struct actor_link_config *config, const char *setter, size_t
 
 int actor_link_config_set_password_file(struct actor_link_config *config, const char *path)
 {
-    return set_file(config, __func__, offsetof(struct actor_link_config, password_file), path);
+    return set_file(config, __func__,
+                    offsetof(struct actor_link_config, transports[0].password_file), path);
 }
 
 int actor_link_config_set_keys(struct actor_link_config *config, const char *path)
@@ -155,17 +251,20 @@ int actor_link_config_set_keys(struct actor_link_config *config, const char *pat
 
 int actor_link_config_set_ca(struct actor_link_config *config, const char *path)
 {
-    return set_file(config, __func__, offsetof(struct actor_link_config, ca_file), path);
+    return set_file(config, __func__, offsetof(struct actor_link_config, transports[0].ca_file),
+                    path);
 }
 
 int actor_link_config_set_cert(struct actor_link_config *config, const char *path)
 {
-    return set_file(config, __func__, offsetof(struct actor_link_config, cert_file), path);
+    return set_file(config, __func__, offsetof(struct actor_link_config, transports[0].cert_file),
+                    path);
 }
 
 int actor_link_config_set_key(struct actor_link_config *config, const char *path)
 {
-    return set_file(config, __func__, offsetof(struct actor_link_config, key_file), path);
+    return set_file(config, __func__, offsetof(struct actor_link_config, transports[0].key_file),
+                    path);
 }
 
 int actor_link_config_set_client_id(struct actor_link_config *config, const char *text)
@@ -180,7 +279,7 @@ int actor_link_config_set_client_id(struct actor_link_config *config, const char
                             "characters",
                             CLIENT_ID_MAX);
     }
-    memcpy(config->client_id, text, len + 1);
+    memcpy(config->transports[0].client_id, text, len + 1);
     return config_error_clear(&config->errors, __func__);
 }
 
@@ -306,10 +405,33 @@ static bool serves(const struct actor_transport_ops *ops, const char *scheme)
     return known != NULL && *known != NULL;
 }
 
-const struct actor_transport_ops *link_config_transport(const struct actor_link_config *config)
+const struct actor_transport_ops *link_config_transport(const struct actor_link_config *config,
+                                                        unsigned index)
 {
-    const char *scheme = config->url.scheme;
+    const char *scheme = config->transports[index].url.scheme;
     return serves(config->ops, scheme) ? config->ops : actor_transport_find(scheme);
+}
+
+static int check_transport(struct actor_link_config *config, unsigned index)
+{
+    const struct actor_transport_ops *ops = link_config_transport(config, index);
+    const struct url *url = &config->transports[index].url;
+    if (ops == NULL) {
+        return config_error(&config->errors, NULL, "URL %s: this build has no such transport",
+                            url->scheme);
+    }
+    if (config->transport_count > 1 && ops->encoding != ACTOR_TRANSPORT_CBOR) {
+        return config_error(&config->errors, NULL,
+                            "URL %s: this transport has its own encoding, and cannot be one of "
+                            "several links",
+                            url->scheme);
+    }
+    for (unsigned i = 0; i < index; i++) {
+        if (strcmp(url->text, config->transports[i].url.text) == 0) {
+            return config_error(&config->errors, NULL, "the link %.400s is given twice", url->text);
+        }
+    }
+    return ACTOR_OK;
 }
 
 int actor_link_config_check(struct actor_link_config *config)
@@ -318,9 +440,13 @@ int actor_link_config_check(struct actor_link_config *config)
         return config_error_null(NULL, __func__);
     }
     int error = config_error_check(&config->errors);
-    if (error == ACTOR_OK && link_config_transport(config) == NULL) {
-        error = config_error(&config->errors, NULL, "URL %s: this build has no such transport",
-                             config->url.scheme);
+    for (unsigned i = 0; i < config->transport_count && error == ACTOR_OK; i++) {
+        error = check_transport(config, i);
+    }
+    if (error == ACTOR_OK && config->transport_count > 1 && config->keys_file[0] == '\0') {
+        error = config_error(&config->errors, NULL,
+                             "several links need a key file (--key-file, made by actorctl keygen), "
+                             "because encryption also removes the copies of each packet");
     }
     return error;
 }

@@ -5,6 +5,7 @@
 
 #include "asyncactor/actor.h"
 #include "asyncactor/transport.h"
+#include "bond/bond_rules.h"
 #include "core/base/name.h"
 #include "core/base/params.h"
 #include "error.h"
@@ -26,19 +27,23 @@ struct tag {
     char text[TAG_TEXT_MAX + 1];
 };
 
-// Only the setters write the settings. A link keeps its own copy, whose tags it may replace.
-struct actor_link_config {
-    char name[NAME_MAX_BYTES + 1];
-    char prefix[PREFIX_MAX + 1];
+// The settings that each transport of a link has for itself.
+struct transport_settings {
     struct url url;
     bool has_login; // `user` and `password` override the URL's
     char user[128], password[128];
     char password_file[FILE_MAX + 1]; // "": none, as for the following files
     char ca_file[FILE_MAX + 1], cert_file[FILE_MAX + 1], key_file[FILE_MAX + 1];
-    char keys_file[FILE_MAX + 1];      // the keys for packet encryption
     char client_id[CLIENT_ID_MAX + 1]; // "": the default
-    char address[ADDRESS_MAX + 1];     // the announced address or its interface; "": automatic
-    char uuid[NAME_MAX_BYTES + 1];     // "": the node's name
+};
+
+// Only the setters write the settings. A link keeps its own copy, whose tags it may replace.
+struct actor_link_config {
+    char name[NAME_MAX_BYTES + 1];
+    char prefix[PREFIX_MAX + 1];
+    char keys_file[FILE_MAX + 1];  // the keys for packet encryption; "": none
+    char address[ADDRESS_MAX + 1]; // the announced address or its interface; "": automatic
+    char uuid[NAME_MAX_BYTES + 1]; // "": the node's name
     int64_t keepalive_ns;
     int tag_count;
     struct tag tags[TAGS_MAX];
@@ -49,13 +54,16 @@ struct actor_link_config {
     actor_announced_fn *announced; // NULL: no callback
     void *announced_context;
     struct config_errors errors;
+    unsigned transport_count;
+    struct transport_settings transports[BOND_MAX]; // last, because few are in use
 };
 
 // The errors of a configuration, or NULL if the configuration is NULL.
 #define CONFIG_ERRORS_OF(config) ((config) != NULL ? &(config)->errors : NULL)
 
-// Returns the transport for the URL's scheme, or NULL if none exists.
-const struct actor_transport_ops *link_config_transport(const struct actor_link_config *config);
+// Returns the transport for the scheme of URL `index`, or NULL if none exists.
+const struct actor_transport_ops *link_config_transport(const struct actor_link_config *config,
+                                                        unsigned index);
 
 // Erases the passwords. Call before freeing the configuration.
 void link_config_wipe(struct actor_link_config *config);

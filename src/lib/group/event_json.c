@@ -117,6 +117,8 @@ static const char *const event_names[] = {
     [ACTOR_EVENT_UNLOCK] = "unlock",
     [ACTOR_EVENT_CHANGE] = "change",
     [ACTOR_EVENT_STOPPING] = "stopping",
+    [ACTOR_EVENT_TRANSPORT_UP] = "transport-up",
+    [ACTOR_EVENT_TRANSPORT_DOWN] = "transport-down",
 };
 _Static_assert(sizeof event_names / sizeof *event_names <= 64, "event_field.events has 64 bits");
 

@@ -214,12 +214,25 @@ void events_emit_raw(const struct event_listener *to, const uint8_t *cbor, size_
     }
 }
 
+static void emit_state(const struct event_listener *to, enum actor_event_type type, const char *url,
+                       const char *reason)
+{
+    struct actor_event event = new_event(to, type);
+    event.url = url;
+    event.reason = reason;
+    deliver_event(to, &event);
+}
+
 void events_emit_link(const struct event_listener *to, bool up, const char *url, const char *reason)
 {
-    struct actor_event event = new_event(to, up ? ACTOR_EVENT_LINK_UP : ACTOR_EVENT_LINK_DOWN);
-    event.url = url;
-    event.reason = up ? NULL : reason;
-    deliver_event(to, &event);
+    emit_state(to, up ? ACTOR_EVENT_LINK_UP : ACTOR_EVENT_LINK_DOWN, url, up ? NULL : reason);
+}
+
+void events_emit_transport(const struct event_listener *to, bool up, const char *url,
+                           const char *reason)
+{
+    emit_state(to, up ? ACTOR_EVENT_TRANSPORT_UP : ACTOR_EVENT_TRANSPORT_DOWN, url,
+               up ? NULL : reason);
 }
 
 // --- Log levels ----------------------------------------------------------------------------------

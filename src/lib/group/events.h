@@ -34,6 +34,10 @@ void events_emit_other(const struct event_listener *to, struct actor_event *even
 void events_emit_link(const struct event_listener *to, bool up, const char *url,
                       const char *reason);
 
+// Likewise for `transport-up` and `transport-down`.
+void events_emit_transport(const struct event_listener *to, bool up, const char *url,
+                           const char *reason);
+
 // Delivers a received CBOR message as a `raw` event, unless its JSON form is too long.
 void events_emit_raw(const struct event_listener *to, const uint8_t *cbor, size_t len);
 

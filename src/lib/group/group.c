@@ -62,6 +62,11 @@ static void step_first(struct actor *actor)
     if (link->state == LINK_UP) {
         receive_link_change(&actor->handle, true);
     }
+    for (unsigned i = 0; link->bond != NULL && i < link->config.transport_count; i++) {
+        if (link->slots[i].has_reported) {
+            receive_transport_change(&actor->handle, &link->slots[i]);
+        }
+    }
 }
 
 static void run_request(struct actor *actor, enum request_type request)
@@ -152,6 +157,7 @@ static const struct link_group_ops group_ops = {
     .overrun = receive_overrun,
     .probe = receive_probe_request,
     .changed = receive_link_change,
+    .transport_changed = receive_transport_change,
     .announce = receive_announce_request,
     .peer_changed = receive_peer_change,
     .run_requests = run_requests,

@@ -39,7 +39,7 @@ static bool receive_announcement(struct actor_link *link, const char *sender,
     }
     snprintf(about, sizeof about, "%.*s", (int)(message->data_len - prefix_len),
              (const char *)message->data + prefix_len);
-    if (link->ops->announce == NULL) {
+    if (link->announces_in_packets) {
         peers_store_metadata(&link->peers, sender, about);
     }
     return true;
@@ -100,6 +100,9 @@ void receive_packet(struct link_group *handle, const char *channel, const void *
     }
     struct received_packet received = {.packet = bytes, .len = len, .is_view = is_view};
     enum drop drop = packet_decode(link, channel, &received, &link->message);
+    if (drop == DROP_REPLAY && link->bond != NULL) {
+        return; // B1: each transport delivers a copy
+    }
     if (drop != DROP_NONE) {
         driver_count_drop(actor, drop, 1);
         return;
@@ -152,6 +155,22 @@ static struct link_limits limits_of(const struct actor *actor)
     };
 }
 
+static bool has_begun(const struct actor *actor)
+{
+    return actor->pending_count == 0 || actor->pending[0] != REQUEST_BEGIN;
+}
+
+void receive_transport_change(struct link_group *handle, const struct transport_slot *slot)
+{
+    const struct actor *actor = actor_of(handle);
+    if (has_begun(actor)) { // otherwise step_first() reads the state
+        bool was_busy = link_begin_callback(actor->link);
+        events_emit_transport(&actor->listener, slot->is_up, slot->settings->url.text,
+                              slot->reason);
+        link_end_callback(actor->link, was_busy);
+    }
+}
+
 void receive_link_change(struct link_group *handle, bool up)
 {
     struct actor *actor = actor_of(handle);
@@ -161,7 +180,7 @@ void receive_link_change(struct link_group *handle, bool up)
     if (up) {
         input.limits = limits_of(actor);
     }
-    if (actor->pending_count > 0 && actor->pending[0] == REQUEST_BEGIN) {
+    if (!has_begun(actor)) {
         return; // step_first() reads the link's state
     }
     if (!up) {
@@ -170,7 +189,7 @@ void receive_link_change(struct link_group *handle, bool up)
         driver_step(actor, &input);
     }
     bool was_busy = link_begin_callback(link);
-    events_emit_link(&actor->listener, up, link->config.url.text, link->down_reason);
+    events_emit_link(&actor->listener, up, link->config.transports[0].url.text, link->down_reason);
     link_end_callback(link, was_busy);
     if (actor->election_ops != NULL) {
         actor->election_ops->link_changed(actor->election_context, up);

@@ -8,6 +8,7 @@
 void receive_packet(struct link_group *handle, const char *channel, const void *bytes, size_t len);
 void receive_overrun(struct link_group *handle, uint64_t count);
 void receive_link_change(struct link_group *handle, bool up);
+void receive_transport_change(struct link_group *handle, const struct transport_slot *slot);
 void receive_peer_change(struct link_group *handle, const char *node);
 size_t receive_probe_request(const struct link_group *handle, const char *channel, uint8_t *packet);
 void receive_announce_request(struct link_group *handle, const char *about);

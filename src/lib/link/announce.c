@@ -32,7 +32,7 @@ static void schedule_packets(struct announcer *announcer, int count, uint64_t de
 
 void announce_to_newcomer(struct actor_link *link)
 {
-    if (link->ops->announce == NULL) {
+    if (link->announces_in_packets) {
         uint32_t delay_ms = link_random(link) % SPREAD_MS;
         if (!uv_is_active((uv_handle_t *)&link->announcer.timer)) {
             schedule_packets(&link->announcer, 1, delay_ms);
@@ -48,11 +48,10 @@ int announce_publish(void *context, const char *about)
     if (link->config.announced != NULL) {
         link->config.announced(link->config.announced_context, about);
     }
-    if (link->ops->announce != NULL) {
-        return link->ops->announce(link->transport, about);
+    if (link->announces_in_packets) {
+        schedule_packets(&link->announcer, SEND_COUNT, 0);
     }
-    schedule_packets(&link->announcer, SEND_COUNT, 0);
-    return 0;
+    return link->ops->announce != NULL ? link->ops->announce(link->transport, about) : 0;
 }
 
 static json_t *groups_of(const struct actor_link *link)
@@ -99,7 +98,7 @@ void announce_soon(struct actor_link *link)
 void announce_link_up(struct actor_link *link)
 {
     announce_node(link); // the route to the other end may select another local address
-    if (link->ops->announce == NULL) {
+    if (link->announces_in_packets) {
         schedule_packets(&link->announcer, SEND_COUNT, 0);
     }
 }

@@ -9,6 +9,7 @@
 #include "core/engine.h"
 #include "event_queue.h"
 #include "group_table.h"
+#include "lib/bond/bond.h"
 #include "lib/config/link_config.h"
 #include "link_timer.h"
 #include "os/clock.h"
@@ -43,6 +44,8 @@ struct link_group_ops {
     void (*peer_changed)(struct link_group *handle, const char *node);
     // Reports that the transport has gone up or down.
     void (*changed)(struct link_group *handle, bool up);
+    // Reports that one of several transports has gone up or down.
+    void (*transport_changed)(struct link_group *handle, const struct transport_slot *slot);
     // Runs the application's pending requests, after link_schedule_requests(). Returns false if the
     // group was freed.
     bool (*run_requests)(struct link_group *handle);
@@ -62,12 +65,13 @@ enum link_state { LINK_DOWN, LINK_UP, LINK_CLOSING, LINK_CLOSED };
 
 struct actor_link {
     struct actor_link_config config;
-    struct actor_transport_option options[URL_OPTIONS_MAX + 1]; // from the URL
     uv_loop_t loop;
     struct link_timer timer;
-    bool presence_complete; // peers_remove_unreported() is due
-    const struct actor_transport_ops *ops;
+    bool presence_complete;                // peers_remove_unreported() is due
+    const struct actor_transport_ops *ops; // of the bond, or else of the only transport
     struct actor_transport *transport;
+    struct bond *bond;         // NULL: the link has one transport
+    bool announces_in_packets; // S6: a transport cannot carry announcements
     enum link_state state;
     char down_reason[ERROR_MESSAGE_MAX];
     uint64_t nonce;
@@ -93,6 +97,7 @@ struct actor_link {
     unsigned closing_members; // freed strict members, whose stores close in the thread pool
     bool shutdown;            // requested by the application
     struct announcer announcer;
+    struct transport_slot slots[BOND_MAX];
     // Scratch space shared by all groups, for the effects of a step and the message being decoded.
     struct effects effects;
     struct message message;

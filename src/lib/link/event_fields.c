@@ -12,7 +12,8 @@ const struct event_field event_fields[] = {
     {"node", FIELD_TEXT, AT(node), FIELD_ALL_EVENTS, 0},
     {"time", FIELD_TIME, AT(time_ms), FIELD_ALL_EVENTS, 0},
     {"mono", FIELD_SECONDS, AT(mono_ns), FIELD_ALL_EVENTS, 0},
-    {"url", FIELD_TEXT, AT(url), IN(LINK_UP) | IN(LINK_DOWN), 0},
+    {"url", FIELD_TEXT, AT(url),
+     IN(LINK_UP) | IN(LINK_DOWN) | IN(TRANSPORT_UP) | IN(TRANSPORT_DOWN), 0},
     {"member", FIELD_TEXT, AT(member),
      IN(JOIN) | IN(LEAVE) | IN(DEAF) | IN(PEER) | IN(STRICT_FOREIGN), 0},
     {"version", FIELD_INT64, AT(version), IN(SETUP), 0},
@@ -58,7 +59,7 @@ const struct event_field event_fields[] = {
      IN(TAG) | IN(RENEW) | IN(STEADY) | IN(STOPPING) | IN(LOCK), 0},
     {"reason", FIELD_TEXT, AT(reason),
      IN(LINK_UP) | IN(LINK_DOWN) | IN(UNTAG) | IN(JOIN) | IN(LEAVE) | IN(UNSTEADY) |
-         IN(STRICT_FAILED) | IN(LOCK) | IN(UNLOCK),
+         IN(TRANSPORT_DOWN) | IN(STRICT_FAILED) | IN(LOCK) | IN(UNLOCK),
      0},
     {"ends", FIELD_SECONDS, AT(ends_ns), IN(TAG) | IN(RENEW), FIELD_OPTIONAL},
     {"reason", FIELD_TEXT, AT(reason), IN(RENEW), FIELD_ALIAS | FIELD_OPTIONAL},

@@ -137,6 +137,8 @@ static struct transition transition_of(const struct queued_event *item)
     case ACTOR_EVENT_STRICT_LOST:
     case ACTOR_EVENT_CHANGE:
     case ACTOR_EVENT_STOPPING:
+    case ACTOR_EVENT_TRANSPORT_UP:
+    case ACTOR_EVENT_TRANSPORT_DOWN:
         break;
     }
     return (struct transition){ROLE_NONE, CONTINUES};

@@ -140,13 +140,51 @@ void link_await_ack(struct actor_link *link, struct link_group *handle, int64_t 
 
 // --- Transport callbacks -------------------------------------------------------------------------
 
+static void log_state(const struct actor_link *link, const struct transport_slot *slot)
+{
+    const char *url = slot->settings->url.text;
+    if (slot->is_up) {
+        link_log(link, ACTOR_LOG_NOTICE, "link is up: %s", url);
+    } else {
+        link_log(link, ACTOR_LOG_WARNING, "link is down: %s: %s", url, slot->reason);
+    }
+}
+
+// A bond records the state of its transports, and reports to on_transport_changed().
+static void record_state(struct actor_link *link, const char *reason)
+{
+    if (link->bond == NULL) {
+        transport_slot_set_state(link->slots, reason);
+        log_state(link, link->slots);
+    } else if (reason != NULL) {
+        link_log(link, ACTOR_LOG_WARNING, "%s", reason);
+    }
+}
+
+// B1: the engines learn nothing of a single transport's change.
+static void on_transport_changed(void *host, const struct transport_slot *slot)
+{
+    struct actor_link *link = host;
+    log_state(link, slot);
+    if (slot->is_up) {
+        announce_link_up(link);
+    }
+    for (struct link_group *handle = link->group_table.first; handle != NULL;
+         handle = handle->next) {
+        handle->ops->transport_changed(handle, slot);
+    }
+    link_run_deferred(link);
+}
+
 static void on_up(void *host)
 {
     struct actor_link *link = host;
     link->is_up = link->has_state_change = true;
     link->presence_complete = false;
-    peers_link_up(&link->peers);
-    link_log(link, ACTOR_LOG_NOTICE, "link is up: %s", link->config.url.text);
+    if (link->bond == NULL || bond_has_presence(link->bond)) { // B4: else no report is complete
+        peers_link_up(&link->peers);
+    }
+    record_state(link, NULL);
     announce_link_up(link);
     link_run_deferred(link);
 }
@@ -158,7 +196,7 @@ static void on_down(void *host, const char *reason)
     link->has_state_change = true;
     peers_link_down(&link->peers);
     snprintf(link->down_reason, sizeof link->down_reason, "%s", reason);
-    link_log(link, ACTOR_LOG_WARNING, "link is down: %s: %s", link->config.url.text, reason);
+    record_state(link, reason);
     link_run_deferred(link);
 }
 
@@ -166,6 +204,9 @@ static void on_message(void *host, const char *group, const void *bytes, size_t 
 {
     struct actor_link *link = host;
     struct link_group *handle = group_table_find(&link->group_table, group);
+    if (link->bond == NULL) {
+        transport_slot_count_packet(link->slots);
+    }
     if (handle != NULL) {
         handle->ops->packet(handle, group, bytes, len);
         update_deadline(link, handle);
@@ -199,7 +240,9 @@ static void on_overrun(void *host, uint64_t count)
     struct actor_link *link = host;
     for (struct link_group *handle = link->group_table.first; handle != NULL;
          handle = handle->next) {
-        handle->ops->overrun(handle, count);
+        if (count > 0) { // B3: a bond reports a possible loss without a count
+            handle->ops->overrun(handle, count);
+        }
         step(link, handle, &(struct input){.type = INPUT_OVERRUN, .now_ns = clock_boottime_ns()});
     }
     link_run_deferred(link);
@@ -268,7 +311,7 @@ static const char *on_other_end(void *context)
 {
     const struct actor_link *link = context;
     const char *address = link->ops->other_end != NULL ? link->ops->other_end(link->transport) : "";
-    return address[0] != '\0' ? address : link->config.url.address;
+    return address[0] != '\0' ? address : link->config.transports[0].url.address;
 }
 
 static void on_peer_changed(void *context, const char *node)
@@ -362,96 +405,51 @@ bool link_has_group(const struct actor_link *link, const char *group)
 
 // --- Opening and closing -----------------------------------------------------------------------
 
-static bool has_option(const struct actor_transport_ops *ops, const char *key)
+static int open_single(struct actor_link *link, const struct actor_transport_config *common,
+                       char *error_text, size_t error_size)
 {
-    for (const char *const *known = ops->options; known != NULL && *known != NULL; known++) {
-        if (strcmp(*known, key) == 0) {
-            return true;
-        }
-    }
-    return false;
+    int error = transport_slot_open(link->slots, common, error_text, error_size);
+    link->transport = link->slots[0].transport;
+    return error;
 }
 
-static int reject_option(const struct actor_transport_ops *ops, const char *key, char *error_text,
-                         size_t error_size)
+static int open_bond(struct actor_link *link, char *error_text, size_t error_size)
 {
-    char allowed[256] = "";
-    size_t used = 0;
-    for (const char *const *known = ops->options; known != NULL && *known != NULL; known++) {
-        if (used < sizeof allowed) {
-            used += (size_t)snprintf(allowed + used, sizeof allowed - used, " %s", *known);
-        }
-    }
-    snprintf(error_text, error_size, "URL %s: unknown option %s; allowed:%s", ops->schemes[0], key,
-             used > 0 ? allowed : " none");
-    return ACTOR_EINVAL;
+    link->transport = bond_transport(link->bond);
+    link->state = LINK_CLOSING; // after a failure, bond_open() runs the loop
+    int error = bond_open(link->bond, error_text, error_size);
+    link->state = LINK_DOWN;
+    return error;
 }
 
-// Separates a temporary lack of resources from errors that a retry cannot fix.
-static int error_of(int opened)
-{
-    switch (opened) {
-    case 0:
-        return ACTOR_OK;
-    case -ENOMEM:
-        return ACTOR_ENOMEM;
-    case -EMFILE:
-    case -ENFILE:
-    case -EAGAIN:
-    case -ENOBUFS:
-        return ACTOR_ESTATE;
-    default:
-        return ACTOR_EIO;
-    }
-}
-
-static const char *text_or_null(const char *text)
-{
-    return text[0] != '\0' ? text : NULL;
-}
-
-static int open_transport(struct actor_link *link, char *error_text, size_t error_size)
+static int open_transports(struct actor_link *link, char *error_text, size_t error_size)
 {
     const struct actor_link_config *config = &link->config;
-    struct actor_transport_config to = {
-        .loop = &link->loop,
-        .host_ops = &host_ops,
-        .host = link,
-        .scheme = config->url.scheme,
-        .address = config->url.address,
-        .port = config->url.port,
-        .options = link->options,
-        .user = text_or_null(config->has_login ? config->user : config->url.user),
-        .password = text_or_null(config->has_login ? config->password : config->url.password),
-        .password_file = text_or_null(config->password_file),
-        .ca_file = text_or_null(config->ca_file),
-        .cert_file = text_or_null(config->cert_file),
-        .key_file = text_or_null(config->key_file),
-        .client_id = text_or_null(config->client_id),
-        .name = config->name,
-        .prefix = config->prefix,
-        .incarnation = link->nonce,
-        .keepalive_ns = config->keepalive_ns,
-    };
-    link->ops = link_config_transport(config);
-    if (link->ops->encoding == ACTOR_TRANSPORT_MSGPACK && !transcode_is_available()) {
-        snprintf(error_text, error_size,
-                 "URL %s: this build has no MessagePack (configured with --without-serf)",
-                 config->url.scheme);
-        return ACTOR_EINVAL;
+    const struct actor_transport_config common = {.loop = &link->loop,
+                                                  .host_ops = &host_ops,
+                                                  .host = link,
+                                                  .name = config->name,
+                                                  .prefix = config->prefix,
+                                                  .incarnation = link->nonce,
+                                                  .keepalive_ns = config->keepalive_ns};
+    for (unsigned i = 0; i < config->transport_count; i++) {
+        transport_slot_init(&link->slots[i], config, i);
     }
-    for (size_t i = 0; i < config->url.option_count; i++) {
-        const struct url_option *option = &config->url.options[i];
-        link->options[i] = (struct actor_transport_option){option->key, option->value};
-        if (!has_option(link->ops, option->key)) {
-            return reject_option(link->ops, option->key, error_text, error_size);
+    if (config->transport_count > 1) {
+        link->bond = bond_new(link->slots, config->transport_count, &common, on_transport_changed);
+        if (link->bond == NULL) {
+            return ACTOR_ENOMEM;
         }
     }
+    link->ops = link->bond != NULL ? bond_ops(link->bond) : link->slots[0].ops;
+    link->announces_in_packets =
+        link->bond != NULL ? !bond_has_presence(link->bond) : link->ops->announce == NULL;
     // Presence notifications are not authenticated, so an encrypted link trusts only packets to
     // show that a node is present.
     link->peers.ignores_presence = link->ops->ghosts || link->seal != NULL;
     link->peers.needs_confirmation = link->ops->lingers;
-    return error_of(link->ops->open(&link->transport, &to, error_text, error_size));
+    return link->bond != NULL ? open_bond(link, error_text, error_size)
+                              : open_single(link, &common, error_text, error_size);
 }
 
 static void close_loop(struct actor_link *link)
@@ -496,13 +494,13 @@ static int open_all(struct actor_link *link, char *error_text, size_t error_size
     link->nonce = (seed[0] & NONCE_MAX) | 1;
     link->random = seed[1];
     int error = link_load_keys(link, error_text, error_size);
-    return error == ACTOR_OK ? open_transport(link, error_text, error_size) : error;
+    return error == ACTOR_OK ? open_transports(link, error_text, error_size) : error;
 }
 
 // Unlike multicast, a unicast port can be reached from beyond the LAN.
 static void warn_if_open_to_forgery(struct actor_link *link)
 {
-    const struct url *url = &link->config.url;
+    const struct url *url = &link->config.transports[0].url;
     if (link->seal == NULL && strcmp(url->scheme, "udp") == 0 && url_peer_count(url) > 0) {
         link_log(link, ACTOR_LOG_WARNING,
                  "unicast without a key: any host that forges a peer's address can take the role; "
@@ -516,6 +514,7 @@ static void free_link(struct actor_link *link)
     event_queue_close(&link->event_queue);
     link_lock_destroy(link);
     seal_free(link->seal);
+    bond_free(link->bond);
     link_config_wipe(&link->config);
     free(link);
 }
@@ -524,7 +523,8 @@ static struct actor_link *make_link(const struct actor_link_config *config)
 {
     struct actor_link *link = calloc(1, sizeof *link);
     if (link != NULL) {
-        link->config = *config;
+        size_t unused = (BOND_MAX - config->transport_count) * sizeof *config->transports;
+        memcpy(&link->config, config, sizeof *config - unused); // keeps unused pages untouched
         strcpy(link->down_reason, "not connected yet");
         link->group_table.last = &link->group_table.first;
         TAILQ_INIT(&link->requesting);
@@ -554,7 +554,7 @@ int actor_link_new(struct actor_link **result, struct actor_link_config *config)
         free_link(link);
     }
     if (error != 0) {
-        return error_of(error);
+        return transport_open_error(error);
     }
     error = open_all(link, error_text, ERROR_MESSAGE_MAX);
     if (error != ACTOR_OK) {

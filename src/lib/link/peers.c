@@ -56,7 +56,7 @@ static const char *find_local_address(const struct peers *peers, char text[INET6
 {
     const struct local_address_hints hints = {
         .chosen = peers->config->address,
-        .interface = option_of(&peers->config->url, "iface"),
+        .interface = option_of(&peers->config->transports[0].url, "iface"),
         .other_end = peers->ops->other_end(peers->context),
     };
     local_address_select(&hints, text);

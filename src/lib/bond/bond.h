@@ -1,0 +1,33 @@
+// SPDX-License-Identifier: MIT
+// A bond: several transports that look like one. Every packet is sent on every transport, and the
+// seal above the bond drops the copies (PROTOCOL.md B1 to B4).
+#ifndef LIB_BOND_BOND_H
+#define LIB_BOND_BOND_H
+
+#include "transport_slot.h"
+
+struct bond;
+
+// Reports that one transport is up or down, after any resulting up() or down() of the whole bond.
+typedef void bond_changed_fn(void *host, const struct transport_slot *slot);
+
+// Creates a bond of `count` initialized slots, which must outlive the bond. `common` is as for
+// transport_slot_open(). Returns NULL if memory runs out.
+struct bond *bond_new(struct transport_slot *slots, unsigned count,
+                      const struct actor_transport_config *common, bond_changed_fn *changed);
+
+// Opens the transports. Returns ACTOR_OK, or an error with a message in `error_text`. After an
+// error, runs the loop until the transports that were opened have closed; the host gets no event.
+int bond_open(struct bond *bond, char *error_text, size_t error_size);
+
+// The bond as a transport. Its table has no open().
+const struct actor_transport_ops *bond_ops(const struct bond *bond);
+struct actor_transport *bond_transport(struct bond *bond);
+
+// Whether every transport carries announcements, so that the bond reports nodes as gone (B4).
+bool bond_has_presence(const struct bond *bond);
+
+// Call after closed(), or after bond_open() has failed. NULL is allowed.
+void bond_free(struct bond *bond);
+
+#endif

@@ -1,0 +1,125 @@
+// SPDX-License-Identifier: MIT
+// Opens a transport with its own settings, and counts its packets and outages.
+#include "transport_slot.h"
+#include "os/clock.h"
+#include "wire/transcode.h"
+
+#include <errno.h>
+#include <stdio.h>
+#include <string.h>
+
+void transport_slot_init(struct transport_slot *slot, const struct actor_link_config *config,
+                         unsigned index)
+{
+    *slot = (struct transport_slot){.settings = &config->transports[index],
+                                    .ops = link_config_transport(config, index),
+                                    .reason = "not connected yet"};
+}
+
+static bool has_option(const struct actor_transport_ops *ops, const char *key)
+{
+    for (const char *const *known = ops->options; known != NULL && *known != NULL; known++) {
+        if (strcmp(*known, key) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static int reject_option(const struct actor_transport_ops *ops, const char *key, char *error_text,
+                         size_t error_size)
+{
+    char allowed[256] = "";
+    size_t used = 0;
+    for (const char *const *known = ops->options; known != NULL && *known != NULL; known++) {
+        if (used < sizeof allowed) {
+            used += (size_t)snprintf(allowed + used, sizeof allowed - used, " %s", *known);
+        }
+    }
+    snprintf(error_text, error_size, "URL %s: unknown option %s; allowed:%s", ops->schemes[0], key,
+             used > 0 ? allowed : " none");
+    return ACTOR_EINVAL;
+}
+
+// Separates a temporary lack of resources from errors that a retry cannot fix.
+int transport_open_error(int opened)
+{
+    switch (opened) {
+    case 0:
+        return ACTOR_OK;
+    case -ENOMEM:
+        return ACTOR_ENOMEM;
+    case -EMFILE:
+    case -ENFILE:
+    case -EAGAIN:
+    case -ENOBUFS:
+        return ACTOR_ESTATE;
+    default:
+        return ACTOR_EIO;
+    }
+}
+
+static const char *text_or_null(const char *text)
+{
+    return text[0] != '\0' ? text : NULL;
+}
+
+static struct actor_transport_config config_of(const struct transport_slot *slot,
+                                               const struct actor_transport_config *common)
+{
+    const struct transport_settings *own = slot->settings;
+    struct actor_transport_config to = *common;
+    to.scheme = own->url.scheme;
+    to.address = own->url.address;
+    to.port = own->url.port;
+    to.options = slot->options;
+    to.user = text_or_null(own->has_login ? own->user : own->url.user);
+    to.password = text_or_null(own->has_login ? own->password : own->url.password);
+    to.password_file = text_or_null(own->password_file);
+    to.ca_file = text_or_null(own->ca_file);
+    to.cert_file = text_or_null(own->cert_file);
+    to.key_file = text_or_null(own->key_file);
+    to.client_id = own->client_id[0] != '\0' ? own->client_id : common->client_id;
+    return to;
+}
+
+int transport_slot_open(struct transport_slot *slot, const struct actor_transport_config *common,
+                        char *error_text, size_t error_size)
+{
+    const struct url *url = &slot->settings->url;
+    const struct actor_transport_config config = config_of(slot, common);
+    if (slot->ops->encoding == ACTOR_TRANSPORT_MSGPACK && !transcode_is_available()) {
+        snprintf(error_text, error_size,
+                 "URL %s: this build has no MessagePack (configured with --without-serf)",
+                 url->scheme);
+        return ACTOR_EINVAL;
+    }
+    for (size_t i = 0; i < url->option_count; i++) {
+        const struct url_option *option = &url->options[i];
+        slot->options[i] = (struct actor_transport_option){option->key, option->value};
+        if (!has_option(slot->ops, option->key)) {
+            return reject_option(slot->ops, option->key, error_text, error_size);
+        }
+    }
+    int opened = slot->ops->open(&slot->transport, &config, error_text, error_size);
+    if (opened != 0) {
+        slot->transport = NULL;
+    }
+    return transport_open_error(opened);
+}
+
+void transport_slot_set_state(struct transport_slot *slot, const char *reason)
+{
+    slot->outages += slot->is_up && reason != NULL;
+    slot->is_up = reason == NULL;
+    slot->has_reported = true;
+    if (reason != NULL) {
+        snprintf(slot->reason, sizeof slot->reason, "%s", reason);
+    }
+}
+
+void transport_slot_count_packet(struct transport_slot *slot)
+{
+    slot->received++;
+    slot->received_ns = clock_boottime_ns();
+}

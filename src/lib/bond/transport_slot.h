@@ -1,0 +1,36 @@
+// SPDX-License-Identifier: MIT
+// One transport of a link: opens the transport from its settings, and records its state.
+#ifndef LIB_BOND_TRANSPORT_SLOT_H
+#define LIB_BOND_TRANSPORT_SLOT_H
+
+#include "lib/config/link_config.h"
+
+struct transport_slot {
+    const struct transport_settings *settings;
+    const struct actor_transport_ops *ops;
+    struct actor_transport *transport;
+    struct actor_transport_option options[URL_OPTIONS_MAX + 1]; // from the URL
+    bool is_up;
+    bool has_reported;              // up() or down() was called
+    char reason[ERROR_MESSAGE_MAX]; // why the transport is down
+    uint64_t received, outages;
+    int64_t received_ns;
+};
+
+// Prepares the slot for transport `index` of `config`, which must outlive the slot.
+void transport_slot_init(struct transport_slot *slot, const struct actor_link_config *config,
+                         unsigned index);
+
+// Opens the transport. `common` has the members that all transports of the link share, the host,
+// and a default client identifier. Returns ACTOR_OK, or an error with a message in `error_text`.
+int transport_slot_open(struct transport_slot *slot, const struct actor_transport_config *common,
+                        char *error_text, size_t error_size);
+
+// Records up() if `reason` is NULL, otherwise down().
+void transport_slot_set_state(struct transport_slot *slot, const char *reason);
+void transport_slot_count_packet(struct transport_slot *slot);
+
+// Converts the result of a transport's open(), 0 or a negative errno, to an enum actor_error.
+int transport_open_error(int opened);
+
+#endif
