@@ -69,7 +69,13 @@ static void print_group(const struct settings *settings, const struct group_sett
            seconds(times.cycle_ns), seconds(times.gap_ns), seconds(times.settle_ns),
            seconds(actor_config_steady_time(config, ACTOR_TIME_LEASE)));
     print_failover(is_prompt ? prompt_ns : silent_ns, silent_ns, prompt_ns);
-    printf("  idle packets: %.1f per second\n", 1 / heartbeat + 2 * times.turns_a_day / 86400);
+    printf("  idle packets: %.1f per second%s\n", 1 / heartbeat + 2 * times.turns_a_day / 86400,
+           settings->added_link_count > 0 ? " on each link" : "");
+    if (settings->added_link_count > 0) {
+        printf("  %d links: the loss of one changes no role, and the bounds hold while any link "
+               "connects all nodes\n",
+               1 + settings->added_link_count);
+    }
     printf("  the failover bounds hold while messages take less than a quarter gap (%g s)\n",
            seconds(times.gap_ns / 4));
     print_turns(&times, is_prompt);

@@ -5,6 +5,7 @@
 #include "daemon/api/listener_check.h"
 #include "daemon/base/secret_file.h"
 #include "daemon/config/raw_values.h"
+#include "format/url.h"
 
 #include "asyncactor/transport.h"
 
@@ -16,19 +17,36 @@
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
+#include <uv.h>
 
 // --- Links ---------------------------------------------------------------------------------------
 
-#define NOT_OPENED "not opened"
+// A transport that never connects.
+struct actor_transport {
+    uv_idle_t handle; // closing the handle defers closed() to the loop
+    struct actor_transport_config config;
+};
+
+static void on_stub_closed(uv_handle_t *handle)
+{
+    const struct actor_transport_config config = ((struct actor_transport *)handle)->config;
+    free(handle);
+    config.host_ops->closed(config.host);
+}
+
+static void close_stub(struct actor_transport *transport, bool orderly)
+{
+    (void)orderly;
+    uv_close((uv_handle_t *)&transport->handle, on_stub_closed);
+}
 
 // Stands in for open() of MQTT and Serf, which connect at once: a second connection with the same
 // client identifier would make the broker drop the running agent.
 static int open_stub(struct actor_transport **transport,
                      const struct actor_transport_config *config, char *why, size_t why_size)
 {
-    const char *scheme = config->scheme, *error = NOT_OPENED;
+    const char *scheme = config->scheme, *error = NULL;
     bool has_tls = strcmp(scheme, "mqtts") == 0 || strcmp(scheme, "wss") == 0;
-    (void)transport;
     if (strcmp(scheme, "serf") == 0 && config->user != NULL) {
         error = "Serf takes a key but no user name: serf://:KEY@HOST";
     }
@@ -42,28 +60,39 @@ static int open_stub(struct actor_transport **transport,
             error = "path must begin with a slash, must not contain spaces, and requires ws or wss";
         }
     }
-    snprintf(why, why_size, "%s", error);
-    return -EINVAL;
+    *transport = error == NULL ? calloc(1, sizeof **transport) : NULL;
+    if (*transport == NULL) {
+        snprintf(why, why_size, "%s", error != NULL ? error : "out of memory");
+        return -EINVAL;
+    }
+    (*transport)->config = *config;
+    return uv_idle_init(config->loop, &(*transport)->handle);
 }
 
 // udp and the local bus send nothing until a group is joined, so these transports are really
-// opened.
-static void check_link(struct actor_link_config *config, const char *url, const char *where,
-                       struct diagnostics *errors)
+// opened. One stub serves all links of a configuration, because Serf cannot be one of several.
+static void install_stub(struct actor_link_config *config, const char *url)
 {
     static struct actor_transport_ops stub_ops;
-    struct actor_link *link;
     char scheme[16];
     snprintf(scheme, sizeof scheme, "%.*s", (int)strcspn(url, ":"), url);
     const struct actor_transport_ops *ops = actor_transport_find(scheme);
     if (ops != NULL && strcmp(scheme, "udp") != 0 && strcmp(scheme, "local") != 0) {
-        stub_ops = *ops;
+        stub_ops = *ops; // a link without groups calls only open() and close()
         stub_ops.open = open_stub;
+        stub_ops.close = close_stub;
         actor_link_config_set_transport(config, &stub_ops);
     }
+}
+
+static void check_link(struct actor_link_config *config, const char *url, const char *where,
+                       struct diagnostics *errors)
+{
+    struct actor_link *link;
+    install_stub(config, url);
     if (actor_link_new(&link, config) == ACTOR_OK) {
         actor_link_free(link);
-    } else if (strcmp(actor_link_config_why(config), NOT_OPENED) != 0) {
+    } else {
         diagnostics_add(errors, where, "%s", actor_link_config_why(config));
     }
 }
@@ -71,7 +100,11 @@ static void check_link(struct actor_link_config *config, const char *url, const 
 void preflight_links(const struct settings *settings, struct diagnostics *errors)
 {
     const char *url = raw_values_text(settings->raw_values, "transport");
-    check_link(settings->link, url != NULL ? url : "local:", "transport", errors);
+    for (int i = 0; i < settings->added_link_count; i++) {
+        install_stub(settings->link, settings->added_links[i]);
+    }
+    check_link(settings->link, url != NULL ? url : "local:",
+               settings->added_link_count > 0 ? "transport or link" : "transport", errors);
     if (settings->events_to != NULL) {
         struct actor_link_config *config = actor_link_config_new();
         actor_link_config_set_url(config, settings->events_to); // actor_link_new() reports errors
@@ -98,11 +131,10 @@ void preflight_duplicate_listeners(const struct settings *settings, struct diagn
 
 // --- Files that are used later -------------------------------------------------------------------
 
-static void check_readable(const struct settings *settings, const char *name, bool is_secret,
-                           struct diagnostics *warnings)
+static void check_path(const char *name, const char *path, bool is_secret,
+                       struct diagnostics *warnings)
 {
     char secret[4096];
-    const char *path = raw_values_text(settings->raw_values, name);
     if (path == NULL || path[0] == '\0') {
         return;
     }
@@ -112,6 +144,31 @@ static void check_readable(const struct settings *settings, const char *name, bo
     explicit_bzero(secret, sizeof secret);
     if (error != NULL) {
         diagnostics_add(warnings, name, "cannot read %s: %s", printable_text(path).text, error);
+    }
+}
+
+static void check_readable(const struct settings *settings, const char *name, bool is_secret,
+                           struct diagnostics *warnings)
+{
+    check_path(name, raw_values_text(settings->raw_values, name), is_secret, warnings);
+}
+
+// The URL of --link names its files in options.
+static void check_link_files(const char *url, struct diagnostics *warnings)
+{
+    static const char *const keys[] = {"password-file=", "ca=", "cert=", "key="};
+    char path[PATH_MAX];
+    for (const char *at = strchr(url, '?'); at != NULL; at = strchr(at + 1, '&')) {
+        for (size_t i = 0; i < sizeof keys / sizeof *keys; i++) {
+            if (strncmp(at + 1, keys[i], strlen(keys[i])) != 0) {
+                continue;
+            }
+            const char *text = at + 1 + strlen(keys[i]);
+            if (url_decode(path, sizeof path, (struct url_span){text, strcspn(text, "&")},
+                           URL_STRICT)) {
+                check_path("link", path, i == 0, warnings);
+            }
+        }
     }
 }
 
@@ -153,6 +210,9 @@ void preflight_files(const struct settings *settings, struct diagnostics *warnin
 {
     for (int i = 0; i < settings->group_count; i++) {
         check_group_files(&settings->groups[i], warnings);
+    }
+    for (int i = 0; i < settings->added_link_count; i++) {
+        check_link_files(settings->added_links[i], warnings);
     }
     check_readable(settings, "password-file", true, warnings);
     check_readable(settings, "redis-password-file", true, warnings);

@@ -147,7 +147,8 @@ static void print_setting(const struct option_def *setting)
 static const struct {
     const char *title, *names;
 } headings[] = {
-    {"Common options", "group transport name config profile on health listen check help version"},
+    {"Common options",
+     "group transport link name config profile on health listen check help version"},
     {"Connection and security",
      "user password-file ca cert key key-file prefix client-id keepalive token-file allow-host"},
     {"Steady leader", "lease prefer preempt never disabled takeover"},

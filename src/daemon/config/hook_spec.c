@@ -15,7 +15,7 @@
 #include <strings.h>
 #include <unistd.h>
 
-_Static_assert(ACTOR_EVENT_CHANGE < 64, "a set of events has a bit for each");
+_Static_assert(ACTOR_EVENT_TRANSPORT_DOWN < 64, "a set of events has a bit for each");
 
 const char *const hook_spec_keys[] = {"event", "exec", "http", "timeout", NULL};
 const char *const hook_spec_check_keys[] = {"exec", "http", "interval", "timeout",
@@ -37,7 +37,14 @@ __attribute__((format(printf, 1, 2))) static const char *format_error(const char
 // Returns NULL after the last event type.
 static const char *event_name(int type)
 {
-    return type <= (int)ACTOR_EVENT_CHANGE ? actor_event_name((enum actor_event_type)type) : NULL;
+    const char *name = actor_event_name((enum actor_event_type)type);
+    return strcmp(name, "?") != 0 ? name : NULL;
+}
+
+// Only runners receive `stopping`.
+static int next_event(int type)
+{
+    return type + 1 == ACTOR_EVENT_STOPPING ? type + 2 : type + 1;
 }
 
 static const char *unknown_event_error(const char *word)
@@ -45,7 +52,7 @@ static const char *unknown_event_error(const char *word)
     const char *similar = NULL;
     int minimum = EDIT_DISTANCE_UNRELATED;
     char all[512] = "";
-    for (int type = 0; event_name(type) != NULL; type++) {
+    for (int type = 0; event_name(type) != NULL; type = next_event(type)) {
         int difference = edit_distance(word, event_name(type));
         if (difference < minimum) {
             similar = event_name(type);
@@ -63,7 +70,7 @@ static const char *unknown_event_error(const char *word)
 static uint64_t events_named(const char *word)
 {
     uint64_t events = 0;
-    for (int type = 0; event_name(type) != NULL; type++) {
+    for (int type = 0; event_name(type) != NULL; type = next_event(type)) {
         bool matches = strcasecmp(word, event_name(type)) == 0 || strcmp(word, "*") == 0;
         events |= matches ? UINT64_C(1) << type : 0;
     }

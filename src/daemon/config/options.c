@@ -47,6 +47,16 @@ const struct option_def options_table[] = {
      .default_value = "local:",
      .is_mqtt_url = true,
      .set_value = option_set_transport},
+    {.name = "link",
+     .type = TEXT,
+     .may_repeat = true,
+     .is_secret = true,
+     .argument = "URL",
+     .help = "a further transport that carries every packet too, so that any one may fail; up to "
+             "3; needs --key-file; has its own login, and the URL options password-file, ca, cert, "
+             "key and client-id",
+     .is_mqtt_url = true,
+     .set_value = option_add_link},
     {.name = "user",
      .type = TEXT,
      .argument = "NAME",

@@ -144,18 +144,34 @@ static const char *link_error(const struct settings *settings, int error)
     return error == ACTOR_OK ? NULL : actor_link_config_why(settings->link);
 }
 
+// `error` is the result of passing the URL to the library.
+static const char *note_url(struct settings *settings, const char *url, int error)
+{
+    static char message[80];
+    char scheme[16];
+    if (error != ACTOR_OK) {
+        return actor_link_config_why(settings->link);
+    }
+    snprintf(scheme, sizeof scheme, "%.*s", (int)strcspn(url, ":"), url);
+    settings->lacks_crash_detection |= strcmp(scheme, "udp") == 0 || strcmp(scheme, "serf") == 0;
+    snprintf(message, sizeof message, "URL %s: this build has no such transport", scheme);
+    return actor_transport_find(scheme) != NULL ? NULL : message;
+}
+
 const char *option_set_transport(const struct option_value *value)
 {
     struct settings *settings = value->settings;
-    static char message[80];
-    char scheme[16];
-    if (actor_link_config_set_url(settings->link, value->text) != ACTOR_OK) {
-        return actor_link_config_why(settings->link);
+    return note_url(settings, value->text, actor_link_config_set_url(settings->link, value->text));
+}
+
+const char *option_add_link(const struct option_value *value)
+{
+    struct settings *settings = value->settings;
+    int error = actor_link_config_add_url(settings->link, value->text);
+    if (error == ACTOR_OK && settings->added_link_count < ADDED_LINKS_MAX) {
+        settings->added_links[settings->added_link_count++] = value->text;
     }
-    snprintf(scheme, sizeof scheme, "%.*s", (int)strcspn(value->text, ":"), value->text);
-    settings->lacks_crash_detection = strcmp(scheme, "udp") == 0 || strcmp(scheme, "serf") == 0;
-    snprintf(message, sizeof message, "URL %s: this build has no such transport", scheme);
-    return actor_transport_find(scheme) != NULL ? NULL : message;
+    return note_url(settings, value->text, error);
 }
 
 const char *option_set_user(const struct option_value *value)

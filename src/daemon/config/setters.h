@@ -18,6 +18,7 @@ const char *option_set_store(const struct option_value *value);
 const char *option_set_observer(const struct option_value *value);
 const char *option_set_memory(const struct option_value *value);
 const char *option_set_transport(const struct option_value *value);
+const char *option_add_link(const struct option_value *value);
 const char *option_set_user(const struct option_value *value);
 const char *option_set_keys(const struct option_value *value);
 const char *option_set_tag(const struct option_value *value);

@@ -23,10 +23,20 @@ static const struct {
     {"metered", "topics", "group", NULL},
 };
 
+static bool is_tcp_url(const char *url)
+{
+    return url != NULL && strncmp(url, "udp:", 4) != 0 && strncmp(url, "local:", 6) != 0;
+}
+
+// Any link may be the only one that works.
 static bool uses_tcp(const struct raw_values *raw_values)
 {
-    const char *url = raw_values_text(raw_values, "transport");
-    return url != NULL && strncmp(url, "udp:", 4) != 0 && strncmp(url, "local:", 6) != 0;
+    bool uses = is_tcp_url(raw_values_text(raw_values, "transport"));
+    for (int i = 0; i < raw_values->count; i++) {
+        const struct raw_value *raw = &raw_values->all[i];
+        uses |= raw->setting == option_by_name("link") && is_tcp_url(raw->text);
+    }
+    return uses;
 }
 
 // Adds the values of the chosen profile, if any, at the lowest rank. False: out of memory.

@@ -10,7 +10,13 @@
 #include "asyncactor/actor.h"
 #include "asyncactor/strict.h"
 
-enum { GROUPS_MAX = 64, LISTEN_MAX = 8, ALLOWED_HOSTS_MAX = 16, NOTIFY_MAX = 16 };
+enum {
+    GROUPS_MAX = 64,
+    LISTEN_MAX = 8,
+    ALLOWED_HOSTS_MAX = 16,
+    NOTIFY_MAX = 16,
+    ADDED_LINKS_MAX = 3
+};
 
 // Which events are published where the transport has topics.
 enum topics {
@@ -62,6 +68,8 @@ struct group_settings {
 
 struct settings {
     struct actor_link_config *link;
+    int added_link_count;
+    const char *added_links[ADDED_LINKS_MAX]; // the URLs of --link
     struct group_settings groups[GROUPS_MAX];
     int group_count;
     int listen_count; // 0: use the default socket

@@ -133,7 +133,8 @@ static void on_event(void *self, struct agent_group *group, const struct actor_e
     if (event->type == ACTOR_EVENT_SETUP) {
         *expiry_s = 2 * (event->cycle_ns + event->gap_ns) / NS_PER_S + 1;
     }
-    if ((event->type == ACTOR_EVENT_SETUP || event->type == ACTOR_EVENT_LINK_UP) && *expiry_s > 0 &&
+    bool is_connect = event->type == ACTOR_EVENT_LINK_UP || event->type == ACTOR_EVENT_TRANSPORT_UP;
+    if ((event->type == ACTOR_EVENT_SETUP || is_connect) && *expiry_s > 0 &&
         actor_link_is_up(link)) {
         describe_group(link, event->group, *expiry_s);
         describe_node(link);

@@ -183,7 +183,7 @@ void retained_event(struct retained_topics *topics, const struct actor_event *ev
     if (event->type == ACTOR_EVENT_SETUP) {
         topics->cycle_ns = event->cycle_ns;
         topics->gap_ns = event->gap_ns;
-    } else if (event->type == ACTOR_EVENT_LINK_UP) {
+    } else if (event->type == ACTOR_EVENT_LINK_UP || event->type == ACTOR_EVENT_TRANSPORT_UP) {
         on_link_up(topics, event);
     } else if (event->type == ACTOR_EVENT_TAG) {
         on_turn(topics, event);
