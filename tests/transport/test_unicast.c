@@ -293,6 +293,25 @@ START_TEST(without_a_name_service_a_node_does_not_start_alone)
 }
 END_TEST
 
+START_TEST(a_guest_is_heard_and_answered)
+{
+    struct node a, guest;
+    prepare(&a, "127.0.0.1", PORT, PEERS("127.0.0.1"));
+    a.options[1] = (struct actor_transport_option){"guests", "yes"};
+    host_open(&a.host);
+    host_join(&a.host, "g");
+    RUN_UNTIL(a.host.is_up, SOON_MS);
+    start_up(&guest, "127.0.0.1", PORT + 1, PEERS("127.0.0.1:7777"));
+    check_heard(&a, &guest);
+    check_heard(&a, &guest);
+    check_heard(&guest, &a);
+    hosts_run_for(50);
+    ck_assert_int_eq(guest.host.messages, 1);
+    host_stop(&guest.host);
+    host_stop(&a.host);
+}
+END_TEST
+
 int main(void)
 {
     network_need();
@@ -304,6 +323,7 @@ int main(void)
     tcase_add_loop_test(tests, an_unlisted_sender_is_refused, 0, 2);
     tcase_add_loop_test(tests, a_full_packet_comes_from_the_listed_address, 0,
                         sizeof sources / sizeof *sources);
+    tcase_add_test(tests, a_guest_is_heard_and_answered);
     tcase_add_test(tests, a_port_in_use_is_waited_for);
     tcase_add_test(tests, the_link_is_down_while_no_peer_has_a_route);
     tcase_add_test(tests, a_peer_that_moves_is_found_when_it_sends);

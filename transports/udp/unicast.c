@@ -41,6 +41,12 @@ int unicast_configure(struct unicast *unicast, int port, char error_text[HOST_RE
                    "with peer=, the address must be 0.0.0.0 or an address of this host");
         return -EINVAL;
     }
+    const char *guests = host_option(unicast->peers.config, "guests");
+    unicast->guests.are_allowed = guests != NULL && strcmp(guests, "yes") == 0;
+    if (guests != NULL && !unicast->guests.are_allowed && strcmp(guests, "no") != 0) {
+        host_error(error_text, "guests must be yes or no");
+        return -EINVAL;
+    }
     memcpy(&unicast->local, &local.any, local.len);
     peer_address_unmap(&unicast->local);
     int result = peer_list_open(&unicast->peers, port, error_text);
@@ -296,4 +302,18 @@ int unicast_send(const struct unicast_target *target, int fd, struct iovec parts
         set_source(&message, &target->from);
     }
     return sendmsg(fd, &message, MSG_DONTWAIT | MSG_NOSIGNAL) >= 0 ? 0 : errno;
+}
+
+// A guest is listed once a lookup has found its address, and must not get two copies then.
+bool unicast_send_to_guests(const struct unicast *unicast, int fd, struct iovec parts[2],
+                            uint64_t now_ms)
+{
+    bool is_sent = false;
+    for (size_t i = 0; i < GUESTS_MAX; i++) {
+        const struct guest *guest = &unicast->guests.list[i];
+        if (guest->until_ms > now_ms && !peer_list_contains(&unicast->peers, &guest->address)) {
+            is_sent |= unicast_send(&(struct unicast_target){.to = guest->address}, fd, parts) == 0;
+        }
+    }
+    return is_sent;
 }

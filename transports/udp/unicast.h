@@ -4,6 +4,7 @@
 #ifndef TRANSPORTS_UDP_UNICAST_H
 #define TRANSPORTS_UDP_UNICAST_H
 
+#include "guests.h"
 #include "peer_list.h"
 
 #include <sys/uio.h>
@@ -18,6 +19,7 @@ struct unicast_target {
 struct unicast {
     union udp_address local; // from the URL
     struct peer_list peers;
+    struct guests guests;
     size_t target_count;
     struct unicast_target targets[UNICAST_TARGETS_MAX]; // without this node
     char other_end[INET6_ADDRSTRLEN];                   // a target on another host, or ""
@@ -35,5 +37,9 @@ int unicast_open_socket(const struct unicast *unicast, char error_text[HOST_REAS
 
 // Sends one datagram, given in two parts, to one target. Returns 0 or an errno.
 int unicast_send(const struct unicast_target *target, int fd, struct iovec parts[2]);
+
+// Sends the datagram to each current guest, ignoring errors. Returns whether any got it.
+bool unicast_send_to_guests(const struct unicast *unicast, int fd, struct iovec parts[2],
+                            uint64_t now_ms);
 
 #endif
