@@ -113,7 +113,7 @@ static const struct option_row options[] = {
      FIELD(never_waits), NULL, "run", 0},
     {"read", "LEVEL", "read consistency: sure, lease or here; default: sure", FIELD(level), NULL,
      "read", 0},
-    {"timeout", "S", "seconds to wait for a response (10), or for the role or lock (no limit)", 0,
+    {"timeout", "S", "seconds to wait for a response (10), the role or lock --wait (no limit)", 0,
      set_timeout, NULL, 0},
     {"ttl", "S", "seconds until an unrenewed lock expires, 1 to 3600; default: 10", 0, set_ttl,
      "lock", 0},

@@ -57,7 +57,7 @@ static int on_socket(void *context, curl_socket_t fd, curlsocktype purpose)
 
 static bool start_request(struct subscription *subscription)
 {
-    char path[512] = "/v1/events";
+    char path[1024] = "/v1/events";
     if (subscription->path != NULL) {
         snprintf(path, sizeof path, "%s", subscription->path);
     } else if (subscription->group != NULL) {

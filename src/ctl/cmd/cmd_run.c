@@ -6,7 +6,10 @@
 #include "os/clock.h"
 #include "rest.h"
 
-enum { RESPONSE_TIMEOUT_S = 10 }; // how long `run --no-wait` waits for the agent by default
+// The default timeout of `run --no-wait`, and of `lock` without --wait.
+enum { RESPONSE_TIMEOUT_S = 10 };
+// The agent times a lock request out first, because only the agent knows the cause.
+#define LOCK_TIMEOUT_SLACK_S 0.25
 
 static int64_t ns_of(double seconds)
 {
@@ -36,14 +39,22 @@ int cmd_run(const struct agent *agent, const struct args *args)
     return is_local(agent) ? run_task(agent, &settings) : STATUS_USAGE;
 }
 
+// 0: no timeout.
+static double lock_timeout_s(const struct args *args)
+{
+    return args->timeout_s == 0 && !args->waits ? RESPONSE_TIMEOUT_S : args->timeout_s;
+}
+
 // Writes the request path of a lock's event stream.
 static bool lock_path(const struct agent *agent, const struct args *args, char *path, size_t size,
                       int *status)
 {
-    char resource[800];
+    char resource[900];
+    double timeout_s = lock_timeout_s(args);
     char *name = curl_easy_escape(NULL, args->lock, 0);
-    snprintf(resource, sizeof resource, "/lock?name=%s&ttl=%g%s", name != NULL ? name : "",
-             args->ttl_s > 0 ? args->ttl_s : 10, args->waits ? "&wait=1" : "");
+    snprintf(resource, sizeof resource, "/lock?name=%s&ttl=%g&timeout=%.3f%s",
+             name != NULL ? name : "", args->ttl_s > 0 ? args->ttl_s : 10,
+             timeout_s > 0 ? timeout_s + 0.001 : 0, args->waits ? "&wait=1" : "");
     curl_free(name);
     return rest_group_path(agent, args, resource, path, size, status);
 }
@@ -53,7 +64,11 @@ int cmd_lock(const struct agent *agent, const struct args *args)
     int status = STATUS_USAGE;
     char path[1024];
     int64_t requested_ns = clock_boottime_ns();
-    json_t *group = is_local(agent) ? rest_group_call(agent, args, "GET", "", NULL, &status) : NULL;
+    double timeout_s = lock_timeout_s(args);
+    struct agent timed = *agent;
+    timed.response_timeout_s = (long)(timeout_s + 0.999);
+    json_t *group =
+        is_local(agent) ? rest_group_call(&timed, args, "GET", "", NULL, &status) : NULL;
     if (group == NULL) {
         return status;
     }
@@ -63,7 +78,7 @@ int cmd_lock(const struct agent *agent, const struct args *args)
         .lock = path,
         .gap_ns = ns_of(json_is_number(gap) ? json_number_value(gap) : 1.5),
         .grace_ns = args->grace_ns,
-        .timeout_ns = ns_of(args->timeout_s),
+        .timeout_ns = timeout_s > 0 ? ns_of(timeout_s + LOCK_TIMEOUT_SLACK_S) : 0,
         .task = task_from_command(args->arguments)};
     bool shares_clock = role_shares_clock(group, requested_ns, clock_boottime_ns());
     json_decref(group);

@@ -201,7 +201,7 @@ static void add_members(struct columns *table, const json_t *group)
     const char *self = string_of(group, "node");
     const json_t *member;
     size_t i;
-    add_member(table, group, self != NULL ? self : "", NULL);
+    add_member(table, group, self != NULL ? self : "", json_object_get(group, "about"));
     json_array_foreach(json_object_get(group, "members"), i, member)
     {
         const char *name = string_of(member, "name");

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Commands for strict groups: shared objects and membership.
 #include "cmd_backup.h"
+#include "explain.h"
 #include "handlers.h"
 #include "rest.h"
 
@@ -53,7 +54,7 @@ static void print_value(const json_t *response, bool reads)
 }
 
 // Prints the answer of a successful call, or the error otherwise. Returns the exit status.
-static int print_result(const json_t *response, bool is_json, bool reads)
+static int print_result(const json_t *request, const json_t *response, bool is_json, bool reads)
 {
     const char *result = json_string_value(json_object_get(response, "result"));
     bool is_done = result != NULL && strcmp(result, "done") == 0;
@@ -61,13 +62,8 @@ static int print_result(const json_t *response, bool is_json, bool reads)
         print_json(response);
     } else if (is_done) {
         print_value(json_object_get(response, "answer"), reads);
-    } else if (result != NULL && strcmp(result, "bad") == 0 &&
-               json_is_string(json_object_get(response, "answer"))) {
-        return fail(STATUS_REFUSED, "%s", json_string_value(json_object_get(response, "answer")));
     } else {
-        return fail(STATUS_REFUSED, "%s",
-                    result != NULL ? result
-                                   : "invalid response: the server is not an actord agent");
+        return explain_refusal(request, response);
     }
     return is_done ? STATUS_OK : STATUS_REFUSED;
 }
@@ -78,6 +74,9 @@ static int post(const struct agent *agent, const struct args *args, const char *
     int status = STATUS_REFUSED;
     char path[512];
     struct agent long_wait = *agent;
+    if (body == NULL) {
+        return fail(STATUS_USAGE, "strings must be valid UTF-8");
+    }
     if (!rest_group_path(agent, args, resource, path, sizeof path, &status)) {
         json_decref(body);
         return status;
@@ -87,11 +86,12 @@ static int post(const struct agent *agent, const struct args *args, const char *
     }
     long_wait.response_timeout_s =
         (long)(args->timeout_s > 0 ? args->timeout_s : 10) + RESPONSE_TIMEOUT_S;
-    json_t *response = rest_call(&long_wait, "POST", path, body, &status);
+    json_t *response = rest_call(&long_wait, "POST", path, json_incref(body), &status);
     if (response != NULL) {
-        status = print_result(response, args->is_json, reads);
+        status = print_result(body, response, args->is_json, reads);
         json_decref(response);
     }
+    json_decref(body);
     return status;
 }
 
@@ -164,8 +164,7 @@ static int change_nodes(const struct agent *agent, const struct args *args, cons
 static int back_up_in_agent(const struct agent *agent, const struct args *args)
 {
     json_t *body = json_pack("{s:s, s:s}", "do", "backup", "what", args->arguments[1]);
-    return body != NULL ? post(agent, args, "/strict", body, false)
-                        : fail(STATUS_USAGE, "strings must be valid UTF-8");
+    return post(agent, args, "/strict", body, false);
 }
 
 int cmd_strict(const struct agent *agent, const struct args *args)

@@ -164,6 +164,39 @@ static bool is_event(const json_t *event, const char *wanted)
     return name != NULL && strcmp(name, wanted) == 0;
 }
 
+static const char *explain_unlock(const char *reason)
+{
+    static const struct {
+        const char *reason, *text;
+    } causes[] = {
+        {"held", "it is held by another program (--wait queues for it)"},
+        {"timeout", "the timeout has expired"},
+        {"no-leader", "the group had no leader within the timeout (see actorctl strict status)"},
+        {"lease", "no leader has renewed it within its ttl"},
+        {"stop", "the agent is stopping, or has left the group"},
+        {"busy", "the agent has too many requests, or the cluster's memory is full"},
+        {"unknown", "the agent's session with the cluster has ended"},
+        {"bad", "the name is invalid"},
+    };
+    for (size_t i = 0; i < sizeof causes / sizeof *causes; i++) {
+        if (strcmp(causes[i].reason, reason) == 0) {
+            return causes[i].text;
+        }
+    }
+    return reason;
+}
+
+// A lost lock is not requested again: another node may have done the work.
+static void handle_unlock(struct runner *runner, const json_t *event)
+{
+    const char *reason = json_string_value(json_object_get(event, "reason"));
+    char text[ERROR_MAX_BYTES];
+    snprintf(text, sizeof text, "the lock %s: %s",
+             runner->role.fence != 0 ? "is lost" : "was not granted",
+             explain_unlock(reason != NULL ? reason : "unknown"));
+    stop_and_exit(runner, RUN_NO_LOCK, text);
+}
+
 // A start waits until all pending events are read, because a later event may end the role.
 static void on_event(void *context, const json_t *event)
 {
@@ -179,10 +212,8 @@ static void on_event(void *context, const json_t *event)
     }
     role_event(&runner->role, event, now_ns);
     runner_registration_event(&runner->registration, event);
-    // A lost lock is not requested again: another node may have done the work.
     if (runner->role.kind == ROLE_LOCK && is_event(event, "unlock")) {
-        const char *reason = json_string_value(json_object_get(event, "reason"));
-        stop_and_exit(runner, RUN_NO_LOCK, reason != NULL ? reason : "the lock is lost");
+        handle_unlock(runner, event);
     }
     if (!runner->role.is_held) {
         send_orders(runner);

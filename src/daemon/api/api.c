@@ -41,6 +41,7 @@ struct api {
     struct agent *agent;
     struct event_stream *events;
     char *link_error; // cause of the outage; NULL: the link is up, or has not failed yet
+    json_t *about;    // this node's presence; NULL: not announced yet
     struct api_state states[GROUPS_MAX];
     struct metrics metrics[GROUPS_MAX];
     struct listener listeners[LISTENERS_MAX];
@@ -75,7 +76,9 @@ static struct agent_group *find_group(struct api *api, const char *name, struct 
 
 static json_t *group_json(const struct api *api, const struct agent_group *group)
 {
-    return api_state_json(&api->states[group->number], group);
+    json_t *json = api_state_json(&api->states[group->number], group);
+    json_object_set(json, "about", api->about != NULL ? api->about : json_null());
+    return json;
 }
 
 // Returns the agent's status. A non-NULL `only` limits the list to that group.
@@ -467,6 +470,13 @@ static void on_message(void *self, struct agent_group *group, const char *sender
     json_decref(event);
 }
 
+static void on_announced(void *self, const char *about)
+{
+    struct api *api = self;
+    json_decref(api->about);
+    api->about = json_loads(about, 0, NULL);
+}
+
 static void on_part(void *self, struct agent_group *group)
 {
     struct api *api = self;
@@ -500,7 +510,8 @@ static int listen_at(struct api *api, const char *endpoint, char *cause, size_t 
                                    .admit = auth_admit,
                                    .admit_context = &listener->auth,
                                    .context = api,
-                                   .connections_max = CONNECTIONS_MAX};
+                                   .connections_max = CONNECTIONS_MAX + strict_routes_clients_max(),
+                                   .evicts_idle = true};
     return server_open(&listener->server, actor_link_loop(api->agent->link), endpoint,
                        &listener->site, cause, cause_size);
 }
@@ -631,6 +642,7 @@ static void free_api(void *self)
 {
     struct api *api = self;
     free(api->link_error);
+    json_decref(api->about);
     free(api);
 }
 
@@ -638,6 +650,7 @@ const struct module api_module = {.open = open_api,
                                   .join = on_join,
                                   .event = on_event,
                                   .message = on_message,
+                                  .announced = on_announced,
                                   .prepare = prepare,
                                   .reloaded = on_reloaded,
                                   .part = on_part,

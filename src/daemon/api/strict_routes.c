@@ -2,6 +2,7 @@
 #include "strict_routes.h"
 
 #include "api_state.h"
+#include "auth.h"
 #include "daemon/http/stream.h"
 #include "event_stream.h"
 #include "format/exact_json.h"
@@ -16,10 +17,18 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
+#include <sys/resource.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
-enum { BAD_REQUEST = 400, CONFLICT = 409, UNAVAILABLE = 503, STATUS_MAX = 65536 };
+enum {
+    BAD_REQUEST = 400,
+    UNAUTHORIZED = 401,
+    CONFLICT = 409,
+    UNAVAILABLE = 503,
+    STATUS_MAX = 65536
+};
 
 #define TIMEOUT_S 10.0
 #define TTL_S 10.0
@@ -43,6 +52,34 @@ void strict_routes_status(struct agent_group *group, struct response *response)
     response->body = text != NULL ? text : response->body;
 }
 
+// --- Limits on clients ---------------------------------------------------------------------------
+
+// Clients that wait for each other (locks, and calls with "wait") have a quota apart from other
+// calls, so the call that ends their wait is always admitted.
+enum quota { QUOTA_WAITERS, QUOTA_CALLS, QUOTAS };
+
+// A client takes two descriptors. The greatest quotas fit the usual limit of 1,024.
+enum { QUOTA_MIN = 8, QUOTA_MAX = 192, CLIENT_DESCRIPTORS = 2, OTHER_DESCRIPTORS = 256 };
+
+static unsigned clients[QUOTAS];
+
+static unsigned quota_size(void)
+{
+    static unsigned size;
+    if (size == 0) {
+        struct rlimit limit = {.rlim_cur = RLIM_INFINITY};
+        getrlimit(RLIMIT_NOFILE, &limit);
+        rlim_t spare = limit.rlim_cur > OTHER_DESCRIPTORS ? limit.rlim_cur - OTHER_DESCRIPTORS : 0;
+        size = (unsigned)MIN(MAX(spare / CLIENT_DESCRIPTORS / QUOTAS, QUOTA_MIN), QUOTA_MAX);
+    }
+    return size;
+}
+
+unsigned strict_routes_clients_max(void)
+{
+    return QUOTAS * quota_size();
+}
+
 // --- Deferred responses --------------------------------------------------------------------------
 
 // A pending request. Freed once the result has arrived and the connection has closed.
@@ -50,12 +87,17 @@ struct pending {
     const struct agent_group *group;
     struct stream *stream; // NULL: the connection has closed
     bool has_responded;
-    char *export_path; // of an export's copy, or NULL
+    enum quota quota;
+    char *export_path;        // of an export's copy, or NULL
+    char *object, *operation; // of a call, or NULL
+    bool is_read;
 };
 
 static void pending_free(struct pending *pending)
 {
     free(pending->export_path);
+    free(pending->object);
+    free(pending->operation);
     free(pending);
 }
 
@@ -64,6 +106,7 @@ static void on_disconnect(void *context, const struct stream *stream)
     struct pending *pending = context;
     (void)stream;
     pending->stream = NULL;
+    clients[pending->quota]--;
     if (pending->has_responded) {
         pending_free(pending);
     } else if (pending->group->strict != NULL) {
@@ -71,8 +114,18 @@ static void on_disconnect(void *context, const struct stream *stream)
     }
 }
 
-static struct pending *defer_response(const struct agent_group *group, struct response *response)
+// Returns NULL after setting a response.
+static struct pending *defer_within(enum quota quota, const struct agent_group *group,
+                                    struct response *response)
 {
+    if (clients[quota] >= quota_size()) {
+        json_t *busy = json_pack(
+            "{s:s, s:n, s:i, s:o}", "result", "busy", "answer", "index", 0, "message",
+            json_sprintf("busy: %u clients already wait at this agent; try again", quota_size()));
+        response->body = json_dumps(busy, 0);
+        json_decref(busy);
+        return NULL;
+    }
     struct pending *pending = calloc(1, sizeof *pending);
     struct stream *stream = pending != NULL ? stream_new(on_disconnect, pending) : NULL;
     if (stream == NULL) {
@@ -82,8 +135,15 @@ static struct pending *defer_response(const struct agent_group *group, struct re
     }
     pending->group = group;
     pending->stream = stream;
+    pending->quota = quota;
+    clients[quota]++;
     response->stream = stream;
     return pending;
+}
+
+static struct pending *defer_response(const struct agent_group *group, struct response *response)
+{
+    return defer_within(QUOTA_CALLS, group, response);
 }
 
 // Returns the JSON text of an answer, or NULL. No value grows more than eightfold (a half float of
@@ -124,10 +184,28 @@ static void pending_finish(struct pending *pending)
     }
 }
 
+static void write_bad_call(const struct pending *pending, uint64_t index)
+{
+    char message[512];
+    bool is_explained = actor_explain_bad_call(pending->object, pending->operation,
+                                               pending->is_read, message, sizeof message) > 0;
+    json_t *json = json_pack("{s:s, s:n, s:I, s:s*}", "result", "bad", "answer", "index",
+                             (json_int_t)index, "message", is_explained ? message : NULL);
+    char *text = json_dumps(json, 0);
+    if (text != NULL) {
+        stream_write(pending->stream, text, strlen(text));
+    }
+    free(text);
+    json_decref(json);
+}
+
 static void on_result(void *context, int result, const void *value, size_t len, uint64_t index)
 {
     struct pending *pending = context;
-    if (pending->stream != NULL) {
+    if (pending->stream != NULL && result == ACTOR_BAD && pending->object != NULL &&
+        pending->operation != NULL) {
+        write_bad_call(pending, index);
+    } else if (pending->stream != NULL) {
         write_result(pending->stream, result, value, len, index);
     }
     pending_finish(pending);
@@ -180,6 +258,13 @@ static bool parse_read_level(const json_t *body, bool *reads, enum actor_read *l
     return !*reads;
 }
 
+static enum quota quota_of_call(const json_t *body, const char *operation)
+{
+    const json_t *options = json_array_get(json_object_get(body, "arguments"), 0);
+    bool waits = strcmp(operation, "take") == 0 && json_is_true(json_object_get(options, "wait"));
+    return waits ? QUOTA_WAITERS : QUOTA_CALLS;
+}
+
 void strict_routes_call(struct agent_group *group, const json_t *body, struct response *response)
 {
     uint8_t arguments[65536];
@@ -198,10 +283,13 @@ void strict_routes_call(struct agent_group *group, const json_t *body, struct re
             "most 64 KiB; \"read\" is sure, lease or here");
         return;
     }
-    struct pending *pending = defer_response(group, response);
+    struct pending *pending = defer_within(quota_of_call(body, operation), group, response);
     if (pending == NULL) {
         return;
     }
+    pending->object = strdup(object);
+    pending->operation = strdup(operation);
+    pending->is_read = reads;
     int64_t timeout_ns = time_of(body, "timeout", TIMEOUT_S);
     const void *bytes = len > 0 ? arguments : NULL;
     error = reads ? actor_read(group->strict, level, object, operation, bytes, (size_t)len,
@@ -209,7 +297,7 @@ void strict_routes_call(struct agent_group *group, const json_t *body, struct re
                   : actor_call(group->strict, object, operation, bytes, (size_t)len, timeout_ns,
                                on_result, pending);
     if (error != ACTOR_OK) {
-        on_result(pending, ACTOR_BAD, NULL, 0, 0);
+        on_result(pending, error == ACTOR_EINVAL ? ACTOR_BAD : ACTOR_BUSY, NULL, 0, 0);
     }
 }
 
@@ -536,45 +624,101 @@ static void on_lock_disconnect(void *context, const struct stream *stream)
     struct lock_client *lock_client = context;
     (void)stream;
     if (!lock_client->is_released && lock_client->group->strict != NULL) {
-        actor_unlock(lock_client->group->strict, lock_client->name);
+        actor_lock_release(lock_client->group->strict, lock_client->name, lock_client);
     }
+    clients[QUOTA_WAITERS]--;
     free(lock_client);
+}
+
+struct lock_query {
+    const char *name;
+    double ttl_s, timeout_s;
+    bool waits;
+};
+
+// Returns -1 for a value that is not a number.
+static double query_number(const struct request *request, const char *key, double default_value)
+{
+    const char *text = request_query(request, key);
+    char *end = NULL;
+    double number = text != NULL ? strtod(text, &end) : default_value;
+    return text == NULL || (end != text && *end == '\0') ? number : -1;
+}
+
+static bool parse_lock_query(const struct request *request, struct lock_query *query)
+{
+    const char *wait = request_query(request, "wait");
+    query->name = request_query(request, "name");
+    query->waits = wait != NULL && strcmp(wait, "0") != 0 && strcmp(wait, "false") != 0;
+    query->ttl_s = query_number(request, "ttl", TTL_S);
+    query->timeout_s = query_number(request, "timeout", query->waits ? 0 : TIMEOUT_S);
+    return query->name != NULL && query->ttl_s >= 1 && query->ttl_s <= 3600 &&
+           query->timeout_s >= 0 && query->timeout_s < 9e9;
+}
+
+// Returns NULL if out of memory. The client is freed with its stream.
+static struct lock_client *lock_client_new(struct agent_group *group, const char *name)
+{
+    struct lock_client *lock_client = calloc(1, sizeof *lock_client);
+    struct stream *stream =
+        lock_client != NULL ? stream_new(on_lock_disconnect, lock_client) : NULL;
+    if (stream == NULL) {
+        free(lock_client);
+        return NULL;
+    }
+    lock_client->group = group;
+    lock_client->stream = stream;
+    snprintf(lock_client->name, sizeof lock_client->name, "%s", name);
+    clients[QUOTA_WAITERS]++;
+    return lock_client;
+}
+
+static void request_lock(struct agent_group *group, const struct lock_query *query,
+                         struct response *response)
+{
+    struct lock_client *lock_client = lock_client_new(group, query->name);
+    if (lock_client == NULL) {
+        response_error(response, UNAVAILABLE, "out of memory");
+        return;
+    }
+    int error =
+        actor_lock_request(group->strict, query->name, (int64_t)(query->ttl_s * 1e9), query->waits,
+                           (int64_t)(query->timeout_s * 1e9), on_lock, lock_client);
+    if (error == ACTOR_OK) {
+        send_lock_event(lock_client, "asked", 0, 0, NULL);
+        response->type = "text/event-stream";
+        response->stream = lock_client->stream;
+        return;
+    }
+    lock_client->is_released = true;
+    stream_free(lock_client->stream);
+    if (error == ACTOR_EINVAL) {
+        response_error(response, BAD_REQUEST,
+                       "the name of a lock is 1 to 251 bytes of UTF-8, without a slash");
+    } else {
+        response_error(response, UNAVAILABLE, "this node has too many lock requests");
+    }
 }
 
 void strict_routes_lock(struct agent_group *group, const struct request *request,
                         struct response *response)
 {
-    const char *name = request_query(request, "name"), *ttl = request_query(request, "ttl");
-    double seconds = ttl != NULL ? strtod(ttl, NULL) : TTL_S;
-    struct lock_client *lock_client =
-        is_strict(group, response) ? calloc(1, sizeof *lock_client) : NULL;
-    if (lock_client == NULL) {
+    struct lock_query query;
+    if (!is_strict(group, response)) {
         return;
     }
-    if (name == NULL || strlen(name) >= sizeof lock_client->name ||
-        !(seconds >= 1 && seconds <= 3600)) {
-        response_error(response, BAD_REQUEST,
-                       "the query needs name=NAME, and ttl must be 1 to 3600 s");
-        free(lock_client);
-        return;
+    if (!auth_may_change(group->agent, request)) {
+        response_error(response, UNAUTHORIZED,
+                       "a lock over TCP needs the header \"Authorization: Bearer TOKEN\", with the "
+                       "token from --token-file");
+    } else if (!parse_lock_query(request, &query)) {
+        response_error(
+            response, BAD_REQUEST,
+            "the query needs name=NAME; ttl must be 1 to 3600 s, and timeout 0 (none) or more");
+    } else if (clients[QUOTA_WAITERS] >= quota_size()) {
+        response_error(response, UNAVAILABLE, "%u clients already wait or hold locks at this agent",
+                       quota_size());
+    } else {
+        request_lock(group, &query, response);
     }
-    lock_client->group = group;
-    snprintf(lock_client->name, sizeof lock_client->name, "%s", name);
-    lock_client->stream = stream_new(on_lock_disconnect, lock_client);
-    if (lock_client->stream == NULL ||
-        actor_lock(group->strict, name, (int64_t)(seconds * 1e9),
-                   request_query(request, "wait") != NULL, on_lock, lock_client) != ACTOR_OK) {
-        lock_client->is_released = true;
-        response_error(response, CONFLICT, "this node already holds or waits for the lock %s",
-                       name);
-        if (lock_client->stream != NULL) {
-            stream_free(lock_client->stream);
-        } else {
-            free(lock_client);
-        }
-        return;
-    }
-    send_lock_event(lock_client, "asked", 0, 0, NULL);
-    response->type = "text/event-stream";
-    response->stream = lock_client->stream;
 }

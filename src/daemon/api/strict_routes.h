@@ -8,6 +8,10 @@
 
 struct json_t;
 
+// Returns how many connections the handlers keep open at most. They refuse further clients, so that
+// the rest of the API stays available.
+unsigned strict_routes_clients_max(void);
+
 // Each handler fills in `response`, either directly or with a stream that delivers the result
 // later.
 void strict_routes_status(struct agent_group *group, struct response *response);
@@ -20,7 +24,7 @@ void strict_routes_call(struct agent_group *group, const struct json_t *body,
 void strict_routes_change(struct agent_group *group, const struct json_t *body,
                           struct response *response);
 // Streams the events of a lock while the client stays connected: `lock` repeatedly, then `unlock`.
-// Query: ?name=NAME&ttl=S&wait=1
+// Query: ?name=NAME&ttl=S&wait=1&timeout=S
 void strict_routes_lock(struct agent_group *group, const struct request *request,
                         struct response *response);
 

@@ -30,6 +30,7 @@ enum {
 // An oversized body is read up to BODY_MAX_BYTES, so that the client receives the error response.
 // SPARE_CONNECTIONS may exceed the limit while evicted connections are closing.
 enum { BODY_MAX_BYTES = 4 << 20, SPARE_CONNECTIONS = 64 };
+enum { ALLOW_BYTES = 64 };    // holds all methods of one path
 enum { FLUSH_RUNS_MAX = 10 }; // maximum calls of MHD_run() to flush streams on close
 
 struct connection {
@@ -82,12 +83,13 @@ void request_client_ip(const struct request *request, char *ip)
 
 void response_error(struct response *response, unsigned status, const char *format, ...)
 {
-    char message[512];
     va_list args;
     va_start(args, format);
-    vsnprintf(message, sizeof message, format, args);
+    json_t *message = json_vsprintf(format, args);
     va_end(args);
-    json_t *error = json_pack("{s:s}", "error", message);
+    json_t *error =
+        json_pack("{s:o}", "error",
+                  message != NULL ? message : json_string("the request is not valid UTF-8"));
     free(response->body);
     response->status = status;
     response->body = json_dumps(error, 0);
@@ -139,7 +141,7 @@ static enum MHD_Result send_response(struct server *server, struct MHD_Connectio
         return MHD_NO;
     }
     add_headers(mhd_response, response);
-    if (allow != NULL) {
+    if (allow[0] != '\0') {
         MHD_add_response_header(mhd_response, MHD_HTTP_HEADER_ALLOW, allow);
     }
     enum MHD_Result queued = MHD_queue_response(connection, response->status, mhd_response);
@@ -170,42 +172,45 @@ static bool matches(const char *route, const char *path, char *part, size_t size
     return true;
 }
 
-static void list_paths(const struct site *site, char *text, size_t size)
+static void respond_not_found(const struct site *site, struct response *response)
 {
-    size_t used = 0;
-    *text = '\0';
-    for (size_t i = 0; i < site->route_count && used < size; i++) {
+    char *paths = NULL;
+    size_t len;
+    FILE *file = open_memstream(&paths, &len);
+    for (size_t i = 0; file != NULL && i < site->route_count; i++) {
         if (i == 0 || strcmp(site->routes[i].path, site->routes[i - 1].path) != 0) {
-            used += (size_t)snprintf(text + used, size - used, "%s%s", i > 0 ? ", " : "",
-                                     site->routes[i].path);
+            fprintf(file, "%s%s", i > 0 ? ", " : "; the paths are ", site->routes[i].path);
         }
     }
+    bool is_listed = file != NULL && fclose(file) == 0;
+    response_error(response, MHD_HTTP_NOT_FOUND, "no such path%s", is_listed ? paths : "");
+    free(paths);
 }
 
-// Dispatches a request. Returns the value of the Allow header for a 405 response, otherwise NULL.
-static const char *serve(const struct site *site, struct request *request,
-                         struct response *response)
+// Dispatches a request. For a 405 response, writes the value of the Allow header to `allow`, which
+// is empty otherwise.
+static void serve(const struct site *site, struct request *request, struct response *response,
+                  char allow[ALLOW_BYTES])
 {
-    const char *allow = NULL;
     for (size_t i = 0; i < site->route_count; i++) {
         const struct route *route = &site->routes[i];
         if (!matches(route->path, request->path, request->part, sizeof request->part)) {
             continue;
         }
         if (strcmp(route->method, request->method) == 0) {
+            allow[0] = '\0';
             route->serve(site->context, request, response);
-            return NULL;
+            return;
         }
-        allow = strcmp(route->method, "GET") == 0 ? "GET, HEAD" : route->method;
+        size_t len = strlen(allow);
+        snprintf(allow + len, ALLOW_BYTES - len, "%s%s", len > 0 ? ", " : "",
+                 strcmp(route->method, "GET") == 0 ? "GET, HEAD" : route->method);
     }
-    if (allow != NULL) {
+    if (allow[0] != '\0') {
         response_error(response, MHD_HTTP_METHOD_NOT_ALLOWED, "method not allowed; use %s", allow);
     } else {
-        char paths[400];
-        list_paths(site, paths, sizeof paths);
-        response_error(response, MHD_HTTP_NOT_FOUND, "no such path; the paths are %s", paths);
+        respond_not_found(site, response);
     }
-    return allow;
 }
 
 // --- Requests ------------------------------------------------------------------------------------
@@ -249,12 +254,12 @@ static enum MHD_Result respond(struct server *server, struct MHD_Connection *con
         .body = state->body != NULL ? state->body : "",
         .body_len = state->body_len,
     };
-    const char *allow = NULL;
+    char allow[ALLOW_BYTES] = "";
     if (state->body_len > REQUEST_MAX_BYTES) {
         response_error(&response, MHD_HTTP_CONTENT_TOO_LARGE,
                        "the request body is larger than %d bytes", REQUEST_MAX_BYTES);
     } else if (site->admit == NULL || site->admit(site->admit_context, &request, &response)) {
-        allow = serve(site, &request, &response);
+        serve(site, &request, &response, allow);
     }
     clear_body(state);
     state->stream = response.stream;
