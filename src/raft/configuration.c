@@ -167,6 +167,13 @@ void configuration_at(const struct raft *r, uint64_t index, struct raft_members 
     }
 }
 
+bool configuration_is_pair(const struct raft *r)
+{
+    return r->committed >= r->configuration.index &&
+           configuration_voter_count(&r->configuration.members) == 2 &&
+           configuration_has_voter(&r->configuration.members, r->config.id);
+}
+
 void configuration_on_compact(struct raft *r, uint64_t index)
 {
     struct raft_members before;

@@ -35,4 +35,7 @@ void configuration_at(const struct raft *r, uint64_t index, struct raft_members 
 // Call before compacting the log up to `index`.
 void configuration_on_compact(struct raft *r, uint64_t index);
 
+// Q12: returns whether this member is one of two voters, and therefore part of every majority.
+bool configuration_is_pair(const struct raft *r);
+
 #endif

@@ -13,7 +13,7 @@ static uint64_t last_term(const struct raft *r)
     return raft_log_term(&r->durable.log, r->durable.log.last);
 }
 
-static void request_votes(struct raft *r, struct raft_effects *fx)
+static void request_votes(struct raft *r, bool by_transfer, struct raft_effects *fx)
 {
     for (uint32_t i = 0; i < r->configuration.members.count; i++) {
         const struct raft_member *member = &r->configuration.members.list[i];
@@ -21,10 +21,11 @@ static void request_votes(struct raft *r, struct raft_effects *fx)
             struct raft_message *m = output_message(r, fx, RAFT_REQUEST_VOTE, member->id);
             m->is_pre_vote = r->term.state == STATE_PRE_CANDIDATE;
             m->term += m->is_pre_vote;
-            m->by_transfer = r->election.by_transfer;
+            m->by_transfer = by_transfer;
+            m->is_pair = configuration_is_pair(r);
             m->index = r->durable.log.last;
             m->index_term = last_term(r);
-            m->round_ns = r->election.round_ns;
+            m->round_ns = r->now_ns;
         }
     }
 }
@@ -32,47 +33,53 @@ static void request_votes(struct raft *r, struct raft_effects *fx)
 static void campaign(struct raft *r, bool by_transfer, struct raft_effects *fx)
 {
     term_become_candidate(r);
-    r->election = (struct election){.round_ns = r->now_ns,
-                                    .by_transfer = by_transfer,
-                                    .self_vote_seq = r->durable.term_vote_seq};
-    request_votes(r, fx);
+    r->election.votes =
+        (struct tally){.round_ns = r->now_ns, .self_vote_seq = r->durable.term_vote_seq};
+    request_votes(r, by_transfer, fx);
 }
 
-// On reaching a majority, a pre-candidate becomes a candidate and a candidate becomes the leader.
-static void count_votes(struct raft *r, struct raft_effects *fx)
+static bool has_majority(const struct raft *r, const struct tally *tally)
 {
     bool is_voter = configuration_has_voter(&r->configuration.members, r->config.id);
-    uint32_t votes = r->election.count + (is_voter && r->election.self_vote_seq == 0);
-    if (votes <= configuration_voter_count(&r->configuration.members) / 2) {
-        return;
-    }
-    if (r->term.state == STATE_PRE_CANDIDATE) {
+    uint32_t votes = tally->count + (is_voter && tally->self_vote_seq == 0);
+    return votes > configuration_voter_count(&r->configuration.members) / 2;
+}
+
+static void count_pre_votes(struct raft *r, struct raft_effects *fx)
+{
+    if (has_majority(r, &r->election.pre_votes)) {
         campaign(r, false, fx);
-    } else if (r->term.state == STATE_CANDIDATE) {
+    }
+}
+
+static void count_votes(struct raft *r)
+{
+    if (has_majority(r, &r->election.votes)) {
         leader_begin(r);
     }
 }
 
 // Q2: starts a pre-vote. A new leader must append an entry, so a member with a full log does not
-// campaign.
+// campaign. Q13: neither does a member whose term or vote is still being written.
 void election_poll(struct raft *r, struct raft_effects *fx)
 {
     if (r->now_ns < r->term.election_deadline_ns) {
         return;
     }
-    if (!raft_log_has_capacity(&r->durable.log, 0, false)) {
+    bool is_writing_vote = r->durable.stored_seq < r->durable.term_vote_seq;
+    if (is_writing_vote || !raft_log_has_capacity(&r->durable.log, 0, false)) {
         term_reset_election_timer(r);
         return;
     }
     term_become_pre_candidate(r);
-    r->election = (struct election){.round_ns = r->now_ns};
-    request_votes(r, fx);
-    count_votes(r, fx);
+    r->election.pre_votes = (struct tally){.round_ns = r->now_ns};
+    request_votes(r, false, fx);
+    count_pre_votes(r, fx);
 }
 
 void election_campaign_now(struct raft *r, struct raft_effects *fx)
 {
-    if (r->term.state == STATE_FOLLOWER &&
+    if (r->term.state == STATE_FOLLOWER && r->term.catch_up == 0 &&
         configuration_has_voter(&r->configuration.members, r->config.id) &&
         raft_log_has_capacity(&r->durable.log, 0, false)) {
         campaign(r, true, fx);
@@ -81,26 +88,37 @@ void election_campaign_now(struct raft *r, struct raft_effects *fx)
 
 void election_on_stored(struct raft *r)
 {
-    if (r->term.state == STATE_CANDIDATE && r->durable.stored_seq >= r->election.self_vote_seq) {
-        r->election.self_vote_seq = 0;
-        count_votes(r, NULL); // a candidate emits no effects here
+    if (r->term.is_campaign_open && r->durable.stored_seq >= r->election.votes.self_vote_seq) {
+        r->election.votes.self_vote_seq = 0;
+        count_votes(r);
     }
 }
 
+// Returns whether the response adds a vote to the tally.
+static bool add_vote(const struct raft *r, struct tally *tally, const struct raft_message *m)
+{
+    bool is_valid = m->ok && m->round_ns == tally->round_ns &&
+                    configuration_has_voter(&r->configuration.members, m->from);
+    for (uint32_t i = 0; i < tally->count; i++) {
+        is_valid = is_valid && tally->from[i] != m->from;
+    }
+    if (is_valid) {
+        tally->from[tally->count++] = m->from;
+    }
+    return is_valid;
+}
+
+// Q13: a vote counts however late it arrives, until this member leaves the term.
 void election_receive_response(struct raft *r, const struct raft_message *m,
                                struct raft_effects *fx)
 {
-    bool is_valid =
-        m->ok && m->round_ns == r->election.round_ns &&
-        configuration_has_voter(&r->configuration.members, m->from) &&
-        (m->is_pre_vote ? r->term.state == STATE_PRE_CANDIDATE
-                        : r->term.state == STATE_CANDIDATE && m->term == r->term.number);
-    for (uint32_t i = 0; i < r->election.count; i++) {
-        is_valid = is_valid && r->election.from[i] != m->from;
-    }
-    if (is_valid) {
-        r->election.from[r->election.count++] = m->from;
-        count_votes(r, fx);
+    if (m->is_pre_vote) {
+        if (r->term.state == STATE_PRE_CANDIDATE && add_vote(r, &r->election.pre_votes, m)) {
+            count_pre_votes(r, fx);
+        }
+    } else if (r->term.is_campaign_open && m->term == r->term.number &&
+               add_vote(r, &r->election.votes, m)) {
+        count_votes(r);
     }
 }
 
@@ -126,6 +144,9 @@ static void notify_non_member(const struct raft *r, const struct raft_message *m
 
 static bool grant_vote(struct raft *r, const struct raft_message *m)
 {
+    if (r->term.catch_up != 0 && !m->is_pair) { // Q12
+        return false;
+    }
     if (m->is_pre_vote) {
         return m->term > r->term.number && is_up_to_date(r, m);
     }

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// Elections: Q1 to Q4.
+// Elections: Q1 to Q4, and Q13.
 #ifndef RAFT_ELECTION_H
 #define RAFT_ELECTION_H
 

@@ -4,10 +4,14 @@
 #include "configuration.h"
 #include "output.h"
 #include "term.h"
+#include "util/time_units.h"
+
+// The longest heartbeat interval of release 0.2.0, with a margin for a late timer.
+#define LEGACY_INTERVAL_MAX_NS (61 * NS_PER_S / 10)
 
 void follower_init(struct raft *r)
 {
-    r->matched = r->committed;
+    r->follower = (struct follower_state){.matched = r->committed};
 }
 
 static void report_violation(struct raft_effects *fx, const char *text)
@@ -15,18 +19,39 @@ static void report_violation(struct raft_effects *fx, const char *text)
     output_effect(fx, RAFT_SAFETY_VIOLATION)->text = text;
 }
 
+// Q11: a leader of release 0.2.0 relies on its own T, which it does not tell. Two equal intervals
+// between its rounds reveal a tenth of that T.
+static void record_round(struct follower_state *f, const struct raft_message *m)
+{
+    if (m->round_ns <= f->round_ns) {
+        return;
+    }
+    int64_t interval_ns = m->round_ns - f->round_ns, change_ns = interval_ns - f->interval_ns;
+    bool is_regular = change_ns < interval_ns / 50 && -change_ns < interval_ns / 50;
+    if (m->is_legacy && is_regular && interval_ns <= LEGACY_INTERVAL_MAX_NS &&
+        10 * interval_ns > f->leader_election_ns) {
+        f->leader_election_ns = 10 * interval_ns;
+    }
+    f->interval_ns = interval_ns;
+    f->round_ns = m->round_ns;
+}
+
 // Accepts the sender as leader. Under a new leader, only committed entries are known to match.
+// Q12: a leader of release 0.2.0 would count a member that is catching up, and gets no response.
 static bool accept_leader(struct raft *r, const struct raft_message *m, struct raft_effects *fx)
 {
     if (r->term.state == STATE_LEADER) {
         report_violation(fx, "two members are leader in the same term");
         return false;
     }
-    if (r->term.leader != m->from) {
-        r->matched = r->committed;
-        r->pending_round_ns = 0;
+    if (r->term.catch_up != 0 && m->is_legacy) {
+        return false;
     }
-    term_on_leader_contact(r, m->from);
+    if (r->term.leader != m->from) {
+        follower_init(r);
+    }
+    record_round(&r->follower, m);
+    term_on_leader_contact(r, m->from, r->follower.leader_election_ns);
     return true;
 }
 
@@ -43,18 +68,40 @@ static void send_rejection(const struct raft *r, const struct raft_message *m,
     response->round_ns = m->round_ns;
 }
 
+static uint64_t durable_match(const struct raft *r)
+{
+    return r->follower.matched < r->durable.stored ? r->follower.matched : r->durable.stored;
+}
+
 static void send_ack(struct raft *r, uint64_t to, int64_t round_ns, struct raft_effects *fx)
 {
     struct raft_message *response = output_message(r, fx, RAFT_APPEND_RESPONSE, to);
     response->ok = true;
-    response->index = r->matched < r->durable.stored ? r->matched : r->durable.stored;
+    response->index = durable_match(r);
     response->round_ns = round_ns;
-    r->pending_round_ns = 0;
+    r->follower.acknowledged = response->index;
 }
 
 static bool previous_entry_matches(const struct raft *r, const struct raft_message *m)
 {
     return m->index <= r->committed || raft_log_term(&r->durable.log, m->index) == m->index_term;
+}
+
+// Q12: a member never drops an entry that it has acknowledged to the present leader, unless its
+// store was replaced with an older copy.
+static bool has_lost_entries(const struct raft *r, const struct raft_message *m)
+{
+    return m->index_hint > r->durable.log.last ||
+           (m->index <= m->index_hint && !previous_entry_matches(r, m));
+}
+
+static void update_catch_up(struct raft *r, const struct raft_message *m)
+{
+    if (r->term.catch_up == 0 && has_lost_entries(r, m)) {
+        term_begin_catch_up(r);
+    } else if (r->term.catch_up != 0 && m->catch_up == r->term.catch_up) {
+        term_end_catch_up(r);
+    }
 }
 
 // Stores one entry at `index`, truncating a conflicting suffix. Returns whether the log now has the
@@ -87,6 +134,7 @@ void follower_receive_append(struct raft *r, const struct raft_message *m, struc
     if (!accept_leader(r, m, fx)) {
         return;
     }
+    update_catch_up(r, m);
     if (!previous_entry_matches(r, m)) {
         send_rejection(r, m, fx);
         return;
@@ -95,21 +143,21 @@ void follower_receive_append(struct raft *r, const struct raft_message *m, struc
     for (uint32_t i = 0; i < m->count && store_entry(r, match + 1, &m->entries[i], fx); i++) {
         match++;
     }
-    r->matched = match > r->matched ? match : r->matched;
+    r->follower.matched = match > r->follower.matched ? match : r->follower.matched;
     // Q8: entries beyond the range just compared may differ from the leader's.
     raft_log_commit(r, m->commit < match ? m->commit : match);
     term_on_configuration(r);
-    if (m->round_ns != 0 && (m->count == 0 || r->durable.stored >= r->matched)) {
+    if (m->round_ns != 0 && (m->count == 0 || r->durable.stored >= r->follower.matched)) {
         send_ack(r, m->from, m->round_ns, fx);
-    } else if (m->round_ns != 0) {
-        r->pending_round_ns = m->round_ns;
     }
 }
 
+// Q15: each transaction is acknowledged at once, even if later entries are not durable yet.
 void follower_on_stored(struct raft *r, struct raft_effects *fx)
 {
-    if (r->pending_round_ns != 0 && r->term.leader != 0 && r->durable.stored >= r->matched) {
-        send_ack(r, r->term.leader, r->pending_round_ns, fx);
+    if (r->term.state == STATE_FOLLOWER && r->term.leader != 0 &&
+        durable_match(r) > r->follower.acknowledged) {
+        send_ack(r, r->term.leader, r->follower.round_ns, fx);
     }
 }
 
@@ -133,6 +181,6 @@ void follower_receive_snapshot(struct raft *r, const struct raft_message *m,
         term_on_configuration(r);
         output_effect(fx, RAFT_INSTALL_SNAPSHOT);
     }
-    r->matched = r->matched > r->committed ? r->matched : r->committed;
+    r->follower.matched = r->follower.matched > r->committed ? r->follower.matched : r->committed;
     send_ack(r, m->from, m->round_ns, fx);
 }

@@ -10,7 +10,7 @@ void follower_init(struct raft *r);
 void follower_receive_append(struct raft *r, const struct raft_message *m, struct raft_effects *fx);
 void follower_receive_snapshot(struct raft *r, const struct raft_message *m,
                                const struct raft_snapshot *snapshot, struct raft_effects *fx);
-// Sends the response that was waiting for entries to become durable.
+// Acknowledges the entries that have become durable.
 void follower_on_stored(struct raft *r, struct raft_effects *fx);
 
 #endif

@@ -13,9 +13,16 @@ enum { ENTRY_HEADER_BYTES = 16 };
 // Flow control: at most this many full appends may be unacknowledged per peer.
 enum { WINDOW_MESSAGES = 4 };
 
+// Q11: the member with the shortest T sets the pace.
 static int64_t heartbeat_ns(const struct raft *r)
 {
-    return r->config.election_ns / 10;
+    return r->leader.shortest_ns / 10;
+}
+
+// Q5: the lease lasts 0.9 T, which tolerates a clock rate error of 5 %: 0.9 / 0.95 < 1 / 1.05.
+static int64_t lease_end_ns(int64_t round_ns, int64_t election_ns)
+{
+    return round_ns + election_ns * 9 / 10;
 }
 
 // --- Peers ---------------------------------------------------------------------------------------
@@ -48,6 +55,28 @@ static void probe(struct progress *peer, uint64_t next)
     peer->progress_ns = LONG_AGO_NS;
 }
 
+// Q12: a peer that is catching up counts towards no majority. Of two voters, the leader is part of
+// every majority, so nothing depends on what the peer has lost.
+static bool counts(const struct raft *r, const struct progress *peer)
+{
+    return peer->barrier == 0 || configuration_is_pair(r);
+}
+
+static void update_shortest(struct raft *r)
+{
+    struct leader_state *leader = &r->leader;
+    leader->shortest_ns = r->config.election_ns;
+    for (uint32_t i = 0; i < leader->count; i++) {
+        int64_t election_ns = leader->peers[i].election_ns;
+        if (election_ns != 0 && election_ns < leader->shortest_ns) {
+            leader->shortest_ns = election_ns;
+        }
+    }
+    if (leader->due_ns > r->now_ns + heartbeat_ns(r)) {
+        leader->due_ns = r->now_ns;
+    }
+}
+
 void leader_on_configuration(struct raft *r)
 {
     struct leader_state *leader = &r->leader;
@@ -66,6 +95,7 @@ void leader_on_configuration(struct raft *r)
             probe(peer, r->durable.log.last + 1);
         }
     }
+    update_shortest(r);
 }
 
 void leader_append(struct raft *r, const struct raft_entry *entry)
@@ -81,11 +111,62 @@ void leader_begin(struct raft *r)
 {
     int64_t round_ns = r->leader.round_ns; // round times must never decrease, even across terms
     term_become_leader(r);
-    r->leader =
-        (struct leader_state){.elected_ns = r->now_ns, .round_ns = round_ns, .due_ns = r->now_ns};
+    r->leader = (struct leader_state){.elected_ns = r->now_ns,
+                                      .round_ns = round_ns,
+                                      .due_ns = r->now_ns,
+                                      .outpaced_ns = RAFT_NEVER};
     leader_on_configuration(r);
     leader_append(r, &(struct raft_entry){.type = RAFT_NOOP});
     r->leader.first = r->durable.log.last;
+}
+
+// --- Catching up (Q12) ---------------------------------------------------------------------------
+
+// Forgets what the peer has acknowledged, and searches for its match index again.
+static void forget_match(struct raft *r, struct progress *peer)
+{
+    peer->match = peer->reported = 0;
+    if (peer->mode != PROGRESS_SNAPSHOT) {
+        probe(peer, r->durable.log.last + 1);
+    }
+    r->leader.has_unsent = true;
+}
+
+// Returns false for a response that predates the peer's loss of data.
+static bool track_catch_up(struct raft *r, struct progress *peer, const struct raft_message *m)
+{
+    if (m->catch_up != 0 && m->catch_up != peer->catch_up) {
+        peer->catch_up = m->catch_up;
+        peer->barrier = r->durable.log.last + 1;
+        peer->forgotten_ns = peer->promised_ns;
+        forget_match(r, peer);
+    }
+    peer->awaits_release = m->catch_up != 0;
+    return peer->barrier == 0 || m->catch_up != 0;
+}
+
+// The barrier is an entry written after the loss. Once a majority without the peer has the barrier,
+// no candidate that holds a forgotten vote of the peer can win. The peer must also have the
+// barrier, and with it all that it had acknowledged, and its forgotten promise (Q3) must have
+// expired.
+static bool has_caught_up(const struct raft *r, const struct progress *peer)
+{
+    return r->committed >= peer->barrier && peer->match >= peer->barrier &&
+           r->now_ns >= peer->forgotten_ns;
+}
+
+void leader_poll_catch_ups(struct raft *r)
+{
+    for (uint32_t i = 0; i < r->leader.count; i++) {
+        struct progress *peer = &r->leader.peers[i];
+        if (peer->barrier > r->durable.log.last && r->transfer.to == 0 &&
+            raft_log_has_capacity(&r->durable.log, 0, false)) {
+            leader_append(r, &(struct raft_entry){.type = RAFT_NOOP});
+        } else if (peer->barrier != 0 && has_caught_up(r, peer)) {
+            peer->barrier = 0;
+            leader_request_round(r);
+        }
+    }
 }
 
 // --- Append responses ----------------------------------------------------------------------------
@@ -127,16 +208,19 @@ static void on_accepted(struct raft *r, struct progress *peer, uint64_t index)
     r->leader.has_unsent |= peer->next <= r->durable.log.last || needs_commit_update(r, peer);
 }
 
-// Q5: finds the latest heartbeat round that a majority has acknowledged. The round stays valid
-// after a membership change, because the majorities of consecutive configurations overlap.
+// Q5: finds the latest heartbeat round that a majority has acknowledged, and the time until which a
+// majority is bound. Both stay valid after a membership change, because the majorities of
+// consecutive configurations overlap.
 static void update_quorum_round(struct raft *r)
 {
-    uint64_t rounds[RAFT_VOTERS_MAX];
+    uint64_t rounds[RAFT_VOTERS_MAX], promises[RAFT_VOTERS_MAX];
+    int64_t own_ns = lease_end_ns(r->leader.round_ns, r->config.election_ns);
     uint32_t count = 0;
     for (uint32_t i = 0; i < r->configuration.members.count; i++) {
         const struct raft_member *member = &r->configuration.members.list[i];
         if (member->votes) {
             const struct progress *peer = leader_progress(r, member->id);
+            promises[count] = (uint64_t)(peer != NULL ? peer->promised_ns : own_ns);
             rounds[count++] = (uint64_t)(peer != NULL ? peer->round_ns : r->leader.round_ns);
         }
     }
@@ -144,18 +228,42 @@ static void update_quorum_round(struct raft *r)
     if (quorum_round_ns > r->leader.quorum_round_ns) {
         r->leader.quorum_round_ns = quorum_round_ns;
     }
+    int64_t lease_ns = (int64_t)configuration_quorum_value(promises, count);
+    if (lease_ns > r->leader.lease_ns) {
+        r->leader.lease_ns = lease_ns;
+    }
+}
+
+// Q11: a peer is bound for its own T, and the lease uses no more than the leader's T. A peer of
+// release 0.2.0 does not tell its T, so the shortest known T is assumed.
+static void on_round_acknowledged(struct raft *r, struct progress *peer, int64_t round_ns)
+{
+    int64_t election_ns = peer->election_ns != 0 ? peer->election_ns : r->leader.shortest_ns;
+    election_ns = election_ns < r->config.election_ns ? election_ns : r->config.election_ns;
+    int64_t promised_ns = lease_end_ns(round_ns, election_ns);
+    peer->promised_ns = promised_ns > peer->promised_ns ? promised_ns : peer->promised_ns;
+    peer->round_ns = round_ns;
+    update_quorum_round(r);
 }
 
 void leader_receive_append_response(struct raft *r, const struct raft_message *m)
 {
     struct progress *peer = find_peer(r, m->from);
-    if (peer == NULL || m->round_ns > r->leader.round_ns || m->index > r->durable.log.last) {
+    if (peer == NULL || m->round_ns > r->leader.round_ns || m->index > r->durable.log.last ||
+        !track_catch_up(r, peer, m)) {
         return;
     }
     peer->heard_ns = r->now_ns;
-    if (m->round_ns > peer->round_ns) {
-        peer->round_ns = m->round_ns;
-        update_quorum_round(r);
+    if (m->election_ns != peer->election_ns) {
+        peer->election_ns = m->election_ns;
+        update_shortest(r);
+    }
+    bool is_new_round = m->round_ns > peer->round_ns;
+    if (m->is_legacy && is_new_round && !m->ok && m->index <= peer->match) {
+        forget_match(r, peer); // release 0.2.0 does not notice that it has lost entries
+    }
+    if (is_new_round && counts(r, peer)) {
+        on_round_acknowledged(r, peer, m->round_ns);
     }
     if (m->ok) {
         on_accepted(r, peer, m->index);
@@ -202,7 +310,7 @@ void leader_advance_commit(struct raft *r, struct raft_effects *fx)
         const struct raft_member *member = &r->configuration.members.list[i];
         if (member->votes) {
             const struct progress *peer = leader_progress(r, member->id);
-            stored[count++] = peer != NULL ? peer->match : r->durable.stored;
+            stored[count++] = peer == NULL ? r->durable.stored : counts(r, peer) ? peer->match : 0;
         }
     }
     uint64_t index = configuration_quorum_value(stored, count);
@@ -210,6 +318,9 @@ void leader_advance_commit(struct raft *r, struct raft_effects *fx)
         raft_log_commit(r, index);
         r->leader.has_unsent = true;
         send_removal_notice(r, fx);
+    }
+    if (r->committed > r->durable.stored && r->leader.outpaced_ns == RAFT_NEVER) {
+        r->leader.outpaced_ns = r->now_ns;
     }
 }
 
@@ -240,6 +351,11 @@ static struct raft_message *emit_append(const struct raft *r, struct raft_effect
     m->index = index;
     m->index_term = raft_log_term(&r->durable.log, index);
     m->commit = r->committed;
+    if (peer->awaits_release && peer->barrier == 0) {
+        m->catch_up = peer->catch_up;
+    } else {
+        m->index_hint = peer->match;
+    }
     m->round_ns = r->leader.round_ns;
     return m;
 }
@@ -348,11 +464,9 @@ bool leader_has_committed_in_term(const struct raft *r)
     return r->term.state == STATE_LEADER && r->committed >= r->leader.first;
 }
 
-// Q5: the lease lasts 0.9 T, which tolerates a clock rate error of 5 %: 0.9 / 0.95 < 1 / 1.05.
 int64_t leader_lease_ns(const struct raft *r)
 {
-    bool has_quorum = r->leader.quorum_round_ns > 0;
-    return has_quorum ? r->leader.quorum_round_ns + r->config.election_ns * 9 / 10 : LONG_AGO_NS;
+    return r->leader.quorum_round_ns > 0 ? r->leader.lease_ns : LONG_AGO_NS;
 }
 
 bool leader_is_removed(const struct raft *r)
@@ -373,6 +487,19 @@ void leader_check_quorum(struct raft *r)
     if (r->now_ns >= quorum_deadline_ns(r)) {
         term_step_down(r, RAFT_END_LEASE);
     }
+}
+
+void leader_on_stored(struct raft *r)
+{
+    r->leader.outpaced_ns = RAFT_NEVER;
+}
+
+// Stepping down helps at once if the others commit without this disk. Otherwise their disks may be
+// just as slow, so the leader waits three times as long.
+bool leader_is_disk_stalled(const struct raft *r)
+{
+    return r->now_ns - r->leader.outpaced_ns >= raft_log_stall_ns(r) ||
+           r->now_ns - r->durable.unsaved_since_ns >= 3 * raft_log_stall_ns(r);
 }
 
 int64_t leader_due_ns(const struct raft *r)

@@ -27,6 +27,12 @@ bool leader_start_round(struct raft *r);
 void leader_send(struct raft *r, bool round, struct raft_effects *fx);
 // Q5: steps down if no majority has responded for T.
 void leader_check_quorum(struct raft *r);
+// Q12: appends the barrier for a peer that is catching up, and ends each complete catch-up.
+void leader_poll_catch_ups(struct raft *r);
+// Q14: called before the commit index is advanced for a finished transaction.
+void leader_on_stored(struct raft *r);
+// Q14: returns whether this member's disk is too slow for a leader.
+bool leader_is_disk_stalled(const struct raft *r);
 
 const struct progress *leader_progress(const struct raft *r, uint64_t id); // NULL: unknown peer
 // Returns whether this member is the leader and has committed an entry of the current term.

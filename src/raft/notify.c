@@ -35,7 +35,7 @@ static void notify_lease(struct raft *r, struct raft_effects *fx)
     } else if (may_act && r->reported.until_ns == 0) {
         report_lease(r, RAFT_LEASE_ACQUIRED, fx);
     } else if (may_act &&
-               leader_lease_ns(r) - r->reported.until_ns >= r->config.election_ns * 3 / 10) {
+               leader_lease_ns(r) - r->reported.until_ns >= r->leader.shortest_ns * 3 / 10) {
         report_lease(r, RAFT_LEASE_RENEWED, fx);
     }
 }

@@ -18,6 +18,10 @@ struct raft_message *output_message(const struct raft *r, struct raft_effects *f
     effect->send.after = r->durable.term_vote_seq;
     effect->send.message =
         (struct raft_message){.type = type, .from = r->config.id, .to = to, .term = r->term.number};
+    if (type == RAFT_APPEND_RESPONSE) {
+        effect->send.message.election_ns = r->config.election_ns;
+        effect->send.message.catch_up = r->term.catch_up;
+    }
     return &effect->send.message;
 }
 

@@ -44,7 +44,7 @@ static bool is_valid(const struct raft *r, const struct raft_message *m)
            (m->term > 0 || m->type == RAFT_VOTE_RESPONSE) && m->term < RAFT_NUMBER_MAX &&
            m->index < RAFT_NUMBER_MAX && m->index_term <= m->term &&
            m->index_hint < RAFT_NUMBER_MAX && m->commit < RAFT_NUMBER_MAX && m->round_ns >= 0 &&
-           (m->type != RAFT_APPEND || is_valid_append(m));
+           m->election_ns >= 0 && (m->type != RAFT_APPEND || is_valid_append(m));
 }
 
 // Rejects an append from a stale term, so that its sender learns the current term.
@@ -145,10 +145,15 @@ static enum raft_result propose_command(struct raft *r, const struct raft_entry 
 
 static void on_stored(struct raft *r, const struct raft_save *save, struct raft_effects *fx)
 {
+    uint64_t term_vote_seq = r->durable.term_vote_seq;
+    if (r->durable.stored_seq < term_vote_seq && save->seq >= term_vote_seq) {
+        term_on_stored(r);
+    }
     raft_log_on_stored(r, save);
     election_on_stored(r);
     follower_on_stored(r, fx);
     if (r->term.state == STATE_LEADER) {
+        leader_on_stored(r);
         leader_advance_commit(r, fx);
     }
 }
@@ -223,7 +228,12 @@ static void run_timers(struct raft *r, struct raft_effects *fx)
     if (r->term.state == STATE_LEADER && leader_is_removed(r)) {
         transfer_and_step_down(r, RAFT_END_REMOVED, fx);
     }
+    if (r->term.state == STATE_LEADER && leader_is_disk_stalled(r)) {
+        leader_send(r, false, fx);
+        transfer_and_step_down(r, RAFT_END_DISK, fx);
+    }
     if (r->term.state == STATE_LEADER) {
+        leader_poll_catch_ups(r);
         bool round = leader_start_round(r);
         if (round) {
             read_index_on_round(r);
@@ -247,6 +257,7 @@ void raft_step(struct raft *r, const struct raft_input *input, struct raft_effec
     transfer_poll(r, fx);
     read_index_check(r, fx);
     notify_changes(r, fx);
+    raft_log_time_disk(r);
 }
 
 size_t raft_bytes(void)
@@ -374,8 +385,38 @@ bool raft_progress(const struct raft *r, uint64_t id, uint64_t *match, int64_t *
 {
     const struct progress *peer = r->term.state == STATE_LEADER ? leader_progress(r, id) : NULL;
     if (peer != NULL) {
-        *match = peer->match;
+        *match = peer->awaits_release ? 0 : peer->match;
         *heard_ns = peer->heard_ns;
     }
     return peer != NULL;
+}
+
+bool raft_peer(const struct raft *r, uint64_t id, struct raft_peer *result)
+{
+    const struct progress *peer = r->term.state == STATE_LEADER ? leader_progress(r, id) : NULL;
+    if (peer != NULL) {
+        *result = (struct raft_peer){.election_ns = peer->election_ns,
+                                     .is_catching_up = peer->awaits_release};
+    }
+    return peer != NULL;
+}
+
+int64_t raft_promise_ns(const struct raft *r)
+{
+    return r->term.promise_ns;
+}
+
+bool raft_is_catching_up(const struct raft *r)
+{
+    return r->term.catch_up != 0;
+}
+
+int64_t raft_unsaved_since_ns(const struct raft *r)
+{
+    return r->durable.unsaved_since_ns;
+}
+
+bool raft_is_disk_stalled(const struct raft *r, int64_t now_ns)
+{
+    return now_ns - r->durable.unsaved_since_ns >= raft_log_stall_ns(r);
 }

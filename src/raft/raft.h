@@ -2,7 +2,7 @@
 // The Raft state machine of one cluster member (Ongaro, "Consensus: Bridging Theory and Practice",
 // 2014), with pre-vote, leader leases and single-server membership changes. The module is pure:
 // time and randomness are passed in, effects are returned as data, and nothing is allocated.
-// doc/strict.md defines the rules Q1 to Q10 that the comments cite. T is the election timeout.
+// doc/strict.md defines the rules Q1 to Q15 that the comments cite. T is the election timeout.
 #ifndef RAFT_RAFT_H
 #define RAFT_RAFT_H
 
@@ -75,6 +75,8 @@ struct raft_saved {
     struct raft_snapshot snapshot;
     // The store was just created, so this member cannot have backed a leader's lease (Q4).
     bool is_new;
+    int64_t promise_ns;  // Q11: the stored raft_promise_ns(); 0: none
+    bool is_catching_up; // Q12: the stored raft_is_catching_up(), or the store has lost data
 };
 
 // --- Messages ------------------------------------------------------------------------------------
@@ -83,6 +85,7 @@ enum raft_message_type {
     RAFT_REQUEST_VOTE,  // RequestVote. index, index_term: the sender's last entry; round_ns
     RAFT_VOTE_RESPONSE, // RequestVote response. ok; round_ns is copied from the request
     // AppendEntries. index, index_term: the preceding entry; commit, round_ns, count, entries.
+    // index_hint: the last entry that the receiver has acknowledged to this leader.
     RAFT_APPEND,
     // AppendEntries response. If ok, the log is stored up to `index`. Otherwise the append at
     // `index` was rejected, and index_hint and index_term name the last entry at which the logs may
@@ -103,9 +106,15 @@ struct raft_message {
     // the value. An append with 0 requests no response.
     int64_t round_ns;
     bool ok;
-    bool is_pre_vote; // Q2: a pre-vote, which does not change the receiver's state
-    bool by_transfer; // Q9: the election is part of a leadership transfer
-    uint32_t count;   // number of entries from index + 1; the sender gets them from raft_entry()
+    bool is_pre_vote;    // Q2: a pre-vote, which does not change the receiver's state
+    bool by_transfer;    // Q9: the election is part of a leadership transfer
+    bool is_pair;        // Q12: the candidate and the receiver are the only voters
+    bool is_legacy;      // the sender is of release 0.2.0, which knows neither Q11 nor Q12
+    int64_t election_ns; // Q11: the sender's T, in an append response; 0: unknown
+    // Q12: in an append response, the random id of the sender's catch-up. In an append, the id of a
+    // catch-up that is complete. 0: none.
+    uint32_t catch_up;
+    uint32_t count; // number of entries from index + 1; the sender gets them from raft_entry()
     const struct raft_entry *entries; // set only in received messages
 };
 
@@ -129,9 +138,10 @@ enum raft_input_type {
     RAFT_IN_STOP,            // this member is shutting down; a leader transfers leadership at once
 };
 
-// Changes that the caller must persist in one transaction: the current term and vote, and the
-// entries `from` to `last`, which replace all stored entries from `from` on. The caller may write
-// fewer entries and report that by lowering `last`.
+// Changes that the caller must persist in one transaction: the current term and vote,
+// raft_promise_ns(), raft_is_catching_up(), and the entries `from` to `last`, which replace all
+// stored entries from `from` on. The caller may write fewer entries and report that by lowering
+// `last`.
 struct raft_save {
     uint64_t seq;
     uint64_t from, last;
@@ -163,8 +173,8 @@ enum raft_result {
     RAFT_NOT_LEADER, // raft_leader() may know the leader
     RAFT_BUSY,       // the log is full until the next snapshot, or a transfer is in progress
     RAFT_TOO_LONG,   // the entry exceeds RAFT_ENTRY_MAX
-    // Q7: the previous change is uncommitted, no entry of this term is committed, or a leadership
-    // transfer is in progress.
+    // Q7: the previous change is uncommitted, no entry of this term is committed, a leadership
+    // transfer is in progress, or the new majority would need a voter that is catching up (Q12).
     RAFT_CHANGING,
     RAFT_NO_CHANGE,  // the member already has that role, or is not a valid transfer target
     RAFT_TOO_MANY,   // the limit of voters or members is reached
@@ -177,6 +187,7 @@ enum raft_lease_end {
     RAFT_END_TERM,     // another member has a higher term
     RAFT_END_TRANSFER, // Q9: leadership transfer
     RAFT_END_REMOVED,  // this member is no longer a voter
+    RAFT_END_DISK,     // Q14: this member's disk has stalled
 };
 
 enum raft_effect_type {
@@ -266,8 +277,26 @@ void raft_describe_snapshot(const struct raft *raft, uint64_t index,
 // Returns the latest configuration in the log and reports whether that configuration is committed.
 const struct raft_members *raft_members(const struct raft *raft, bool *committed);
 
-// Reports a peer's match index and the time of its last response. Returns false if this member is
-// not the leader or the peer is unknown.
+// Reports a peer's match index (0 while it is catching up) and the time of its last response.
+// Returns false if this member is not the leader or the peer is unknown.
 bool raft_progress(const struct raft *raft, uint64_t id, uint64_t *match, int64_t *heard_ns);
+
+// What the leader knows of another member's condition.
+struct raft_peer {
+    int64_t election_ns; // the peer's T; 0: no response yet, or a peer of release 0.2.0
+    bool is_catching_up; // Q12
+};
+
+// Returns false if this member is not the leader or the peer is unknown.
+bool raft_peer(const struct raft *raft, uint64_t id, struct raft_peer *peer);
+
+// Q11: returns how long this member must withhold its vote after its next start.
+int64_t raft_promise_ns(const struct raft *raft);
+// Q12: returns whether this member has lost acknowledged data and counts towards no majority.
+bool raft_is_catching_up(const struct raft *raft);
+// Returns since when changes have awaited a transaction's end, or RAFT_NEVER if all are durable.
+int64_t raft_unsaved_since_ns(const struct raft *raft);
+// Q14: returns whether a transaction has been overdue for 3 T, and for at least 3 s.
+bool raft_is_disk_stalled(const struct raft *raft, int64_t now_ns);
 
 #endif

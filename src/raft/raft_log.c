@@ -2,6 +2,7 @@
 #include "raft_log.h"
 
 #include "raft_state.h"
+#include "util/time_units.h"
 
 #include <assert.h>
 #include <string.h>
@@ -134,6 +135,7 @@ void raft_log_durable_init(struct raft *r, const struct raft_saved *saved)
     raft_log_init(&r->durable.log, &r->config);
     raft_log_reset(&r->durable.log, saved->snapshot.index, saved->snapshot.term);
     r->durable.stored = saved->snapshot.index;
+    r->durable.unsaved_since_ns = RAFT_NEVER;
 }
 
 void raft_log_restore(struct raft *r, const struct raft_entry *entry)
@@ -145,6 +147,11 @@ void raft_log_restore(struct raft *r, const struct raft_entry *entry)
 void raft_log_record_term_vote(struct raft *r)
 {
     r->durable.term_vote_seq = ++r->durable.seq;
+}
+
+void raft_log_record_lazily(struct raft *r)
+{
+    r->durable.seq++;
 }
 
 void raft_log_record_append(struct raft *r, const struct raft_entry *entry)
@@ -179,10 +186,27 @@ void raft_log_on_stored(struct raft *r, const struct raft_save *save)
 {
     assert(save->seq <= r->durable.seq);
     r->durable.stored_seq = save->seq;
+    r->durable.unsaved_since_ns = RAFT_NEVER;
     if (save->seq >= r->durable.truncate_seq && save->last > r->durable.stored) {
         assert(save->last <= r->durable.log.last);
         r->durable.stored = save->last;
     }
+}
+
+void raft_log_time_disk(struct raft *r)
+{
+    struct durable_log *d = &r->durable;
+    if (d->seq == d->stored_seq && d->stored >= d->log.last) {
+        d->unsaved_since_ns = RAFT_NEVER;
+    } else if (d->unsaved_since_ns == RAFT_NEVER) {
+        d->unsaved_since_ns = r->now_ns;
+    }
+}
+
+// A short T does not make the disk faster, hence the lower bound.
+int64_t raft_log_stall_ns(const struct raft *r)
+{
+    return 3 * (r->config.election_ns > NS_PER_S ? r->config.election_ns : NS_PER_S);
 }
 
 void raft_log_commit(struct raft *r, uint64_t index)

@@ -51,6 +51,8 @@ void raft_log_restore(struct raft *r, const struct raft_entry *entry);
 
 // Records a change of the term or the vote.
 void raft_log_record_term_vote(struct raft *r);
+// Records a change of persistent state that no message has to wait for.
+void raft_log_record_lazily(struct raft *r);
 // Requires raft_log_has_capacity().
 void raft_log_record_append(struct raft *r, const struct raft_entry *entry);
 // Truncates the log after `last`.
@@ -61,6 +63,10 @@ void raft_log_record_reset(struct raft *r, uint64_t index, uint64_t term);
 void raft_log_record_compact(struct raft *r, uint64_t index);
 
 void raft_log_on_stored(struct raft *r, const struct raft_save *save);
+// Q14: starts timing the disk if changes await a transaction. Called at the end of each step.
+void raft_log_time_disk(struct raft *r);
+// Q14: returns how long a transaction may take before the disk counts as stalled.
+int64_t raft_log_stall_ns(const struct raft *r);
 
 // Raises the commit index, at or below which no member will ever replace an entry.
 void raft_log_commit(struct raft *r, uint64_t index);

@@ -20,11 +20,12 @@ enum raft_state { STATE_FOLLOWER, STATE_PRE_CANDIDATE, STATE_CANDIDATE, STATE_LE
 // Q1: the log and its persistence state. Every change to persistent state gets a sequence number.
 struct durable_log {
     struct raft_log log;
-    uint64_t seq;           // latest change
-    uint64_t term_vote_seq; // latest change of the term or vote
-    uint64_t truncate_seq;  // latest log truncation
-    uint64_t stored_seq;    // changes up to this number are durable
-    uint64_t stored;        // log entries up to this index are durable
+    uint64_t seq;             // latest change
+    uint64_t term_vote_seq;   // latest change of the term or vote
+    uint64_t truncate_seq;    // latest log truncation
+    uint64_t stored_seq;      // changes up to this number are durable
+    uint64_t stored;          // log entries up to this index are durable
+    int64_t unsaved_since_ns; // Q14: start of the wait for the next transaction; RAFT_NEVER: none
 };
 
 // The latest configuration (member list) in the log, committed or not (Q7).
@@ -43,15 +44,23 @@ struct term {
     int64_t sticky_until_ns;        // end of leader stickiness (Q3, Q4)
     int64_t election_deadline_ns;   // election deadline; RAFT_NEVER for a non-voter or the leader
     bool is_removed;                // Q10: this member was notified of its removal
+    bool is_campaign_open;          // Q13: votes for this member in this term can still elect it
+    int64_t promise_ns;             // Q11: the longest T that a lease may rely on; persistent
+    int64_t promise_end_ns;         // when the promises of the previous process have expired
+    uint32_t catch_up;              // Q12: random id of the catch-up in progress; 0: none
 };
 
-// The votes collected in this member's current election or pre-vote.
-struct election {
-    int64_t round_ns; // when the votes were requested
-    bool by_transfer;
+// The votes collected in an election or a pre-vote.
+struct tally {
+    int64_t round_ns;       // when the votes were requested
     uint64_t self_vote_seq; // the self-vote counts once this change is durable; 0: counts already
     uint32_t count;
     uint64_t from[RAFT_VOTERS_MAX];
+};
+
+// Q13: an election stays open during the pre-vote for the next term, so each has a tally.
+struct election {
+    struct tally votes, pre_votes;
 };
 
 enum progress_mode {
@@ -69,12 +78,31 @@ struct progress {
     uint64_t reported; // the commit index last sent to the peer
     int64_t round_ns, heard_ns;
     int64_t progress_ns; // when `match` last advanced, or entries were sent with none in flight
+    int64_t election_ns; // Q11: the peer's T; 0: unknown
+    int64_t promised_ns; // Q11: a lease may rely on the peer until this time
+    // Q12: the peer's latest catch-up, and the entry that must be committed without the peer.
+    uint32_t catch_up;
+    uint64_t barrier;     // 0: the peer counts towards majorities
+    int64_t forgotten_ns; // the end of the promise that the peer made before the loss
+    bool awaits_release;  // the peer has not yet learnt that its catch-up is complete
+};
+
+struct follower_state {
+    uint64_t matched;      // the log matches the leader's up to this index
+    uint64_t acknowledged; // the highest index acknowledged to this leader
+    int64_t round_ns;      // the latest round received from this leader
+    // Q11: the last interval between the rounds of a leader of release 0.2.0, and the T that the
+    // intervals imply; 0: unknown.
+    int64_t interval_ns, leader_election_ns;
 };
 
 struct leader_state {
     uint64_t first;          // index of this term's first entry
     int64_t elected_ns;      // when this member was elected
     int64_t quorum_round_ns; // latest heartbeat round acknowledged by a majority
+    int64_t lease_ns;        // Q5: until when a majority has promised to elect no other member
+    int64_t shortest_ns;     // Q11: the shortest T among this member and its peers
+    int64_t outpaced_ns;     // Q14: since when the commit index is ahead of this member's disk
     int64_t round_ns;        // latest heartbeat round started
     int64_t due_ns;          // when the next round is due
     bool has_unsent;         // the next timer has messages to send
@@ -117,8 +145,7 @@ struct raft {
     PART(leader) struct leader_state leader;
     PART(transfer) struct transfer transfer;
     PART(read_index) struct read_index reads;
-    PART(follower) uint64_t matched;         // the log matches the leader's up to this index
-    PART(follower) int64_t pending_round_ns; // round whose response awaits a disk write; 0: none
+    PART(follower) struct follower_state follower;
     PART(notify) struct reported reported;
 };
 

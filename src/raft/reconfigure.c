@@ -13,6 +13,17 @@ static bool may_change(const struct raft *r)
            r->transfer.to == 0;
 }
 
+// Q12: a configuration whose majority needs a voter that is catching up could never be committed.
+static bool has_able_majority(const struct raft *r, const struct raft_members *members)
+{
+    uint32_t able = 0;
+    for (uint32_t i = 0; i < members->count; i++) {
+        const struct progress *peer = leader_progress(r, members->list[i].id);
+        able += members->list[i].votes && (peer == NULL || !peer->awaits_release);
+    }
+    return able > configuration_voter_count(members) / 2;
+}
+
 enum raft_result reconfigure_propose(struct raft *r, uint64_t id, enum raft_role role)
 {
     uint8_t bytes[CONFIGURATION_BYTES_MAX];
@@ -26,6 +37,9 @@ enum raft_result reconfigure_propose(struct raft *r, uint64_t id, enum raft_role
     enum raft_result result = configuration_change(&members, id, role);
     if (result != RAFT_ACCEPTED) {
         return result;
+    }
+    if (!has_able_majority(r, &members)) {
+        return RAFT_CHANGING;
     }
     uint32_t len = configuration_encode(&members, bytes);
     if (!raft_log_has_capacity(&r->durable.log, len, false)) {

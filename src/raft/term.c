@@ -14,7 +14,7 @@ static bool may_campaign(const struct raft *r)
     bool is_demotion_pending = r->configuration.index > r->committed && r->configuration.was_voter;
     return (configuration_has_voter(&r->configuration.members, r->config.id) ||
             is_demotion_pending) &&
-           !r->term.is_removed;
+           !r->term.is_removed && r->term.catch_up == 0;
 }
 
 static void campaign_at(struct raft *r, int64_t at_ns)
@@ -30,14 +30,35 @@ static void campaign_after(struct raft *r, int64_t from_ns, int64_t span_ns)
     campaign_at(r, (from_ns > sticky_ns ? from_ns : sticky_ns) + random_duration_ns(r, span_ns));
 }
 
+static uint32_t new_catch_up_id(const struct raft *r)
+{
+    return r->config.random_u32(r->config.random_context) | 1;
+}
+
 // Q4: a restart counts as contact with a leader, since the previous process may have just had such
-// contact.
+// contact. Q11: that process may have had a longer T, and a longer T is stored before a message
+// reveals it.
 void term_init(struct raft *r, const struct raft_saved *saved)
 {
     int64_t election_ns = r->config.election_ns;
     r->term = (struct term){.number = saved->term, .vote = saved->vote, .state = STATE_FOLLOWER};
-    r->term.sticky_until_ns = saved->is_new ? r->now_ns : r->now_ns + election_ns;
+    r->term.catch_up = saved->is_catching_up ? new_catch_up_id(r) : 0;
+    r->term.promise_ns = saved->promise_ns > election_ns ? saved->promise_ns : election_ns;
+    r->term.promise_end_ns = r->now_ns + r->term.promise_ns;
+    r->term.sticky_until_ns = saved->is_new ? r->now_ns : r->term.promise_end_ns;
+    if (r->term.promise_ns != saved->promise_ns) {
+        raft_log_record_term_vote(r);
+    }
     campaign_after(r, r->now_ns, saved->is_new ? election_ns / 8 : election_ns);
+}
+
+// Q11: stores a shorter T once no lease can rely on the longer one.
+static void shorten_promise(struct raft *r)
+{
+    if (r->term.promise_ns > r->config.election_ns && r->now_ns >= r->term.promise_end_ns) {
+        r->term.promise_ns = r->config.election_ns;
+        raft_log_record_lazily(r);
+    }
 }
 
 void term_step_down(struct raft *r, enum raft_lease_end reason)
@@ -47,6 +68,7 @@ void term_step_down(struct raft *r, enum raft_lease_end reason)
     }
     r->term.state = STATE_FOLLOWER;
     r->term.leader = 0;
+    r->term.is_campaign_open = false;
     campaign_after(r, r->now_ns + r->config.election_ns / 2, r->config.election_ns);
 }
 
@@ -67,13 +89,19 @@ void term_vote(struct raft *r, uint64_t id)
     campaign_after(r, r->now_ns + r->config.election_ns / 2, r->config.election_ns);
 }
 
-void term_on_leader_contact(struct raft *r, uint64_t leader)
+void term_on_leader_contact(struct raft *r, uint64_t leader, int64_t at_least_ns)
 {
     assert(r->term.state != STATE_LEADER);
+    int64_t until_ns =
+        r->now_ns + (at_least_ns > r->config.election_ns ? at_least_ns : r->config.election_ns);
     r->term.state = STATE_FOLLOWER;
     r->term.leader = leader;
     r->term.is_removed = false;
-    r->term.sticky_until_ns = r->now_ns + r->config.election_ns;
+    r->term.is_campaign_open = false;
+    if (until_ns > r->term.sticky_until_ns) {
+        r->term.sticky_until_ns = until_ns;
+    }
+    shorten_promise(r);
     campaign_after(r, r->now_ns, r->config.election_ns);
 }
 
@@ -97,13 +125,16 @@ void term_become_candidate(struct raft *r)
     r->term.leader = 0;
     r->term.number++;
     r->term.vote = r->config.id;
+    r->term.is_campaign_open = true;
     raft_log_record_term_vote(r);
     term_reset_election_timer(r);
 }
 
 void term_become_leader(struct raft *r)
 {
-    assert(r->term.state == STATE_CANDIDATE);
+    assert(r->term.is_campaign_open);
+    r->term.is_campaign_open = false;
+    shorten_promise(r);
     r->term.state = STATE_LEADER;
     r->term.leader = r->config.id;
     r->term.election_deadline_ns = RAFT_NEVER;
@@ -117,8 +148,31 @@ void term_on_configuration(struct raft *r)
     }
 }
 
+void term_on_stored(struct raft *r)
+{
+    int64_t earliest_ns = r->now_ns + r->config.election_ns / 4;
+    if (r->term.vote != 0 && r->term.election_deadline_ns < earliest_ns) {
+        term_reset_election_timer(r);
+    }
+}
+
+void term_begin_catch_up(struct raft *r)
+{
+    r->term.catch_up = new_catch_up_id(r);
+    raft_log_record_term_vote(r);
+    term_on_configuration(r);
+}
+
+void term_end_catch_up(struct raft *r)
+{
+    r->term.catch_up = 0;
+    raft_log_record_lazily(r);
+    term_on_configuration(r);
+}
+
 void term_on_removed(struct raft *r)
 {
+    r->term.is_campaign_open = false;
     r->term.is_removed = true;
     r->term.state = STATE_FOLLOWER;
     r->term.leader = 0;

@@ -12,8 +12,9 @@ void term_init(struct raft *r, const struct raft_saved *saved);
 void term_begin(struct raft *r, uint64_t number);
 // Votes for another member. No vote may have been cast in this term.
 void term_vote(struct raft *r, uint64_t id);
-// Q3: records contact with the leader, which renews leader stickiness.
-void term_on_leader_contact(struct raft *r, uint64_t leader);
+// Q3: records contact with the leader, which renews leader stickiness for T, or for
+// `at_least_ns` if that is longer.
+void term_on_leader_contact(struct raft *r, uint64_t leader, int64_t at_least_ns);
 // Q2: becomes a pre-candidate.
 void term_become_pre_candidate(struct raft *r);
 // Becomes a candidate in the next term.
@@ -27,6 +28,11 @@ void term_step_down(struct raft *r, enum raft_lease_end reason);
 void term_reset_election_timer(struct raft *r);
 // Sets or clears the election deadline if this member has become or ceased to be a voter.
 void term_on_configuration(struct raft *r);
+// Q13: the term and vote have become durable, so the election timer starts again.
+void term_on_stored(struct raft *r);
+// Q12: this member has lost acknowledged data, or has regained it.
+void term_begin_catch_up(struct raft *r);
+void term_end_catch_up(struct raft *r);
 // Q10: this member was removed and stops campaigning.
 void term_on_removed(struct raft *r);
 // The leader is reported down: its followers campaign at staggered times once its lease has

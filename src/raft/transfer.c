@@ -7,6 +7,7 @@
 #include "term.h"
 
 // Returns the other voter with the highest match index, or 0. The most recent response breaks ties.
+// Q12: a voter that is catching up cannot campaign.
 static uint64_t best_successor(const struct raft *r)
 {
     const struct progress *found = NULL;
@@ -14,7 +15,8 @@ static uint64_t best_successor(const struct raft *r)
         const struct progress *peer = &r->leader.peers[i];
         bool is_better = found == NULL || peer->match > found->match ||
                          (peer->match == found->match && peer->heard_ns > found->heard_ns);
-        if (configuration_has_voter(&r->configuration.members, peer->id) && is_better) {
+        if (configuration_has_voter(&r->configuration.members, peer->id) && !peer->awaits_release &&
+            is_better) {
             found = peer;
         }
     }
@@ -30,7 +32,8 @@ enum raft_result transfer_begin(struct raft *r, uint64_t to)
         return RAFT_CHANGING;
     }
     to = to != 0 ? to : best_successor(r);
-    if (to == r->config.id || !configuration_has_voter(&r->configuration.members, to)) {
+    if (to == r->config.id || !configuration_has_voter(&r->configuration.members, to) ||
+        leader_progress(r, to)->awaits_release) {
         return RAFT_NO_CHANGE;
     }
     r->transfer = (struct transfer){.to = to, .end_ns = r->now_ns + r->config.election_ns};

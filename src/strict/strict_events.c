@@ -40,6 +40,7 @@ static const char *reason_of(enum raft_lease_end cause)
     switch (cause) {
     case RAFT_END_TRANSFER:
     case RAFT_END_TERM:
+    case RAFT_END_DISK:
         return "handover";
     case RAFT_END_REMOVED:
         return "disabled";

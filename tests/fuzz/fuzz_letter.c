@@ -39,7 +39,9 @@ static void check_message(const uint8_t *bytes, size_t len)
                m.index == again.index && m.index_term == again.index_term &&
                m.index_hint == again.index_hint && m.commit == again.commit &&
                m.round_ns == again.round_ns && m.round_ns >= 0 && m.ok == again.ok &&
-               m.is_pre_vote == again.is_pre_vote && m.by_transfer == again.by_transfer);
+               m.is_pre_vote == again.is_pre_vote && m.by_transfer == again.by_transfer &&
+               m.is_pair == again.is_pair && m.is_legacy == again.is_legacy &&
+               m.catch_up == again.catch_up && m.election_ns == again.election_ns);
         buffer_free(&written);
     }
     free(entries);

@@ -144,4 +144,4 @@ def judge_finds_calls_done_twice(world: World) -> None:
 @case(seconds=30)
 def judge_finds_two_leaders(world: World) -> None:
     """A leader counts on its lease for longer than the others are loyal."""
-    find_planted(world, "two lead for", "src/raft/leader.c", "r->config.election_ns * 9 / 10", "r->config.election_ns * 3")
+    find_planted(world, "two lead for", "src/raft/leader.c", "election_ns * 9 / 10", "election_ns * 3")

@@ -1,80 +1,12 @@
 // SPDX-License-Identifier: MIT
 #include "cluster.h"
 
-#include "cluster_disk.h"
+#include "cluster_state.h"
 #include "core/base/name.h"
-#include "sim/world/event_heap.h"
 #include "sim/world/xalloc.h"
 
 #include <assert.h>
 #include <string.h>
-
-// An item in flight: a message to a member, possibly with a snapshot, or the completion of a disk
-// transaction.
-struct parcel {
-    bool is_stored;
-    struct raft_message message;
-    bool has_snapshot;
-    struct disk_snapshot snapshot;
-    uint32_t count;
-    struct disk_entry entries[];
-};
-
-// A pending call or read.
-struct requests {
-    uint64_t number, at; // `at`: log index of a call, or ticket of a read
-    bool is_read;
-};
-
-struct held { // a message delayed until transaction `after` is durable
-    struct parcel *parcel;
-    uint64_t after;
-};
-
-struct member {
-    struct raft *raft; // NULL while down
-    void *memory, *headers, *bytes;
-    uint32_t incarnation;
-    bool is_frozen, was_up;
-    uint64_t id, led_term;
-    int64_t offset_ns; // clock reading at true time 0
-    double rate;
-    struct span flush;
-    double patience; // see cluster_set_election_timeout()
-
-    struct disk disk;
-    bool is_writing;
-    struct disk_write write;
-    bool has_snapshot, is_own; // snapshot for the next transaction
-    struct disk_snapshot snapshot;
-    uint64_t stored_seq;
-
-    uint64_t applied, state;
-    uint64_t ticket;
-    struct requests *requests;
-    size_t request_count, request_capacity;
-    struct held *held;
-    size_t held_count, held_capacity;
-    struct parcel **inbox; // items that arrived while frozen
-    size_t inbox_count, inbox_capacity;
-    int64_t armed_ns;
-};
-
-struct cluster {
-    struct cluster_config config;
-    cluster_event_fn *emit;
-    void *context;
-    struct prng prng;
-    int64_t now_ns;
-    struct event_heap queue;
-    struct member members[CLUSTER_NODES_MAX];
-    bool cut[CLUSTER_NODES_MAX][CLUSTER_NODES_MAX];
-    int64_t delay_ns[CLUSTER_NODES_MAX][CLUSTER_NODES_MAX];
-    int64_t last_ns[CLUSTER_NODES_MAX]
-                   [CLUSTER_NODES_MAX]; // arrival time of each link's newest message
-    struct raft_effects effects;
-    uint32_t drawing; // the node that draw() serves
-};
 
 static void emit(struct cluster *c, struct cluster_event what)
 {
@@ -147,8 +79,25 @@ static struct parcel *copy_of(const struct parcel *parcel)
     return copy;
 }
 
+static void strip_to_legacy(struct raft_message *message)
+{
+    message->is_pair = false;
+    message->election_ns = 0;
+    message->catch_up = 0;
+    message->index_hint = message->type == RAFT_APPEND ? 0 : message->index_hint;
+}
+
+static bool is_guarded(const struct cluster *c, const struct member *m)
+{
+    return c->config.guards_rollbacks && m->disk.is_rolled_back && !raft_is_catching_up(m->raft);
+}
+
 static void leave(struct cluster *c, uint32_t node, struct parcel *parcel)
 {
+    if (c->members[node].is_legacy) {
+        strip_to_legacy(&parcel->message);
+        parcel->message.is_legacy = true;
+    }
     emit(c, (struct cluster_event){CLUSTER_EVENT_SEND, .node = node, .message = &parcel->message});
     if (prng_bernoulli(&c->prng, c->config.twice)) {
         post(c, copy_of(parcel));
@@ -407,6 +356,9 @@ static void step(struct cluster *c, uint32_t node, struct raft_input input,
 static void settle(struct cluster *c, uint32_t node)
 {
     struct member *m = &c->members[node];
+    if (is_guarded(c, m)) {
+        return;
+    }
     for (int i = 0; m->raft != NULL && raft_deadline_ns(m->raft) <= local_ns(c, m); i++) {
         assert(i < 1000); // guards against a timer livelock
         step(c, node, (struct raft_input){.type = RAFT_IN_TIMER}, NULL);
@@ -421,8 +373,19 @@ static void settle(struct cluster *c, uint32_t node)
 
 static void receive(struct cluster *c, uint32_t node, struct parcel *parcel)
 {
+    struct member *m = &c->members[node];
     if (parcel->is_stored) {
-        write_end_of(c, node);
+        m->is_write_due = m->is_hung;
+        if (!m->is_hung) {
+            write_end_of(c, node);
+        }
+        return;
+    }
+    if (m->is_legacy) {
+        strip_to_legacy(&parcel->message);
+    }
+    if (is_guarded(c, m) &&
+        (parcel->message.type != RAFT_APPEND || parcel->message.index_hint <= raft_last(m->raft))) {
         return;
     }
     struct raft_entry entries[256];
@@ -488,7 +451,7 @@ void cluster_start(struct cluster *c, uint32_t node)
     struct member *m = &c->members[node];
     assert(m->raft == NULL);
     struct raft_config config = {.id = m->id,
-                                 .election_ns = c->config.election_ns,
+                                 .election_ns = m->election_ns,
                                  .headers = m->headers,
                                  .headers_max = c->config.headers,
                                  .bytes = m->bytes,
@@ -499,7 +462,9 @@ void cluster_start(struct cluster *c, uint32_t node)
     struct raft_saved saved = {.term = m->disk.term,
                                .vote = m->disk.vote,
                                .snapshot = m->disk.snapshot.about,
-                               .is_new = !m->was_up && m->disk.snapshot.about.index > 0};
+                               .is_new = !m->was_up && m->disk.snapshot.about.index > 0,
+                               .promise_ns = m->disk.promise_ns,
+                               .is_catching_up = m->disk.is_catching_up};
     c->drawing = node;
     m->raft = raft_init(m->memory, &config, &saved, local_ns(c, m));
     for (size_t i = 0; i < m->disk.log.count; i++) {
@@ -526,7 +491,7 @@ static void empty(struct member *m)
         xfree(m->inbox[i]);
     }
     m->held_count = m->inbox_count = m->request_count = 0;
-    m->has_snapshot = m->is_writing = m->is_frozen = false;
+    m->has_snapshot = m->is_writing = m->is_frozen = m->is_hung = m->is_write_due = false;
 }
 
 void cluster_stop(struct cluster *c, uint32_t node)
@@ -587,6 +552,58 @@ void cluster_set_disk_latency(struct cluster *c, uint32_t node, struct span flus
 void cluster_set_election_timeout(struct cluster *c, uint32_t node, double share)
 {
     c->members[node].patience = share;
+}
+
+void cluster_set_election_ns(struct cluster *c, uint32_t node, int64_t election_ns)
+{
+    c->members[node].election_ns = election_ns;
+}
+
+void cluster_set_legacy(struct cluster *c, uint32_t node)
+{
+    c->members[node].is_legacy = true;
+}
+
+void cluster_hang_disk(struct cluster *c, uint32_t node)
+{
+    c->members[node].is_hung = true;
+}
+
+void cluster_resume_disk(struct cluster *c, uint32_t node)
+{
+    struct member *m = &c->members[node];
+    m->is_hung = false;
+    if (m->is_write_due) {
+        struct parcel *parcel = xcalloc(1, sizeof *parcel);
+        parcel->is_stored = true;
+        m->is_write_due = false;
+        arrive(c, node, parcel);
+    }
+}
+
+void cluster_copy_disk(struct cluster *c, uint32_t node)
+{
+    disk_copy(&c->members[node].copy, &c->members[node].disk);
+}
+
+void cluster_roll_back_disk(struct cluster *c, uint32_t node)
+{
+    struct member *m = &c->members[node];
+    assert(m->raft == NULL);
+    disk_copy(&m->disk, &m->copy);
+    m->disk.is_rolled_back = !m->disk.is_catching_up;
+    emit(c, (struct cluster_event){CLUSTER_EVENT_DATA_LOST, .node = node});
+}
+
+void cluster_damage_disk(struct cluster *c, uint32_t node)
+{
+    struct member *m = &c->members[node];
+    assert(m->raft == NULL);
+    m->disk.log.count = 0;
+    m->disk.snapshot = (struct disk_snapshot){0};
+    m->disk.is_catching_up = true;
+    m->disk.is_rolled_back = false;
+    emit(c, (struct cluster_event){CLUSTER_EVENT_DATA_LOST, .node = node});
 }
 
 static bool is_able(const struct member *m)
@@ -671,6 +688,16 @@ bool cluster_is_frozen(const struct cluster *c, uint32_t node)
     return c->members[node].is_frozen;
 }
 
+bool cluster_is_rolled_back(const struct cluster *c, uint32_t node)
+{
+    return c->members[node].disk.is_rolled_back;
+}
+
+bool cluster_lacks_data(const struct cluster *c, uint32_t node)
+{
+    return c->members[node].disk.is_rolled_back || c->members[node].disk.is_catching_up;
+}
+
 int64_t cluster_true_ns(const struct cluster *c, uint32_t node, int64_t at_ns)
 {
     return true_ns(&c->members[node], at_ns);
@@ -733,6 +760,8 @@ struct cluster *cluster_new(const struct cluster_config *config, cluster_event_f
         if (i < config->founders) {
             bootstrap(config, &m->disk);
         }
+        m->election_ns = m->disk.promise_ns = config->election_ns;
+        cluster_copy_disk(c, i);
     }
     return c;
 }
@@ -747,6 +776,7 @@ void cluster_free(struct cluster *c)
         struct member *m = &c->members[i];
         empty(m);
         disk_entries_free(&m->disk.log);
+        disk_entries_free(&m->copy.log);
         disk_entries_free(&m->write.log);
         xfree(m->memory);
         xfree(m->headers);

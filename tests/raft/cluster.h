@@ -28,6 +28,9 @@ struct cluster_config {
     uint32_t headers, bytes; // log capacity in entries and in bytes
     uint32_t append;         // bytes of entries per message; 0 means one entry
     uint32_t compact;        // log length that triggers a snapshot; 0 means only on request
+    // A rolled-back member is inert until it hears from a leader that knows of its loss. Nothing
+    // can be guaranteed if it takes part in an election before that.
+    bool guards_rollbacks;
 };
 
 // --- Events --------------------------------------------------------------------------------------
@@ -35,6 +38,7 @@ struct cluster_config {
 enum cluster_event_type {
     CLUSTER_EVENT_START,
     CLUSTER_EVENT_KILLED,    // killed
+    CLUSTER_EVENT_DATA_LOST, // the disk was rolled back or damaged
     CLUSTER_EVENT_SEND,      // `message`, at the time it leaves the node
     CLUSTER_EVENT_STEP,      // a Raft step, reported before its effects
     CLUSTER_EVENT_ELECTED,   // number: the term
@@ -80,6 +84,17 @@ void cluster_set_disk_latency(struct cluster *cluster, uint32_t node,
                               struct span flush); // disk latency
 // Fixes the node's election timeout at a fraction of its range. A negative `share` makes it random.
 void cluster_set_election_timeout(struct cluster *cluster, uint32_t node, double share);
+// Sets the node's T from its next start on.
+void cluster_set_election_ns(struct cluster *cluster, uint32_t node, int64_t election_ns);
+// Makes the node neither send nor see the message fields that release 0.2.0 lacks.
+void cluster_set_legacy(struct cluster *cluster, uint32_t node);
+
+void cluster_hang_disk(struct cluster *cluster, uint32_t node); // until resumed, or a kill
+void cluster_resume_disk(struct cluster *cluster, uint32_t node);
+void cluster_copy_disk(struct cluster *cluster, uint32_t node);
+// The node must be down for these two.
+void cluster_roll_back_disk(struct cluster *cluster, uint32_t node); // to the last copy
+void cluster_damage_disk(struct cluster *cluster, uint32_t node);    // the store drops all entries
 
 enum raft_result cluster_call(struct cluster *cluster, uint32_t node, uint64_t call);
 void cluster_read(struct cluster *cluster, uint32_t node, uint64_t read);
@@ -95,6 +110,10 @@ int64_t cluster_now_ns(const struct cluster *cluster);
 uint32_t cluster_size(const struct cluster *cluster);
 const struct raft *cluster_raft(const struct cluster *cluster, uint32_t node); // NULL while down
 bool cluster_is_frozen(const struct cluster *cluster, uint32_t node);
+// Returns whether the node's disk is an old copy that the node has not recognized.
+bool cluster_is_rolled_back(const struct cluster *cluster, uint32_t node);
+// Returns whether the node's disk has lost data that it has not regained.
+bool cluster_lacks_data(const struct cluster *cluster, uint32_t node);
 // Converts a time on the member's clock to true time.
 int64_t cluster_true_ns(const struct cluster *cluster, uint32_t node, int64_t local_ns);
 uint64_t cluster_state_hash(const struct cluster *cluster,

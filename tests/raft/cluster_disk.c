@@ -37,12 +37,24 @@ void disk_entries_free(struct disk_entries *entries)
     *entries = (struct disk_entries){0};
 }
 
+void disk_copy(struct disk *to, const struct disk *from)
+{
+    disk_entries_free(&to->log);
+    *to = *from;
+    to->log = (struct disk_entries){0};
+    for (size_t i = 0; i < from->log.count; i++) {
+        disk_entries_add(&to->log, &from->log.items[i]);
+    }
+}
+
 void disk_write_begin(struct disk_write *write, const struct raft *raft,
                       const struct raft_save *save)
 {
     write->save = *save;
     write->term = raft_term(raft);
     write->vote = raft_vote(raft);
+    write->promise_ns = raft_promise_ns(raft);
+    write->is_catching_up = raft_is_catching_up(raft);
     write->log.count = 0;
     for (uint64_t i = save->from; i <= save->last; i++) {
         struct raft_entry entry = raft_entry(raft, i);
@@ -66,6 +78,9 @@ void disk_write_end(const struct disk_write *write, struct disk *disk)
 {
     disk->term = write->term;
     disk->vote = write->vote;
+    disk->promise_ns = write->promise_ns;
+    disk->is_catching_up = write->is_catching_up;
+    disk->is_rolled_back = disk->is_rolled_back && !write->is_catching_up;
     if (write->has_snapshot && write->snapshot.about.index > disk->snapshot.about.index) {
         take_snapshot(disk, &write->snapshot);
     }

@@ -27,6 +27,9 @@ struct disk_snapshot {
 
 struct disk {
     uint64_t term, vote;
+    int64_t promise_ns;
+    bool is_catching_up;
+    bool is_rolled_back; // an old copy, which its member has not recognized yet
     struct disk_snapshot snapshot;
     struct disk_entries log; // entries after the snapshot
 };
@@ -34,6 +37,8 @@ struct disk {
 struct disk_write {
     struct raft_save save;
     uint64_t term, vote;
+    int64_t promise_ns;
+    bool is_catching_up;
     struct disk_entries log;   // entries starting at save.from
     bool has_snapshot, is_own; // is_own: created locally, not received from the leader
     struct disk_snapshot snapshot;
@@ -44,6 +49,8 @@ struct raft_entry disk_entry_borrow(const struct disk_entry *kept); // borrows t
 
 void disk_entries_add(struct disk_entries *entries, const struct disk_entry *entry);
 void disk_entries_free(struct disk_entries *entries);
+
+void disk_copy(struct disk *to, const struct disk *from);
 
 void disk_write_begin(struct disk_write *write, const struct raft *raft,
                       const struct raft_save *save);

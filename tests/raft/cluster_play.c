@@ -15,9 +15,11 @@
 //   start N...     stop N...     kill N...     freeze N...     thaw N...     compact N...
 //   cut N... | N...     cut N > N...     heal     delay S N > N...
 //   flush S N...     patience SHARE N...     gone N (notifies all others)
+//   election S N... (from the next start)     legacy N... (messages as in release 0.2.0)
+//   hang N...     resume N...     copy N...     rollback N...     damage N... (of disks)
 //   call N     read N     change N ID voter|observer|none     transfer N ID
 //   expect leader N|tagged N|nobody tagged|done COUNT|seen COUNT|applied N INDEX
-//   expect term N TERM|voters N ID...|refused|taken
+//   expect term N TERM|voters N ID...|refused|taken|behind N|level N (lacks data or not)
 #include "raft/cluster_referee.h"
 #include "sim/script/lexer.h"
 
@@ -47,7 +49,7 @@ static void print_event(const struct play *p, const struct cluster_event *what)
         [CLUSTER_EVENT_ELECTED] = "is elected", [CLUSTER_EVENT_APPLY] = "applies",
         [CLUSTER_EVENT_CALL] = "is called",     [CLUSTER_EVENT_CALL_DONE] = "has done",
         [CLUSTER_EVENT_INSTALL] = "installs",   [CLUSTER_EVENT_READ] = "is read",
-        [CLUSTER_EVENT_READ_DONE] = "has read",
+        [CLUSTER_EVENT_READ_DONE] = "has read", [CLUSTER_EVENT_DATA_LOST] = "loses data",
     };
     double at_s = (double)cluster_now_ns(p->cluster) / 1e9;
     if (what->type == CLUSTER_EVENT_SEND) {
@@ -178,9 +180,12 @@ static bool do_to_each(struct play *p, const char *name, int first)
     static const struct {
         const char *name;
         node_action *action;
-    } actions[] = {{"start", cluster_start}, {"stop", cluster_stop},
-                   {"kill", cluster_kill},   {"freeze", cluster_freeze},
-                   {"thaw", cluster_thaw},   {"compact", cluster_compact}};
+    } actions[] = {{"start", cluster_start},        {"stop", cluster_stop},
+                   {"kill", cluster_kill},          {"freeze", cluster_freeze},
+                   {"thaw", cluster_thaw},          {"compact", cluster_compact},
+                   {"hang", cluster_hang_disk},     {"resume", cluster_resume_disk},
+                   {"copy", cluster_copy_disk},     {"rollback", cluster_roll_back_disk},
+                   {"damage", cluster_damage_disk}, {"legacy", cluster_set_legacy}};
     for (size_t i = 0; i < sizeof actions / sizeof actions[0]; i++) {
         if (strcmp(name, actions[i].name) == 0) {
             for (int j = first; j < p->lines.count; j++) {
@@ -192,16 +197,19 @@ static bool do_to_each(struct play *p, const char *name, int first)
     return false;
 }
 
-static bool do_to_disks(struct play *p, const char *name, int first)
+// Actions that set a number for each node of a list.
+static bool set_for_each(struct play *p, const char *name, int first)
 {
-    bool is_flush = strcmp(name, "flush") == 0;
-    if (!is_flush && strcmp(name, "patience") != 0) {
+    bool is_flush = strcmp(name, "flush") == 0, is_election = strcmp(name, "election") == 0;
+    if (!is_flush && !is_election && strcmp(name, "patience") != 0) {
         return false;
     }
     int64_t ns = time_at(p, first);
     for (int i = first + 1; i < p->lines.count; i++) {
         if (is_flush) {
             cluster_set_disk_latency(p->cluster, node_at(p, i), (struct span){ns, ns});
+        } else if (is_election) {
+            cluster_set_election_ns(p->cluster, node_at(p, i), ns);
         } else {
             cluster_set_election_timeout(p->cluster, node_at(p, i), (double)ns / 1e9);
         }
@@ -282,6 +290,10 @@ static bool is_met(const struct play *p, int first)
     if (strcmp(what, "voters") == 0) {
         return has_voters(p, first + 1);
     }
+    if (strcmp(what, "behind") == 0 || strcmp(what, "level") == 0) {
+        return cluster_lacks_data(p->cluster, node_at(p, first + 1)) ==
+               (strcmp(what, "behind") == 0);
+    }
     if (strcmp(what, "refused") == 0 || strcmp(what, "taken") == 0) {
         return (p->result == RAFT_ACCEPTED) == (strcmp(what, "taken") == 0);
     }
@@ -312,7 +324,7 @@ static void action(struct play *p)
         notify_gone(p, node_at(p, 3));
     } else if (strcmp(name, "expect") == 0) {
         expect(p, 3);
-    } else if (!do_to_each(p, name, 3) && !do_to_disks(p, name, 3) && !ask(p, name, 3)) {
+    } else if (!do_to_each(p, name, 3) && !set_for_each(p, name, 3) && !ask(p, name, 3)) {
         refuse(p, "unknown action");
     }
 }

@@ -226,6 +226,10 @@ void cluster_referee_observe(struct cluster_referee *r, const struct cluster *c,
     case CLUSTER_EVENT_KILLED:
     case CLUSTER_EVENT_STEP:
         return;
+    case CLUSTER_EVENT_DATA_LOST: // RA5 cannot cover votes that the disk has lost
+        xfree(r->votes[what->node].items);
+        r->votes[what->node] = (struct list){0};
+        return;
     case CLUSTER_EVENT_SEND:
         check_vote(r, c, what);
         return;

@@ -8,7 +8,9 @@
 //   cluster_swarm -r RULING random|aimed [WORLDS [FIRST]]
 //       prints the first world whose first violation is of that invariant; fails if there is none
 //
-// A world lasts 20 s. Then all faults end, and a leader must be elected and remain.
+// A world lasts 20 s. Then all faults end, and a leader must be elected and remain. Half of
+// the worlds also have operators' and disks' faults: differing election timeouts, and slow, hung,
+// damaged and rolled-back disks.
 #include "raft/cluster_referee.h"
 #include "util/time_units.h"
 
@@ -17,13 +19,15 @@
 #include <stdlib.h>
 #include <string.h>
 
-enum { WORLD_S = 20, QUIET_T = 10 };
+enum { WORLD_S = 20, QUIET_T = 10, ELECTION_MIN_MS = 400, ELECTION_MAX_MS = 2500 };
 
 struct storm {
     struct cluster *cluster;
     struct cluster_referee *referee;
     struct prng prng;
     bool is_aimed, is_traced;
+    bool is_rough;      // has operators' and disks' faults
+    struct span flush;  // of a healthy disk
     uint64_t number;    // of calls and reads
     int64_t aim_ns;     // when a fault is to hit
     uint32_t target;    // the member that the fault hits
@@ -50,7 +54,7 @@ static void print_event(const struct storm *s, const struct cluster_event *what)
         [CLUSTER_EVENT_ELECTED] = "is elected", [CLUSTER_EVENT_APPLY] = "applies",
         [CLUSTER_EVENT_CALL] = "call",          [CLUSTER_EVENT_CALL_DONE] = "done",
         [CLUSTER_EVENT_INSTALL] = "installs",   [CLUSTER_EVENT_READ] = "reads",
-        [CLUSTER_EVENT_READ_DONE] = "has read",
+        [CLUSTER_EVENT_READ_DONE] = "has read", [CLUSTER_EVENT_DATA_LOST] = "loses data",
     };
     double at_s = (double)cluster_now_ns(s->cluster) / 1e9;
     if (what->type == CLUSTER_EVENT_EFFECT) {
@@ -192,6 +196,85 @@ static void fault(struct storm *s, uint32_t node)
     }
 }
 
+static void kill_if_up(struct storm *s, uint32_t node)
+{
+    if (cluster_raft(s->cluster, node) != NULL) {
+        cluster_kill(s->cluster, node);
+    }
+}
+
+// Returns whether the voters with intact data are a majority in each running member's
+// configuration, if `victim` loses its data too.
+static bool has_intact_majority(const struct storm *s, uint32_t victim)
+{
+    bool is_known = false;
+    for (uint32_t i = 0; i < cluster_size(s->cluster); i++) {
+        const struct raft *raft = cluster_raft(s->cluster, i);
+        bool is_committed;
+        const struct raft_members *members =
+            raft != NULL ? raft_members(raft, &is_committed) : NULL;
+        uint32_t voters = 0, intact = 0;
+        for (uint32_t j = 0; members != NULL && j < members->count; j++) {
+            uint32_t node = (uint32_t)members->list[j].id - 1;
+            voters += members->list[j].votes;
+            intact +=
+                members->list[j].votes && node != victim && !cluster_lacks_data(s->cluster, node);
+        }
+        if (voters > 0 && intact <= voters / 2) {
+            return false;
+        }
+        is_known |= voters > 0;
+    }
+    return is_known;
+}
+
+// Most losses leave a majority intact, because a group cannot recover from the others.
+static void lose_data(struct storm *s, uint32_t node)
+{
+    if (!has_intact_majority(s, node) && prng_bernoulli(&s->prng, 0.9)) {
+        return;
+    }
+    kill_if_up(s, node);
+    if (prng_bernoulli(&s->prng, 0.3)) {
+        cluster_damage_disk(s->cluster, node);
+    } else {
+        cluster_roll_back_disk(s->cluster, node);
+    }
+    cluster_start(s->cluster, node);
+}
+
+static void rough_fault(struct storm *s)
+{
+    uint32_t node = pick_target(s);
+    switch (prng_below(&s->prng, 10)) {
+    case 0:
+    case 1:
+        kill_if_up(s, node);
+        cluster_set_election_ns(
+            s->cluster, node, prng_between(&s->prng, ELECTION_MIN_MS, ELECTION_MAX_MS) * NS_PER_MS);
+        cluster_start(s->cluster, node);
+        return;
+    case 2:
+        cluster_set_disk_latency(s->cluster, any(s), (struct span){NS_PER_S / 4, NS_PER_S});
+        return;
+    case 3:
+        cluster_hang_disk(s->cluster, node);
+        return;
+    case 4:
+    case 5:
+        lose_data(s, any(s));
+        return;
+    case 6:
+    case 7:
+        cluster_copy_disk(s->cluster, any(s));
+        return;
+    default:
+        cluster_set_disk_latency(s->cluster, node, s->flush);
+        cluster_resume_disk(s->cluster, node);
+        return;
+    }
+}
+
 static void action(struct storm *s)
 {
     uint64_t which = prng_below(&s->prng, 40);
@@ -209,6 +292,8 @@ static void action(struct storm *s)
         hint(s);
     } else if (which < 37) {
         fault(s, pick_target(s));
+    } else if (which < 39 && s->is_rough) {
+        rough_fault(s);
     }
 }
 
@@ -236,6 +321,7 @@ static struct cluster_config draw_config(struct prng *prng, uint64_t seed)
         .bytes = 4096,
         .append = prng_bernoulli(prng, 0.5) ? 0 : 4096,
         .compact = prng_bernoulli(prng, 0.8) ? (uint32_t)prng_between(prng, 5, 60) : 60,
+        .guards_rollbacks = true,
     };
 }
 
@@ -254,15 +340,43 @@ static void run_faults(struct storm *s)
     }
 }
 
-// RA12: after the last fault, a leader is elected and remains, and all members catch up.
-static void check_recovery(struct storm *s, int64_t election_ns)
+// Q12: each member of the leader's configuration regains its data.
+static void check_caught_up(struct storm *s, uint32_t leader)
 {
+    bool is_committed;
+    const struct raft_members *members =
+        raft_members(cluster_raft(s->cluster, leader), &is_committed);
+    for (uint32_t i = 0; i < members->count; i++) {
+        if (cluster_lacks_data(s->cluster, (uint32_t)members->list[i].id - 1)) {
+            cluster_referee_add_violation(s->referee, s->cluster, RA12,
+                                          "a member never catches up");
+        }
+    }
+}
+
+// RA12: after the last fault, a leader is elected and remains, and all members catch up. Slow disks
+// stay slow, unless each entry needs its own message and flush. An old copy that no leader has
+// recognized is treated as damaged.
+static void check_recovery(struct storm *s, const struct cluster_config *config)
+{
+    int64_t election_ns = s->is_rough ? ELECTION_MAX_MS * NS_PER_MS : config->election_ns;
     heal(s);
     s->is_aimed = false;
     for (uint32_t i = 0; i < cluster_size(s->cluster); i++) {
+        if (config->append == 0) {
+            cluster_set_disk_latency(s->cluster, i, s->flush);
+        }
+        cluster_resume_disk(s->cluster, i);
+        if (cluster_is_rolled_back(s->cluster, i)) {
+            kill_if_up(s, i);
+            cluster_damage_disk(s->cluster, i);
+        }
         if (cluster_raft(s->cluster, i) == NULL || cluster_is_frozen(s->cluster, i)) {
             toggle(s, i, false);
         }
+    }
+    if (!has_intact_majority(s, CLUSTER_NODES_MAX)) {
+        return;
     }
     cluster_run(s->cluster, cluster_now_ns(s->cluster) + QUIET_T * election_ns);
     int leader = cluster_leader(s->cluster);
@@ -280,6 +394,7 @@ static void check_recovery(struct storm *s, int64_t election_ns)
         cluster_referee_add_violation(s->referee, s->cluster, RA12,
                                       "the leader changes though all is well");
     }
+    check_caught_up(s, (uint32_t)leader);
 }
 
 // On lossy links, elections may fail for a long time.
@@ -296,6 +411,8 @@ static bool play(bool is_aimed, uint64_t seed, bool is_traced, enum raft_invaria
     struct cluster_config config = draw_config(&s.prng, seed);
     int64_t at_ns;
     s.is_traced = is_traced;
+    s.is_rough = seed % 2 == 0;
+    s.flush = config.flush;
     s.referee = cluster_referee_new();
     s.cluster = cluster_new(&config, watch, &s);
     for (uint32_t i = 0; i < config.nodes; i++) {
@@ -303,7 +420,7 @@ static bool play(bool is_aimed, uint64_t seed, bool is_traced, enum raft_invaria
     }
     run_faults(&s);
     if (is_reliable(&config)) {
-        check_recovery(&s, config.election_ns);
+        check_recovery(&s, &config);
     }
     const char *text = cluster_referee_first_violation(s.referee, ruling, &at_ns);
     if (text != NULL) {

@@ -154,7 +154,8 @@ struct alone {
 
 static void begin(struct alone *a, uint32_t members)
 {
-    struct raft_saved saved = {.term = 1, .snapshot = {.index = 1, .term = 1}, .is_new = true};
+    struct raft_saved saved = {
+        .term = 1, .snapshot = {.index = 1, .term = 1}, .is_new = true, .promise_ns = 1000};
     for (uint32_t i = 0; i < members; i++) {
         saved.snapshot.members.list[saved.snapshot.members.count++] =
             (struct raft_member){i + 1, true};
@@ -307,7 +308,14 @@ static struct raft_message draw_message(struct prng *prng, const struct raft *ra
                              .is_pre_vote = prng_below(prng, 3) == 0,
                              .by_transfer = prng_below(prng, 9) == 0,
                              .count = (uint32_t)prng_below(prng, 4),
+                             .is_pair = prng_below(prng, 9) == 0,
+                             .is_legacy = prng_below(prng, 9) == 0,
+                             .election_ns = (int64_t)prng_below(prng, 3000),
+                             .catch_up = (uint32_t)prng_below(prng, 3),
                              .entries = entries};
+    if (m.type == RAFT_APPEND && prng_below(prng, 1000) != 0) {
+        m.index_hint = 0; // a member that is told of lost entries never leads again
+    }
     for (uint32_t i = 0; i < m.count; i++) {
         entries[i] = (struct raft_entry){.term = prng_below(prng, term + 3),
                                          .type = (enum raft_entry_type)prng_below(prng, 3),

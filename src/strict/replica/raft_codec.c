@@ -3,19 +3,42 @@
 #include "raft_codec.h"
 
 #include "util/byte_order.h"
+#include "util/time_units.h"
 
 #include <stdlib.h>
 #include <string.h>
 
-enum { HEAD_BYTES = 2 + 7 * 8 + 4, FLAG_OK = 1, FLAG_PRE = 2, FLAG_BY_TRANSFER = 4 };
+enum { HEAD_BYTES = 2 + 7 * 8 + 4 };
+
+// Release 0.2.0 knows the first three flags and ignores the others. It also ignores `index_hint` in
+// an append and `commit` in a response, provided that they are below RAFT_NUMBER_MAX. The newer
+// fields travel there, so both releases use one format.
+enum {
+    FLAG_OK = 1,
+    FLAG_PRE = 2,
+    FLAG_BY_TRANSFER = 4,
+    FLAG_NOT_LEGACY = 8,
+    FLAG_PAIR = 16,
+    FLAG_CAUGHT_UP = 32, // in an append: `index_hint` holds `catch_up`
+};
+
+// In an append response, `commit` holds `catch_up` above this many bits of T in milliseconds.
+enum { ELECTION_BITS = 20 };
 
 static void write_head(uint8_t *to, const struct raft_message *m)
 {
-    const uint64_t numbers[] = {m->term,   m->index, m->index_term,        m->index_hint,
-                                m->commit, m->from,  (uint64_t)m->round_ns};
+    bool is_caught_up = m->type == RAFT_APPEND && m->catch_up != 0;
+    uint64_t hint = is_caught_up ? m->catch_up : m->index_hint, commit = m->commit;
+    if (m->type == RAFT_APPEND_RESPONSE) {
+        commit = (uint64_t)m->catch_up << ELECTION_BITS | (uint64_t)(m->election_ns / NS_PER_MS);
+    }
+    const uint64_t numbers[] = {m->term, m->index, m->index_term,        hint,
+                                commit,  m->from,  (uint64_t)m->round_ns};
     to[0] = (uint8_t)m->type;
-    to[1] = (uint8_t)((m->ok ? FLAG_OK : 0) | (m->is_pre_vote ? FLAG_PRE : 0) |
-                      (m->by_transfer ? FLAG_BY_TRANSFER : 0));
+    to[1] =
+        (uint8_t)((m->ok ? FLAG_OK : 0) | (m->is_pre_vote ? FLAG_PRE : 0) |
+                  (m->by_transfer ? FLAG_BY_TRANSFER : 0) | (m->is_legacy ? 0 : FLAG_NOT_LEGACY) |
+                  (m->is_pair ? FLAG_PAIR : 0) | (is_caught_up ? FLAG_CAUGHT_UP : 0));
     for (int i = 0; i < 7; i++) {
         be_store(to + 2 + 8 * i, numbers[i], 8);
     }
@@ -66,6 +89,8 @@ static void read_head(struct raft_message *m, const uint8_t *bytes)
         .ok = (bytes[1] & FLAG_OK) != 0,
         .is_pre_vote = (bytes[1] & FLAG_PRE) != 0,
         .by_transfer = (bytes[1] & FLAG_BY_TRANSFER) != 0,
+        .is_legacy = (bytes[1] & FLAG_NOT_LEGACY) == 0,
+        .is_pair = (bytes[1] & FLAG_PAIR) != 0,
         .term = numbers[0],
         .index = numbers[1],
         .index_term = numbers[2],
@@ -74,6 +99,14 @@ static void read_head(struct raft_message *m, const uint8_t *bytes)
         .from = numbers[5],
         .round_ns = (int64_t)(numbers[6] & INT64_MAX),
     };
+    if (m->type == RAFT_APPEND && (bytes[1] & FLAG_CAUGHT_UP) != 0) {
+        m->catch_up = (uint32_t)m->index_hint;
+        m->index_hint = 0;
+    } else if (m->type == RAFT_APPEND_RESPONSE) {
+        m->catch_up = (uint32_t)(m->commit >> ELECTION_BITS);
+        m->election_ns = (int64_t)(m->commit & ((1U << ELECTION_BITS) - 1)) * NS_PER_MS;
+        m->commit = 0;
+    }
 }
 
 static bool reserve_entries(struct raft_entry **entries, uint32_t *capacity, uint32_t count)

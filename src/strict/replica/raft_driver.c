@@ -4,10 +4,12 @@
 #include "raft_codec.h"
 #include "replica_internal.h"
 
+#include <inttypes.h>
 #include <sodium.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <syslog.h>
 
 enum { APPEND_BYTES = 256 * 1024 }; // the maximum of entry bytes per message
 
@@ -40,6 +42,61 @@ static uint32_t random_u32(void *context)
     return randombytes_random();
 }
 
+// --- Persistent state beside the term and vote ---------------------------------------------------
+
+static const char election_name[] = "election";       // Q11: decimal nanoseconds
+static const char catching_up_name[] = "catching-up"; // Q12: set or not set
+
+// Stores a text with the next transaction. NULL deletes the value.
+static void store_text(struct replica *r, const char *name, const char *text)
+{
+    struct store_value value = {.data = (const uint8_t *)text,
+                                .len = text != NULL ? strlen(text) : 0};
+    snprintf(value.name, sizeof value.name, "%s", name);
+    if (!named_values_set(&r->values, &value)) {
+        replica_fail(r, "out of memory");
+    }
+}
+
+static void store_promise(struct replica *r)
+{
+    if (r->promise_ns != raft_promise_ns(r->raft)) {
+        char text[24];
+        r->promise_ns = raft_promise_ns(r->raft);
+        snprintf(text, sizeof text, "%" PRId64, r->promise_ns);
+        store_text(r, election_name, text);
+    }
+}
+
+static void store_catching_up(struct replica *r)
+{
+    if (r->is_catching_up == raft_is_catching_up(r->raft)) {
+        return;
+    }
+    r->is_catching_up = !r->is_catching_up;
+    store_text(r, catching_up_name, r->is_catching_up ? "1" : NULL);
+    r->config.callbacks->log(
+        r->config.context, r->is_catching_up ? LOG_WARNING : LOG_INFO,
+        r->is_catching_up ? "the store lacks acknowledged entries (an old copy, or damage): this "
+                            "member does not vote until it has caught up, which needs a majority "
+                            "of the others and a leader newer than release 0.2.0"
+                          : "this member has caught up");
+}
+
+static void log_disk_stall(struct replica *r, int64_t now_ns)
+{
+    if (r->is_disk_stalled == raft_is_disk_stalled(r->raft, now_ns)) {
+        return;
+    }
+    char text[384];
+    r->is_disk_stalled = !r->is_disk_stalled;
+    snprintf(text, sizeof text, "writing to the store %s %s",
+             r->config.file != NULL ? r->config.file : "in memory",
+             r->is_disk_stalled ? "has stalled, so this member cannot lead; check the disk"
+                                : "has resumed");
+    r->config.callbacks->log(r->config.context, r->is_disk_stalled ? LOG_WARNING : LOG_INFO, text);
+}
+
 void raft_driver_init(struct replica *r, const struct raft_snapshot *snapshot, bool is_new)
 {
     struct raft_config config = {.id = r->me.id,
@@ -50,11 +107,21 @@ void raft_driver_init(struct replica *r, const struct raft_snapshot *snapshot, b
                                  .bytes_max = LOG_BYTES,
                                  .append_max = APPEND_BYTES,
                                  .random_u32 = random_u32};
+    if (is_new) {
+        store_text(r, catching_up_name, NULL);
+    }
+    const struct store_value *promise = named_values_find(&r->values, election_name);
     struct raft_saved saved = {
-        .term = r->me.term, .vote = r->me.vote, .snapshot = *snapshot, .is_new = is_new};
+        .term = r->me.term,
+        .vote = r->me.vote,
+        .snapshot = *snapshot,
+        .is_new = is_new,
+        .promise_ns = promise != NULL ? strtoll((const char *)promise->data, NULL, 10) : 0,
+        .is_catching_up = named_values_find(&r->values, catching_up_name) != NULL};
     r->raft = raft_init(r->raft, &config, &saved, clock_boottime_ns());
     r->applied = r->stored_snapshot = snapshot->index;
     r->stored_seq = 0;
+    store_promise(r);
 }
 
 // --- Effects -------------------------------------------------------------------------------------
@@ -73,6 +140,9 @@ static void send_or_hold(struct replica *r, const struct raft_effect *effect)
         uv_buf_t body = uv_buf_init((char *)r->encoded.bytes, (unsigned)len);
         mesh_send(r->mesh, to, FRAME_RAFT, &body, 1);
         return;
+    }
+    if (r->is_disk_stalled && effect->send.message.type == RAFT_APPEND_RESPONSE) {
+        return; // the queue would grow with each heartbeat
     }
     struct held *held = malloc(sizeof *held + len);
     if (held != NULL) {
@@ -181,6 +251,9 @@ void raft_driver_step(struct replica *r, struct raft_input input)
     }
     input.now_ns = clock_boottime_ns();
     raft_step(r->raft, &input, &r->effects);
+    store_promise(r);
+    store_catching_up(r);
+    log_disk_stall(r, input.now_ns);
     for (uint32_t i = 0; i < r->effects.count; i++) {
         if (r->effects.items[i].type == RAFT_INSTALL_SNAPSHOT) {
             install(r);

@@ -49,6 +49,9 @@ struct replica {
     struct raft_effect *events; // effects queued for the `effect` callback
     size_t event_count, event_capacity;
 
+    int64_t promise_ns;                   // the value of the metadata "election"; 0: not set yet
+    bool is_catching_up, is_disk_stalled; // as last logged
+
     struct buffer encoded;
     struct raft_entry *entries;
     uint32_t entries_capacity;
