@@ -99,6 +99,11 @@ size_t objects_command_version(uint8_t *buffer, size_t size, uint32_t version)
     return write_number_command(buffer, size, COMMAND_VERSION, version);
 }
 
+size_t objects_command_limit(uint8_t *buffer, size_t size, size_t bytes_max)
+{
+    return write_number_command(buffer, size, COMMAND_LIMIT, bytes_max);
+}
+
 size_t command_write_ttl_expired(uint8_t *buffer, size_t size, uint64_t session, uint64_t token,
                                  struct span object, struct span key)
 {
@@ -165,6 +170,9 @@ static bool read_type(enum command_type type, struct span rest, struct command *
                span_take_varint(&rest, &command->number) && rest.len == 0;
     case COMMAND_VERSION:
         return span_take_varint(&rest, &command->version) && rest.len == 0;
+    case COMMAND_LIMIT:
+        return span_take_varint(&rest, &command->limit) && rest.len == 0 && command->limit > 0 &&
+               command->limit <= OBJECTS_LIMIT_MAX;
     case COMMAND_NONE:
         break;
     }

@@ -13,6 +13,7 @@ enum command_type {
     COMMAND_TTL_EXPIRED = 'l',
     COMMAND_WAITS_EXPIRED = 'w',
     COMMAND_VERSION = 'v',
+    COMMAND_LIMIT = 'm',
 };
 
 struct command {
@@ -25,6 +26,7 @@ struct command {
     uint64_t token; // LEASE_OVER: identifies the lease if `object` is not empty
     struct span object, key;
     uint64_t version; // VERSION
+    uint64_t limit;   // LIMIT
 };
 
 // Decodes a command, setting only the fields of its type. Invalid input yields COMMAND_NONE.

@@ -49,6 +49,16 @@ size_t objects_bytes(const struct objects *objects)
     return objects->bytes;
 }
 
+size_t objects_limit(const struct objects *objects)
+{
+    return objects->limit;
+}
+
+void objects_set_default_limit(struct objects *objects, size_t bytes_max)
+{
+    objects->config.bytes_max = bytes_max;
+}
+
 uint64_t objects_index(const struct objects *objects)
 {
     return objects->index;
@@ -132,8 +142,9 @@ static void execute_call(struct objects *objects, struct session *session,
                      ? request_run(objects, session, command->number, &request, &reads)
                      : OBJECTS_BAD;
     // At the memory limit, only a successful call may cache a response value, because the call may
-    // have removed that value from its object.
-    if (!reads && result != OBJECTS_DONE && objects->reply.len > 0 &&
+    // have removed that value from its object. A value as short as a lock holder's name is exempt.
+    size_t exempt_len = objects->limit != 0 ? OBJECTS_KEY_MAX + VARINT_BYTES_MAX : 0;
+    if (!reads && result != OBJECTS_DONE && objects->reply.len > exempt_len &&
         !has_memory(objects, objects->reply.len)) {
         objects->reply.len = 0;
         result = OBJECTS_FULL;
@@ -377,6 +388,9 @@ void objects_apply(struct objects *objects, uint64_t index, const uint8_t *bytes
             objects->version = (uint32_t)command.version;
         }
         break;
+    case COMMAND_LIMIT:
+        objects->limit = (size_t)command.limit;
+        break;
     case COMMAND_NONE:
         break;
     }
@@ -390,6 +404,10 @@ void objects_save_begin(struct objects *objects)
     bytes_add(&head, span_of(RECORD_HEADER));
     bytes_add_varint(&head, objects->index);
     bytes_add_varint(&head, objects->version);
+    if (objects->limit != 0) { // otherwise the snapshot has the format of release 0.2.0
+        bytes_add_varint(&head, objects->limit);
+    }
+    objects->has_save_failed = false;
     snapshot_begin(&objects->snapshot, (struct span){head.bytes, head.len});
     bytes_free(&head);
     for (uint32_t i = 0; i < objects->sessions.count; i++) {
@@ -403,6 +421,11 @@ void objects_save_begin(struct objects *objects)
 size_t objects_save_next(struct objects *objects, uint8_t *buffer, size_t size)
 {
     return snapshot_next(&objects->snapshot, buffer, size);
+}
+
+bool objects_save_has_failed(const struct objects *objects)
+{
+    return objects->has_save_failed;
 }
 
 void objects_save_abort(struct objects *objects)

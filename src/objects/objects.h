@@ -66,6 +66,8 @@ enum {
     OBJECTS_WAITING_MAX = 1024,
 };
 
+#define OBJECTS_LIMIT_MAX (UINT64_C(1) << 30) // the highest memory limit, in bytes
+
 // The response to a call. `value` is borrowed, and is either one CBOR item or empty (len 0).
 // If `number` is 0, the response concerns the session itself. OBJECTS_DONE: the session requested
 // with `mark` is open. OBJECTS_FULL: there are too many sessions (`session` is 0). OBJECTS_ENDED:
@@ -80,7 +82,7 @@ struct objects_response {
 };
 
 struct objects_config {
-    size_t bytes_max; // memory limit for all objects; must be the same on all members
+    size_t bytes_max; // memory limit for all objects until the log sets one
     // Behaves like realloc(); len 0 frees. Must not fail: terminate the process if memory runs out.
     void *(*resize)(void *context, void *old, size_t len);
     // Called on every member for the responses of all sessions. May be NULL.
@@ -107,8 +109,12 @@ int objects_peek(struct objects *objects, const char *object, const char *operat
 // Returns the fencing token of the holder of "lock/NAME", or 0 if the lock is free.
 uint64_t objects_token(const struct objects *objects, const char *lock);
 
-// Returns the memory usage that counts against `bytes_max`.
+// Returns the memory usage that counts against the limit.
 size_t objects_bytes(const struct objects *objects);
+// Returns the memory limit that objects_command_limit() has set, or 0 if there is none yet.
+size_t objects_limit(const struct objects *objects);
+// Replaces `bytes_max` of the configuration. Must be called before any entry is applied.
+void objects_set_default_limit(struct objects *objects, size_t bytes_max);
 // Returns the index of the last entry applied or loaded from a snapshot.
 uint64_t objects_index(const struct objects *objects);
 // Returns the active code version: 0 until objects_command_version() raises the version.
@@ -142,6 +148,10 @@ size_t objects_command_open(uint8_t *buffer, size_t size, const char *node, uint
 size_t objects_command_end(uint8_t *buffer, size_t size, uint64_t session);
 // Raises the code version. A lower version is ignored.
 size_t objects_command_version(uint8_t *buffer, size_t size, uint32_t version);
+// Sets the memory limit, from 1 to OBJECTS_LIMIT_MAX. From the first such command on, locks and
+// writes that free as much as they add succeed at the limit. Release 0.2.0 ignores the command and
+// cannot load later snapshots, so no member may run that release.
+size_t objects_command_limit(uint8_t *buffer, size_t size, size_t bytes_max);
 
 // --- Leases (TTLs) of locks, dict entries and sessions -----------------------------------------
 // Only the leader tracks expiry times, which are not part of the replicated state, and proposes a
@@ -183,6 +193,9 @@ void objects_save_begin(struct objects *objects);
 // Writes the next `size` bytes of the snapshot, or fewer at the end. Returns the byte count, or 0
 // if the snapshot is complete or was aborted.
 size_t objects_save_next(struct objects *objects, uint8_t *buffer, size_t size);
+// Returns whether a custom object's `save` has failed since objects_save_begin(). The bytes written
+// must then be discarded.
+bool objects_save_has_failed(const struct objects *objects);
 void objects_save_abort(struct objects *objects);
 
 // Replaces the state with a snapshot, given in chunks of any size; arbitrary bytes are safe. The
@@ -205,9 +218,8 @@ struct objects_custom_ops {
     int (*apply)(void *object, int version, const void *command, size_t len, void *response,
                  size_t *response_len);
     int64_t (*bytes)(void *object); // memory usage, counted against the limit; NULL: 0
-    // Both callbacks return 0 on success. A non-zero result of `load` rejects the snapshot; the
-    // result of `save` is ignored. `write` returns 0, and `read` returns the number of bytes read:
-    // `len`, or fewer at the end.
+    // Both callbacks return 0 on success; any other result rejects the snapshot. `write` returns 0,
+    // and `read` returns the number of bytes read: `len`, or fewer at the end.
     int (*save)(void *object, int (*write)(void *to, const void *bytes, size_t len), void *to);
     int (*load)(void *object, int (*read)(void *from, void *bytes, size_t len), void *from);
     int (*peek)(void *object, const void *query, size_t len, void *response, size_t *response_len);

@@ -96,8 +96,10 @@ static int change_object(struct call *call, const struct object_type *type, stru
 {
     struct objects *objects = call->objects;
     if (call->object == NULL) {
-        call->is_over_limit =
-            objects->registry.count >= OBJECTS_MAX || !has_memory(objects, registry_cost(name));
+        bool is_exempt =
+            type == &type_lock && objects->limit != 0; // OBJECTS_MAX bounds their memory
+        call->is_over_limit = objects->registry.count >= OBJECTS_MAX ||
+                              (!is_exempt && !has_memory(objects, registry_cost(name)));
         call->object = registry_add(objects, type, name);
     }
     snapshot_touch(&objects->snapshot, &call->object->part);

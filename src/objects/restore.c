@@ -22,12 +22,17 @@ struct loading {
 static bool load_header(struct objects *objects, struct span record)
 {
     struct span name;
-    uint64_t version;
+    uint64_t version, limit = 0;
     if (!span_take(&record, strlen(RECORD_HEADER), &name) || !span_is(name, RECORD_HEADER) ||
         !span_take_varint(&record, &objects->index) || !span_take_varint(&record, &version) ||
-        version > UINT32_MAX || record.len > 0) {
+        version > UINT32_MAX) {
         return false;
     }
+    if (record.len > 0 && (!span_take_varint(&record, &limit) || limit == 0 ||
+                           limit > OBJECTS_LIMIT_MAX || record.len > 0)) {
+        return false;
+    }
+    objects->limit = (size_t)limit;
     objects->version = (uint32_t)version;
     objects->loading->step = LOAD_SESSIONS;
     return true;
@@ -122,13 +127,13 @@ static bool load_record(struct objects *objects, struct span record)
 
 // Consumes the next record and returns true if the record is complete. *is_good becomes false if
 // the bytes cannot be the start of a valid record.
-static bool take_record(const struct objects *objects, struct span *bytes, struct span *record,
-                        bool *is_good)
+static bool take_record(struct span *bytes, struct span *record, bool *is_good)
 {
     struct span rest = *bytes;
     uint64_t len;
-    // No valid record exceeds the memory limit plus an allowance for metadata.
-    const uint64_t longest = objects->config.bytes_max + 2 * (uint64_t)OBJECTS_COMMAND_MAX;
+    // No valid record exceeds the highest memory limit plus an allowance for metadata. The current
+    // limit is no bound, because it may have been lowered.
+    const uint64_t longest = OBJECTS_LIMIT_MAX + 2 * (uint64_t)OBJECTS_COMMAND_MAX;
     if (!span_take_varint(&rest, &len)) {
         *is_good = bytes->len < VARINT_BYTES_MAX;
         return false;
@@ -156,6 +161,7 @@ void restore_clear(struct objects *objects)
     }
     objects->index = 0;
     objects->version = 0;
+    objects->limit = 0;
 }
 
 static void free_loading(struct objects *objects)
@@ -185,7 +191,7 @@ bool objects_load_next(struct objects *objects, const uint8_t *bytes, size_t len
     bytes_add(&loading->bytes, (struct span){bytes, len});
     struct span left = {loading->bytes.bytes, loading->bytes.len}, record;
     bool is_good = true;
-    while (is_good && left.len > 0 && take_record(objects, &left, &record, &is_good)) {
+    while (is_good && left.len > 0 && take_record(&left, &record, &is_good)) {
         is_good = load_record(objects, record);
     }
     if (!is_good) {

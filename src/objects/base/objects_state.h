@@ -71,7 +71,8 @@ struct object {
         struct {
             const struct objects_custom_ops *ops;
             void *custom;
-            size_t custom_bytes; // last result of ops->bytes()
+            bool *has_save_failed; // the flag in struct objects
+            size_t custom_bytes;   // last result of ops->bytes()
         };
     };
     uint32_t len;
@@ -88,6 +89,8 @@ struct objects {
     struct objects_config config;
     struct allocator allocator;
     size_t bytes; // memory accounted to all objects and cached responses
+    size_t limit; // the memory limit from the log; 0: config.bytes_max and the rules of 0.2.0 apply
+    bool has_save_failed;
     uint64_t index;
     uint32_t version;
     struct sessions sessions;

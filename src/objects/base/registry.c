@@ -85,6 +85,11 @@ size_t registry_cost(struct span name)
     return OBJECT_COST + name.len;
 }
 
+size_t registry_content_bytes(const struct object *object)
+{
+    return object->bytes - registry_cost(name_of_object(object));
+}
+
 struct object *registry_add(struct objects *objects, const struct object_type *type,
                             struct span name)
 {

@@ -11,6 +11,8 @@ struct object *registry_find(const struct objects *objects, struct span name);
 struct object *registry_add(struct objects *objects, const struct object_type *type,
                             struct span name);
 size_t registry_cost(struct span name);
+// Returns the bytes accounted to the object's elements.
+size_t registry_content_bytes(const struct object *object);
 void registry_remove(struct objects *objects, struct object *object); // also frees the contents
 // Returns whether the object is empty and has no waiters, in which case the caller removes the
 // object.

@@ -62,13 +62,21 @@ struct object_type {
 // Returns whether `more` additional bytes fit within the memory limit.
 static inline bool has_memory(const struct objects *objects, size_t more)
 {
-    return objects->bytes + more <= objects->config.bytes_max;
+    return objects->bytes + more <=
+           (objects->limit != 0 ? objects->limit : objects->config.bytes_max);
 }
 
 // Returns whether the call may add `more` bytes to its object.
 static inline bool call_may_grow(const struct call *call, size_t more)
 {
     return !call->is_over_limit && (more == 0 || has_memory(call->objects, more));
+}
+
+// Returns whether a call that adds `added` bytes and frees `removed` bytes is exempt from the
+// limit.
+static inline bool call_is_overwrite(const struct call *call, size_t added, size_t removed)
+{
+    return call->objects->limit != 0 && !call->is_over_limit && added <= removed;
 }
 
 // Updates the memory accounting: `added` bytes were added to the object and `removed` bytes

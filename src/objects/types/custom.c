@@ -95,8 +95,8 @@ static bool write(const struct object *object, uint32_t *at, struct buffer *reco
     if ((*at)++ > 0) {
         return false;
     }
-    if (object->ops->save != NULL) {
-        object->ops->save(object->custom, write_bytes, record);
+    if (object->ops->save != NULL && object->ops->save(object->custom, write_bytes, record) != 0) {
+        *object->has_save_failed = true;
     }
     return true;
 }
@@ -139,6 +139,7 @@ bool objects_add_custom(struct objects *objects, const char *name,
     struct object *added = registry_add(objects, &type_custom, text);
     added->ops = ops;
     added->custom = object;
+    added->has_save_failed = &objects->has_save_failed;
     account_custom_bytes(objects, added);
     return true;
 }

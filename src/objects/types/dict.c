@@ -2,6 +2,7 @@
 // The dict type: a map in insertion order. An entry may have a lease that expires after a TTL, with
 // a session, or both. With both, the session's keepalives renew the TTL.
 #include "objects/base/canonical.h"
+#include "objects/base/registry.h"
 #include "objects/base/reply.h"
 #include "objects/base/session.h"
 #include "types.h"
@@ -153,10 +154,30 @@ static struct ttl ttl_of(const struct call *call, uint32_t position)
     return ttl;
 }
 
+// Returns the bytes that replacing or removing the key would free.
+static size_t cost_of_key(const struct object *dict, struct span key)
+{
+    uint32_t position = ordered_map_find(&dict->map, key);
+    return position != ORDERED_MAP_END ? cost_of_entry(&dict->map.entries[position]) : 0;
+}
+
+static size_t cost_of_keys(const struct object *dict, struct span pairs)
+{
+    size_t cost = 0;
+    while (pairs.len > 0) {
+        cost += cost_of_key(dict, canonical_next(&pairs));
+        canonical_next(&pairs);
+    }
+    return cost;
+}
+
 static int put_one(struct call *call, struct span value, const struct ttl *ttl)
 {
     struct span key = call->arguments[0].item;
-    if (!call_may_grow(call, cost_of(key, 1) + value.len + TTL_COST)) {
+    size_t cost = cost_of(key, 1) + value.len;
+    if (!call_may_grow(call, cost + TTL_COST) &&
+        !call_is_overwrite(call, cost + (ttl->token != 0 ? TTL_COST : 0),
+                           cost_of_key(call->object, key))) {
         return OBJECTS_FULL;
     }
     put(call->objects, call->object, key, value, ttl);
@@ -198,7 +219,11 @@ static int put_many(struct call *call, bool is_all)
 {
     const struct argument *map = &call->arguments[0];
     struct span pairs = map->content;
-    if (!call_may_grow(call, cost_of(pairs, (uint32_t)map->number))) {
+    size_t cost = cost_of(pairs, (uint32_t)map->number);
+    if (!call_may_grow(call, cost) &&
+        !call_is_overwrite(call, cost,
+                           is_all ? registry_content_bytes(call->object)
+                                  : cost_of_keys(call->object, pairs))) {
         return OBJECTS_FULL;
     }
     if (is_all) {

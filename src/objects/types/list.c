@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 // The list type: a sequence of values addressed by position.
 #include "objects/base/canonical.h"
+#include "objects/base/registry.h"
 #include "objects/base/reply.h"
 #include "types.h"
 
@@ -106,15 +107,20 @@ static int count(struct call *call)
 
 // --- Write operations --------------------------------------------------------------------------
 
+static int push_values(struct call *call)
+{
+    for (uint32_t i = 0; i < call->rest_count; i++) {
+        insert(call->objects, call->object, call->object->deque.count, canonical_next(&call->rest));
+    }
+    return size(call);
+}
+
 static int push(struct call *call)
 {
     if (!call_may_grow(call, cost_of(call->rest, call->rest_count))) {
         return OBJECTS_FULL;
     }
-    for (uint32_t i = 0; i < call->rest_count; i++) {
-        insert(call->objects, call->object, call->object->deque.count, canonical_next(&call->rest));
-    }
-    return size(call);
+    return push_values(call);
 }
 
 static void clear(struct objects *objects, struct object *list)
@@ -130,11 +136,13 @@ static int put_all(struct call *call)
     const struct argument *given = &call->arguments[0];
     call->rest = given->content;
     call->rest_count = (uint32_t)given->number;
-    if (!call_may_grow(call, cost_of(call->rest, call->rest_count))) {
+    size_t cost = cost_of(call->rest, call->rest_count);
+    if (!call_may_grow(call, cost) &&
+        !call_is_overwrite(call, cost, registry_content_bytes(call->object))) {
         return OBJECTS_FULL;
     }
     clear(call->objects, call->object);
-    return push(call);
+    return push_values(call);
 }
 
 static int set(struct call *call)
@@ -144,10 +152,10 @@ static int set(struct call *call)
     if (!find_position(call, &position)) {
         return OBJECTS_NONE;
     }
-    if (!call_may_grow(call, cost_of(value, 1))) {
+    union cell *cell = deque_at(&call->object->deque, position);
+    if (!call_may_grow(call, cost_of(value, 1)) && !call_is_overwrite(call, value.len, cell->len)) {
         return OBJECTS_FULL;
     }
-    union cell *cell = deque_at(&call->object->deque, position);
     account_bytes(call->objects, call->object, value.len, cell->len);
     cell_free(&call->objects->allocator, cell);
     *cell = cell_new(&call->objects->allocator, value);

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 // The set type: distinct values in insertion order.
 #include "objects/base/canonical.h"
+#include "objects/base/registry.h"
 #include "objects/base/reply.h"
 #include "types.h"
 
@@ -57,17 +58,34 @@ static int all(struct call *call)
     return OBJECTS_DONE;
 }
 
-static int add(struct call *call)
+static int add_values(struct call *call)
 {
     int64_t added = 0;
-    if (!call_may_grow(call, cost_of(call->rest, call->rest_count))) {
-        return OBJECTS_FULL;
-    }
     for (uint32_t i = 0; i < call->rest_count; i++) {
         added += add_value(call->objects, call->object, canonical_next(&call->rest));
     }
     reply_number(call, added);
     return added > 0 || call->rest_count == 0 ? OBJECTS_DONE : OBJECTS_EXISTS;
+}
+
+static size_t cost_of_present(const struct object *set, struct span values)
+{
+    size_t cost = 0;
+    while (values.len > 0) {
+        struct span value = canonical_next(&values);
+        cost += ordered_map_find(&set->map, value) != ORDERED_MAP_END ? cost_of(value, 1) : 0;
+    }
+    return cost;
+}
+
+static int add(struct call *call)
+{
+    size_t cost = cost_of(call->rest, call->rest_count);
+    if (!call_may_grow(call, cost) &&
+        !call_is_overwrite(call, cost, cost_of_present(call->object, call->rest))) {
+        return OBJECTS_FULL;
+    }
+    return add_values(call);
 }
 
 static void clear(struct objects *objects, struct object *set)
@@ -91,11 +109,13 @@ static int put_all(struct call *call)
     const struct argument *given = &call->arguments[0];
     call->rest = given->content;
     call->rest_count = (uint32_t)given->number;
-    if (!call_may_grow(call, cost_of(call->rest, call->rest_count))) {
+    size_t cost = cost_of(call->rest, call->rest_count);
+    if (!call_may_grow(call, cost) &&
+        !call_is_overwrite(call, cost, registry_content_bytes(call->object))) {
         return OBJECTS_FULL;
     }
     clear(call->objects, call->object);
-    return add(call);
+    return add_values(call);
 }
 
 static int remove_value(struct call *call)
