@@ -1,29 +1,17 @@
 // SPDX-License-Identifier: MIT
-// Saves the replica's state to the store, compacts the log, and restores the state at start.
+// Saves the replica's state to the store, and restores the state at start.
 #include "raft_codec.h"
 #include "replica_internal.h"
+#include "util/byte_order.h"
 
 #include <assert.h>
 #include <sodium.h>
 #include <stdio.h>
 #include <string.h>
 
-enum { TAIL_BYTES = 1024 * 1024 }; // the log tail that survives compaction
+enum { POSITION_BYTES = 16 }; // the index and the term at the start of STORE_COMPACTED
 
 // --- Saving --------------------------------------------------------------------------------------
-
-// Discards the log up to `index`, except for a tail that lagging members can catch up from.
-static void compact(struct replica *r, uint64_t index)
-{
-    uint64_t retained = 0, first = raft_first(r->raft);
-    for (uint64_t bytes = 0; index >= first && bytes < TAIL_BYTES && retained < LOG_ENTRIES / 8;
-         retained++) {
-        bytes += raft_entry(r->raft, index--).len + 1;
-    }
-    if (index >= first) {
-        raft_driver_step(r, (struct raft_input){.type = RAFT_IN_COMPACT, .index = index});
-    }
-}
 
 static void finish_save(struct replica *r)
 {
@@ -35,11 +23,13 @@ static void finish_save(struct replica *r)
     raft_driver_step(r, (struct raft_input){.type = RAFT_IN_STORED, .save = r->save});
     raft_driver_send_held(r);
     if (has_snapshot) {
-        bool is_local = r->snapshots.is_local;
+        compaction_on_snapshot_stored(r);
         snapshots_on_stored(&r->snapshots);
-        if (is_local) {
-            compact(r, index);
-        }
+    }
+    compaction_discard(r, r->compaction.index);
+    r->compaction.index = 0;
+    if (has_snapshot && r->store != NULL) {
+        store_tidy(r->store);
     }
 }
 
@@ -60,6 +50,7 @@ static size_t choose_entries(struct replica *r, uint64_t first)
     size_t count = 0;
     for (uint64_t i = first; i <= r->save.last && count < STORE_ENTRIES; i++) {
         struct raft_entry entry = raft_entry(r->raft, i);
+        compaction_count_entry(&r->compaction, entry.len);
         r->to_store[count++] = (struct store_entry){.index = i,
                                                     .term = entry.term,
                                                     .type = (uint8_t)entry.type,
@@ -72,18 +63,35 @@ static size_t choose_entries(struct replica *r, uint64_t first)
     return count;
 }
 
+// Records how far the log in memory is about to be discarded. Those entries are committed, so the
+// next start applies them straight from the store.
+static void record_compaction(struct replica *r)
+{
+    struct raft_snapshot base;
+    uint8_t bytes[POSITION_BYTES + STORE_MEMBERS_MAX];
+    r->compaction.index = compaction_due_index(r, r->save.last);
+    if (r->compaction.index == 0) {
+        return;
+    }
+    raft_describe_snapshot(r->raft, r->compaction.index, &base);
+    be_store(bytes, base.index, 8);
+    be_store(bytes + 8, base.term, 8);
+    size_t len = raft_codec_encode_members(&base.members, bytes + POSITION_BYTES);
+    replica_set_meta(r, STORE_COMPACTED, bytes, POSITION_BYTES + len);
+}
+
 // Starts a transaction. Entries that the snapshot covers are skipped.
 static void write_file(struct replica *r)
 {
     struct store_snapshot snapshot; // store_write() copies it
     bool has_snapshot = r->snapshots.stage == SNAPSHOTS_PREPARED;
     uint64_t done = has_snapshot ? r->snapshots.metadata.index : r->stored_snapshot;
-    struct store_batch batch = {.me = &r->me,
-                                .values = r->values.list,
-                                .value_count = r->values.changed,
-                                .entries = r->to_store};
+    struct store_batch batch = {.me = &r->me, .entries = r->to_store};
     batch.from = r->save.from > done ? r->save.from : done + 1;
     batch.count = choose_entries(r, batch.from);
+    record_compaction(r);
+    batch.values = r->values.list;
+    batch.value_count = r->values.changed;
     if (has_snapshot) {
         snapshot.index = r->snapshots.metadata.index;
         snapshot.term = r->snapshots.metadata.term;
@@ -106,6 +114,7 @@ void persist_save(struct replica *r)
         return;
     }
     bool is_unsaved = raft_unsaved(r->raft, &r->save);
+    is_unsaved = is_unsaved || (r->store != NULL && compaction_due_index(r, r->save.last) != 0);
     if (!is_unsaved && !has_snapshot && !r->is_metadata_dirty && r->values.changed == 0) {
         return;
     }
@@ -154,34 +163,6 @@ bool replica_is_meta_durable(const struct replica *r)
 
 // --- Snapshots and backups -----------------------------------------------------------------------
 
-// Returns whether the log is due for compaction, relative to the size of the objects and to the
-// log's capacity. The tail that compaction retains is not counted.
-static bool is_log_long(const struct replica *r)
-{
-    uint64_t limit = 4 * objects_bytes(r->objects);
-    limit = limit < COMPACT_BYTES ? COMPACT_BYTES : limit < LOG_BYTES / 3 ? limit : LOG_BYTES / 3;
-    return raft_bytes_used(r->raft) > TAIL_BYTES + limit ||
-           raft_last(r->raft) - raft_first(r->raft) > LOG_ENTRIES / 2;
-}
-
-void persist_poll_compaction(struct replica *r)
-{
-    bool is_wanted = snapshots_are_wanted(&r->snapshots);
-    bool is_long = r->wants_snapshot || is_log_long(r);
-    is_long = is_long && r->applied >= raft_first(r->raft);
-    if (r->snapshots.stage != SNAPSHOTS_IDLE || !(is_wanted || is_long)) {
-        return;
-    }
-    r->wants_snapshot = false;
-    if (r->store == NULL && !is_wanted) {
-        compact(r, r->applied); // without a store, snapshots exist only to be sent
-        return;
-    }
-    struct raft_snapshot metadata;
-    raft_describe_snapshot(r->raft, r->applied, &metadata);
-    snapshots_begin(&r->snapshots, &metadata);
-}
-
 // Installs a received snapshot once no other snapshot or write is in progress.
 void persist_poll_incoming(struct replica *r)
 {
@@ -194,12 +175,6 @@ void persist_poll_incoming(struct replica *r)
         incoming->from = 0;
         buffer_free(&incoming->bytes);
     }
-}
-
-void replica_compact(struct replica *r)
-{
-    r->wants_snapshot = true;
-    replica_wake(r);
 }
 
 void replica_backup(struct replica *r, const char *file, store_stored_fn *on_complete,
@@ -218,6 +193,8 @@ const char *replica_backup_error(const struct replica *r)
 
 struct restore_state {
     struct replica *replica;
+    uint64_t last; // the index of the last entry read
+    uint64_t snapshot_bytes;
     bool is_invalid;
 };
 
@@ -235,39 +212,96 @@ static void restore_entry(void *context, const struct store_entry *entry)
                                   .type = (enum raft_entry_type)entry->type,
                                   .len = (uint32_t)entry->len,
                                   .data = entry->data};
-    restore->is_invalid |= entry->type > RAFT_MEMBERS ||
-                           entry->index != raft_last(restore->replica->raft) + 1 ||
-                           !raft_restore(restore->replica->raft, &restored);
+    struct replica *r = restore->replica;
+    restore->last = entry->index;
+    restore->is_invalid |= entry->type > RAFT_MEMBERS;
+    compaction_count_entry(&r->compaction, entry->len);
+    if (entry->index > r->applied) {
+        restore->is_invalid |=
+            entry->index != raft_last(r->raft) + 1 || !raft_restore(r->raft, &restored);
+    } else if (entry->type == RAFT_COMMAND) {
+        objects_apply(r->objects, entry->index, entry->data, entry->len);
+    }
 }
 
 static void restore_chunk(void *context, const uint8_t *bytes, size_t len)
 {
     struct restore_state *restore = context;
+    restore->snapshot_bytes += len;
     restore->is_invalid |= !objects_load_next(restore->replica->objects, bytes, len);
+}
+
+static bool read_snapshot(struct restore_state *restore)
+{
+    struct replica *r = restore->replica;
+    objects_load_begin(r->objects);
+    bool ok =
+        store_read_snapshot(r->store, restore_chunk, restore) == 0 && objects_load_end(r->objects);
+    compaction_count_snapshot(&r->compaction, restore->snapshot_bytes, objects_bytes(r->objects));
+    return ok;
+}
+
+// Finds the position after which the log in memory begins.
+static bool read_base(const struct replica *r, const struct store_snapshot *snapshot,
+                      struct raft_snapshot *base)
+{
+    size_t len;
+    const uint8_t *bytes = replica_meta(r, STORE_COMPACTED, &len);
+    if (len >= POSITION_BYTES && be_load(bytes, 8) > snapshot->index) {
+        *base = (struct raft_snapshot){.index = be_load(bytes, 8), .term = be_load(bytes + 8, 8)};
+        return raft_codec_decode_members(&base->members, bytes + POSITION_BYTES,
+                                         len - POSITION_BYTES);
+    }
+    *base = (struct raft_snapshot){.index = snapshot->index, .term = snapshot->term};
+    return raft_codec_decode_members(&base->members, snapshot->members, snapshot->members_len);
+}
+
+// Entries from before the first logged memory limit must give the same results at every start, so
+// the store keeps the limit under which they were first applied (Q11).
+static void pin_default_limit(struct replica *r, bool has_log)
+{
+    size_t len;
+    uint8_t bytes[8];
+    const uint8_t *pinned = replica_meta(r, STORE_MEMORY, &len);
+    if (has_log && len == sizeof bytes) {
+        objects_set_default_limit(r->objects, (size_t)be_load(pinned, sizeof bytes));
+        return;
+    }
+    be_store(bytes, r->config.memory, sizeof bytes);
+    replica_set_meta(r, STORE_MEMORY, bytes, sizeof bytes);
+}
+
+static bool read_state(struct replica *r, const struct store_snapshot *snapshot)
+{
+    struct restore_state restore = {.replica = r, .last = snapshot->index};
+    struct raft_snapshot base;
+    if (store_read_values(r->store, restore_value, &restore) != 0 ||
+        !read_base(r, snapshot, &base)) {
+        return false;
+    }
+    pin_default_limit(r, snapshot->index > 0);
+    if (snapshot->index > 0 && !read_snapshot(&restore)) {
+        return false;
+    }
+    raft_driver_init(r, &base, false);
+    r->stored_snapshot = snapshot->index;
+    r->is_replaying = true;
+    bool ok = store_read_log(r->store, restore_entry, &restore) == 0;
+    r->is_replaying = false;
+    return ok && !restore.is_invalid && restore.last >= base.index;
 }
 
 static int read_store(struct replica *r, const struct store_snapshot *snapshot, char *errmsg,
                       size_t size)
 {
-    struct restore_state restore_state = {.replica = r};
-    struct raft_snapshot metadata = {.index = snapshot->index, .term = snapshot->term};
-    bool ok =
-        store_read_values(r->store, restore_value, &restore_state) == 0 &&
-        raft_codec_decode_members(&metadata.members, snapshot->members, snapshot->members_len);
-    if (snapshot->index > 0) {
-        objects_load_begin(r->objects);
-        ok = ok && store_read_snapshot(r->store, restore_chunk, &restore_state) == 0 &&
-             objects_load_end(r->objects);
+    if (read_state(r, snapshot)) {
+        store_tidy(r->store);
+        return 0;
     }
-    raft_driver_init(r, &metadata, false);
-    ok = ok && store_read_log(r->store, restore_entry, &restore_state) == 0;
-    if (!ok || restore_state.is_invalid) {
-        snprintf(errmsg, size,
-                 "cannot load the store %s: its data is corrupt or from a newer version",
-                 r->config.file);
-        return -1;
-    }
-    return 0;
+    const char *cause = store_error(r->store);
+    snprintf(errmsg, size, "cannot load the store %s: %s", r->config.file,
+             cause[0] != '\0' ? cause : "its data is corrupt or from a newer version");
+    return -1;
 }
 
 int persist_open(struct replica *r, char *errmsg, size_t errmsg_size)

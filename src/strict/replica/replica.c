@@ -69,10 +69,11 @@ static void run(struct replica *r)
     r->snapshots.term = raft_term(r->raft);
     step_timers(r);
     persist_poll_incoming(r);
-    persist_poll_compaction(r);
+    compaction_poll(r);
     bool has_more_work = snapshots_run(&r->snapshots);
-    if (r->snapshots.has_failed) {
-        replica_fail(r, store_error(r->store));
+    if (r->snapshots.error != NULL) {
+        replica_fail(r, r->snapshots.error);
+        return;
     }
     persist_save(r);
     expire(r);
@@ -235,13 +236,17 @@ static void *resize(void *context, void *old, size_t len)
 static void on_answer(void *context, const struct objects_response *response)
 {
     struct replica *r = context;
-    r->config.callbacks->response(r->config.context, response);
+    if (!r->is_replaying) {
+        r->config.callbacks->response(r->config.context, response);
+    }
 }
 
 static void on_change(void *context, const char *object, const char *key, uint64_t index)
 {
     struct replica *r = context;
-    r->config.callbacks->change(r->config.context, object, key, index);
+    if (!r->is_replaying) {
+        r->config.callbacks->change(r->config.context, object, key, index);
+    }
 }
 
 static bool allocate(struct replica *r)
@@ -283,13 +288,14 @@ static void free_replica(void *replica)
     free(r);
 }
 
-static bool open_handles(struct replica *r)
+static void wake(void *replica)
+{
+    replica_wake(replica);
+}
+
+static void open_handles(struct replica *r)
 {
     r->timer_ns = TIMER_NEVER;
-    r->timer_fd = timer_open(CLOCK_BOOTTIME);
-    if (r->timer_fd < 0) {
-        return false;
-    }
     uv_poll_init(r->config.loop, &r->timer, r->timer_fd);
     uv_poll_start(&r->timer, UV_READABLE, on_timer);
     uv_check_init(r->config.loop, &r->after_io);
@@ -297,7 +303,6 @@ static bool open_handles(struct replica *r)
     r->after_io.data = r->idle.data = r->timer.data = r;
     uv_check_start(&r->after_io, after_io);
     r->open_handles = HANDLES;
-    return true;
 }
 
 int replica_open(struct replica **result, const struct replica_config *config, char *errmsg,
@@ -313,8 +318,13 @@ int replica_open(struct replica **result, const struct replica_config *config, c
     r->wake_ns = INT64_MAX;
     STAILQ_INIT(&r->held);
     snprintf(errmsg, errmsg_size, "out of memory or file descriptors");
-    if (!allocate(r) || persist_open(r, errmsg, errmsg_size) != 0 ||
-        open_mesh(r, errmsg, errmsg_size) != 0 || !open_handles(r)) {
+    r->timer_fd = timer_open(CLOCK_BOOTTIME);
+    // Nothing may fail after the mesh has been opened.
+    if (r->timer_fd < 0 || !allocate(r) || persist_open(r, errmsg, errmsg_size) != 0 ||
+        open_mesh(r, errmsg, errmsg_size) != 0) {
+        if (r->timer_fd >= 0) {
+            close(r->timer_fd);
+        }
         if (r->store != NULL) {
             store_close(r->store, free_replica, r);
         } else {
@@ -322,10 +332,12 @@ int replica_open(struct replica **result, const struct replica_config *config, c
         }
         return -1;
     }
+    open_handles(r);
     r->snapshots.objects = r->objects;
     r->snapshots.mesh = r->mesh;
     r->snapshots.id = r->me.id;
-    r->snapshots.bytes_max = 2 * config->memory + COMPACT_BYTES;
+    r->snapshots.wake = wake;
+    r->snapshots.context = r;
     *result = r;
     replica_wake(r);
     return 0;

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: MIT
 // Sets the replica's cluster: by joining one, by a bootstrap, or by force after a loss of quorum.
+#include "os/clock.h"
 #include "replica_internal.h"
 
 #include <assert.h>
@@ -64,6 +65,20 @@ bool replica_bootstrap(struct replica *r, uint64_t cluster, const uint64_t *ids,
     return true;
 }
 
+// Q12: returns a log index or a term above all that the old cluster can have reached. The count
+// continues from the wall clock, at `per_ms` steps a millisecond, which no cluster sustains. If the
+// clock is unset or behind, the count skips the steps of an hour instead.
+static uint64_t outrun(uint64_t last, uint64_t per_ms)
+{
+    const int64_t plausible_ms = INT64_C(1735689600000); // 2025-01-01
+    const uint64_t hour_ms = UINT64_C(3600000);
+    int64_t now_ms = clock_realtime_ms();
+    // The upper bound leaves room to count on.
+    bool is_set = now_ms > plausible_ms && (uint64_t)now_ms < RAFT_NUMBER_MAX / 2000;
+    uint64_t now = is_set ? (uint64_t)now_ms * per_ms : 0;
+    return now > last ? now : last + hour_ms * per_ms;
+}
+
 bool replica_force_new_cluster(struct replica *r)
 {
     if (r->me.cluster == 0 || r->is_writing || r->snapshots.stage != SNAPSHOTS_IDLE) {
@@ -72,9 +87,10 @@ bool replica_force_new_cluster(struct replica *r)
     // The commit index is never stored, so a restarted member does not know it. The whole log is
     // therefore applied, which may include calls that were never acknowledged.
     raft_driver_apply(r, raft_last(r->raft));
-    struct raft_snapshot metadata = {.index = r->applied, .term = raft_term(r->raft)};
+    struct raft_snapshot metadata = {.index = outrun(r->applied, 1000),
+                                     .term = outrun(raft_term(r->raft), 1)};
     metadata.members = (struct raft_members){.count = 1, .list = {{r->me.id, true}}};
-    r->me.term = raft_term(r->raft) + 1;
+    r->me.term = metadata.term + 1;
     randombytes_buf(&r->me.cluster, sizeof r->me.cluster);
     start_cluster(r, &metadata);
     return true;

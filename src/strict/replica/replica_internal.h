@@ -24,6 +24,15 @@ struct held {
     uint8_t body[];
 };
 
+// The sizes and times that decide about compaction.
+struct compaction {
+    uint64_t log_bytes, snapshot_bytes; // in the store
+    uint64_t covered_bytes;             // the part of `log_bytes` that the running snapshot covers
+    uint64_t unreported_bytes;          // the part of the snapshot that objects_bytes() omitted
+    uint64_t index;                     // discarded from memory after the running transaction
+    int64_t hold_until_ns, retry_ns;
+};
+
 struct replica {
     struct replica_config config;
     struct store_metadata me;
@@ -36,6 +45,8 @@ struct replica {
     struct store *store;
     struct mesh *mesh;
     struct snapshots snapshots;
+    struct compaction compaction;
+    bool is_replaying; // entries from before the start are being applied, without callbacks
 
     bool is_writing, has_failed, is_closing, wants_snapshot;
     char errmsg[256]; // the failure message; "" once reported
@@ -76,11 +87,21 @@ void raft_driver_step(struct replica *r, struct raft_input input);
 void raft_driver_apply(struct replica *r, uint64_t index); // applies the log up to `index`
 void raft_driver_send_held(struct replica *r); // sends the frames whose state is now durable
 
+// compaction.c
+void compaction_poll(struct replica *r); // starts a snapshot if one is due or must be sent
+// Returns the index up to which the log in memory is due to be discarded, at most `stored`; 0:
+// none.
+uint64_t compaction_due_index(const struct replica *r, uint64_t stored);
+void compaction_discard(struct replica *r, uint64_t index);
+// These functions account for the data in the store.
+void compaction_count_entry(struct compaction *c, size_t len);
+void compaction_count_snapshot(struct compaction *c, uint64_t bytes, uint64_t objects_bytes);
+void compaction_on_snapshot_stored(struct replica *r);
+
 // persist.c
 // Opens and reads the store, if any, and starts Raft. Returns 0, or -1 with a message in `errmsg`.
 int persist_open(struct replica *r, char *errmsg, size_t errmsg_size);
 void persist_save(struct replica *r); // starts a transaction if there are unsaved changes
-void persist_poll_compaction(struct replica *r); // takes a snapshot or compacts the log when due
 void persist_poll_incoming(struct replica *r);
 
 // replica_bootstrap.c

@@ -16,6 +16,9 @@ enum {
     METADATA_BYTES = 5 * 8 + 2, // term, index, index term, sender, receiver, member list length
 };
 
+// The size limit for a received snapshot. This member's own memory limit may not be the group's.
+#define RECEIVED_BYTES_MAX (2 * OBJECTS_LIMIT_MAX + SLICE_BYTES)
+
 void snapshots_free(struct snapshots *s)
 {
     buffer_free(&s->bytes);
@@ -43,6 +46,8 @@ static void begin(struct snapshots *s, const struct raft_snapshot *metadata, boo
     assert(s->stage == SNAPSHOTS_IDLE);
     s->metadata = *metadata;
     s->is_local = is_local;
+    s->is_for_store = true;
+    s->objects_bytes = objects_bytes(s->objects);
     s->is_complete = false;
     s->bytes.from = s->bytes.to = 0;
     s->stage = SNAPSHOTS_SERIALIZING;
@@ -51,23 +56,32 @@ static void begin(struct snapshots *s, const struct raft_snapshot *metadata, boo
     }
 }
 
-void snapshots_begin(struct snapshots *s, const struct raft_snapshot *metadata)
+void snapshots_begin(struct snapshots *s, const struct raft_snapshot *metadata, bool is_for_store)
 {
     begin(s, metadata, true);
+    s->is_for_store = is_for_store;
     objects_save_begin(s->objects);
 }
 
 static void on_prepared(void *context, int error)
 {
     struct snapshots *s = context;
-    s->has_failed |= error != 0;
-    s->stage = SNAPSHOTS_PREPARED;
+    if (error != 0) {
+        s->error = store_error(s->store);
+    } else {
+        s->stage = SNAPSHOTS_PREPARED;
+    }
+    s->wake(s->context);
 }
 
 // Passes the complete snapshot data to the store.
 static void prepare(struct snapshots *s)
 {
     s->is_complete = true;
+    if (!s->is_for_store) {
+        end(s);
+        return;
+    }
     if (s->store == NULL) {
         s->stage = SNAPSHOTS_PREPARED;
         return;
@@ -77,16 +91,27 @@ static void prepare(struct snapshots *s)
                            s);
 }
 
+// A local snapshot can be repeated later. A new cluster has nothing else to start from.
+static void abandon(struct snapshots *s)
+{
+    objects_save_abort(s->objects);
+    end(s);
+    s->is_abandoned = s->is_local;
+    if (!s->is_local) {
+        s->error = "cannot create the cluster's first snapshot: a custom object's save function "
+                   "failed, or memory ran out";
+    }
+}
+
 static void save_slice(struct snapshots *s)
 {
     for (size_t left = SLICE_BYTES; left > 0;) {
         uint8_t *to = buffer_extend(&s->bytes, CHUNK_BYTES);
-        if (to == NULL) {
-            objects_save_abort(s->objects);
-            end(s);
+        size_t len = to != NULL ? objects_save_next(s->objects, to, CHUNK_BYTES) : 0;
+        if (to == NULL || objects_save_has_failed(s->objects)) {
+            abandon(s);
             return;
         }
-        size_t len = objects_save_next(s->objects, to, CHUNK_BYTES);
         s->bytes.to -= CHUNK_BYTES - len;
         if (len < CHUNK_BYTES) {
             prepare(s);
@@ -262,7 +287,7 @@ static bool begin_receive(struct snapshots *s, uint64_t from, uint64_t total, co
 {
     struct snapshots_incoming *a = &s->incoming;
     size_t head = decode_metadata(a, *body, *len);
-    if (head == 0 || total > s->bytes_max || a->message.from != from) {
+    if (head == 0 || total > RECEIVED_BYTES_MAX || a->message.from != from) {
         return false;
     }
     *body += head;

@@ -36,12 +36,16 @@ struct snapshots {
     struct objects *objects;
     struct store *store; // NULL: none
     struct mesh *mesh;
-    size_t bytes_max;  // the size limit for a received snapshot
+    void (*wake)(void *context); // the stage has changed outside of a call
+    void *context;
     uint64_t id, term; // this member's id and term, for chunk headers; set before snapshots_run()
 
     enum snapshots_stage stage;
-    bool is_local; // false: an installed snapshot, which must be stored before anything else
-    bool has_failed;
+    bool is_local;        // false: an installed snapshot, which must be stored before anything else
+    bool is_for_store;    // false: the snapshot is only sent
+    bool is_abandoned;    // a local snapshot could not be serialized; the caller clears the flag
+    const char *error;    // not NULL: the member must stop
+    size_t objects_bytes; // objects_bytes() of the state in the snapshot
     struct raft_snapshot metadata;
     struct buffer bytes;
     bool is_complete; // `bytes` is complete and can be sent
@@ -54,7 +58,8 @@ void snapshots_free(struct snapshots *snapshots); // not while the store is writ
 
 // Starts a snapshot of the current state. The stage must be SNAPSHOTS_IDLE. Transfers in progress
 // restart with the new snapshot.
-void snapshots_begin(struct snapshots *snapshots, const struct raft_snapshot *metadata);
+void snapshots_begin(struct snapshots *snapshots, const struct raft_snapshot *metadata,
+                     bool is_for_store);
 // Adopts an installed snapshot and takes ownership of `bytes`. If `bytes` is NULL, serializes the
 // current state instead, as a bootstrap needs. The stage must be SNAPSHOTS_IDLE.
 void snapshots_install(struct snapshots *snapshots, const struct raft_snapshot *metadata,

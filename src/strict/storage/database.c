@@ -17,6 +17,8 @@ enum {
     // that it adds, so the backlog shrinks.
     DEAD_ENTRIES = 128,
     DEAD_PARTS = 2,
+    TIDY_ENTRIES = 512, // the obsolete entries that one step of tidying deletes
+    SPARE_PAGES = 4096, // the free pages that a file of any size may keep
 };
 
 enum statement {
@@ -67,6 +69,8 @@ struct database {
     struct parts parts, prepared;
     uint64_t next_part;
     bool has_dead;
+    bool is_shrinking;
+    uint64_t pages_before; // the file's size before the last step of shrinking
 };
 
 // --- Error messages ------------------------------------------------------------------------------
@@ -230,7 +234,7 @@ static bool lock(struct database *d)
     skip_close_checkpoint(d, true);
     return run_text(d, "PRAGMA locking_mode = EXCLUSIVE; PRAGMA synchronous = FULL;"
                        "PRAGMA secure_delete = OFF; PRAGMA temp_store = MEMORY;"
-                       "PRAGMA cache_size = -1024") &&
+                       "PRAGMA cache_size = -1024; PRAGMA journal_size_limit = 8388608") &&
            query_number(d, "PRAGMA page_count", &pages) &&
            run_text(d, pages == 0 ? schema_begin : "BEGIN EXCLUSIVE");
 }
@@ -608,6 +612,35 @@ bool database_write_snapshot_chunk(struct database *d, const uint8_t *bytes, siz
     *done += part_len;
     return !d->is_broken && run(d, BEGIN) && add_part(d, part, part_len) && trim(d, DEAD_ENTRIES) &&
            run(d, COMMIT);
+}
+
+// Between two snapshots a file reuses up to twice as many free pages as it has pages in use.
+// Shrinking therefore starts only beyond three times as many, and then releases all of them.
+static bool shrink(struct database *d, bool *is_done)
+{
+    uint64_t pages, unused;
+    if (!query_number(d, "PRAGMA page_count", &pages) ||
+        !query_number(d, "PRAGMA freelist_count", &unused)) {
+        return false;
+    }
+    bool was_shrinking = d->is_shrinking;
+    d->is_shrinking = was_shrinking ? unused > 0 && pages < d->pages_before
+                                    : unused > 3 * (pages - unused) + SPARE_PAGES;
+    d->pages_before = pages;
+    *is_done = !d->is_shrinking;
+    if (d->is_shrinking) {
+        return run_text(d, "PRAGMA incremental_vacuum(512)");
+    }
+    return !was_shrinking || database_checkpoint(d); // the checkpoint truncates the file
+}
+
+// The steps are not flushed, because losing them is harmless.
+bool database_tidy(struct database *d, bool *is_done)
+{
+    return !d->is_broken && run_text(d, "PRAGMA synchronous = NORMAL") &&
+           (d->has_dead ? run(d, BEGIN) && trim(d, TIDY_ENTRIES) && run(d, COMMIT)
+                        : shrink(d, is_done)) &&
+           run_text(d, "PRAGMA synchronous = FULL");
 }
 
 bool database_needs_checkpoint(const struct database *d)

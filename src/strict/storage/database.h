@@ -32,6 +32,9 @@ bool database_write(struct database *database, const struct store_batch *batch);
 bool database_write_snapshot_chunk(struct database *database, const uint8_t *bytes, size_t len,
                                    size_t *done);
 
+// Does one step of store_tidy().
+bool database_tidy(struct database *database, bool *is_done);
+
 // database_needs_checkpoint() returns whether the write-ahead log (WAL) is due for a checkpoint.
 // database_checkpoint() runs the checkpoint.
 bool database_needs_checkpoint(const struct database *database);

@@ -12,7 +12,7 @@
 enum { SCRATCH_RETAINED = 256 * 1024, ERROR_BYTES = 320 };
 
 // Jobs for the thread pool. Pending jobs take turns, one step each.
-enum job { WRITE, PREPARE, CHECKPOINT, BACKUP, JOBS };
+enum job { WRITE, PREPARE, CHECKPOINT, TIDY, BACKUP, JOBS };
 enum progress { DONE, MORE, FAILED };
 
 struct store {
@@ -64,6 +64,12 @@ static enum progress checkpoint(struct store *s)
     return database_checkpoint(s->database) ? DONE : FAILED;
 }
 
+static enum progress tidy(struct store *s)
+{
+    bool is_done = false;
+    return !database_tidy(s->database, &is_done) ? FAILED : is_done ? DONE : MORE;
+}
+
 static enum progress copy_pages(struct store *s)
 {
     int more = backup_step(s->backup, database_handle(s->database));
@@ -75,6 +81,7 @@ static void work(uv_work_t *request)
     static enum progress (*const steps[JOBS])(struct store *) = {[WRITE] = write_batch,
                                                                  [PREPARE] = write_chunk,
                                                                  [CHECKPOINT] = checkpoint,
+                                                                 [TIDY] = tidy,
                                                                  [BACKUP] = copy_pages};
     struct store *s = request->data;
     s->progress = steps[s->job](s);
@@ -323,6 +330,13 @@ void store_prepare_snapshot(struct store *s, const uint8_t *bytes, size_t len,
     s->len = len;
     s->done = 0;
     begin(s, PREPARE, on_prepared, context);
+}
+
+void store_tidy(struct store *s)
+{
+    if (!s->jobs[TIDY].is_pending && !s->is_closing) {
+        begin(s, TIDY, NULL, NULL);
+    }
 }
 
 void store_backup(struct store *s, const char *file, store_stored_fn *on_complete, void *context)

@@ -38,6 +38,10 @@ struct store_snapshot {
 
 enum { STORE_NAME_BYTES = 32 }; // includes the NUL
 
+// The named values that describe the log, and that a restore therefore keeps.
+#define STORE_COMPACTED "compacted" // the index, term and members of an entry known to be committed
+#define STORE_MEMORY "memory" // the memory limit for the entries before the first logged limit
+
 // A named value: a small piece of the member's own metadata. `data` is borrowed.
 struct store_value {
     char name[STORE_NAME_BYTES];
@@ -93,6 +97,10 @@ bool store_is_busy(const struct store *store);
 // no batch may have a `snapshot` during that time.
 void store_prepare_snapshot(struct store *store, const uint8_t *bytes, size_t len,
                             store_stored_fn *on_prepared, void *context);
+
+// Deletes obsolete rows and shrinks a mostly empty file, in steps between the other transactions. A
+// failure shows at the next write.
+void store_tidy(struct store *store);
 
 // Copies the store to a new file while transactions continue. The file appears only when complete,
 // and a failure does not affect the store. Only one backup may be in progress.

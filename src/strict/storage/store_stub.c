@@ -75,6 +75,12 @@ void store_prepare_snapshot(struct store *store, const uint8_t *bytes, size_t le
     abort();
 }
 
+void store_tidy(struct store *store)
+{
+    (void)store;
+    abort();
+}
+
 void store_backup(struct store *store, const char *file, store_stored_fn *on_complete,
                   void *context)
 {
