@@ -54,7 +54,8 @@ const char *actor_strict_config_why(const struct actor_strict_config *config);
 // without a file restarts as a new member, and all data is lost if a majority stops at once.
 int actor_strict_config_set_store(struct actor_strict_config *config, const char *file);
 // Makes the next actor_strict_new() delete the stored state and start as a new member. If `backup`
-// names a file from actor_strict_backup(), the member bootstraps a new cluster from that file.
+// names a file from actor_strict_backup(), the member bootstraps a new cluster from that file. An
+// unusable backup makes actor_strict_new() fail, and leaves the stored state unchanged.
 int actor_strict_config_reset(struct actor_strict_config *config, const char *backup);
 // Sets the endpoint on which this member accepts other members: "ADDRESS:PORT", "[IPV6]:PORT" (port
 // 0: any) or "unix:PATH". Default: any port, on 0.0.0.0 if a key is set, else on 127.0.0.1.
@@ -81,8 +82,8 @@ int actor_strict_config_set_expect(struct actor_strict_config *config, int expec
 // Sets how long a voter may be silent before an observer replaces it: 1 s to 1 year, or 0 for
 // never. Default: 600 s.
 int actor_strict_config_set_replace(struct actor_strict_config *config, int64_t replace_ns);
-// Sets the memory limit for all objects together: 1 to 1024 MiB, default 64 MiB. Use the same limit
-// on all members.
+// Sets the memory limit for all objects together: 1 to 1024 MiB, default 64 MiB. The leader's
+// limit applies to all members.
 int actor_strict_config_set_memory(struct actor_strict_config *config, size_t bytes);
 // Emits a `change` event for each change that this member applies. Default: off.
 int actor_strict_config_set_changes(struct actor_strict_config *config, bool changes);
@@ -98,7 +99,8 @@ struct actor_object_ops {
                  size_t *answer_len);
     int64_t (*bytes)(void *object); // memory use, counted against the limit; NULL: 0
     // `save` writes a snapshot and `load` restores it; both return 0 on success. `write` returns 0
-    // on success. `read` returns the number of bytes read: `len`, or fewer at the end.
+    // on success. `read` returns the number of bytes read: `len`, or fewer at the end. If `save`
+    // fails, the member keeps its log and tries again later.
     int (*save)(void *object, int (*write)(void *to, const void *bytes, size_t len), void *to);
     int (*load)(void *object, int (*read)(void *from, void *bytes, size_t len), void *from);
     int (*peek)(void *object, const void *query, size_t len, void *answer, size_t *answer_len);

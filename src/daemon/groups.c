@@ -7,6 +7,7 @@
 #include "daemon/base/log.h"
 #include "modules.h"
 
+#include <jansson.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -241,8 +242,9 @@ struct reset {
     void *context;
 };
 
-// After an unusable backup the node starts as a new, empty member.
-static int reopen_member(const struct reset *reset)
+// An unusable backup leaves the store unchanged, so the member is reopened as it was. Returns the
+// cause of a failure as a CBOR text in `answer`, and its length in `*len`.
+static int reopen_member(const struct reset *reset, uint8_t *answer, size_t size, size_t *len)
 {
     struct actor_strict_config *config = reset->group->settings->strict;
     int error = actor_strict_config_reset(config, reset->backup);
@@ -250,9 +252,14 @@ static int reopen_member(const struct reset *reset)
         error = open_strict(reset->group);
     }
     if (error != ACTOR_OK && reset->backup != NULL) {
+        json_t *cause = json_string(actor_strict_config_why(config));
+        char *text = json_dumps(cause, JSON_ENCODE_ANY);
+        int used = text != NULL ? actor_json_to_cbor(text, answer, size) : 0;
+        *len = used > 0 ? (size_t)used : 0;
+        free(text);
+        json_decref(cause);
         log_printf(ACTOR_LOG_ERROR, "group %s: %s", reset->group->settings->name,
                    actor_strict_config_why(config));
-        actor_strict_config_reset(config, NULL);
         open_strict(reset->group);
     }
     return error;
@@ -262,9 +269,12 @@ static void on_closed(void *context)
 {
     struct reset *reset = context;
     const struct agent_group *group = reset->group;
+    uint8_t answer[1024];
+    size_t len = 0;
     bool is_present = group->actor == reset->actor && group->strict == NULL;
-    int error = is_present ? reopen_member(reset) : ACTOR_ESTATE;
-    reset->on_done(reset->context, error == ACTOR_OK ? ACTOR_DONE : ACTOR_BAD, NULL, 0, 0);
+    int error = is_present ? reopen_member(reset, answer, sizeof answer, &len) : ACTOR_ESTATE;
+    reset->on_done(reset->context, error == ACTOR_OK ? ACTOR_DONE : ACTOR_BAD,
+                   len > 0 ? answer : NULL, len, 0);
     if (is_present && group->strict == NULL) {
         log_printf(ACTOR_LOG_ERROR, "group %s: %s", group->settings->name,
                    actor_strict_config_why(group->settings->strict));

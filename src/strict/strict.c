@@ -129,7 +129,7 @@ static int open_replica(struct actor_strict *s, char *errmsg, size_t errmsg_size
 {
     struct replica_config to = {.loop = &s->actor->link->loop,
                                 .file = s->config.store[0] != '\0' ? s->config.store : NULL,
-                                .is_backup = s->config.backup[0] != '\0',
+                                .backup = s->config.backup[0] != '\0' ? s->config.backup : NULL,
                                 .listen = member_address_listen(&s->config),
                                 .key = s->config.has_key ? s->config.key : NULL,
                                 .election_ns = s->config.election_ns,
@@ -187,9 +187,6 @@ int actor_strict_new(struct actor_strict **result, struct actor *actor,
         return ACTOR_EIO;
     }
     init_modules(s);
-    if (s->config.backup[0] != '\0') {
-        replica_force_new_cluster(s->replica);
-    }
     actor_disable(actor); // the beacon engine only listens from now on
     actor->election_ops = &strict_election_ops;
     actor->election_context = s;

@@ -66,8 +66,10 @@ int actor_strict_config_set_store(struct actor_strict_config *config, const char
 
 int actor_strict_config_reset(struct actor_strict_config *config, const char *backup)
 {
-    config->is_reset = true;
-    return set_text(config, "the backup's path", config->backup, sizeof config->backup, backup);
+    int error =
+        set_text(config, "the backup's path", config->backup, sizeof config->backup, backup);
+    config->is_reset = error == ACTOR_OK;
+    return error;
 }
 
 int actor_strict_config_set_listen(struct actor_strict_config *config, const char *place)

@@ -83,8 +83,8 @@ lock_fn strict_on_lock;
 void strict_poll_create(struct actor_strict *s, int64_t now_ns);
 
 // strict_store.c
-// If a reset was requested, deletes the store and copies the backup, if any, into its place. The
-// store must be closed. Returns false on failure, with a message in `errmsg`.
+// Deletes the store if a reset without a backup was requested. The store must be closed. Returns
+// false on failure, with a message in `errmsg`.
 bool strict_prepare_store(const struct actor_strict_config *config, char *errmsg,
                           size_t errmsg_size);
 

@@ -6,43 +6,7 @@
 #include <errno.h>
 #include <stdio.h>
 #include <string.h>
-#include <unistd.h>
 
-static bool remove_file(const char *store, const char *suffix)
-{
-    char path[STRICT_PATH_MAX + 8];
-    snprintf(path, sizeof path, "%s%s", store, suffix);
-    return unlink(path) == 0 || errno == ENOENT;
-}
-
-static bool copy_bytes(FILE *from, FILE *to)
-{
-    char block[65536];
-    size_t len;
-    while ((len = fread(block, 1, sizeof block, from)) > 0) {
-        if (fwrite(block, 1, len, to) != len) {
-            return false;
-        }
-    }
-    return ferror(from) == 0;
-}
-
-static bool copy_file(const char *from, const char *to)
-{
-    FILE *in = fopen(from, "re"), *out = in != NULL ? fopen(to, "wxe") : NULL;
-    bool ok = out != NULL && copy_bytes(in, out);
-    int error = errno;
-    if (in != NULL) {
-        fclose(in);
-    }
-    if (out != NULL && fclose(out) != 0) {
-        return false;
-    }
-    errno = error;
-    return ok;
-}
-
-// SQLite's -wal and -shm files must be deleted together with the store.
 bool strict_prepare_store(const struct actor_strict_config *config, char *errmsg,
                           size_t errmsg_size)
 {
@@ -54,18 +18,11 @@ bool strict_prepare_store(const struct actor_strict_config *config, char *errmsg
         snprintf(errmsg, errmsg_size, "cannot restore a backup: this member has no store file");
         return false;
     }
-    if (backup[0] != '\0' && access(backup, R_OK) != 0) {
-        snprintf(errmsg, errmsg_size, "cannot read the backup %s: %s", backup, strerror(errno));
+    if (backup[0] == '\0' && !store_delete(store)) {
+        snprintf(errmsg, errmsg_size, "cannot delete the store %s: %s", store, strerror(errno));
         return false;
     }
-    bool ok = remove_file(store, "") && remove_file(store, "-wal") && remove_file(store, "-shm");
-    if (ok && backup[0] != '\0') {
-        ok = copy_file(backup, store);
-    }
-    if (!ok) {
-        snprintf(errmsg, errmsg_size, "cannot recreate the store %s: %s", store, strerror(errno));
-    }
-    return ok;
+    return true;
 }
 
 void actor_strict_snapshot(struct actor_strict *s)

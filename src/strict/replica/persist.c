@@ -5,9 +5,11 @@
 #include "util/byte_order.h"
 
 #include <assert.h>
+#include <limits.h>
 #include <sodium.h>
 #include <stdio.h>
 #include <string.h>
+#include <syslog.h>
 
 enum { POSITION_BYTES = 16 }; // the index and the term at the start of STORE_COMPACTED
 
@@ -195,6 +197,7 @@ struct restore_state {
     struct replica *replica;
     uint64_t last; // the index of the last entry read
     uint64_t snapshot_bytes;
+    struct raft_members members; // the latest that could be read
     bool is_invalid;
 };
 
@@ -271,37 +274,64 @@ static void pin_default_limit(struct replica *r, bool has_log)
     replica_set_meta(r, STORE_MEMORY, bytes, sizeof bytes);
 }
 
-static bool read_state(struct replica *r, const struct store_snapshot *snapshot)
+static bool read_state(struct restore_state *restore, const struct store_snapshot *snapshot)
 {
-    struct restore_state restore = {.replica = r, .last = snapshot->index};
+    struct replica *r = restore->replica;
     struct raft_snapshot base;
-    if (store_read_values(r->store, restore_value, &restore) != 0 ||
+    bool is_committed;
+    if (store_read_values(r->store, restore_value, restore) != 0 ||
         !read_base(r, snapshot, &base)) {
         return false;
     }
     pin_default_limit(r, snapshot->index > 0);
-    if (snapshot->index > 0 && !read_snapshot(&restore)) {
-        return false;
-    }
     raft_driver_init(r, &base, false);
-    r->stored_snapshot = snapshot->index;
+    r->stored_snapshot = restore->last = snapshot->index;
     r->is_replaying = true;
-    bool ok = store_read_log(r->store, restore_entry, &restore) == 0;
+    bool ok = (snapshot->index == 0 || read_snapshot(restore)) &&
+              store_read_log(r->store, restore_entry, restore) == 0;
     r->is_replaying = false;
-    return ok && !restore.is_invalid && restore.last >= base.index;
+    restore->members = *raft_members(r->raft, &is_committed);
+    return ok && !restore->is_invalid && restore->last >= base.index;
+}
+
+static int fail_to_load(const struct replica *r, const char *cause, bool is_damaged, char *errmsg,
+                        size_t size)
+{
+    snprintf(errmsg, size, "cannot load the store %s: %s%s", r->config.file,
+             cause[0] != '\0' ? cause : "its data is corrupt or from a newer version",
+             is_damaged ? "; restore a backup, or delete the store and join as a new member" : "");
+    return -1;
 }
 
 static int read_store(struct replica *r, const struct store_snapshot *snapshot, char *errmsg,
                       size_t size)
 {
-    if (read_state(r, snapshot)) {
+    struct restore_state restore = {.replica = r};
+    if (read_state(&restore, snapshot)) {
         store_tidy(r->store);
         return 0;
     }
-    const char *cause = store_error(r->store);
-    snprintf(errmsg, size, "cannot load the store %s: %s", r->config.file,
-             cause[0] != '\0' ? cause : "its data is corrupt or from a newer version");
-    return -1;
+    bool is_damaged = store_is_damaged(r->store);
+    return fail_to_load(r, store_error(r->store), is_damaged, errmsg, size);
+}
+
+static bool is_backup_valid(void *context)
+{
+    const struct restore_state *restore = context;
+    return objects_load_end(restore->replica->objects);
+}
+
+static bool restore_backup(struct replica *r, char *errmsg, size_t size)
+{
+    char cause[sizeof r->errmsg];
+    struct restore_state restore = {.replica = r};
+    struct store_verifier verifier = {restore_chunk, is_backup_valid, &restore};
+    objects_load_begin(r->objects);
+    if (store_restore(r->config.file, r->config.backup, &verifier, cause, sizeof cause)) {
+        return true;
+    }
+    snprintf(errmsg, size, "cannot restore %s: %s", r->config.backup, cause);
+    return false;
 }
 
 int persist_open(struct replica *r, char *errmsg, size_t errmsg_size)
@@ -313,13 +343,23 @@ int persist_open(struct replica *r, char *errmsg, size_t errmsg_size)
         raft_driver_init(r, &empty, false);
         return 0;
     }
-    if (store_open(&r->store, r->config.loop, r->config.file, &r->me, &snapshot, errmsg,
-                   errmsg_size) != 0) {
+    if (r->config.backup != NULL && !restore_backup(r, errmsg, errmsg_size)) {
         return -1;
     }
+    int error = store_open(&r->store, r->config.loop, r->config.file, &r->me, &snapshot, errmsg,
+                           errmsg_size);
+    if (error == STORE_DAMAGED) {
+        char cause[sizeof r->errmsg];
+        snprintf(cause, sizeof cause, "%s", errmsg);
+        return fail_to_load(r, cause, true, errmsg, errmsg_size);
+    }
+    if (error != 0) {
+        return -1;
+    }
+    r->is_restored = r->me.id == 0 && r->me.cluster != 0; // also after an interrupted restore
     r->snapshots.store = r->store;
     r->stored_bootstrap_vote = r->me.bootstrap_vote;
-    if (r->me.id == 0 || r->config.is_backup) {
+    if (r->me.id == 0) {
         randombytes_buf(&r->me.id, sizeof r->me.id);
         r->is_metadata_dirty = true;
     }

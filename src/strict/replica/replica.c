@@ -338,6 +338,11 @@ int replica_open(struct replica **result, const struct replica_config *config, c
     r->snapshots.id = r->me.id;
     r->snapshots.wake = wake;
     r->snapshots.context = r;
+    if (r->is_restored) {
+        r->is_replaying = true;
+        replica_force_new_cluster(r);
+        r->is_replaying = false;
+    }
     *result = r;
     replica_wake(r);
     return 0;

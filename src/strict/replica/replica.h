@@ -35,7 +35,7 @@ struct replica_callbacks {
 struct replica_config {
     uv_loop_t *loop;
     const char *file;   // the store file; NULL: memory only
-    bool is_backup;     // the file is a backup, so this member takes a new id
+    const char *backup; // replaces the store and starts a new cluster; NULL: none
     const char *listen; // the listening endpoint (see mesh.h)
     const uint8_t *key; // MESH_KEY_BYTES, or NULL
     int64_t election_ns;
@@ -80,7 +80,7 @@ bool replica_bootstrap(struct replica *replica, uint64_t cluster, const uint64_t
                        uint32_t count);
 
 // Bootstraps a single-member cluster from the local store. Entries that were not known to be
-// committed become committed. Returns false if the member has no cluster or the store is busy.
+// committed become committed. Returns false if the member has no data or the store is busy.
 bool replica_force_new_cluster(struct replica *replica);
 
 // Named metadata of this member, kept in its store. replica_meta() returns NULL if the name has no

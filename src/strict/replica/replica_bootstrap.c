@@ -81,7 +81,8 @@ static uint64_t outrun(uint64_t last, uint64_t per_ms)
 
 bool replica_force_new_cluster(struct replica *r)
 {
-    if (r->me.cluster == 0 || r->is_writing || r->snapshots.stage != SNAPSHOTS_IDLE) {
+    if (r->me.cluster == 0 || raft_last(r->raft) == 0 || r->is_writing ||
+        r->snapshots.stage != SNAPSHOTS_IDLE) {
         return false;
     }
     // The commit index is never stored, so a restarted member does not know it. The whole log is

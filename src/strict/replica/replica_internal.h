@@ -46,6 +46,7 @@ struct replica {
     struct mesh *mesh;
     struct snapshots snapshots;
     struct compaction compaction;
+    bool is_restored;  // the store is a copy of a backup, so the member must start a new cluster
     bool is_replaying; // entries from before the start are being applied, without callbacks
 
     bool is_writing, has_failed, is_closing, wants_snapshot;

@@ -60,7 +60,7 @@ struct parts {
 struct database {
     sqlite3 *handle;
     sqlite3_stmt *statements[STATEMENTS];
-    bool is_broken;
+    bool is_broken, is_damaged;
     char errmsg[ERROR_BYTES];
     int wal_pages;
     struct store_metadata me; // the values in the file
@@ -75,15 +75,13 @@ struct database {
 
 // --- Error messages ------------------------------------------------------------------------------
 
-#define REMEDY "restore a backup, or delete the store and join as a new member"
-
 static const struct {
     int code;
     const char *meaning;
 } errors[] = {
     {SQLITE_BUSY, "the store is locked by another process"},
     {SQLITE_CANTOPEN, "cannot open the database; use a regular file in a writable directory"},
-    {SQLITE_CORRUPT, "the store is corrupt; " REMEDY},
+    {SQLITE_CORRUPT, "the store is corrupt"},
     {SQLITE_FULL, "the disk is full"},
     {SQLITE_IOERR, "cannot read or write the database"},
     {SQLITE_NOMEM, "out of memory"},
@@ -122,6 +120,7 @@ static bool check(struct database *d, int code)
     }
     if (!d->is_broken) {
         database_format_error(d->handle, code, d->errmsg, sizeof d->errmsg);
+        d->is_damaged = (code & 0xff) == SQLITE_CORRUPT;
     }
     d->is_broken = true;
     return false;
@@ -141,7 +140,8 @@ __attribute__((format(printf, 2, 3))) static bool set_error(struct database *d, 
 // Marks the database as broken because its content is wrong. Returns false.
 static bool set_corrupt(struct database *d, const char *cause)
 {
-    return set_error(d, "the store is corrupt: %s; " REMEDY, cause);
+    d->is_damaged = true;
+    return set_error(d, "%s: %s", meaning_of(SQLITE_CORRUPT), cause);
 }
 
 static bool run_text(struct database *d, const char *text)
@@ -376,16 +376,16 @@ int database_open(struct database **database, const char *file, struct store_met
     }
     d->has_dead = true; // unknown until the next transaction checks
     if (open_file(d, file) && lock(d) && recognize(d) && run_text(d, "COMMIT") && flush_wal(d) &&
-        prepare_statements(d) && check_pages(d) && read_metadata(d, me) &&
-        read_snapshot_metadata(d, snapshot) &&
+        prepare_statements(d) && read_metadata(d, me) && read_snapshot_metadata(d, snapshot) &&
         query_number(d, "SELECT coalesce(max(i), 0) FROM log", &d->last) &&
         query_number(d, "SELECT coalesce(max(i), 0) + 1 FROM part", &d->next_part)) {
         *database = d;
         return 0;
     }
+    int result = d->is_damaged ? STORE_DAMAGED : -1;
     snprintf(errmsg, errmsg_size, "%s", d->errmsg);
     database_close(d);
-    return -1;
+    return result;
 }
 
 void database_close(struct database *d)
@@ -447,7 +447,7 @@ bool database_read_log(struct database *d,
     }
     bool all = !d->is_broken && check(d, code);
     sqlite3_finalize(rows);
-    return all;
+    return all && check_pages(d);
 }
 
 static uint64_t smaller(uint64_t a, uint64_t b)
@@ -594,6 +594,15 @@ bool database_write(struct database *d, const struct store_batch *batch)
            trim(d, DEAD_ENTRIES + 2 * batch->count) && run(d, COMMIT);
 }
 
+bool database_disown(struct database *d)
+{
+    struct store_metadata nobody = {.cluster = d->me.cluster, .term = d->me.term};
+    return !d->is_broken && run(d, BEGIN) && put_metadata(d, &nobody) &&
+           run_text(d, "DELETE FROM meta WHERE name NOT IN ('" STORE_COMPACTED "', '" STORE_MEMORY
+                       "')") &&
+           run(d, COMMIT);
+}
+
 static bool add_part(struct database *d, const uint8_t *bytes, size_t len)
 {
     set_number(d, ADD_PART, 1, d->next_part++);
@@ -653,6 +662,11 @@ bool database_checkpoint(struct database *d)
     d->wal_pages = 0;
     return !d->is_broken && check(d, sqlite3_wal_checkpoint_v2(
                                          d->handle, NULL, SQLITE_CHECKPOINT_PASSIVE, NULL, NULL));
+}
+
+bool database_is_damaged(const struct database *d)
+{
+    return d->is_damaged;
 }
 
 const char *database_error(const struct database *d)

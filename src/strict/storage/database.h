@@ -32,6 +32,8 @@ bool database_write(struct database *database, const struct store_batch *batch);
 bool database_write_snapshot_chunk(struct database *database, const uint8_t *bytes, size_t len,
                                    size_t *done);
 
+// Removes the member id and the member's own named values; see store_restore().
+bool database_disown(struct database *database);
 // Does one step of store_tidy().
 bool database_tidy(struct database *database, bool *is_done);
 
@@ -44,6 +46,7 @@ bool database_checkpoint(struct database *database);
 // `handle`.
 void database_format_error(sqlite3 *handle, int code, char *errmsg, size_t errmsg_size);
 
+bool database_is_damaged(const struct database *database); // the error is in the file's content
 const char *database_error(const struct database *database);
 sqlite3 *database_handle(const struct database *database); // for backups
 void database_close(struct database *database);

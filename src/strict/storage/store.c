@@ -3,6 +3,7 @@
 #include "store.h"
 #include "backup.h"
 #include "database.h"
+#include "replace.h"
 
 #include <assert.h>
 #include <stdio.h>
@@ -277,9 +278,10 @@ int store_open(struct store **store, uv_loop_t *loop, const char *file, struct s
         snprintf(errmsg, errmsg_size, "out of memory");
         return -1;
     }
-    if (database_open(&s->database, file, me, snapshot, errmsg, errmsg_size) != 0) {
+    int error = database_open(&s->database, file, me, snapshot, errmsg, errmsg_size);
+    if (error != 0) {
         free(s);
-        return -1;
+        return error;
     }
     s->loop = loop;
     s->work.data = s;
@@ -316,6 +318,24 @@ int store_read_snapshot(struct store *s,
 {
     assert(!s->is_running);
     return result(s, database_read_snapshot(s->database, on_part, context));
+}
+
+bool store_is_damaged(const struct store *s)
+{
+    return database_is_damaged(s->database);
+}
+
+int store_salvage(struct store *s, const char *file, const struct store_batch *batch)
+{
+    struct database *fresh;
+    assert(!s->is_running);
+    if (!replace_damaged(file, batch, s->errmsg, sizeof s->errmsg) ||
+        database_open(&fresh, file, &s->me, &s->snapshot, s->errmsg, sizeof s->errmsg) != 0) {
+        return -1;
+    }
+    database_close(s->database); // a broken database leaves all files alone
+    s->database = fresh;
+    return 0;
 }
 
 bool store_is_busy(const struct store *s)

@@ -67,10 +67,12 @@ struct store_batch {
 // fail.
 typedef void store_stored_fn(void *context, int error);
 
+enum { STORE_DAMAGED = -2 };
+
 // Opens, migrates or creates the file, and flushes any writes that a killed process left. Blocks.
-// Returns 0, or -1 with a message in `errmsg` if the file is a directory, belongs to another
-// program or a newer version, is open in another process, is read-only or corrupt, or the disk is
-// full.
+// Returns 0, or a negative value with a message in `errmsg`: STORE_DAMAGED if the file is corrupt,
+// and -1 if it is a directory, belongs to another program or a newer version, is open in another
+// process or is read-only, or the disk is full.
 int store_open(struct store **store, uv_loop_t *loop, const char *file, struct store_metadata *me,
                struct store_snapshot *snapshot, char *errmsg, size_t errmsg_size);
 
@@ -85,6 +87,12 @@ int store_read_log(struct store *store,
 int store_read_snapshot(struct store *store,
                         void (*on_part)(void *context, const uint8_t *bytes, size_t len),
                         void *context);
+
+// Returns whether one of these functions has failed because the file is damaged.
+bool store_is_damaged(const struct store *store);
+// Renames a damaged store to FILE.damaged, and continues with a new file that holds only `batch`.
+// Blocks, and must be called before the first write. Returns 0, or -1 (see store_error()).
+int store_salvage(struct store *store, const char *file, const struct store_batch *batch);
 
 // Copies `batch` and starts a transaction. Only one may be in progress; see store_is_busy().
 void store_write(struct store *store, const struct store_batch *batch, store_stored_fn *on_stored,
@@ -113,6 +121,21 @@ const char *store_error(const struct store *store);
 // Closes the store. A running transaction still completes. The only later callback is `on_closed`,
 // after which the store no longer uses the caller's buffers.
 void store_close(struct store *store, void (*on_closed)(void *context), void *context);
+
+// Receives a backup's snapshot data, and then tells whether the data can be used.
+struct store_verifier {
+    void (*on_part)(void *context, const uint8_t *bytes, size_t len);
+    bool (*is_valid)(void *context);
+    void *context;
+};
+
+// Replaces a closed store with a copy of `backup`. The copy has the member id 0 and, of the named
+// values, only those that describe the log. Blocks. Returns false, with the cause in `errmsg`, if
+// the backup is unusable; the store is then unchanged.
+bool store_restore(const char *file, const char *backup, const struct store_verifier *verifier,
+                   char *errmsg, size_t errmsg_size);
+// Deletes a closed store, if it exists. Returns false and sets errno on failure.
+bool store_delete(const char *file);
 
 // Returns whether the file is a writable SQLite database or can be created; if not, `errmsg` has
 // the cause. Takes no lock, so another process may have the file open.

@@ -48,6 +48,20 @@ int store_read_snapshot(struct store *store,
     abort();
 }
 
+bool store_is_damaged(const struct store *store)
+{
+    (void)store;
+    abort();
+}
+
+int store_salvage(struct store *store, const char *file, const struct store_batch *batch)
+{
+    (void)store;
+    (void)file;
+    (void)batch;
+    abort();
+}
+
 void store_write(struct store *store, const struct store_batch *batch, store_stored_fn *on_stored,
                  void *context)
 {
@@ -103,6 +117,20 @@ void store_close(struct store *store, void (*on_closed)(void *context), void *co
     (void)on_closed;
     (void)context;
     abort();
+}
+
+bool store_restore(const char *file, const char *backup, const struct store_verifier *verifier,
+                   char *errmsg, size_t errmsg_size)
+{
+    (void)backup;
+    (void)verifier;
+    return store_check(file, errmsg, errmsg_size);
+}
+
+bool store_delete(const char *file)
+{
+    (void)file;
+    return true; // store_open() reports the missing feature
 }
 
 bool store_check(const char *file, char *errmsg, size_t errmsg_size)
