@@ -2,6 +2,7 @@
 // The output of actord --check: errors, failover bounds and effective settings.
 #include "check.h"
 
+#include "check_strict.h"
 #include "daemon/base/log.h"
 #include "daemon/config/raw_values.h"
 #include "preflight.h"
@@ -32,7 +33,7 @@ static void print_failover(int64_t killed_ns, int64_t silent_ns, int64_t orderly
 
 // A follower campaigns within two election timeouts, and a split vote is repeated within 3/4 of a
 // timeout. The leader sends ten heartbeats per timeout, and each gets a response.
-static void print_strict(const struct group_settings *group)
+static void print_strict(const struct settings *settings, const struct group_settings *group)
 {
     int64_t failover_ns = 3 * group->election_ns;
     double election = seconds(group->election_ns);
@@ -41,6 +42,7 @@ static void print_strict(const struct group_settings *group)
     printf("  idle packets: %.1f per second for each follower\n", 20 / election);
     printf("  these bounds hold while a majority is connected, messages and disk writes are fast, "
            "and the vote splits at most once\n");
+    check_strict_print_guarantees(settings, group);
 }
 
 static void print_turns(const struct actor_times *times, bool is_prompt)
@@ -205,9 +207,10 @@ bool check_run(const struct settings *settings)
         return false;
     }
     check_warn_if_unconfigured(settings);
+    check_strict_warn(settings);
     for (int i = 0; i < settings->group_count; i++) {
         if (settings->groups[i].is_strict) {
-            print_strict(&settings->groups[i]);
+            print_strict(settings, &settings->groups[i]);
         } else {
             print_group(settings, &settings->groups[i]);
         }
