@@ -13,6 +13,7 @@ struct heap_entry {
     void *packet; // NULL for a timer
     uint32_t node;
     uint32_t incarnation; // the node's incarnation; entries of an earlier incarnation are stale
+    uint32_t link, connection; // with several links: the link, and its connection at the node
 };
 
 struct event_heap {

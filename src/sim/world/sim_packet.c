@@ -11,6 +11,7 @@ struct sim_packet {
     uint64_t incarnation; // of a presence notification
     uint64_t works;       // S4: see sim_packet_new_drained(); 0 for other packets
     int64_t sent_ns;      // on the sender's clock
+    uint64_t receivers;   // a bit for each node that has received the packet
     struct message message;
     uint8_t value[VALUE_MAX_BYTES];
     struct name *members;              // of a view
@@ -119,6 +120,13 @@ int64_t sim_packet_sent_ns(const struct sim_packet *packet)
 uint64_t sim_packet_drain_id(const struct sim_packet *packet)
 {
     return packet->works;
+}
+
+bool sim_packet_is_new_to(struct sim_packet *packet, int node)
+{
+    uint64_t before = packet->receivers;
+    packet->receivers |= UINT64_C(1) << node;
+    return packet->receivers != before;
 }
 
 struct sim_packet *sim_packet_ref(struct sim_packet *packet)

@@ -20,6 +20,9 @@ struct sim_packet *sim_packet_new_control(enum input_type type);
 // The send time on the sender's clock, which the broker's acknowledgement reports.
 void sim_packet_set_sent_ns(struct sim_packet *packet, int64_t sent_ns);
 int64_t sim_packet_sent_ns(const struct sim_packet *packet);
+// Records that a node, one of the first 64, receives the packet. Returns false for a copy, which
+// the library's replay protection would drop (B1).
+bool sim_packet_is_new_to(struct sim_packet *packet, int node);
 struct sim_packet *sim_packet_ref(struct sim_packet *packet); // adds a reference
 void sim_packet_unref(struct sim_packet *packet);             // NULL is allowed
 // Converts the packet to an engine input.

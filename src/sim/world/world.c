@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 #include "world.h"
 
+#include "sim_bond.h"
 #include "sim_network.h"
 #include "xalloc.h"
 
@@ -76,7 +77,11 @@ static void deliver_ack(struct world *w, int index, int64_t sent_ns)
 // with the lease.
 static void acknowledge(struct world *w, int index, bool is_requested)
 {
-    if (w->config.broker_ns == 0) {
+    if (w->config.links > 0) {
+        if (is_requested) {
+            sim_bond_send(w, index, NULL);
+        }
+    } else if (w->config.broker_ns == 0) {
         deliver_ack(w, index, local_ns(&w->nodes[index], w->now_ns));
     } else if (is_requested) {
         struct sim_packet *packet = sim_packet_new_control(INPUT_ACK);
@@ -121,7 +126,9 @@ static void apply_effect(struct world *w, int index, const struct effect *effect
     emit(w, WORLD_EFFECT, index, effect);
     switch (effect->type) {
     case EFFECT_SEND:
-        if (member->up && !member->cut) {
+        if (w->config.links > 0) {
+            sim_bond_send(w, index, &effect->send);
+        } else if (member->up && !member->cut) {
             network_broadcast(w, index, member->partition, &effect->send);
         }
         *needs_ack = true;
@@ -309,13 +316,18 @@ void world_start(struct world *w, int index)
 {
     struct member *member = &w->nodes[index];
     member->nonce = prng_below(&w->prng, NONCE_MAX) + 1;
+    member->up = true;
+    if (w->config.links > 0) {
+        sim_bond_start(w, index);
+    }
+    bool needs_acks = w->config.links == 0 || bond_rules_needs_acks(&member->bond);
     const struct engine_config config = {
         .name = name_of(member->name),
         .nonce = member->nonce,
         .params = member->params,
         .enabled = member->enabled,
         .value = value_of(member),
-        .lease_ns = w->config.lease_ns,
+        .lease_ns = needs_acks ? w->config.lease_ns : 0,
         .echoes = w->config.echoes,
         .takeover = w->config.takeover,
         .steady_lease_ns = w->config.steady_lease_ns > 0 ? w->config.steady_lease_ns : 1,
@@ -332,10 +344,11 @@ void world_start(struct world *w, int index)
     }
     begin_incarnation(member);
     member->engine = engine_init(member->memory, &config);
-    member->up = true;
     member->dropped = false;
     emit(w, WORLD_STARTED, index, NULL);
-    raise_link(w, index);
+    if (member->up) {
+        raise_link(w, index);
+    }
 }
 
 void world_kill(struct world *w, int index)
@@ -425,6 +438,19 @@ void world_link(struct world *w, int index, bool up)
         step(w, index, (struct input){.type = INPUT_LINK_DOWN});
         network_update_presence(w, index);
     }
+}
+
+void world_bond_link(struct world *w, int index, int link, bool up)
+{
+    if (sim_bond_set_up(w, index, link, up) && w->nodes[index].engine != NULL) {
+        world_link(w, index, up);
+    }
+}
+
+void world_bond_route(struct world *w, int index, int link, int segment, bool cut)
+{
+    w->nodes[index].links[link].segment = segment;
+    w->nodes[index].links[link].is_cut = cut;
 }
 
 void world_set_partition(struct world *w, int index, int partition)
@@ -518,6 +544,31 @@ static void receive(struct world *w, int index, struct sim_packet *packet)
     }
 }
 
+// A frozen node does not receive acknowledgements.
+static void receive_on_link(struct world *w, const struct heap_entry *entry)
+{
+    int index = (int)entry->node;
+    struct member *member = &w->nodes[index];
+    if (!sim_bond_arrives(w, entry)) {
+        return;
+    }
+    if (sim_packet_input(entry->packet).type != INPUT_ACK) {
+        if (sim_packet_is_new_to(entry->packet, index)) {
+            receive(w, index, entry->packet);
+        }
+        return;
+    }
+    int64_t sent_ns = sim_packet_sent_ns(entry->packet);
+    enum bond_ack verdict =
+        member->frozen ? BOND_ACK_IGNORE : bond_rules_acked(&member->bond, entry->link, sent_ns);
+    if (verdict == BOND_ACK_AFTER_LOSS) {
+        step(w, index, (struct input){.type = INPUT_OVERRUN});
+    }
+    if (verdict != BOND_ACK_IGNORE) {
+        deliver_ack(w, index, sent_ns);
+    }
+}
+
 static void run_timer(struct world *w, int index)
 {
     struct member *member = &w->nodes[index];
@@ -560,7 +611,9 @@ static void dispatch(struct world *w, struct heap_entry entry)
     }
     bool is_current = member->engine != NULL && entry.incarnation == member->incarnation;
     w->now_ns = entry.at_ns;
-    if (is_current && entry.packet != NULL) {
+    if (is_current && entry.connection > 0) {
+        receive_on_link(w, &entry);
+    } else if (is_current && entry.packet != NULL) {
         receive(w, (int)entry.node, entry.packet);
     } else if (is_current && entry.at_ns == member->timer_ns) {
         run_timer(w, (int)entry.node);

@@ -79,7 +79,11 @@ struct world_config {
     int64_t late_ns;         // maximum timer delay
     int64_t lease_ns;        // 0 means that the network sends no acknowledgements (J3)
     int64_t steady_lease_ns; // L1; 0 selects the shortest lease, as in actord
-    bool echoes;             // senders receive their own messages
+    // B1: 2 to 4 links, for at most 64 nodes; 0 means one. Several links have only uniform latency
+    // and the faults of world_bond_*(), and no presence notifications.
+    int links;
+    unsigned acknowledging_links; // a bit for each link that acknowledges, like a broker
+    bool echoes;                  // senders receive their own messages
     struct presence_model hints;
     bool manual_presence;   // world_notify_presence() may be called
     enum takeover takeover; // H2
@@ -116,6 +120,11 @@ void world_set_send_only(struct world *world, int node, bool send_only);
 // All nodes start in part 0.
 void world_split_view_channel(struct world *world, int node, int part);
 void world_link(struct world *world, int node, bool up);
+// Connects or disconnects one of several links of a node that is not frozen. The node is notified.
+void world_bond_link(struct world *world, int node, int link, bool up);
+// Moves one of several links of a node to a segment, and silences the link if `cut`. A link carries
+// packets only within a segment; all start in segment 0. The node is not notified.
+void world_bond_route(struct world *world, int node, int link, int segment, bool cut);
 // Moves a node to a network partition. Nodes in different partitions cannot communicate. All nodes
 // start in partition 0.
 void world_set_partition(struct world *world, int node, int partition);

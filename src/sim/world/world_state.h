@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: MIT
-// The state of the simulated world, shared by world.c and sim_network.c.
+// The state of the simulated world, shared by world.c and the networks.
 #ifndef SIM_WORLD_WORLD_STATE_H
 #define SIM_WORLD_WORLD_STATE_H
 
+#include "bond/bond_rules.h"
 #include "event_heap.h"
 #include "sim_packet.h"
 #include "world.h"
@@ -10,6 +11,13 @@
 // Incarnations count from 1, so these values are free to mark queue entries of the network itself.
 #define INCARNATION_CHECK 0u
 #define INCARNATION_BROKER UINT32_MAX
+
+// One of several links at one node.
+struct member_link {
+    bool is_down, is_cut;
+    int segment;
+    uint32_t connection; // packets for an earlier connection are dropped
+};
 
 struct member {
     char name[NAME_MAX_BYTES + 1];
@@ -31,6 +39,8 @@ struct member {
     int64_t timer_ns;            // earliest queued timer of this incarnation, or NEVER
     struct sim_packet **waiting; // packets that arrived while frozen
     size_t waiting_count, waiting_capacity;
+    struct member_link links[BOND_MAX];
+    struct bond_rules bond;
 };
 
 struct world {
