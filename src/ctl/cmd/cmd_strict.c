@@ -5,7 +5,10 @@
 #include "handlers.h"
 #include "rest.h"
 
+#include <errno.h>
+#include <limits.h>
 #include <string.h>
+#include <unistd.h>
 
 enum { RESPONSE_TIMEOUT_S = 5 }; // extra wait for the response, beyond the agent's own timeout
 
@@ -167,6 +170,19 @@ static int back_up_in_agent(const struct agent *agent, const struct args *args)
     return post(agent, args, "/strict", body, false);
 }
 
+// The agent has another working directory, so it needs an absolute path.
+static int restore(const struct agent *agent, const struct args *args, const char *file)
+{
+    char directory[PATH_MAX] = "";
+    if (file[0] != '/' && getcwd(directory, sizeof directory) == NULL) {
+        return fail(STATUS_REFUSED, "cannot find the working directory: %s", strerror(errno));
+    }
+    json_t *body = json_pack("{s:s, s:s++}", "do", "restore", "what", directory,
+                             file[0] != '/' ? "/" : "", file);
+    return body != NULL ? post(agent, args, "/strict", body, false)
+                        : fail(STATUS_USAGE, "texts must be UTF-8");
+}
+
 int cmd_strict(const struct agent *agent, const struct args *args)
 {
     const char *action = args->arguments[0];
@@ -186,8 +202,10 @@ int cmd_strict(const struct agent *agent, const struct args *args)
         return cmd_backup_download(agent, args, operand, &status) ? status
                                                                   : back_up_in_agent(agent, args);
     }
-    if (operand != NULL && strcmp(action, "restore") != 0 && strcmp(action, "version") != 0 &&
-        strcmp(action, "handover") != 0) {
+    if (operand != NULL && strcmp(action, "restore") == 0) {
+        return restore(agent, args, operand);
+    }
+    if (operand != NULL && strcmp(action, "version") != 0 && strcmp(action, "handover") != 0) {
         return change_nodes(agent, args, action);
     }
     json_t *body = json_pack("{s:s}", "do", action);
