@@ -260,7 +260,7 @@ static bool read_base(const struct replica *r, const struct store_snapshot *snap
 }
 
 // Entries from before the first logged memory limit must give the same results at every start, so
-// the store keeps the limit under which they were first applied (Q11).
+// the store keeps the limit under which they were first applied (Q16).
 static void pin_default_limit(struct replica *r, bool has_log)
 {
     size_t len;
@@ -294,6 +294,40 @@ static bool read_state(struct restore_state *restore, const struct store_snapsho
     return ok && !restore->is_invalid && restore->last >= base.index;
 }
 
+static bool has_other_voter(const struct replica *r, const struct raft_members *members)
+{
+    for (uint32_t i = 0; i < members->count; i++) {
+        if (members->list[i].votes && members->list[i].id != r->me.id) {
+            return true;
+        }
+    }
+    return false;
+}
+
+// Q18: drops the log and the snapshot. The member keeps its identity, term and vote, and does not
+// vote until the leader has sent the data again.
+static bool salvage(struct replica *r)
+{
+    static const struct raft_snapshot empty;
+    char text[2 * sizeof r->errmsg + PATH_MAX];
+    snprintf(text, sizeof text,
+             "%s; the file is kept as %s.damaged, and the data will come from the other members",
+             store_error(r->store), r->config.file);
+    replica_set_meta(r, STORE_COMPACTED, NULL, 0);
+    replica_set_meta(r, "catching-up", "1", 1);
+    struct store_batch batch = {
+        .me = &r->me, .values = r->values.list, .value_count = r->values.count};
+    if (r->has_failed || store_salvage(r->store, r->config.file, &batch) != 0) {
+        return false;
+    }
+    r->config.callbacks->log(r->config.context, LOG_ERR, text);
+    objects_load_begin(r->objects);
+    objects_load_end(r->objects); // an incomplete snapshot leaves an empty state
+    r->compaction = (struct compaction){0};
+    raft_driver_init(r, &empty, false);
+    return true;
+}
+
 static int fail_to_load(const struct replica *r, const char *cause, bool is_damaged, char *errmsg,
                         size_t size)
 {
@@ -312,6 +346,9 @@ static int read_store(struct replica *r, const struct store_snapshot *snapshot, 
         return 0;
     }
     bool is_damaged = store_is_damaged(r->store);
+    if (is_damaged && !r->is_restored && has_other_voter(r, &restore.members) && salvage(r)) {
+        return 0;
+    }
     return fail_to_load(r, store_error(r->store), is_damaged, errmsg, size);
 }
 

@@ -65,7 +65,7 @@ bool replica_bootstrap(struct replica *r, uint64_t cluster, const uint64_t *ids,
     return true;
 }
 
-// Q12: returns a log index or a term above all that the old cluster can have reached. The count
+// Q17: returns a log index or a term above all that the old cluster can have reached. The count
 // continues from the wall clock, at `per_ms` steps a millisecond, which no cluster sustains. If the
 // clock is unset or behind, the count skips the steps of an hour instead.
 static uint64_t outrun(uint64_t last, uint64_t per_ms)
