@@ -283,6 +283,34 @@ START_TEST(a_program_has_its_own_objects)
 }
 END_TEST
 
+static int failing_save(void *object, int (*write)(void *to, const void *bytes, size_t len),
+                        void *to)
+{
+    return ((struct sum *)object)->value == 0 ? -1 : sum_save(object, write, to);
+}
+
+// The first save runs just before a call changes the object.
+START_TEST(a_failed_save_is_reported)
+{
+    uint8_t bytes[1000];
+    static struct sum sum;
+    static struct objects_custom_ops ops;
+    ops = sum_ops;
+    ops.save = failing_save;
+    host_end(&host);
+    host.ops = &ops;
+    host.own = &sum;
+    host_begin(&host);
+    host_open(&host, "gw-01");
+    for (int i = 0; i < 2; i++) {
+        objects_save_begin(host.objects);
+        host_call(&host, "own", "add", "[1]");
+        objects_save_next(host.objects, bytes, sizeof bytes);
+        ck_assert(objects_save_has_failed(host.objects) == (i == 0));
+    }
+}
+END_TEST
+
 int main(void)
 {
     Suite *suite = suite_create("objects_snapshots");
@@ -295,6 +323,7 @@ int main(void)
     tcase_add_test(tcase, what_was_saved_is_loaded);
     tcase_add_test(tcase, what_is_no_snapshot_is_refused);
     tcase_add_test(tcase, a_program_has_its_own_objects);
+    tcase_add_test(tcase, a_failed_save_is_reported);
     suite_add_tcase(suite, tcase);
     SRunner *runner = srunner_create(suite);
     srunner_run_all(runner, CK_NORMAL);

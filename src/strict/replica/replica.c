@@ -75,6 +75,7 @@ static void run(struct replica *r)
         replica_fail(r, r->snapshots.error);
         return;
     }
+    memory_limit_poll(r);
     persist_save(r);
     expire(r);
     deliver_events(r);

@@ -46,8 +46,9 @@ struct replica {
     struct mesh *mesh;
     struct snapshots snapshots;
     struct compaction compaction;
-    bool is_restored;  // the store is a copy of a backup, so the member must start a new cluster
-    bool is_replaying; // entries from before the start are being applied, without callbacks
+    uint64_t limit_term; // the last term in which this member proposed its memory limit
+    bool is_restored;    // the store is a copy of a backup, so the member must start a new cluster
+    bool is_replaying;   // entries from before the start are being applied, without callbacks
 
     bool is_writing, has_failed, is_closing, wants_snapshot;
     char errmsg[256]; // the failure message; "" once reported
@@ -98,6 +99,9 @@ void compaction_discard(struct replica *r, uint64_t index);
 void compaction_count_entry(struct compaction *c, size_t len);
 void compaction_count_snapshot(struct compaction *c, uint64_t bytes, uint64_t objects_bytes);
 void compaction_on_snapshot_stored(struct replica *r);
+
+// memory_limit.c
+void memory_limit_poll(struct replica *r); // a leader proposes its limit if the log has another
 
 // persist.c
 // Opens and reads the store, if any, and starts Raft. Returns 0, or -1 with a message in `errmsg`.
