@@ -40,6 +40,10 @@ static json_t *member_json(const struct actor_strict *s, const struct raft_membe
     if (is_known) {
         json_object_set_new(json, "match", json_integer((json_int_t)match));
     }
+    struct raft_peer peer;
+    if (raft_peer(replica_raft(s->replica), member->id, &peer)) {
+        json_object_set_new(json, "catching_up", json_boolean(peer.is_catching_up));
+    }
     return json;
 }
 
@@ -80,6 +84,45 @@ static const char *role_of(const struct actor_strict *s)
     return "none";
 }
 
+// --- Health --------------------------------------------------------------------------------------
+
+// A leader steps down without a majority (Q5), so contact with a leader shows a quorum.
+static bool has_quorum(const struct actor_strict *s)
+{
+    const struct raft *raft = replica_raft(s->replica);
+    return strcmp(role_of(s), "none") != 0 &&
+           (raft_is_leader(raft) || mesh_is_up(replica_mesh(s->replica), raft_leader(raft)));
+}
+
+// Returns why this member cannot serve calls, or NULL if it can.
+static const char *waits_for(const struct actor_strict *s, int64_t now_ns)
+{
+    const struct raft *raft = replica_raft(s->replica);
+    if (raft_is_disk_stalled(raft, now_ns)) {
+        return "this member's disk has stalled";
+    }
+    if (!has_quorum(s)) {
+        return replica_cluster(s->replica) != 0 ? "no quorum" : "the cluster has not formed yet";
+    }
+    return raft_is_catching_up(raft) ? "this member is catching up, because its store has lost data"
+                                     : NULL;
+}
+
+static json_t *health_json(const struct actor_strict *s)
+{
+    const struct raft *raft = replica_raft(s->replica);
+    int64_t now_ns = replica_now_ns();
+    struct replica_flushes flushes = replica_flushes(s->replica);
+    int64_t running_ns = flushes.started_ns != 0 ? now_ns - flushes.started_ns : 0;
+    size_t limit = objects_limit(replica_objects(s->replica));
+    return json_pack("{s:b, s:s?, s:b, s:b, s:I, s:{s:I, s:f, s:f}}", "quorum", has_quorum(s),
+                     "waits_for", waits_for(s, now_ns), "catching_up", raft_is_catching_up(raft),
+                     "disk_stalled", raft_is_disk_stalled(raft, now_ns), "objects_limit",
+                     (json_int_t)(limit != 0 ? limit : s->config.memory), "flushes", "count",
+                     (json_int_t)flushes.count, "seconds", (double)flushes.total_ns / 1e9,
+                     "running", (double)running_ns / 1e9);
+}
+
 int actor_strict_status(const struct actor_strict *s, char *text, size_t size)
 {
     LINK_LOCK_SCOPE(s->actor->link);
@@ -95,7 +138,8 @@ int actor_strict_status(const struct actor_strict *s, char *text, size_t size)
         (json_int_t)replica_applied(s->replica), "bytes", (json_int_t)raft_bytes_used(raft),
         "objects", (json_int_t)objects_bytes(replica_objects(s->replica)), "store",
         s->config.store[0] != '\0' ? s->config.store : "none", "drops", drops_json(s));
-    size_t len = json_dumpb(json, text, size, 0);
+    json_object_update_new(json, health_json(s));
+    size_t len = json_dumpb(json, text, size, JSON_REAL_PRECISION(12));
     json_decref(json);
     if (len == 0 || len >= size) {
         return ACTOR_EINVAL;

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Commands for strict groups: shared objects and membership.
 #include "cmd_backup.h"
+#include "escape.h"
 #include "explain.h"
 #include "handlers.h"
 #include "rest.h"
@@ -124,11 +125,51 @@ int cmd_read(const struct agent *agent, const struct args *args)
 
 // --- Members -------------------------------------------------------------------------------------
 
+static const char *text_of(const json_t *object, const char *key)
+{
+    const char *text = json_string_value(json_object_get(object, key));
+    return text != NULL ? text : "";
+}
+
+static void print_members(const json_t *strict)
+{
+    const char *leader = text_of(strict, "leader");
+    const json_t *member;
+    size_t i;
+    printf("leader %s, term %lld\n", leader[0] != '\0' ? leader : "none",
+           (long long)json_integer_value(json_object_get(strict, "term")));
+    json_array_foreach(json_object_get(strict, "members"), i, member)
+    {
+        bool is_here = json_is_true(json_object_get(member, "here"));
+        bool is_catching_up = json_is_true(json_object_get(member, "catching_up"));
+        printf("%-20s %-9s %s\n", text_of(member, "name"), text_of(member, "role"),
+               !is_here         ? "silent"
+               : is_catching_up ? "catching up"
+                                : "here");
+    }
+}
+
+static void print_problems(const json_t *strict)
+{
+    const json_t *member;
+    size_t i;
+    if (text_of(strict, "waits_for")[0] != '\0') {
+        printf("not ready: %s\n", text_of(strict, "waits_for"));
+    }
+    json_array_foreach(json_object_get(strict, "missing"), i, member)
+    {
+        char line[512];
+        const char *address = text_of(member, "address");
+        snprintf(line, sizeof line, "missing: %s%s%s: %s", text_of(member, "name"),
+                 address[0] != '\0' ? " at " : "", address, text_of(member, "reason"));
+        escape_print(stdout, line);
+        putchar('\n');
+    }
+}
+
 static int show_members(const struct agent *agent, const struct args *args)
 {
     int status = STATUS_REFUSED;
-    const json_t *member;
-    size_t i;
     json_t *strict = rest_group_call(agent, args, "GET", "/strict", NULL, &status);
     if (strict == NULL) {
         return status;
@@ -136,17 +177,8 @@ static int show_members(const struct agent *agent, const struct args *args)
     if (args->is_json) {
         print_json(strict);
     } else {
-        const char *leader = json_string_value(json_object_get(strict, "leader"));
-        printf("leader %s, term %lld\n", leader != NULL ? leader : "none",
-               (long long)json_integer_value(json_object_get(strict, "term")));
-    }
-    json_array_foreach(json_object_get(strict, "members"), i, member)
-    {
-        if (!args->is_json) {
-            printf("%-20s %-9s %s\n", json_string_value(json_object_get(member, "name")),
-                   json_string_value(json_object_get(member, "role")),
-                   json_is_true(json_object_get(member, "here")) ? "here" : "silent");
-        }
+        print_members(strict);
+        print_problems(strict);
     }
     json_decref(strict);
     return STATUS_OK;

@@ -238,12 +238,37 @@ static void get_live(void *context, const struct request *request, struct respon
     (void)response;
 }
 
+// Returns false after setting an error response, if a strict group cannot serve calls.
+static bool is_group_ready(const struct agent_group *group, struct response *response)
+{
+    json_t *strict = api_state_strict_json(group);
+    const char *cause = json_string_value(json_object_get(strict, "waits_for"));
+    bool is_ready = !group->settings->is_strict || (json_is_object(strict) && cause == NULL);
+    if (!is_ready) {
+        response_error(response, 503, "group %s: %s", group->settings->name,
+                       cause != NULL ? cause : "the member is restarting");
+    }
+    json_decref(strict);
+    return is_ready;
+}
+
 static void get_ready(void *context, const struct request *request, struct response *response)
 {
-    const struct api *api = context;
-    (void)request;
+    struct api *api = context;
+    const char *name = request_query(request, "group");
+    const struct agent_group *only = name != NULL ? find_group(api, name, response) : NULL;
+    if (name != NULL && only == NULL) {
+        return;
+    }
     if (!actor_link_is_up(api->agent->link)) {
         response_error(response, 503, "the link is down");
+        return;
+    }
+    for (struct agent_group *group = agent_next_group(api->agent, NULL); group != NULL;
+         group = agent_next_group(api->agent, group)) {
+        if ((only == NULL || only == group) && !is_group_ready(group, response)) {
+            return;
+        }
     }
 }
 

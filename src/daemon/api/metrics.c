@@ -1,13 +1,16 @@
 // SPDX-License-Identifier: MIT
 #include "metrics.h"
 
+#include "api_state.h"
 #include "daemon/agent/agent.h"
 #include "os/clock.h"
 
 #include <inttypes.h>
+#include <jansson.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 // --- Counting ------------------------------------------------------------------------------------
 
@@ -183,6 +186,98 @@ static void print_link(FILE *out, struct agent *agent)
     }
 }
 
+// --- Strict groups -------------------------------------------------------------------------------
+
+static double number_of(const json_t *object, const char *key)
+{
+    const json_t *value = json_object_get(object, key);
+    return json_is_boolean(value) ? json_is_true(value) : json_number_value(value);
+}
+
+struct member_counts {
+    double voters, reachable_voters, lag;
+};
+
+// Only the leader's status has the members' progress. An unreachable member does not count as
+// lagging.
+static struct member_counts count_members(const json_t *status)
+{
+    struct member_counts counts = {0};
+    double committed = number_of(json_object_get(status, "log"), "committed");
+    const json_t *member;
+    size_t i;
+    json_array_foreach(json_object_get(status, "members"), i, member)
+    {
+        bool votes = strcmp(json_string_value(json_object_get(member, "role")), "voter") == 0;
+        bool is_here = json_is_true(json_object_get(member, "here"));
+        counts.voters += votes;
+        counts.reachable_voters +=
+            votes && is_here && !json_is_true(json_object_get(member, "catching_up"));
+        if (is_here && json_object_get(member, "match") != NULL) {
+            counts.lag = MAX(counts.lag, committed - number_of(member, "match"));
+        }
+    }
+    return counts;
+}
+
+// Like sample_of(), from a member's status, which may be NULL.
+static struct sample strict_sample_of(size_t i, const json_t *status)
+{
+    const json_t *log = json_object_get(status, "log"),
+                 *flushes = json_object_get(status, "flushes");
+    const struct member_counts members = count_members(status);
+    const struct sample samples[] = {
+        {"strict_term", "gauge", "The Raft term.", number_of(status, "term")},
+        {"strict_quorum", "gauge", "Whether this member is in contact with a leader, or leads.",
+         number_of(status, "quorum")},
+        {"strict_voters", "gauge", "Number of voters.", members.voters},
+        {"strict_voters_reachable", "gauge",
+         "Number of voters that this member reaches, including itself.", members.reachable_voters},
+        {"strict_catching_up", "gauge", "Whether this member has lost data and does not vote yet.",
+         number_of(status, "catching_up")},
+        {"strict_applied_index", "gauge", "Index of the last log entry applied.",
+         number_of(log, "applied")},
+        {"strict_lag_entries", "gauge",
+         "On the leader: committed entries that the slowest reachable member lacks.", members.lag},
+        {"strict_memory_bytes", "gauge", "Memory of the shared objects.",
+         number_of(status, "objects")},
+        {"strict_memory_limit_bytes", "gauge", "Limit on the memory of the shared objects.",
+         number_of(status, "objects_limit")},
+        {"strict_flushes_total", "counter", "Transactions flushed to the store.",
+         number_of(flushes, "count")},
+        {"strict_flush_seconds_total", "counter", "Time spent on those transactions.",
+         number_of(flushes, "seconds")},
+        {"strict_flush_running_seconds", "gauge",
+         "Age of the running transaction; 0 if there is none.", number_of(flushes, "running")},
+        {0},
+    };
+    return samples[i];
+}
+
+static void print_strict_groups(FILE *out, struct agent *agent)
+{
+    json_t *statuses[GROUPS_MAX] = {0};
+    struct sample sample;
+    bool has_strict = false;
+    for (struct agent_group *group = agent_next_group(agent, NULL); group != NULL;
+         group = agent_next_group(agent, group)) {
+        statuses[group->number] = group->strict != NULL ? api_state_strict_json(group) : NULL;
+        has_strict |= group->strict != NULL;
+    }
+    for (size_t i = 0; has_strict && (sample = strict_sample_of(i, NULL)).name != NULL; i++) {
+        print_header(out, sample.name, sample.type, sample.help);
+        for (int number = 0; number < GROUPS_MAX; number++) {
+            if (statuses[number] != NULL) {
+                print_label(out, sample.name, &agent->groups[number]);
+                fprintf(out, "} %.16g\n", strict_sample_of(i, statuses[number]).value);
+            }
+        }
+    }
+    for (int number = 0; number < GROUPS_MAX; number++) {
+        json_decref(statuses[number]);
+    }
+}
+
 char *metrics_text(struct agent *agent, const struct metrics *metrics)
 {
     char *text = NULL;
@@ -196,6 +291,7 @@ char *metrics_text(struct agent *agent, const struct metrics *metrics)
     print_events(out, agent, metrics);
     print_drops(out, agent);
     print_takeovers(out, agent, metrics);
+    print_strict_groups(out, agent);
     if (fclose(out) != 0) {
         free(text);
         return NULL;

@@ -38,6 +38,9 @@ static void finish_save(struct replica *r)
 static void on_stored(void *context, int error)
 {
     struct replica *r = context;
+    r->flushes.count++;
+    r->flushes.total_ns += replica_now_ns() - r->flushes.started_ns;
+    r->flushes.started_ns = 0;
     if (error != 0) {
         replica_fail(r, store_error(r->store));
         return;
@@ -106,7 +109,13 @@ static void write_file(struct replica *r)
     r->is_writing_values = r->values.changed > 0;
     r->values.changed = 0;
     r->is_metadata_dirty = false;
+    r->flushes.started_ns = replica_now_ns();
     store_write(r->store, &batch, on_stored, r);
+}
+
+struct replica_flushes replica_flushes(const struct replica *r)
+{
+    return r->flushes;
 }
 
 void persist_save(struct replica *r)

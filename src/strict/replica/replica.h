@@ -53,6 +53,14 @@ void replica_leave(struct replica *replica);
 // Stops at once. The only later callback is `on_closed`, from the loop.
 void replica_close(struct replica *replica, void (*on_closed)(void *context), void *context);
 
+// The store's transactions since the start, each of which ends with a flush.
+struct replica_flushes {
+    uint64_t count;
+    int64_t total_ns;
+    int64_t started_ns; // of the running transaction; 0: none
+};
+struct replica_flushes replica_flushes(const struct replica *replica);
+
 uint64_t replica_id(const struct replica *replica);
 uint64_t replica_cluster(const struct replica *replica);        // 0: none yet
 uint64_t replica_bootstrap_vote(const struct replica *replica); // 0: none

@@ -49,6 +49,7 @@ struct replica {
     uint64_t limit_term; // the last term in which this member proposed its memory limit
     bool is_restored;    // the store is a copy of a backup, so the member must start a new cluster
     bool is_replaying;   // entries from before the start are being applied, without callbacks
+    struct replica_flushes flushes;
 
     bool is_writing, has_failed, is_closing, wants_snapshot;
     char errmsg[256]; // the failure message; "" once reported
