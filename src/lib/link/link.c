@@ -2,7 +2,7 @@
 // Connects a transport to the groups that share it: deadlines, deferred work, the callbacks of the
 // transport and of the peer table, opening and closing.
 #include "link.h"
-#include "seal.h"
+#include "lib/seal/seal.h"
 
 #include <errno.h>
 #include <stdio.h>

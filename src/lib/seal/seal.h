@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: MIT
 // Authenticated encryption of packets, with replay protection ("sealed" packets).
 // Uses libsodium's XChaCha20-Poly1305.
-#ifndef LIB_LINK_SEAL_H
-#define LIB_LINK_SEAL_H
+#ifndef LIB_SEAL_SEAL_H
+#define LIB_SEAL_SEAL_H
 
 #include "core/base/message.h"
 
