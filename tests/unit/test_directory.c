@@ -239,6 +239,56 @@ START_TEST(a_restart_forgets_nobody)
 }
 END_TEST
 
+static bool call(const char *uuid, const char *ip)
+{
+    return directory_touch_caller(directory, uuid, ip, clock_ms++, 1);
+}
+
+static bool has_host(const char *line)
+{
+    char *hosts = render_hosts(directory);
+    bool has_line = strstr(hosts, line) != NULL;
+    free(hosts);
+    return has_line;
+}
+
+START_TEST(only_a_listed_caller_enters_the_hosts_file)
+{
+    directory_set_external(directory, NULL,
+                           json_pack("{s:s, s:s, s:s}", "old", "10.0.0.3:8000", "six",
+                                     "[2001:db8::1]:80", "bare", "2001:db8::2"));
+    ck_assert(call("bank", "10.6.6.6"));
+    ck_assert(!call("old", "10.0.0.33"));
+    ck_assert(call("old", "10.0.0.3") && call("six", "2001:db8::1") && call("bare", "2001:db8::2"));
+    ck_assert(!call("old", "10.6.6.6"));
+    ck_assert(!has_host("10.6.6.6"));
+    ck_assert(has_host("10.0.0.3 old\n") && has_host("::1 six\n") && has_host("::2 bare\n"));
+}
+END_TEST
+
+START_TEST(a_restart_makes_no_member_of_a_caller)
+{
+    ck_assert(call("bank", "10.6.6.6"));
+    char *stored = strdup(directory->nodes[0]->json);
+    directory_expire_legacy(directory, clock_ms, 100, 1);
+    directory_forget(directory, clock_ms, 0);
+    ck_assert(take_over(stored));
+    free(stored);
+    ck_assert_str_eq(list(), "bank 10.6.6.6 +");
+    ck_assert(!has_host("bank"));
+}
+END_TEST
+
+START_TEST(a_caller_cannot_take_a_member_of_the_previous_run)
+{
+    ck_assert(take_over(OLD("a", "u", "\"10.0.0.1\"", "true")));
+    ck_assert(take_over(OLD("b", "b", "\"10.0.0.2\"", "true")));
+    ck_assert(!call("a", "10.0.0.1") && !call("u", "10.0.0.1") && !call("b", "10.6.6.6"));
+    ck_assert(has_host("10.0.0.1 a\n10.0.0.2 b\n"));
+    ck_assert(call("b", "10.0.0.2")); // as release 0.2.0 has stored a caller
+}
+END_TEST
+
 #define BARE(name, addresses, since)                                                               \
     "{\"name\":" name ",\"uuid\":\"u\",\"addresses\":" addresses ",\"tags\":{},\"since\":\"" since \
     "\"}"
@@ -412,6 +462,9 @@ int main(void)
     tcase_add_test(tests, a_stranger_that_is_silent_is_missed);
     tcase_add_test(tests, strangers_take_no_place_of_members);
     tcase_add_test(tests, a_restart_forgets_nobody);
+    tcase_add_test(tests, only_a_listed_caller_enters_the_hosts_file);
+    tcase_add_test(tests, a_restart_makes_no_member_of_a_caller);
+    tcase_add_test(tests, a_caller_cannot_take_a_member_of_the_previous_run);
     tcase_add_loop_test(tests, what_is_no_node_is_not_taken_over, 0,
                         sizeof no_nodes / sizeof *no_nodes);
     tcase_add_test(tests, what_is_known_by_now_counts_more_than_what_was_written);

@@ -2,6 +2,7 @@
 // The sorted list of a directory's nodes: updates, restored entries and expiry.
 #include "directory.h"
 
+#include "format/url.h"
 #include "os/clock.h"
 #include "os/endpoint.h"
 
@@ -141,6 +142,9 @@ static bool write_node(struct directory_node *node, json_t *addresses, json_t *t
                                addresses != NULL ? addresses : json_array(), "tags",
                                tags != NULL ? tags : json_object(), "available", node->available,
                                "since", utc_text(node->since_ms).text);
+    if (!node->is_member) {
+        json_object_set_new(object, "legacy", json_true());
+    }
     char *json = json_dumps(object, 0);
     json_decref(object);
     if (json == NULL || (node->json != NULL && strcmp(json, node->json) == 0)) {
@@ -199,7 +203,7 @@ static bool drop_self(struct directory *directory)
     size_t before = directory->count;
     for (size_t i = directory->count; i-- > 0;) {
         const struct directory_node *node = directory->nodes[i];
-        bool is_present = node->available && !node->is_unconfirmed;
+        bool is_present = node->available && node->is_member && !node->is_unconfirmed;
         if (strcmp(node->name, directory->self.name) == 0 ||
             (strcmp(node->uuid, directory->self.uuid) == 0 && !is_present)) {
             drop(directory, i);
@@ -218,6 +222,7 @@ bool directory_set_self(struct directory *directory, const char *name, const cha
     snprintf(self->name, sizeof self->name, "%s", name);
     snprintf(self->uuid, sizeof self->uuid, "%s", uuid != NULL ? uuid : name);
     snprintf(self->ip, sizeof self->ip, "%s", ip != NULL ? ip : "");
+    self->is_member = true;
     set_available(self, true, now_ms);
     bool has_changed = write_node(self, json_incref(json_object_get(object, "addresses")),
                                   json_incref(json_object_get(object, "tags")));
@@ -334,6 +339,39 @@ bool directory_touch_legacy(struct directory *directory, const char *uuid, const
     return rewrite_node(node) || is_new;
 }
 
+// Whether Redis lists the UUID at this address, as "IP", "IP:PORT" or "[IP]:PORT".
+static bool is_listed_at(const struct directory *directory, const char *uuid, const char *ip)
+{
+    const char *endpoint = json_string_value(json_object_get(directory->legacy_nodes, uuid));
+    struct url_span host = {endpoint, endpoint != NULL ? strlen(endpoint) : 0};
+    if (endpoint != NULL && !endpoint_is_ip(endpoint)) {
+        url_split_port(endpoint, &host);
+    }
+    return endpoint != NULL && host.len == strlen(ip) && memcmp(host.at, ip, host.len) == 0;
+}
+
+bool directory_is_vouched(const struct directory *directory, const struct directory_node *node)
+{
+    return node->is_member || is_listed_at(directory, node->uuid, node->ip);
+}
+
+// Release 0.2.0 did not mark its legacy entries, which have no addresses and are named by UUID.
+static bool is_unmarked_legacy(const struct directory_node *node, const char *ip)
+{
+    return strcmp(node->name, node->uuid) == 0 && strcmp(node->ip, ip) == 0 && node->json != NULL &&
+           strstr(node->json, "\"addresses\": [], \"tags\": {}") != NULL;
+}
+
+bool directory_touch_caller(struct directory *directory, const char *uuid, const char *ip,
+                            int64_t now_ms, int64_t clock_ms)
+{
+    const struct directory_node *node = directory_find(directory, uuid);
+    bool is_free = json_object_get(directory->legacy_nodes, uuid) != NULL
+                       ? is_listed_at(directory, uuid, ip)
+                       : node == NULL || !node->is_member || is_unmarked_legacy(node, ip);
+    return is_free && directory_touch_legacy(directory, uuid, ip, now_ms, clock_ms);
+}
+
 static bool is_live_legacy_node(const struct directory_node *node)
 {
     return !node->is_member && node->available && !node->is_unconfirmed;
@@ -403,7 +441,7 @@ bool directory_restore(struct directory *directory, const json_t *object)
     }
     snprintf(node->uuid, sizeof node->uuid, "%s", uuid);
     snprintf(node->ip, sizeof node->ip, "%s", endpoint_is_ip(ip) ? ip : "");
-    node->is_member = true;
+    node->is_member = !json_is_true(json_object_get(object, "legacy"));
     node->available = node->is_unconfirmed = json_is_true(json_object_get(object, "available"));
     node->since_ms = since_ms;
     return write_node(node, json_incref(addresses), json_incref(tags));

@@ -51,12 +51,20 @@ bool directory_set_link(struct directory *directory, bool is_up);
 // Records a `peer` event. An event without addresses and tags keeps the stored values.
 bool directory_update_peer(struct directory *directory, const struct actor_event *peer);
 
-// Both record a legacy node, unless the UUID belongs to a member. directory_touch_legacy() also
-// marks the node available, with a contact at `clock_ms`. `ip` may be NULL.
+// Both record a legacy node that programs have listed in Redis, unless the UUID belongs to a
+// member. directory_touch_legacy() also marks the node available, with a contact at `clock_ms`.
+// `ip` may be NULL.
 bool directory_add_legacy(struct directory *directory, const char *uuid, const char *ip,
                           int64_t now_ms);
 bool directory_touch_legacy(struct directory *directory, const char *uuid, const char *ip,
                             int64_t now_ms, int64_t clock_ms);
+// Like directory_touch_legacy(), for an unauthenticated caller. The caller cannot take the name or
+// UUID of a member of this or a previous run, nor move a listed legacy node to another address.
+bool directory_touch_caller(struct directory *directory, const char *uuid, const char *ip,
+                            int64_t now_ms, int64_t clock_ms);
+// Whether the group or Redis vouches for the node's name and address. Other entries rest only on
+// their caller's word.
+bool directory_is_vouched(const struct directory *directory, const struct directory_node *node);
 // Marks the legacy nodes that have been silent for `after_ms` as absent.
 bool directory_expire_legacy(struct directory *directory, int64_t now_ms, int64_t clock_ms,
                              int64_t after_ms);

@@ -66,7 +66,7 @@ static void post_address(void *context, const struct request *request, struct re
             response, 400,
             "the body must be {\"uuid\": TEXT, \"ip\": ADDRESS}, with 1 to 64 bytes of text");
     } else if (ip != NULL && group != NULL &&
-               directory_touch_legacy(group->directory, uuid, ip, clock_realtime_ms(),
+               directory_touch_caller(group->directory, uuid, ip, clock_realtime_ms(),
                                       clock_boottime_ns() / NS_PER_MS)) {
         listener->agent->directory_changed(group);
     }

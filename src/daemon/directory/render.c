@@ -128,7 +128,9 @@ char *render_hosts(const struct directory *directory)
     }
     put_host(out, &directory->self);
     for (size_t i = 0; i < directory->count; i++) {
-        put_host(out, directory->nodes[i]);
+        if (directory_is_vouched(directory, directory->nodes[i])) {
+            put_host(out, directory->nodes[i]);
+        }
     }
     return render_finish(out, &text);
 }
