@@ -146,16 +146,18 @@ static struct seal *new_seal(void)
 static bool measure_seal(const struct group *group)
 {
     struct seal *seal = new_seal(), *other = new_seal();
-    const struct seal_context mine = {.incarnation = 1, .prefix = "actor", .channel = "default"};
-    const struct seal_context theirs = {.incarnation = 2, .prefix = "actor", .channel = "default"};
+    const struct seal_context context = {.prefix = "actor", .channel = "default"};
+    struct seal_header header = {.incarnation = 1};
     uint8_t packet[MESSAGE_MAX_BYTES], opened[MESSAGE_MAX_BYTES];
     int64_t start_ns = now_ns();
     bool done = true;
     for (int i = 0; i < BLOCKS && seal != NULL && other != NULL && done; i++) {
         size_t len = group->lens[0], opened_len = 0;
         memcpy(packet, group->packets[0], len);
-        size_t sealed_len = seal_encrypt(seal, &mine, packet, len);
-        done = seal_decrypt(other, &theirs, packet, sealed_len, opened, &opened_len) == DROP_NONE &&
+        header.counter++;
+        size_t sealed_len = seal_encrypt(seal, &context, &header, packet, len);
+        done = seal_decrypt(other, &context, packet, sealed_len, &header, opened, &opened_len) ==
+                   DROP_NONE &&
                opened_len == len;
     }
     if (seal != NULL && done) {

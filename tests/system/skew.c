@@ -2,6 +2,7 @@
 // For LD_PRELOAD: a program whose clocks run too fast or too slowly. From CLOCK_BASE on (seconds of
 // CLOCK_BOOTTIME, which is CLOCK_MONOTONIC's too on a host that never slept), CLOCK_BOOTTIME and
 // CLOCK_MONOTONIC run CLOCK_RATE times as fast as they should, and timerfds follow them.
+// CLOCK_WALL_SHIFT, if set, adds that many seconds to CLOCK_REALTIME.
 #include <stdbool.h>
 #include <stdlib.h>
 #include <sys/syscall.h>
@@ -51,6 +52,8 @@ int clock_gettime(clockid_t clock, struct timespec *time)
     int status = (int)syscall(SYS_clock_gettime, clock, time);
     if (status == 0 && is_skewed(clock)) {
         *time = timespec_of(base_ns() + (ns_of(time) - base_ns()) * rate());
+    } else if (status == 0 && clock == CLOCK_REALTIME && getenv("CLOCK_WALL_SHIFT") != NULL) {
+        time->tv_sec += (time_t)setting("CLOCK_WALL_SHIFT");
     }
     return status;
 }

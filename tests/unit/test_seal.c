@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
-// Sealed packets: what was changed, said again, said elsewhere, or with another key, counts for
-// nothing.
+// Packet encryption: a packet that was changed, moved to another channel or encrypted with another
+// key is rejected. test_replay_guard.c covers replays.
 #include <check.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -13,8 +13,9 @@
 #define TWO "22222222222222222222222222222222222222222222222222222222222222aB\n"
 
 static struct seal *sender, *hearer;
-static const struct seal_context from = {7, "actor", "g", 1000, false};
-static struct seal_context to = {8, "actor", "g", 1000, false};
+static const struct seal_context from = {"actor", "g"};
+static struct seal_context to;
+static struct seal_header sent;
 static char why[200];
 
 static int read_text(struct seal **seal, const char *text)
@@ -31,7 +32,8 @@ static int read_text(struct seal **seal, const char *text)
 
 static void set_up(void)
 {
-    to = (struct seal_context){8, "actor", "g", 1000, false};
+    to = from;
+    sent = (struct seal_header){NONCE_MAX, UINT64_MAX - 1, UINT32_MAX, false};
     sender = hearer = NULL;
     ck_assert_int_eq(read_text(&sender, ONE), 0);
     ck_assert_int_eq(read_text(&hearer, ONE), 0);
@@ -49,30 +51,37 @@ static size_t seal_word(const char *word, uint8_t packet[MESSAGE_MAX_BYTES])
     for (; word[len] != '\0'; len++) {
         packet[len] = (uint8_t)word[len];
     }
-    return seal_encrypt(sender, &from, packet, len);
+    return seal_encrypt(sender, &from, &sent, packet, len);
 }
 
 static enum drop open_packet(const uint8_t *packet, size_t len)
 {
     uint8_t opened[MESSAGE_MAX_BYTES];
     size_t opened_len = 0;
-    enum drop drop = seal_decrypt(hearer, &to, packet, len, opened, &opened_len);
+    struct seal_header header;
+    enum drop drop = seal_decrypt(hearer, &to, packet, len, &header, opened, &opened_len);
     if (drop == DROP_NONE) {
         ck_assert_uint_eq(opened_len, 5);
         ck_assert_mem_eq(opened, "hello", 5);
+        ck_assert_uint_eq(header.incarnation, sent.incarnation);
+        ck_assert_uint_eq(header.counter, sent.counter);
+        ck_assert_int_eq(header.time_s, sent.time_s);
+        ck_assert_int_eq(header.is_legacy, sent.is_legacy);
     }
     return drop;
 }
 
-START_TEST(what_is_sealed_is_opened_once)
+START_TEST(a_packet_is_decrypted_with_its_header)
 {
     uint8_t packet[MESSAGE_MAX_BYTES];
+    sent.is_legacy = _i == 1;
     size_t len = seal_word("hello", packet);
     ck_assert_uint_eq(len, 5 + SEAL_OVERHEAD_BYTES);
     ck_assert(seal_is_encrypted(packet, len));
     ck_assert_ptr_null(memmem(packet, len, "hello", 5));
     ck_assert_int_eq(open_packet(packet, len), DROP_NONE);
-    ck_assert_int_eq(open_packet(packet, len), DROP_REPLAY);
+    packet[1] ^= 0x80; // neither kind of packet can pass for the other
+    ck_assert_int_eq(open_packet(packet, len), DROP_AUTHENTICATION);
 }
 END_TEST
 
@@ -90,18 +99,6 @@ START_TEST(each_changed_byte_and_each_shorter_length_is_noticed)
 }
 END_TEST
 
-START_TEST(what_this_link_has_sealed_comes_back_once_where_it_does)
-{
-    uint8_t packet[MESSAGE_MAX_BYTES];
-    size_t len = seal_word("hello", packet);
-    to.incarnation = from.incarnation;
-    ck_assert_int_eq(open_packet(packet, len), DROP_REPLAY);
-    to.hears_itself = true;
-    ck_assert_int_eq(open_packet(packet, len), DROP_NONE);
-    ck_assert_int_eq(open_packet(packet, len), DROP_REPLAY);
-}
-END_TEST
-
 START_TEST(it_counts_in_its_own_channel_alone)
 {
     uint8_t packet[MESSAGE_MAX_BYTES];
@@ -111,35 +108,6 @@ START_TEST(it_counts_in_its_own_channel_alone)
     to.channel = "g";
     to.prefix = "other";
     ck_assert_int_eq(open_packet(packet, len), DROP_AUTHENTICATION);
-}
-END_TEST
-
-START_TEST(what_overtakes_another_is_heard_and_so_is_that)
-{
-    uint8_t packets[70][MESSAGE_MAX_BYTES];
-    size_t len = 0;
-    for (int i = 0; i < 70; i++) {
-        len = seal_word("hello", packets[i]);
-    }
-    ck_assert_int_eq(open_packet(packets[69], len), DROP_NONE);
-    for (int i = 68; i >= 0; i--) {
-        ck_assert_int_eq(open_packet(packets[i], len), 69 - i < 64 ? DROP_NONE : DROP_REPLAY);
-        ck_assert_int_eq(open_packet(packets[i], len), DROP_REPLAY);
-    }
-}
-END_TEST
-
-static const struct {
-    int64_t time_s;
-    enum drop drop;
-} ages[] = {{1300, DROP_NONE}, {1301, DROP_TIMESTAMP}, {700, DROP_NONE}, {699, DROP_TIMESTAMP}};
-
-START_TEST(what_was_sealed_long_ago_counts_for_nothing)
-{
-    uint8_t packet[MESSAGE_MAX_BYTES];
-    size_t len = seal_word("hello", packet);
-    to.time_s = ages[_i].time_s;
-    ck_assert_int_eq(open_packet(packet, len), ages[_i].drop);
 }
 END_TEST
 
@@ -180,13 +148,9 @@ int main(void)
     Suite *suite = suite_create("seal");
     TCase *tests = tcase_create("seal");
     tcase_add_checked_fixture(tests, set_up, tear_down);
-    tcase_add_test(tests, what_is_sealed_is_opened_once);
+    tcase_add_loop_test(tests, a_packet_is_decrypted_with_its_header, 0, 2);
     tcase_add_test(tests, each_changed_byte_and_each_shorter_length_is_noticed);
-    tcase_add_test(tests, what_this_link_has_sealed_comes_back_once_where_it_does);
     tcase_add_test(tests, it_counts_in_its_own_channel_alone);
-    tcase_add_test(tests, what_overtakes_another_is_heard_and_so_is_that);
-    tcase_add_loop_test(tests, what_was_sealed_long_ago_counts_for_nothing, 0,
-                        sizeof ages / sizeof *ages);
     tcase_add_test(tests, keys_are_changed_while_all_go_on);
     tcase_add_loop_test(tests, a_bad_file_changes_nothing, 0, sizeof bad / sizeof *bad);
     suite_add_tcase(suite, tests);

@@ -118,6 +118,15 @@ static void cache_event(struct actor *actor, const struct event *event)
     }
 }
 
+static bool is_member_anywhere(const struct actor_link *link, struct name node)
+{
+    struct link_group *handle = link->group_table.first;
+    while (handle != NULL && !peer_events_is_member(&actor_of(handle)->peer_events, node)) {
+        handle = handle->next;
+    }
+    return handle != NULL;
+}
+
 static void emit_event(struct actor *actor, const struct event *event)
 {
     bool was_steady = strcmp(actor->steady_leader, actor->link->config.name) == 0;
@@ -128,9 +137,31 @@ static void emit_event(struct actor *actor, const struct event *event)
     peer_events_on_event(&actor->peer_events, &actor->listener, &actor->link->peers, event);
     if (event->type == EVENT_JOIN) {
         announce_to_newcomer(actor->link);
-    } else if (event->type == EVENT_LEAVE) {
+    } else if (event->type == EVENT_LEAVE && !is_member_anywhere(actor->link, event->who)) {
         peers_remove_metadata(&actor->link->peers, event->who);
+        peer_query_forget(actor->link, event->who);
     }
+}
+
+struct guard_time driver_guard_time(const struct actor *actor)
+{
+    const struct params *params = engine_params(actor->engine);
+    return (struct guard_time){.now_ns = clock_boottime_ns(),
+                               .wall_s = (uint32_t)(clock_realtime_ms() / MS_PER_S),
+                               .gap_ns = params->gap_ns,
+                               .cycle_ns = params->cycle_ns};
+}
+
+size_t driver_encrypt(const struct actor *actor, const char *channel, uint8_t *packet, size_t len)
+{
+    const struct actor_link *link = actor->link;
+    if (link->seal == NULL || len == 0 || len + SEAL_OVERHEAD_BYTES > MESSAGE_MAX_BYTES) {
+        return link->seal == NULL ? len : 0;
+    }
+    const struct guard_time time = driver_guard_time(actor);
+    const struct seal_header header = guard_next_header(actor->guard, &time);
+    const struct seal_context context = {link->config.prefix, channel};
+    return seal_encrypt(link->seal, &context, &header, packet, len);
 }
 
 void driver_send(struct actor *actor, const struct message *message, int64_t now_ns)
@@ -146,7 +177,7 @@ void driver_send(struct actor *actor, const struct message *message, int64_t now
         return;
     }
     const char *channel = message_uses_view_channel(message->type) ? actor->views : actor->group;
-    len = packet_encrypt(link, channel, packet, len);
+    len = driver_encrypt(actor, channel, packet, len);
     actor->beacons_sent += message->type == MESSAGE_PING;
     if (message->type == MESSAGE_PING) {
         actor->beacon = (struct send_window){now_ns, clock_boottime_ns()};

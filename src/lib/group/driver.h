@@ -5,6 +5,7 @@
 #define LIB_GROUP_DRIVER_H
 
 #include "group.h"
+#include "lib/seal/replay_guard.h"
 
 // Creates the engine of an actor that has joined its channels. Returns NULL if memory runs out.
 struct engine *driver_new_engine(struct actor *actor, const struct actor_config *config);
@@ -15,6 +16,13 @@ void driver_step(struct actor *actor, const struct input *input);
 // Like driver_step(), for the message that packet_decode() has stored in the link.
 void driver_step_packet(struct actor *actor, const struct received_packet *received);
 
+// Returns the current time and parameters for the group's replay guard.
+struct guard_time driver_guard_time(const struct actor *actor);
+
+// Encrypts a packet in place for one of the group's channels, if the link has keys. Returns the new
+// length, or 0 if the result would be too long.
+size_t driver_encrypt(const struct actor *actor, const char *channel, uint8_t *packet, size_t len);
+
 // Encodes, encrypts and sends a message. `now_ns` is the time of the step. Logs a failure.
 void driver_send(struct actor *actor, const struct message *message, int64_t now_ns);
 
@@ -24,7 +32,7 @@ void driver_count_drop(struct actor *actor, enum drop reason, uint64_t count);
 // Publishes the expiry times of the roles to all threads.
 void driver_publish_roles(struct actor *actor);
 
-// The `step` and `deadline_ns` callbacks of struct link_group_ops.
+// The engine's part of the `step` and `deadline_ns` callbacks of struct link_group_ops.
 void driver_on_input(struct link_group *handle, const struct input *input);
 int64_t driver_deadline_ns(const struct link_group *handle);
 

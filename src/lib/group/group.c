@@ -3,6 +3,7 @@
 #include "group.h"
 #include "driver.h"
 #include "receive.h"
+#include "sealed.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -150,9 +151,9 @@ static int64_t gap_ns(const struct link_group *handle)
 }
 
 static const struct link_group_ops group_ops = {
-    .deadline_ns = driver_deadline_ns,
+    .deadline_ns = sealed_deadline_ns,
     .gap_ns = gap_ns,
-    .step = driver_on_input,
+    .step = sealed_on_input,
     .packet = receive_packet,
     .overrun = receive_overrun,
     .probe = receive_probe_request,
@@ -191,6 +192,7 @@ static void leave_channels(struct actor *actor)
 static void free_memory(struct actor *actor)
 {
     free(actor->engine);
+    guard_free(actor->guard);
     recorder_free(actor->recorder);
     explain_free(&actor->explain);
     free(actor->args);
@@ -214,7 +216,7 @@ int group_open(struct actor *actor, struct actor_link *link, struct actor_config
     actor->engine = driver_new_engine(actor, config);
     actor->recorder = config->recorded ? recorder_new() : NULL;
     if (actor->engine == NULL || (config->recorded && actor->recorder == NULL) ||
-        !link_add_group(link, &actor->handle)) {
+        !sealed_open(actor) || !link_add_group(link, &actor->handle)) {
         leave_channels(actor);
         free_memory(actor);
         return ACTOR_ENOMEM;

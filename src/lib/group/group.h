@@ -74,7 +74,9 @@ struct actor {
     void *election_context;
     struct actor_link *link;
     struct engine *engine;
-    struct recorder *recorder; // NULL: nothing is recorded
+    struct recorder *recorder;                  // NULL: nothing is recorded
+    struct replay_guard *guard;                 // NULL: the link has no keys
+    struct ratelimit unanswered_log, clock_log; // for the guard's log messages
     char group[NAME_MAX_BYTES + 1];
     char views[CHANNEL_MAX]; // the channel for views; "": none
     struct params wanted;    // as last requested by the application

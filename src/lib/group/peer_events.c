@@ -111,6 +111,13 @@ void peer_events_on_change(const struct peer_events *peer_events, const struct e
     }
 }
 
+bool peer_events_is_member(const struct peer_events *peer_events, struct name node)
+{
+    char key[NAME_MAX_BYTES + 1] = "";
+    memcpy(key, node.text, node.len);
+    return json_object_get(peer_events->since, key) != NULL;
+}
+
 void peer_events_free(struct peer_events *peer_events)
 {
     json_decref(peer_events->since);

@@ -22,4 +22,6 @@ void peer_events_on_event(struct peer_events *peer_events, const struct event_li
 void peer_events_on_change(const struct peer_events *peer_events, const struct event_listener *to,
                            const struct peers *peers, const char *node);
 
+bool peer_events_is_member(const struct peer_events *peer_events, struct name node);
+
 #endif

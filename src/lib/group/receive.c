@@ -3,26 +3,36 @@
 #include "receive.h"
 #include "driver.h"
 #include "lib/link/packet.h"
+#include "sealed.h"
 
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 // --- Announcements and application messages ------------------------------------------------------
 
-// S6: the prefix of a node's announcement, where the transport has no announcements of its own.
+// S6: the prefix of a node's announcement in a packet, and of a request for one.
 #define ANNOUNCE_PREFIX "about"
 
 void receive_announce_request(struct link_group *handle, const char *about)
 {
     struct actor *actor = actor_of(handle);
     char text[sizeof ANNOUNCE_PREFIX + MESSAGE_MAX_BYTES];
-    int len = snprintf(text, sizeof text, ANNOUNCE_PREFIX "%s", about);
+    if (actor->views[0] == '\0' || actor->silent) {
+        return;
+    }
+    size_t prefix_len = strlen(ANNOUNCE_PREFIX), max = packet_tell_max(actor->link, actor->views);
+    char *fitted = actor->guard != NULL && about[0] == '{'
+                       ? peers_fit_announcement(&actor->link->peers, max - prefix_len)
+                       : NULL;
+    int len = snprintf(text, sizeof text, ANNOUNCE_PREFIX "%s", fitted != NULL ? fitted : about);
+    free(fitted);
     const struct message message = {.type = MESSAGE_TELL,
                                     .node = name_of(actor->link->config.name),
                                     .nonce = actor->link->nonce,
                                     .data = (const uint8_t *)text,
                                     .data_len = (size_t)len};
-    if (actor->views[0] != '\0' && !actor->silent) {
+    if ((size_t)len < sizeof text) {
         driver_send(actor, &message, clock_boottime_ns());
     }
 }
@@ -39,7 +49,11 @@ static bool receive_announcement(struct actor_link *link, const char *sender,
     }
     snprintf(about, sizeof about, "%.*s", (int)(message->data_len - prefix_len),
              (const char *)message->data + prefix_len);
-    if (link->announces_in_packets) {
+    if (about[0] == '?') {
+        if (strcmp(about + 1, link->config.name) == 0) {
+            announce_to_newcomer(link);
+        }
+    } else if (link->announces_in_packets) {
         peers_store_metadata(&link->peers, sender, about);
     }
     return true;
@@ -90,26 +104,23 @@ static void confirm_peers(struct peers *peers, const struct message *m)
 
 // --- Packets -------------------------------------------------------------------------------------
 
-void receive_packet(struct link_group *handle, const char *channel, const void *bytes, size_t len)
+// H5: only actord nodes send these messages. A Python node has no metadata to ask for.
+static void note_sender(struct actor *actor, const struct message *m)
 {
-    struct actor *actor = actor_of(handle);
+    if (m->type == MESSAGE_BEAT || (m->type == MESSAGE_VERS && m->nonce != 0 && !m->left)) {
+        peer_query_heard(actor->link, actor->group, m->node);
+    } else if (m->type == MESSAGE_VIEW && m->turn > 0) {
+        peer_query_heard(actor->link, actor->group, m->members.names[m->turn - 1]);
+    }
+}
+
+// Delivers the message that has been decoded into the link.
+static void deliver(struct actor *actor, const struct received_packet *received)
+{
     struct actor_link *link = actor->link;
-    bool is_view = strcmp(actor->views, channel) == 0;
-    if (!is_view && strcmp(actor->group, channel) != 0) {
-        return;
-    }
-    struct received_packet received = {.packet = bytes, .len = len, .is_view = is_view};
-    enum drop drop = packet_decode(link, channel, &received, &link->message);
-    if (drop == DROP_REPLAY && link->bond != NULL) {
-        return; // B1: each transport delivers a copy
-    }
-    if (drop != DROP_NONE) {
-        driver_count_drop(actor, drop, 1);
-        return;
-    }
     if (actor->emits_raw) {
         bool was_busy = link_begin_callback(link);
-        events_emit_raw(&actor->listener, received.packet, received.len);
+        events_emit_raw(&actor->listener, received->packet, received->len);
         link_end_callback(link, was_busy);
     }
     if (link->message.type == MESSAGE_TELL) {
@@ -120,7 +131,31 @@ void receive_packet(struct link_group *handle, const char *channel, const void *
     if (link->peers.has_unconfirmed) {
         confirm_peers(&link->peers, &link->message);
     }
-    driver_step_packet(actor, &received);
+    note_sender(actor, &link->message);
+    driver_step_packet(actor, received);
+}
+
+void receive_packet(struct link_group *handle, const char *channel, const void *bytes, size_t len)
+{
+    struct actor *actor = actor_of(handle);
+    bool is_view = strcmp(actor->views, channel) == 0;
+    if (!is_view && strcmp(actor->group, channel) != 0) {
+        return;
+    }
+    struct received_packet received = {.packet = bytes, .len = len, .is_view = is_view};
+    if (actor->guard != NULL) {
+        bool is_due = sealed_receive(actor, channel, &received);
+        for (; is_due || sealed_release(actor, &received); is_due = false) {
+            deliver(actor, &received);
+        }
+        return;
+    }
+    enum drop drop = packet_decode(actor->link, &received, &actor->link->message);
+    if (drop == DROP_NONE) {
+        deliver(actor, &received);
+    } else {
+        driver_count_drop(actor, drop, 1);
+    }
 }
 
 size_t receive_probe_request(const struct link_group *handle, const char *channel, uint8_t *packet)
@@ -132,7 +167,7 @@ size_t receive_probe_request(const struct link_group *handle, const char *channe
         return 0;
     }
     uint64_t number = (uint64_t)link_random(link) << 21 | link_random(link) >> 11;
-    return packet_encrypt(link, channel, packet,
+    return driver_encrypt(actor, channel, packet,
                           packet_encode_probe(link, is_view, number | 1, packet));
 }
 
@@ -183,6 +218,7 @@ void receive_link_change(struct link_group *handle, bool up)
     if (!has_begun(actor)) {
         return; // step_first() reads the link's state
     }
+    sealed_link_changed(actor, up);
     if (!up) {
         actor->leader[0] = actor->steady_leader[0] = '\0';
         explain_record_link_down(&actor->explain, explain_now(), link->down_reason);

@@ -51,6 +51,7 @@ int announce_publish(void *context, const char *about)
     if (link->announces_in_packets) {
         schedule_packets(&link->announcer, SEND_COUNT, 0);
     }
+    // With keys, the transport's announcement serves release 0.2.0 and the reports of departures.
     return link->ops->announce != NULL ? link->ops->announce(link->transport, about) : 0;
 }
 

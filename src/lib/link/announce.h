@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
 // This node's own presence: announces its metadata to the other nodes. If the transport cannot
-// carry metadata, each group sends the metadata in packets (PROTOCOL.md S6).
+// carry metadata or the link has keys, each group sends the metadata in packets (PROTOCOL.md S6).
 #ifndef LIB_LINK_ANNOUNCE_H
 #define LIB_LINK_ANNOUNCE_H
 
@@ -28,8 +28,8 @@ void announce_soon(struct actor_link *link);
 // Must follow each link-up.
 void announce_link_up(struct actor_link *link);
 
-// Schedules one packet for a node that has just joined, if the transport cannot carry metadata. All
-// members do so, and a random delay spreads their packets over a second.
+// Schedules one packet for a node that has just joined or has asked, if metadata travels in
+// packets. All members do so, and a random delay spreads their packets over a second.
 void announce_to_newcomer(struct actor_link *link);
 
 // The `announce` callback of struct peers_ops. `context` is the link.

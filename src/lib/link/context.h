@@ -13,6 +13,7 @@
 #include "lib/config/link_config.h"
 #include "link_timer.h"
 #include "os/clock.h"
+#include "peer_query.h"
 #include "peers.h"
 #include "wire/transcode.h"
 
@@ -38,7 +39,7 @@ struct link_group_ops {
     // Writes a probe (M4) for a channel into MESSAGE_MAX_BYTES. Returns its length, or 0 if the
     // channel is not the group's or the actor only listens.
     size_t (*probe)(const struct link_group *handle, const char *channel, uint8_t *packet);
-    // Sends this node's metadata to the group, for a transport that cannot carry metadata.
+    // Sends this node's metadata to the group in a packet, or "?NAME" to request a node's (S6).
     void (*announce)(struct link_group *handle, const char *about);
     // Reports that another node's metadata has changed.
     void (*peer_changed)(struct link_group *handle, const char *node);
@@ -71,12 +72,13 @@ struct actor_link {
     const struct actor_transport_ops *ops; // of the bond, or else of the only transport
     struct actor_transport *transport;
     struct bond *bond;         // NULL: the link has one transport
-    bool announces_in_packets; // S6: a transport cannot carry announcements
+    bool announces_in_packets; // S6: the link has keys, or no announcements of its own
     enum link_state state;
     char down_reason[ERROR_MESSAGE_MAX];
     uint64_t nonce;
-    struct seal *seal; // NULL: packets are not encrypted
-    uint64_t random;   // the state of the random generator
+    struct seal *seal;       // NULL: packets are not encrypted
+    uint32_t counter_blocks; // see struct guard_config
+    uint64_t random;         // the state of the random generator
     struct group_table group_table;
     struct link_group_list requesting; // groups with pending requests
     struct link_group_list awaiting;   // groups that await an acknowledgement, oldest first
@@ -98,6 +100,7 @@ struct actor_link {
     bool shutdown;            // requested by the application
     struct announcer announcer;
     struct transport_slot slots[BOND_MAX];
+    struct peer_query peer_query;
     // Scratch space shared by all groups, for the effects of a step and the message being decoded.
     struct effects effects;
     struct message message;

@@ -442,11 +442,10 @@ static int open_transports(struct actor_link *link, char *error_text, size_t err
         }
     }
     link->ops = link->bond != NULL ? bond_ops(link->bond) : link->slots[0].ops;
-    link->announces_in_packets =
-        link->bond != NULL ? !bond_has_presence(link->bond) : link->ops->announce == NULL;
-    // Presence notifications are not authenticated, so an encrypted link trusts only packets to
-    // show that a node is present.
-    link->peers.ignores_presence = link->ops->ghosts || link->seal != NULL;
+    // K6: presence notifications are not authenticated, so an encrypted link trusts only packets.
+    link->peers.is_sealed = link->seal != NULL;
+    link->peers.ignores_presence = link->ops->ghosts || link->peers.is_sealed;
+    link->announces_in_packets = link->ops->announce == NULL || link->peers.is_sealed;
     link->peers.needs_confirmation = link->ops->lingers;
     return link->bond != NULL ? open_bond(link, error_text, error_size)
                               : open_single(link, &common, error_text, error_size);
@@ -457,6 +456,7 @@ static void close_loop(struct actor_link *link)
     uv_close((uv_handle_t *)&link->wakeup, NULL);
     peers_close(&link->peers);
     announce_close(link);
+    peer_query_close(link);
     link_timer_close(&link->timer);
     // After uv_stop() on a loop that was not running, the first uv_run() does nothing.
     for (int i = 0; i < 2 && uv_loop_alive(&link->loop); i++) {
@@ -482,6 +482,7 @@ static int open_all(struct actor_link *link, char *error_text, size_t error_size
     uv_async_init(&link->loop, &link->wakeup, on_wakeup);
     link->wakeup.data = link;
     announce_open(link);
+    peer_query_open(link);
     peers_open(&link->peers, &link->loop, &link->config, &peers_ops, link);
     if (!link_timer_open(&link->timer, &link->loop, on_timer, link)) {
         snprintf(error_text, error_size, "cannot create a timer: %s", strerror(errno));

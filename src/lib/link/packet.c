@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: MIT
 // Combines the codec, MessagePack translation and encryption, and computes size limits.
 #include "packet.h"
-#include "lib/seal/seal.h"
 #include "wire/codec.h"
 
 #include <inttypes.h>
@@ -21,34 +20,28 @@ size_t packet_max(const struct actor_link *link, const char *group)
     return max > seal ? max - seal : 0;
 }
 
-static struct seal_context context_of(const struct actor_link *link, const char *channel)
+enum drop packet_decrypt(struct actor_link *link, const char *channel,
+                         struct received_packet *received, struct seal_header *header)
 {
-    return (struct seal_context){link->nonce, link->config.prefix, channel,
-                                 clock_realtime_ms() / MS_PER_S, link->ops->echoes};
+    const struct seal_context context = {link->config.prefix, channel};
+    enum drop drop = seal_decrypt(link->seal, &context, received->packet, received->len, header,
+                                  link->decrypted, &received->len);
+    received->packet = link->decrypted;
+    return drop;
 }
 
-size_t packet_encrypt(const struct actor_link *link, const char *channel, uint8_t *packet,
-                      size_t len)
+enum drop packet_decode_cbor(struct actor_link *link, const struct received_packet *received,
+                             struct message *message)
 {
-    if (link->seal == NULL || len == 0 || len + SEAL_OVERHEAD_BYTES > MESSAGE_MAX_BYTES) {
-        return link->seal == NULL ? len : 0;
-    }
-    struct seal_context context = context_of(link, channel);
-    return seal_encrypt(link->seal, &context, packet, len);
+    return received->is_view
+               ? codec_decode_view(received->packet, received->len, &link->view_names, message)
+               : codec_decode(received->packet, received->len, message);
 }
 
-enum drop packet_decode(struct actor_link *link, const char *channel,
-                        struct received_packet *received, struct message *message)
+enum drop packet_decode(struct actor_link *link, struct received_packet *received,
+                        struct message *message)
 {
-    if (link->seal != NULL) {
-        struct seal_context context = context_of(link, channel);
-        enum drop drop = seal_decrypt(link->seal, &context, received->packet, received->len,
-                                      link->decrypted, &received->len);
-        if (drop != DROP_NONE) {
-            return drop;
-        }
-        received->packet = link->decrypted;
-    } else if (seal_is_encrypted(received->packet, received->len)) {
+    if (seal_is_encrypted(received->packet, received->len)) {
         return DROP_ENCRYPTED;
     }
     if (link->ops->encoding == ACTOR_TRANSPORT_MSGPACK) {
@@ -59,9 +52,7 @@ enum drop packet_decode(struct actor_link *link, const char *channel,
         }
         received->packet = link->transcoded;
     }
-    return received->is_view
-               ? codec_decode_view(received->packet, received->len, &link->view_names, message)
-               : codec_decode(received->packet, received->len, message);
+    return packet_decode_cbor(link, received, message);
 }
 
 size_t packet_encode(const struct actor_link *link, const struct message *message, uint8_t *packet)

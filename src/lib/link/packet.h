@@ -3,22 +3,25 @@
 #ifndef LIB_LINK_PACKET_H
 #define LIB_LINK_PACKET_H
 
+#include "lib/seal/seal.h"
 #include "link.h"
 #include "record/record_input.h"
 
 // Returns the maximum length of a packet in this group, before encryption.
 size_t packet_max(const struct actor_link *link, const char *group);
 
-// Decrypts and decodes a packet from the view channel or the group's channel. Afterwards `received`
-// holds plain CBOR. `received` and `message` borrow from the packet and the link until the next
-// call.
-enum drop packet_decode(struct actor_link *link, const char *channel,
-                        struct received_packet *received, struct message *message);
+// Decrypts a packet on a link with keys. `received` then borrows from the link until the next call.
+enum drop packet_decrypt(struct actor_link *link, const char *channel,
+                         struct received_packet *received, struct seal_header *header);
 
-// Encrypts a packet in place for a channel, if the link has keys. Returns the new length, or 0 if
-// the result would be too long.
-size_t packet_encrypt(const struct actor_link *link, const char *channel, uint8_t *packet,
-                      size_t len);
+// Decodes a plain packet from the view channel or the group's channel. Afterwards `received` holds
+// CBOR. `received` and `message` borrow from the packet and the link until the next call.
+enum drop packet_decode(struct actor_link *link, struct received_packet *received,
+                        struct message *message);
+
+// Like packet_decode(), for a packet that is CBOR on any transport.
+enum drop packet_decode_cbor(struct actor_link *link, const struct received_packet *received,
+                             struct message *message);
 
 // Encodes a message into MESSAGE_MAX_BYTES. Returns the length, or 0 if the message does not fit.
 size_t packet_encode(const struct actor_link *link, const struct message *message, uint8_t *packet);

@@ -23,6 +23,7 @@ enum { PEERS_MAX = 4096 };
 #define LINK_KEY "link"
 #define DUPLICATE_KEY "duplicate"
 #define CONFIRMED_KEY "confirmed"
+#define SERIAL_KEY "serial" // in `sealed`: orders the announcements of one process
 #define GROUPS_KEY "groups" // the node's groups, if the transport reports presence per group
 
 enum { IN_DOUBT = -1, FROM_PACKET = -2 };
@@ -78,7 +79,28 @@ int peers_announce(struct peers *peers, uint64_t incarnation, json_t *groups)
     int error = text == NULL ? -ENOMEM : same ? 0 : peers->ops->announce(peers->context, text);
     free(peers->announced);
     peers->announced = text;
+    peers->serial += !same;
     return error;
+}
+
+// Every group carries the announcement, so a long list of groups is never sent.
+char *peers_fit_announcement(const struct peers *peers, size_t max)
+{
+    enum { GROUPS_LISTED_MAX = 16 };
+    static const char *const optional[] = {"version", "groups", "addresses", "tags"};
+    json_t *about = json_loads(peers->announced, 0, NULL);
+    json_object_set_new(about, SERIAL_KEY, json_integer((json_int_t)peers->serial));
+    if (json_array_size(json_object_get(about, "groups")) > GROUPS_LISTED_MAX) {
+        json_object_del(about, "groups");
+    }
+    for (size_t i = 0;
+         i < sizeof optional / sizeof *optional && json_dumpb(about, NULL, 0, JSON_COMPACT) > max;
+         i++) {
+        json_object_del(about, optional[i]);
+    }
+    char *text = json_dumps(about, JSON_COMPACT);
+    json_decref(about);
+    return text;
 }
 
 // --- Other nodes' metadata ---------------------------------------------------------------------
@@ -99,6 +121,14 @@ static json_t *parse(const char *text)
 static json_t *about_of(const json_t *known)
 {
     return parse(json_string_value(json_object_get(known, TEXT_KEY)));
+}
+
+// Returns the entry whose metadata may be believed, or NULL.
+static const json_t *trusted_entry(const struct peers *peers, const char *name)
+{
+    const json_t *sealed = json_object_get(peers->sealed, name);
+    bool trusts_transport = !peers->is_sealed || json_object_get(peers->legacy, name) != NULL;
+    return sealed == NULL && trusts_transport ? json_object_get(peers->known, name) : sealed;
 }
 
 // Accepts an entry or an announcement. Returns 0 for a missing or invalid incarnation.
@@ -261,7 +291,7 @@ static json_t *store(struct peers *peers, const char *name, const char *text)
                                   (json_int_t)incarnation_of(about), LINK_KEY,
                                   (json_int_t)peers->downs, DUPLICATE_KEY,
                                   is_duplicate(peers, old, about), CONFIRMED_KEY, confirmed));
-    if (is_new) {
+    if (is_new && trusted_entry(peers, name) == json_object_get(peers->known, name)) {
         peers->ops->changed(peers->context, name);
     }
     return about;
@@ -322,16 +352,70 @@ static bool is_another(struct peers *peers, const char *name)
     return name_is_valid(name_of(name)) && strcmp(name, peers->config->name) != 0;
 }
 
-// A full table evicts its oldest entry, because no transport reports these nodes as gone.
+// A full table evicts its oldest entry, because no transport reports these nodes as gone. Creates
+// the table on first use.
+static void make_room(json_t **table, const char *name)
+{
+    if (*table == NULL) {
+        *table = json_object();
+    } else if (json_object_size(*table) >= PEERS_MAX && json_object_get(*table, name) == NULL) {
+        json_object_del(*table, json_object_iter_key(json_object_iter(*table)));
+    }
+}
+
+// Packets may be reordered, so an announcement never replaces a later one of the same process.
+static void store_sealed(struct peers *peers, const char *name, const char *text)
+{
+    json_t *about = parse(text);
+    const json_t *old = json_object_get(peers->sealed, name);
+    json_int_t serial = json_integer_value(json_object_get(about, SERIAL_KEY));
+    bool is_outdated = incarnation_of(old) == incarnation_of(about) &&
+                       serial < json_integer_value(json_object_get(old, SERIAL_KEY));
+    if (about != NULL && !is_outdated) {
+        bool is_new = differs(trusted_entry(peers, name), about);
+        make_room(&peers->sealed, name);
+        json_object_set_new(peers->sealed, name,
+                            json_pack("{s:s, s:I, s:I}", TEXT_KEY, text, INCARNATION_KEY,
+                                      (json_int_t)incarnation_of(about), SERIAL_KEY, serial));
+        if (is_new) {
+            peers->ops->changed(peers->context, name);
+        }
+    }
+    json_decref(about);
+}
+
+bool peers_is_legacy(const struct peers *peers, struct name name)
+{
+    char key[NAME_MAX_BYTES + 1] = "";
+    memcpy(key, name.text, name.len);
+    return json_object_get(peers->legacy, key) != NULL;
+}
+
+void peers_set_legacy(struct peers *peers, struct name name, bool is_legacy)
+{
+    char key[NAME_MAX_BYTES + 1] = "";
+    memcpy(key, name.text, name.len);
+    if (!is_legacy) {
+        json_object_del(peers->legacy, key);
+    } else if (json_object_get(peers->legacy, key) == NULL) {
+        make_room(&peers->legacy, key);
+        json_object_set_new(peers->legacy, key, json_true());
+        if (json_object_del(peers->sealed, key) == 0) { // the node was downgraded
+            peers->ops->changed(peers->context, key);
+        }
+    }
+}
+
 void peers_store_metadata(struct peers *peers, const char *name, const char *text)
 {
     if (!is_another(peers, name)) {
         return;
     }
-    if (json_object_size(peers->known) >= PEERS_MAX &&
-        json_object_get(peers->known, name) == NULL) {
-        json_object_del(peers->known, json_object_iter_key(json_object_iter(peers->known)));
+    if (peers->is_sealed) {
+        store_sealed(peers, name, text);
+        return;
     }
+    make_room(&peers->known, name);
     json_t *about = store(peers, name, text);
     json_t *known = json_object_get(peers->known, name);
     if (about != NULL && known != NULL) {
@@ -349,6 +433,8 @@ void peers_remove_metadata(struct peers *peers, struct name name)
     if (json_integer_value(json_object_get(known, LINK_KEY)) == FROM_PACKET) {
         json_object_del(peers->known, key);
     }
+    json_object_del(peers->sealed, key);
+    json_object_del(peers->legacy, key);
 }
 
 void peers_on_report(struct peers *peers, const char *group,
@@ -411,9 +497,14 @@ uint32_t peers_count(const struct peers *peers, const char *group)
     return count;
 }
 
+bool peers_has_metadata(const struct peers *peers, const char *node)
+{
+    return trusted_entry(peers, node) != NULL;
+}
+
 json_t *peers_get_metadata(const struct peers *peers, const char *node)
 {
-    return about_of(json_object_get(peers->known, node));
+    return about_of(trusted_entry(peers, node));
 }
 
 int peers_format_metadata(const struct peers *peers, const char *node, char *json, size_t size)
@@ -458,5 +549,7 @@ void peers_close(struct peers *peers)
     uv_close((uv_handle_t *)&peers->timer, NULL);
     local_address_unwatch(&peers->addresses);
     json_decref(peers->known);
+    json_decref(peers->sealed);
+    json_decref(peers->legacy);
     free(peers->announced);
 }

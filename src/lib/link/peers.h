@@ -41,11 +41,15 @@ struct peers {
     const struct peers_ops *ops;
     void *context;
     const struct actor_link_config *config;
-    // Both are set before the transport opens.
+    // These three are set before the transport opens.
+    bool is_sealed;          // K6: metadata counts only from packets, except for legacy nodes
     bool ignores_presence;   // a report does not show that a node is present; only its packets do
     bool needs_confirmation; // a report may be stale, and counts after the node's first packet
     bool has_unconfirmed;    // a reported node may still await its first packet
     struct json_t *known;    // one entry for each node, by name
+    struct json_t *sealed;   // the metadata from encrypted packets, by name
+    struct json_t *legacy;   // the names of the nodes that send encrypted packets of release 0.2.0
+    uint64_t serial;         // counts the changes of `announced`
     uint64_t downs;          // how often the link has gone down
     uv_timer_t timer;
     char *announced; // this node's last announcement
@@ -61,6 +65,15 @@ void peers_close(struct peers *peers);
 // Announces this node's metadata through ops->announce(), unless the metadata is unchanged. Takes
 // ownership of `groups`, an array of group names. Returns 0 or a negative errno.
 int peers_announce(struct peers *peers, uint64_t incarnation, struct json_t *groups);
+
+// Returns this node's metadata for an encrypted packet, without the least important fields if the
+// text would exceed `max` bytes. The caller frees the result, which is NULL if memory runs out.
+char *peers_fit_announcement(const struct peers *peers, size_t max);
+
+// K7: records whether a node of an encrypted group runs release 0.2.0, whose metadata and departure
+// are known only from the transport.
+void peers_set_legacy(struct peers *peers, struct name name, bool is_legacy);
+bool peers_is_legacy(const struct peers *peers, struct name name);
 
 // Handles a transport's presence report for one group, or for all groups if `group` is NULL, and
 // emits the resulting notifications.
@@ -96,6 +109,9 @@ void peers_remove_unreported(struct peers *peers);
 
 // Whether a notification concerns the group.
 bool peers_presence_concerns(const struct peers_presence *presence, const char *group);
+
+// Whether peers_get_metadata() has a result for the node.
+bool peers_has_metadata(const struct peers *peers, const char *node);
 
 // Returns a new reference to a node's metadata, a JSON object, or NULL if the node is unknown.
 struct json_t *peers_get_metadata(const struct peers *peers, const char *node);

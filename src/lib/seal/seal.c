@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: MIT
-// Packet encryption: key files, the packet format and replay protection.
+// Packet encryption: key files and the packet format.
 #include "seal.h"
 #include "util/byte_order.h"
-#include "util/hash.h"
 
 #include <ctype.h>
 #include <errno.h>
@@ -25,22 +24,12 @@ enum {
 };
 _Static_assert(SEAL_OVERHEAD_BYTES == 1 + NONCE_BYTES + TAG_BYTES, "marker, nonce and tag");
 
-// Replay protection tracks up to 2,048 pairs of sender and channel. A bitmap accepts packets that
-// arrive up to 63 sequence numbers late.
-enum { WINDOWS_MAX = 2048, WINDOW_BITS = 64, AGE_MAX_S = 300 };
-
-struct replay_window {
-    uint64_t key; // from window_key(); 0: unused
-    uint64_t newest;
-    uint64_t seen; // bit i: sequence number `newest` - i was received
-    uint64_t used; // the value of `received` at the last use, for eviction
-};
+// Set in the incarnation by senders that have handshakes. Release 0.2.0 ignores the bit.
+#define HAS_HANDSHAKES (UINT64_C(1) << 63)
 
 struct seal {
     int key_count;
     uint8_t keys[KEYS_MAX][KEY_BYTES];
-    uint64_t sent, received;
-    struct replay_window windows[WINDOWS_MAX];
 };
 
 // --- Keys ----------------------------------------------------------------------------------------
@@ -131,15 +120,15 @@ static size_t format_aad(const struct seal_context *context, char aad[AAD_MAX])
     return len < AAD_MAX ? (size_t)len : AAD_MAX - 1;
 }
 
-size_t seal_encrypt(struct seal *seal, const struct seal_context *context, uint8_t *packet,
-                    size_t len)
+size_t seal_encrypt(const struct seal *seal, const struct seal_context *context,
+                    const struct seal_header *header, uint8_t *packet, size_t len)
 {
     uint8_t nonce[NONCE_BYTES], ciphertext[MESSAGE_MAX_BYTES];
     char aad[AAD_MAX];
     unsigned long long ciphertext_len = 0;
-    be_store(nonce, context->incarnation, 8);
-    be_store(nonce + 8, ++seal->sent, 8);
-    be_store(nonce + 16, (uint64_t)context->time_s, 4);
+    be_store(nonce, header->incarnation | (header->is_legacy ? 0 : HAS_HANDSHAKES), 8);
+    be_store(nonce + 8, header->counter, 8);
+    be_store(nonce + 16, (uint64_t)header->time_s, 4);
     be_store(nonce + 20, randombytes_random(), 4);
     crypto_aead_xchacha20poly1305_ietf_encrypt(ciphertext, &ciphertext_len, packet, len,
                                                (const uint8_t *)aad, format_aad(context, aad), NULL,
@@ -173,52 +162,9 @@ static bool decrypt(const struct seal *seal, const struct seal_context *context,
     return is_valid;
 }
 
-// Returns the sender's entry. An unknown sender replaces the least recently used entry.
-static struct replay_window *find_window(struct seal *seal, uint64_t key)
-{
-    struct replay_window *found = &seal->windows[0];
-    for (int i = 0; i < WINDOWS_MAX; i++) {
-        struct replay_window *window = &seal->windows[i];
-        if (window->key == key) {
-            return window;
-        }
-        if (window->used < found->used) {
-            found = window;
-        }
-        if (window->key == 0) {
-            break; // all later entries are unused too
-        }
-    }
-    *found = (struct replay_window){.key = key};
-    return found;
-}
-
-// Records a sequence number. Returns false for a replay, or a number older than the window.
-static bool is_new(struct seal *seal, uint64_t key, uint64_t number)
-{
-    struct replay_window *window = find_window(seal, key);
-    window->used = ++seal->received;
-    if (number > window->newest) {
-        uint64_t ahead = number - window->newest;
-        window->seen = (ahead < WINDOW_BITS ? window->seen << ahead : 0) | 1;
-        window->newest = number;
-        return true;
-    }
-    uint64_t late = window->newest - number, bit = late < WINDOW_BITS ? UINT64_C(1) << late : 0;
-    bool was_seen = bit == 0 || (window->seen & bit) != 0;
-    window->seen |= bit;
-    return !was_seen;
-}
-
-// Hashes the sender with the channel, so each channel has its own replay window.
-static uint64_t window_key(const struct seal_context *context, uint64_t incarnation)
-{
-    uint64_t hash = fnv1a(incarnation, context->channel, strlen(context->channel));
-    return hash != 0 ? hash : 1;
-}
-
-enum drop seal_decrypt(struct seal *seal, const struct seal_context *context, const uint8_t *bytes,
-                       size_t len, uint8_t *packet, size_t *packet_len)
+enum drop seal_decrypt(const struct seal *seal, const struct seal_context *context,
+                       const uint8_t *bytes, size_t len, struct seal_header *header,
+                       uint8_t *packet, size_t *packet_len)
 {
     if (!seal_is_encrypted(bytes, len)) {
         return DROP_UNENCRYPTED;
@@ -227,13 +173,9 @@ enum drop seal_decrypt(struct seal *seal, const struct seal_context *context, co
         return DROP_AUTHENTICATION;
     }
     uint64_t incarnation = be_load(bytes + 1, 8);
-    int64_t age_s = context->time_s - (int64_t)be_load(bytes + 17, 4);
-    if (incarnation == context->incarnation && !context->hears_itself) {
-        return DROP_REPLAY;
-    }
-    if (age_s > AGE_MAX_S || age_s < -AGE_MAX_S) {
-        return DROP_TIMESTAMP;
-    }
-    return is_new(seal, window_key(context, incarnation), be_load(bytes + 9, 8)) ? DROP_NONE
-                                                                                 : DROP_REPLAY;
+    *header = (struct seal_header){.incarnation = incarnation & NONCE_MAX,
+                                   .counter = be_load(bytes + 9, 8),
+                                   .time_s = (int64_t)be_load(bytes + 17, 4),
+                                   .is_legacy = (incarnation & HAS_HANDSHAKES) == 0};
+    return DROP_NONE;
 }

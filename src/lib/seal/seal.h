@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
-// Authenticated encryption of packets, with replay protection ("sealed" packets).
-// Uses libsodium's XChaCha20-Poly1305.
+// Authenticated encryption of packets ("sealed" packets, PROTOCOL.md K1), with libsodium's
+// XChaCha20-Poly1305. replay_guard.h decides whether an authentic packet is fresh.
 #ifndef LIB_SEAL_SEAL_H
 #define LIB_SEAL_SEAL_H
 
@@ -20,24 +20,30 @@ struct seal;
 int seal_load_keys(struct seal **seal, const char *path, char *error_text, size_t error_size);
 void seal_free(struct seal *seal);
 
-// The context of a packet: the local link, the channel and the current time.
+// The part of a packet that is authenticated but not encrypted.
+struct seal_header {
+    uint64_t incarnation; // of the sender's link, up to NONCE_MAX
+    uint64_t counter;     // never repeats for an incarnation
+    int64_t time_s;       // the sender's wall clock, modulo 2^32
+    bool is_legacy;       // the sender is release 0.2.0, which has no handshakes
+};
+
+// A packet is valid only on the channel for which it was encrypted.
 struct seal_context {
-    uint64_t incarnation; // this link's incarnation
     const char *prefix, *channel;
-    int64_t time_s;    // seconds since 1970
-    bool hears_itself; // the transport echoes this link's packets once
 };
 
 // Encrypts a packet in place; the buffer needs SEAL_OVERHEAD_BYTES of spare capacity. Returns the
 // new length.
-size_t seal_encrypt(struct seal *seal, const struct seal_context *context, uint8_t *packet,
-                    size_t len);
+size_t seal_encrypt(const struct seal *seal, const struct seal_context *context,
+                    const struct seal_header *header, uint8_t *packet, size_t len);
 
 // Whether a packet has the marker and the minimum length of an encrypted packet.
 bool seal_is_encrypted(const uint8_t *bytes, size_t len);
 
-// Authenticates and decrypts into MESSAGE_MAX_BYTES at `packet`. Rejects replayed and old packets.
-enum drop seal_decrypt(struct seal *seal, const struct seal_context *context, const uint8_t *bytes,
-                       size_t len, uint8_t *packet, size_t *packet_len);
+// Authenticates and decrypts into MESSAGE_MAX_BYTES at `packet`.
+enum drop seal_decrypt(const struct seal *seal, const struct seal_context *context,
+                       const uint8_t *bytes, size_t len, struct seal_header *header,
+                       uint8_t *packet, size_t *packet_len);
 
 #endif

@@ -18,11 +18,12 @@ void seal_free(struct seal *seal)
     (void)seal;
 }
 
-size_t seal_encrypt(struct seal *seal, const struct seal_context *context, uint8_t *packet,
-                    size_t len)
+size_t seal_encrypt(const struct seal *seal, const struct seal_context *context,
+                    const struct seal_header *header, uint8_t *packet, size_t len)
 {
     (void)seal;
     (void)context;
+    (void)header;
     (void)packet;
     return len;
 }
@@ -34,13 +35,15 @@ bool seal_is_encrypted(const uint8_t *bytes, size_t len)
     return false;
 }
 
-enum drop seal_decrypt(struct seal *seal, const struct seal_context *context, const uint8_t *bytes,
-                       size_t len, uint8_t *packet, size_t *packet_len)
+enum drop seal_decrypt(const struct seal *seal, const struct seal_context *context,
+                       const uint8_t *bytes, size_t len, struct seal_header *header,
+                       uint8_t *packet, size_t *packet_len)
 {
     (void)seal;
     (void)context;
     (void)bytes;
     (void)len;
+    (void)header;
     (void)packet;
     (void)packet_len;
     return DROP_UNENCRYPTED;

@@ -1,0 +1,242 @@
+// SPDX-License-Identifier: MIT
+// Connects an encrypted group's replay guard to the link and the engine.
+#include "sealed.h"
+#include "driver.h"
+#include "lib/seal/replay_guard.h"
+
+#include <stdlib.h>
+
+bool sealed_open(struct actor *actor)
+{
+    struct actor_link *link = actor->link;
+    if (link->seal == NULL) {
+        return true;
+    }
+    const struct guard_config config = {.incarnation = link->nonce,
+                                        .name = link->config.name,
+                                        .hears_itself = link->ops->echoes,
+                                        .blocks = &link->counter_blocks};
+    const struct guard_time time = driver_guard_time(actor);
+    actor->guard = guard_new(&config, &time);
+    return actor->guard != NULL;
+}
+
+// --- Sending handshakes --------------------------------------------------------------------------
+
+static size_t encode_probe(struct actor_link *link, uint8_t *packet)
+{
+    return packet_encode_probe(link, false, link_random(link) | 1, packet);
+}
+
+// Handshakes use the group's channel, because turns must work without the view channel. A lost
+// handshake is repeated on the next challenge.
+static void send_handshake(struct actor *actor, const struct handshake *handshake, uint8_t *packet,
+                           size_t probe_len)
+{
+    const struct actor_link *link = actor->link;
+    if (!actor->silent && link->state == LINK_UP) {
+        bool is_msgpack = link->ops->encoding == ACTOR_TRANSPORT_MSGPACK;
+        size_t len = handshake_write(handshake, is_msgpack, packet, probe_len);
+        len = driver_encrypt(actor, actor->group, packet, len);
+        link->ops->send(link->transport, actor->group, packet, len);
+    }
+}
+
+// S6: the metadata follows the handshake, so that it is known when this node becomes a member.
+static void send_metadata(struct actor *actor)
+{
+    if (actor->link->peers.announced != NULL && actor->link->state == LINK_UP) {
+        actor->handle.ops->announce(&actor->handle, actor->link->peers.announced);
+    }
+}
+
+void sealed_link_changed(struct actor *actor, bool up)
+{
+    if (actor->guard != NULL && up) {
+        const struct guard_time time = driver_guard_time(actor);
+        struct handshake handshake;
+        uint8_t packet[MESSAGE_MAX_BYTES];
+        guard_link_up(actor->guard, &time, &handshake);
+        send_handshake(actor, &handshake, packet, encode_probe(actor->link, packet));
+        send_metadata(actor);
+    } else if (actor->guard != NULL) {
+        guard_link_down(actor->guard);
+    }
+}
+
+static void send_due_handshake(struct actor *actor, const struct guard_time *time)
+{
+    struct handshake handshake;
+    uint8_t packet[MESSAGE_MAX_BYTES];
+    bool is_welcome = false;
+    size_t len = encode_probe(actor->link, packet), max = packet_max(actor->link, actor->group);
+    size_t capacity = handshake_capacity(actor->link->config.name, max > len ? max - len : 0);
+    // Without room for an entry the transport refuses the packet, and the challenge times out.
+    if (guard_write(actor->guard, time, capacity > 0 ? capacity : 1, &handshake, &is_welcome)) {
+        send_handshake(actor, &handshake, packet, len);
+    }
+    if (is_welcome) {
+        send_metadata(actor);
+    }
+}
+
+// --- The timer and presence notifications --------------------------------------------------------
+
+static void report_failure(struct actor *actor, const struct guard_failure *failure, int64_t now_ns)
+{
+    if (failure->dropped > 0) {
+        driver_count_drop(actor, DROP_REPLAY, failure->dropped);
+        if (ratelimit_allow(&actor->unanswered_log, now_ns)) {
+            link_log(actor->link, ACTOR_LOG_WARNING,
+                     "%s: a sender with the key does not respond to challenges: its packets are "
+                     "replays, or it has stopped, or it does not receive this node's packets",
+                     actor->group);
+        }
+    }
+    if (failure->gone[0] != '\0') {
+        driver_step(actor, &(struct input){.type = INPUT_PEER_GONE,
+                                           .now_ns = now_ns,
+                                           .peer = {name_of(failure->gone), failure->incarnation}});
+    }
+}
+
+static void on_timer(struct actor *actor, const struct input *input)
+{
+    if (guard_deadline_ns(actor->guard) <= input->now_ns) {
+        const struct guard_time time = driver_guard_time(actor);
+        struct guard_failure failure;
+        while (guard_expire(actor->guard, &time, &failure)) {
+            report_failure(actor, &failure, input->now_ns);
+        }
+        send_due_handshake(actor, &time);
+    }
+    if (driver_deadline_ns(&actor->handle) <= input->now_ns) {
+        driver_step(actor, input);
+    }
+}
+
+// K6: anybody can forge the report. Release 0.2.0 cannot respond to a check, so there the report
+// counts as it is.
+static void on_gone(struct actor *actor, const struct input *input)
+{
+    if (peers_is_legacy(&actor->link->peers, input->peer.name)) {
+        driver_step(actor, input);
+    } else if (peer_events_is_member(&actor->peer_events, input->peer.name) &&
+               actor->link->state == LINK_UP) {
+        const struct guard_time time = driver_guard_time(actor);
+        guard_check(actor->guard, &time, input->peer.name);
+    }
+}
+
+void sealed_on_input(struct link_group *handle, const struct input *input)
+{
+    struct actor *actor = actor_of(handle);
+    if (actor->guard != NULL && input->type == INPUT_TIMER) {
+        on_timer(actor, input);
+    } else if (actor->guard != NULL && input->type == INPUT_PEER_GONE) {
+        on_gone(actor, input);
+    } else if (actor->guard == NULL || input->type != INPUT_PEER_PRESENT) {
+        driver_on_input(handle, input);
+    }
+}
+
+int64_t sealed_deadline_ns(const struct link_group *handle)
+{
+    const struct actor *actor = (const struct actor *)handle;
+    int64_t engine_ns = driver_deadline_ns(handle);
+    int64_t guard_ns = actor->guard != NULL ? guard_deadline_ns(actor->guard) : NEVER;
+    return guard_ns < engine_ns ? guard_ns : engine_ns;
+}
+
+// --- Receiving -----------------------------------------------------------------------------------
+
+static bool is_probe(const struct message *m, const struct seal_header *header)
+{
+    bool is_other_name = m->type == MESSAGE_VERS && m->left && m->nonce != header->incarnation;
+    return (is_other_name || (m->type == MESSAGE_DRAINED && m->view == 1)) &&
+           m->node.text[0] == '@';
+}
+
+// Other messages may carry the name of a third node.
+static struct name sender_of(const struct message *m, const struct seal_header *header)
+{
+    bool is_own = m->type == MESSAGE_INIT || m->type == MESSAGE_PING ||
+                  m->type == MESSAGE_DRAINED || m->nonce == header->incarnation;
+    return is_own ? m->node : NAME_NONE;
+}
+
+static void log_clock(struct actor *actor, const struct guard_time *time,
+                      const struct seal_header *header)
+{
+    long long ahead_s = header->time_s - time->wall_s;
+    if (ratelimit_allow(&actor->clock_log, time->now_ns)) {
+        link_log(actor->link, ACTOR_LOG_WARNING,
+                 "%s: a packet of release 0.2.0 is stamped %lld s %s this host's clock; unless it "
+                 "is a replay, its sender and this node ignore each other and may both lead: set "
+                 "the clocks or upgrade that node",
+                 actor->group, llabs(ahead_s), ahead_s > 0 ? "ahead of" : "behind");
+    }
+}
+
+static bool is_accepted(struct actor *actor, enum guard_verdict verdict)
+{
+    // B1: in a bond each transport delivers a copy.
+    if ((verdict == GUARD_REPLAY && actor->link->bond == NULL) || verdict == GUARD_CLOCK) {
+        driver_count_drop(actor, verdict == GUARD_REPLAY ? DROP_REPLAY : DROP_TIMESTAMP, 1);
+    }
+    return verdict == GUARD_ACCEPT;
+}
+
+static bool is_fresh(struct actor *actor, const struct guard_time *time,
+                     const struct seal_header *header, const struct received_packet *received)
+{
+    const struct message *m = &actor->link->message;
+    const struct guard_packet packet = {
+        .bytes = received->packet,
+        .len = received->len,
+        .is_view = received->is_view,
+        .is_urgent = m->type == MESSAGE_PING || message_is_lease_type(m->type),
+        .sender = sender_of(m, header),
+    };
+    enum guard_verdict verdict = guard_receive(actor->guard, time, header, &packet);
+    if (verdict == GUARD_CLOCK) {
+        log_clock(actor, time, header);
+    } else if (verdict == GUARD_ACCEPT && header->is_legacy && !name_is_none(packet.sender)) {
+        peers_set_legacy(&actor->link->peers, packet.sender, true);
+    }
+    return is_accepted(actor, verdict);
+}
+
+bool sealed_receive(struct actor *actor, const char *channel, struct received_packet *received)
+{
+    struct actor_link *link = actor->link;
+    const struct guard_time time = driver_guard_time(actor);
+    struct seal_header header;
+    struct handshake handshake;
+    enum drop drop = packet_decrypt(link, channel, received, &header);
+    if (drop == DROP_NONE && handshake_read(&handshake, received->packet, received->len)) {
+        if (is_accepted(actor, guard_receive_handshake(actor->guard, &time, &header, &handshake))) {
+            peers_set_legacy(&link->peers, name_of(handshake.name), false);
+        }
+        return false;
+    }
+    drop = drop == DROP_NONE ? packet_decode(link, received, &link->message) : drop;
+    if (drop != DROP_NONE) {
+        driver_count_drop(actor, drop, 1);
+        return false;
+    }
+    // The sender of a probe is still connecting, and would miss a challenge.
+    return !is_probe(&link->message, &header) && is_fresh(actor, &time, &header, received);
+}
+
+bool sealed_release(struct actor *actor, struct received_packet *received)
+{
+    struct guard_packet packet;
+    while (guard_release(actor->guard, &packet)) {
+        *received = (struct received_packet){packet.bytes, packet.len, packet.is_view};
+        if (packet_decode_cbor(actor->link, received, &actor->link->message) == DROP_NONE) {
+            return true;
+        }
+    }
+    return false;
+}

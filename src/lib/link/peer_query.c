@@ -1,0 +1,124 @@
+// SPDX-License-Identifier: MIT
+// Queries missing metadata: on the presence topic of a broker, or in a packet.
+#include "peer_query.h"
+#include "context.h"
+
+#include <jansson.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+enum {
+    DELAY_MS = 1500, // longer than an announcement takes that comes unasked (S6)
+    JITTER_MS = 500,
+    QUERIES_MAX = 3, // for each node, so that a node that cannot respond causes no lasting traffic
+    NAMES_MAX = 16,  // for each round, because every response goes to all nodes
+    MISSING_MAX = 4096,
+};
+
+// The keys of an entry in `missing`.
+#define GROUP_KEY "group"     // a group in which the node was heard
+#define QUERIES_KEY "queries" // sent so far
+
+static void on_timer(uv_timer_t *timer);
+
+static void schedule(struct actor_link *link)
+{
+    if (!uv_is_active((uv_handle_t *)&link->peer_query.timer)) {
+        uv_timer_start(&link->peer_query.timer, on_timer, DELAY_MS + link_random(link) % JITTER_MS,
+                       0);
+    }
+}
+
+// A transport whose announcements linger is a broker, where agents respond to PREFIX/@/.
+static bool has_query_topic(const struct actor_link *link)
+{
+    return link->ops->lingers && link->ops->publish != NULL;
+}
+
+static void publish_query(const struct actor_link *link, const json_t *names)
+{
+    char topic[sizeof link->config.prefix + sizeof "/@/"];
+    char *text = json_array_size(names) > 0 ? json_dumps(names, JSON_COMPACT) : NULL;
+    if (text != NULL) {
+        snprintf(topic, sizeof topic, "%s/@/", link->config.prefix);
+        link->ops->publish(link->transport, topic, text, strlen(text), false);
+    }
+    free(text);
+}
+
+// Sends a query in a packet, or adds the name to the query for the broker's topic.
+static void query(const struct actor_link *link, const char *name, const char *group, json_t *names)
+{
+    struct link_group *handle = group_table_find(&link->group_table, group);
+    bool is_legacy = peers_is_legacy(&link->peers, name_of(name));
+    char text[NAME_MAX_BYTES + 2];
+    if (!link->announces_in_packets || is_legacy) {
+        json_array_append_new(names, has_query_topic(link) ? json_string(name) : NULL);
+    } else if (handle != NULL) {
+        snprintf(text, sizeof text, "?%s", name);
+        handle->ops->announce(handle, text);
+    }
+}
+
+static void on_timer(uv_timer_t *timer)
+{
+    struct actor_link *link = timer->data;
+    json_t *entry, *names = json_array();
+    const char *name;
+    void *next;
+    int count = 0;
+    json_object_foreach_safe(link->peer_query.missing, next, name, entry)
+    {
+        json_int_t queries = json_integer_value(json_object_get(entry, QUERIES_KEY));
+        if (link->state != LINK_UP || peers_has_metadata(&link->peers, name)) {
+            json_object_del(link->peer_query.missing, name);
+        } else if (queries < QUERIES_MAX && count < NAMES_MAX) {
+            count++;
+            json_object_set_new(entry, QUERIES_KEY, json_integer(queries + 1));
+            query(link, name, json_string_value(json_object_get(entry, GROUP_KEY)), names);
+        }
+    }
+    publish_query(link, names);
+    json_decref(names);
+    if (count > 0) {
+        schedule(link);
+    }
+}
+
+void peer_query_heard(struct actor_link *link, const char *group, struct name node)
+{
+    json_t **missing = &link->peer_query.missing;
+    char name[NAME_MAX_BYTES + 1] = "";
+    if (!link->announces_in_packets && !has_query_topic(link)) {
+        return;
+    }
+    memcpy(name, node.text, node.len);
+    if (peers_has_metadata(&link->peers, name)) {
+        json_object_del(*missing, name);
+    } else if (json_object_get(*missing, name) == NULL &&
+               json_object_size(*missing) < MISSING_MAX && strcmp(name, link->config.name) != 0) {
+        *missing = *missing != NULL ? *missing : json_object();
+        json_object_set_new(*missing, name, json_pack("{s:s}", GROUP_KEY, group));
+        schedule(link);
+    }
+}
+
+void peer_query_forget(struct actor_link *link, struct name node)
+{
+    char name[NAME_MAX_BYTES + 1] = "";
+    memcpy(name, node.text, node.len);
+    json_object_del(link->peer_query.missing, name);
+}
+
+void peer_query_open(struct actor_link *link)
+{
+    uv_timer_init(&link->loop, &link->peer_query.timer);
+    link->peer_query.timer.data = link;
+}
+
+void peer_query_close(struct actor_link *link)
+{
+    uv_close((uv_handle_t *)&link->peer_query.timer, NULL);
+    json_decref(link->peer_query.missing);
+    link->peer_query.missing = NULL;
+}

@@ -1,0 +1,26 @@
+// SPDX-License-Identifier: MIT
+// Asks a node for its metadata if the node is heard without any (PROTOCOL.md H5).
+#ifndef LIB_LINK_PEER_QUERY_H
+#define LIB_LINK_PEER_QUERY_H
+
+#include "core/base/name.h"
+
+#include <uv.h>
+
+struct actor_link;
+
+struct peer_query {
+    uv_timer_t timer;
+    struct json_t *missing; // the nodes without metadata, by name; NULL: none yet
+};
+
+void peer_query_open(struct actor_link *link);
+void peer_query_close(struct actor_link *link);
+
+// Notes a message of an actord node in a group, and schedules queries if its metadata is unknown.
+void peer_query_heard(struct actor_link *link, const char *group, struct name node);
+
+// Ends the queries for a node that has left all groups.
+void peer_query_forget(struct actor_link *link, struct name node);
+
+#endif

@@ -1,0 +1,655 @@
+// SPDX-License-Identifier: MIT
+// Tracks each process that sends to a group: its counters, its clock, and its challenge.
+#include "replay_guard.h"
+#include "replay_window.h"
+#include "util/time_units.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <sys/queue.h>
+
+enum {
+    SENDERS_MAX = 4096,
+    SENDER_IDLE_S = 3600, // the entry of a process that has been silent for this long may be reused
+    HELD_BYTES_MAX = 256 * 1024,
+    MARKS = 64,
+    CHALLENGES = 4,         // sent at 0, 1/4, 1/2 and 1 gap
+    CROWD = 32,             // M5: the number of senders that stretches a delay by one gap
+    DRIFT_DIVISOR = 1000,   // K4: two running clocks may drift apart by 0.1 %
+    LEGACY_AGE_MAX_S = 300, // K7
+};
+
+#define NOT_DUE INT64_MAX
+
+// A process that sends to the group.
+struct sender {
+    uint64_t incarnation;
+    bool is_legacy;    // release 0.2.0, which cannot respond to a challenge
+    bool is_verified;  // packets from `floor` on are accepted
+    bool was_verified; // at any time
+    bool is_retired;   // replaced by a later process, or silent through a challenge
+    bool is_suspect;   // K6: reported gone, and not heard to respond since
+    bool is_new;       // the process has connected, and has not been answered yet
+    char name[NAME_MAX_BYTES + 1];
+    struct replay_window window;
+    uint64_t floor;
+    int64_t heard_ns;
+    // K2: counters up to `overtaken` come too late. `pending` is its next value, from `pending_ns`.
+    uint64_t overtaken, pending;
+    int64_t pending_ns;
+    // K4: the local time minus the sender's time stamp, for a packet without delay, and the time of
+    // that estimate.
+    int64_t offset_ns, offset_at_ns;
+    int64_t barrier_s; // K7: legacy packets under this name must be stamped later
+    // The challenge to this process.
+    int challenges;           // sent so far
+    int64_t challenge_ns;     // when the next one is due, or the last one times out
+    uint64_t challenge_floor; // a response must quote this counter or a later one
+    // The response to this process.
+    int64_t response_ns;  // when the response is due
+    uint64_t quoted;      // the counter of its newest handshake
+    int64_t listening_ns; // since when its link has been up
+};
+
+// This node sent the counters from `counter` up to the next mark's between these two times.
+struct mark {
+    uint64_t counter;
+    int64_t first_ns, last_ns;
+};
+
+struct held {
+    TAILQ_ENTRY(held) entry;
+    struct seal_header header;
+    bool is_view, is_fresh;
+    size_t len;
+    uint8_t bytes[];
+};
+
+struct replay_guard {
+    struct guard_config config;
+    int64_t opened_s, up_ns;
+    uint64_t first_counter, next_counter;
+    struct mark marks[MARKS]; // a ring
+    uint64_t mark_count;
+    struct replay_window echoes;
+    struct sender *senders;
+    size_t count, capacity;
+    TAILQ_HEAD(, held) held; // oldest first
+    size_t held_bytes;
+    bool has_fresh;        // a held packet may be fresh
+    struct held *released; // borrowed by the caller of guard_release()
+    int64_t due_ns;        // no challenge or response is due earlier
+    int64_t quiet_ns;      // no handshake is sent earlier
+};
+
+static int64_t max_ns(int64_t a, int64_t b)
+{
+    return a > b ? a : b;
+}
+
+static int64_t min_ns(int64_t a, int64_t b)
+{
+    return a < b ? a : b;
+}
+
+// K3: how far back a response vouches for packets. Covers all repeats of a challenge.
+static int64_t vouched_ns(const struct guard_time *time)
+{
+    return max_ns(2 * NS_PER_S, 3 * time->gap_ns);
+}
+
+// K4: the longest accepted delay. An older packet can start no wait that would still be running.
+// The 2 s allow for time stamps in whole seconds.
+static int64_t age_max_ns(const struct guard_time *time)
+{
+    return 2 * time->cycle_ns + 3 * time->gap_ns + 2 * NS_PER_S;
+}
+
+// --- This node's counters ------------------------------------------------------------------------
+
+static uint64_t new_block(const struct replay_guard *guard)
+{
+    return (uint64_t)++ * guard->config.blocks << 32 | 1;
+}
+
+struct seal_header guard_next_header(struct replay_guard *guard, const struct guard_time *time)
+{
+    struct mark *last = &guard->marks[(guard->mark_count - 1) % MARKS];
+    uint64_t counter = guard->next_counter;
+    guard->next_counter = (uint32_t)counter == UINT32_MAX ? new_block(guard) : counter + 1;
+    if (guard->mark_count == 0 || time->now_ns - last->first_ns > vouched_ns(time) / MARKS) {
+        last = &guard->marks[guard->mark_count++ % MARKS];
+        *last = (struct mark){.counter = counter, .first_ns = time->now_ns};
+    }
+    last->last_ns = time->now_ns;
+    return (struct seal_header){.incarnation = guard->config.incarnation,
+                                .counter = counter,
+                                .time_s = (uint32_t)time->wall_s};
+}
+
+// Returns the first counter that was sent at or after `since_ns`, as far as the marks reach.
+static uint64_t first_counter_since(const struct replay_guard *guard, int64_t since_ns)
+{
+    uint64_t counter = guard->next_counter;
+    for (uint64_t i = 1; i <= guard->mark_count && i <= MARKS; i++) {
+        const struct mark *mark = &guard->marks[(guard->mark_count - i) % MARKS];
+        if (mark->last_ns < since_ns) {
+            break;
+        }
+        counter = mark->counter;
+    }
+    return counter;
+}
+
+// Another copy of an own packet is normal after a rejoin or on a second link, and is not reported.
+static enum guard_verdict receive_own(struct replay_guard *guard, const struct guard_time *time,
+                                      const struct seal_header *header)
+{
+    int64_t age_ns = (time->wall_s - header->time_s) * NS_PER_S;
+    bool is_echo = guard->config.hears_itself && header->counter >= guard->first_counter &&
+                   age_ns <= age_max_ns(time) && replay_window_add(&guard->echoes, header->counter);
+    return is_echo ? GUARD_ACCEPT : GUARD_DEFER;
+}
+
+// --- Held packets --------------------------------------------------------------------------------
+
+static struct held *unlink_held(struct replay_guard *guard, struct held *held)
+{
+    TAILQ_REMOVE(&guard->held, held, entry);
+    guard->held_bytes -= sizeof *held + held->len;
+    return held;
+}
+
+// A packet for which there is no memory counts as lost. The oldest packets make room.
+static void hold(struct replay_guard *guard, const struct seal_header *header,
+                 const struct guard_packet *packet)
+{
+    struct held *held = malloc(sizeof *held + packet->len), *next;
+    if (held == NULL) {
+        return;
+    }
+    *held = (struct held){.header = *header, .is_view = packet->is_view, .len = packet->len};
+    memcpy(held->bytes, packet->bytes, packet->len);
+    guard->held_bytes += sizeof *held + held->len;
+    for (struct held *old = TAILQ_FIRST(&guard->held);
+         old != NULL && guard->held_bytes > HELD_BYTES_MAX; old = next) {
+        next = TAILQ_NEXT(old, entry);
+        free(unlink_held(guard, old));
+    }
+    TAILQ_INSERT_TAIL(&guard->held, held, entry);
+}
+
+// Marks a process's packets from `floor` on as fresh. Drops the others, and returns their number.
+static uint32_t settle_held(struct replay_guard *guard, uint64_t incarnation, uint64_t floor)
+{
+    uint32_t dropped = 0;
+    struct held *next;
+    for (struct held *held = TAILQ_FIRST(&guard->held); held != NULL; held = next) {
+        next = TAILQ_NEXT(held, entry);
+        if (held->header.incarnation == incarnation && held->header.counter >= floor) {
+            held->is_fresh = guard->has_fresh = true;
+        } else if (held->header.incarnation == incarnation) {
+            free(unlink_held(guard, held));
+            dropped++;
+        }
+    }
+    return dropped;
+}
+
+bool guard_release(struct replay_guard *guard, struct guard_packet *packet)
+{
+    struct held *held = guard->has_fresh ? TAILQ_FIRST(&guard->held) : NULL;
+    while (held != NULL && !held->is_fresh) {
+        held = TAILQ_NEXT(held, entry);
+    }
+    free(guard->released);
+    guard->released = held;
+    guard->has_fresh = held != NULL;
+    if (held != NULL) {
+        unlink_held(guard, held);
+        *packet =
+            (struct guard_packet){.bytes = held->bytes, .len = held->len, .is_view = held->is_view};
+    }
+    return held != NULL;
+}
+
+// --- The table of senders ------------------------------------------------------------------------
+
+static bool grow(struct replay_guard *guard)
+{
+    if (guard->count < guard->capacity) {
+        return true;
+    }
+    size_t capacity = guard->capacity > 0 ? 2 * guard->capacity : 2;
+    struct sender *senders =
+        capacity <= SENDERS_MAX ? realloc(guard->senders, capacity * sizeof *senders) : NULL;
+    if (senders != NULL) {
+        guard->senders = senders;
+        guard->capacity = capacity;
+    }
+    return senders != NULL;
+}
+
+// Replayed packets only create unverified entries, so those are evicted first.
+static struct sender *least_needed(struct replay_guard *guard)
+{
+    struct sender *found = NULL;
+    for (size_t i = 0; i < guard->count; i++) {
+        struct sender *sender = &guard->senders[i];
+        if (found == NULL ||
+            (sender->is_verified != found->is_verified ? found->is_verified
+                                                       : sender->heard_ns < found->heard_ns)) {
+            found = sender;
+        }
+    }
+    return found;
+}
+
+// Finds or adds an entry. Returns NULL if memory runs out.
+static struct sender *sender_of(struct replay_guard *guard, const struct guard_time *time,
+                                const struct seal_header *header)
+{
+    struct sender *unused = NULL;
+    for (size_t i = 0; i < guard->count; i++) {
+        struct sender *sender = &guard->senders[i];
+        if (sender->incarnation == header->incarnation && sender->is_legacy == header->is_legacy) {
+            return sender;
+        }
+        if (time->now_ns - sender->heard_ns > SENDER_IDLE_S * NS_PER_S) {
+            unused = sender;
+        }
+    }
+    if (unused == NULL) {
+        unused = grow(guard) ? &guard->senders[guard->count++] : least_needed(guard);
+    }
+    if (unused != NULL) {
+        *unused = (struct sender){.incarnation = header->incarnation,
+                                  .is_legacy = header->is_legacy,
+                                  .is_new = true,
+                                  .heard_ns = time->now_ns,
+                                  .challenge_ns = NOT_DUE,
+                                  .response_ns = NOT_DUE};
+    }
+    return unused;
+}
+
+// K2: records a counter. A packet that has been overtaken is accepted for at least a gap or a
+// second, and at most three times as long, so that a lost packet is of no use to an attacker later.
+static bool is_unseen(struct sender *sender, const struct guard_time *time, uint64_t counter)
+{
+    int64_t limit_ns = max_ns(time->gap_ns, NS_PER_S);
+    if (time->now_ns - sender->pending_ns > limit_ns) {
+        bool is_quiet = time->now_ns - sender->heard_ns > limit_ns;
+        sender->overtaken = is_quiet ? sender->window.newest : sender->pending;
+        sender->pending = sender->window.newest;
+        sender->pending_ns = time->now_ns;
+    }
+    return counter >= sender->floor && counter > sender->overtaken &&
+           replay_window_add(&sender->window, counter);
+}
+
+// --- Challenges ----------------------------------------------------------------------------------
+
+// M5: all members of a large group address a newcomer, so they spread their handshakes.
+static int64_t spread_ns(const struct replay_guard *guard, const struct guard_time *time)
+{
+    uint64_t active = 0;
+    for (size_t i = 0; guard->count >= CROWD && i < guard->count; i++) {
+        active += guard->senders[i].is_verified;
+    }
+    uint64_t span_ns = active / CROWD * (uint64_t)time->gap_ns;
+    uint64_t random = hash_mix(guard->config.incarnation + guard->next_counter);
+    return span_ns > 0 ? (int64_t)(random % span_ns) : 0;
+}
+
+// A challenge that is already being repeated keeps its schedule. A verified process must prove that
+// it is alive now, so its responses to earlier handshakes do not count.
+static void challenge(struct replay_guard *guard, struct sender *sender, int64_t at_ns)
+{
+    if (sender->challenges == 0) {
+        sender->challenge_floor =
+            sender->is_verified ? guard->next_counter : sender->challenge_floor;
+        sender->challenge_ns = min_ns(sender->challenge_ns, at_ns);
+        guard->due_ns = min_ns(guard->due_ns, at_ns);
+    }
+}
+
+static void distrust(const struct replay_guard *guard, struct sender *sender)
+{
+    sender->is_verified = sender->is_suspect = false;
+    sender->challenge_floor = guard->next_counter;
+}
+
+static void end_challenge(struct sender *sender)
+{
+    sender->challenges = 0;
+    sender->challenge_ns = NOT_DUE;
+    sender->is_suspect = false;
+}
+
+void guard_check(struct replay_guard *guard, const struct guard_time *time, struct name name)
+{
+    for (size_t i = 0; i < guard->count; i++) {
+        struct sender *sender = &guard->senders[i];
+        if (sender->was_verified && !sender->is_retired &&
+            name_equal(name_of(sender->name), name)) {
+            sender->is_suspect = true;
+            challenge(guard, sender, time->now_ns + spread_ns(guard, time));
+        }
+    }
+}
+
+int64_t guard_deadline_ns(const struct replay_guard *guard)
+{
+    return max_ns(guard->due_ns, guard->quiet_ns);
+}
+
+bool guard_expire(struct replay_guard *guard, const struct guard_time *time,
+                  struct guard_failure *failure)
+{
+    for (size_t i = 0; i < guard->count; i++) {
+        struct sender *sender = &guard->senders[i];
+        if (sender->challenges == CHALLENGES && time->now_ns >= sender->challenge_ns) {
+            failure->incarnation = sender->incarnation;
+            failure->dropped = settle_held(guard, sender->incarnation, UINT64_MAX);
+            snprintf(failure->gone, sizeof failure->gone, "%s",
+                     sender->is_suspect ? sender->name : "");
+            sender->is_retired = true;
+            distrust(guard, sender);
+            end_challenge(sender);
+            return true;
+        }
+    }
+    return false;
+}
+
+static void write_head(const struct replay_guard *guard, const struct guard_time *time,
+                       struct handshake *handshake)
+{
+    int64_t listening_ns = min_ns(time->now_ns - guard->up_ns, vouched_ns(time));
+    snprintf(handshake->name, sizeof handshake->name, "%s", guard->config.name);
+    handshake->listening_ms = (uint32_t)(listening_ns / NS_PER_MS);
+    handshake->is_hello = false;
+    handshake->count = 0;
+}
+
+void guard_link_up(struct replay_guard *guard, const struct guard_time *time,
+                   struct handshake *hello)
+{
+    guard->up_ns = time->now_ns;
+    write_head(guard, time, hello);
+    hello->is_hello = true;
+}
+
+// The last wait has a minimum, so that a short stall does not fail a check.
+static int64_t challenge_wait_ns(const struct guard_time *time, int challenges)
+{
+    return challenges == CHALLENGES ? max_ns(time->gap_ns, NS_PER_S / 2)
+           : challenges > 2         ? time->gap_ns / 2
+                                    : time->gap_ns / 4;
+}
+
+// A first challenge and a response need not wait for their time if the other one is due.
+static struct handshake_entry write_entry(const struct replay_guard *guard,
+                                          const struct guard_time *time, struct sender *sender)
+{
+    struct handshake_entry entry = {.incarnation = sender->incarnation};
+    if (sender->challenge_ns != NOT_DUE && sender->challenges < CHALLENGES &&
+        (sender->challenges == 0 || time->now_ns >= sender->challenge_ns)) {
+        entry.is_challenge = true;
+        sender->challenge_ns = time->now_ns + challenge_wait_ns(time, ++sender->challenges);
+    }
+    if (sender->response_ns != NOT_DUE) {
+        int64_t since_ns = max_ns(sender->listening_ns, time->now_ns - vouched_ns(time));
+        entry.quoted = sender->quoted;
+        entry.floor = first_counter_since(guard, since_ns);
+        sender->response_ns = NOT_DUE;
+    }
+    return entry;
+}
+
+bool guard_write(struct replay_guard *guard, const struct guard_time *time, size_t capacity,
+                 struct handshake *handshake, bool *is_welcome)
+{
+    write_head(guard, time, handshake);
+    *is_welcome = false;
+    guard->due_ns = NOT_DUE;
+    for (size_t i = 0; i < guard->count; i++) {
+        struct sender *sender = &guard->senders[i];
+        if (handshake->count < capacity &&
+            time->now_ns >= min_ns(sender->challenge_ns, sender->response_ns)) {
+            struct handshake_entry entry = write_entry(guard, time, sender);
+            *is_welcome |= sender->is_new && entry.quoted != 0;
+            sender->is_new &= entry.quoted == 0;
+            handshake->entries[handshake->count++] = entry;
+        }
+        guard->due_ns = min_ns(guard->due_ns, min_ns(sender->challenge_ns, sender->response_ns));
+    }
+    // The pause bounds the traffic that replays can cause, and lets one handshake serve many.
+    guard->quiet_ns = time->now_ns + time->gap_ns / 64 * min_ns(1 + (int64_t)guard->count / 8, 16);
+    return handshake->count > 0;
+}
+
+void guard_link_down(struct replay_guard *guard)
+{
+    struct held *next;
+    for (size_t i = 0; i < guard->count; i++) {
+        struct sender *sender = &guard->senders[i];
+        if (!sender->is_legacy) {
+            distrust(guard, sender);
+        }
+        end_challenge(sender);
+        sender->response_ns = NOT_DUE;
+    }
+    for (struct held *held = TAILQ_FIRST(&guard->held); held != NULL; held = next) {
+        next = TAILQ_NEXT(held, entry);
+        free(unlink_held(guard, held));
+    }
+    guard->due_ns = NOT_DUE;
+}
+
+// --- Handshakes ----------------------------------------------------------------------------------
+
+static bool is_near(int64_t a_s, int64_t b_s)
+{
+    return llabs(a_s - b_s) <= LEGACY_AGE_MAX_S;
+}
+
+static int64_t offset_of(const struct guard_time *time, const struct seal_header *header)
+{
+    return time->now_ns - header->time_s * NS_PER_S;
+}
+
+// K5: earlier processes of this name must prove again that they are alive.
+static void supersede(struct replay_guard *guard, const char *name)
+{
+    for (size_t i = 0; i < guard->count; i++) {
+        struct sender *other = &guard->senders[i];
+        if ((other->is_verified || other->was_verified) && strcmp(other->name, name) == 0) {
+            other->is_retired = true;
+            distrust(guard, other);
+        }
+    }
+}
+
+static void verify(struct replay_guard *guard, const struct guard_time *time, struct sender *sender,
+                   const struct seal_header *header, uint64_t floor)
+{
+    if (!sender->was_verified) {
+        supersede(guard, sender->name);
+        sender->barrier_s = is_near(header->time_s, time->wall_s) ? header->time_s : time->wall_s;
+    }
+    sender->is_verified = sender->was_verified = true;
+    sender->is_retired = false;
+    sender->floor = floor > sender->floor ? floor : sender->floor;
+    sender->offset_ns = offset_of(time, header);
+    sender->offset_at_ns = time->now_ns;
+    end_challenge(sender);
+    settle_held(guard, sender->incarnation, sender->floor);
+}
+
+// K3: only a live process can quote a recent counter of this incarnation.
+static bool is_proof(const struct replay_guard *guard, const struct guard_time *time,
+                     const struct sender *sender, const struct handshake_entry *entry)
+{
+    return entry->quoted >= first_counter_since(guard, time->now_ns - age_max_ns(time)) &&
+           entry->quoted >= sender->challenge_floor && entry->quoted < guard->next_counter;
+}
+
+static struct handshake_entry own_entry(const struct replay_guard *guard,
+                                        const struct handshake *handshake)
+{
+    for (size_t i = 0; i < handshake->count; i++) {
+        if (handshake->entries[i].incarnation == guard->config.incarnation) {
+            return handshake->entries[i];
+        }
+    }
+    return (struct handshake_entry){0};
+}
+
+enum guard_verdict guard_receive_handshake(struct replay_guard *guard,
+                                           const struct guard_time *time,
+                                           const struct seal_header *header,
+                                           const struct handshake *handshake)
+{
+    bool is_other = header->incarnation != guard->config.incarnation && !header->is_legacy;
+    struct sender *sender = is_other ? sender_of(guard, time, header) : NULL;
+    if (sender == NULL) {
+        return GUARD_DEFER;
+    }
+    if (!is_unseen(sender, time, header->counter)) {
+        return GUARD_REPLAY;
+    }
+    sender->heard_ns = time->now_ns;
+    sender->is_new |= handshake->is_hello;
+    memcpy(sender->name, handshake->name, sizeof sender->name);
+    if (header->counter > sender->quoted) {
+        sender->quoted = header->counter;
+        sender->listening_ns = time->now_ns - handshake->listening_ms * NS_PER_MS;
+    }
+    const struct handshake_entry entry = own_entry(guard, handshake);
+    bool has_proved = is_proof(guard, time, sender, &entry);
+    if (has_proved) {
+        verify(guard, time, sender, header, entry.floor);
+    }
+    if (entry.is_challenge || sender->is_new || !sender->is_verified) {
+        int64_t at_ns = time->now_ns + (entry.is_challenge ? 0 : spread_ns(guard, time));
+        sender->response_ns = min_ns(sender->response_ns, at_ns);
+        guard->due_ns = min_ns(guard->due_ns, at_ns);
+        if (!sender->is_verified) {
+            challenge(guard, sender, at_ns);
+        }
+    }
+    return has_proved ? GUARD_ACCEPT : GUARD_DEFER;
+}
+
+// --- Other packets -------------------------------------------------------------------------------
+
+// K4: compares the time stamp with the sender's own earlier stamps, never with this host's date.
+// The least delayed packet sets the offset.
+static bool is_timely(struct sender *sender, const struct guard_time *time,
+                      const struct seal_header *header)
+{
+    int64_t expected_ns = sender->offset_ns + (time->now_ns - sender->offset_at_ns) / DRIFT_DIVISOR;
+    int64_t offset_ns = offset_of(time, header);
+    if (llabs(offset_ns - expected_ns) > age_max_ns(time)) {
+        return false;
+    }
+    sender->offset_ns = min_ns(offset_ns, expected_ns);
+    sender->offset_at_ns = time->now_ns;
+    return true;
+}
+
+// K7: whether a process with handshakes has run under this name since the time stamp.
+static bool is_upgraded(const struct replay_guard *guard, struct name name, int64_t time_s)
+{
+    bool is_upgraded = name_equal(name, name_of(guard->config.name)) && time_s <= guard->opened_s;
+    for (size_t i = 0; i < guard->count && !is_upgraded; i++) {
+        const struct sender *other = &guard->senders[i];
+        is_upgraded = other->was_verified && time_s <= other->barrier_s &&
+                      name_equal(name, name_of(other->name));
+    }
+    return is_upgraded;
+}
+
+// A packet without its sender's name is held until the process has named itself.
+static enum guard_verdict receive_legacy(struct replay_guard *guard, struct sender *sender,
+                                         const struct seal_header *header,
+                                         const struct guard_packet *packet)
+{
+    if (sender->is_verified) {
+        return GUARD_ACCEPT;
+    }
+    if (name_is_none(packet->sender)) {
+        hold(guard, header, packet);
+        return GUARD_DEFER;
+    }
+    if (is_upgraded(guard, packet->sender, header->time_s)) {
+        settle_held(guard, sender->incarnation, UINT64_MAX);
+        sender->floor = sender->window.newest + 1;
+        return GUARD_REPLAY;
+    }
+    snprintf(sender->name, sizeof sender->name, "%.*s", (int)packet->sender.len,
+             packet->sender.text);
+    sender->is_verified = true;
+    settle_held(guard, sender->incarnation, sender->floor);
+    return GUARD_ACCEPT;
+}
+
+enum guard_verdict guard_receive(struct replay_guard *guard, const struct guard_time *time,
+                                 const struct seal_header *header,
+                                 const struct guard_packet *packet)
+{
+    if (header->incarnation == guard->config.incarnation) {
+        return receive_own(guard, time, header);
+    }
+    if (header->is_legacy && !is_near(header->time_s, time->wall_s)) {
+        return GUARD_CLOCK;
+    }
+    struct sender *sender = sender_of(guard, time, header);
+    if (sender == NULL) {
+        return GUARD_DEFER;
+    }
+    if (!is_unseen(sender, time, header->counter)) {
+        return GUARD_REPLAY;
+    }
+    if (sender->is_legacy && time->now_ns - sender->heard_ns > vouched_ns(time)) {
+        settle_held(guard, sender->incarnation, UINT64_MAX); // held for too long
+    }
+    sender->heard_ns = time->now_ns;
+    if (sender->is_legacy) {
+        return receive_legacy(guard, sender, header, packet);
+    }
+    if (sender->is_verified && is_timely(sender, time, header)) {
+        return GUARD_ACCEPT;
+    }
+    hold(guard, header, packet);
+    challenge(guard, sender, time->now_ns + (packet->is_urgent ? 0 : spread_ns(guard, time)));
+    return GUARD_DEFER;
+}
+
+// --- Life cycle ----------------------------------------------------------------------------------
+
+struct replay_guard *guard_new(const struct guard_config *config, const struct guard_time *time)
+{
+    struct replay_guard *guard = calloc(1, sizeof *guard);
+    if (guard != NULL) {
+        guard->config = *config;
+        guard->up_ns = time->now_ns;
+        guard->opened_s = time->wall_s;
+        guard->first_counter = guard->next_counter = new_block(guard);
+        guard->due_ns = NOT_DUE;
+        TAILQ_INIT(&guard->held);
+    }
+    return guard;
+}
+
+void guard_free(struct replay_guard *guard)
+{
+    if (guard != NULL) {
+        guard_link_down(guard);
+        free(guard->released);
+        free(guard->senders);
+        free(guard);
+    }
+}
