@@ -57,11 +57,16 @@ int actor_strict_config_set_store(struct actor_strict_config *config, const char
 // names a file from actor_strict_backup(), the member bootstraps a new cluster from that file. An
 // unusable backup makes actor_strict_new() fail, and leaves the stored state unchanged.
 int actor_strict_config_reset(struct actor_strict_config *config, const char *backup);
+// A store belongs to the node name that first opened it, and actor_strict_new() fails under another
+// name. This function lets the node take over the store of its former `name`. Default, and NULL:
+// none.
+int actor_strict_config_set_renamed_from(struct actor_strict_config *config, const char *name);
 // Sets the endpoint on which this member accepts other members: "ADDRESS:PORT", "[IPV6]:PORT" (port
-// 0: any) or "unix:PATH". Default: any port, on 0.0.0.0 if a key is set, else on 127.0.0.1.
+// 0: any) or "unix:PATH". Default: any port, on all addresses if a key is set, else on 127.0.0.1.
+// For "any", a member with a store prefers the port of its last run.
 int actor_strict_config_set_listen(struct actor_strict_config *config, const char *place);
-// Sets the endpoint to advertise if it differs from the listening endpoint (NAT). Default: the
-// addresses of this host.
+// Sets the endpoint to advertise if it differs from the listening endpoint (NAT): "HOST[:PORT]",
+// where HOST may be a name. Default: the node's address (actor_link_config_set_address()).
 int actor_strict_config_set_address(struct actor_strict_config *config, const char *place);
 // Sets the 32-byte key that all members share. Without a key, only members on this host can
 // connect.
@@ -75,9 +80,9 @@ int actor_strict_config_set_election(struct actor_strict_config *config, int64_t
 int actor_strict_config_set_voters(struct actor_strict_config *config, int voters);
 // Sets whether this member may become a voter. Default: true.
 int actor_strict_config_set_votes(struct actor_strict_config *config, bool votes);
-// Bootstraps the cluster when exactly `expect` nodes without a cluster are present and all expect
-// that number, 1 to 7. Set it on fewer than twice that many nodes. Default, and 0: wait for
-// actor_strict_create().
+// Bootstraps the cluster when at least `expect` nodes without a cluster are present and all expect
+// that number, 1 to 7. If twice that many nodes have the setting, they must hear each other when
+// they first start. Default, and 0: wait for actor_strict_create().
 int actor_strict_config_set_expect(struct actor_strict_config *config, int expect);
 // Sets how long a voter may be silent before an observer replaces it: 1 s to 1 year, or 0 for
 // never. Default: 600 s.

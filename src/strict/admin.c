@@ -80,7 +80,9 @@ int actor_strict_change(struct actor_strict *s, const char *node, enum actor_rol
                         int64_t timeout_ns, actor_answer_fn *on_done, void *context)
 {
     STRICT_LOCK_SCOPE(s);
-    uint64_t id = membership_id(&s->membership, node);
+    uint64_t id = (enum raft_role)role == RAFT_NO_MEMBER
+                      ? membership_id_to_remove(&s->membership, node)
+                      : membership_id(&s->membership, node);
     if (id == 0) {
         return ACTOR_EINVAL;
     }

@@ -3,6 +3,7 @@
 #include "strict_internal.h"
 
 #include "strict/cluster/bootstrap_driver.h"
+#include "strict/cluster/missing.h"
 #include "strict/replica/raft_codec.h"
 
 #include <stdlib.h>
@@ -15,8 +16,10 @@ static void on_poll(void *context, int64_t now_ns)
     s->is_in_callback = true;
     locks_poll(&s->locks, now_ns);
     leader_rpc_poll(&s->rpc);
+    member_address_poll(s);
     bootstrap_driver_poll(&s->membership, now_ns);
     membership_poll(&s->membership, now_ns);
+    missing_poll(&s->membership, now_ns);
     reads_poll(&s->reads, now_ns);
     calls_poll(&s->calls, now_ns);
     strict_poll_leader(s, now_ns);
@@ -39,7 +42,13 @@ static bool on_frame(void *context, uint64_t from, uint8_t type, const uint8_t *
     case FRAME_RPC_RESPONSE:
         return leader_rpc_receive_response(&s->rpc, body, len);
     case FRAME_BOOTSTRAP_VOTE:
-        return bootstrap_driver_receive_vote(&s->membership, from, body, len);
+        return len == 8; // nodes of release 0.2.0 count these votes, and then add this node
+    case FRAME_BOOTSTRAP_REPORT:
+        return bootstrap_driver_receive_report(&s->membership, from, body, len);
+    case FRAME_HELLOS:
+        return membership_receive_hellos(&s->membership, from, body, len);
+    case FRAME_DISMISSAL:
+        return membership_receive_dismissal(&s->membership, len);
     default:
         return false;
     }
@@ -130,6 +139,8 @@ static int open_replica(struct actor_strict *s, char *errmsg, size_t errmsg_size
     struct replica_config to = {.loop = &s->actor->link->loop,
                                 .file = s->config.store[0] != '\0' ? s->config.store : NULL,
                                 .backup = s->config.backup[0] != '\0' ? s->config.backup : NULL,
+                                .node = actor_link_name(s->actor->link),
+                                .former_node = s->config.former_name,
                                 .listen = member_address_listen(&s->config),
                                 .key = s->config.has_key ? s->config.key : NULL,
                                 .election_ns = s->config.election_ns,
@@ -151,9 +162,10 @@ static void init_membership(struct actor_strict *s)
                                        .votes = s->config.votes,
                                        .version = custom_version(&s->config),
                                        .broadcast = broadcast,
+                                       .log = strict_log,
                                        .context = s};
-    member_address_advertise(s, &config);
     membership_init(&s->membership, &config);
+    bootstrap_driver_init(&s->membership);
 }
 
 // Initializes the modules that depend on the member.
@@ -197,6 +209,7 @@ int actor_strict_new(struct actor_strict **result, struct actor *actor,
 static void on_closed(void *context)
 {
     struct actor_strict last = *(struct actor_strict *)context;
+    free(last.announced);
     free(context);
     last.closing_on->closing_members--;
     if (last.on_closed != NULL) {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 // The public setters of a strict member's configuration, with their defaults and bounds.
 #include "strict_config.h"
+#include "strict/net/mesh_address.h"
 #include "util/time_units.h"
 
 #include <errno.h>
@@ -72,15 +73,31 @@ int actor_strict_config_reset(struct actor_strict_config *config, const char *ba
     return error;
 }
 
+int actor_strict_config_set_renamed_from(struct actor_strict_config *config, const char *name)
+{
+    return set_text(config, "a node name", config->former_name, sizeof config->former_name, name);
+}
+
 int actor_strict_config_set_listen(struct actor_strict_config *config, const char *place)
 {
     return set_text(config, "the listen endpoint", config->listen, sizeof config->listen, place);
 }
 
+// The port is optional.
+static bool is_address(const char *text)
+{
+    struct mesh_target target;
+    char with_port[sizeof target.text + 2];
+    snprintf(with_port, sizeof with_port, "%s:1", text);
+    return strchr(text, ' ') == NULL && (endpoint_is_ip(text) || mesh_target_parse(&target, text) ||
+                                         mesh_target_parse(&target, with_port));
+}
+
 int actor_strict_config_set_address(struct actor_strict_config *config, const char *place)
 {
-    if (place != NULL && strchr(place, ' ') != NULL) {
-        return set_error(config, "an address must be HOST:PORT, without spaces");
+    if (place != NULL && place[0] != '\0' && !is_address(place)) {
+        return set_error(config, "an address must be HOST:PORT, without spaces; HOST is a name, an "
+                                 "IPv4 address, or an IPv6 address in brackets");
     }
     return set_text(config, "an address", config->address, sizeof config->address, place);
 }

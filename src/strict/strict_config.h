@@ -19,6 +19,7 @@ struct actor_strict_config {
     bool is_reset;
     char backup[STRICT_PATH_MAX];  // "": none
     char listen[128], address[80]; // "": the default
+    char former_name[65];          // "": none
     bool has_key, votes, changes;
     unsigned char key[32];
     int64_t election_ns, replace_ns;

@@ -5,6 +5,8 @@
 #include <inttypes.h>
 #include <stdio.h>
 
+enum { NAME_WAIT_S = 3, NAME_POLL_MS = 20 };
+
 struct raft_members strict_members(const struct actor_strict *s)
 {
     bool is_committed;
@@ -107,8 +109,14 @@ static struct name_text name_of_member(const struct actor_strict *s, uint64_t id
     return name;
 }
 
+// A leader of release 0.2.0 may connect before its hello has arrived. Reporting its id first and
+// its name later would look like a failover.
 static void emit_ping(struct actor_strict *s, int64_t now_ns)
 {
+    if (membership_name(&s->membership, s->leader) == NULL && now_ns < s->unnamed_until_ns) {
+        s->ping_ns = now_ns + NAME_POLL_MS * NS_PER_MS;
+        return;
+    }
     struct name_text name = name_of_member(s, s->leader);
     s->ping_ns = now_ns + engine_params(s->actor->engine)->cycle_ns / 2;
     strict_emit(
@@ -142,6 +150,7 @@ static void follow_leader(struct actor_strict *s, uint64_t id)
     calls_resend_all(&s->calls);
     if (s->leader != 0) {
         s->heard_ns = replica_now_ns();
+        s->unnamed_until_ns = s->heard_ns + NAME_WAIT_S * NS_PER_S;
         emit_ping(s, s->heard_ns);
     }
 }
@@ -194,8 +203,7 @@ void strict_on_effect(void *context, const struct raft_effect *effect)
         emit_members(s);
         return;
     case RAFT_REMOVED:
-        s->membership.is_removed = true;
-        membership_schedule_hello(&s->membership);
+        membership_on_removed(&s->membership);
         return;
     case RAFT_INSTALL_SNAPSHOT:
         calls_resend_all(&s->calls); // the snapshot may have skipped responses

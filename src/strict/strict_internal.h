@@ -31,6 +31,7 @@ struct actor_strict {
     struct reads reads;
     struct locks locks;
     struct membership membership;
+    char *announced; // the node's announcement that the advertised endpoints follow
     struct admin_request admin[ADMIN_MAX];
     uint64_t ticket;
     actor_change_fn *on_change;
@@ -44,6 +45,7 @@ struct actor_strict {
     struct actor_link *closing_on; // for the time after the actor has been freed
     uint64_t leader;               // the other member last reported as leader; 0: none
     int64_t heard_ns, ping_ns;
+    int64_t unnamed_until_ns; // until then, a leader without a known name is not reported
     bool is_tagged, is_ready, is_lost, is_in_callback;
     bool has_created;     // the requested bootstrap has taken place
     bool is_disabled;     // the actor is disabled, so a leader must hand over
@@ -97,6 +99,6 @@ void admin_abort_all(struct actor_strict *s);
 
 // member_address.c
 const char *member_address_listen(const struct actor_strict_config *config);
-void member_address_advertise(struct actor_strict *s, struct membership_config *to);
+void member_address_poll(struct actor_strict *s); // advertises the node's current addresses
 
 #endif

@@ -42,6 +42,13 @@ int actor_strict_config_set_store(struct actor_strict_config *config, const char
     return ACTOR_EUNSUPPORTED;
 }
 
+int actor_strict_config_set_renamed_from(struct actor_strict_config *config, const char *name)
+{
+    (void)config;
+    (void)name;
+    return ACTOR_EUNSUPPORTED;
+}
+
 int actor_strict_config_set_listen(struct actor_strict_config *config, const char *place)
 {
     (void)config;

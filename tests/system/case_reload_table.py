@@ -227,6 +227,7 @@ ROWS: dict[str, Callable[[World], Row]] = {
     "election": strict_plain("2.5", "0"),
     "strict-listen": lambda world: strict(world, port_row(world)),
     "strict-address": lambda world: strict(world, Row(quoted(f"127.0.0.1:{free_port()}"), "x" * 400)),
+    "strict-renamed-from": strict_plain(quoted("former"), "x" * 400),
     "strict-voters": strict_plain("5", "2"),
     "strict-observes": strict_plain("true", "perhaps", leads=False),
     "strict-replace": strict_plain("60", "-1"),

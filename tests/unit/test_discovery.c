@@ -2,6 +2,7 @@
 // Tests what nodes of a strict group say of themselves: as text and back, what is no hello, and
 // which neighbour is forgotten when there are too many.
 #include "strict/cluster/discovery.h"
+#include "strict/cluster/peer_record.h"
 
 #include <check.h>
 #include <inttypes.h>
@@ -16,6 +17,7 @@ static const struct hello full = {
     .may_vote = true,
     .wants_to_join = true,
     .wants_reply = true,
+    .is_upgraded = true,
     .endpoints = {"tcp:192.0.2.1:4711", "tcp:[2001:db8::1]:4711", "unix:/run/actord/strict",
                   "host:1"},
 };
@@ -25,6 +27,7 @@ static bool is_same(const struct hello *a, const struct hello *b)
     return a->id == b->id && a->cluster == b->cluster && a->expect == b->expect &&
            a->version == b->version && a->may_vote == b->may_vote &&
            a->wants_to_join == b->wants_to_join && a->wants_reply == b->wants_reply &&
+           a->is_upgraded == b->is_upgraded &&
            memcmp(a->endpoints, b->endpoints, sizeof a->endpoints) == 0;
 }
 
@@ -112,6 +115,22 @@ START_TEST(a_full_table_forgets_who_was_silent_for_longest)
 }
 END_TEST
 
+START_TEST(a_record_is_read_only_if_it_is_whole)
+{
+    char bytes[PEER_RECORD_MAX];
+    struct peer_record record;
+    size_t whole = peer_record_write(bytes, "node one", &full);
+    for (size_t len = 0; len <= whole; len++) {
+        const char *at = bytes;
+        size_t left = len;
+        ck_assert(peer_record_read(&record, &at, &left) == (len == whole));
+        ck_assert_uint_eq(left, len == whole ? 0 : len);
+    }
+    ck_assert_str_eq(record.name, "node one");
+    ck_assert(is_same(&record.hello, &full));
+}
+END_TEST
+
 int main(void)
 {
     Suite *suite = suite_create("hello");
@@ -122,6 +141,7 @@ int main(void)
                         sizeof no_hellos / sizeof no_hellos[0]);
     tcase_add_test(tests, a_text_that_is_too_long_is_refused);
     tcase_add_test(tests, a_full_table_forgets_who_was_silent_for_longest);
+    tcase_add_test(tests, a_record_is_read_only_if_it_is_whole);
     suite_add_tcase(suite, tests);
     SRunner *runner = srunner_create(suite);
     srunner_run_all(runner, CK_ENV);

@@ -48,7 +48,7 @@ ssize_t send(int fd, const void *bytes, size_t len, int flags)
 struct member {
     struct mesh *mesh;
     uint64_t id;
-    int ups, downs, foreign, lines;
+    int ups, downs, foreign, duplicates, lines;
     uint64_t cluster; // of the last one that came up, or was refused
     // What came, in order.
     uint64_t frames, bytes, next;
@@ -83,6 +83,13 @@ static void on_foreign(void *context, uint64_t id, uint64_t cluster)
     (void)id;
     m->foreign++;
     m->cluster = cluster;
+}
+
+static void on_duplicate(void *context, const char *witness)
+{
+    struct member *m = context;
+    (void)witness;
+    m->duplicates++;
 }
 
 static void on_log(void *context, int level, const char *text)
@@ -156,6 +163,7 @@ static struct mesh_config config_of(struct member *m, uint64_t id)
         .on_down = on_down,
         .on_frame = on_frame,
         .on_foreign = on_foreign,
+        .on_duplicate = on_duplicate,
         .log = on_log,
     };
 }
@@ -617,19 +625,91 @@ START_TEST(who_is_reached_by_nobody_dials_in_the_end)
 }
 END_TEST
 
-// It has the id of one that is still there: as far as the other end knows, a dead one.
-START_TEST(a_member_that_started_anew_is_heard_at_once)
+// --- Two processes with one id (Q12) -------------------------------------------------------------
+
+// The second process waits while the first is connected, and is accepted when the first has ended.
+START_TEST(a_restarted_member_is_accepted_when_its_old_connection_has_ended)
 {
-    struct member *other = _i == 0 ? &b : &a;
-    struct mesh_config config = config_of(&c, _i == 0 ? a.id : b.id);
+    struct member *other = _i == 0 ? &b : &a, *first = _i == 0 ? &a : &b;
+    struct mesh_config config = config_of(&c, first->id);
     meet();
     start(&c, &config);
     know(&c, other);
     pass(3); // until the one with the higher id dials
-    UNTIL(other->ups == 2)
+    UNTIL(c.downs > 0)
+    ck_assert_int_eq(other->ups, 1);
+    ck_assert_int_eq(other->downs, 0);
+    end(first);
+    pass(3);
+    UNTIL(other->ups == 2 && mesh_is_up(c.mesh, other->id))
     ck_assert_int_eq(other->downs, 1);
+    ck_assert_int_eq(c.duplicates, 0);
     post(&c, other, 0, 10);
     UNTIL(other->frames == 1)
+}
+END_TEST
+
+START_TEST(a_peer_reports_the_copy_of_a_live_member)
+{
+    struct mesh_config config = config_of(&c, a.id);
+    meet();
+    start(&c, &config);
+    know(&c, &b);
+    UNTIL(c.downs > 0)
+    pass(2);
+    post(&a, &b, 0, 10);
+    UNTIL(c.duplicates > 0)
+    ck_assert_uint_gt(mesh_dropped(b.mesh, MESH_DROP_DUPLICATE), 0);
+    ck_assert_int_eq(a.duplicates + a.downs + b.downs, 0);
+}
+END_TEST
+
+START_TEST(a_copy_finds_its_original_but_not_itself)
+{
+    struct mesh_config config = config_of(&c, a.id);
+    start(&c, &config);
+    const char *endpoints[] = {mesh_endpoint(c.mesh), mesh_endpoint(b.mesh), mesh_endpoint(a.mesh)};
+    mesh_set_endpoints(c.mesh, c.id, endpoints, 3);
+    UNTIL(c.duplicates == 1 && mesh_dropped(a.mesh, MESH_DROP_DUPLICATE) == 1)
+    ck_assert_int_eq(a.duplicates + a.ups + b.ups + c.ups + c.lines, 0);
+}
+END_TEST
+
+// --- Addresses -----------------------------------------------------------------------------------
+
+START_TEST(a_host_name_is_resolved)
+{
+    char name[64];
+    const char *endpoint = name;
+    end(&a);
+    end(&b);
+    struct mesh_config of_a = config_of(&a, 1), of_b = config_of(&b, 2);
+    of_a.key = of_b.key = _i == 0 ? key : NULL;
+    start(&a, &of_a);
+    start(&b, &of_b);
+    snprintf(name, sizeof name, "localhost%s", strrchr(mesh_endpoint(b.mesh), ':'));
+    mesh_set_endpoints(a.mesh, b.id, &endpoint, 1);
+    UNTIL(mesh_is_up(a.mesh, b.id))
+    ck_assert_ptr_null(mesh_failure(a.mesh, b.id, &endpoint));
+    end(&b);
+    UNTIL(a.downs == 1)
+    ck_assert_ptr_nonnull(mesh_failure(a.mesh, b.id, &endpoint));
+    ck_assert_str_eq(endpoint, name);
+}
+END_TEST
+
+START_TEST(the_preferred_port_is_used_if_it_is_free)
+{
+    char before[128];
+    struct mesh_config config = config_of(&c, 3);
+    snprintf(before, sizeof before, "%s", mesh_endpoint(b.mesh));
+    config.preferred_port = (uint16_t)strtoul(strrchr(before, ':') + 1, NULL, 10);
+    start(&c, &config);
+    ck_assert_str_ne(mesh_endpoint(c.mesh), before);
+    end(&c);
+    end(&b);
+    start(&c, &config);
+    ck_assert_str_eq(mesh_endpoint(c.mesh), before);
 }
 END_TEST
 
@@ -887,7 +967,12 @@ int main(void)
     tcase_add_test(tests, somebody_else_may_be_at_a_place_now);
     tcase_add_test(tests, two_that_dial_each_other_keep_one_connection);
     tcase_add_test(tests, who_is_reached_by_nobody_dials_in_the_end);
-    tcase_add_loop_test(tests, a_member_that_started_anew_is_heard_at_once, 0, 2);
+    tcase_add_loop_test(tests, a_restarted_member_is_accepted_when_its_old_connection_has_ended, 0,
+                        2);
+    tcase_add_test(tests, a_peer_reports_the_copy_of_a_live_member);
+    tcase_add_test(tests, a_copy_finds_its_original_but_not_itself);
+    tcase_add_loop_test(tests, a_host_name_is_resolved, 0, 2);
+    tcase_add_test(tests, the_preferred_port_is_used_if_it_is_free);
     tcase_add_test(tests, a_lost_connection_is_made_anew);
     tcase_add_loop_test(tests, garbage_costs_a_count, 0, sizeof garbage / sizeof *garbage);
     tcase_add_test(tests, a_recorded_meeting_opens_nothing);

@@ -105,15 +105,35 @@ static void add_liveness(void *liveness, const struct actor_other *other)
                                   seconds(other->back_by_ns), "ready", !other->is_unready));
 }
 
+// Members of a strict group send no beacons, so only some transports report them. Returns the join
+// times of the other nodes by name, with null for those that only the cluster knows of.
+static json_t *join_times(const struct api_state *state, const struct agent_group *group)
+{
+    json_t *times = json_copy(state->members), *strict = api_state_strict_json(group), *member;
+    size_t i;
+    json_array_foreach(json_object_get(strict, "members"), i, member)
+    {
+        const char *name = json_string_value(json_object_get(member, "name"));
+        if (json_is_true(json_object_get(member, "here")) && name != NULL &&
+            strcmp(name, actor_link_name(group->agent->link)) != 0 &&
+            json_object_get(times, name) == NULL) {
+            json_object_set_new(times, name, json_null());
+        }
+    }
+    json_decref(strict);
+    return times;
+}
+
 static json_t *list_members(const struct api_state *state, const struct agent_group *group)
 {
     json_t *list = json_array(), *liveness = json_object(), *since;
+    json_t *times = join_times(state, group);
     const char *name;
     char text[ABOUT_MAX];
     if (group->actor != NULL) {
         actor_others(group->actor, add_liveness, liveness);
     }
-    json_object_foreach(state->members, name, since)
+    json_object_foreach(times, name, since)
     {
         bool is_known = actor_peer_about(group->agent->link, name, text, sizeof text) > 0;
         json_t *about = is_known ? json_loads(text, 0, NULL) : NULL;
@@ -122,6 +142,7 @@ static json_t *list_members(const struct api_state *state, const struct agent_gr
         json_object_update(member, json_object_get(liveness, name));
         json_array_append_new(list, member);
     }
+    json_decref(times);
     json_decref(liveness);
     return list;
 }

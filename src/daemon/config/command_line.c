@@ -154,8 +154,9 @@ static const struct {
     {"Steady leader", "lease prefer preempt never disabled takeover"},
     {"Turns and indexes",
      "cycle gap nodes splits hosts value settle drain away locked params-version force-in"},
-    {"Strict groups", "strict strict-expect strict-key strict-listen strict-address strict-voters "
-                      "strict-observes strict-replace strict-memory strict-changes election"},
+    {"Strict groups",
+     "strict strict-expect strict-key strict-listen strict-address strict-voters "
+     "strict-observes strict-replace strict-memory strict-changes strict-renamed-from election"},
     {"Directory of members", "address tag uuid peers hosts-file forget redis redis-password-file "
                              "redis-interval notify sync sync-listen"},
     {"bloc clients", "bloc bloc-timeout bloc-settle"},

@@ -1,14 +1,23 @@
 // SPDX-License-Identifier: MIT
-// Chooses the member list for a bootstrap and counts the votes for it.
+// The agreement on a cluster's first voters.
 #include "bootstrap.h"
+#include "util/byte_order.h"
 #include "util/hash.h"
+#include "util/time_units.h"
 
-#include <stddef.h>
 #include <string.h>
 
-void bootstrap_init(struct bootstrap *b, uint64_t id, uint32_t expect)
+enum { PRESENT_S = 7 }; // a node without a cluster sends three hellos in this time
+
+// --- Lists ---------------------------------------------------------------------------------------
+
+uint32_t bootstrap_list_len(const uint64_t list[RAFT_VOTERS_MAX])
 {
-    *b = (struct bootstrap){.id = id, .expect = expect};
+    uint32_t len = 0;
+    while (len < RAFT_VOTERS_MAX && list[len] != 0) {
+        len++;
+    }
+    return len;
 }
 
 uint64_t bootstrap_cluster_id(const uint64_t *list, uint32_t count)
@@ -20,87 +29,230 @@ uint64_t bootstrap_cluster_id(const uint64_t *list, uint32_t count)
     return hash != 0 ? hash : 1;
 }
 
-static void insert(uint64_t *list, uint32_t count, uint64_t id)
+// Adds an id to a sorted list, unless the list has `max` ids.
+static void insert(uint64_t list[RAFT_VOTERS_MAX], uint32_t max, uint64_t id)
 {
-    for (; count > 0 && list[count - 1] > id; count--) {
-        list[count] = list[count - 1];
-    }
-    list[count] = id;
-}
-
-static void adopt_list(struct bootstrap *b, const uint64_t *list, uint64_t cluster)
-{
-    if (b->cluster != cluster) {
-        b->cluster = cluster;
-        b->voted_count = 0;
-        memcpy(b->list, list, b->expect * sizeof *list);
+    uint32_t at = bootstrap_list_len(list);
+    if (at < max) {
+        for (; at > 0 && list[at - 1] > id; at--) {
+            list[at] = list[at - 1];
+        }
+        list[at] = id;
     }
 }
 
-// The store holds only the hash of the list that this node voted for. After a restart, the list is
-// recovered by trying every subset of the visible nodes.
-static bool find_voted_list(struct bootstrap *b, const uint64_t *all, uint32_t count,
-                            uint64_t bootstrap_vote)
+// --- Candidates ----------------------------------------------------------------------------------
+
+bool bootstrap_is_candidate(const struct bootstrap *b, const struct neighbours *others,
+                            const struct neighbour *peer, int64_t now_ns)
 {
-    for (uint32_t chosen = 1; chosen < 1U << count; chosen++) {
-        uint64_t list[BOOTSTRAP_SEEN_MAX] = {0};
-        uint32_t len = 0;
-        for (uint32_t i = 0; i < count; i++) {
-            if ((chosen >> i & 1) != 0) {
-                list[len++] = all[i];
+    return peer->hello.cluster == 0 && peer->hello.expect == b->expect &&
+           (peer->is_up || (now_ns - peer->last_hello_ns < PRESENT_S * NS_PER_S &&
+                            !discovery_is_replaced(others, peer)));
+}
+
+// Returns the report of a connected candidate, or NULL.
+static const struct bootstrap_report *report_of(const struct bootstrap *b,
+                                                const struct neighbour *peer)
+{
+    bool counts = peer->is_up && peer->has_report && peer->hello.cluster == 0 &&
+                  peer->hello.expect == b->expect;
+    return counts ? &peer->report : NULL;
+}
+
+// Nodes of release 0.2.0 send no reports, so they do not raise the quorum.
+struct bootstrap_census bootstrap_count(const struct bootstrap *b, const struct neighbours *others,
+                                        int64_t now_ns)
+{
+    struct bootstrap_census census = {.present = 1, .connected = 1};
+    uint32_t most = 0;
+    for (uint32_t i = 0; i < others->count; i++) {
+        const struct neighbour *peer = others->list[i];
+        const struct bootstrap_report *report = report_of(b, peer);
+        if (bootstrap_is_candidate(b, others, peer, now_ns)) {
+            census.present += peer->hello.is_upgraded;
+            census.connected += peer->is_up;
+        } else if (peer->hello.cluster != 0 && !discovery_is_replaced(others, peer)) {
+            census.founded = peer;
+        }
+        most = report != NULL && report->present > most ? report->present : most;
+    }
+    most = census.present > most ? census.present : most;
+    census.quorum = most / 2 + 1 > b->expect ? most / 2 + 1 : b->expect;
+    return census;
+}
+
+bool bootstrap_legacy_list(const struct bootstrap *b, const struct neighbours *others,
+                           int64_t now_ns, uint64_t list[RAFT_VOTERS_MAX])
+{
+    uint32_t count = 1;
+    bool has_legacy = false;
+    memset(list, 0, RAFT_VOTERS_MAX * sizeof *list);
+    list[0] = b->id;
+    for (uint32_t i = 0; i < others->count; i++) {
+        const struct neighbour *peer = others->list[i];
+        if (peer->is_up && bootstrap_is_candidate(b, others, peer, now_ns)) {
+            insert(list, b->expect, peer->hello.id);
+            has_legacy |= !peer->hello.is_upgraded;
+            count++;
+        }
+    }
+    return has_legacy && count == b->expect;
+}
+
+// --- Paxos ---------------------------------------------------------------------------------------
+
+static bool is_before(struct ballot a, struct ballot b)
+{
+    return a.round != b.round ? a.round < b.round : a.proposer < b.proposer;
+}
+
+static bool is_same(struct ballot a, struct ballot b)
+{
+    return a.round == b.round && a.proposer == b.proposer;
+}
+
+// A summary of the reports, including this node's.
+struct tally {
+    uint32_t reports;
+    uint32_t promises, acceptances;        // of this node's promised and accepted ballots
+    struct ballot highest;                 // the highest promised ballot
+    const struct bootstrap_report *latest; // the report with the highest accepted ballot
+    bool yields;                           // a node with a lower id can propose
+};
+
+static struct tally count_reports(const struct bootstrap *b, const struct neighbours *others)
+{
+    struct tally tally = {1, 1, 1, b->state.promised, &b->state, false};
+    for (uint32_t i = 0; i < others->count; i++) {
+        const struct bootstrap_report *report = report_of(b, others->list[i]);
+        if (report != NULL) {
+            tally.reports++;
+            tally.promises += is_same(report->promised, b->state.promised);
+            tally.acceptances += is_same(report->accepted, b->state.accepted);
+            tally.highest =
+                is_before(tally.highest, report->promised) ? report->promised : tally.highest;
+            tally.latest =
+                is_before(tally.latest->accepted, report->accepted) ? report : tally.latest;
+            tally.yields |= report->has_quorum && others->list[i]->hello.id < b->id;
+        }
+    }
+    return tally;
+}
+
+// Chooses `expect` of the reporting nodes, and prefers those that are willing to vote.
+static void choose_list(struct bootstrap *b, const struct neighbours *others)
+{
+    for (int pass = 0; pass < 2; pass++) {
+        bool may_vote = pass == 0;
+        if (b->may_vote == may_vote) {
+            insert(b->state.list, b->expect, b->id);
+        }
+        for (uint32_t i = 0; i < others->count; i++) {
+            const struct neighbour *peer = others->list[i];
+            if (report_of(b, peer) != NULL && peer->hello.may_vote == may_vote) {
+                insert(b->state.list, b->expect, peer->hello.id);
             }
         }
-        if (len == b->expect && bootstrap_cluster_id(list, len) == bootstrap_vote) {
-            adopt_list(b, list, bootstrap_vote);
+    }
+}
+
+static void accept_list(struct bootstrap *b, const struct bootstrap_report *from)
+{
+    b->state.accepted = b->state.promised;
+    memmove(b->state.list, from->list, sizeof b->state.list);
+}
+
+// A list that a quorum may have accepted earlier must be proposed again.
+static void propose(struct bootstrap *b, const struct neighbours *others, const struct tally *tally)
+{
+    accept_list(b, tally->latest);
+    if (b->state.list[0] == 0) {
+        choose_list(b, others);
+    }
+}
+
+// The id of a cluster proves which list was decided.
+static bool sees_own_cluster(const struct bootstrap *b, const struct neighbours *others)
+{
+    uint64_t cluster = bootstrap_cluster_id(b->state.list, bootstrap_list_len(b->state.list));
+    for (uint32_t i = 0; i < others->count; i++) {
+        if (others->list[i]->hello.cluster == cluster) {
             return true;
         }
     }
     return false;
 }
 
-uint64_t bootstrap_choose_members(struct bootstrap *b, const uint64_t *others, uint32_t count,
-                                  uint64_t bootstrap_vote)
+bool bootstrap_step(struct bootstrap *b, const struct neighbours *others, int64_t now_ns)
 {
-    uint64_t all[BOOTSTRAP_SEEN_MAX];
-    if (bootstrap_vote != 0 && b->cluster == bootstrap_vote) {
-        return bootstrap_vote;
+    struct bootstrap_report *state = &b->state;
+    struct bootstrap_census census = bootstrap_count(b, others, now_ns);
+    struct tally tally = count_reports(b, others);
+    if (state->accepted.round != 0 &&
+        (census.founded != NULL ? sees_own_cluster(b, others)
+                                : tally.acceptances >= census.quorum)) {
+        return true;
     }
-    if (count + 1 > BOOTSTRAP_SEEN_MAX || count + 1 < b->expect) {
-        return 0;
+    if (census.founded != NULL) {
+        return false; // the existing cluster will add this node
     }
-    for (uint32_t i = 0; i < count; i++) {
-        insert(all, i, others[i]);
-    }
-    insert(all, count, b->id);
-    if (bootstrap_vote != 0) {
-        return find_voted_list(b, all, count + 1, bootstrap_vote) ? bootstrap_vote : 0;
-    }
-    if (count + 1 != b->expect) {
-        return 0;
-    }
-    adopt_list(b, all, bootstrap_cluster_id(all, count + 1));
-    return b->cluster;
-}
-
-static bool has(const uint64_t *list, uint32_t count, uint64_t id)
-{
-    for (uint32_t i = 0; i < count; i++) {
-        if (list[i] == id) {
-            return true;
+    state->present = census.present;
+    state->has_quorum = tally.reports >= census.quorum;
+    bool is_open = is_before(state->accepted, state->promised);
+    if (is_before(state->promised, tally.highest)) {
+        state->promised = tally.highest;
+    } else if (is_open && is_same(tally.latest->accepted, state->promised)) {
+        accept_list(b, tally.latest);
+    } else if (state->promised.proposer == b->id) {
+        if (is_open && tally.promises >= census.quorum) {
+            propose(b, others, &tally);
         }
+    } else if (state->has_quorum && !tally.yields && now_ns >= b->next_ballot_ns) {
+        state->promised = (struct ballot){state->promised.round + 1, b->id};
+        // The delay grows with the round, so that two proposers that cannot reach each other
+        // eventually leave time for one ballot, however slow the disks are.
+        uint64_t factor = state->promised.round < 64 ? state->promised.round : 64;
+        b->next_ballot_ns = now_ns + b->retry_ns * (int64_t)factor;
     }
     return false;
 }
 
-void bootstrap_record_vote(struct bootstrap *b, uint64_t id, uint64_t cluster)
+// --- Encoding ------------------------------------------------------------------------------------
+
+enum { LIST_AT = 32, PRESENT_AT = LIST_AT + RAFT_VOTERS_MAX * 8, FLAGS_AT = PRESENT_AT + 4 };
+
+void bootstrap_encode(const struct bootstrap_report *report, uint8_t bytes[BOOTSTRAP_REPORT_BYTES])
 {
-    if (cluster != 0 && cluster == b->cluster && has(b->list, b->expect, id) &&
-        !has(b->voted, b->voted_count, id)) {
-        b->voted[b->voted_count++] = id;
+    be_store(bytes, report->promised.round, 8);
+    be_store(bytes + 8, report->promised.proposer, 8);
+    be_store(bytes + 16, report->accepted.round, 8);
+    be_store(bytes + 24, report->accepted.proposer, 8);
+    for (size_t i = 0; i < RAFT_VOTERS_MAX; i++) {
+        be_store(bytes + LIST_AT + 8 * i, report->list[i], 8);
     }
+    be_store(bytes + PRESENT_AT, report->present, 4);
+    bytes[FLAGS_AT] = report->has_quorum;
 }
 
-bool bootstrap_is_complete(const struct bootstrap *b)
+bool bootstrap_decode(struct bootstrap_report *report, const uint8_t *bytes, size_t len)
 {
-    return b->cluster != 0 && b->voted_count == b->expect;
+    if (len < BOOTSTRAP_REPORT_BYTES) { // later releases may append fields
+        return false;
+    }
+    struct bootstrap_report read = {.promised = {be_load(bytes, 8), be_load(bytes + 8, 8)},
+                                    .accepted = {be_load(bytes + 16, 8), be_load(bytes + 24, 8)},
+                                    .present = (uint32_t)be_load(bytes + PRESENT_AT, 4),
+                                    .has_quorum = (bytes[FLAGS_AT] & 1) != 0};
+    bool is_valid = !is_before(read.promised, read.accepted) && read.promised.round < UINT32_MAX;
+    for (size_t i = 0; i < RAFT_VOTERS_MAX; i++) {
+        read.list[i] = be_load(bytes + LIST_AT + 8 * i, 8);
+        is_valid &= i == 0 || read.list[i] == 0 ||
+                    (read.list[i - 1] != 0 && read.list[i - 1] < read.list[i]);
+    }
+    if (!is_valid || (read.accepted.round != 0) != (read.list[0] != 0)) {
+        return false;
+    }
+    *report = read;
+    return true;
 }

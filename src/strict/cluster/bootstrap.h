@@ -1,37 +1,55 @@
 // SPDX-License-Identifier: MIT
-// Automatic cluster bootstrap, as pure logic. Exactly N nodes that have no cluster and all expect N
-// each cast a bootstrap vote ("promise") for the same member list. Once all N have voted, they
-// start a cluster with that list. A node votes only once in the lifetime of its store, so two lists
-// that share a node cannot both collect all their votes.
+// Automatic cluster bootstrap, as pure logic (doc/strict.md, Q11). The nodes that have no cluster
+// and expect N agree on the first N voters by single-decree Paxos (Lamport, "Paxos Made Simple",
+// 2001). Instead of requests and responses, each node reports its durable state to the others.
+//
+// A quorum has at least N nodes, and is a majority of the nodes that are known to be present. Two
+// quorums therefore intersect if fewer than 2 N nodes exist, or if the nodes hear each other.
 #ifndef STRICT_CLUSTER_BOOTSTRAP_H
 #define STRICT_CLUSTER_BOOTSTRAP_H
 
-#include "raft/raft.h"
+#include "discovery.h"
 
-enum { BOOTSTRAP_SEEN_MAX = 16 };
+enum { BOOTSTRAP_REPORT_BYTES = 4 * 8 + RAFT_VOTERS_MAX * 8 + 5 };
 
 struct bootstrap {
     uint64_t id;
-    uint32_t expect;                 // 1 to RAFT_VOTERS_MAX
-    uint64_t cluster;                // the cluster id, a hash of `list`; 0: no list yet
-    uint64_t list[RAFT_VOTERS_MAX];  // member ids in ascending order
-    uint64_t voted[RAFT_VOTERS_MAX]; // the nodes that have voted for `list`
-    uint32_t voted_count;
+    uint32_t expect; // 1 to RAFT_VOTERS_MAX
+    bool may_vote;
+    int64_t retry_ns;              // the least time between two ballots of this node
+    int64_t next_ballot_ns;        // the earliest time of the next one
+    struct bootstrap_report state; // must be durable before it is sent
 };
 
-void bootstrap_init(struct bootstrap *bootstrap, uint64_t id, uint32_t expect);
+// What a node knows about the others.
+struct bootstrap_census {
+    uint32_t present, connected; // candidates, including this node
+    uint32_t quorum;
+    const struct neighbour *founded; // a node that has a cluster; NULL: none is known
+};
 
-// Chooses the member list. `others` are the connected nodes that have no cluster and the same
-// `expect`. `bootstrap_vote` is this node's existing vote, or 0. Returns the cluster id to vote
-// for, or already voted for; 0 if there is no list yet.
-uint64_t bootstrap_choose_members(struct bootstrap *bootstrap, const uint64_t *others,
-                                  uint32_t count, uint64_t bootstrap_vote);
+// A candidate has no cluster, has the same `expect`, and is connected or was heard recently.
+bool bootstrap_is_candidate(const struct bootstrap *bootstrap, const struct neighbours *others,
+                            const struct neighbour *peer, int64_t now_ns);
+struct bootstrap_census bootstrap_count(const struct bootstrap *bootstrap,
+                                        const struct neighbours *others, int64_t now_ns);
 
-// Records the durable vote of node `id`, which may be this node.
-void bootstrap_record_vote(struct bootstrap *bootstrap, uint64_t id, uint64_t cluster);
-bool bootstrap_is_complete(const struct bootstrap *bootstrap); // all listed nodes have voted
+// Advances `state` from the reports of the connected candidates. Call it only while `state` is
+// durable, and only after discovery has had time to find the others. Returns true, without changing
+// `state`, once `state.list` is decided: the listed nodes then start the cluster.
+bool bootstrap_step(struct bootstrap *bootstrap, const struct neighbours *others, int64_t now_ns);
 
+// Lists this node and the connected candidates in ascending order, as release 0.2.0 does. Returns
+// false unless their number is `expect` and one of them runs that release.
+bool bootstrap_legacy_list(const struct bootstrap *bootstrap, const struct neighbours *others,
+                           int64_t now_ns, uint64_t list[RAFT_VOTERS_MAX]);
+
+uint32_t bootstrap_list_len(const uint64_t list[RAFT_VOTERS_MAX]);
 // Hashes a sorted member list into a cluster id, which is never 0.
 uint64_t bootstrap_cluster_id(const uint64_t *list, uint32_t count);
+
+void bootstrap_encode(const struct bootstrap_report *report, uint8_t bytes[BOOTSTRAP_REPORT_BYTES]);
+// Returns false, and leaves `report` unchanged, if the bytes are malformed.
+bool bootstrap_decode(struct bootstrap_report *report, const uint8_t *bytes, size_t len);
 
 #endif

@@ -1,105 +1,174 @@
 // SPDX-License-Identifier: MIT
-// Runs the bootstrap: exchanges the votes of bootstrap.h, or creates a single-member cluster.
+// Runs the bootstrap: stores and exchanges the reports of bootstrap.h, or creates a single-member
+// cluster.
 #include "bootstrap_driver.h"
 #include "strict/replica/raft_codec.h"
 #include "util/byte_order.h"
 #include "util/time_units.h"
 
 #include <sodium.h>
+#include <string.h>
 
-// Returns whether another node of the group has announced a cluster.
-static bool sees_cluster(const struct membership *m)
+enum {
+    POLL_MS = 100,     // the interval of polls and of repeated reports
+    DISCOVERY_S = 1,   // from the first hello until all running nodes have responded
+    LEGACY_WAIT_S = 3, // the time for a cluster of release 0.2.0 to show itself
+};
+
+static const char state_name[] = "bootstrap";
+
+void bootstrap_driver_init(struct membership *m)
 {
-    for (uint32_t i = 0; i < m->others.count; i++) {
-        if (m->others.list[i]->hello.cluster != 0) {
-            return true;
-        }
+    size_t len;
+    const uint8_t *bytes = replica_meta(m->config.replica, state_name, &len);
+    m->bootstrap = (struct bootstrap){.id = replica_id(m->config.replica),
+                                      .expect = m->config.expect,
+                                      .may_vote = m->config.votes,
+                                      .retry_ns = POLL_MS * NS_PER_MS};
+    if (bytes != NULL) {
+        bootstrap_decode(&m->bootstrap.state, bytes, len);
     }
-    return false;
+}
+
+static bool has_discovered(const struct membership *m, int64_t seconds, int64_t now_ns)
+{
+    return m->probe_count > 0 && now_ns >= m->first_probe_ns + seconds * NS_PER_S;
 }
 
 bool bootstrap_driver_create_alone(struct membership *m, int64_t now_ns)
 {
     struct replica *replica = m->config.replica;
     uint64_t id = replica_id(replica), cluster;
-    if (replica_cluster(replica) != 0 || replica_bootstrap_vote(replica) != 0 || sees_cluster(m)) {
+    if (replica_cluster(replica) != 0 || replica_bootstrap_vote(replica) != 0 ||
+        m->bootstrap.state.accepted.round != 0 ||
+        bootstrap_count(&m->bootstrap, &m->others, now_ns).founded != NULL) {
         return false;
     }
-    if (m->probe_count == 0 || now_ns < m->first_probe_ns + NS_PER_S) {
-        replica_schedule_poll(replica, m->probe_count == 0 ? now_ns + NS_PER_S / 10
-                                                           : m->first_probe_ns + NS_PER_S);
+    if (!has_discovered(m, DISCOVERY_S, now_ns)) {
+        replica_schedule_poll(replica, now_ns + POLL_MS * NS_PER_MS);
         return true;
     }
     randombytes_buf(&cluster, sizeof cluster);
-    if (replica_bootstrap(replica, cluster | 1, &id, 1)) {
-        membership_schedule_hello(m);
+    replica_bootstrap(replica, cluster | 1, &id, 1);
+    return true;
+}
+
+// --- Release 0.2.0 -------------------------------------------------------------------------------
+
+// A node of release 0.2.0 starts the cluster when exactly `expect` nodes have voted for their list.
+// This node votes once, as those nodes do, and joins when their election begins.
+static void vote_with_legacy_nodes(struct membership *m, bool is_due, int64_t now_ns)
+{
+    struct replica *replica = m->config.replica;
+    uint64_t list[RAFT_VOTERS_MAX];
+    uint8_t bytes[8];
+    if (m->bootstrap.state.accepted.round != 0 ||
+        !bootstrap_legacy_list(&m->bootstrap, &m->others, now_ns, list)) {
+        return;
+    }
+    uint64_t cluster = bootstrap_cluster_id(list, m->config.expect);
+    if (replica_bootstrap_vote(replica) == 0 &&
+        bootstrap_count(&m->bootstrap, &m->others, now_ns).founded == NULL) {
+        replica_cast_bootstrap_vote(replica, cluster);
+        m->legacy_vote_ns = now_ns;
+    }
+    uv_buf_t body = uv_buf_init((char *)bytes, sizeof bytes);
+    be_store(bytes, cluster, sizeof bytes);
+    for (uint32_t i = 0; i < m->config.expect; i++) {
+        if (is_due && replica_is_bootstrap_vote_durable(replica, cluster)) {
+            mesh_send(replica_mesh(replica), list[i], FRAME_BOOTSTRAP_VOTE, &body, 1);
+        }
+    }
+}
+
+// Such a vote can belong to a list that never completes, so the vote binds only for a while.
+static bool awaits_legacy_cluster(const struct membership *m, int64_t now_ns)
+{
+    return replica_bootstrap_vote(m->config.replica) != 0 &&
+           !(has_discovered(m, LEGACY_WAIT_S, now_ns) &&
+             now_ns >= m->legacy_vote_ns + LEGACY_WAIT_S * NS_PER_S);
+}
+
+// --- Reports -------------------------------------------------------------------------------------
+
+bool bootstrap_driver_receive_report(struct membership *m, uint64_t from, const uint8_t *body,
+                                     size_t len)
+{
+    struct bootstrap_report report;
+    struct neighbour *peer = discovery_find(&m->others, from);
+    if (!bootstrap_decode(&report, body, len)) {
+        return false;
+    }
+    if (peer != NULL) {
+        peer->report = report;
+        peer->has_report = true;
     }
     return true;
 }
 
-static void send_vote(const struct membership *m)
+static void send_report(struct membership *m, bool is_due)
 {
-    uint8_t cluster[8];
-    uv_buf_t body = uv_buf_init((char *)cluster, sizeof cluster);
-    be_store(cluster, m->bootstrap.cluster, sizeof cluster);
-    for (uint32_t i = 0; i < m->bootstrap.expect; i++) {
-        if (m->bootstrap.list[i] != replica_id(m->config.replica)) {
-            mesh_send(replica_mesh(m->config.replica), m->bootstrap.list[i], FRAME_BOOTSTRAP_VOTE,
-                      &body, 1);
+    uint8_t bytes[BOOTSTRAP_REPORT_BYTES];
+    uv_buf_t body = uv_buf_init((char *)bytes, sizeof bytes);
+    bootstrap_encode(&m->bootstrap.state, bytes);
+    if (!is_due && memcmp(bytes, m->sent_report, sizeof bytes) == 0) {
+        return;
+    }
+    memcpy(m->sent_report, bytes, sizeof bytes);
+    for (uint32_t i = 0; i < m->others.count; i++) {
+        const struct hello *hello = &m->others.list[i]->hello;
+        if (hello->is_upgraded && hello->cluster == 0) {
+            mesh_send(replica_mesh(m->config.replica), hello->id, FRAME_BOOTSTRAP_REPORT, &body, 1);
         }
     }
 }
 
-bool bootstrap_driver_receive_vote(struct membership *m, uint64_t from, const uint8_t *body,
-                                   size_t len)
+// Stores the ballots and the list. An unchanged value causes no write.
+static void store_state(struct membership *m)
 {
-    if (len == 8) {
-        bootstrap_record_vote(&m->bootstrap, from, be_load(body, 8));
-        replica_schedule_poll(m->config.replica, replica_now_ns());
+    uint8_t bytes[BOOTSTRAP_REPORT_BYTES];
+    struct bootstrap_report durable = m->bootstrap.state;
+    durable.present = 0;
+    durable.has_quorum = false;
+    bootstrap_encode(&durable, bytes);
+    if (durable.promised.round != 0) {
+        replica_set_meta(m->config.replica, state_name, bytes, sizeof bytes);
     }
-    return len == 8;
 }
 
-// Lists the connected nodes that have no cluster and the same `expect` as this node.
-static uint32_t list_candidates(const struct membership *m, uint64_t *ids)
+// A node that is not listed waits until the leader adds it.
+static void start_if_listed(struct membership *m)
 {
-    uint32_t count = 0;
-    for (uint32_t i = 0; i < m->others.count && count < BOOTSTRAP_SEEN_MAX; i++) {
-        const struct neighbour *peer = m->others.list[i];
-        bool is_candidate =
-            peer->is_up && peer->hello.cluster == 0 && peer->hello.expect == m->config.expect;
-        if (is_candidate && peer->hello.id != replica_id(m->config.replica)) {
-            ids[count++] = peer->hello.id;
+    const uint64_t *list = m->bootstrap.state.list;
+    uint32_t count = bootstrap_list_len(list);
+    for (uint32_t i = 0; i < count; i++) {
+        if (list[i] == m->bootstrap.id) {
+            replica_bootstrap(m->config.replica, bootstrap_cluster_id(list, count), list, count);
         }
     }
-    return count;
 }
 
 void bootstrap_driver_poll(struct membership *m, int64_t now_ns)
 {
     struct replica *replica = m->config.replica;
-    uint64_t ids[BOOTSTRAP_SEEN_MAX];
     if (replica_cluster(replica) != 0 || m->config.expect == 0) {
         return;
     }
-    bool has_voted = replica_bootstrap_vote(replica) != 0;
-    if (!has_voted && sees_cluster(m)) {
-        return; // the existing cluster will add this node
+    bool is_due = now_ns >= m->report_ns;
+    m->report_ns = is_due ? now_ns + POLL_MS * NS_PER_MS : m->report_ns;
+    replica_schedule_poll(replica, m->report_ns);
+    if (!has_discovered(m, DISCOVERY_S, now_ns)) {
+        return;
     }
-    uint64_t cluster = bootstrap_choose_members(&m->bootstrap, ids, list_candidates(m, ids),
-                                                replica_bootstrap_vote(replica));
-    if (cluster != 0 && !has_voted) {
-        replica_cast_bootstrap_vote(replica, cluster);
+    vote_with_legacy_nodes(m, is_due, now_ns);
+    if (awaits_legacy_cluster(m, now_ns) || !replica_is_meta_durable(replica)) {
+        return;
     }
-    if (cluster != 0 && replica_is_bootstrap_vote_durable(replica, cluster)) {
-        bootstrap_record_vote(&m->bootstrap, replica_id(replica), cluster);
-        if (now_ns >= m->bootstrap_vote_ns) {
-            send_vote(m);
-            m->bootstrap_vote_ns = now_ns + m->config.election_ns / 4;
-        }
-    }
-    if (bootstrap_is_complete(&m->bootstrap) &&
-        replica_bootstrap(replica, cluster, m->bootstrap.list, m->bootstrap.expect)) {
-        membership_schedule_hello(m);
+    send_report(m, is_due);
+    if (bootstrap_step(&m->bootstrap, &m->others, now_ns)) {
+        mesh_flush(replica_mesh(replica)); // the start of the cluster closes the connections
+        start_if_listed(m);
+    } else {
+        store_state(m);
     }
 }

@@ -13,10 +13,11 @@ static const char begin[] = "strict 1 ";
 
 size_t discovery_write_hello(const struct hello *hello, char *text, size_t size)
 {
-    int len = snprintf(
-        text, size, "%s%016" PRIx64 " %016" PRIx64 " %" PRIu32 " %" PRIu32 " %s%s%s-", begin,
-        hello->id, hello->cluster, hello->expect, hello->version, hello->may_vote ? "v" : "",
-        hello->wants_to_join ? "w" : "", hello->wants_reply ? "a" : "");
+    int len =
+        snprintf(text, size, "%s%016" PRIx64 " %016" PRIx64 " %" PRIu32 " %" PRIu32 " %s%s%s%s-",
+                 begin, hello->id, hello->cluster, hello->expect, hello->version,
+                 hello->may_vote ? "v" : "", hello->wants_to_join ? "w" : "",
+                 hello->wants_reply ? "a" : "", hello->is_upgraded ? "n" : "");
     size_t used = (size_t)len;
     for (int i = 0; i < HELLO_ENDPOINTS_MAX && hello->endpoints[i][0] != '\0'; i++) {
         if (used + strlen(hello->endpoints[i]) + 2 > size) {
@@ -60,6 +61,7 @@ bool discovery_parse_hello(struct hello *hello, const char *bytes, size_t len)
     hello->may_vote = strchr(flags, 'v') != NULL;
     hello->wants_to_join = strchr(flags, 'w') != NULL;
     hello->wants_reply = strchr(flags, 'a') != NULL;
+    hello->is_upgraded = strchr(flags, 'n') != NULL;
     for (int i = 0; i < HELLO_ENDPOINTS_MAX && rest != NULL; i++) {
         snprintf(hello->endpoints[i], HELLO_ENDPOINT_TEXT_MAX, "%s", strsep(&rest, " "));
     }
@@ -83,18 +85,25 @@ struct neighbour *discovery_find_by_name(const struct neighbours *all, const cha
     struct neighbour *found = NULL;
     for (uint32_t i = 0; i < all->count; i++) {
         struct neighbour *peer = all->list[i];
-        if (strcmp(peer->name, name) == 0 && (found == NULL || peer->heard_ns > found->heard_ns)) {
+        if (strcmp(peer->name, name) == 0 &&
+            (found == NULL || peer->last_hello_ns > found->last_hello_ns)) {
             found = peer;
         }
     }
     return found;
 }
 
+bool discovery_is_replaced(const struct neighbours *all, const struct neighbour *peer)
+{
+    return !peer->is_up &&
+           discovery_find_by_name(all, peer->name)->last_hello_ns > peer->last_hello_ns;
+}
+
 static struct neighbour *oldest(const struct neighbours *all)
 {
     struct neighbour *found = all->list[0];
     for (uint32_t i = 1; i < all->count; i++) {
-        bool is_older = all->list[i]->heard_ns < found->heard_ns;
+        bool is_older = all->list[i]->last_hello_ns < found->last_hello_ns;
         if ((found->is_up && !all->list[i]->is_up) || (is_older && !all->list[i]->is_up)) {
             found = all->list[i];
         }
@@ -118,7 +127,7 @@ struct neighbour *discovery_record_hello(struct neighbours *all, const char *nam
     }
     snprintf(peer->name, sizeof peer->name, "%s", name);
     peer->hello = *hello;
-    peer->last_hello_ns = peer->heard_ns = now_ns;
+    peer->last_hello_ns = now_ns;
     return peer;
 }
 

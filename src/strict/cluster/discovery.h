@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Peer discovery. Each node of a strict group broadcasts a hello with its identity and endpoints on
 // the group's channel. The secure channel does not authenticate these hellos; they supply names,
-// endpoints and preferences.
+// endpoints and preferences. Connected nodes also send each other their hellos directly.
 #ifndef STRICT_CLUSTER_DISCOVERY_H
 #define STRICT_CLUSTER_DISCOVERY_H
 
@@ -23,15 +23,31 @@ struct hello {
     bool may_vote;
     bool wants_to_join; // the node wants to be a member
     bool wants_reply;   // the node requests a hello from all others
+    bool is_upgraded;   // the node runs a release after 0.2.0, and accepts the frames added since
     char endpoints[HELLO_ENDPOINTS_MAX][HELLO_ENDPOINT_TEXT_MAX]; // endpoints; "" ends the list
+};
+
+// A Paxos ballot of the bootstrap. Round 0: none.
+struct ballot {
+    uint64_t round, proposer;
+};
+
+// A node's state in the bootstrap; see bootstrap.h.
+struct bootstrap_report {
+    struct ballot promised, accepted;
+    uint64_t list[RAFT_VOTERS_MAX]; // the accepted voters in ascending order; 0 ends the list
+    uint32_t present;               // the number of candidates that the node knows of
+    bool has_quorum;                // the node receives the reports of a quorum
 };
 
 struct neighbour {
     char name[NODE_NAME_MAX];
     struct hello hello;
-    int64_t last_hello_ns; // the time of the last hello
-    int64_t heard_ns;      // the time of the last hello or connection change
+    int64_t last_hello_ns; // the time of the last hello; 0: known only from a record
     bool is_up;            // a connection is established
+    bool is_dialled;       // the mesh has the node's endpoints
+    bool has_report;       // `report` has arrived on the current connection
+    struct bootstrap_report report;
 };
 
 struct neighbours {
@@ -49,8 +65,10 @@ bool discovery_parse_hello(struct hello *hello, const char *text,
 struct neighbour *discovery_record_hello(struct neighbours *all, const char *name,
                                          const struct hello *hello, int64_t now_ns);
 struct neighbour *discovery_find(const struct neighbours *all, uint64_t id);
-// Returns the most recently heard node with this name, or NULL.
+// Returns the node with this name, or NULL. Of several, returns the one whose hello is the latest.
 struct neighbour *discovery_find_by_name(const struct neighbours *all, const char *name);
+// Returns whether a node is gone and a newer one has its name, as after the loss of a store.
+bool discovery_is_replaced(const struct neighbours *all, const struct neighbour *peer);
 void discovery_free(struct neighbours *all);
 
 #endif

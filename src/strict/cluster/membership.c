@@ -2,28 +2,28 @@
 // Discovery and automatic role changes for one member.
 #include "membership.h"
 
+#include "peer_record.h"
 #include "promotion.h"
+#include "strict/replica/raft_codec.h"
+#include "util/hex.h"
 #include "util/time_units.h"
 
 #include <sodium.h>
+#include <stdlib.h>
 #include <string.h>
+#include <syslog.h>
 
 enum {
-    HELLO_S = 20,         // the interval between periodic hellos
-    PROBES = 3,           // requests for hellos after a start; the first may come too early
-    LAG_ENTRIES_MAX = 64, // a log that lags by at most this many entries is caught up
+    HELLO_S = 20,             // the interval between periodic hellos
+    LEADERLESS_S = 2,         // the same while this node has no leader
+    PROBES = 4,               // requests for hellos after a start; the first may come too early
+    PROBE_MS = 150,           // doubled for each request, the time until the next
+    STARTING_S = 10,          // for this long, a process yields to another that has its id
+    STRANGER_S = 3 * HELLO_S, // a silent node that is not a member is dialled for this long
+    LAG_ENTRIES_MAX = 64,     // a log that lags by at most this many entries is caught up
 };
 
-void membership_init(struct membership *m, const struct membership_config *config)
-{
-    *m = (struct membership){.config = *config};
-    bootstrap_init(&m->bootstrap, replica_id(config->replica), config->expect);
-}
-
-void membership_free(struct membership *m)
-{
-    discovery_free(&m->others);
-}
+static const char records_name[] = "peers";
 
 static struct replica *replica_of(const struct membership *m)
 {
@@ -36,12 +36,61 @@ const char *membership_name(const struct membership *m, uint64_t id)
     return id == replica_id(replica_of(m)) ? m->config.name : peer != NULL ? peer->name : NULL;
 }
 
+static const struct raft_members *latest_members(const struct membership *m)
+{
+    bool is_committed;
+    return raft_members(replica_raft(replica_of(m)), &is_committed);
+}
+
+static bool is_member(const struct raft_members *members, uint64_t id)
+{
+    for (uint32_t i = 0; i < members->count; i++) {
+        if (members->list[i].id == id) {
+            return true;
+        }
+    }
+    return false;
+}
+
 uint64_t membership_id(const struct membership *m, const char *name)
 {
     const struct neighbour *peer = discovery_find_by_name(&m->others, name);
-    return strcmp(name, m->config.name) == 0 ? replica_id(replica_of(m))
-           : peer != NULL                    ? peer->hello.id
-                                             : 0;
+    bool is_id = strlen(name) == 16 && strspn(name, HEX_DIGITS) == 16;
+    uint64_t id = is_id ? strtoull(name, NULL, 16) : 0;
+    return strcmp(name, m->config.name) == 0  ? replica_id(replica_of(m))
+           : peer != NULL                     ? peer->hello.id
+           : is_member(latest_members(m), id) ? id
+                                              : 0;
+}
+
+bool membership_is_replaced(const struct membership *m, const struct neighbour *peer)
+{
+    return peer != NULL && !peer->is_up &&
+           (strcmp(peer->name, m->config.name) == 0 || discovery_is_replaced(&m->others, peer));
+}
+
+uint64_t membership_id_to_remove(const struct membership *m, const char *name)
+{
+    for (uint32_t i = 0; i < m->others.count; i++) {
+        const struct neighbour *peer = m->others.list[i];
+        if (strcmp(peer->name, name) == 0 && membership_is_replaced(m, peer) &&
+            is_member(latest_members(m), peer->hello.id)) {
+            return peer->hello.id;
+        }
+    }
+    return membership_id(m, name);
+}
+
+bool membership_is_upgraded(const struct membership *m, uint64_t id)
+{
+    const struct neighbour *peer = discovery_find(&m->others, id);
+    return id == replica_id(replica_of(m)) || (peer != NULL && peer->hello.is_upgraded);
+}
+
+bool membership_has_leader(const struct membership *m)
+{
+    uint64_t leader = raft_leader(replica_raft(replica_of(m)));
+    return leader == replica_id(replica_of(m)) || mesh_is_up(replica_mesh(replica_of(m)), leader);
 }
 
 uint32_t membership_version(const struct membership *m, uint64_t id)
@@ -52,89 +101,328 @@ uint32_t membership_version(const struct membership *m, uint64_t id)
                                            : 0;
 }
 
-// --- Discovery -----------------------------------------------------------------------------------
+// --- Records and dialling ------------------------------------------------------------------------
 
-static bool send_hello(struct membership *m, bool wants_reply)
+static struct hello own_hello(const struct membership *m)
 {
-    char text[HELLO_MAX];
     struct hello hello = {.id = replica_id(replica_of(m)),
                           .cluster = replica_cluster(replica_of(m)),
                           .expect = m->config.expect,
                           .version = m->config.version,
                           .may_vote = m->config.votes,
-                          .wants_to_join = !m->is_removed,
-                          .wants_reply = wants_reply};
-    memcpy(hello.endpoints, m->config.endpoints, sizeof hello.endpoints);
+                          .wants_to_join = !m->is_dismissed && replica_now_ns() >= m->rejoin_ns,
+                          .is_upgraded = true};
+    memcpy(hello.endpoints, m->endpoints, sizeof hello.endpoints);
+    return hello;
+}
+
+struct records {
+    char bytes[(RAFT_MEMBERS_MAX + 1) * PEER_RECORD_MAX];
+    size_t len;
+};
+
+// Writes the records of this node and of the other members. The flags that change often are left
+// out of the others' records, so that a hello seldom causes a write to the store.
+static void write_records(const struct membership *m, struct records *records)
+{
+    const struct raft_members *members = latest_members(m);
+    struct hello hello = own_hello(m);
+    records->len = peer_record_write(records->bytes, m->config.name, &hello);
+    for (uint32_t i = 0; i < members->count; i++) {
+        const struct neighbour *peer = discovery_find(&m->others, members->list[i].id);
+        if (peer != NULL) {
+            hello = peer->hello;
+            hello.wants_reply = hello.wants_to_join = false;
+            records->len += peer_record_write(records->bytes + records->len, peer->name, &hello);
+        }
+    }
+}
+
+static void send_records(const struct membership *m, uint64_t to)
+{
+    struct records records;
+    write_records(m, &records);
+    uv_buf_t body = uv_buf_init(records.bytes, (unsigned)records.len);
+    mesh_send(replica_mesh(replica_of(m)), to, FRAME_HELLOS, &body, 1);
+}
+
+static void dial(const struct membership *m, const struct hello *hello)
+{
+    const char *endpoints[HELLO_ENDPOINTS_MAX];
+    size_t count = 0;
+    for (; count < HELLO_ENDPOINTS_MAX && hello->endpoints[count][0] != '\0'; count++) {
+        endpoints[count] = hello->endpoints[count];
+    }
+    mesh_set_endpoints(replica_mesh(replica_of(m)), hello->id, endpoints, count);
+}
+
+// Ignores a hello from before the node's removal. A later hello shows whether the node wants to
+// rejoin.
+static bool wants_to_join(const struct membership *m, const struct neighbour *peer)
+{
+    for (uint32_t i = 0; i < REMOVED_MAX && i < m->removed_count; i++) {
+        if (m->removed[i].id == peer->hello.id && m->removed[i].at_ns >= peer->last_hello_ns) {
+            return false;
+        }
+    }
+    return peer->hello.wants_to_join && peer->last_hello_ns != 0;
+}
+
+// Members are always dialled, and other nodes while they ask to join. A node that is no longer
+// dialled keeps an open connection, which may still have to carry the notice of its removal.
+static void update_dialling(struct membership *m, struct neighbour *peer, bool has_new_hello)
+{
+    struct mesh *mesh = replica_mesh(replica_of(m));
+    bool is_wanted =
+        is_member(latest_members(m), peer->hello.id) ||
+        (wants_to_join(m, peer) && replica_now_ns() - peer->last_hello_ns < STRANGER_S * NS_PER_S);
+    if (is_wanted && (has_new_hello || !peer->is_dialled)) {
+        dial(m, &peer->hello);
+    } else if (!is_wanted && peer->is_dialled && peer->is_up) {
+        mesh_set_endpoints(mesh, peer->hello.id, NULL, 0);
+    } else if (!is_wanted && peer->is_dialled) {
+        mesh_forget(mesh, peer->hello.id);
+    }
+    peer->is_dialled = is_wanted;
+}
+
+static void update_peers(struct membership *m)
+{
+    struct records records;
+    m->are_peers_changed = false;
+    for (uint32_t i = 0; i < m->others.count; i++) {
+        update_dialling(m, m->others.list[i], false);
+    }
+    if (latest_members(m)->count > 0) {
+        write_records(m, &records);
+        replica_set_meta(replica_of(m), records_name, records.bytes, records.len);
+    }
+}
+
+// A record from the store or from a third node never overrides what a node has said itself.
+static void learn_record(struct membership *m, const struct peer_record *record)
+{
+    if (record->hello.id == replica_id(replica_of(m)) || m->others.count == NEIGHBOURS_MAX ||
+        discovery_find(&m->others, record->hello.id) != NULL) {
+        return;
+    }
+    struct neighbour *peer = discovery_record_hello(&m->others, record->name, &record->hello, 0);
+    if (peer != NULL) {
+        peer->is_up = mesh_is_up(replica_mesh(replica_of(m)), record->hello.id);
+        m->are_peers_changed = true;
+    }
+}
+
+void membership_init(struct membership *m, const struct membership_config *config)
+{
+    struct peer_record record;
+    size_t len = 0;
+    const char *bytes = replica_meta(config->replica, records_name, &len);
+    *m = (struct membership){.config = *config, .started_ns = replica_now_ns()};
+    m->members = *latest_members(m);
+    while (bytes != NULL && peer_record_read(&record, &bytes, &len)) {
+        if (record.hello.id == replica_id(config->replica)) {
+            dial(m, &record.hello); // Q12: if the store is a copy, the original listens there
+        }
+        learn_record(m, &record);
+    }
+}
+
+void membership_free(struct membership *m)
+{
+    discovery_free(&m->others);
+}
+
+// --- Discovery -----------------------------------------------------------------------------------
+
+// Returns whether the hello was broadcast. Connected nodes receive it even without the transport.
+static bool send_hello(struct membership *m, bool wants_reply)
+{
+    char text[PEER_RECORD_MAX];
+    struct hello hello = own_hello(m);
+    uv_buf_t body = uv_buf_init(text, (unsigned)peer_record_write(text, m->config.name, &hello));
+    for (uint32_t i = 0; i < m->others.count; i++) {
+        const struct hello *to = &m->others.list[i]->hello;
+        if (to->is_upgraded) {
+            mesh_send(replica_mesh(replica_of(m)), to->id, FRAME_HELLOS, &body, 1);
+        }
+    }
+    m->announced_cluster = hello.cluster;
+    m->are_peers_changed = true;
+    hello.wants_reply = wants_reply;
     return m->config.broadcast(m->config.context, text,
-                               discovery_write_hello(&hello, text, sizeof text));
+                               discovery_write_hello(&hello, text, HELLO_MAX));
 }
 
-void membership_on_link_up(struct membership *m)
+static void schedule_hello(struct membership *m, int64_t at_ns)
 {
-    m->probe_count = 0;
-    m->hello_ns = 0;
-    replica_schedule_poll(replica_of(m), replica_now_ns());
-}
-
-// A random delay of up to 0.2 s spreads out the nodes that respond to the same request.
-void membership_schedule_hello(struct membership *m)
-{
-    int64_t at_ns = replica_now_ns() + randombytes_uniform(200) * NS_PER_S / 1000;
     if (at_ns < m->hello_ns) {
         m->hello_ns = at_ns;
         replica_schedule_poll(replica_of(m), at_ns);
     }
 }
 
+// A random delay of up to 0.2 s spreads out the nodes that respond to the same request.
+static void schedule_reply(struct membership *m)
+{
+    schedule_hello(m, replica_now_ns() + randombytes_uniform(200) * NS_PER_MS);
+}
+
+void membership_on_link_up(struct membership *m)
+{
+    m->probe_count = 0;
+    schedule_hello(m, 0);
+}
+
+void membership_set_endpoints(struct membership *m, const struct hello *from)
+{
+    if (memcmp(m->endpoints, from->endpoints, sizeof m->endpoints) != 0) {
+        memcpy(m->endpoints, from->endpoints, sizeof m->endpoints);
+        schedule_hello(m, 0);
+    }
+}
+
 static void poll_hello(struct membership *m, int64_t now_ns)
 {
     bool wants_reply = m->probe_count < PROBES;
-    if (now_ns < m->hello_ns) {
+    if (!membership_has_leader(m) && !m->is_dismissed) {
+        schedule_hello(m, m->last_hello_ns + LEADERLESS_S * NS_PER_S);
+    }
+    if (now_ns >= m->hello_ns || m->announced_cluster != replica_cluster(replica_of(m))) {
+        bool is_sent = send_hello(m, wants_reply);
+        if (is_sent && wants_reply) {
+            m->first_probe_ns = m->probe_count > 0 ? m->first_probe_ns : now_ns;
+            m->probe_count++;
+        }
+        m->last_hello_ns = now_ns;
+        m->hello_ns = now_ns + (!is_sent                  ? LEADERLESS_S * NS_PER_S
+                                : m->probe_count < PROBES ? PROBE_MS * NS_PER_MS << m->probe_count
+                                                          : HELLO_S * NS_PER_S);
+    }
+    replica_schedule_poll(replica_of(m), m->hello_ns);
+}
+
+static void learn_hello(struct membership *m, const char *name, const struct hello *hello)
+{
+    const struct mesh *mesh = replica_mesh(replica_of(m));
+    bool was_upgraded = membership_is_upgraded(m, hello->id);
+    struct neighbour *peer = discovery_record_hello(&m->others, name, hello, replica_now_ns());
+    if (peer == NULL) {
         return;
     }
-    if (send_hello(m, wants_reply) && wants_reply) {
-        m->first_probe_ns = m->probe_count > 0 ? m->first_probe_ns : now_ns;
-        m->probe_count++;
+    peer->is_up = mesh_is_up(mesh, hello->id);
+    if (mesh_cluster(mesh, hello->id) != 0) { // a hello may be older than the connection
+        peer->hello.cluster = mesh_cluster(mesh, hello->id);
     }
-    m->hello_ns =
-        now_ns + (m->probe_count < PROBES ? NS_PER_S / 2 << m->probe_count : HELLO_S * NS_PER_S);
+    update_dialling(m, peer, true);
+    if (peer->is_up && hello->is_upgraded && !was_upgraded) {
+        send_records(m, hello->id);
+    }
+    m->are_peers_changed = true;
+    replica_schedule_poll(replica_of(m), replica_now_ns());
 }
 
 bool membership_receive_hello(struct membership *m, const char *name, const char *text, size_t len)
 {
     struct hello hello;
-    const char *endpoints[HELLO_ENDPOINTS_MAX];
-    size_t count = 0;
     if (!discovery_parse_hello(&hello, text, len)) {
         return false;
     }
-    struct neighbour *peer = discovery_record_hello(&m->others, name, &hello, replica_now_ns());
-    if (peer == NULL || hello.id == replica_id(replica_of(m))) {
-        return true;
-    }
-    while (count < HELLO_ENDPOINTS_MAX && peer->hello.endpoints[count][0] != '\0') {
-        endpoints[count] = peer->hello.endpoints[count];
-        count++;
-    }
-    peer->is_up = mesh_is_up(replica_mesh(replica_of(m)), hello.id);
-    if (!peer->is_up) {
-        mesh_set_endpoints(replica_mesh(replica_of(m)), hello.id, endpoints, count);
-    }
     if (hello.wants_reply) {
-        membership_schedule_hello(m);
+        schedule_reply(m);
     }
-    replica_schedule_poll(replica_of(m), replica_now_ns());
+    // Q12. A node that runs on a copy of a connected member's store must not rename that member.
+    const struct neighbour *known = discovery_find(&m->others, hello.id);
+    if (hello.id == replica_id(replica_of(m))) {
+        if (replica_now_ns() < m->started_ns + STARTING_S * NS_PER_S && !hello.wants_reply) {
+            dial(m, &hello);
+        }
+    } else if (known == NULL || !known->is_up || strcmp(known->name, name) == 0) {
+        learn_hello(m, name, &hello);
+    }
     return true;
 }
 
+bool membership_receive_hellos(struct membership *m, uint64_t from, const uint8_t *body, size_t len)
+{
+    const char *bytes = (const char *)body;
+    struct peer_record record;
+    while (peer_record_read(&record, &bytes, &len)) {
+        if (record.hello.id == from) {
+            learn_hello(m, record.name, &record.hello);
+        } else {
+            learn_record(m, &record);
+        }
+    }
+    return len == 0;
+}
+
+// The records precede all Raft messages, so a node knows the name of its leader at once.
 void membership_on_connection(struct membership *m, uint64_t id, uint64_t cluster, bool is_up)
 {
     struct neighbour *peer = discovery_find(&m->others, id);
-    if (peer != NULL) {
-        peer->is_up = is_up;
-        peer->heard_ns = replica_now_ns();
-        peer->hello.cluster = is_up ? cluster : peer->hello.cluster;
+    if (peer == NULL) {
+        return;
     }
+    peer->is_up = is_up;
+    peer->has_report = false;
+    peer->hello.cluster = cluster != 0 ? cluster : peer->hello.cluster;
+    if (is_up && peer->hello.is_upgraded) {
+        send_records(m, id);
+    }
+}
+
+// --- Removal -------------------------------------------------------------------------------------
+
+// Q13. A leader of release 0.2.0 does not say why it removes a node, so the node stays out.
+void membership_on_removed(struct membership *m)
+{
+    if (m->is_removed) {
+        return;
+    }
+    m->is_removed = true;
+    m->is_dismissed |= m->last_leader != 0 && !membership_is_upgraded(m, m->last_leader);
+    m->rejoin_ns = replica_now_ns() + m->config.election_ns;
+    m->config.log(m->config.context, LOG_NOTICE, "this node was removed from the cluster");
+    schedule_hello(m, 0);
+}
+
+bool membership_receive_dismissal(struct membership *m, size_t len)
+{
+    m->is_dismissed = true;
+    schedule_hello(m, 0);
+    return len == 0;
+}
+
+// Q13. A change that is committed before this leader has its lease is its predecessor's.
+static void on_member_removed(struct membership *m, uint64_t id)
+{
+    bool is_by_operator = m->leader_since_ns != 0 && id != m->evicted;
+    uint32_t at = m->removed_count++ % REMOVED_MAX;
+    m->removed[at].id = id;
+    m->removed[at].at_ns = replica_now_ns();
+    if (id == replica_id(replica_of(m))) {
+        m->is_dismissed |= is_by_operator;
+        membership_on_removed(m);
+    } else if (is_by_operator && membership_is_upgraded(m, id)) {
+        mesh_send(replica_mesh(replica_of(m)), id, FRAME_DISMISSAL, NULL, 0);
+    }
+}
+
+void membership_on_configuration(struct membership *m, const struct raft_members *members)
+{
+    for (uint32_t i = 0; i < m->members.count; i++) {
+        if (!is_member(members, m->members.list[i].id)) {
+            on_member_removed(m, m->members.list[i].id);
+        }
+    }
+    if (m->is_removed && membership_has_leader(m) &&
+        is_member(members, replica_id(replica_of(m)))) {
+        m->is_removed = m->is_dismissed = false;
+    }
+    m->members = *members;
+    m->evicted = 0;
+    m->are_peers_changed = true;
 }
 
 // --- Roles ---------------------------------------------------------------------------------------
@@ -160,12 +448,6 @@ static int64_t caught_up_since(struct membership *m, uint64_t id, bool is_caught
     return m->caught_up[i].since_ns;
 }
 
-// Returns whether another node with the same name was heard more recently.
-static bool is_replaced(const struct membership *m, const struct neighbour *peer)
-{
-    return peer != NULL && discovery_find_by_name(&m->others, peer->name) != peer;
-}
-
 static struct promotion_node describe(struct membership *m, const struct raft_member *member,
                                       int64_t now_ns)
 {
@@ -187,45 +469,9 @@ static struct promotion_node describe(struct membership *m, const struct raft_me
         .is_caught_up = is_me || (is_reachable && since_ns != INT64_MAX &&
                                   now_ns - since_ns >= m->config.election_ns),
         .may_vote = is_me || (peer != NULL && peer->hello.may_vote),
-        .is_replaced = !is_me && is_replaced(m, peer),
+        .is_replaced = membership_is_replaced(m, peer),
         .silent_ns = now_ns - heard_ns,
     };
-}
-
-static bool is_member(const struct raft_members *members, uint64_t id)
-{
-    for (uint32_t i = 0; i < members->count; i++) {
-        if (members->list[i].id == id) {
-            return true;
-        }
-    }
-    return false;
-}
-
-void membership_on_configuration(struct membership *m, const struct raft_members *members)
-{
-    for (uint32_t i = 0; i < m->members.count; i++) {
-        if (!is_member(members, m->members.list[i].id)) {
-            uint32_t at = m->removed_count++ % REMOVED_MAX;
-            m->removed[at].id = m->members.list[i].id;
-            m->removed[at].at_ns = replica_now_ns();
-            m->is_removed |=
-                m->members.list[i].id == replica_id(replica_of(m)); // a leader may remove itself
-        }
-    }
-    m->members = *members;
-}
-
-// Ignores a hello from before the node's removal. A later hello shows whether the node wants to
-// rejoin.
-static bool wants_to_join(const struct membership *m, const struct neighbour *peer)
-{
-    for (uint32_t i = 0; i < REMOVED_MAX && i < m->removed_count; i++) {
-        if (m->removed[i].id == peer->hello.id && m->removed[i].at_ns >= peer->last_hello_ns) {
-            return false;
-        }
-    }
-    return peer->hello.wants_to_join;
 }
 
 static uint32_t list_nodes(struct membership *m, const struct raft_members *members, int64_t now_ns,
@@ -238,7 +484,7 @@ static uint32_t list_nodes(struct membership *m, const struct raft_members *memb
     for (uint32_t i = 0; i < m->others.count; i++) {
         const struct neighbour *peer = m->others.list[i];
         uint64_t cluster = peer->hello.cluster;
-        if (!is_member(members, peer->hello.id) && peer->hello.id != replica_id(replica_of(m)) &&
+        if (!is_member(members, peer->hello.id) &&
             (cluster == 0 || cluster == replica_cluster(replica_of(m)))) {
             nodes[count++] = (struct promotion_node){.id = peer->hello.id,
                                                      .role = RAFT_NO_MEMBER,
@@ -270,6 +516,7 @@ static void assign_roles(struct membership *m, int64_t now_ns)
         struct promotion_step step =
             promotion_next(nodes, count, m->config.voters, m->config.replace_ns);
         if (step.id != 0) {
+            m->evicted = step.role == RAFT_NO_MEMBER ? step.id : 0;
             replica_input(replica_of(m), (struct raft_input){.type = RAFT_IN_CHANGE,
                                                              .change = {step.id, step.role}});
         }
@@ -278,11 +525,13 @@ static void assign_roles(struct membership *m, int64_t now_ns)
 
 void membership_poll(struct membership *m, int64_t now_ns)
 {
+    const struct raft *raft = replica_raft(replica_of(m));
+    m->last_leader = raft_leader(raft) != 0 ? raft_leader(raft) : m->last_leader;
     poll_hello(m, now_ns);
     assign_roles(m, now_ns);
-    bool is_bootstrapping = replica_cluster(replica_of(m)) == 0 && m->config.expect > 0;
-    int64_t next_ns = is_bootstrapping && m->hello_ns > now_ns + m->config.election_ns / 4
-                          ? now_ns + m->config.election_ns / 4
-                          : m->hello_ns;
-    replica_schedule_poll(replica_of(m), next_ns);
+    // A new member must be dialled before its addition commits, because its vote may be needed.
+    if (m->are_peers_changed || latest_members(m)->count != m->listed_count) {
+        m->listed_count = latest_members(m)->count;
+        update_peers(m);
+    }
 }

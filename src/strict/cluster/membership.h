@@ -17,18 +17,34 @@ struct membership_config {
     uint32_t voters, expect;
     bool votes;
     uint32_t version; // the highest command version that this program supports
-    char endpoints[HELLO_ENDPOINTS_MAX][HELLO_ENDPOINT_TEXT_MAX];
     // Broadcasts a message to the group. Returns false if that is currently impossible.
     bool (*broadcast)(void *context, const char *text, size_t len);
+    void (*log)(void *context, int level, const char *text);
     void *context;
 };
 
 struct membership {
     struct membership_config config;
     struct neighbours others;
+    char endpoints[HELLO_ENDPOINTS_MAX][HELLO_ENDPOINT_TEXT_MAX]; // advertised; "" ends the list
     struct bootstrap bootstrap;
-    bool is_removed; // this node was removed from the cluster and must not rejoin
-    int64_t hello_ns, poll_ns, bootstrap_vote_ns;
+    uint8_t sent_report[BOOTSTRAP_REPORT_BYTES];
+    int64_t report_ns;      // when the report is sent again
+    int64_t legacy_vote_ns; // when this process voted with nodes of release 0.2.0
+    bool is_removed;        // this node was removed from the cluster
+    bool is_dismissed;      // an operator has removed this node, so it does not rejoin by itself
+    int64_t rejoin_ns;      // a removed node waits until then for FRAME_DISMISSAL
+    uint64_t evicted;       // the member that this leader last removed automatically
+    uint64_t last_leader;
+    uint32_t listed_count;      // the size of the latest configuration at the last poll
+    uint64_t announced_cluster; // the cluster in the last hello
+    bool are_peers_changed;     // the stored records and the dialled nodes may be outdated
+    int64_t started_ns, hello_ns, last_hello_ns, poll_ns;
+    int64_t leaderless_ns; // since when this node has no leader; 0: it has one
+    struct {
+        uint64_t hash; // of the last warning; 0: none since the last leader
+        int64_t check_ns, repeat_ns;
+    } warning;
     int64_t leader_since_ns; // when this member became leader; 0: it does not lead
     int probe_count;         // hellos sent that request a hello in return
     int64_t first_probe_ns;  // when the first of these was sent
@@ -45,6 +61,7 @@ struct membership {
     uint32_t removed_count;
 };
 
+// Dials the members that the store records.
 void membership_init(struct membership *membership, const struct membership_config *config);
 void membership_free(struct membership *membership);
 
@@ -55,12 +72,27 @@ void membership_on_connection(struct membership *membership, uint64_t id, uint64
                               bool is_up);
 // Restarts discovery, because hellos may have been lost.
 void membership_on_link_up(struct membership *membership);
-void membership_schedule_hello(struct membership *membership);
+// Sets the endpoints that this member advertises, and announces a change.
+void membership_set_endpoints(struct membership *membership, const struct hello *from);
+// These two handle FRAME_HELLOS and FRAME_DISMISSAL, and return false for a malformed frame.
+bool membership_receive_hellos(struct membership *membership, uint64_t from, const uint8_t *body,
+                               size_t len);
+bool membership_receive_dismissal(struct membership *membership, size_t len);
+void membership_on_removed(struct membership *membership);
 void membership_on_configuration(struct membership *membership, const struct raft_members *members);
 void membership_poll(struct membership *membership, int64_t now_ns);
 
 const char *membership_name(const struct membership *membership, uint64_t id); // NULL: unknown
-uint64_t membership_id(const struct membership *membership, const char *name); // 0: unknown
+// Returns the id of the node with this name, or 0. A member's id in hexadecimal also names it.
+uint64_t membership_id(const struct membership *membership, const char *name);
+// The same, but prefers a member whose node has come back with a new store.
+uint64_t membership_id_to_remove(const struct membership *membership, const char *name);
+// Returns whether a node is known to run a release after 0.2.0.
+bool membership_is_upgraded(const struct membership *membership, uint64_t id);
+// Returns whether a newer node, possibly this one, has the name of `peer`. Accepts NULL.
+bool membership_is_replaced(const struct membership *membership, const struct neighbour *peer);
+// Returns whether this member leads, or is connected to its leader.
+bool membership_has_leader(const struct membership *membership);
 uint32_t membership_version(const struct membership *membership, uint64_t id); // 0 if unknown
 
 #endif

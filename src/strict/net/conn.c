@@ -117,6 +117,16 @@ void conn_flush(struct conn *c)
     }
 }
 
+void conn_probe(struct conn *c)
+{
+    if (c->deadline_ms == CONN_NEVER) {
+        c->deadline_ms = conn_now_ms() + c->host->ack_timeout_ms;
+    }
+    if (encrypt_record(c, 0)) {
+        conn_flush(c);
+    }
+}
+
 // Detects a dead host with TCP_INFO. TCP_USER_TIMEOUT is unsuitable, because it would also close
 // the connection to a process that merely does not read.
 static void check_host(struct conn *c)
@@ -166,8 +176,9 @@ static bool authenticate(struct conn *c, const uint8_t *hello)
 static void receive_hello(struct conn *c, const uint8_t *hello)
 {
     enum mesh_drop drop = secure_channel_read_hello(hello, c->host->key, &c->remote);
-    if (drop == MESH_DROPS && c->remote.id == c->host->local.id) {
-        drop = MESH_DROP_BROKEN; // a reflected hello, or a peer with a copy of this store
+    if (drop == MESH_DROPS && c->remote.id == c->host->local.id &&
+        c->remote.incarnation == c->host->local.incarnation) {
+        drop = MESH_DROP_BROKEN; // a reflected hello
     }
     bool is_wanted = c->wanted == 0 || c->wanted == c->remote.id;
     if ((!c->is_initiator && !queue_hello(c)) ||
@@ -209,6 +220,7 @@ static void receive_record(struct conn *c, const uint8_t *record, size_t len)
         close_broken(c);
         return;
     }
+    c->received_ms = conn_now_ms();
     if (c->state == CONN_AWAIT_AUTH) {
         c->state = CONN_ESTABLISHED;
         c->deadline_ms = CONN_NEVER;

@@ -46,6 +46,7 @@ struct conn {
     bool is_initiator;
     uint64_t wanted;      // the id of the dialled member; 0: any
     uint64_t deadline_ms; // when to call conn_on_deadline()
+    uint64_t received_ms; // when the last record arrived
     struct identity remote;
     char endpoint[ENDPOINT_TEXT_MAX]; // the peer's endpoint
     int fd, events;
@@ -73,6 +74,10 @@ struct conn *conn_accept(struct conn_host *host, int fd, const struct endpoint *
 bool conn_send(struct conn *conn, uint8_t type, const uv_buf_t *parts, size_t count);
 void conn_flush(struct conn *conn); // encrypts and writes as much as the kernel accepts
 size_t conn_queued_bytes(const struct conn *conn);
+
+// Sends an empty record. The connection then ends within `ack_timeout_ms` if the peer's process or
+// host is gone.
+void conn_probe(struct conn *conn);
 
 // Handles an expired deadline. Closes the connection if the handshake is incomplete, or if the
 // peer's host has acknowledged no data for `ack_timeout_ms`. A peer process that merely does not

@@ -4,9 +4,12 @@
 #include "conn.h"
 #include "mesh_peers.h"
 #include "os/ratelimit.h"
+#include "os/resolver.h"
+#include "util/hash.h"
 
 #include <errno.h>
 #include <inttypes.h>
+#include <netdb.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -22,7 +25,7 @@ enum {
     BACKOFF_MS = 50,      // the initial reconnect backoff
     ACCEPTS_MAX = 16,     // limits accepts per loop iteration, for fairness
     FULL_PAUSE_MS = 1000, // the listener's pause when descriptors run out
-    BACKLOG = 512,
+    RESOLVED_MS = 3000,   // how long the result of a lookup is used
     HANDLES = 3,
 };
 
@@ -69,6 +72,7 @@ static const struct {
     [MESH_DROP_BROKEN] = {"broken", "invalid handshake or corrupted frame"},
     [MESH_DROP_SLOW] = {"slow", "the peer did not authenticate in time"},
     [MESH_DROP_MANY] = {"many", "too many unauthenticated connections"},
+    [MESH_DROP_DUPLICATE] = {"duplicate", "two processes have one member id; a store was copied"},
 };
 
 const char *mesh_drop_name(enum mesh_drop drop)
@@ -130,63 +134,147 @@ static uint64_t dial_delay_ms(const struct mesh *m, const struct mesh_peer *peer
 // Resets the backoff and schedules the first attempt.
 static void schedule_dial(const struct mesh *m, struct mesh_peer *peer)
 {
-    peer->next = 0;
+    peer->next = peer->next_address = 0;
     peer->backoff = backoff_make(BACKOFF_MS, m->host.ack_timeout_ms / 2);
-    peer->is_failure_logged = false;
     peer->dial_ms = peer->count > 0 ? conn_now_ms() + dial_delay_ms(m, peer) : CONN_NEVER;
 }
 
-// Schedules the attempt after a failure: the next endpoint at once, or after the last endpoint a
+// Schedules the attempt after a failure: the next address at once, or after the last address a
 // backoff that counts from the start of the failed attempt.
 static void schedule_redial(const struct mesh *m, struct mesh_peer *peer)
 {
     peer->dial_ms = conn_now_ms();
-    peer->next++;
-    if (peer->next >= peer->count) {
+    if (peer->next < peer->count && ++peer->next_address < peer->targets[peer->next].count) {
+        return;
+    }
+    peer->next_address = 0;
+    if (++peer->next >= peer->count) {
+        bool is_over = peer->count == 0 || peer->id == m->host.local.id;
         peer->next = 0;
-        peer->dial_ms = peer->dialled_ms + dial_delay_ms(m, peer);
+        peer->dial_ms = is_over ? CONN_NEVER : peer->dialled_ms + dial_delay_ms(m, peer);
         backoff_take_ms(&peer->backoff);
     }
 }
 
-static void log_dial_failure(const struct mesh *m, struct mesh_peer *peer, const char *endpoint,
-                             const char *errmsg)
+static void set_failure(struct mesh_peer *peer, const char *endpoint, const char *errmsg)
 {
-    if (!peer->is_failure_logged) {
-        log_message(m, LOG_INFO, "cannot connect to member %016" PRIx64 " at %s: %s; retrying",
-                    peer->id, endpoint, errmsg);
+    snprintf(peer->failure, sizeof peer->failure, "%s", errmsg);
+    snprintf(peer->failed_endpoint, sizeof peer->failed_endpoint, "%s", endpoint);
+}
+
+// The first endpoint is the peer's preferred one, so its failure is the one to report.
+static void on_dial_failed(const struct mesh *m, struct mesh_peer *peer, const char *errmsg)
+{
+    if (peer->next == 0 && peer->count > 0 && peer->id != m->host.local.id) {
+        set_failure(peer, peer->targets[0].text, errmsg);
+        if (!peer->is_failure_logged) {
+            log_message(m, LOG_INFO, "cannot connect to member %016" PRIx64 " at %s: %s; retrying",
+                        peer->id, peer->failed_endpoint, errmsg);
+        }
+        peer->is_failure_logged = true;
     }
-    peer->is_failure_logged = true;
+    schedule_redial(m, peer);
+}
+
+static void on_resolved(void *context, int error, struct addrinfo *found)
+{
+    struct mesh_peer *peer = context;
+    peer->resolver = NULL;
+    mesh_target_resolve(peer->resolving, error, found, peer->mesh->has_key);
+    peer->resolving->expires_ms = conn_now_ms() + RESOLVED_MS;
+    if (found != NULL) {
+        freeaddrinfo(found);
+    }
+    if (peer->up == NULL && peer->dialling == NULL) {
+        peer->dial_ms = conn_now_ms();
+        set_timer(peer->mesh);
+    }
+}
+
+static void resolve(struct mesh *m, struct mesh_peer *peer, struct mesh_target *target)
+{
+    peer->mesh = m;
+    peer->resolving = target;
+    peer->resolver = resolver_start(m->host.loop, target->host, target->port, on_resolved, peer);
+    if (peer->resolver == NULL) {
+        on_resolved(peer, EAI_MEMORY, NULL);
+    }
+}
+
+static void cancel_lookup(struct mesh_peer *peer)
+{
+    resolver_cancel(peer->resolver);
+    peer->resolver = NULL;
 }
 
 static void dial(struct mesh *m, struct mesh_peer *peer)
 {
-    const struct endpoint *endpoint = &peer->endpoints[peer->next];
     peer->dial_ms = CONN_NEVER;
-    peer->dialled_ms = conn_now_ms();
-    peer->dialling = conn_dial(&m->host, endpoint, peer->id);
-    if (peer->dialling != NULL) {
-        LIST_INSERT_HEAD(&m->conns, peer->dialling, link);
-        m->open_handles++;
+    if (peer->resolver != NULL || peer->dialling != NULL || peer->count == 0) {
         return;
     }
-    char text[ENDPOINT_TEXT_MAX];
-    const char *errmsg = strerror(errno);
-    endpoint_format(endpoint, text);
-    log_dial_failure(m, peer, text, errmsg);
-    schedule_redial(m, peer);
+    struct mesh_target *target = &peer->targets[peer->next];
+    peer->dialled_ms = conn_now_ms();
+    if (target->host[0] != '\0' && peer->next_address == 0 &&
+        target->expires_ms <= peer->dialled_ms) {
+        resolve(m, peer, target);
+        return;
+    }
+    if (target->count == 0) {
+        on_dial_failed(m, peer, target->errmsg);
+        return;
+    }
+    peer->dialling = conn_dial(&m->host, &target->addresses[peer->next_address], peer->id);
+    if (peer->dialling == NULL) {
+        on_dial_failed(m, peer, strerror(errno));
+        return;
+    }
+    LIST_INSERT_HEAD(&m->conns, peer->dialling, link);
+    m->open_handles++;
 }
 
 // --- Connection events ---------------------------------------------------------------------------
 
-// Chooses between two connections to one member; both ends reach the same decision. The newer
-// connection wins, unless only the older was dialled by the lower id. If the peer has restarted,
-// the older connection is dead and always loses.
+// Chooses between two connections to one process; both ends reach the same decision. The newer
+// connection wins, unless only the older was dialled by the lower id.
 static bool replaces(const struct mesh *m, const struct conn *newer, const struct conn *older)
 {
     bool is_lower = m->host.local.id < newer->remote.id;
-    return newer->remote.incarnation != older->remote.incarnation ||
-           newer->is_initiator == is_lower || older->is_initiator != is_lower;
+    return newer->is_initiator == is_lower || older->is_initiator != is_lower;
+}
+
+static void report_duplicate(const struct mesh *m, const struct conn *c)
+{
+    if (m->config.on_duplicate != NULL) {
+        m->config.on_duplicate(m->config.context, c->endpoint);
+    }
+}
+
+// Q12. The other end has this member's id. Only a process that has just started dials its own id.
+static void refuse_twin(struct mesh *m, struct conn *c)
+{
+    conn_close(c, MESH_DROP_DUPLICATE, "");
+    if (c->is_initiator) {
+        report_duplicate(m, c);
+    }
+}
+
+// Q12. A second process has the id of a connected peer: either the peer's host has restarted, or
+// the store was copied. The probe ends a dead connection, and the next attempt then succeeds. If
+// the connected process still sends after data in flight must have arrived, the second is a copy.
+static void refuse_rival(struct mesh *m, struct mesh_peer *peer, struct conn *rival)
+{
+    peer->rival_ms = peer->rival_ms != 0 ? peer->rival_ms : conn_now_ms();
+    struct conn *first = peer->up;
+    bool is_copy = first->received_ms > peer->rival_ms + m->host.ack_timeout_ms;
+    if (is_copy && conn_send(rival, MESH_FRAME_DUPLICATE, NULL, 0)) {
+        conn_flush(rival);
+    }
+    conn_close(rival, is_copy ? MESH_DROP_DUPLICATE : MESH_DROPS, "another process has this id");
+    conn_probe(first);
+    if (m->on_freed == NULL) {
+        set_timer(m);
+    }
 }
 
 static bool is_foreign(const struct mesh *m, const struct conn *c)
@@ -209,7 +297,15 @@ static void on_authenticated(struct conn *c)
         refuse_foreign(m, c);
         return;
     }
+    if (c->remote.id == m->host.local.id) {
+        refuse_twin(m, c);
+        return;
+    }
     struct mesh_peer *peer = mesh_peers_find(&m->peers, c->remote.id);
+    if (peer != NULL && peer->up != NULL && peer->up->remote.incarnation != c->remote.incarnation) {
+        refuse_rival(m, peer, c);
+        return;
+    }
     if (peer != NULL && peer->up != NULL) {
         bool is_better = replaces(m, c, peer->up);
         conn_close(is_better ? peer->up : c, MESH_DROPS, "duplicate connection");
@@ -223,6 +319,9 @@ static void on_authenticated(struct conn *c)
         return;
     }
     peer->up = c;
+    peer->rival_ms = 0;
+    peer->failure[0] = '\0';
+    peer->is_failure_logged = false;
     peer->dialling = peer->dialling == c ? NULL : peer->dialling;
     peer->dial_ms = CONN_NEVER;
     set_timer(m);
@@ -232,15 +331,28 @@ static void on_authenticated(struct conn *c)
 static bool on_frame(struct conn *c, uint8_t type, const uint8_t *body, size_t len)
 {
     const struct mesh *m = (const struct mesh *)c->host;
+    if (type == MESH_FRAME_DUPLICATE && len == 0) {
+        report_duplicate(m, c);
+        return true;
+    }
     return m->config.on_frame(m->config.context, c->remote.id, type, body, len);
 }
 
 // Removes a peer that has neither endpoints nor connections.
 static void remove_if_unused(struct mesh *m, const struct mesh_peer *peer)
 {
-    if (peer->count == 0 && peer->up == NULL && peer->dialling == NULL) {
+    if (peer->targets_hash == 0 && peer->up == NULL && peer->dialling == NULL) {
         mesh_peers_remove(&m->peers, peer);
     }
+}
+
+// The search for an older process with this id usually reaches this process, or a stranger.
+static bool is_own_search(const struct mesh *m, const struct conn *c)
+{
+    const struct identity *local = &m->host.local;
+    const struct mesh_peer *search = mesh_peers_find(&m->peers, local->id);
+    return search != NULL && search->dialling != NULL &&
+           (search->dialling == c || c->remote.incarnation == local->incarnation);
 }
 
 static void on_ended(struct conn *c, enum mesh_drop reason, const char *text)
@@ -253,20 +365,20 @@ static void on_ended(struct conn *c, enum mesh_drop reason, const char *text)
     if (m->on_freed != NULL) {
         return;
     }
-    if (reason != MESH_DROPS) {
+    if (reason != MESH_DROPS && !is_own_search(m, c)) {
         count_drop(m, reason, c->endpoint);
     }
     struct mesh_peer *peer = mesh_peers_find(&m->peers, c->is_initiator ? c->wanted : c->remote.id);
     bool was_up = peer != NULL && peer->up == c;
     if (was_up) {
         peer->up = NULL;
+        set_failure(peer, peer->count > 0 ? peer->targets[0].text : c->endpoint,
+                    reason == MESH_DROPS ? text : reasons[reason].text);
         schedule_dial(m, peer);
     } else if (peer != NULL && peer->dialling == c) {
         peer->dialling = NULL;
         if (peer->up == NULL) {
-            log_dial_failure(m, peer, c->endpoint,
-                             reason == MESH_DROPS ? text : "the handshake was rejected");
-            schedule_redial(m, peer);
+            on_dial_failed(m, peer, reason == MESH_DROPS ? text : reasons[reason].text);
         }
     }
     if (peer != NULL) {
@@ -435,13 +547,14 @@ size_t mesh_queued_bytes(const struct mesh *m, uint64_t to)
 // Parses endpoints into `to`, which has capacity for `count`. Returns the number of usable
 // endpoints.
 static size_t parse_endpoints(const struct mesh *m, const char *const *endpoints, size_t count,
-                              struct endpoint *to)
+                              struct mesh_target *to)
 {
     size_t good = 0;
     for (size_t i = 0; i < count; i++) {
-        if (!endpoint_parse(&to[good], endpoints[i])) {
+        if (!mesh_target_parse(&to[good], endpoints[i])) {
             log_message(m, LOG_WARNING, "ignoring the invalid member endpoint %s", endpoints[i]);
-        } else if (!m->has_key && !endpoint_is_local(&to[good].any)) {
+        } else if (!m->has_key && to[good].count > 0 &&
+                   !endpoint_is_local(&to[good].addresses[0].any)) {
             log_message(m, LOG_WARNING,
                         "ignoring the member endpoint %s: a connection to another host needs a key",
                         endpoints[i]);
@@ -452,23 +565,52 @@ static size_t parse_endpoints(const struct mesh *m, const char *const *endpoints
     return good;
 }
 
-void mesh_set_endpoints(struct mesh *m, uint64_t id, const char *const *endpoints, size_t count)
+static uint64_t hash_endpoints(const char *const *endpoints, size_t count)
 {
-    struct endpoint *read = calloc(count + 1, sizeof *read); // + 1 avoids calloc(0)
-    struct mesh_peer *peer =
-        id != m->host.local.id && read != NULL ? mesh_peers_add(&m->peers, id) : NULL;
-    if (peer == NULL) {
-        free(read);
+    uint64_t hash = count;
+    for (size_t i = 0; i < count; i++) {
+        for (const char *at = endpoints[i]; *at != '\0'; at++) {
+            hash = splitmix_mix(hash ^ (uint8_t)*at);
+        }
+        hash++;
+    }
+    return hash;
+}
+
+// An unchanged list retains its resolved addresses, and is not logged about again.
+static void replace_targets(const struct mesh *m, struct mesh_peer *peer,
+                            const char *const *endpoints, size_t count)
+{
+    uint64_t hash = hash_endpoints(endpoints, count);
+    struct mesh_target *targets =
+        hash != peer->targets_hash ? calloc(count + 1, sizeof *targets) : NULL; // never calloc(0)
+    if (targets == NULL) {
         return;
     }
-    free(peer->endpoints);
-    peer->endpoints = read;
-    peer->count = parse_endpoints(m, endpoints, count, read);
+    cancel_lookup(peer);
+    free(peer->targets);
+    peer->targets = targets;
+    peer->targets_hash = hash;
+    peer->count = parse_endpoints(m, endpoints, count, targets);
+    peer->next = peer->next_address = 0;
+    peer->is_failure_logged = false;
+    if (peer->count == 0 && count > 0) {
+        set_failure(peer, endpoints[0], "the endpoint is invalid, or needs a key");
+    }
+}
+
+void mesh_set_endpoints(struct mesh *m, uint64_t id, const char *const *endpoints, size_t count)
+{
+    struct mesh_peer *peer = mesh_peers_add(&m->peers, id);
+    if (peer == NULL) {
+        return;
+    }
+    replace_targets(m, peer, endpoints, count);
     if (peer->up == NULL && peer->dialling == NULL) {
         uint64_t before_ms = peer->dial_ms;
         schedule_dial(m, peer);
         peer->dial_ms = earlier(peer->dial_ms, before_ms); // never postpone a scheduled attempt
-        if (m->host.local.id < id && peer->count > 0) {
+        if (m->host.local.id <= id && peer->count > 0) {
             peer->dial_ms = conn_now_ms();
         }
     }
@@ -504,6 +646,22 @@ uint64_t mesh_cluster(const struct mesh *m, uint64_t id)
     return c != NULL ? c->remote.cluster : 0;
 }
 
+const char *mesh_failure(const struct mesh *m, uint64_t id, const char **endpoint)
+{
+    const struct mesh_peer *peer = mesh_peers_find(&m->peers, id);
+    if (peer == NULL || peer->failure[0] == '\0') {
+        return NULL;
+    }
+    *endpoint = peer->failed_endpoint;
+    return peer->failure;
+}
+
+uint64_t mesh_silent_ms(const struct mesh *m, uint64_t id)
+{
+    const struct conn *c = find_conn(m, id);
+    return c != NULL ? conn_now_ms() - c->received_ms : 0;
+}
+
 // Finds a connection whose peer has not named this member's cluster.
 static struct conn *find_unaware(const struct mesh *m)
 {
@@ -534,43 +692,6 @@ const char *mesh_endpoint(const struct mesh *m)
 uint64_t mesh_dropped(const struct mesh *m, enum mesh_drop reason)
 {
     return m->drop_counts[reason];
-}
-
-bool mesh_parse_endpoint(struct endpoint *endpoint, const char *text, bool has_key, char *errmsg,
-                         size_t errmsg_size)
-{
-    if (!endpoint_parse(endpoint, text)) {
-        snprintf(errmsg, errmsg_size,
-                 "%s is not a valid endpoint; use IPV4:PORT, [IPV6]:PORT or unix:PATH", text);
-        return false;
-    }
-    if (!has_key && !endpoint_is_local(&endpoint->any)) {
-        snprintf(errmsg, errmsg_size,
-                 "%s is reachable from other hosts, so the group needs a key; set a key, or use "
-                 "127.0.0.1:PORT, [::1]:PORT or unix:PATH",
-                 text);
-        return false;
-    }
-    return true;
-}
-
-static bool open_listener(struct mesh *m, char *errmsg, size_t errmsg_size)
-{
-    const char *text = m->config.listen;
-    if (!mesh_parse_endpoint(&m->endpoint, text, m->has_key, errmsg, errmsg_size)) {
-        return false;
-    }
-    m->fd = endpoint_listen(&m->endpoint, BACKLOG);
-    if (m->fd < 0 && errno == EADDRINUSE) { // a killed process may have left its Unix socket
-        m->fd = endpoint_unlink_stale(&m->endpoint) ? endpoint_listen(&m->endpoint, BACKLOG) : -1;
-        errno = EADDRINUSE;
-    }
-    if (m->fd < 0) {
-        snprintf(errmsg, errmsg_size, "cannot listen at %s: %s", text, strerror(errno));
-        return false;
-    }
-    endpoint_format(&m->endpoint, m->endpoint_text);
-    return true;
 }
 
 static void set_up_host(struct mesh *m)
@@ -618,10 +739,12 @@ int mesh_new(struct mesh **mesh, const struct mesh_config *config, char *errmsg,
     m->host.on_frame = on_frame;
     m->host.on_ended = on_ended;
     m->host.on_freed = release;
-    if (!open_listener(m, errmsg, errmsg_size)) {
+    m->fd = mesh_listen(config, &m->endpoint, errmsg, errmsg_size);
+    if (m->fd < 0) {
         free(m);
         return -1;
     }
+    endpoint_format(&m->endpoint, m->endpoint_text);
     set_up_host(m);
     uv_poll_init(config->loop, &m->listener, m->fd);
     uv_timer_init(config->loop, &m->timer);
@@ -639,6 +762,9 @@ void mesh_free(struct mesh *m, void (*on_freed)(void *context))
     m->on_freed = on_freed;
     while ((c = LIST_FIRST(&m->conns)) != NULL) {
         conn_close(c, MESH_DROPS, "");
+    }
+    for (size_t i = 0; i < m->peers.count; i++) {
+        cancel_lookup(m->peers.list[i]);
     }
     uv_close((uv_handle_t *)&m->listener, on_closed);
     uv_close((uv_handle_t *)&m->timer, on_closed);

@@ -17,25 +17,28 @@ enum {
     MESH_FRAME_MAX = 1024 * 1024,     // the maximum size of a frame body, in bytes
     MESH_QUEUE_MAX = 4 * 1024 * 1024, // the maximum of queued bytes per member
     MESH_KEY_BYTES = 32,
+    MESH_FRAME_DUPLICATE = 255, // a frame type that the mesh reserves for itself
 };
 
 // Why this end has rejected a connection. Each reason is counted, and logged once a minute.
 enum mesh_drop {
-    MESH_DROP_KEY,     // the peer's key is wrong or missing
-    MESH_DROP_FOREIGN, // the peer belongs to another cluster
-    MESH_DROP_VERSION, // the peer uses another protocol version
-    MESH_DROP_BROKEN,  // the data is not a hello, or is oversized, forged or out of order
-    MESH_DROP_SLOW,    // the peer did not authenticate within 5 s
-    MESH_DROP_MANY,    // evicted by 64 newer unauthenticated connections
+    MESH_DROP_KEY,       // the peer's key is wrong or missing
+    MESH_DROP_FOREIGN,   // the peer belongs to another cluster
+    MESH_DROP_VERSION,   // the peer uses another protocol version
+    MESH_DROP_BROKEN,    // the data is not a hello, or is oversized, forged or out of order
+    MESH_DROP_SLOW,      // the peer did not authenticate within 5 s
+    MESH_DROP_MANY,      // evicted by 64 newer unauthenticated connections
+    MESH_DROP_DUPLICATE, // another process with the peer's id is connected
     MESH_DROPS,
 };
 
 struct mesh_config {
     uv_loop_t *loop;
-    uint64_t id;        // this member's id; never 0
-    uint64_t cluster;   // 0: no cluster yet, so peers of any cluster are accepted
-    const uint8_t *key; // MESH_KEY_BYTES, copied. NULL allows only loopback and Unix sockets
-    const char *listen; // "ADDRESS:PORT", "[IPV6]:PORT" (port 0: any), "unix:PATH"
+    uint64_t id;             // this member's id; never 0
+    uint64_t cluster;        // 0: no cluster yet, so peers of any cluster are accepted
+    const uint8_t *key;      // MESH_KEY_BYTES, copied. NULL allows only loopback and Unix sockets
+    const char *listen;      // "ADDRESS:PORT", "[IPV6]:PORT" (port 0: any), "unix:PATH"
+    uint16_t preferred_port; // tried first if `listen` has port 0; 0: none
     // A connection is reopened if the peer's host acknowledges no data for this long. Also bounds
     // the reconnect backoff. 0 selects 1,000; the minimum is 300.
     uint32_t ack_timeout_ms;
@@ -50,6 +53,9 @@ struct mesh_config {
     bool (*on_frame)(void *context, uint64_t from, uint8_t type, const uint8_t *body, size_t len);
     // A member of another cluster, with the same key, was rejected. Called for each attempt.
     void (*on_foreign)(void *context, uint64_t id, uint64_t cluster);
+    // An older process runs with this member's id, as the member at `witness` has proved. May be
+    // NULL.
+    void (*on_duplicate)(void *context, const char *witness);
     // `level` is a syslog level. The callback must not call this module.
     void (*log)(void *context, int level, const char *text);
 };
@@ -65,10 +71,11 @@ const char *mesh_endpoint(const struct mesh *mesh);
 // reopened, so that both ends learn the id.
 void mesh_set_cluster(struct mesh *mesh, uint64_t cluster);
 
-// Sets a member's endpoints, in the format of mesh_endpoint(). They are dialled in turn until a
-// connection is established, and again after each loss. The member with the lower id dials at once;
-// the other dials after twice `ack_timeout_ms` without a connection. Call it for each new
-// announcement of the member, because that resets the backoff.
+// Sets a member's endpoints, in the format of mesh_endpoint() or as "NAME:PORT". They are dialled
+// in turn until a connection is established, and again after each loss. The member with the lower
+// id dials at once; the other dials after twice `ack_timeout_ms` without a connection. Call it for
+// each new announcement of the member, because that resets the backoff. With this member's own id,
+// dials each endpoint once to look for an older process with that id.
 void mesh_set_endpoints(struct mesh *mesh, uint64_t id, const char *const *endpoints, size_t count);
 
 // Closes the connection to a member and stops dialling it. The member may still connect.
@@ -77,6 +84,12 @@ void mesh_forget(struct mesh *mesh, uint64_t id);
 bool mesh_is_up(const struct mesh *mesh, uint64_t id);
 // Returns the cluster that the peer has named, or 0 if it has none or is not connected.
 uint64_t mesh_cluster(const struct mesh *mesh, uint64_t id);
+
+// Returns why the last attempts to reach a member failed, or NULL if none has failed since the last
+// connection. `*endpoint` is set to the endpoint concerned. Both strings are borrowed.
+const char *mesh_failure(const struct mesh *mesh, uint64_t id, const char **endpoint);
+// Returns the time since a connected member last sent data, or 0 if it is not connected.
+uint64_t mesh_silent_ms(const struct mesh *mesh, uint64_t id);
 
 // Queues a frame whose body is a copy of the `count` parts. Returns false if there is no connection
 // or the queue is full. The frames of one loop iteration leave in one write.

@@ -2,6 +2,7 @@
 // The peer table, a sorted array.
 #include "mesh_peers.h"
 #include "conn.h"
+#include "os/resolver.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -49,7 +50,8 @@ struct mesh_peer *mesh_peers_add(struct mesh_peers *peers, uint64_t id)
 
 static void free_peer(struct mesh_peer *peer)
 {
-    free(peer->endpoints);
+    resolver_cancel(peer->resolver);
+    free(peer->targets);
     free(peer);
 }
 

@@ -14,7 +14,11 @@ enum frame_type {
     FRAME_CALLS_REJECTED, // calls were rejected; the client must resend them
     FRAME_RPC_REQUEST,    // a request to the leader, with a ticket
     FRAME_RPC_RESPONSE,   // the leader's response
-    FRAME_BOOTSTRAP_VOTE, // a bootstrap vote
+    FRAME_BOOTSTRAP_VOTE, // a bootstrap vote of release 0.2.0
+    // Release 0.2.0 rejects the following frames; see struct hello.is_upgraded.
+    FRAME_HELLOS = 64,      // the records of the sender and of the members that it knows
+    FRAME_BOOTSTRAP_REPORT, // the sender's state in the bootstrap
+    FRAME_DISMISSAL,        // an operator has removed the receiver
 };
 
 enum { RAFT_CODEC_ENTRY_BYTES = 13 }; // the size of an encoded entry without its payload

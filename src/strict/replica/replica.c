@@ -209,12 +209,14 @@ static int open_mesh(struct replica *r, char *errmsg, size_t errmsg_size)
                                  .cluster = r->me.cluster,
                                  .key = r->config.key,
                                  .listen = r->config.listen,
+                                 .preferred_port = identity_port(r),
                                  .ack_timeout_ms = (uint32_t)(r->config.election_ns / NS_PER_MS),
                                  .context = r,
                                  .on_up = on_up,
                                  .on_down = on_down,
                                  .on_frame = on_frame,
                                  .on_foreign = on_foreign,
+                                 .on_duplicate = identity_on_duplicate,
                                  .log = on_log};
     config.ack_timeout_ms = config.ack_timeout_ms < 300 ? 300 : config.ack_timeout_ms;
     return mesh_new(&r->mesh, &config, errmsg, errmsg_size);
@@ -322,7 +324,7 @@ int replica_open(struct replica **result, const struct replica_config *config, c
     r->timer_fd = timer_open(CLOCK_BOOTTIME);
     // Nothing may fail after the mesh has been opened.
     if (r->timer_fd < 0 || !allocate(r) || persist_open(r, errmsg, errmsg_size) != 0 ||
-        open_mesh(r, errmsg, errmsg_size) != 0) {
+        !identity_claim_store(r, errmsg, errmsg_size) || open_mesh(r, errmsg, errmsg_size) != 0) {
         if (r->timer_fd >= 0) {
             close(r->timer_fd);
         }
@@ -344,6 +346,7 @@ int replica_open(struct replica **result, const struct replica_config *config, c
         replica_force_new_cluster(r);
         r->is_replaying = false;
     }
+    identity_store_port(r);
     *result = r;
     replica_wake(r);
     return 0;

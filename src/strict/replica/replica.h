@@ -34,10 +34,12 @@ struct replica_callbacks {
 
 struct replica_config {
     uv_loop_t *loop;
-    const char *file;   // the store file; NULL: memory only
-    const char *backup; // replaces the store and starts a new cluster; NULL: none
-    const char *listen; // the listening endpoint (see mesh.h)
-    const uint8_t *key; // MESH_KEY_BYTES, or NULL
+    const char *file;        // the store file; NULL: memory only
+    const char *backup;      // replaces the store and starts a new cluster; NULL: none
+    const char *node;        // the store is tied to this name; NULL: to none
+    const char *former_node; // a store of this node is taken over; may be NULL
+    const char *listen;      // the listening endpoint (see mesh.h)
+    const uint8_t *key;      // MESH_KEY_BYTES, or NULL
     int64_t election_ns;
     size_t memory; // the limit for all objects, in bytes
     struct objects *(*make_objects)(void *context, const struct objects_config *config);
@@ -78,8 +80,8 @@ enum raft_result replica_propose(struct replica *replica, const uint8_t *command
 // or the reason for the refusal.
 enum raft_result replica_input(struct replica *replica, struct raft_input input);
 
-// Casts the bootstrap vote for `cluster`. A store votes only once in its lifetime. The vote is
-// stored asynchronously; see replica_is_bootstrap_vote_durable().
+// Casts the bootstrap vote of release 0.2.0 for `cluster`. A store votes only once in its lifetime.
+// The vote is stored asynchronously; see replica_is_bootstrap_vote_durable().
 void replica_cast_bootstrap_vote(struct replica *replica, uint64_t cluster);
 bool replica_is_bootstrap_vote_durable(const struct replica *replica, uint64_t cluster);
 // Bootstraps a cluster with these voters, which include this member. The member must not have a

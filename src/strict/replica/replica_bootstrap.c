@@ -11,8 +11,7 @@
 bool replica_join_cluster(struct replica *r, uint64_t from)
 {
     uint64_t cluster = mesh_cluster(r->mesh, from);
-    if (r->me.cluster == 0 && cluster != 0 &&
-        (r->me.bootstrap_vote == 0 || r->me.bootstrap_vote == cluster)) {
+    if (r->me.cluster == 0 && cluster != 0) {
         r->me.cluster = cluster;
         r->is_metadata_dirty = true;
         mesh_set_cluster(r->mesh, cluster);

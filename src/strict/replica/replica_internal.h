@@ -110,6 +110,13 @@ int persist_open(struct replica *r, char *errmsg, size_t errmsg_size);
 void persist_save(struct replica *r); // starts a transaction if there are unsaved changes
 void persist_poll_incoming(struct replica *r);
 
+// identity.c
+// Ties the store to this node. Returns false, with a message in `errmsg`, if it is another node's.
+bool identity_claim_store(struct replica *r, char *errmsg, size_t errmsg_size);
+uint16_t identity_port(const struct replica *r); // the port of the last run; 0: none
+void identity_store_port(struct replica *r);
+void identity_on_duplicate(void *replica, const char *witness);
+
 // replica_bootstrap.c
 bool replica_join_cluster(struct replica *r, uint64_t from);
 

@@ -1,0 +1,23 @@
+// SPDX-License-Identifier: MIT
+// The names and endpoints of the members, as stored and as sent in FRAME_HELLOS. Each record is a
+// name and the text of a hello, both terminated by a NUL. The first record is the writer's own.
+#ifndef STRICT_CLUSTER_PEER_RECORD_H
+#define STRICT_CLUSTER_PEER_RECORD_H
+
+#include "discovery.h"
+
+enum { PEER_RECORD_MAX = NODE_NAME_MAX + HELLO_MAX + 1 };
+
+struct peer_record {
+    const char *name; // points into the bytes that were read
+    struct hello hello;
+};
+
+// Returns the length of the record.
+size_t peer_record_write(char to[PEER_RECORD_MAX], const char *name, const struct hello *hello);
+
+// Reads the record at `*bytes` and advances past it. Returns false at the end, and for a malformed
+// record; `*len` is 0 only at the end.
+bool peer_record_read(struct peer_record *record, const char **bytes, size_t *len);
+
+#endif

@@ -1,0 +1,53 @@
+// SPDX-License-Identifier: MIT
+// Ties a store to its node and to its listening port, and stops a copy (doc/strict.md, Q12).
+#include "replica_internal.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+// A new store, and a store of release 0.2.0, has no node yet.
+bool identity_claim_store(struct replica *r, char *errmsg, size_t errmsg_size)
+{
+    const char *owner = replica_meta(r, "node", NULL), *node = r->config.node;
+    const char *former = r->config.former_node != NULL ? r->config.former_node : "";
+    if (node == NULL) {
+        return true;
+    }
+    if (owner != NULL && strcmp(owner, node) != 0 && strcmp(owner, former) != 0) {
+        snprintf(errmsg, errmsg_size,
+                 "the store %s belongs to node %s, not to %s; if it is a copy, delete it so that "
+                 "this node joins as a new member; if the node was renamed, set "
+                 "--strict-renamed-from %s",
+                 r->config.file, owner, node, owner);
+        return false;
+    }
+    replica_set_meta(r, "node", node, strlen(node));
+    return true;
+}
+
+uint16_t identity_port(const struct replica *r)
+{
+    const char *port = replica_meta(r, "port", NULL);
+    return port != NULL ? (uint16_t)strtoul(port, NULL, 10) : 0;
+}
+
+// A configured port is not stored, because it may be meant for another listener later.
+void identity_store_port(struct replica *r)
+{
+    const char *port = strrchr(mesh_endpoint(r->mesh), ':') + 1;
+    bool is_chosen = strcmp(strrchr(r->config.listen, ':'), ":0") == 0;
+    replica_set_meta(r, "port", is_chosen ? port : NULL, strlen(port));
+}
+
+void identity_on_duplicate(void *replica, const char *witness)
+{
+    struct replica *r = replica;
+    char errmsg[sizeof r->errmsg];
+    snprintf(errmsg, sizeof errmsg,
+             "another process already runs as member %016" PRIx64 ", as %.60s reports; if this "
+             "store is a copy, delete it so that this node joins as a new member",
+             r->me.id, witness);
+    replica_fail(r, errmsg);
+}
