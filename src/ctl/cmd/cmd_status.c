@@ -96,6 +96,21 @@ static const char *state_summary(const json_t *group, bool is_link_up)
                                                               : "ok";
 }
 
+static void print_links(const json_t *links)
+{
+    const json_t *link;
+    size_t i;
+    json_array_foreach(links, i, link)
+    {
+        const char *url = string_of(link, "url"), *reason = string_of(link, "reason");
+        printf("Link ");
+        escape_print(stdout, url != NULL ? url : "?");
+        fputs(reason != NULL ? " is down: " : " is up", stdout);
+        escape_print(stdout, reason != NULL ? reason : "");
+        putchar('\n');
+    }
+}
+
 // Prints the table for terminals. Scripts get the fields of add_status(), whose order is fixed.
 static void print_state(const json_t *state, const char *only_group)
 {
@@ -119,7 +134,9 @@ static void print_state(const json_t *state, const char *only_group)
     }
     columns_print(&table, stdout, true);
     columns_free(&table);
-    if (!is_up && string_of(link, "reason") != NULL) {
+    if (json_array_size(json_object_get(state, "links")) > 1) {
+        print_links(json_object_get(state, "links"));
+    } else if (!is_up && string_of(link, "reason") != NULL) {
         printf("The link is down: ");
         escape_print(stdout, string_of(link, "reason"));
         putchar('\n');

@@ -81,6 +81,14 @@ static json_t *group_json(const struct api *api, const struct agent_group *group
     return json;
 }
 
+static void add_link(void *links, const struct actor_transport_state *state)
+{
+    json_t *heard = state->received_ns != 0 ? json_real((double)state->received_ns / 1e9) : NULL;
+    json_array_append_new(links, json_pack("{s:s, s:b, s:s?, s:I, s:o?}", "url", state->url, "up",
+                                           state->is_up, "reason", state->reason, "received",
+                                           (json_int_t)state->received, "heard", heard));
+}
+
 // Returns the agent's status. A non-NULL `only` limits the list to that group.
 static json_t *agent_json(const struct api *api, const struct agent_group *only)
 {
@@ -92,13 +100,16 @@ static json_t *agent_json(const struct api *api, const struct agent_group *only)
             json_array_append_new(groups, group_json(api, group));
         }
     }
+    json_t *links = json_array();
+    actor_link_transports(agent->link, add_link, links);
     int64_t proven_ns = actor_link_proven(agent->link);
-    return json_pack(
-        "{s:s, s:s, s:s, s:f, s:{s:s, s:b, s:s?, s:o}, s:o}", "node", actor_link_name(agent->link),
-        "version", actor_version(), "time", utc_text(clock_realtime_ms()).text, "mono",
-        (double)clock_boottime_ns() / 1e9, "link", "url", actor_link_url(agent->link), "up",
-        actor_link_is_up(agent->link), "reason", api->link_error, "proven",
-        proven_ns != 0 ? json_real((double)proven_ns / 1e9) : json_null(), "groups", groups);
+    return json_pack("{s:s, s:s, s:s, s:f, s:{s:s, s:b, s:s?, s:o}, s:o, s:o}", "node",
+                     actor_link_name(agent->link), "version", actor_version(), "time",
+                     utc_text(clock_realtime_ms()).text, "mono", (double)clock_boottime_ns() / 1e9,
+                     "link", "url", actor_link_url(agent->link), "up",
+                     actor_link_is_up(agent->link), "reason", api->link_error, "proven",
+                     proven_ns != 0 ? json_real((double)proven_ns / 1e9) : json_null(), "links",
+                     links, "groups", groups);
 }
 
 static void get_groups(void *context, const struct request *request, struct response *response)

@@ -64,14 +64,19 @@ static void print_header(FILE *out, const char *name, const char *type, const ch
     fprintf(out, "# HELP actord_%s %s\n# TYPE actord_%s %s\n", name, help, name, type);
 }
 
-// Prints the metric's name and its escaped group label. The brace stays open.
-static void print_label(FILE *out, const char *name, const struct agent_group *group)
+// Prints the metric's name and one escaped label. The brace stays open.
+static void print_labelled(FILE *out, const char *name, const char *label, const char *text)
 {
-    fprintf(out, "actord_%s{group=\"", name);
-    for (const char *c = group->settings->name; *c != '\0'; c++) {
+    fprintf(out, "actord_%s{%s=\"", name, label);
+    for (const char *c = text; *c != '\0'; c++) {
         fprintf(out, "%s%c", *c == '"' || *c == '\\' ? "\\" : "", *c);
     }
     fputc('"', out);
+}
+
+static void print_label(FILE *out, const char *name, const struct agent_group *group)
+{
+    print_labelled(out, name, "group", group->settings->name);
 }
 
 struct sample {
@@ -169,6 +174,34 @@ static void print_takeovers(FILE *out, struct agent *agent, const struct metrics
         print_label(out, "takeover_seconds_count", group);
         fprintf(out, "} %" PRIu64 "\n", count);
     }
+}
+
+static void print_transport_up(void *out, const struct actor_transport_state *state)
+{
+    print_labelled(out, "transport_up", "url", state->url);
+    fprintf(out, "} %d\n", state->is_up);
+}
+
+static void print_transport_outages(void *out, const struct actor_transport_state *state)
+{
+    print_labelled(out, "transport_outages_total", "url", state->url);
+    fprintf(out, "} %" PRIu64 "\n", state->outages);
+}
+
+static void print_transport_received(void *out, const struct actor_transport_state *state)
+{
+    print_labelled(out, "transport_received_total", "url", state->url);
+    fprintf(out, "} %" PRIu64 "\n", state->received);
+}
+
+static void print_transports(FILE *out, const struct actor_link *link)
+{
+    print_header(out, "transport_up", "gauge", "Whether this one of the links is up.");
+    actor_link_transports(link, print_transport_up, out);
+    print_header(out, "transport_outages_total", "counter", "Times that this link went down.");
+    actor_link_transports(link, print_transport_outages, out);
+    print_header(out, "transport_received_total", "counter", "Packets received on this link.");
+    actor_link_transports(link, print_transport_received, out);
 }
 
 static void print_link(FILE *out, struct agent *agent)
@@ -287,6 +320,7 @@ char *metrics_text(struct agent *agent, const struct metrics *metrics)
         return NULL;
     }
     print_link(out, agent);
+    print_transports(out, agent->link);
     print_groups(out, agent, metrics);
     print_events(out, agent, metrics);
     print_drops(out, agent);
