@@ -152,6 +152,13 @@ def transport_row(world: World) -> Row:
     return Row(quoted(url), broken, lambda agent: api.ask(agent.socket, "/v1/groups")[1]["link"]["url"] == url)
 
 
+def link_row(world: World) -> Row:
+    url = f"local:{world.dir}/other"
+    return Row(quoted(url), quoted("udp://239.1.2.3?ttl=many"),
+               lambda agent: api.ask(agent.socket, "/v1/groups")[1]["links"][-1]["url"] == url,
+               {"key-file": secret_row(world).changed})
+
+
 def listen_row(world: World) -> Row:
     port, path = free_port(), world.dir / "a.sock"
     return Row(quoted(path, f"127.0.0.1:{port}"), f"{{{quoted(path)}, {taken(world)}}}", accepts(port))
@@ -195,6 +202,7 @@ ROWS: dict[str, Callable[[World], Row]] = {
     "name": plain("b", quoted("a/b"), effect=shows("node", value="b"), base={"events": "false"}),
     "group": plain("h", quoted("a/b"), effect=lambda agent: agent.group("h"), cost=IN_PLACE),
     "transport": transport_row,
+    "link": link_row,
     "user": login_row("someone", "someone"),
     "password-file": secret_row,
     "ca": tls_row,
