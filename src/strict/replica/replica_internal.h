@@ -47,24 +47,23 @@ struct replica {
     struct snapshots snapshots;
     struct compaction compaction;
     uint64_t limit_term; // the last term in which this member proposed its memory limit
-    bool is_restored;    // the store is a copy of a backup, so the member must start a new cluster
-    bool is_replaying;   // entries from before the start are being applied, without callbacks
     struct replica_flushes flushes;
 
     bool is_writing, has_failed, is_closing, wants_snapshot;
-    char errmsg[256]; // the failure message; "" once reported
+    bool is_restored;  // the store is a copy of a backup, so the member must start a new cluster
+    bool is_replaying; // entries from before the start are being applied, without callbacks
+    char errmsg[256];  // the failure message; "" once reported
     struct raft_save save;
     uint64_t stored_seq, stored_bootstrap_vote;
     bool is_metadata_dirty;   // `me` has changes that are not in the file
     uint64_t stored_snapshot; // the index of the snapshot in the file
     struct named_values values;
-    bool is_writing_values; // the running transaction changes named values
+    bool is_writing_values;               // the running transaction changes named values
+    bool is_catching_up, is_disk_stalled; // as last logged
+    int64_t promise_ns;                   // the named value "election"; 0: not set yet
     STAILQ_HEAD(held_list, held) held;
     struct raft_effect *events; // effects queued for the `effect` callback
     size_t event_count, event_capacity;
-
-    int64_t promise_ns;                   // the value of the metadata "election"; 0: not set yet
-    bool is_catching_up, is_disk_stalled; // as last logged
 
     struct buffer encoded;
     struct raft_entry *entries;
