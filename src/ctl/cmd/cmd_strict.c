@@ -2,9 +2,9 @@
 // Commands for strict groups: shared objects and membership.
 #include "cmd_backup.h"
 #include "escape.h"
-#include "explain.h"
 #include "handlers.h"
 #include "rest.h"
+#include "results.h"
 
 #include <errno.h>
 #include <limits.h>
@@ -67,7 +67,7 @@ static int print_result(const json_t *request, const json_t *response, bool is_j
     } else if (is_done) {
         print_value(json_object_get(response, "answer"), reads);
     } else {
-        return explain_refusal(request, response);
+        return results_print_refusal(request, response);
     }
     return is_done ? STATUS_OK : STATUS_REFUSED;
 }

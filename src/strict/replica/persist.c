@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: MIT
 // Saves the replica's state to the store, and restores the state at start.
+#include "os/clock.h"
 #include "raft_codec.h"
 #include "replica_internal.h"
 #include "util/byte_order.h"
@@ -39,7 +40,7 @@ static void on_stored(void *context, int error)
 {
     struct replica *r = context;
     r->flushes.count++;
-    r->flushes.total_ns += replica_now_ns() - r->flushes.started_ns;
+    r->flushes.total_ns += clock_boottime_ns() - r->flushes.started_ns;
     r->flushes.started_ns = 0;
     if (error != 0) {
         replica_fail(r, store_error(r->store));
@@ -109,7 +110,7 @@ static void write_file(struct replica *r)
     r->is_writing_values = r->values.changed > 0;
     r->values.changed = 0;
     r->is_metadata_dirty = false;
-    r->flushes.started_ns = replica_now_ns();
+    r->flushes.started_ns = clock_boottime_ns();
     store_write(r->store, &batch, on_stored, r);
 }
 

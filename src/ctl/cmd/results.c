@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
 // Turns a result such as `none` into a message that names the object, the cause and the remedy.
-#include "explain.h"
+#include "results.h"
 
 #include "format/exact_json.h"
 #include "rest.h"
@@ -94,7 +94,7 @@ static int print_wording(const char *subject, const struct wording *row, const j
     return STATUS_REFUSED;
 }
 
-int explain_refusal(const json_t *request, const json_t *response)
+int results_print_refusal(const json_t *request, const json_t *response)
 {
     const char *result = string_of(response, "result"), *object = string_of(request, "object");
     const char *node = string_of(request, "node"), *message = string_of(response, "message");
