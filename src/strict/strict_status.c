@@ -2,6 +2,8 @@
 // Formats a member's status as JSON.
 #include "strict_internal.h"
 
+#include "strict/cluster/missing.h"
+
 #include <inttypes.h>
 #include <jansson.h>
 #include <stdio.h>
@@ -89,35 +91,52 @@ static const char *role_of(const struct actor_strict *s)
 // A leader steps down without a majority (Q5), so contact with a leader shows a quorum.
 static bool has_quorum(const struct actor_strict *s)
 {
-    const struct raft *raft = replica_raft(s->replica);
-    return strcmp(role_of(s), "none") != 0 &&
-           (raft_is_leader(raft) || mesh_is_up(replica_mesh(s->replica), raft_leader(raft)));
+    return strcmp(role_of(s), "none") != 0 && membership_has_leader(&s->membership);
 }
 
 // Returns why this member cannot serve calls, or NULL if it can.
-static const char *waits_for(const struct actor_strict *s, int64_t now_ns)
+static const char *waits_for(const struct actor_strict *s, const struct missing_report *report,
+                             int64_t now_ns)
 {
     const struct raft *raft = replica_raft(s->replica);
     if (raft_is_disk_stalled(raft, now_ns)) {
         return "this member's disk has stalled";
     }
     if (!has_quorum(s)) {
-        return replica_cluster(s->replica) != 0 ? "no quorum" : "the cluster has not formed yet";
+        return report->waits_for[0] != '\0' ? report->waits_for
+                                            : "this node waits for the leader to add it";
     }
     return raft_is_catching_up(raft) ? "this member is catching up, because its store has lost data"
                                      : NULL;
 }
 
+// A text that was cut within a character, or is not UTF-8 for another reason, becomes null.
+static json_t *missing_json(const struct missing_report *report)
+{
+    json_t *list = json_array();
+    for (const struct missing_member *member = report->list; member < report->list + report->count;
+         member++) {
+        json_array_append_new(
+            list, json_pack("{s:o?, s:s, s:o?, s:o?}", "name", json_string(member->name), "id",
+                            id_text(member->id).text, "address", json_string(member->address),
+                            "reason", json_string(member->reason)));
+    }
+    return list;
+}
+
 static json_t *health_json(const struct actor_strict *s)
 {
+    struct missing_report report;
+    missing_describe(&s->membership, &report);
     const struct raft *raft = replica_raft(s->replica);
     int64_t now_ns = replica_now_ns();
     struct replica_flushes flushes = replica_flushes(s->replica);
     int64_t running_ns = flushes.started_ns != 0 ? now_ns - flushes.started_ns : 0;
     size_t limit = objects_limit(replica_objects(s->replica));
-    return json_pack("{s:b, s:s?, s:b, s:b, s:I, s:{s:I, s:f, s:f}}", "quorum", has_quorum(s),
-                     "waits_for", waits_for(s, now_ns), "catching_up", raft_is_catching_up(raft),
-                     "disk_stalled", raft_is_disk_stalled(raft, now_ns), "objects_limit",
+    return json_pack("{s:b, s:s?, s:o, s:b, s:b, s:I, s:{s:I, s:f, s:f}}", "quorum", has_quorum(s),
+                     "waits_for", waits_for(s, &report, now_ns), "missing", missing_json(&report),
+                     "catching_up", raft_is_catching_up(raft), "disk_stalled",
+                     raft_is_disk_stalled(raft, now_ns), "objects_limit",
                      (json_int_t)(limit != 0 ? limit : s->config.memory), "flushes", "count",
                      (json_int_t)flushes.count, "seconds", (double)flushes.total_ns / 1e9,
                      "running", (double)running_ns / 1e9);

@@ -264,6 +264,24 @@ def page_strict(world: World) -> None:
     shown.check_quiet()
 
 
+@case(seconds=10, long_lease=True)
+def page_strict_forming(world: World) -> None:
+    """The page says what a forming group waits for, and later which member is missing."""
+    options = ("--strict", "none", "--strict-expect", "3", "--election", "0.5")
+    shown = Shown(world, "a", *options)
+    shown.open()
+    browser = shown.browser
+    world.wait("the cause", 10, lambda: "cannot form" in browser.facts("facts").get("Not ready", [""])[0])
+    browser.picture("strict-forming")
+    others = [world.node(name, *options) for name in "bc"]
+    for node in others:
+        world.await_event("strict-ready", 20, node=node)
+    world.wait("readiness", 10, lambda: "Not ready" not in browser.facts("facts"))
+    others[0].kill()
+    world.wait("the missing member", 10, lambda: browser.facts("facts").get("Missing", [""])[0] == "b")
+    shown.check_quiet()
+
+
 # Counts the nodes of the page that change.
 COUNT = """window.touched = 0;
 new MutationObserver(changes => { touched += changes.length; })

@@ -65,6 +65,7 @@ def ready_follows_quorum(world: World) -> None:
     world.wait("the loss of the quorum", 10,
                lambda: "no quorum" in api.ask(nodes[0].socket, "/ready")[1].get("error", ""))
     world.wait("the loss in the metrics", 5, lambda: metrics(nodes[0])["voters_reachable"] == 1)
+    check(ctl(nodes[0], "strict", "status").stdout.count("missing: ") == 2, "actorctl does not name the missing")
     check(metrics(nodes[0])["quorum"] == 0 and api.ask(nodes[0].socket, "/live")[0] == 200, metrics(nodes[0]))
 
 
