@@ -2,6 +2,7 @@
 """Several links (--link): the loss of one changes nothing, and each has its own settings and state.
 
 In the environment: LOSSES, how many times link_losses takes a link away in each of its worlds."""
+import contextlib
 import os
 import secrets
 import signal
@@ -98,15 +99,18 @@ def lose_one_of_two_brokers(world: World) -> None:
             (proxies[0][number].cut if is_lost else proxies[0][number].heal)()
 
     def disconnect(chosen: Sequence[int], is_lost: bool) -> None:
+        proxy = proxies[1][chosen[0]]
         if len(chosen) > 1:
             (brokers[1].kill if is_lost else brokers[1].start)()
         elif is_lost:
-            proxies[1][chosen[0]].cut()
-            proxies[1][chosen[0]].reset_broker_side()  # the broker publishes the node's will
+            proxy.cut()
+            for pair in list(proxy.pairs):
+                with contextlib.suppress(OSError):  # earlier connections are closed
+                    pair.reset()  # the broker publishes the node's will
         else:
-            for pair in proxies[1][chosen[0]].pairs:
-                pair.close()
-            proxies[1][chosen[0]].heal()
+            while proxy.pairs:
+                proxy.pairs.pop().close()
+            proxy.heal()
 
     lose_links(world, [start_agent(world, name, "--link", proxies[1][number].url, *key_options(world),
                                    url=proxies[0][number].url) for number, name in enumerate("abc")],
