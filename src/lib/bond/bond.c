@@ -35,8 +35,8 @@ struct bond {
 };
 
 // Iterates over the transports that are open. A transport that has failed permanently is closed.
-#define EACH_OPEN(slot, bond)                                                 \
-    for (struct transport_slot *slot = next_open(bond, NULL); (slot) != NULL; \
+#define EACH_OPEN(slot, bond)                                                    \
+    for (struct transport_slot * (slot) = next_open(bond, NULL); (slot) != NULL; \
          (slot) = next_open(bond, slot))
 
 static struct transport_slot *next_open(const struct bond *bond, struct transport_slot *slot)
@@ -75,10 +75,10 @@ static void on_down(void *host, const char *reason)
 {
     const struct port *port = host;
     struct bond *bond = port->bond;
-    char text[ERROR_MESSAGE_MAX];
     transport_slot_set_state(port->slot, reason);
     bond_presence_clear(&bond->presence, port->index);
     if (bond_rules_down(&bond->rules, port->index)) {
+        char text[ERROR_MESSAGE_MAX];
         snprintf(text, sizeof text, "all links are down; %.160s: %.320s",
                  port->slot->settings->url.text, reason);
         bond->common.host_ops->down(bond->common.host, text);

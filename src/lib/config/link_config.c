@@ -121,7 +121,10 @@ static char *setting_for(struct transport_settings *to, const char *option, size
 static bool take_settings(struct transport_settings *to, char *url)
 {
     char *query = strncmp(url, "local:", 6) != 0 ? strchr(url, '?') : NULL;
-    for (char *at = query; at != NULL && *at != '\0';) {
+    if (query == NULL) {
+        return true;
+    }
+    for (char *at = query; *at != '\0';) {
         size_t size = 0, len = 1 + strcspn(at + 1, "&");
         char *member = setting_for(to, at + 1, &size);
         if (member == NULL) {

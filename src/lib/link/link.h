@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// A link: one transport, one event loop and one timer, shared by any number of groups.
+// A link: one transport or bond, one event loop and one timer, shared by any number of groups.
 #ifndef LIB_LINK_LINK_H
 #define LIB_LINK_LINK_H
 
