@@ -1,22 +1,27 @@
 # SPDX-License-Identifier: MIT
 """Makes libasyncactor._binding: what the package uses of actor.h and strict.h, checked by the compiler."""
-import shlex
-import subprocess
-
 from cffi import FFI
 
-
-def pkg_config(option: str) -> list[str]:
-    return shlex.split(subprocess.check_output(["pkg-config", option, "asyncactor"], text=True))
-
-
 binding = FFI()
-binding.set_source(
-    "libasyncactor._binding",
-    "#include <asyncactor/strict.h>",
-    extra_compile_args=pkg_config("--cflags"),
-    extra_link_args=pkg_config("--libs"),
-)
+# setup.py adds the flags that find the C library.
+binding.set_source("libasyncactor._binding", """
+#include <asyncactor/strict.h>
+
+// Records the epoch of this node's steady role, so that the link's thread needs no interpreter lock for it.
+static void note_epoch_and_keep(void *epoch, struct actor *actor, const struct actor_event *event)
+{
+    if (event->type == ACTOR_EVENT_STEADY || event->type == ACTOR_EVENT_UNSTEADY) {
+        uint64_t token = event->epoch != 0 ? event->epoch : event->term;
+        __atomic_store_n((uint64_t *)epoch, event->type == ACTOR_EVENT_STEADY ? token : 0, __ATOMIC_SEQ_CST);
+    }
+    actor_keep_event(NULL, actor, event);
+}
+
+static uint64_t read_epoch(const uint64_t *epoch)
+{
+    return __atomic_load_n(epoch, __ATOMIC_SEQ_CST);
+}
+""")
 binding.cdef("""
 #define ACTOR_ROLE_TURN ...
 #define ACTOR_ROLE_STEADY ...
@@ -37,12 +42,23 @@ void actor_link_config_free(struct actor_link_config *);
 const char *actor_link_config_why(const struct actor_link_config *);
 int actor_link_config_set_name(struct actor_link_config *, const char *);
 int actor_link_config_set_url(struct actor_link_config *, const char *);
+int actor_link_config_add_url(struct actor_link_config *, const char *);
 int actor_link_config_set_prefix(struct actor_link_config *, const char *);
 int actor_link_config_set_login(struct actor_link_config *, const char *, const char *);
 int actor_link_config_set_ca(struct actor_link_config *, const char *);
+int actor_link_config_set_password_file(struct actor_link_config *, const char *);
+int actor_link_config_set_cert(struct actor_link_config *, const char *);
+int actor_link_config_set_key(struct actor_link_config *, const char *);
+int actor_link_config_set_client_id(struct actor_link_config *, const char *);
+int actor_link_config_set_address(struct actor_link_config *, const char *);
 int actor_link_config_set_keys(struct actor_link_config *, const char *);
 int actor_link_config_set_keepalive(struct actor_link_config *, int64_t);
 int actor_link_config_set_tag(struct actor_link_config *, const char *, const char *);
+enum actor_log_level { ACTOR_LOG_NOTICE, ... };
+void actor_link_config_set_log(struct actor_link_config *, enum actor_log_level,
+                               void (*)(void *, enum actor_log_level, const char *), void *);
+extern "Python" void link_logged(void *, enum actor_log_level, const char *);
+int actor_link_config_check(struct actor_link_config *);
 int actor_link_new(struct actor_link **, struct actor_link_config *);
 void actor_link_free(struct actor_link *);
 const char *actor_link_name(const struct actor_link *);
@@ -71,12 +87,22 @@ int actor_config_set_preempt(struct actor_config *, bool);
 int actor_config_set_locked(struct actor_config *, bool);
 int actor_config_set_enabled(struct actor_config *, bool);
 int actor_config_set_value(struct actor_config *, const char *);
+int actor_config_set_lease(struct actor_config *, int64_t);
+void actor_config_set_told(struct actor_config *,
+                           void (*)(void *, struct actor *, const char *, const void *, size_t), void *);
+extern "Python" void actor_told(void *, struct actor *, const char *, const void *, size_t);
+int actor_config_check(struct actor_config *);
 
-void actor_keep_event(void *, struct actor *, const struct actor_event *);
+void note_epoch_and_keep(void *, struct actor *, const struct actor_event *);
+uint64_t read_epoch(const uint64_t *);
 int actor_event_json(const struct actor_event *, char *, size_t);
 int actor_new(struct actor **, struct actor_link *, struct actor_config *, actor_event_fn *, void *);
 void actor_free(struct actor *);
 int actor_hand_over(struct actor *, const char *);
+int actor_hand_over_steady(struct actor *, const char *);
+int actor_retain_lease(struct actor *, bool);
+int actor_release_lease(struct actor *);
+int actor_tell(struct actor *, const void *, size_t);
 int actor_set_value(struct actor *, const char *);
 int actor_value(const struct actor *, char *, size_t);
 int actor_enable(struct actor *);
@@ -97,7 +123,13 @@ extern "Python" void take_member(void *, const char *, uint32_t);
 #define ACTOR_FULL ...
 #define ACTOR_BAD ...
 #define ACTOR_UNKNOWN ...
+#define ACTOR_BUSY ...
+#define ACTOR_DENIED ...
+#define ACTOR_NO_LEADER ...
+#define ACTOR_EINVAL ...
 #define ACTOR_ESTATE ...
+enum actor_role { ACTOR_VOTER, ACTOR_OBSERVER, ACTOR_NO_MEMBER, ... };
+enum actor_read { ACTOR_READ_SURE, ... };
 struct actor_strict; struct actor_strict_config;
 struct actor_object_ops {
     int (*apply)(void *, int, const void *, size_t, void *, size_t *);
@@ -112,6 +144,7 @@ struct actor_strict_config *actor_strict_config_new(void);
 void actor_strict_config_free(struct actor_strict_config *);
 const char *actor_strict_config_why(const struct actor_strict_config *);
 int actor_strict_config_set_store(struct actor_strict_config *, const char *);
+int actor_strict_config_reset(struct actor_strict_config *, const char *);
 int actor_strict_config_set_listen(struct actor_strict_config *, const char *);
 int actor_strict_config_set_address(struct actor_strict_config *, const char *);
 int actor_strict_config_set_key_file(struct actor_strict_config *, const char *);
@@ -129,15 +162,16 @@ void actor_strict_on_closed(struct actor_strict *, void (*)(void *), void *);
 const char *actor_result_name(int);
 int actor_call(struct actor_strict *, const char *, const char *, const void *, size_t, int64_t,
                actor_answer_fn *, void *);
-int actor_call_wait(struct actor_strict *, const char *, const char *, const void *, size_t, int64_t,
-                    void *, size_t *, uint64_t *);
-int actor_lock(struct actor_strict *, const char *, int64_t, bool, actor_lock_fn *, void *);
-int actor_unlock(struct actor_strict *, const char *);
-int64_t actor_locked_until(const struct actor_strict *, const char *);
+int actor_read(struct actor_strict *, enum actor_read, const char *, const char *, const void *, size_t, int64_t,
+               actor_answer_fn *, void *);
+int actor_lock_request(struct actor_strict *, const char *, int64_t, bool, int64_t, actor_lock_fn *, void *);
+int actor_lock_release(struct actor_strict *, const char *, const void *);
+int64_t actor_lock_held_until(const struct actor_strict *, const char *, const void *);
 int actor_strict_create(struct actor_strict *, actor_answer_fn *, void *);
 int actor_strict_status(const struct actor_strict *, char *, size_t);
-int actor_json_to_cbor(const char *, void *, size_t);
-int actor_cbor_to_json(const void *, size_t, char *, size_t);
+int actor_strict_change(struct actor_strict *, const char *, enum actor_role, int64_t, actor_answer_fn *, void *);
+int actor_strict_solo(struct actor_strict *);
+void actor_strict_snapshot(struct actor_strict *);
 extern "Python" {
     int own_apply(void *, int, const void *, size_t, void *, size_t *);
     int own_save(void *, int (*)(void *, const void *, size_t), void *);

@@ -9,7 +9,7 @@ from typing import Any, Callable
 
 from libasyncactor import Error
 from libasyncactor.batteries import ReplCounter, ReplDict, ReplList, ReplLockManager, ReplPriorityQueue
-from libasyncactor.pysyncobj import SyncObj, replicated, replicated_sync
+from libasyncactor.pysyncobj import FAIL_REASON, SyncObj, replicated, replicated_sync
 from libasyncactor.strict import CallError
 
 SERVERS = ["serverA:4321", "serverB:4321", "serverC:4321"]
@@ -70,7 +70,7 @@ def live(name: str) -> None:
     heard: list[Any] = []
     counter.inc(callback=lambda answer, error: heard.append((answer, error)))
     wait_for("an answer", lambda: heard)
-    assert heard[0][0] > 30 and heard[0][1] is None
+    assert heard[0][0] > 30 and heard[0][1] == FAIL_REASON.SUCCESS
     counter.inc(callback=lambda *_: heard.append(refuses(Error, lambda: counter.inc(sync=True))))
     wait_for("a refusal to wait where answers come from", lambda: len(heard) == 2)
     has_lock = locks.tryAcquire("for one of them", sync=True)

@@ -3,19 +3,41 @@
 know. What reads is answered by this member, and may be a moment old."""
 from __future__ import annotations
 
+import functools
 import heapq
-from typing import Any, Iterator
+from typing import Any, Callable, Iterator
 
-from . import Error
 from .pysyncobj import SyncObjConsumer, replicated
-from .strict import Lock
+from .pysyncobj._lock_manager import ReplLockManager
+
+__all__ = ["ReplCounter", "ReplDict", "ReplList", "ReplLockManager", "ReplPriorityQueue", "ReplQueue", "ReplSet"]
+
+
+def _keyword(theirs: str, ours: str) -> Callable[[Any], Any]:
+    """Also accepts PySyncObj's name for a parameter."""
+    def decorate(method: Any) -> Any:
+        @functools.wraps(method)
+        def renamed(*arguments: Any, **named: Any) -> Any:
+            return method(*arguments, **{ours if key == theirs else key: value for key, value in named.items()})
+        return renamed
+    return decorate
+
+
+def _order(item: Any) -> str:
+    """A sort key that is the same in every process, unlike the order of a set."""
+    if isinstance(item, (frozenset, tuple)):
+        keys = [_order(one) for one in item]
+        return repr(sorted(keys) if isinstance(item, frozenset) else tuple(keys))
+    return repr(item)
 
 
 class ReplCounter(SyncObjConsumer):
     def __init__(self) -> None:
+        super().__init__()
         self.__count: Any = 0
 
     @replicated
+    @_keyword("newValue", "value")
     def set(self, value: Any) -> Any:
         self.__count = value
         return value
@@ -46,9 +68,11 @@ class _Container(SyncObjConsumer):
     """What containers have in common."""
 
     def __init__(self, data: Any) -> None:
+        super().__init__()
         self._data = data
 
     @replicated
+    @_keyword("newData", "data")
     def reset(self, data: Any) -> None:
         self._data = data
 
@@ -77,6 +101,7 @@ class ReplList(_Container):
         super().__init__([])
 
     @replicated
+    @_keyword("newValue", "value")
     def set(self, position: int, value: Any) -> None:
         self._data[position] = value
 
@@ -85,35 +110,41 @@ class ReplList(_Container):
         self._data.append(item)
 
     @replicated
+    @_keyword("other", "items")
     def extend(self, items: Any) -> None:
         self._data.extend(items)
 
     @replicated
+    @_keyword("element", "item")
     def insert(self, position: int, item: Any) -> None:
         self._data.insert(position, item)
 
     @replicated
+    @_keyword("element", "item")
     def remove(self, item: Any) -> None:
         self._data.remove(item)
 
     @replicated
-    def pop(self, position: int = -1) -> Any:
-        return self._data.pop(position)
+    def pop(self, position: int | None = None) -> Any:
+        return self._data.pop(-1 if position is None else position)
 
     @replicated
     def sort(self, reverse: bool = False) -> None:
         self._data.sort(reverse=reverse)
 
+    @_keyword("element", "item")
     def index(self, item: Any) -> int:
         return self._data.index(item)
+
+    @_keyword("element", "item")
+    def count(self, item: Any) -> int:
+        return self._data.count(item)
 
     def get(self, position: int) -> Any:
         return self._data[position]
 
     __getitem__ = get
-
-    def __setitem__(self, position: int, value: Any) -> None:
-        self.set(position, value)
+    __setitem__ = set
 
 
 class ReplDict(_Container):
@@ -151,8 +182,7 @@ class ReplDict(_Container):
     def __getitem__(self, key: Any) -> Any:
         return self._data[key]
 
-    def __setitem__(self, key: Any, value: Any) -> None:
-        self.set(key, value)
+    __setitem__ = set
 
 
 class ReplSet(_Container):
@@ -170,6 +200,14 @@ class ReplSet(_Container):
     @replicated
     def discard(self, item: Any) -> None:
         self._data.discard(item)
+
+    @replicated
+    def pop(self) -> Any:
+        if not self._data:
+            raise KeyError("pop from an empty set")
+        item = min(self._data, key=_order)
+        self._data.remove(item)
+        return item
 
     @replicated
     def update(self, other: Any) -> None:
@@ -219,28 +257,3 @@ class ReplPriorityQueue(ReplQueue):
 
     def _get(self) -> Any:
         return heapq.heappop(self._data)
-
-
-class ReplLockManager(SyncObjConsumer):
-    """Locks of this node. Whoever is silent for autoUnlockTime seconds loses them."""
-
-    def __init__(self, autoUnlockTime: float = 10) -> None:
-        self._ttl = autoUnlockTime
-
-    def _lock(self, name: str) -> Lock:
-        if self._sync_strict is None:
-            raise RuntimeError("it is no consumer of a SyncObj yet")
-        return self._sync_strict.lock(name, ttl=self._ttl)
-
-    def tryAcquire(self, name: str, sync: bool = True) -> bool:
-        """It always waits for the answer, though not for the lock; `sync` may be given as elsewhere."""
-        try:
-            return self._lock(name).acquire(wait=False)
-        except Error:
-            return self.isAcquired(name)  # this node has it, or asks for it already
-
-    def isAcquired(self, name: str) -> bool:
-        return self._lock(name).is_held
-
-    def release(self, name: str) -> None:
-        self._lock(name).release()

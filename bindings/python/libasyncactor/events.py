@@ -32,6 +32,19 @@ class LinkDownEvent(Event):
 
 
 @dataclasses.dataclass(frozen=True)
+class TransportUpEvent(Event):
+    """One of several transports has come up."""
+
+    url: str
+
+
+@dataclasses.dataclass(frozen=True)
+class TransportDownEvent(Event):
+    url: str
+    reason: str
+
+
+@dataclasses.dataclass(frozen=True)
 class SetupEvent(Event):
     version: int
     cycle: float

@@ -10,26 +10,22 @@ doc/objects.md names the objects and their operations. Times are seconds.
 """
 from __future__ import annotations
 
-import atexit
 import json
 import threading
-from typing import Any, Protocol
+from typing import Any, Callable, Mapping, Protocol
 
-from . import Actor, Error, _check, _ns, _text
+from . import _cbor
 from ._binding import ffi, lib
+from ._native import Error, FilePath, Handle, Text, check, configure, encode, nanoseconds, text
+from ._waiting import in_thread, link_thread, refuse_in_callback
+from .actor import Actor
+from .locks import CallError, Lock
+
+__all__ = ["CallError", "Lock", "OwnObject", "Strict"]
 
 _ROOM = 65536 + 16  # what an answer may have
-_TIMES = {"election", "replace"}
 
-
-class CallError(RuntimeError):
-    """What a call came to that was not carried out as asked: `result` is "none", "held", "full", "bad",
-    "no-leader", "busy", "denied", or "unknown" (perhaps carried out). `answer` is what was said to it."""
-
-    def __init__(self, result: str, answer: Any = None) -> None:
-        super().__init__(result if answer is None else f"{result}: {answer}")
-        self.result = result
-        self.answer = answer
+OnAnswer = Callable[[int, bytes], None]
 
 
 class OwnObject(Protocol):
@@ -42,14 +38,6 @@ class OwnObject(Protocol):
 
 
 # --- What the loop's thread calls ----------------------------------------------------------------
-
-_thread = threading.local()
-
-
-def refuse_in_callback() -> None:
-    """Answers come from the loop's thread: whoever waits for one there waits for ever."""
-    if getattr(_thread, "is_the_loop", False):
-        raise Error(lib.ACTOR_ESTATE)
 
 
 @ffi.def_extern(error=lib.ACTOR_BAD)
@@ -80,92 +68,78 @@ def own_load(handle: Any, read: Any, source: Any) -> int:
 
 @ffi.def_extern()
 def strict_answered(handle: Any, result: int, answer: Any, length: int, _index: int) -> None:
-    _thread.is_the_loop = True
-    ffi.from_handle(handle)(result, bytes(ffi.buffer(answer, length)) if length > 0 else b"")
-
-
-@ffi.def_extern()
-def strict_locked(handle: Any, _name: Any, until_ns: int, token: int, reason: Any) -> None:
-    _thread.is_the_loop = True
-    ffi.from_handle(handle)._on_news(until_ns, token, "" if reason == ffi.NULL else _text(reason))
+    # Pending calls also complete in the thread that closes the member.
+    was_current, link_thread.is_current = getattr(link_thread, "is_current", False), True
+    try:
+        ffi.from_handle(handle)(result, bytes(ffi.buffer(answer, length)) if length > 0 else b"")
+    finally:
+        link_thread.is_current = was_current
 
 
 @ffi.def_extern()
 def strict_closed(handle: Any) -> None:
-    ffi.from_handle(handle).set()
+    ffi.from_handle(handle)._closed.set()
 
 
 _OWN_OPS = ffi.new("struct actor_object_ops *", {"apply": lib.own_apply, "save": lib.own_save,
                                                  "load": lib.own_load})
 
 
-# --- Values as CBOR, by way of JSON --------------------------------------------------------------
-
-
-def _write(arguments: tuple[Any, ...]) -> bytes:
-    text = json.dumps(arguments).encode()
-    room = ffi.new("char[]", _ROOM)
-    return ffi.buffer(room, _check(lib.actor_json_to_cbor(text, room, _ROOM)))[:]
-
-
-def _read(answer: bytes) -> Any:
-    if not answer:
-        return None
-    room = ffi.new("char[]", 8 * _ROOM)
-    _check(lib.actor_cbor_to_json(answer, len(answer), room, 8 * _ROOM))
-    return json.loads(ffi.string(room))
-
-
 # --- A member ------------------------------------------------------------------------------------
 
 
 class Strict:
-    """Makes the actor's group a strict one; everybody in the group has to do so.
+    """Makes the actor's group a strict one, and starts the actor. All nodes of the group must do so.
 
-    Settings are those of actor_strict_config_set_...(): store (a file; without it only memory), expect,
-    voters, votes, key_file, listen, address, election, replace, memory. objects: those of the program's
-    own, by name; on all members the same ones, in the same order. Calls block, and may come from any
-    thread; on asyncio use loop.run_in_executor().
+    objects: the program's own objects by name, in the same order on all members.
+    reset: deletes the stored state, so that the node starts as a new member.
+    The other settings are those of actor_strict_config_set_...() in strict.h.
+
+    Any thread may use a member. call() blocks, so on asyncio use asyncio.to_thread().
     """
 
-    def __init__(self, actor: Actor, *, objects: dict[str, OwnObject] | None = None, **settings: Any) -> None:
+    def __init__(self, actor: Actor, *, objects: Mapping[str, OwnObject] | None = None,
+                 store: FilePath | None = None, key_file: FilePath | None = None, expect: int | None = None,
+                 voters: int | None = None, votes: bool | None = None, listen: Text | None = None,
+                 address: Text | None = None, election: float | None = None, replace: float | None = None,
+                 memory: int | None = None, reset: bool = False) -> None:
         config = ffi.gc(lib.actor_strict_config_new(), lib.actor_strict_config_free)
-        self._handles = [ffi.new_handle(own) for own in (objects or {}).values()]
-        for name, handle in zip(objects or {}, self._handles):
-            _check(lib.actor_strict_config_add_object(config, name.encode(), _OWN_OPS, handle),
-                   _text(lib.actor_strict_config_why(config)))
-        for key, setting in settings.items():
-            setter = getattr(lib, "actor_strict_config_set_" + key, None)
-            if setter is None:
-                raise TypeError(f"there is no setting {key!r}")
-            code = setter(config, setting.encode() if isinstance(setting, str) else
-                          _ns(setting) if key in _TIMES else setting)
-            _check(code, _text(lib.actor_strict_config_why(config)) if code < 0 else "")
-        made = ffi.new("struct actor_strict **")
-        code = lib.actor_strict_new(made, actor._actor, config)
-        _check(code, _text(lib.actor_strict_config_why(config)) if code < 0 else "")
-        self._strict = made[0]
+        self._objects = {name: ffi.new_handle(own) for name, own in (objects or {}).items()}
+        for name, handle in self._objects.items():
+            check(lib.actor_strict_config_add_object(config, encode(name), _OWN_OPS, handle),
+                  lib.actor_strict_config_why(config))
+        configure("actor_strict_config", config, {
+            "store": store, "key_file": key_file, "expect": expect, "voters": voters, "votes": votes,
+            "listen": listen, "address": address, "election": election, "replace": replace, "memory": memory})
+        if reset:
+            check(lib.actor_strict_config_reset(config, ffi.NULL), lib.actor_strict_config_why(config))
+        self._actor = actor
+        self._handle = Handle("this member has left the group")
+        self._context = ffi.new_handle(self)
+        self._closed = threading.Event()
         self._pending: set[Any] = set()
-        self._locks: dict[str, Any] = {}  # handles of those that the library may still tell of
-        actor.link._start()
-        atexit.register(self.close)  # its thread is not to call Python once that has ended
+        self._open(config)
+
+    def _open(self, config: Any) -> None:
+        made = ffi.new("struct actor_strict **")
+        self._actor.link._open()
+        try:
+            with self._actor._handle as actor:
+                check(lib.actor_strict_new(made, actor, config), lib.actor_strict_config_why(config))
+            self._handle.set(made[0])
+            self._actor._strict = self
+        finally:
+            self._actor.start()
 
     def close(self) -> None:
-        """Leaves; a leader hands over first. Before the actor is closed."""
-        strict, self._strict = self._strict, ffi.NULL
-        if strict != ffi.NULL:
-            atexit.unregister(self.close)
-            closed = threading.Event()
-            handle = ffi.new_handle(closed)
-            lib.actor_strict_on_closed(strict, lib.strict_closed, handle)
+        """Leaves the group; a leader hands over first. Closing the actor also does this."""
+        if self._handle:
+            refuse_in_callback()
+        strict = self._handle.take("this member has left the group")
+        if strict is not None:
+            lib.actor_strict_on_closed(strict, lib.strict_closed, self._context)
             lib.actor_strict_free(strict)
-            closed.wait(5)
-
-    @property
-    def _member(self) -> Any:
-        if self._strict == ffi.NULL:
-            raise Error(lib.ACTOR_ESTATE, "this member has left the group")
-        return self._strict
+            self._closed.wait(5)
 
     def __enter__(self) -> Strict:
         return self
@@ -173,101 +147,68 @@ class Strict:
     def __exit__(self, *_: object) -> None:
         self.close()
 
-    def call(self, name: str, operation: str, *arguments: Any, timeout: float = 10) -> Any:
-        """Carries out an operation once, on all members; returns its answer."""
-        room, length = ffi.new("char[]", _ROOM), ffi.new("size_t *", _ROOM)
-        given = _write(arguments)
-        return self._result(_check_error(lib.actor_call_wait(
-            self._member, name.encode(), operation.encode(), given, len(given), _ns(timeout), room, length,
-            ffi.NULL)), ffi.buffer(room, length[0])[:])
+    async def __aenter__(self) -> Strict:
+        return self
+
+    async def __aexit__(self, *_: object) -> None:
+        await in_thread(self.close)
+
+    def _request(self, on_answer: OnAnswer, function: Any, *arguments: Any) -> None:
+        """Calls a C function whose last parameters are an actor_answer_fn and its context."""
+        def answered(result: int, answer: bytes) -> None:
+            self._pending.discard(handles.pop())
+            on_answer(result, answer)
+        handles = [ffi.new_handle(answered)]
+        with self._handle as strict:
+            self._pending.add(handles[0])
+            code = function(strict, *arguments, lib.strict_answered, handles[0])
+        if code < 0:
+            self._pending.discard(handles.pop())
+        check(code)
 
     @staticmethod
-    def _result(result: int, answer: bytes) -> Any:
-        if result != lib.ACTOR_DONE:
-            raise CallError(_text(lib.actor_result_name(result)), _read(answer))
-        return _read(answer)
+    def _wait(request: Callable[[OnAnswer], None]) -> Any:
+        refuse_in_callback()
+        answers: list[tuple[int, bytes]] = []
+        is_answered = threading.Event()
 
-    def send(self, name: str, operation: str, arguments: bytes, timeout: float, on_answer: Any) -> None:
-        """The same without waiting: `arguments` and the answer are CBOR. on_answer(result, answer) comes from
-        the link's thread."""
         def answered(result: int, answer: bytes) -> None:
-            self._pending.discard(handle)
-            on_answer(result, answer)
-        member, handle = self._member, ffi.new_handle(answered)
-        self._pending.add(handle)
-        code = lib.actor_call(member, name.encode(), operation.encode(), arguments, len(arguments),
-                              _ns(timeout), lib.strict_answered, handle)
-        if code < 0:
-            self._pending.discard(handle)
-        _check(code)
+            answers.append((result, answer))
+            is_answered.set()
+        request(answered)
+        is_answered.wait()
+        result, answer = answers[0]
+        if result != lib.ACTOR_DONE:
+            raise CallError(text(lib.actor_result_name(result)), _cbor.loads(answer))
+        return _cbor.loads(answer)
 
-    def lock(self, name: str, *, ttl: float = 10) -> Lock:
-        """`with shared.lock(name) as lock` stands in line for it."""
-        return Lock(self, name, ttl)
+    def call(self, name: Text, operation: Text, *arguments: Any, timeout: float = 10) -> Any:
+        """Applies an operation once on all members, and returns its response. Values are JSON values or bytes."""
+        return self._wait(lambda answered: self.send(name, operation, _cbor.dumps(arguments), timeout, answered))
+
+    def send(self, name: Text, operation: Text, arguments: bytes, timeout: float, on_answer: OnAnswer) -> None:
+        """Like call(), but in CBOR and without waiting. The link's thread calls on_answer(result, answer)."""
+        try:
+            self._request(on_answer, lib.actor_call, encode(name), encode(operation), arguments, len(arguments),
+                          nanoseconds(timeout))
+        except Error as error:
+            if error.code != lib.ACTOR_EINVAL:
+                raise
+            raise Error(error.code, f"the call is malformed, or exceeds the limit of 64 KiB (its arguments have "
+                        f"{len(arguments)} bytes)") from None
+
+    def lock(self, name: Text, *, ttl: float = 10, timeout: float | None = None) -> Lock:
+        """`with shared.lock(name) as lock` waits for the lock and holds it; see Lock."""
+        return Lock(self, name, ttl, timeout)
 
     def create(self) -> None:
-        """Founds a cluster with this node as its first member, where `expect` does not."""
-        refuse_in_callback()
-        answers: list[int] = []
-        over = threading.Event()
-        handle = ffi.new_handle(lambda result, _: (answers.append(result), over.set()))
-        _check(lib.actor_strict_create(self._member, lib.strict_answered, handle))
-        over.wait()
-        self._result(answers[0], b"")
+        """Bootstraps a cluster with this node as its first member, where `expect` does not."""
+        self._wait(lambda answered: self._request(answered, lib.actor_strict_create))
 
     @property
     def status(self) -> dict[str, Any]:
-        """How things stand: "leader", "term", "members", ..."""
-        room = ffi.new("char[]", _ROOM)
-        _check(lib.actor_strict_status(self._member, room, _ROOM))
-        return json.loads(ffi.string(room))
-
-
-def _check_error(code: int) -> int:
-    """Results of a call are small; what is below them is an error of the library."""
-    return code if code >= lib.ACTOR_UNKNOWN else _check(code)
-
-
-class Lock:
-    """A lock that one node has at a time. It is lost where its holder is silent for `ttl`."""
-
-    def __init__(self, strict: Strict, name: str, ttl: float) -> None:
-        self._strict = strict
-        self._ttl = ttl
-        self._news = threading.Event()
-        self.name = name
-        self.token = 0   # grows from holder to holder: whatever is written under the lock may tell it
-        self.reason = ""  # why it was not to be had, or is lost
-
-    def _on_news(self, _until_ns: int, token: int, reason: str) -> None:
-        self.token, self.reason = token, reason
-        self._news.set()
-
-    def acquire(self, wait: bool = True) -> bool:
-        """Takes it, if need be in line. False: another has it (`reason`). Blocks while the group has no leader."""
-        refuse_in_callback()
-        self._news.clear()
-        handle = ffi.new_handle(self)
-        _check(lib.actor_lock(self._strict._member, self.name.encode(), _ns(self._ttl), wait, lib.strict_locked,
-                              handle))
-        self._strict._locks[self.name] = handle
-        self._news.wait()
-        return self.is_held
-
-    @property
-    def is_held(self) -> bool:
-        """By the clock now. Ask before each deed."""
-        return lib.actor_locked_until(self._strict._member, self.name.encode()) != 0
-
-    def release(self) -> None:
-        """Gives it up. Nothing happens where it is lost already."""
-        lib.actor_unlock(self._strict._member, self.name.encode())
-        self._strict._locks.pop(self.name, None)
-
-    def __enter__(self) -> Lock:
-        if not self.acquire():
-            raise CallError(self.reason)
-        return self
-
-    def __exit__(self, *_: object) -> None:
-        self.release()
+        """The member's status: "leader", "term", "members", ..."""
+        buffer = ffi.new("char[]", _ROOM)
+        with self._handle as strict:
+            check(lib.actor_strict_status(strict, buffer, _ROOM))
+        return json.loads(ffi.string(buffer))

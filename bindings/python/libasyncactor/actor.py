@@ -1,0 +1,271 @@
+# SPDX-License-Identifier: MIT
+"""A node's membership in one group."""
+from __future__ import annotations
+
+import dataclasses
+import enum
+import json
+import logging
+import os
+import threading
+from typing import TYPE_CHECKING, Any, AsyncIterator, Callable, Iterator, Mapping, Sequence
+
+from ._binding import ffi, lib
+from ._native import Error, FilePath, Handle, Text, check, configure, encode, nanoseconds, text
+from ._waiting import in_thread
+from .events import Event, Value
+from .leadership import Leadership
+from .link import NOT_STARTED, Link
+
+if TYPE_CHECKING:
+    from .strict import Strict
+
+
+class Role(enum.IntFlag):
+    """The roles that a node can hold."""
+
+    NONE = 0
+    TURN = lib.ACTOR_ROLE_TURN
+    STEADY = lib.ACTOR_ROLE_STEADY
+    INDEX = lib.ACTOR_ROLE_INDEX
+
+
+@dataclasses.dataclass(frozen=True)
+class Params:
+    """The parameters that a group uses."""
+
+    version: int
+    cycle: float
+    gap: float
+    nodes: int
+    splits: int
+    n_hosts: int
+    force_in: bool
+
+
+@ffi.def_extern()
+def take_member(names: Any, name: Any, index: int) -> None:
+    ffi.from_handle(names).append((index, text(name)))
+
+
+@ffi.def_extern()
+def actor_told(receiver: Any, _actor: Any, sender: Any, payload: Any, length: int) -> None:
+    ffi.from_handle(receiver)(text(sender), bytes(ffi.buffer(payload, length)))
+
+
+class Actor:
+    """A node's membership in a group: `with Actor(url, group) as actor`, or `async with`.
+
+    link: a URL or a list of URLs for a connection of its own, or a Link that several groups share.
+    name to log: the settings of that connection; see Link.
+    value to enabled: the settings of actor_config_set_...() in actor.h. A value of None means "not ready".
+
+    Nothing is opened before start() or `with`. Any thread may use a started actor.
+    """
+
+    def __init__(self, link: Text | Sequence[Text] | Link = "local:", group: Text = "default", *,
+                 name: Text | None = None, prefix: Text | None = None, user: Text | None = None,
+                 password: Text | None = None, password_file: FilePath | None = None, ca: FilePath | None = None,
+                 cert: FilePath | None = None, key: FilePath | None = None, keys: FilePath | None = None,
+                 client_id: Text | None = None, address: Text | None = None, keepalive: float | None = None,
+                 tags: Mapping[str, str] | None = None, log: logging.Logger | None = None,
+                 value: Value = 0, lease: float | None = None, version: int | None = None,
+                 cycle: float | None = None, gap: float | None = None, nodes: int | None = None,
+                 splits: int | None = None, n_hosts: int | None = None, settle: float | None = None,
+                 drain: float | None = None, prefer: int | None = None, never: bool | None = None,
+                 preempt: bool | None = None, locked: bool | None = None, enabled: bool | None = None) -> None:
+        self.group = os.fsdecode(group)
+        self._config = config = ffi.gc(lib.actor_config_new(), lib.actor_config_free)
+        configure("actor_config", config, {
+            "group": group, "value": json.dumps(value), "lease": lease, "version": version, "cycle": cycle,
+            "gap": gap, "nodes": nodes, "splits": splits, "n_hosts": n_hosts, "settle": settle, "drain": drain,
+            "prefer": prefer, "never": never, "preempt": preempt, "locked": locked, "enabled": enabled})
+        check(lib.actor_config_check(config), lib.actor_config_why(config))
+        connection: dict[str, Any] = {
+            "prefix": prefix, "user": user, "password": password, "password_file": password_file, "ca": ca,
+            "cert": cert, "key": key, "keys": keys, "client_id": client_id, "address": address,
+            "keepalive": keepalive, "tags": tags, "log": log}
+        given = [setting for setting, choice in connection.items() if choice is not None]
+        if isinstance(link, Link) and given:
+            raise TypeError(f"{given[0]} is a setting of the shared link; pass it to Link()")
+        self._owns_link = not isinstance(link, Link)
+        self.link = link if isinstance(link, Link) else Link(link, name=name, **connection)
+        self._handle = Handle(NOT_STARTED)
+        self._steady_epoch = ffi.new("uint64_t *")  # written by the link's thread; 0 without the role
+        self._strict: Strict | None = None
+        self._has_joined = False
+        if self.link._handle:
+            self._join()
+        self.link._actors.append(self)
+
+    # --- Starting and closing ---
+
+    def _join(self) -> None:
+        made = ffi.new("struct actor **")
+        self._steady_epoch[0] = 0
+        self._leaderships: set[Leadership] = set()  # the blocks for which the lease is retained
+        self._retaining = threading.Lock()
+        with self.link._handle as link:
+            check(lib.actor_new(made, link, self._config, ffi.addressof(lib, "note_epoch_and_keep"),
+                                self._steady_epoch), lib.actor_config_why(self._config))
+        self._handle.set(made[0])
+        self._has_joined = True
+
+    def _abandon(self) -> None:
+        self._handle.abandon()
+        if self._strict is not None:
+            self._strict._handle.abandon()
+
+    def _close_strict(self) -> None:
+        if self._strict is not None:
+            self._strict.close()
+
+    def start(self) -> Actor:
+        """Joins the group. In a forked child, the actor joins as a new node."""
+        self.link.start()
+        return self
+
+    def close(self) -> None:
+        """Leaves the group, and closes the link unless it is shared."""
+        if self._owns_link:
+            self.link.close()
+        elif self in self.link._actors:
+            self._close_strict()
+            lib.actor_free(self._handle.take("the actor is closed") or ffi.NULL)
+            self.link._actors.remove(self)
+
+    def __enter__(self) -> Actor:
+        return self.start()
+
+    def __exit__(self, *_: object) -> None:
+        self.close()
+
+    async def __aenter__(self) -> Actor:
+        return self.start()
+
+    async def __aexit__(self, *_: object) -> None:
+        await in_thread(self.close)
+
+    # --- Events and messages ---
+
+    def _own_link(self) -> Link:
+        if not self._owns_link:
+            raise TypeError("several groups share this link: take the events from the link")
+        return self.link
+
+    def __iter__(self) -> Iterator[Event]:
+        return iter(self._own_link())
+
+    def __aiter__(self) -> AsyncIterator[Event]:
+        return self._own_link().__aiter__()
+
+    def _receive(self, receiver: Callable[[str, bytes], None]) -> None:
+        """Before the start, sets the function that the link's thread calls with each message's sender and payload."""
+        self._receiver = ffi.new_handle(receiver)
+        lib.actor_config_set_told(self._config, lib.actor_told, self._receiver)
+
+    def _tell(self, payload: bytes) -> bool:
+        """Broadcasts a message, without any guarantee of delivery."""
+        with self._handle as actor:
+            return bool(lib.actor_tell(actor, payload, len(payload)) == 0)
+
+    # --- Current state ---
+
+    def leadership(self, timeout: float | None = None) -> Leadership:
+        """`with actor.leadership() as lead:` waits until this node is the steady leader; see Leadership."""
+        return Leadership(self, timeout)
+
+    def _ask_roles(self, function: Any, *arguments: int) -> int:
+        """An actor that was closed, or inherited through fork(), has no roles."""
+        try:
+            with self._handle as actor:
+                return int(function(actor, *arguments))
+        except Error:
+            if self._has_joined:
+                return 0
+            raise
+
+    def may_act(self, roles: Role = Role.TURN, seconds: float = 0) -> bool:
+        """Returns whether this node holds the roles for at least that long. Call it before each protected action."""
+        return bool(self._ask_roles(lib.actor_may_act, roles, nanoseconds(seconds)))
+
+    @property
+    def role(self) -> Role:
+        return Role(self._ask_roles(lib.actor_role))
+
+    @property
+    def epoch(self) -> int | None:
+        """The fencing token while this node is the steady leader, else None."""
+        return (lib.read_epoch(self._steady_epoch) or None) if self.may_act(Role.STEADY) else None
+
+    def _name(self, getter: Any) -> str | None:
+        name = ffi.new("char[65]")
+        with self._handle as actor:
+            return text(name) if check(getter(actor, name, len(name))) > 0 else None
+
+    @property
+    def leader(self) -> str | None:
+        return self._name(lib.actor_leader)
+
+    @property
+    def steady_leader(self) -> str | None:
+        return self._name(lib.actor_steady_leader)
+
+    @property
+    def index(self) -> tuple[int, int] | None:
+        """This node's index and the number of members."""
+        total = ffi.new("uint32_t *")
+        with self._handle as actor:
+            index = lib.actor_index(actor, total)
+        return (index, total[0]) if index > 0 else None
+
+    @property
+    def members(self) -> list[str]:
+        """The names of all members, including this node, in index order."""
+        members: list[tuple[int, str]] = []
+        with self._handle as actor:
+            lib.actor_members(actor, lib.take_member, ffi.new_handle(members))
+        return [name for _, name in sorted(members)]
+
+    @property
+    def params(self) -> Params:
+        params = ffi.new("struct actor_params *")
+        self._call(lib.actor_params, params)
+        return Params(params.version, params.cycle_ns / 1e9, params.gap_ns / 1e9, params.nodes,
+                      params.splits, params.n_hosts, bool(params.force_in))
+
+    @property
+    def value(self) -> Value:
+        buffer = ffi.new("char[4096]")
+        self._call(lib.actor_value, buffer, len(buffer))
+        return json.loads(ffi.string(buffer))
+
+    @value.setter
+    def value(self, value: Value) -> None:
+        self._call(lib.actor_set_value, json.dumps(value).encode())
+
+    # --- Requests ---
+
+    def _call(self, function: Any, *arguments: Any) -> None:
+        with self._handle as actor:
+            check(function(actor, *arguments))
+
+    def enable(self) -> None:
+        self._call(lib.actor_enable)
+
+    def disable(self) -> None:
+        self._call(lib.actor_disable)
+
+    def hand_over(self, node: Text) -> None:
+        """Hands the turn to `node`."""
+        self._call(lib.actor_hand_over, encode(node))
+
+    def hand_over_steady(self, node: Text | None = None) -> None:
+        """Hands the steady role to `node`, or to the next candidate."""
+        self._call(lib.actor_hand_over_steady, ffi.NULL if node is None else encode(node))
+
+    def drained(self) -> None:
+        self._call(lib.actor_drained)
+
+    def away(self, seconds: float) -> None:
+        self._call(lib.actor_away, nanoseconds(seconds))

@@ -1,0 +1,219 @@
+# SPDX-License-Identifier: MIT
+"""A node's connection to its transports, with the thread that serves it."""
+from __future__ import annotations
+
+import atexit
+import logging
+import os
+import socket
+import weakref
+from typing import TYPE_CHECKING, Any, AsyncIterator, Iterator, Mapping, Sequence
+
+from . import events
+from ._binding import ffi, lib
+from ._names import claim_name
+from ._native import Error, FilePath, Handle, Text, check, configure, encode, nanoseconds, text
+from ._waiting import in_thread, refuse_in_callback, wait_readable
+from .events import Event
+
+if TYPE_CHECKING:
+    from .actor import Actor
+
+NOT_STARTED = "the actor was never started; use `with actor:` or call start()"
+
+_LOG_LEVELS = {3: logging.ERROR, 4: logging.WARNING, 5: logging.INFO}
+_links: weakref.WeakSet[Link] = weakref.WeakSet()
+_open_links: set[Link] = set()  # the C library points into these objects
+_inherits_mqtt = False
+
+
+@ffi.def_extern()
+def link_logged(logger: Any, level: int, line: Any) -> None:
+    ffi.from_handle(logger).log(_LOG_LEVELS.get(level, logging.DEBUG), "%s", text(line))
+
+
+def _read_event(event: Any) -> Event:
+    buffer = ffi.new("char[]", lib.ACTOR_EVENT_JSON_MAX)
+    check(lib.actor_event_json(event, buffer, lib.ACTOR_EVENT_JSON_MAX))
+    return events.read(ffi.string(buffer), event.skipped)
+
+
+class Link:
+    """A connection that several groups can share; `for event in link` yields the events of all of them.
+
+    url: "local:", "mqtt://HOST", "mqtts://HOST", "serf://HOST" or "udp://ADDRESS". A list of up to four
+        URLs uses them all at once, and needs `keys`; the login and TLS settings then apply to the first.
+    name: the node's name. The default is the host name; further processes on the host get HOST-2, HOST-3, ...
+    log: a logger for the library's messages.
+    The other settings are those of actor_link_config_set_...() in actor.h.
+
+    Nothing is opened before start() or `with`, so the object may be created before a fork.
+    """
+
+    def __init__(self, url: Text | Sequence[Text] = "local:", *, name: Text | None = None, prefix: Text | None = None,
+                 user: Text | None = None, password: Text | None = None, password_file: FilePath | None = None,
+                 ca: FilePath | None = None, cert: FilePath | None = None, key: FilePath | None = None,
+                 keys: FilePath | None = None, client_id: Text | None = None, address: Text | None = None,
+                 keepalive: float | None = None, tags: Mapping[str, str] | None = None,
+                 log: logging.Logger | None = None) -> None:
+        self._urls = [encode(one) for one in ([url] if isinstance(url, (str, bytes)) else url)]
+        if not self._urls:
+            raise ValueError("the list of URLs is empty")
+        self._config = config = ffi.gc(lib.actor_link_config_new(), lib.actor_link_config_free)
+        configure("actor_link_config", config, {
+            "url": self._urls[0], "name": name, "prefix": prefix, "password_file": password_file, "ca": ca,
+            "cert": cert, "key": key, "keys": keys, "client_id": client_id, "address": address,
+            "keepalive": keepalive})
+        for added in self._urls[1:]:
+            lib.actor_link_config_add_url(config, added)
+        if user is not None or password is not None:
+            lib.actor_link_config_set_login(config, encode(user or ""), encode(password or ""))
+        for tag, value in (tags or {}).items():
+            lib.actor_link_config_set_tag(config, encode(tag), encode(value))
+        self._logger = ffi.new_handle(log)
+        if log is not None:
+            lib.actor_link_config_set_log(config, lib.ACTOR_LOG_NOTICE, lib.link_logged, self._logger)
+        check(lib.actor_link_config_check(config), lib.actor_link_config_why(config))
+        self._name_scope = encode(prefix or "actor") if name is None else None
+        self._name_claim: socket.socket | None = None
+        self._handle = Handle(NOT_STARTED)
+        self._actors: list[Actor] = []
+        self._is_started = False
+        _links.add(self)
+
+    @property
+    def name(self) -> str:
+        with self._handle as link:
+            return text(lib.actor_link_name(link))
+
+    @property
+    def is_up(self) -> bool:
+        if not self._handle:
+            return False
+        with self._handle as link:
+            return bool(lib.actor_link_is_up(link))
+
+    @property
+    def _uses_mqtt(self) -> bool:
+        return any(url.lower().startswith((b"mqtt", b"tcp:", b"ssl:")) for url in self._urls)
+
+    def _open(self) -> None:
+        """Opens the link and joins its groups, without starting the thread."""
+        if self._handle:
+            return
+        if _inherits_mqtt and self._uses_mqtt:
+            raise Error(lib.ACTOR_ESTATE, "MQTT cannot be used after fork() if the parent has an open MQTT link; "
+                        "start actors after the fork")
+        try:
+            if self._name_scope is not None:
+                groups = sorted(encode(actor.group) for actor in self._actors)
+                name, self._name_claim = claim_name(b"/".join([self._name_scope, *groups]))
+                lib.actor_link_config_set_name(self._config, encode(name))
+            made = ffi.new("struct actor_link **")
+            check(lib.actor_link_new(made, self._config), lib.actor_link_config_why(self._config))
+            self._handle.set(made[0])
+            _open_links.add(self)
+            for actor in self._actors:
+                actor._join()
+        except BaseException:
+            self.close()
+            raise
+
+    def start(self) -> None:
+        """Connects and joins the groups. In a forked child, the link becomes a new node."""
+        self._open()
+        if not self._is_started:
+            with self._handle as link:
+                check(lib.actor_link_start(link))
+            self._is_started = True
+
+    def close(self) -> None:
+        """Gives up all roles, leaves all groups and disconnects. Takes at most 2 s."""
+        if self._handle:
+            refuse_in_callback()
+        for actor in self._actors:
+            actor._close_strict()
+        link = self._handle.take("the link is closed")
+        if link is not None:
+            actors = [actor._handle.take("the actor is closed") for actor in self._actors]
+            if self._is_started:
+                lib.actor_link_shutdown(link)
+                lib.actor_link_run(link)
+            for pointer in actors:
+                lib.actor_free(pointer or ffi.NULL)
+            lib.actor_link_free(link)
+        self._release()
+
+    def _release(self) -> None:
+        self._is_started = False
+        _open_links.discard(self)
+        if self._name_claim is not None:
+            self._name_claim.close()
+
+    def __enter__(self) -> Link:
+        self.start()
+        return self
+
+    def __exit__(self, *_: object) -> None:
+        self.close()
+
+    async def __aenter__(self) -> Link:
+        return self.__enter__()
+
+    async def __aexit__(self, *_: object) -> None:
+        await in_thread(self.close)
+
+    def _next_event(self, timeout: float) -> Event | None:
+        """Another thread, or a signal handler, may close the link meanwhile."""
+        event = ffi.new("struct actor_event **")
+        try:
+            with self._handle as link:
+                is_taken = check(lib.actor_link_next(link, event, nanoseconds(timeout))) == 1
+                return _read_event(event[0]) if is_taken and self._handle else None
+        except Error:
+            if self._handle:
+                raise
+            return None
+
+    def __iter__(self) -> Iterator[Event]:
+        """Yields events until the link is closed."""
+        with self._handle:  # raises unless the link is open
+            pass
+        while self._handle:
+            if event := self._next_event(0.2):  # the timeout lets signal handlers run
+                yield event
+
+    async def __aiter__(self) -> AsyncIterator[Event]:
+        with self._handle as link:
+            fd = os.dup(check(lib.actor_link_events_fd(link)))  # close() must not take it from a waiting task
+        try:
+            while self._handle:
+                event = self._next_event(0)
+                if event is not None:
+                    yield event
+                else:
+                    await wait_readable(fd)
+        finally:
+            os.close(fd)
+
+
+def _abandon_links() -> None:
+    """Runs in a forked child, which must neither act in the parent's roles nor speak in its name."""
+    global _inherits_mqtt
+    for link in list(_links):
+        if link._handle:
+            _inherits_mqtt |= link._uses_mqtt
+            for actor in link._actors:
+                actor._abandon()
+            link._handle.abandon()
+            link._release()
+
+
+@atexit.register
+def _close_links() -> None:
+    """Ends the links' threads, which must not call into a finalized interpreter."""
+    for link in list(_open_links):
+        link.close()
+
+
+os.register_at_fork(after_in_child=_abandon_links)
