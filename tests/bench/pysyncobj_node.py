@@ -3,7 +3,8 @@
 """A node of PySyncObj for tests/bench/pysyncobj. It does what each line of JSON on its standard input asks for,
 and answers with one; in between it tells when it becomes the leader.
 
-usage: pysyncobj_node.py '{"self": ADDRESS, "others": [ADDRESS...], "conf": {...}, "unlock": SECONDS}'"""
+usage: pysyncobj_node.py '{"self": ADDRESS, "others": [ADDRESS...], "conf": {...}, "unlock": SECONDS, "ours": BOOL}'
+With "ours" the same program runs on libasyncactor.pysyncobj."""
 import json
 import re
 import statistics
@@ -11,11 +12,15 @@ import sys
 import threading
 import time
 
-from pysyncobj import SyncObj, SyncObjConf, SyncObjException
-from pysyncobj.batteries import ReplCounter, ReplDict, ReplList, ReplLockManager
-
 LEADER = 2
 OPTIONS = json.loads(sys.argv[1])
+
+if OPTIONS.get("ours"):
+    from libasyncactor.pysyncobj import SyncObj, SyncObjConf, SyncObjException
+    from libasyncactor.pysyncobj.batteries import ReplCounter, ReplDict, ReplList, ReplLockManager
+else:
+    from pysyncobj import SyncObj, SyncObjConf, SyncObjException
+    from pysyncobj.batteries import ReplCounter, ReplDict, ReplList, ReplLockManager
 
 
 def clock():

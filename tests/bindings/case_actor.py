@@ -1,0 +1,209 @@
+# SPDX-License-Identifier: MIT
+"""Actors, leadership and locks in Python."""
+import subprocess
+
+from cases import case
+from clock import check
+from processes import free_port
+from programs import Puppet
+from world import World
+
+IMPORTS = """
+import asyncio, os, socket, threading, trio
+from libasyncactor import Actor, Link, Role, TransportUpEvent
+from libasyncactor.strict import Strict
+QUICK = {"cycle": 1, "gap": 0.15}
+"""
+
+
+def program(world: World, name: str, code: str = "") -> Puppet:
+    puppet = Puppet(world, name)
+    puppet.send(IMPORTS)
+    if code:
+        puppet.send(code)
+    return puppet
+
+
+@case(seconds=2)
+def misuse_raises(world: World) -> None:
+    """An actor that was never started, and settings that cannot work, raise errors that name the cause."""
+    one = program(world, "one", "actor = Actor(URL, **QUICK)")
+    for use in ("actor.may_act()", "actor.role", "actor.leader", "actor.members", "next(iter(actor))",
+                "actor.leadership().__enter__()", "asyncio.run(actor.__aiter__().__anext__())"):
+        one.expect_error(use, "Error: the actor was never started")
+    one.expect_error("Actor(URL, leese=3)", "TypeError.*leese")
+    one.expect_error("Actor(URL, lease=0.001)", "Error.*lease")
+    one.expect_error("Actor(Link(URL), user='u')", "TypeError: user is a setting of the shared link")
+    one.expect_error("Actor(URL, keys=DIR / 'absent').start()", "Error.*absent")
+    one.expect_error("Actor(URL, name='a\\0b')", "ValueError")
+    one.expect("actor.start().close(); actor.may_act()", False)
+    one.expect_error("actor.leader", "closed")
+
+
+@case(seconds=4)
+def credentials(world: World) -> None:
+    """An actor logs in with TLS files, a password file and keys, given as paths and bytes."""
+    cert, key = world.dir / "cert.pem", world.dir / "key.pem"  # self-signed, for both sides
+    subprocess.run(["openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes",
+                    "-subj", "/CN=test", "-addext", "subjectAltName=IP:127.0.0.1", "-keyout", key, "-out", cert],
+                   check=True, capture_output=True)
+    subprocess.run(["mosquitto_passwd", "-b", "-c", world.dir / "passwords", "u", "secret"], check=True)
+    (world.dir / "password").write_text("secret\n")
+    (world.dir / "keys").write_text("ab" * 32 + "\n")
+    broker = world.start_broker("allow_anonymous false", f"password_file {world.dir}/passwords",
+                                f"cafile {cert}", f"certfile {cert}", f"keyfile {key}", "require_certificate true")
+    program(world, "one").expect(f"""
+        actor = Actor(b"mqtts://127.0.0.1:{broker.port}", b"g", name=b"one", user="u", password_file=DIR / "password",
+                      ca=DIR / "cert.pem", cert=DIR / "cert.pem", key=bytes(DIR / "key.pem"), keys=DIR / "keys",
+                      lease=1.5, **QUICK)
+        with actor, actor.leadership(timeout=20):
+            leader = actor.steady_leader
+        leader""", "one")
+
+
+@case(seconds=4)
+def several_urls(world: World) -> None:
+    """A node with two transports meets a node that has only the second, while the first is down."""
+    (world.dir / "keys").write_text("ab" * 32 + "\n")
+    urls = f"['mqtt://127.0.0.1:{free_port()}', URL]"
+    one = program(world, "one", f"actor = Actor({urls}, name='one', keys=DIR / 'keys', **QUICK).start()")
+    program(world, "two", "actor = Actor(URL, name='two', keys=DIR / 'keys', **QUICK).start()")
+    one.expect("next(event.url for event in actor if isinstance(event, TransportUpEvent)) == URL", True)
+    one.until("sorted(actor.members) == ['one', 'two']")
+    one.expect_error(f"Actor({urls})", "Error.*key")
+
+
+@case(seconds=6)
+def leadership_in_threads(world: World) -> None:
+    """The block has the epoch, sees the end of its term, and delays the successor until it has ended."""
+    start = "actor = Actor(URL, name={!r}, **QUICK).start()"
+    one = program(world, "one", start.format("one"))
+    first = one.do("block = actor.leadership(20); lead = block.__enter__(); lead.epoch")
+    two = program(world, "two", start.format("two"))
+    two.until("actor.steady_leader == 'one'")
+    two.expect_error("actor.leadership(0.1).__enter__()", "TimeoutError")
+    two.send("with actor.leadership(30) as lead: began = time.monotonic()")
+    one.expect("actor.disable(); [lead.sleep(30), lead.may_act(), actor.epoch]", [False, False, None])
+    one.do("until(lambda start=time.monotonic(): time.monotonic() > start + 1)")  # the work takes a while to stop
+    ended = one.do("ended = time.monotonic(); block.__exit__(); ended")
+    began, second = two.do("began, lead.epoch")
+    check(began > ended, f"the successor began {ended - began:.3f} s before the block ended")
+    check(second > first > 0, f"the epochs are {first} and {second}")
+
+
+@case(seconds=5)
+def leadership_in_tasks(world: World) -> None:
+    """On asyncio and trio, the end of the role cancels the block. Other exceptions and cancellations pass."""
+    one = program(world, "one", """
+        async def lose(loop):
+            steps = []
+            async with Actor(URL, loop.__name__, **QUICK) as actor:
+                try:
+                    async with actor.leadership(20):
+                        raise KeyError
+                except KeyError:
+                    steps.append("raised")
+                async with actor.leadership(20) as lead:
+                    steps.append(lead.epoch > 0)
+                    actor.disable()
+                    await loop.sleep(20)
+                    steps.append("not cancelled")
+                await loop.sleep(0.05)
+                return steps
+
+        async def time_out():
+            async def serve():
+                async with actor.leadership():
+                    await asyncio.sleep(20)
+            async with Actor(URL, "outer", **QUICK) as actor:
+                async with actor.leadership(20):
+                    pass
+                await asyncio.wait_for(serve(), 0.1)
+        """)
+    one.expect("asyncio.run(lose(asyncio))", ["raised", True])
+    one.expect("trio.run(lose, trio)", ["raised", True])
+    one.expect_error("asyncio.run(time_out())", "TimeoutError: $")
+
+
+@case(seconds=4)
+def fork(world: World) -> None:
+    """A forked child has no role and no lock, and its exit leaves the parent alone. It can join as a new node."""
+    one = program(world, "one", """
+        def in_child(function):
+            reader, writer = os.pipe()
+            if (pid := os.fork()) == 0:
+                os.write(writer, json.dumps(function()).encode())
+                import atexit
+                atexit._run_exitfuncs()
+                os._exit(0)
+            os.close(writer)
+            result = json.loads(os.read(reader, 1000))
+            assert os.waitpid(pid, 0)[1] == 0
+            return result
+        actor = Actor(URL, DIR.name, **QUICK).start()
+        lead = actor.leadership(20).__enter__()
+        shared = Strict(Actor(URL, "strict", name="one"), expect=1)
+        lock = shared.lock("l").__enter__()
+        host = socket.gethostname().split(".")[0]
+        """)
+    one.expect("in_child(lambda: [actor.may_act(Role.STEADY), actor.role, lead.may_act(), actor.epoch, lock.is_held])",
+               [False, 0, False, None, False])
+    for use in ("actor.leader", "shared.call('counter/c', 'get')"):
+        check("fork" in one.do(f"in_child(lambda: raised(lambda: {use}))"), f"{use} does not raise in a child")
+    one.expect("in_child(lambda: until(lambda: actor.start().steady_leader) == host and actor.link.name[len(host):])",
+               "-2")
+    one.until("lead.may_act() and lock.is_held and actor.link.name == host")
+
+
+@case(seconds=6)
+def locks(world: World) -> None:
+    """Threads and tasks of two nodes take turns with one lock. A request can time out or be cancelled."""
+    start = """
+        shared = Strict(Actor(URL, name={!r}), expect=2, store=DIR / "{}.db")
+        def increment():
+            with lock:
+                shared.call("counter/c", "set", shared.call("counter/c", "get") + 1)
+        async def increment_async(loop):
+            async with shared.lock("l"):
+                count = shared.call("counter/c", "get")
+                await loop.sleep(0.01)
+                shared.call("counter/c", "set", count + 1)
+        async def tasks():
+            await asyncio.gather(*(increment_async(asyncio) for _ in range(5)))
+        lock = shared.lock("l")
+        """
+    one = program(world, "one", start.format("one", "one"))
+    one.expect_error("shared.lock('l', timeout=0.2).__enter__()", "CallError: no-leader")
+    two = program(world, "two", start.format("two", "two"))
+    one.expect("lock.acquire(timeout=20) and lock.token > 0", True)
+    two.expect("[lock.acquire(wait=False), lock.reason]", [False, "held"])
+    two.expect("[lock.acquire(timeout=0.2), lock.reason, lock.is_held]", [False, "timeout", False])
+    two.expect_error("asyncio.run(asyncio.wait_for(increment_async(asyncio), 0.2))", "TimeoutError")
+    one.do("lock.release()")
+    for node in (one, two):
+        node.send("""
+            threads = [threading.Thread(target=lambda: [increment() for _ in range(5)]) for _ in range(3)]
+            [thread.start() for thread in threads]
+            asyncio.run(tasks())
+            trio.run(increment_async, trio)
+            [thread.join() for thread in threads]
+            """)
+    two.result()
+    one.expect("shared.call('counter/c', 'get')", 2 * (15 + 5 + 1))
+
+
+@case(seconds=2)
+def values(world: World) -> None:
+    """Calls take bytes and paths beside JSON values, and refuse a value beyond the limit."""
+    one = program(world, "one", """
+        actor = Actor(URL, name="one")
+        shared = Strict(actor, expect=1)
+        value = {"bytes": b"\\0\\xff" * 200, "numbers": [0, -1, 24, -257, 2**40, -2**63, 1.5, 0.1], "é": [True, None]}
+        shared.call("dict/d", "set", "k", value)
+        shared.call(b"dict/d", "set", "path", DIR)
+        """)
+    one.expect("shared.call('dict/d', 'get', 'k') == value and shared.call('dict/d', 'get', 'path') == str(DIR)", True)
+    one.expect_error("shared.call('dict/d', 'set', 'k', bytes(70000))", "Error.*64 KiB")
+    one.expect_error("shared.call('dict/d', 'set', 'k', 1j)", "TypeError: a complex cannot be shared")
+    one.do("actor.close()")
+    one.expect_error("shared.status", "has left the group")
