@@ -144,6 +144,7 @@ struct actor_strict_config *actor_strict_config_new(void);
 void actor_strict_config_free(struct actor_strict_config *);
 const char *actor_strict_config_why(const struct actor_strict_config *);
 int actor_strict_config_set_store(struct actor_strict_config *, const char *);
+int actor_strict_config_set_renamed_from(struct actor_strict_config *, const char *);
 int actor_strict_config_reset(struct actor_strict_config *, const char *);
 int actor_strict_config_set_listen(struct actor_strict_config *, const char *);
 int actor_strict_config_set_address(struct actor_strict_config *, const char *);

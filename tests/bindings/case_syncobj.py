@@ -67,13 +67,19 @@ def group(world: World, partners: Sequence[str], settings: str = "") -> list[Pup
 
 @case(seconds=5)
 def state_survives(world: World) -> None:
-    """A date and the calls after the last snapshot are there as soon as a restarted node is ready."""
+    """A date and the calls after the last snapshot are there as soon as a restarted node is ready. The node
+    may change its address, but a copy of its store is refused."""
     settings = "url=URL, journalFile=DIR / 'a.db'"
     node = start(world, "a", [], settings)
     node.do("notes.date(740000); [notes.note('x' * 10000) for _ in range(500)]; counter.inc(sync=True)")
     node.node.kill()
-    start(world, "a", [], settings).expect(
-        "until(notes.isReady); [notes.count, notes.day.toordinal(), counter.get()]", [500, 740000, 1])
+    node = start(world, "renamed", [], settings)
+    node.expect("until(notes.isReady); [notes.count, notes.day.toordinal(), counter.get()]", [500, 740000, 1])
+    node.do("notes.destroy()")
+    for suffix in ("", ".node"):
+        shutil.copy(world.dir / f"a.db{suffix}", world.dir / f"copy.db{suffix}")
+    node.expect_error("Notes('copy', [], [ReplCounter(), ReplLockManager()], URL, journalFile=DIR / 'copy.db')",
+                      "belongs to node renamed")
 
 
 @case(seconds=4)

@@ -102,7 +102,7 @@ class Strict:
                  store: FilePath | None = None, key_file: FilePath | None = None, expect: int | None = None,
                  voters: int | None = None, votes: bool | None = None, listen: Text | None = None,
                  address: Text | None = None, election: float | None = None, replace: float | None = None,
-                 memory: int | None = None, reset: bool = False) -> None:
+                 memory: int | None = None, renamed_from: Text | None = None, reset: bool = False) -> None:
         config = ffi.gc(lib.actor_strict_config_new(), lib.actor_strict_config_free)
         self._objects = {name: ffi.new_handle(own) for name, own in (objects or {}).items()}
         for name, handle in self._objects.items():
@@ -110,7 +110,8 @@ class Strict:
                   lib.actor_strict_config_why(config))
         configure("actor_strict_config", config, {
             "store": store, "key_file": key_file, "expect": expect, "voters": voters, "votes": votes,
-            "listen": listen, "address": address, "election": election, "replace": replace, "memory": memory})
+            "listen": listen, "address": address, "election": election, "replace": replace, "memory": memory,
+            "renamed_from": renamed_from})
         if reset:
             check(lib.actor_strict_config_reset(config, ffi.NULL), lib.actor_strict_config_why(config))
         self._actor = actor

@@ -18,7 +18,7 @@ from .._native import Error
 from .._waiting import refuse_in_callback
 from ..actor import Actor
 from ..strict import Strict
-from . import _network
+from . import _network, _owner
 from ._machine import STATE_BYTES_MAX, Machine
 from ._outbox import Callback, Outbox, Ticket, run_callback
 from ._supervisor import Supervisor
@@ -132,6 +132,8 @@ class Member:
         self.actor = Actor(self._url, self._group or _network.GROUP, name=self.name, log=logger,
                            keys=self.settings.get("key_file"))
         self.actor._receive(self.supervisor.receive)
+        if self.settings["store"]:
+            self.settings.setdefault("renamed_from", _owner.former_name(self.settings["store"]))
         self.open_strict(reset=False)
 
     def open_strict(self, reset: bool) -> None:
@@ -146,6 +148,8 @@ class Member:
             raise Error(error.code, "; ".join(filter(None, [str(error), self.machine.failure]))) from None
         finally:
             self.machine.reading_thread = 0
+        if self.settings["store"]:
+            _owner.record_name(self.settings["store"], self.name)
 
     def close(self) -> None:
         if self.actor is not None:
