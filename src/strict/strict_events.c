@@ -109,10 +109,15 @@ static struct name_text name_of_member(const struct actor_strict *s, uint64_t id
     return name;
 }
 
-// A leader of release 0.2.0 may connect before its hello has arrived. Reporting its id first and
-// its name later would look like a failover.
+// Two reports would look like a failover, and are held back: that of a leader whose connection has
+// ended, and that of an id in place of a name. A leader of release 0.2.0 may connect before its
+// hello has arrived.
 static void emit_ping(struct actor_strict *s, int64_t now_ns)
 {
+    if (!membership_has_leader(&s->membership)) {
+        s->ping_ns = now_ns + s->config.election_ns / 10;
+        return;
+    }
     if (membership_name(&s->membership, s->leader) == NULL && now_ns < s->unnamed_until_ns) {
         s->ping_ns = now_ns + NAME_POLL_MS * NS_PER_MS;
         return;

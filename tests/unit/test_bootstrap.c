@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// Simulates the bootstrap (Q11, RA10): nodes start in any order, discover each other late, are
+// Simulates the bootstrap (Q19): nodes start in any order, discover each other late, are
 // killed, cut off and lose their stores. A failure names the seed that replays it.
 #include "sim/world/prng.h"
 #include "strict/cluster/bootstrap.h"

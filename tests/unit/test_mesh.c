@@ -625,7 +625,7 @@ START_TEST(who_is_reached_by_nobody_dials_in_the_end)
 }
 END_TEST
 
-// --- Two processes with one id (Q12) -------------------------------------------------------------
+// --- Two processes with one id (Q20) -------------------------------------------------------------
 
 // The second process waits while the first is connected, and is accepted when the first has ended.
 START_TEST(a_restarted_member_is_accepted_when_its_old_connection_has_ended)
@@ -692,7 +692,7 @@ START_TEST(a_host_name_is_resolved)
     UNTIL(mesh_is_up(a.mesh, b.id))
     ck_assert_ptr_null(mesh_failure(a.mesh, b.id, &endpoint));
     end(&b);
-    UNTIL(a.downs == 1)
+    UNTIL(a.lines == 1)
     ck_assert_ptr_nonnull(mesh_failure(a.mesh, b.id, &endpoint));
     ck_assert_str_eq(endpoint, name);
 }

@@ -72,7 +72,8 @@ struct bootstrap_census bootstrap_count(const struct bootstrap *b, const struct 
         if (bootstrap_is_candidate(b, others, peer, now_ns)) {
             census.present += peer->hello.is_upgraded;
             census.connected += peer->is_up;
-        } else if (peer->hello.cluster != 0 && !discovery_is_replaced(others, peer)) {
+        } else if (peer->hello.cluster != 0 && peer->last_hello_ns != 0 &&
+                   !discovery_is_replaced(others, peer)) {
             census.founded = peer;
         }
         most = report != NULL && report->present > most ? report->present : most;

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// Automatic cluster bootstrap, as pure logic (doc/strict.md, Q11). The nodes that have no cluster
+// Automatic cluster bootstrap, as pure logic (doc/strict.md, Q19). The nodes that have no cluster
 // and expect N agree on the first N voters by single-decree Paxos (Lamport, "Paxos Made Simple",
 // 2001). Instead of requests and responses, each node reports its durable state to the others.
 //
@@ -25,7 +25,7 @@ struct bootstrap {
 struct bootstrap_census {
     uint32_t present, connected; // candidates, including this node
     uint32_t quorum;
-    const struct neighbour *founded; // a node that has a cluster; NULL: none is known
+    const struct neighbour *founded; // a node that has itself announced a cluster; NULL: none
 };
 
 // A candidate has no cluster, has the same `expect`, and is connected or was heard recently.

@@ -222,7 +222,7 @@ void membership_init(struct membership *m, const struct membership_config *confi
     m->members = *latest_members(m);
     while (bytes != NULL && peer_record_read(&record, &bytes, &len)) {
         if (record.hello.id == replica_id(config->replica)) {
-            dial(m, &record.hello); // Q12: if the store is a copy, the original listens there
+            dial(m, &record.hello); // Q20: if the store is a copy, the original listens there
         }
         learn_record(m, &record);
     }
@@ -331,7 +331,7 @@ bool membership_receive_hello(struct membership *m, const char *name, const char
     if (hello.wants_reply) {
         schedule_reply(m);
     }
-    // Q12. A node that runs on a copy of a connected member's store must not rename that member.
+    // Q20. A node that runs on a copy of a connected member's store must not rename that member.
     const struct neighbour *known = discovery_find(&m->others, hello.id);
     if (hello.id == replica_id(replica_of(m))) {
         if (replica_now_ns() < m->started_ns + STARTING_S * NS_PER_S && !hello.wants_reply) {
@@ -374,7 +374,7 @@ void membership_on_connection(struct membership *m, uint64_t id, uint64_t cluste
 
 // --- Removal -------------------------------------------------------------------------------------
 
-// Q13. A leader of release 0.2.0 does not say why it removes a node, so the node stays out.
+// Q21. A leader of release 0.2.0 does not say why it removes a node, so the node stays out.
 void membership_on_removed(struct membership *m)
 {
     if (m->is_removed) {
@@ -394,7 +394,7 @@ bool membership_receive_dismissal(struct membership *m, size_t len)
     return len == 0;
 }
 
-// Q13. A change that is committed before this leader has its lease is its predecessor's.
+// Q21. A change that is committed before this leader has its lease is its predecessor's.
 static void on_member_removed(struct membership *m, uint64_t id)
 {
     bool is_by_operator = m->leader_since_ns != 0 && id != m->evicted;

@@ -6,6 +6,7 @@
 
 #include <inttypes.h>
 #include <stdio.h>
+#include <string.h>
 #include <syslog.h>
 
 enum {
@@ -111,10 +112,13 @@ static void describe_neighbours(const struct membership *m, struct missing_repor
     for (uint32_t i = 0; i < m->others.count; i++) {
         const struct neighbour *peer = m->others.list[i];
         const char *address, *reason = find_reason(m, peer->hello.id, &address, now_ns);
-        char text[80];
+        char text[sizeof report->list[0].reason];
         if (reason == NULL && peer->hello.cluster == 0 && peer->hello.expect != m->config.expect) {
             snprintf(text, sizeof text, "the node expects %" PRIu32 " nodes, not %" PRIu32,
                      peer->hello.expect, m->config.expect);
+            reason = text;
+        } else if (reason != NULL && strncmp(address, "127.", 4) == 0) {
+            snprintf(text, sizeof text, "%s; nodes on different hosts need --strict-key", reason);
             reason = text;
         }
         if (reason != NULL && !membership_is_replaced(m, peer)) {

@@ -135,7 +135,8 @@ static void check_host(struct conn *c)
     socklen_t size = sizeof info;
     uint32_t silent_ms = 0, ack_timeout_ms = c->host->ack_timeout_ms;
     getsockopt(c->fd, IPPROTO_TCP, TCP_INFO, &info, &size);
-    if (info.tcpi_unacked > 0) {
+    // Without a route or a source address, data is never sent, and only the kernel's probes fail.
+    if (info.tcpi_unacked > 0 || info.tcpi_probes > 1) {
         silent_ms = info.tcpi_last_ack_recv;
     }
     if (silent_ms >= ack_timeout_ms) {
@@ -223,6 +224,7 @@ static void receive_record(struct conn *c, const uint8_t *record, size_t len)
     c->received_ms = conn_now_ms();
     if (c->state == CONN_AWAIT_AUTH) {
         c->state = CONN_ESTABLISHED;
+        c->established_ms = c->received_ms;
         c->deadline_ms = CONN_NEVER;
         c->host->on_authenticated(c);
     }

@@ -44,9 +44,10 @@ struct conn {
     struct conn_host *host;
     enum conn_state state;
     bool is_initiator;
-    uint64_t wanted;      // the id of the dialled member; 0: any
-    uint64_t deadline_ms; // when to call conn_on_deadline()
-    uint64_t received_ms; // when the last record arrived
+    uint64_t wanted;         // the id of the dialled member; 0: any
+    uint64_t deadline_ms;    // when to call conn_on_deadline()
+    uint64_t established_ms; // when the first record arrived
+    uint64_t received_ms;    // when the last record arrived
     struct identity remote;
     char endpoint[ENDPOINT_TEXT_MAX]; // the peer's endpoint
     int fd, events;

@@ -236,11 +236,15 @@ static void dial(struct mesh *m, struct mesh_peer *peer)
 // --- Connection events ---------------------------------------------------------------------------
 
 // Chooses between two connections to one process; both ends reach the same decision. The newer
-// connection wins, unless only the older was dialled by the lower id.
+// connection wins, unless both ends dialled at once and only the older was dialled by the lower id.
+// A later dial shows that the other end has lost the older connection, as after a change of
+// address.
 static bool replaces(const struct mesh *m, const struct conn *newer, const struct conn *older)
 {
     bool is_lower = m->host.local.id < newer->remote.id;
-    return newer->is_initiator == is_lower || older->is_initiator != is_lower;
+    bool is_later =
+        newer->established_ms - older->established_ms > 2 * (uint64_t)m->host.ack_timeout_ms;
+    return is_later || newer->is_initiator == is_lower || older->is_initiator != is_lower;
 }
 
 static void report_duplicate(const struct mesh *m, const struct conn *c)
@@ -250,7 +254,7 @@ static void report_duplicate(const struct mesh *m, const struct conn *c)
     }
 }
 
-// Q12. The other end has this member's id. Only a process that has just started dials its own id.
+// Q20. The other end has this member's id. Only a process that has just started dials its own id.
 static void refuse_twin(struct mesh *m, struct conn *c)
 {
     conn_close(c, MESH_DROP_DUPLICATE, "");
@@ -259,7 +263,7 @@ static void refuse_twin(struct mesh *m, struct conn *c)
     }
 }
 
-// Q12. A second process has the id of a connected peer: either the peer's host has restarted, or
+// Q20. A second process has the id of a connected peer: either the peer's host has restarted, or
 // the store was copied. The probe ends a dead connection, and the next attempt then succeeds. If
 // the connected process still sends after data in flight must have arrived, the second is a copy.
 static void refuse_rival(struct mesh *m, struct mesh_peer *peer, struct conn *rival)
@@ -372,7 +376,7 @@ static void on_ended(struct conn *c, enum mesh_drop reason, const char *text)
     bool was_up = peer != NULL && peer->up == c;
     if (was_up) {
         peer->up = NULL;
-        set_failure(peer, peer->count > 0 ? peer->targets[0].text : c->endpoint,
+        set_failure(peer, peer->count > 0 && !c->is_initiator ? peer->targets[0].text : c->endpoint,
                     reason == MESH_DROPS ? text : reasons[reason].text);
         schedule_dial(m, peer);
     } else if (peer != NULL && peer->dialling == c) {

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// Ties a store to its node and to its listening port, and stops a copy (doc/strict.md, Q12).
+// Ties a store to its node and to its listening port, and stops a copy (doc/strict.md, Q20).
 #include "replica_internal.h"
 
 #include <inttypes.h>
