@@ -1,18 +1,21 @@
 # SPDX-License-Identifier: MIT
-"""Strict groups: bootstrap, store identity, rejoining and addresses (doc/strict.md, Q11 to Q13)."""
+"""Strict groups: bootstrap, store identity, rejoining and addresses (doc/strict.md, Q19 to Q21)."""
 
 import contextlib
 import os
+import pathlib
+import select
 import shutil
+import socket
 import sqlite3
 from typing import Any
 
 from case_strict import ELECTION, KEY, LONG_ELECTION, add, await_ready, leader, members
 from cases import case
-from clock import check, now
-from ctl import ask, ctl, start_agent
+from clock import Late, check, now
+from ctl import ask, await_socket, ctl, start_agent
 from lan import Lan
-from processes import ROOT, Node
+from processes import ACTORD, ROOT, Node, free_port
 from world import World
 
 STARTS = int(os.environ.get("STARTS", "1"))
@@ -50,14 +53,14 @@ def await_one_cluster(world: World, nodes: list[Node]) -> None:
     )
 
 
-def start_together(world: World, names: str) -> list[Node]:
+def start_together(world: World, names: str, program: pathlib.Path = ACTORD) -> list[Node]:
     """Unlike members(), does not wait for one agent before starting the next."""
     nodes = []
     for name in names:
-        socket, store = world.dir / f"{name}.sock", world.dir / f"{name}.db"
-        options = ["--listen", str(socket), "--strict", str(store), "--strict-expect", "3"]
-        nodes.append(world.node(name, *options))
-        nodes[-1].socket = socket
+        api, store = world.dir / f"{name}.sock", world.dir / f"{name}.db"
+        options = ["--listen", str(api), "--strict", str(store), "--strict-expect", "3"]
+        nodes.append(world.node(name, *options, program=program))
+        nodes[-1].socket = api
     return nodes
 
 
@@ -142,6 +145,34 @@ def cluster_rejoins(world: World) -> None:
     check(away.name not in dict(roles(first)), "the removed node has rejoined")
 
 
+@case(seconds=6)
+def cluster_forgets(world: World) -> None:
+    """A dead member can be removed by its id, and is then no longer dialled."""
+    port = free_port()
+    nodes = members(world, "ab") + members(world, "c", "--strict-listen", f"127.0.0.1:{port}")
+    await_one_cluster(world, nodes)
+    identifier = status(nodes[2])["id"]
+    nodes.pop().kill()
+    world.wait("removal", 10, lambda: ctl(nodes[0], "strict", "remove", identifier).returncode == 0)
+    await_one_cluster(world, nodes)
+    for node in nodes:
+        add(node)  # the node has applied the removal
+    with socket.create_server(("127.0.0.1", port)) as listener:
+        check(not select.select([listener], [], [], 3 * ELECTION)[0], "the member is still dialled")
+
+
+@case(seconds=10)
+def cluster_starts_over(world: World) -> None:
+    """Members without stores form a new cluster once the last member of the old one is gone."""
+    a, b, c = members(world, "abc")
+    a.kill()
+    b.kill()
+    nodes = members(world, "ab")
+    world.wait("old cluster", 10, lambda: all(node.said("a cluster exists") for node in nodes))
+    c.kill()
+    await_one_cluster(world, nodes + members(world, "c"))
+
+
 @case(seconds=10)
 def cluster_remembers(world: World) -> None:
     """Members restart without a transport, name the missing ones, and replace a lost store."""
@@ -199,3 +230,61 @@ def cluster_follows_addresses(world: World) -> None:
         )
     world.await_event("tag", 20, after=now())
     check(add(nodes[1]) == 2, "the group works at the new addresses")
+
+
+# --- With release 0.2.0, in the stage long_bootstrap ---
+
+
+def old_actord() -> pathlib.Path:
+    return ROOT / os.environ["OLD_BUILD"] / "actord"
+
+
+def count_stuck(world: World, names: str) -> int:
+    """Runs release 0.2.0, and returns how many stores have voted without joining a cluster."""
+    nodes = start_together(world, names, old_actord())
+    with contextlib.suppress(Late):  # a stuck bootstrap shows only as the absence of a cluster
+        world.wait("cluster", 1, lambda: len(world.events("strict-ready")) == len(names))
+    stuck = 0
+    for node in nodes:
+        node.kill()
+        with contextlib.closing(sqlite3.connect(world.dir / f"{node.name}.db")) as database:
+            stuck += database.execute("SELECT promise AND NOT cluster FROM me").fetchone()[0]
+    return stuck
+
+
+def cluster_old_stuck_stores(world: World) -> None:
+    """Stores on which release 0.2.0 got stuck form one cluster."""
+    repaired = 0
+    for start in range(STARTS):
+        inner, names = world.inner(), "abcde"[: 4 + start % 2]
+        if count_stuck(inner, names) > 0:
+            await_one_cluster(inner, start_together(inner, names))
+            repaired += 1
+        inner.close()
+        if repaired == 10:
+            break
+    check(repaired > 0, "release 0.2.0 never got stuck")
+    world.note(f"{repaired} stuck groups")
+
+
+def cluster_old_and_new(world: World) -> None:
+    """A mixed group bootstraps, and is then upgraded member by member."""
+    for old, new in (("ab", "c"), ("a", "bc")):
+        inner = world.inner()
+        nodes = start_together(inner, old, old_actord()) + start_together(inner, new)
+        await_one_cluster(inner, nodes)
+        for number, name in enumerate(old):
+            nodes[number].terminate()
+            nodes[number].wait(10)
+            (nodes[number],) = start_together(inner, name)
+            await_socket(inner, nodes[number].socket)
+            await_one_cluster(inner, nodes)
+            check(add(nodes[number]) == number + 1, "a call was lost")
+        for node in nodes:
+            check(not status(node)["drops"], f"{node.name} has rejected connections")
+        inner.close()
+
+
+if "OLD_BUILD" in os.environ:
+    case(seconds=120)(cluster_old_stuck_stores)
+    case(seconds=20)(cluster_old_and_new)
