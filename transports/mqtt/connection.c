@@ -2,16 +2,24 @@
 #include "connection.h"
 #include "asyncactor/actor.h"
 #include "os/clock.h"
+#include "os/endpoint.h"
 #include "publish.h"
 
+#include <MQTTReasonCodes.h>
+#include <errno.h>
 #include <stdio.h>
 #include <string.h>
+#include <unistd.h>
 
 static void on_timer(uv_timer_t *timer);
 
 void mqtt_connection_set_state(struct actor_transport *transport, enum state state,
                                uint64_t timeout_ms)
 {
+    if (state != PROBING && transport->probe_fd >= 0) {
+        close(transport->probe_fd);
+        transport->probe_fd = -1;
+    }
     transport->state = state;
     uv_timer_stop(&transport->timer);
     if (timeout_ms > 0) {
@@ -54,13 +62,18 @@ static void forget_echoes(struct actor_transport *transport)
     uv_timer_stop(&transport->echo_timer);
 }
 
-void mqtt_connection_retry_later(struct actor_transport *transport, uint64_t delay_ms,
-                                 const char *reason)
+static void disconnect(struct actor_transport *transport)
 {
     mqtt_worker_disconnect(transport->worker);
     transport->generation = 0; // ignore further events of that connection
     mqtt_presence_down(transport->presence);
     forget_echoes(transport);
+}
+
+void mqtt_connection_retry_later(struct actor_transport *transport, uint64_t delay_ms,
+                                 const char *reason)
+{
+    disconnect(transport);
     mqtt_connection_set_state(transport, WAITING, jitter_around_ms(delay_ms));
     host_report_down(&transport->config, &transport->reported, reason);
 }
@@ -142,6 +155,30 @@ void mqtt_connection_accepted(struct actor_transport *transport, const struct mq
     subscribe_all(transport);
 }
 
+static void forget_flapping(struct actor_transport *transport)
+{
+    backoff_reset(&transport->flap_backoff);
+    transport->flap_count = 0;
+}
+
+// A broker that is away has not ended the earlier connections on purpose. An attempt that has timed
+// out needs no further delay.
+static uint64_t delay_while_away(struct actor_transport *transport, bool was_reached,
+                                 bool took_long)
+{
+    bool may_be_restarting = uv_now(transport->config.loop) < transport->restart_end_ms;
+    forget_flapping(transport);
+    return !was_reached && (may_be_restarting || took_long) ? RESTART_POLL_MS
+                                                            : backoff_take_ms(&transport->retry);
+}
+
+// Some brokers listen before they are ready. MQTT 3.1.1 has the code 3 for that.
+static uint64_t delay_after_refusal(struct actor_transport *transport, int code)
+{
+    bool is_starting = code == 3 || code == MQTTREASONCODE_SERVER_UNAVAILABLE;
+    return is_starting ? delay_while_away(transport, true, false) : RETRY_REFUSED_MS;
+}
+
 // A silent endpoint may not be a broker at all, so after a slow attempt the link is reported down
 // while negotiation continues.
 void mqtt_connection_failed(struct actor_transport *transport, const struct mqtt_item *item)
@@ -162,10 +199,12 @@ void mqtt_connection_failed(struct actor_transport *transport, const struct mqtt
         mqtt_connection_set_state(transport, WAITING, jitter_around_ms(RETRY_FIRST_MS));
     } else if (item->code > 0) {
         mqtt_describe_refusal(item->code, transport->config.user, reason, sizeof reason);
-        mqtt_connection_retry_later(transport, next != NULL ? RETRY_FIRST_MS : RETRY_REFUSED_MS,
-                                    reason);
+        mqtt_connection_retry_later(
+            transport, next != NULL ? RETRY_FIRST_MS : delay_after_refusal(transport, item->code),
+            reason);
     } else {
-        mqtt_connection_retry_later(transport, backoff_take_ms(&transport->retry), item->text);
+        mqtt_connection_retry_later(transport, delay_while_away(transport, was_reached, took_long),
+                                    item->text);
     }
 }
 
@@ -182,22 +221,56 @@ static void warn_of_flapping(struct actor_transport *transport, int code)
 // Two clients with the same ID would disconnect each other forever, so short-lived connections get
 // a growing backoff. The lifetime that resets the backoff grows with the delay; otherwise the two
 // clients would just alternate.
-static uint64_t delay_after_loss(struct actor_transport *transport, int code)
+static void count_loss(struct actor_transport *transport, int code)
 {
     uint64_t lasted_ms = uv_now(transport->config.loop) - transport->connected_ms;
     bool was_good =
         lasted_ms >= STABLE_CONNECTION_MS && lasted_ms >= 2 * transport->flap_backoff.next_ms;
     if (was_good || code == MQTT_NOT_READ) {
-        backoff_reset(&transport->retry);
-        backoff_reset(&transport->flap_backoff);
-        transport->flap_count = 0;
-        return backoff_take_ms(&transport->retry);
+        forget_flapping(transport);
+    } else {
+        transport->flap_count++;
     }
-    if (++transport->flap_count == FLAP_WARN_COUNT) {
+}
+
+static void back_off(struct actor_transport *transport, int code)
+{
+    if (transport->flap_count == FLAP_WARN_COUNT) {
         warn_of_flapping(transport, code);
     }
-    return backoff_take_ms(transport->flap_count == 1 ? &transport->retry
-                                                      : &transport->flap_backoff);
+    mqtt_connection_set_state(transport, WAITING,
+                              jitter_around_ms(backoff_take_ms(&transport->flap_backoff)));
+}
+
+// A crash and a deliberate disconnect look alike. A new MQTT connection would tell them apart, but
+// would also evict a client with the same ID, so the probe sends nothing. Returns -1 if the
+// connection fails at once.
+static int open_probe(const struct actor_transport *transport)
+{
+    struct endpoint broker;
+    int fd = endpoint_from_ip(&broker, transport->broker_address, transport->broker_port)
+                 ? socket(broker.any.sa_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0)
+                 : -1;
+    if (fd >= 0 && connect(fd, &broker.any, broker.len) != 0 && errno != EINPROGRESS) {
+        close(fd);
+        return -1;
+    }
+    return fd;
+}
+
+// A proxy whose broker is away accepts the probe and closes it.
+static void end_probe(struct actor_transport *transport)
+{
+    char byte;
+    struct endpoint peer = {.len = sizeof peer.address};
+    bool is_open = getpeername(transport->probe_fd, &peer.any, &peer.len) == 0 &&
+                   recv(transport->probe_fd, &byte, 1, MSG_DONTWAIT) < 0 && errno == EAGAIN;
+    if (is_open) {
+        back_off(transport, 0);
+    } else {
+        forget_flapping(transport);
+        mqtt_connection_start(transport);
+    }
 }
 
 void mqtt_connection_lost(struct actor_transport *transport, const struct mqtt_item *item)
@@ -205,7 +278,20 @@ void mqtt_connection_lost(struct actor_transport *transport, const struct mqtt_i
     char reason[HOST_REASON_MAX];
     mqtt_negotiation_learn_limit(&transport->negotiation, item->code, 0);
     mqtt_describe_loss(item->code, reason, sizeof reason);
-    mqtt_connection_retry_later(transport, delay_after_loss(transport, item->code), reason);
+    count_loss(transport, item->code);
+    backoff_reset(&transport->retry);
+    transport->restart_end_ms = uv_now(transport->config.loop) + RESTART_MS;
+    disconnect(transport);
+    if (transport->flap_count <= 1) {
+        mqtt_connection_set_state(transport, WAITING,
+                                  jitter_around_ms(backoff_take_ms(&transport->retry)));
+    } else if (item->code > 0 && item->code != MQTTREASONCODE_SERVER_SHUTTING_DOWN) {
+        back_off(transport, item->code);
+    } else {
+        transport->probe_fd = open_probe(transport);
+        mqtt_connection_set_state(transport, PROBING, PROBE_MS);
+    }
+    host_report_down(&transport->config, &transport->reported, reason);
 }
 
 struct topic *mqtt_find_topic(const struct actor_transport *transport, const char *text)
@@ -222,6 +308,9 @@ static void on_timer(uv_timer_t *timer)
     switch (transport->state) {
     case WAITING:
         mqtt_connection_start(transport);
+        break;
+    case PROBING:
+        end_probe(transport);
         break;
     case SUBSCRIBING:
         mqtt_connection_retry_later(transport, backoff_take_ms(&transport->retry), UNCONFIRMED);

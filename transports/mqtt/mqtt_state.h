@@ -16,11 +16,14 @@
 enum {
     RETRY_FIRST_MS = 100,         // initial backoff, doubled after each failure
     RETRY_MAX_MS = 1200,          // maximum backoff: reconnects within 2 s of the broker's return
+    RESTART_MS = 3000,            // for this long after a loss, an unreachable broker is polled
+    RESTART_POLL_MS = 150,        // at this interval, because each attempt's delay costs service
     RETRY_REFUSED_MS = 5000,      // after an error that needs a configuration change
     RETRY_LIMITS_MS = 60000,      // after an error that needs higher broker limits
     STABLE_CONNECTION_MS = 10000, // minimum lifetime of a connection that resets the backoff
     FLAP_FIRST_MS = 1000,         // initial backoff from the second short-lived connection in a row
-    FLAP_MAX_MS = 180000,         // maximum of that backoff
+    FLAP_MAX_MS = 23000,          // maximum of that backoff: under 30 s with jitter and probe
+    PROBE_MS = 500,               // before that backoff, a probe tests whether the broker runs
     FLAP_WARN_COUNT = 4,          // short-lived connections in a row that trigger a warning
     SUBSCRIBE_MS = 10000,         // timeout for the confirmation of all subscriptions
     PACKET_MAX = 4096,            // PROTOCOL.md M2
@@ -40,6 +43,7 @@ enum noop_type {
 
 enum state {
     WAITING,
+    PROBING, // waiting, with a bare TCP connection that shows whether the broker has gone away
     CONNECTING,
     SUBSCRIBING, // also waiting for the echoes of the probes
     UP,
@@ -77,10 +81,13 @@ struct actor_transport {
     struct backoff retry;
     struct backoff flap_backoff; // backoff after short-lived connections
     int flap_count;              // short-lived connections in a row
+    int probe_fd;                // while PROBING; else -1
+    uint64_t restart_end_ms;     // loop clock; see RESTART_MS
     uint64_t connected_ms;       // loop clock
-    char broker_address[64];     // numeric; "" before the first connection
-    int64_t confirmed_ns;        // send time of the newest acknowledged request
-    int64_t reprobed_ns;         // when probes were resent because of a missing echo, or 0
+    int broker_port;
+    char broker_address[64]; // numeric; "" before the first connection
+    int64_t confirmed_ns;    // send time of the newest acknowledged request
+    int64_t reprobed_ns;     // when probes were resent because of a missing echo, or 0
     struct host_status reported;
     struct channel_entry *groups;
     struct channel_table topics;   // `groups`, indexed by name

@@ -286,6 +286,9 @@ void lease_expire(struct engine *e, struct effects *fx)
     int64_t until_ns = holds_lease(e) ? lease_until_ns(e) : lease->counted.end_ns;
     if (e->now_ns >= until_ns) {
         bool has_slept = e->now_ns - until_ns > params_slack_ns(&e->params);
+        if (lease->state == LEASE_LEADING && !has_slept) {
+            lease_waits_lapse(e);
+        }
         lease_abandon(e, has_slept ? UNTAG_SUSPEND : UNTAG_LEASE, fx);
     } else if (e->now_ns >= lease->confirm_by_ns) {
         emit_note(fx, NOTE_NO_SUCCESSOR, nodes_name(&e->nodes, lease->successor));

@@ -148,6 +148,11 @@ void lease_waits_lead(struct engine *e)
     waits->length_ns = params_lease_ns(&e->params, e->config.steady_lease_ns);
 }
 
+void lease_waits_lapse(struct engine *e)
+{
+    e->lease_waits.resumer = SELF;
+}
+
 void lease_waits_gone(struct engine *e, node_id id, uint64_t incarnation)
 {
     for (int i = 0; i < LEASE_WAITS_MAX; i++) {
@@ -172,11 +177,21 @@ void lease_waits_resume(struct engine *e)
     waits->missed_length_ns = earlier(waits->length_ns, keepalive_ns);
 }
 
+// L9: a broker that shuts down may publish the leader's will just before it disconnects this node.
+// A broker that hangs lets the wait for the leader run out first.
+static bool leader_may_resume(const struct engine *e)
+{
+    node_id leader = e->lease_waits.leader;
+    const struct node *node = leader != NODE_ABSENT ? nodes_get(&e->nodes, leader) : NULL;
+    return node != NULL && !node->has_left && node->ready != READY_NO &&
+           (!node->gone || e->now_ns - node->gone_ns < e->params.gap_ns);
+}
+
 // The waits go on, but silence says nothing about a leader while the link is down.
 void lease_waits_link_down(struct engine *e, bool was_leader)
 {
     struct lease_waits *waits = &e->lease_waits;
-    if (was_leader || lease_waits_leader(e) != NULL) {
+    if (was_leader || leader_may_resume(e)) {
         waits->resumer = was_leader ? SELF : waits->leader;
     }
     waits->leader = waits->deputy = NODE_ABSENT;

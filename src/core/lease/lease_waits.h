@@ -21,6 +21,9 @@ void lease_waits_for_successor(struct engine *e, node_id successor, const struct
 // This node has become the leader.
 void lease_waits_lead(struct engine *e);
 
+// L9: records that this node's lease has run out, which precedes the link-down if a broker hangs.
+void lease_waits_lapse(struct engine *e);
+
 // L6: a presence notification reports the process as gone. `incarnation` may be 0: any process.
 void lease_waits_gone(struct engine *e, node_id id, uint64_t incarnation);
 

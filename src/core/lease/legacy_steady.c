@@ -17,12 +17,23 @@ void legacy_steady_init(struct engine *e)
     legacy->limit_ns = legacy->waits_end_ns = LONG_AGO_NS;
 }
 
-// An older node may join while the link is down, so the next view has to show that none has.
+// An older node may join while the link is down, so the next view has to show that none has. The
+// previous leader is exempt (L9): no view comes before the first turn, which would delay its claim.
 void legacy_steady_link_down(struct engine *e)
 {
-    e->legacy.all_use_lease = false;
+    e->legacy.all_use_lease &= e->lease_waits.resumer == SELF;
     e->legacy.named = NODE_ABSENT;
     e->legacy.report_ns = NEVER;
+}
+
+// L9: turns that began without this node may have made an older node the leader. A running claim
+// goes on, because it began when nothing had been received for two gaps.
+void legacy_steady_turn_received(struct engine *e)
+{
+    if (e->legacy.named == NODE_ABSENT && e->lease_waits.resumer == SELF &&
+        e->lease.state == LEASE_IDLE) {
+        e->legacy.all_use_lease = false;
+    }
 }
 
 // How long an older node leads after a view has named it.

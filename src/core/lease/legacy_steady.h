@@ -8,6 +8,7 @@
 
 void legacy_steady_init(struct engine *e);
 void legacy_steady_link_down(struct engine *e);
+void legacy_steady_turn_received(struct engine *e); // a beacon or `hist`
 
 // Notes an `init`, a `vers` or a lease message.
 void legacy_steady_message_received(struct engine *e, node_id sender, const struct message *m);

@@ -105,10 +105,12 @@ static void handle_lease_message(struct engine *e, const struct message *m, stru
 
 void steady_received(struct engine *e, const struct message *m, struct effects *fx)
 {
-    if (!e->config.has_roster || m->type == MESSAGE_PING || m->type == MESSAGE_HIST) {
+    if (!e->config.has_roster) {
         return;
     }
-    if (message_is_lease_type(m->type)) {
+    if (m->type == MESSAGE_PING || m->type == MESSAGE_HIST) {
+        legacy_steady_turn_received(e);
+    } else if (message_is_lease_type(m->type)) {
         handle_lease_message(e, m, fx);
     } else if (m->type == MESSAGE_INIT) {
         lease_schedule_heartbeat(e);

@@ -1,0 +1,101 @@
+// SPDX-License-Identifier: MIT
+// The MQTT transport reconnects promptly after a broker's crashes, and backs off only from a broker
+// that keeps running and ends its connections.
+#include "fake_broker.h"
+#include "host.h"
+#include "mosquitto.h"
+#include "transports/transports.h"
+
+#include <stdlib.h>
+
+enum { RETURN_MS = 2000, CRASHES = 7 };
+
+static struct host a;
+
+static void prepare(void)
+{
+    host_prepare(&a, &transport_mqtt, "a");
+    a.config.address = "127.0.0.1";
+}
+
+static void open_at(int port)
+{
+    a.config.port = port;
+    host_open(&a);
+    host_join(&a, "g");
+}
+
+// The loop does not run during a restart, so no attempt fails. Only the probe, which is opened when
+// the loss is handled, meets the closed port.
+START_TEST(reconnects_promptly_after_each_of_many_crashes)
+{
+    struct mosquitto broker;
+    mosquitto_init(&broker);
+    mosquitto_run(&broker, "allow_anonymous true\n");
+    prepare();
+    open_at(broker.port);
+    RUN_UNTIL(a.is_up, SOON_MS);
+    for (int i = 0; i < CRASHES; i++) {
+        mosquitto_kill(&broker);
+        RUN_UNTIL(!a.is_up, SOON_MS);
+        mosquitto_run(&broker, "allow_anonymous true\n");
+        RUN_UNTIL(a.is_up, RETURN_MS);
+    }
+    ck_assert(!contains(a.logs, "backing off"));
+    host_stop(&a);
+    mosquitto_remove(&broker);
+}
+END_TEST
+
+// Mosquitto gives no reason to the client that it evicts.
+START_TEST(two_clients_with_one_identifier_back_off)
+{
+    struct mosquitto broker;
+    struct host twin;
+    mosquitto_init(&broker);
+    mosquitto_run(&broker, "allow_anonymous true\n");
+    prepare();
+    host_prepare(&twin, &transport_mqtt, "twin");
+    twin.config.address = a.config.address;
+    twin.config.port = broker.port;
+    twin.config.client_id = a.config.client_id = "same";
+    host_open(&twin);
+    open_at(broker.port);
+    RUN_UNTIL(contains(a.logs, "backing off") || contains(twin.logs, "backing off"), 4 * SOON_MS);
+    ck_assert_int_le(a.ups + twin.ups, 10);
+    host_stop(&a);
+    host_stop(&twin);
+    mosquitto_remove(&broker);
+}
+END_TEST
+
+START_TEST(a_broker_that_is_not_ready_is_tried_again_soon)
+{
+    struct fake_broker fake;
+    prepare();
+    fake_broker_start(&fake, &a.loop);
+    fake.connack5[3] = 0x88; // Server unavailable
+    open_at(fake.port);
+    RUN_UNTIL(a.downs > 0, SOON_MS);
+    fake.connack5[3] = 0;
+    RUN_UNTIL(a.is_up, RETURN_MS);
+    fake_broker_stop(&fake);
+    host_stop(&a);
+}
+END_TEST
+
+int main(void)
+{
+    Suite *suite = suite_create("reconnect");
+    TCase *tests = tcase_create("reconnect");
+    tcase_set_timeout(tests, 90);
+    tcase_add_test(tests, reconnects_promptly_after_each_of_many_crashes);
+    tcase_add_test(tests, two_clients_with_one_identifier_back_off);
+    tcase_add_test(tests, a_broker_that_is_not_ready_is_tried_again_soon);
+    suite_add_tcase(suite, tests);
+    SRunner *runner = srunner_create(suite);
+    srunner_run_all(runner, CK_NORMAL);
+    int failed = srunner_ntests_failed(runner);
+    srunner_free(runner);
+    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
+}
