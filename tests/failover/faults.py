@@ -8,10 +8,11 @@ import time
 from collections.abc import Callable
 
 import timeline
-from clock import now
+from clock import Failure, now
 from fleet import FORMING, Fleet, Member, Row
 
 PATIENCE = 5.0  # seconds beyond a bound, so that a near miss is reported with its size
+RECONNECT = 2.0  # seconds from a broker's return until the agents are connected
 NEVER_STOPS = 3600.0  # the worst job ignores SIGTERM
 
 
@@ -64,6 +65,8 @@ def silence_host(fleet: Fleet, leader: Member) -> Outcome:
     fleet.kill_job(leader)
     if leader.serf is not None:
         leader.serf.send(signal.SIGSTOP)
+    if fleet.row.broker_on_leader:
+        fleet.signal(fleet.broker, signal.SIGSTOP)
     fleet.lan.cut(leader.host.number)
     return failover(fleet, leader, start, "host silent")
 
@@ -96,7 +99,7 @@ def cut_off(fleet: Fleet, leader: Member) -> Outcome:
     start, bound = now(), fleet.promise.bounds["host silent"]
     fleet.lan.cut(leader.host.number)
     await_successor(fleet, leader, bound)
-    has_islands = fleet.row.transport != "mqtt"
+    has_islands = len(fleet.row.brokers) < len(fleet.row.links)
     if not has_islands:
         fleet.wait(FORMING, lambda: leader not in fleet.running())
     healed = now()
@@ -131,6 +134,77 @@ def restart_broker(fleet: Fleet, _leader: Member) -> Outcome:
     return measure(fleet, start, bound)
 
 
+def upgrade_broker(fleet: Fleet, leader: Member) -> Outcome:
+    """The broker stops in order and is back a second later. The same host must resume the job."""
+    start, promise = now(), fleet.promise
+    fleet.broker.terminate()
+    fleet.broker.wait()
+    time.sleep(1.0)
+    fleet.start_broker()
+    bound = 1.0 + RECONNECT + promise.lease + promise.gap
+    fleet.wait(bound + PATIENCE, lambda: any(run.first > start for run in fleet.runs()))
+    outcome = measure(fleet, start, bound)
+    if any(run.first > start and run.host != leader.name for run in fleet.runs()):
+        raise Failure(f"the job has moved away from {leader.name}")
+    return outcome
+
+
+def block_link(fleet: Fleet, link: str, members: list[Member]) -> None:
+    """The bridge silently drops one link's packets from and to these hosts. No members: none."""
+    broker = fleet.broker_hosts.get(link)
+    packets = [f"ip {end} {broker.address} meta l4proto tcp" for end in ("saddr", "daddr")] if broker else []
+    rules = [
+        f'{side} "{member.host.port}" {match} drop'
+        for member in members
+        for side in ("iifname", "oifname")
+        for match in packets or ["meta l4proto udp"]
+    ]
+    chain = ["chain pass {", "type filter hook forward priority 0;", *rules, "}"]
+    lines = ["table bridge links", "delete table bridge links", "table bridge links {", *chain, "}", ""]
+    fleet.lan.hub.run("nft", "-f", "-", given="\n".join(lines))
+
+
+def interrupt_link(fleet: Fleet, link: str, members: list[Member]) -> None:
+    """Blocks a link for two leases, and a broker until an agent has noticed. Returns when it is up again."""
+    start, url = now(), fleet.url(members[0], link)
+
+    def reporting(kind: str) -> set[Member]:
+        return {m for m in fleet.members if any(e["url"] == url for e in m.events(kind, since=start))}
+
+    block_link(fleet, link, members)
+    time.sleep(2 * fleet.promise.lease)
+    if link in fleet.broker_hosts:
+        remote = {member for member in members if member.host is not fleet.broker_hosts[link]}
+        cut = remote if len(remote) == len(members) else set(fleet.members[1:])
+        fleet.expect(f"the loss of {url}", FORMING, lambda: cut <= reporting("transport-down"))
+    block_link(fleet, link, [])
+    fleet.expect(f"the return of {url}", FORMING, lambda: reporting("transport-down") <= reporting("transport-up"))
+
+
+def lose_links(at: Callable[[Fleet, Member], list[Member]]) -> Callable[[Fleet, Member], Outcome]:
+    """Each link is lost in turn. Neither the job nor a role or an index may be interrupted."""
+
+    def apply(fleet: Fleet, leader: Member) -> Outcome:
+        start = now()
+        for link in fleet.row.links:
+            interrupt_link(fleet, link, at(fleet, leader))
+        outcome = measure(fleet, start, 0.0)
+        for member in fleet.members:
+            for event in member.events("link-down", "unsteady", "settling", "leave", since=start):
+                raise Failure(f"{member.name} reports {event}")
+        return outcome
+
+    return apply
+
+
+def has_one_broker(row: Row) -> bool:
+    return row.links == ("mqtt",)
+
+
+def has_two_links(row: Row) -> bool:
+    return len(row.links) == 2
+
+
 @dataclasses.dataclass(frozen=True)
 class Fault:
     name: str
@@ -145,5 +219,8 @@ FAULTS = (
     Fault("silent", silence_host),
     Fault("frozen", freeze_agent),
     Fault("cut", cut_off),
-    Fault("broker", restart_broker, applies_to=lambda row: row.transport == "mqtt"),
+    Fault("broker", restart_broker, applies_to=has_one_broker),
+    Fault("broker-1s", upgrade_broker, 0.0, lambda row: has_one_broker(row) and "--strict" not in row.options),
+    Fault("link-at-leader", lose_links(lambda _, leader: [leader]), applies_to=has_two_links),
+    Fault("link-at-all", lose_links(lambda fleet, _: fleet.members), applies_to=has_two_links),
 )

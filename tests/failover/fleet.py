@@ -52,11 +52,21 @@ class Row:
     """A kind of deployment."""
 
     name: str
-    transport: str  # udp, mqtt, serf or vrrp
+    transport: str  # udp, unicast, mqtt, serf or vrrp
     sizes: tuple[int, ...] = (2, 3, 5)
     options: tuple[str, ...] = ()  # of actord; {dir} and {name} are filled in
     advert: float = 0.0  # keepalived's interval
     hooks: bool = False  # the agent's hooks start and stop the job, and there is no runner
+    second: str = ""  # the transport of --link: udp, unicast, or mqtt2 for a second broker
+    broker_on_leader: bool = False  # the first host runs the broker, and leads
+
+    @property
+    def links(self) -> tuple[str, ...]:
+        return (self.transport, self.second) if self.second else (self.transport,)
+
+    @property
+    def brokers(self) -> list[str]:
+        return [link for link in self.links if link.startswith("mqtt")]
 
 
 @dataclasses.dataclass(frozen=True)
@@ -143,7 +153,7 @@ class Member:
 
 
 class Fleet:
-    """Hosts with actord and actorctl run. The broker has a host of its own."""
+    """Hosts with actord and actorctl run. Each broker has a host of its own, unless the row says otherwise."""
 
     def __init__(self, setup: Setup, row: Row, size: int, directory: pathlib.Path):
         self.setup, self.row, self.directory = setup, row, directory
@@ -151,7 +161,8 @@ class Fleet:
         self.grace: float | None = None  # of the runners
         self.has_check = False
         self.processes: list[subprocess.Popen[bytes]] = []
-        self.lan = Lan(size + (row.transport == "mqtt"))
+        self.lan = Lan(size + (0 if row.broker_on_leader else len(row.brokers)))
+        self.broker_hosts = dict(zip(row.brokers, self.lan.hosts[0 if row.broker_on_leader else size :], strict=False))
         self.members = [Member(host, directory) for host in self.lan.hosts[:size]]
         self.broker: subprocess.Popen[bytes]
         self.promise: Promise
@@ -205,13 +216,17 @@ class Fleet:
                 if prefix in pathlib.Path(f"/proc/{run.pid}/cmdline").read_bytes():
                     os.kill(run.pid, signal.SIGKILL)
 
-    def agent_command(self, member: Member, build: pathlib.Path) -> list[str]:
+    def url(self, member: Member, link: str) -> str:
         if member.serf is not None:
-            url = member.serf.url
-        elif self.row.transport == "mqtt":
-            url = f"mqtt://{self.lan.hosts[-1].address}"
-        else:
-            url = "udp://239.255.77.77?iface=eth0"
+            return member.serf.url
+        if link in self.broker_hosts:
+            return f"mqtt://{self.broker_hosts[link].address}"
+        if link == "unicast":
+            return "udp://0.0.0.0?" + "&".join(f"peer={other.host.address}" for other in self.members)
+        return "udp://239.255.77.77?iface=eth0"
+
+    def agent_command(self, member: Member, build: pathlib.Path) -> list[str]:
+        url = self.url(member, self.row.transport)
         fields = {"dir": self.directory, "name": member.name, "size": len(self.members)}
         hook = " ".join([f"{self.directory}/hook", f"{self.directory}/{member.name}", *self.job_command(member)])
         return [
@@ -220,6 +235,7 @@ class Fleet:
             *(("--on", f"steady,unsteady={hook}") if self.row.hooks else ()),
             *(("--health", f"test -e {member.health_file}") if self.has_check else ()),
             *("-g", "g", "-t", url, "--listen", str(member.socket)),
+            *(("--link", self.url(member, self.row.second)) if self.row.second else ()),
             *("--events", "--raw", "--log", "info"),
             *(option.format(**fields) for option in self.row.options),
         ]
@@ -253,16 +269,20 @@ class Fleet:
         member.config.write_text(settings.strip() + "\n")
         member.agent.send_signal(signal.SIGHUP)
 
-    def start_broker(self) -> None:
-        config = self.directory / "mosquitto.conf"
+    def spawn_broker(self, link: str) -> subprocess.Popen[bytes]:
+        config = self.directory / f"{link}.conf"
         config.write_text("user root\nlistener 1883\nallow_anonymous true\n")
         command = [program("mosquitto"), "-c", str(config)]
-        log = self.directory / "mosquitto.log"
-        self.broker = self.spawn(self.lan.hosts[-1], command, log)
+        return self.spawn(self.broker_hosts[link], command, self.directory / f"{link}.log")
+
+    def start_broker(self) -> None:
+        self.broker = self.spawn_broker("mqtt")
 
     def start_transport(self) -> None:
         if self.row.transport == "mqtt":
             self.start_broker()
+        if self.row.second == "mqtt2":
+            self.spawn_broker("mqtt2")
         if self.row.transport == "serf":
             agents: list[serf.Agent] = []
             for member in self.members:
@@ -291,6 +311,9 @@ class Fleet:
             if not self.row.hooks:
                 self.start_runner(member, build)
         self.await_formed()
+        if self.row.broker_on_leader and self.leader() is not self.members[0]:
+            self.ctl(self.leader(), "handover", "--steady", self.members[0].name)
+            self.expect("the job on the broker's host", FORMING, lambda: self.running() == self.members[:1])
 
     # --- Observations ---
 

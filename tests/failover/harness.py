@@ -31,6 +31,7 @@ SAMPLE = (
     "mqtt/3/killed",
     "mqtt/3/broker",
     "mqtt-key/3/silent",
+    "broker-on-leader/2/silent",
     "serf/3/silent",
     "strict/3/frozen",
     "mqtt/2/term",

@@ -6,7 +6,7 @@ import statistics
 from collections.abc import Callable, Iterator
 
 from faults import Outcome
-from trials import Result
+from trials import LINK_ROWS, Result
 
 GAP = 1.5  # the default
 
@@ -31,6 +31,7 @@ def judge(results: list[Result]) -> Iterator[tuple[str, bool, str]]:
         ]
 
     median = statistics.median
+    multicast = of(r"udp/\d/silent", median)
     vrrp = of("keepalived/3/silent", median)
     vrrp_fast = of("keepalived-fast/3/silent", median)
     # Name, value, factor and reference: the value may be factor * reference at most.
@@ -49,6 +50,10 @@ def judge(results: list[Result]) -> Iterator[tuple[str, bool, str]]:
         cells = rf"{row}/\d/silent"
         targets.append((f"{row}-silent-median", of(cells, median), 0.95, vrrp))
         targets.append((f"{row}-silent-worst", of(cells, max), 1, 3.2))
+    for row in LINK_ROWS:
+        targets.append((f"{row.name}-silent-median", of(rf"{row.name}/\d/silent", median), 1.1, multicast))
+    if restarts := outages("broker-1s"):
+        targets.append(("broker-restart-median", median(restarts), 1, 6.0))
     for name, value, factor, reference in targets:
         if value is not None and reference is not None:
             figures = f"{value:.3f}, at most {factor} x {reference:.3f}"

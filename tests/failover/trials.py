@@ -21,14 +21,22 @@ from service_faults import SERVICE_FAULTS
 STRICT = ("--strict", "{dir}/{name}.db", "--strict-expect", "{size}")
 STRICT += ("--strict-voters", "{size}", "--strict-key", "{dir}/key")
 
+KEY = ("--key-file", "{dir}/key")
+
 UDP = Row("udp", "udp")
 MQTT = Row("mqtt", "mqtt")
 ROWS = (
     UDP,
     MQTT,
     Row("serf", "serf"),
-    Row("mqtt-key", "mqtt", options=("--key-file", "{dir}/key")),
+    Row("mqtt-key", "mqtt", options=KEY),
     Row("strict", "mqtt", (3, 5), STRICT),
+)
+LINK_ROWS = (
+    Row("unicast", "unicast", (2, 3)),
+    Row("two-brokers", "mqtt", (3,), KEY, second="mqtt2"),
+    Row("broker-lan", "mqtt", (3,), KEY, second="udp"),
+    Row("broker-on-leader", "mqtt", (2,), KEY, second="unicast", broker_on_leader=True),
 )
 HOOK_ROWS = tuple(dataclasses.replace(row, name=f"{row.name}-hooks", hooks=True) for row in ROWS)
 LAN = Row("udp-lan", "udp", options=("--profile", "lan"))
@@ -140,7 +148,11 @@ def play_loss(fleet: Fleet, _number: int, _count: int) -> Figure:
 
 def matrix() -> list[Cell]:
     return [
-        fault_cell(row, size, fault) for row in ROWS for size in row.sizes for fault in FAULTS if fault.applies_to(row)
+        fault_cell(row, size, fault)
+        for row in (*ROWS, *LINK_ROWS)
+        for size in row.sizes
+        for fault in FAULTS
+        if fault.applies_to(row)
     ]
 
 
