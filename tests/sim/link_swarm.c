@@ -41,7 +41,8 @@ struct port {
 
 struct host {
     struct port ports[BOND_MAX];
-    int64_t leads_ns, until_ns;          // the last term as steady leader
+    int64_t leads_ns, until_ns; // the last term as steady leader
+    int64_t killed_ns;
     int64_t claimed_ns;                  // the start of the last claim
     int64_t isolated_ns, reconnected_ns; // the last time without a working link
     // Since when the pair has shared a working link, with both awake at first. NEVER: not now.
@@ -155,6 +156,12 @@ static void update_connectivity(struct trial *t)
 
 // --- Checks --------------------------------------------------------------------------------------
 
+// The successor of a killed process cannot meet the other node on behalf of that process.
+static bool died_before(const struct host *node, int64_t met_ns)
+{
+    return node->leads_ns <= node->killed_ns && node->killed_ns < met_ns;
+}
+
 // Must precede each change of a term or of the connectivity, and then finds every overlap.
 static void check_leaders(struct trial *t)
 {
@@ -165,9 +172,10 @@ static void check_leaders(struct trial *t)
             if (one->shared_ns[b] == NEVER) {
                 continue;
             }
-            int64_t from_ns = max_of(one->leads_ns, other->leads_ns);
-            from_ns = max_of(from_ns, one->shared_ns[b] + MEETING_NS);
-            if (from_ns < now_ns && from_ns < one->until_ns && from_ns < other->until_ns) {
+            int64_t met_ns = one->shared_ns[b] + MEETING_NS;
+            int64_t from_ns = max_of(max_of(one->leads_ns, other->leads_ns), met_ns);
+            if (!died_before(one, met_ns) && !died_before(other, met_ns) && from_ns < now_ns &&
+                from_ns < one->until_ns && from_ns < other->until_ns) {
                 fail(t, "two leaders");
             }
         }
@@ -291,6 +299,7 @@ static void change_node(struct trial *t, int node)
     } else if (world_is_frozen(t->world, node)) {
         world_thaw(t->world, node);
     } else if (draw(t, 2) == 0) {
+        t->nodes[node].killed_ns = t->upset_ns;
         world_kill(t->world, node);
     } else {
         world_freeze(t->world, node);
