@@ -287,6 +287,9 @@ void strict_routes_call(struct agent_group *group, const json_t *body, struct re
     if (pending == NULL) {
         return;
     }
+    if (pending->quota == QUOTA_CALLS) { // the headers tell a waiter that it is admitted
+        stream_withhold(pending->stream);
+    }
     pending->object = strdup(object);
     pending->operation = strdup(operation);
     pending->is_read = reads;

@@ -37,6 +37,7 @@ struct connection {
     struct connection *next;
     int fd;
     struct stream *stream; // NULL: the response is not streamed
+    bool is_withheld;      // see stream_withhold(); the connection owns such a stream
     bool is_evicted;
     uint64_t responded_ms; // time of the last response, or of the accept
     size_t body_len;       // of the current request
@@ -98,11 +99,10 @@ void response_error(struct response *response, unsigned status, const char *form
 
 static void wake(void *context);
 
-static struct MHD_Response *make_response(struct server *server, struct MHD_Connection *connection,
-                                          struct response *response)
+static struct MHD_Response *make_response(struct response *response)
 {
     if (response->stream != NULL) {
-        return stream_response(response->stream, connection, server->timer.loop, wake, server);
+        return stream_response(response->stream);
     }
     if (response->page != NULL) {
         size_t len = response->status == MHD_HTTP_OK ? response->page->len : 0;
@@ -132,10 +132,10 @@ static void add_headers(struct MHD_Response *mhd_response, const struct response
     }
 }
 
-static enum MHD_Result send_response(struct server *server, struct MHD_Connection *connection,
-                                     struct response *response, const char *allow)
+static enum MHD_Result send_response(struct MHD_Connection *connection, struct response *response,
+                                     const char *allow)
 {
-    struct MHD_Response *mhd_response = make_response(server, connection, response);
+    struct MHD_Response *mhd_response = make_response(response);
     if (mhd_response == NULL) {
         free(response->body);
         return MHD_NO;
@@ -241,6 +241,13 @@ static enum MHD_Result append_body(struct connection *state, const char *bytes, 
     return all <= BODY_MAX_BYTES ? MHD_YES : MHD_NO;
 }
 
+// libmicrohttpd calls on_request() again when the connection resumes.
+static enum MHD_Result respond_when_complete(struct MHD_Connection *connection)
+{
+    struct response response = {.status = MHD_HTTP_OK, .stream = connection_of(connection)->stream};
+    return stream_await_end(response.stream) ? MHD_YES : send_response(connection, &response, "");
+}
+
 static enum MHD_Result respond(struct server *server, struct MHD_Connection *connection,
                                const char *path, const char *method)
 {
@@ -263,7 +270,12 @@ static enum MHD_Result respond(struct server *server, struct MHD_Connection *con
     }
     clear_body(state);
     state->stream = response.stream;
-    return send_response(server, connection, &response, allow);
+    if (state->stream != NULL) {
+        stream_attach(state->stream, connection, server->timer.loop, wake, server);
+        state->is_withheld = stream_is_withheld(state->stream);
+    }
+    return state->is_withheld ? respond_when_complete(connection)
+                              : send_response(connection, &response, allow);
 }
 
 // Whether to reject an oversized request before its body arrives: the client is waiting for 100
@@ -288,6 +300,9 @@ static enum MHD_Result on_request(void *context, struct MHD_Connection *connecti
     if (state == NULL) {
         return MHD_NO;
     }
+    if (state->is_withheld) {
+        return respond_when_complete(connection);
+    }
     if (*request_context == NULL) {
         *request_context = context;
         clear_body(state);
@@ -311,7 +326,11 @@ static void on_completed(void *context, struct MHD_Connection *connection, void 
     (void)code;
     if (state != NULL) {
         state->responded_ms = uv_now(server->timer.loop);
+        if (state->is_withheld) {
+            stream_free(state->stream);
+        }
         state->stream = NULL;
+        state->is_withheld = false;
     }
 }
 

@@ -28,7 +28,7 @@ struct stream {
     void *wake_context;
     stream_ended_fn *ended;
     void *ended_context;
-    bool is_suspended, is_ended, is_dropped;
+    bool is_suspended, is_ended, is_dropped, is_withheld;
     struct buffer pending;
     size_t limit; // of `pending`
 };
@@ -91,7 +91,19 @@ void stream_write(struct stream *stream, const char *text, size_t len)
         !buffer_add(&stream->pending, text, len)) {
         drop(stream);
     }
-    resume(stream);
+    if (!stream->is_withheld || stream->is_dropped) {
+        resume(stream);
+    }
+}
+
+void stream_withhold(struct stream *stream)
+{
+    stream->is_withheld = true;
+}
+
+bool stream_is_withheld(const struct stream *stream)
+{
+    return stream->is_withheld;
 }
 
 void stream_limit(struct stream *stream, size_t bytes)
@@ -159,13 +171,35 @@ static void watch_reader(struct stream *stream, uv_loop_t *loop)
     uv_poll_start(&watch->poll, UV_DISCONNECT, on_reader_gone);
 }
 
-struct MHD_Response *stream_response(struct stream *stream, struct MHD_Connection *connection,
-                                     uv_loop_t *loop, stream_wake_fn *wake, void *context)
+void stream_attach(struct stream *stream, struct MHD_Connection *connection, uv_loop_t *loop,
+                   stream_wake_fn *wake, void *context)
 {
     stream->connection = connection;
     stream->wake = wake;
     stream->wake_context = context;
     watch_reader(stream, loop);
+}
+
+bool stream_await_end(struct stream *stream)
+{
+    if (!stream->is_withheld || stream->is_ended || stream->is_dropped) {
+        return false;
+    }
+    stream->is_suspended = true;
+    MHD_suspend_connection(stream->connection);
+    return true;
+}
+
+struct MHD_Response *stream_response(struct stream *stream)
+{
+    if (stream->is_withheld && stream->is_dropped) {
+        return NULL;
+    }
+    if (stream->is_withheld) {
+        size_t len = buffer_len(&stream->pending);
+        const void *bytes = len > 0 ? (const void *)buffer_front(&stream->pending) : "";
+        return MHD_create_response_from_buffer(len, (void *)bytes, MHD_RESPMEM_MUST_COPY);
+    }
     return MHD_create_response_from_callback(MHD_SIZE_UNKNOWN, BLOCK_BYTES, on_read, stream,
                                              on_free);
 }

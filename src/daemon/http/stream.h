@@ -25,12 +25,23 @@ void stream_write(struct stream *stream, const char *text, size_t len);
 // Limits the buffer to its current length plus `bytes`. An overflow disconnects the reader.
 void stream_limit(struct stream *stream, size_t bytes);
 
+// Withholds the whole response, headers included, until stream_end(). The response then leaves in
+// one write instead of three, as JSON with status 200. Call it before the route's handler returns.
+void stream_withhold(struct stream *stream);
+
 // Ends the response once the buffered data is sent.
 void stream_end(struct stream *stream);
 
-// For the server.
-struct MHD_Response *stream_response(struct stream *stream, struct MHD_Connection *connection,
-                                     struct uv_loop_s *loop, stream_wake_fn *wake, void *context);
-void stream_free(struct stream *stream); // only for a stream without a response
+// --- For the server ------------------------------------------------------------------------------
+
+void stream_attach(struct stream *stream, struct MHD_Connection *connection, struct uv_loop_s *loop,
+                   stream_wake_fn *wake, void *context);
+// Suspends the connection and returns true if a withheld response is not complete yet.
+bool stream_await_end(struct stream *stream);
+// Returns NULL if the reader is gone or memory is short. Otherwise the response owns the stream,
+// unless the stream is withheld.
+struct MHD_Response *stream_response(struct stream *stream);
+bool stream_is_withheld(const struct stream *stream);
+void stream_free(struct stream *stream); // only for a stream that no response owns
 
 #endif
