@@ -232,7 +232,8 @@ int actor_strict_create(struct actor_strict *strict, actor_answer_fn *on_answer,
 int actor_strict_change(struct actor_strict *strict, const char *node, enum actor_role role,
                         int64_t timeout_ns, actor_answer_fn *on_answer, void *context);
 // Leaves the cluster and bootstraps a single-member cluster from the local store. Use it when the
-// majority is permanently lost. Entries that only the other members have stored are lost.
+// majority is permanently lost. Entries that only the other members have stored are lost. If
+// the store is being written, the change follows that write.
 int actor_strict_solo(struct actor_strict *strict);
 // Requests a snapshot as soon as possible.
 void actor_strict_snapshot(struct actor_strict *strict);

@@ -16,8 +16,17 @@ int actor_strict_create(struct actor_strict *s, actor_answer_fn *on_done, void *
     return ACTOR_OK;
 }
 
+static void poll_solo(struct actor_strict *s)
+{
+    if (s->wants_solo && replica_force_new_cluster(s->replica)) {
+        s->wants_solo = false;
+        strict_end_role(s, "lease"); // the role belonged to the old cluster
+    }
+}
+
 void strict_poll_create(struct actor_strict *s, int64_t now_ns)
 {
+    poll_solo(s);
     actor_answer_fn *on_created = s->on_created;
     if (on_created != NULL && !bootstrap_driver_create_alone(&s->membership, now_ns)) {
         s->on_created = NULL;
@@ -29,9 +38,10 @@ void strict_poll_create(struct actor_strict *s, int64_t now_ns)
 int actor_strict_solo(struct actor_strict *s)
 {
     STRICT_LOCK_SCOPE(s);
-    if (!replica_force_new_cluster(s->replica)) {
+    if (replica_cluster(s->replica) == 0 || raft_last(replica_raft(s->replica)) == 0) {
         return ACTOR_ESTATE;
     }
-    strict_end_role(s, "lease"); // the role belonged to the old cluster
+    s->wants_solo = true;
+    poll_solo(s);
     return ACTOR_OK;
 }

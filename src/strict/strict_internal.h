@@ -47,6 +47,7 @@ struct actor_strict {
     int64_t heard_ns, ping_ns;
     int64_t unnamed_until_ns; // until then, a leader without a known name is not reported
     bool is_tagged, is_ready, is_lost, is_in_callback;
+    bool wants_solo;      // a new single-member cluster is due once the store is idle
     bool has_created;     // the requested bootstrap has taken place
     bool is_disabled;     // the actor is disabled, so a leader must hand over
     bool is_handing_over; // a hand-over to `successor` was requested

@@ -27,7 +27,7 @@ void api_state_free(struct api_state *state)
     *state = (struct api_state){0};
 }
 
-static json_t *seconds(int64_t ns)
+static json_t *json_seconds(int64_t ns)
 {
     return ns != 0 ? json_real((double)ns / 1e9) : json_null();
 }
@@ -62,7 +62,7 @@ void api_state_event(struct api_state *state, const struct actor_event *event, c
     } else if (type == ACTOR_EVENT_UNSTEADY || type == ACTOR_EVENT_LINK_DOWN) {
         set_steady(state, "");
     } else if (type == ACTOR_EVENT_JOIN) {
-        json_object_set_new(state->members, event->member, seconds(event->mono_ns));
+        json_object_set_new(state->members, event->member, json_seconds(event->mono_ns));
     } else if (type == ACTOR_EVENT_LEAVE) {
         json_object_del(state->members, event->member);
         if (strcmp(state->steady, event->member) == 0) {
@@ -101,8 +101,9 @@ static void copy_keys(json_t *to, const char *event, const char *const *keys)
 static void add_liveness(void *liveness, const struct actor_other *other)
 {
     json_object_set_new(liveness, other->name,
-                        json_pack("{s:o, s:o, s:b}", "heard", seconds(other->heard_ns), "back_by",
-                                  seconds(other->back_by_ns), "ready", !other->is_unready));
+                        json_pack("{s:o, s:o, s:b}", "heard", json_seconds(other->heard_ns),
+                                  "back_by", json_seconds(other->back_by_ns), "ready",
+                                  !other->is_unready));
 }
 
 // Members of a strict group send no beacons, so only some transports report them. Returns the join
@@ -201,17 +202,18 @@ json_t *api_state_json(const struct api_state *state, const struct agent_group *
                                              "n_hosts", "force_in", "by",  NULL};
     const struct actor *actor = group->actor;
     json_t *parameters = json_object();
-    json_t *object = json_pack(
-        "{s:s, s:s, s:o, s:s, s:s?, s:o, s:s?, s:o, s:b, s:o, s:o, s:o, s:o}", "group",
-        group->settings->name, "node", actor_link_name(group->agent->link), "mono",
-        seconds(clock_boottime_ns()), "role", role_of(state, group), "leader",
-        api_state_leader(group), "until", seconds(actor != NULL ? actor_tagged_until(actor) : 0),
-        "steady", api_state_steady(state), "steady_until",
-        seconds(actor != NULL ? actor_steady_until(actor) : 0), "enabled",
-        agent_group_is_enabled(group), "value", value_of(actor), "members",
-        list_members(state, group), "parameters", parameters, "drops", list_drops(actor));
+    json_t *object =
+        json_pack("{s:s, s:s, s:o, s:s, s:s?, s:o, s:s?, s:o, s:b, s:o, s:o, s:o, s:o}", "group",
+                  group->settings->name, "node", actor_link_name(group->agent->link), "mono",
+                  json_seconds(clock_boottime_ns()), "role", role_of(state, group), "leader",
+                  api_state_leader(group), "until",
+                  json_seconds(actor != NULL ? actor_tagged_until(actor) : 0), "steady",
+                  api_state_steady(state), "steady_until",
+                  json_seconds(actor != NULL ? actor_steady_until(actor) : 0), "enabled",
+                  agent_group_is_enabled(group), "value", value_of(actor), "members",
+                  list_members(state, group), "parameters", parameters, "drops", list_drops(actor));
     json_object_set_new(object, "ends",
-                        seconds(group->state.has_turn ? group->state.turn_ends_ns : 0));
+                        json_seconds(group->state.has_turn ? group->state.turn_ends_ns : 0));
     copy_keys(object, state->slot, slot_keys);
     copy_keys(object, state->settled, settled_keys);
     uint64_t epoch = agent_group_is_steady(group) ? state->own_epoch : actor_epoch(actor);

@@ -28,17 +28,12 @@ struct membership {
     struct neighbours others;
     char endpoints[HELLO_ENDPOINTS_MAX][HELLO_ENDPOINT_TEXT_MAX]; // advertised; "" ends the list
     struct bootstrap bootstrap;
-    uint8_t sent_report[BOOTSTRAP_REPORT_BYTES];
     int64_t report_ns;      // when the report is sent again
     int64_t legacy_vote_ns; // when this process voted with nodes of release 0.2.0
-    bool is_removed;        // this node was removed from the cluster
-    bool is_dismissed;      // an operator has removed this node, so it does not rejoin by itself
     int64_t rejoin_ns;      // a removed node waits until then for FRAME_DISMISSAL
     uint64_t evicted;       // the member that this leader last removed automatically
     uint64_t last_leader;
-    uint32_t listed_count;      // the size of the latest configuration at the last poll
     uint64_t announced_cluster; // the cluster in the last hello
-    bool are_peers_changed;     // the stored records and the dialled nodes may be outdated
     int64_t started_ns, hello_ns, last_hello_ns, poll_ns;
     int64_t leaderless_ns; // since when this node has no leader; 0: it has one
     struct {
@@ -46,8 +41,7 @@ struct membership {
         int64_t check_ns, repeat_ns;
     } warning;
     int64_t leader_since_ns; // when this member became leader; 0: it does not lead
-    int probe_count;         // hellos sent that request a hello in return
-    int64_t first_probe_ns;  // when the first of these was sent
+    int64_t first_probe_ns;  // when the first request for hellos was sent
     struct {
         uint64_t id;
         int64_t since_ns; // when the member's log caught up; INT64_MAX: it lags
@@ -59,6 +53,12 @@ struct membership {
         int64_t at_ns;
     } removed[REMOVED_MAX]; // a ring of the latest removals
     uint32_t removed_count;
+    int probe_count;       // hellos sent that request a hello in return
+    uint32_t listed_count; // the size of the latest configuration at the last poll
+    uint8_t sent_report[BOOTSTRAP_REPORT_BYTES];
+    bool is_removed;        // this node was removed from the cluster
+    bool is_dismissed;      // an operator has removed this node, so it does not rejoin by itself
+    bool are_peers_changed; // the stored records and the dialled nodes may be outdated
 };
 
 // Dials the members that the store records.
