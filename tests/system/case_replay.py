@@ -11,10 +11,12 @@ from collections.abc import Sequence
 
 import referee
 from case_clocks import build_shim
+from case_serf import start_agents
 from cases import case
 from clock import Skip, check, now
 from mqtt import Heard, Tap
 from processes import ACTORD, ROOT, Node
+from reloading import Agent, quoted
 from world import NAMED, World
 
 YEAR = 31557600
@@ -147,3 +149,38 @@ def presence_is_asked_for(world: World) -> None:
     late = world.node("b")
     world.wait("address of a", 4, lambda: addresses(late) == {"a": ADDRESSES["a"]})
     check(any(heard.payload == b'["a"]' for heard in tap.on("actor/@/")), "nobody has asked")
+
+
+def check_forms_and_misses(world: World) -> None:
+    (world.dir / "key").write_text(f"{secrets.token_hex(32)}\n")
+    nodes = [start(world, name) for name in "ab"]
+    await_formed(world, nodes)
+    killed = nodes[1].kill()
+    world.await_event("leave", 15, after=killed, node=nodes[0])
+
+
+@case(seconds=8, long_lease=True)
+def sealed_local(world: World) -> None:
+    """Handshakes, metadata and a departure on the local bus."""
+    world.timing = NAMED
+    check_forms_and_misses(world)
+
+
+@case(seconds=15, long_lease=True)
+def sealed_serf(world: World) -> None:
+    """The same in MessagePack, with small packets and with echoes."""
+    start_agents(world, "ab")
+    check_forms_and_misses(world)
+
+
+@case(seconds=8)
+def sealed_rejoin(world: World) -> None:
+    """The echoes of an agent's last packets are no replays to its next membership."""
+    prepare(world)
+    agents = [Agent(world, {"key-file": quoted(world.dir / "key")}, name) for name in "ab"]
+    for prefer in "123":
+        agents[0].await_group("two members", lambda group: group["total"] == len(agents))
+        agents[0].node.left_at.append(now())
+        agents[0].reload({"prefer": prefer}, left=["g"])
+    agents[0].await_group("two members", lambda group: group["total"] == len(agents))
+    check(not any(agent.node.said("dropped a message") for agent in agents), "a packet was dropped")
