@@ -12,7 +12,7 @@
 
 enum { NODES = 3, LOG_MAX = 20000, CAPACITY = 8 };
 
-// A gap of 1 s and a cycle of 5 s: responses vouch for 3 s, and packets may be 15 s late.
+// A gap of 1 s and a cycle of 5 s: packets may be 15 s late.
 #define GAP_NS NS_PER_S
 #define CYCLE_NS (5 * NS_PER_S)
 
@@ -45,7 +45,8 @@ static bool is_connected; // sent packets arrive at once
 
 static struct guard_time time_of(const struct node *node)
 {
-    return (struct guard_time){now_ns, now_ns / NS_PER_S + node->wall_offset_s, GAP_NS, CYCLE_NS};
+    return (struct guard_time){now_ns, now_ns / NS_PER_S + node->wall_offset_s, GAP_NS, CYCLE_NS,
+                               GAP_NS};
 }
 
 // The invariant of all tests: a process accepts a packet at most once, and none from before its
@@ -258,7 +259,7 @@ START_TEST(a_newcomer_needs_one_handshake_from_each_member)
     start(c);
     int first = say(c), answer = say(a);
     ck_assert(!has_accepted(a, first));
-    run(30 * MS);
+    run(50 * MS);
     ck_assert(has_accepted(a, first) && has_accepted(b, first) && has_accepted(c, answer));
     run(10 * NS_PER_S);
     ck_assert_int_eq(handshakes, 1 + 2 + 1);

@@ -127,6 +127,15 @@ static bool is_member_anywhere(const struct actor_link *link, struct name node)
     return handle != NULL;
 }
 
+// K6: the nodes of an encrypted group exchange their metadata with their handshakes.
+static bool is_introduced(const struct actor *actor, struct name node)
+{
+    char name[NAME_MAX_BYTES + 1];
+    copy_name(name, node);
+    return actor->guard != NULL && !peers_is_legacy(&actor->link->peers, node) &&
+           peers_has_metadata(&actor->link->peers, name);
+}
+
 static void emit_event(struct actor *actor, const struct event *event)
 {
     bool was_steady = strcmp(actor->steady_leader, actor->link->config.name) == 0;
@@ -135,7 +144,7 @@ static void emit_event(struct actor *actor, const struct event *event)
     turn_report_event(&actor->turn, &actor->listener, event);
     events_emit(&actor->listener, event, 1 + actor->others, was_steady);
     peer_events_on_event(&actor->peer_events, &actor->listener, &actor->link->peers, event);
-    if (event->type == EVENT_JOIN) {
+    if (event->type == EVENT_JOIN && !is_introduced(actor, event->who)) {
         announce_to_newcomer(actor->link);
     } else if (event->type == EVENT_LEAVE && !is_member_anywhere(actor->link, event->who)) {
         peers_remove_metadata(&actor->link->peers, event->who);
@@ -149,7 +158,9 @@ struct guard_time driver_guard_time(const struct actor *actor)
     return (struct guard_time){.now_ns = clock_boottime_ns(),
                                .wall_s = (uint32_t)(clock_realtime_ms() / MS_PER_S),
                                .gap_ns = params->gap_ns,
-                               .cycle_ns = params->cycle_ns};
+                               .cycle_ns = params->cycle_ns,
+                               .pace_ns = actor->pace_ns > params->gap_ns ? actor->pace_ns
+                                                                          : params->gap_ns};
 }
 
 size_t driver_encrypt(const struct actor *actor, const char *channel, uint8_t *packet, size_t len)

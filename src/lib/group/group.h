@@ -74,8 +74,11 @@ struct actor {
     void *election_context;
     struct actor_link *link;
     struct engine *engine;
-    struct recorder *recorder;                  // NULL: nothing is recorded
-    struct replay_guard *guard;                 // NULL: the link has no keys
+    struct recorder *recorder;        // NULL: nothing is recorded
+    struct replay_guard *guard;       // NULL: the link has no keys
+    int64_t handshake_ns, welcome_ns; // when the last handshake, and the last welcome, were sent
+    int64_t pace_ns; // K3: derived from the delay of the last handshake's acknowledgement
+    bool is_handshake_unacked;
     struct ratelimit unanswered_log, clock_log; // for the guard's log messages
     char group[NAME_MAX_BYTES + 1];
     char views[CHANNEL_MAX]; // the channel for views; "": none

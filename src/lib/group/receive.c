@@ -50,7 +50,9 @@ static bool receive_announcement(struct actor_link *link, const char *sender,
     snprintf(about, sizeof about, "%.*s", (int)(message->data_len - prefix_len),
              (const char *)message->data + prefix_len);
     if (about[0] == '?') {
-        if (strcmp(about + 1, link->config.name) == 0) {
+        char own[NAME_MAX_BYTES + 3];
+        snprintf(own, sizeof own, "/%s/", link->config.name);
+        if (strstr(about, own) != NULL) {
             announce_to_newcomer(link);
         }
     } else if (link->announces_in_packets) {

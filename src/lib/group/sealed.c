@@ -23,6 +23,28 @@ bool sealed_open(struct actor *actor)
 
 // --- Sending handshakes --------------------------------------------------------------------------
 
+enum { ACK_GAPS_MAX = 8, PACE_FACTOR = 4 };
+
+// K3: a slow server delays the next handshake and all timeouts. Repeats would slow it down further.
+static int64_t handshake_deadline_ns(const struct actor *actor)
+{
+    int64_t due_ns = guard_deadline_ns(actor->guard);
+    int64_t limit_ns = actor->handshake_ns + ACK_GAPS_MAX * engine_params(actor->engine)->gap_ns;
+    return actor->is_handshake_unacked && due_ns < limit_ns ? limit_ns : due_ns;
+}
+
+static void on_ack(struct actor *actor)
+{
+    int64_t max_ns = ACK_GAPS_MAX * engine_params(actor->engine)->gap_ns;
+    int64_t delay_ns = actor->link->ack_received_ns - actor->handshake_ns;
+    actor->is_handshake_unacked = actor->link->acked_ns < actor->handshake_ns;
+    if (actor->is_handshake_unacked) {
+        link_await_ack(actor->link, &actor->handle, actor->handshake_ns);
+    } else {
+        actor->pace_ns = PACE_FACTOR * (delay_ns < max_ns ? delay_ns : max_ns);
+    }
+}
+
 static size_t encode_probe(struct actor_link *link, uint8_t *packet)
 {
     return packet_encode_probe(link, false, link_random(link) | 1, packet);
@@ -33,12 +55,18 @@ static size_t encode_probe(struct actor_link *link, uint8_t *packet)
 static void send_handshake(struct actor *actor, const struct handshake *handshake, uint8_t *packet,
                            size_t probe_len)
 {
-    const struct actor_link *link = actor->link;
+    struct actor_link *link = actor->link;
     if (!actor->silent && link->state == LINK_UP) {
         bool is_msgpack = link->ops->encoding == ACTOR_TRANSPORT_MSGPACK;
         size_t len = handshake_write(handshake, is_msgpack, packet, probe_len);
         len = driver_encrypt(actor, actor->group, packet, len);
+        actor->handshake_ns = clock_boottime_ns();
         link->ops->send(link->transport, actor->group, packet, len);
+        if (link->ops->proves && link->ops->prove != NULL) {
+            actor->is_handshake_unacked = true;
+            link->ops->prove(link->transport);
+            link_await_ack(link, &actor->handle, actor->handshake_ns);
+        }
     }
 }
 
@@ -54,7 +82,7 @@ void sealed_link_changed(struct actor *actor, bool up)
 {
     if (actor->guard != NULL && up) {
         const struct guard_time time = driver_guard_time(actor);
-        struct handshake handshake;
+        struct handshake handshake = {0};
         uint8_t packet[MESSAGE_MAX_BYTES];
         guard_link_up(actor->guard, &time, &handshake);
         send_handshake(actor, &handshake, packet, encode_probe(actor->link, packet));
@@ -66,7 +94,7 @@ void sealed_link_changed(struct actor *actor, bool up)
 
 static void send_due_handshake(struct actor *actor, const struct guard_time *time)
 {
-    struct handshake handshake;
+    struct handshake handshake = {0};
     uint8_t packet[MESSAGE_MAX_BYTES];
     bool is_welcome = false;
     size_t len = encode_probe(actor->link, packet), max = packet_max(actor->link, actor->group);
@@ -75,7 +103,11 @@ static void send_due_handshake(struct actor *actor, const struct guard_time *tim
     if (guard_write(actor->guard, time, capacity > 0 ? capacity : 1, &handshake, &is_welcome)) {
         send_handshake(actor, &handshake, packet, len);
     }
-    if (is_welcome) {
+    bool is_busy = guard_is_crowded(actor->guard) || time->now_ns - actor->welcome_ns < NS_PER_S;
+    if (is_welcome && is_busy) {
+        announce_to_newcomer(actor->link); // one packet serves many newcomers
+    } else if (is_welcome) {
+        actor->welcome_ns = time->now_ns;
         send_metadata(actor);
     }
 }
@@ -102,7 +134,7 @@ static void report_failure(struct actor *actor, const struct guard_failure *fail
 
 static void on_timer(struct actor *actor, const struct input *input)
 {
-    if (guard_deadline_ns(actor->guard) <= input->now_ns) {
+    if (handshake_deadline_ns(actor) <= input->now_ns) {
         const struct guard_time time = driver_guard_time(actor);
         struct guard_failure failure;
         while (guard_expire(actor->guard, &time, &failure)) {
@@ -138,13 +170,16 @@ void sealed_on_input(struct link_group *handle, const struct input *input)
     } else if (actor->guard == NULL || input->type != INPUT_PEER_PRESENT) {
         driver_on_input(handle, input);
     }
+    if (input->type == INPUT_ACK && actor->is_handshake_unacked) {
+        on_ack(actor);
+    }
 }
 
 int64_t sealed_deadline_ns(const struct link_group *handle)
 {
     const struct actor *actor = (const struct actor *)handle;
     int64_t engine_ns = driver_deadline_ns(handle);
-    int64_t guard_ns = actor->guard != NULL ? guard_deadline_ns(actor->guard) : NEVER;
+    int64_t guard_ns = actor->guard != NULL ? handshake_deadline_ns(actor) : NEVER;
     return guard_ns < engine_ns ? guard_ns : engine_ns;
 }
 

@@ -9,7 +9,7 @@
 
 // --- Announcements in packets (S6) ---------------------------------------------------------------
 
-// An announcement is repeated against packet loss.
+// An announcement is repeated against packet loss, unless a server acknowledges it.
 enum { SEND_COUNT = 3, INTERVAL_MS = 700, SPREAD_MS = 1000 };
 
 static void on_timer(uv_timer_t *timer)
@@ -28,6 +28,11 @@ static void schedule_packets(struct announcer *announcer, int count, uint64_t de
 {
     announcer->left = count;
     uv_timer_start(&announcer->timer, on_timer, delay_ms, 0);
+}
+
+static int send_count(const struct actor_link *link)
+{
+    return link->seal != NULL && link->ops->proves ? 1 : SEND_COUNT;
 }
 
 void announce_to_newcomer(struct actor_link *link)
@@ -49,7 +54,7 @@ int announce_publish(void *context, const char *about)
         link->config.announced(link->config.announced_context, about);
     }
     if (link->announces_in_packets) {
-        schedule_packets(&link->announcer, SEND_COUNT, 0);
+        schedule_packets(&link->announcer, send_count(link), 0);
     }
     // With keys, the transport's announcement serves release 0.2.0 and the reports of departures.
     return link->ops->announce != NULL ? link->ops->announce(link->transport, about) : 0;
@@ -100,7 +105,7 @@ void announce_link_up(struct actor_link *link)
 {
     announce_node(link); // the route to the other end may select another local address
     if (link->announces_in_packets) {
-        schedule_packets(&link->announcer, SEND_COUNT, 0);
+        schedule_packets(&link->announcer, send_count(link), 0);
     }
 }
 

@@ -39,7 +39,8 @@ struct link_group_ops {
     // Writes a probe (M4) for a channel into MESSAGE_MAX_BYTES. Returns its length, or 0 if the
     // channel is not the group's or the actor only listens.
     size_t (*probe)(const struct link_group *handle, const char *channel, uint8_t *packet);
-    // Sends this node's metadata to the group in a packet, or "?NAME" to request a node's (S6).
+    // Sends this node's metadata to the group in a packet, or "?/NAME/.../" to request others'
+    // (S6).
     void (*announce)(struct link_group *handle, const char *about);
     // Reports that another node's metadata has changed.
     void (*peer_changed)(struct link_group *handle, const char *node);

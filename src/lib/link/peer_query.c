@@ -12,6 +12,7 @@ enum {
     JITTER_MS = 500,
     QUERIES_MAX = 3, // for each node, so that a node that cannot respond causes no lasting traffic
     NAMES_MAX = 16,  // for each round, because every response goes to all nodes
+    TEXT_MAX = 200,  // of a query in a packet; fits on every transport
     MISSING_MAX = 4096,
 };
 
@@ -35,52 +36,71 @@ static bool has_query_topic(const struct actor_link *link)
     return link->ops->lingers && link->ops->publish != NULL;
 }
 
-static void publish_query(const struct actor_link *link, const json_t *names)
+// The queries of one round: one for a broker's topic, and one packet in one group.
+struct batch {
+    int count;
+    json_t *names;
+    struct link_group *handle;
+    char text[TEXT_MAX];
+};
+
+// Returns false if the node has to wait for another round.
+static bool add_query(const struct actor_link *link, struct batch *batch, const char *name,
+                      const char *group)
 {
-    char topic[sizeof link->config.prefix + sizeof "/@/"];
-    char *text = json_array_size(names) > 0 ? json_dumps(names, JSON_COMPACT) : NULL;
+    if (!link->announces_in_packets || peers_is_legacy(&link->peers, name_of(name))) {
+        json_array_append_new(batch->names, has_query_topic(link) ? json_string(name) : NULL);
+        return true;
+    }
+    struct link_group *handle = group_table_find(&link->group_table, group);
+    size_t used = strlen(batch->text);
+    if (handle == NULL) {
+        return true; // the group was left
+    }
+    if ((batch->handle != NULL && batch->handle != handle) || used + strlen(name) + 2 > TEXT_MAX) {
+        return false;
+    }
+    batch->handle = handle;
+    snprintf(batch->text + used, TEXT_MAX - used, "%s/", name);
+    return true;
+}
+
+static void send_batch(const struct actor_link *link, const struct batch *batch)
+{
+    char *text = json_array_size(batch->names) > 0 ? json_dumps(batch->names, JSON_COMPACT) : NULL;
     if (text != NULL) {
+        char topic[sizeof link->config.prefix + sizeof "/@/"];
         snprintf(topic, sizeof topic, "%s/@/", link->config.prefix);
         link->ops->publish(link->transport, topic, text, strlen(text), false);
     }
     free(text);
-}
-
-// Sends a query in a packet, or adds the name to the query for the broker's topic.
-static void query(const struct actor_link *link, const char *name, const char *group, json_t *names)
-{
-    struct link_group *handle = group_table_find(&link->group_table, group);
-    bool is_legacy = peers_is_legacy(&link->peers, name_of(name));
-    char text[NAME_MAX_BYTES + 2];
-    if (!link->announces_in_packets || is_legacy) {
-        json_array_append_new(names, has_query_topic(link) ? json_string(name) : NULL);
-    } else if (handle != NULL) {
-        snprintf(text, sizeof text, "?%s", name);
-        handle->ops->announce(handle, text);
+    if (batch->handle != NULL) {
+        batch->handle->ops->announce(batch->handle, batch->text);
     }
 }
 
 static void on_timer(uv_timer_t *timer)
 {
     struct actor_link *link = timer->data;
-    json_t *entry, *names = json_array();
+    struct batch batch = {.names = json_array(), .text = "?/"};
     const char *name;
+    json_t *entry;
     void *next;
-    int count = 0;
     json_object_foreach_safe(link->peer_query.missing, next, name, entry)
     {
         json_int_t queries = json_integer_value(json_object_get(entry, QUERIES_KEY));
+        const char *group = json_string_value(json_object_get(entry, GROUP_KEY));
         if (link->state != LINK_UP || peers_has_metadata(&link->peers, name)) {
             json_object_del(link->peer_query.missing, name);
-        } else if (queries < QUERIES_MAX && count < NAMES_MAX) {
-            count++;
+        } else if (queries < QUERIES_MAX && batch.count < NAMES_MAX &&
+                   add_query(link, &batch, name, group)) {
+            batch.count++;
             json_object_set_new(entry, QUERIES_KEY, json_integer(queries + 1));
-            query(link, name, json_string_value(json_object_get(entry, GROUP_KEY)), names);
         }
     }
-    publish_query(link, names);
-    json_decref(names);
-    if (count > 0) {
+    send_batch(link, &batch);
+    json_decref(batch.names);
+    if (batch.count > 0) {
         schedule(link);
     }
 }

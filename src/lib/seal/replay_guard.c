@@ -13,8 +13,9 @@ enum {
     SENDER_IDLE_S = 3600, // the entry of a process that has been silent for this long may be reused
     HELD_BYTES_MAX = 256 * 1024,
     MARKS = 64,
-    CHALLENGES = 4,         // sent at 0, 1/4, 1/2 and 1 gap
-    CROWD = 32,             // M5: the number of senders that stretches a delay by one gap
+    CHALLENGES = 4,   // sent at 0, 1/4, 1/2 and 1 gap
+    CROWD = 16,       // M5: the number of processes that stretches a delay by one multiple
+    PAUSE_STEPS = 64, // each process adds this fraction of a gap to the pause between handshakes
     DRIFT_DIVISOR = 1000,   // K4: two running clocks may drift apart by 0.1 %
     LEGACY_AGE_MAX_S = 300, // K7
 };
@@ -78,6 +79,7 @@ struct replay_guard {
     size_t held_bytes;
     bool has_fresh;        // a held packet may be fresh
     struct held *released; // borrowed by the caller of guard_release()
+    int64_t crowd;         // the number of other processes at the last count_crowd()
     int64_t due_ns;        // no challenge or response is due earlier
     int64_t quiet_ns;      // no handshake is sent earlier
 };
@@ -92,11 +94,8 @@ static int64_t min_ns(int64_t a, int64_t b)
     return a < b ? a : b;
 }
 
-// K3: how far back a response vouches for packets. Covers all repeats of a challenge.
-static int64_t vouched_ns(const struct guard_time *time)
-{
-    return max_ns(2 * NS_PER_S, 3 * time->gap_ns);
-}
+// The time that one mark covers at most.
+#define MARK_NS (NS_PER_S / 32)
 
 // K4: the longest accepted delay. An older packet can start no wait that would still be running.
 // The 2 s allow for time stamps in whole seconds.
@@ -117,7 +116,7 @@ struct seal_header guard_next_header(struct replay_guard *guard, const struct gu
     struct mark *last = &guard->marks[(guard->mark_count - 1) % MARKS];
     uint64_t counter = guard->next_counter;
     guard->next_counter = (uint32_t)counter == UINT32_MAX ? new_block(guard) : counter + 1;
-    if (guard->mark_count == 0 || time->now_ns - last->first_ns > vouched_ns(time) / MARKS) {
+    if (guard->mark_count == 0 || time->now_ns - last->first_ns > MARK_NS) {
         last = &guard->marks[guard->mark_count++ % MARKS];
         *last = (struct mark){.counter = counter, .first_ns = time->now_ns};
     }
@@ -290,14 +289,24 @@ static bool is_unseen(struct sender *sender, const struct guard_time *time, uint
 
 // --- Challenges ----------------------------------------------------------------------------------
 
+// Replayed packets do not count, because their senders are retired by the first challenge.
+static void count_crowd(struct replay_guard *guard)
+{
+    guard->crowd = 0;
+    for (size_t i = 0; i < guard->count; i++) {
+        guard->crowd += !guard->senders[i].is_retired && !guard->senders[i].is_legacy;
+    }
+}
+
+bool guard_is_crowded(const struct replay_guard *guard)
+{
+    return guard->crowd >= CROWD;
+}
+
 // M5: all members of a large group address a newcomer, so they spread their handshakes.
 static int64_t spread_ns(const struct replay_guard *guard, const struct guard_time *time)
 {
-    uint64_t active = 0;
-    for (size_t i = 0; guard->count >= CROWD && i < guard->count; i++) {
-        active += guard->senders[i].is_verified;
-    }
-    uint64_t span_ns = active / CROWD * (uint64_t)time->gap_ns;
+    uint64_t span_ns = (uint64_t)(guard->crowd / CROWD * time->pace_ns / 2);
     uint64_t random = hash_mix(guard->config.incarnation + guard->next_counter);
     return span_ns > 0 ? (int64_t)(random % span_ns) : 0;
 }
@@ -314,10 +323,11 @@ static void challenge(struct replay_guard *guard, struct sender *sender, int64_t
     }
 }
 
+// A late response may still verify a process that has never been verified.
 static void distrust(const struct replay_guard *guard, struct sender *sender)
 {
     sender->is_verified = sender->is_suspect = false;
-    sender->challenge_floor = guard->next_counter;
+    sender->challenge_floor = sender->was_verified ? guard->next_counter : 0;
 }
 
 static void end_challenge(struct sender *sender)
@@ -366,7 +376,7 @@ bool guard_expire(struct replay_guard *guard, const struct guard_time *time,
 static void write_head(const struct replay_guard *guard, const struct guard_time *time,
                        struct handshake *handshake)
 {
-    int64_t listening_ns = min_ns(time->now_ns - guard->up_ns, vouched_ns(time));
+    int64_t listening_ns = min_ns(time->now_ns - guard->up_ns, age_max_ns(time));
     snprintf(handshake->name, sizeof handshake->name, "%s", guard->config.name);
     handshake->listening_ms = (uint32_t)(listening_ns / NS_PER_MS);
     handshake->is_hello = false;
@@ -384,9 +394,9 @@ void guard_link_up(struct replay_guard *guard, const struct guard_time *time,
 // The last wait has a minimum, so that a short stall does not fail a check.
 static int64_t challenge_wait_ns(const struct guard_time *time, int challenges)
 {
-    return challenges == CHALLENGES ? max_ns(time->gap_ns, NS_PER_S / 2)
-           : challenges > 2         ? time->gap_ns / 2
-                                    : time->gap_ns / 4;
+    return challenges == CHALLENGES ? max_ns(time->pace_ns, NS_PER_S / 2)
+           : challenges > 2         ? time->pace_ns / 2
+                                    : time->pace_ns / 4;
 }
 
 // A first challenge and a response need not wait for their time if the other one is due.
@@ -397,10 +407,11 @@ static struct handshake_entry write_entry(const struct replay_guard *guard,
     if (sender->challenge_ns != NOT_DUE && sender->challenges < CHALLENGES &&
         (sender->challenges == 0 || time->now_ns >= sender->challenge_ns)) {
         entry.is_challenge = true;
-        sender->challenge_ns = time->now_ns + challenge_wait_ns(time, ++sender->challenges);
+        int64_t wait_ns = challenge_wait_ns(time, ++sender->challenges);
+        sender->challenge_ns = time->now_ns + wait_ns * (1 + guard->crowd / CROWD);
     }
     if (sender->response_ns != NOT_DUE) {
-        int64_t since_ns = max_ns(sender->listening_ns, time->now_ns - vouched_ns(time));
+        int64_t since_ns = max_ns(sender->listening_ns, time->now_ns - age_max_ns(time));
         entry.quoted = sender->quoted;
         entry.floor = first_counter_since(guard, since_ns);
         sender->response_ns = NOT_DUE;
@@ -411,6 +422,7 @@ static struct handshake_entry write_entry(const struct replay_guard *guard,
 bool guard_write(struct replay_guard *guard, const struct guard_time *time, size_t capacity,
                  struct handshake *handshake, bool *is_welcome)
 {
+    count_crowd(guard);
     write_head(guard, time, handshake);
     *is_welcome = false;
     guard->due_ns = NOT_DUE;
@@ -426,7 +438,10 @@ bool guard_write(struct replay_guard *guard, const struct guard_time *time, size
         guard->due_ns = min_ns(guard->due_ns, min_ns(sender->challenge_ns, sender->response_ns));
     }
     // The pause bounds the traffic that replays can cause, and lets one handshake serve many.
-    guard->quiet_ns = time->now_ns + time->gap_ns / 64 * min_ns(1 + (int64_t)guard->count / 8, 16);
+    if (handshake->count > 0) {
+        guard->quiet_ns =
+            time->now_ns + time->pace_ns / PAUSE_STEPS * min_ns(guard->crowd, PAUSE_STEPS);
+    }
     return handshake->count > 0;
 }
 
@@ -613,7 +628,7 @@ enum guard_verdict guard_receive(struct replay_guard *guard, const struct guard_
     if (!is_unseen(sender, time, header->counter)) {
         return GUARD_REPLAY;
     }
-    if (sender->is_legacy && time->now_ns - sender->heard_ns > vouched_ns(time)) {
+    if (sender->is_legacy && time->now_ns - sender->heard_ns > 2 * time->gap_ns) {
         settle_held(guard, sender->incarnation, UINT64_MAX); // held for too long
     }
     sender->heard_ns = time->now_ns;

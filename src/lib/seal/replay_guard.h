@@ -23,6 +23,7 @@ struct guard_time {
     int64_t now_ns; // monotonic
     int64_t wall_s; // need not be correct, except towards release 0.2.0
     int64_t gap_ns, cycle_ns;
+    int64_t pace_ns; // the unit of the handshakes' timing: the gap, or more on a slow link
 };
 
 // An authentic packet, other than a handshake.
@@ -72,6 +73,9 @@ bool guard_release(struct replay_guard *guard, struct guard_packet *packet);
 
 // K6: challenges the processes of this name, which a transport has reported gone.
 void guard_check(struct replay_guard *guard, const struct guard_time *time, struct name name);
+
+// M5: whether the group has so many processes that its handshakes are slowed down.
+bool guard_is_crowded(const struct replay_guard *guard);
 
 // Returns when guard_expire() and guard_write() are next due, or INT64_MAX.
 int64_t guard_deadline_ns(const struct replay_guard *guard);
