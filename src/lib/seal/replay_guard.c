@@ -626,7 +626,9 @@ enum guard_verdict guard_receive(struct replay_guard *guard, const struct guard_
         return GUARD_DEFER;
     }
     if (!is_unseen(sender, time, header->counter)) {
-        return GUARD_REPLAY;
+        // A packet that was in flight when the link came up is not worth reporting.
+        bool is_early = time->now_ns - guard->up_ns < max_ns(2 * time->gap_ns, 2 * NS_PER_S);
+        return is_early && header->counter < sender->floor ? GUARD_DEFER : GUARD_REPLAY;
     }
     if (sender->is_legacy && time->now_ns - sender->heard_ns > 2 * time->gap_ns) {
         settle_held(guard, sender->incarnation, UINT64_MAX); // held for too long

@@ -37,7 +37,7 @@ struct guard_packet {
 
 enum guard_verdict {
     GUARD_ACCEPT,
-    GUARD_DEFER,  // nothing to do: the packet is held, or is this node's own
+    GUARD_DEFER,  // nothing to do: the packet is held, or is dropped without a report
     GUARD_REPLAY, // a duplicate, or from before the link came up
     GUARD_CLOCK,  // from release 0.2.0, with a time that differs too much from this host's
 };
