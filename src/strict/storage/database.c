@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 // The store's SQLite statements and transactions.
 #include "database.h"
-#include "schema.h"
+#include "store_schema.h"
 
 #include <stdarg.h>
 #include <stdio.h>

@@ -4,8 +4,8 @@
 // `me` and `snapshot` have one row each, `log` has one row per entry, `part` holds snapshot data in
 // chunks, and `meta` holds the named values. The last column of every row is `sum`, the SQL
 // function checksum() of the other columns in their order.
-#ifndef STRICT_STORAGE_SCHEMA_H
-#define STRICT_STORAGE_SCHEMA_H
+#ifndef STRICT_STORAGE_STORE_SCHEMA_H
+#define STRICT_STORAGE_STORE_SCHEMA_H
 
 #include <sqlite3.h>
 

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
 // The SQL that creates and migrates a store, and the checksum of a row.
-#include "schema.h"
+#include "store_schema.h"
 
 #include "util/byte_order.h"
 #include "util/hash.h"
