@@ -4,6 +4,7 @@
 // where it has to fail.
 #include "disk.h"
 #include "strict/storage/store.h"
+#include "util/hash.h"
 
 #include <check.h>
 #include <signal.h>
@@ -106,7 +107,7 @@ static void tear_down_disk(void)
 // --- A member's life, in which the term is the number of the transaction -------------------------
 
 // Long enough for SQLite to move what it has written ahead.
-enum { LIFE = 100, LIFE_COUNT = 2350, SNAPSHOT_BYTES = 300 * 1000 };
+enum { LIFE = 100, LIFE_COUNT = 7770, SNAPSHOT_BYTES = 300 * 1000 };
 
 // What a file has to hold.
 struct content {
@@ -441,7 +442,8 @@ static void change(const char *sql)
 {
     sqlite3 *handle;
     ck_assert_int_eq(sqlite3_open(path, &handle), SQLITE_OK);
-    ck_assert_int_eq(sqlite3_exec(handle, sql, NULL, NULL, NULL), SQLITE_OK);
+    int code = sqlite3_exec(handle, sql, NULL, NULL, NULL);
+    ck_assert_msg(code == SQLITE_OK, "%s", sqlite3_errmsg(handle));
     ck_assert_int_eq(sqlite3_close(handle), SQLITE_OK);
 }
 
@@ -583,6 +585,8 @@ static const char *const damages[] = {
     "UPDATE snapshot SET term = term + 1",
     "UPDATE me SET vote = vote + 1",
     "UPDATE me SET sum = NULL",
+    ("PRAGMA writable_schema = ON;"
+     "UPDATE sqlite_schema SET sql = replace(sql, 'PRIMARY', 'PRIMARX') WHERE name = 'log'"),
 };
 
 static void ignore_entry(void *context, const struct store_entry *entry)
@@ -603,8 +607,8 @@ START_TEST(a_damaged_file_is_refused)
     make_store();
     change(damages[_i]);
     if (open_store(path) != 0) {
-        ck_assert_msg(strstr(why, "(SQLite: ") != NULL || strstr(why, "its checksum") != NULL ||
-                          strstr(why, "their checksum") != NULL,
+        ck_assert_msg(strstr(why, "(SQLite: ") != NULL ||
+                          strstr(why, "the store is corrupt: ") == why,
                       "%s", why);
         return;
     }
@@ -614,6 +618,73 @@ START_TEST(a_damaged_file_is_refused)
     ck_assert_msg(strstr(store_error(store), "the store is corrupt") != NULL, "%s",
                   store_error(store));
     ck_assert_int_eq(write_batch(&(struct store_batch){.me = &me}), -1);
+    close_store();
+}
+END_TEST
+
+static void put_file(const uint8_t *bytes, size_t len)
+{
+    ck_assert(store_delete(path));
+    FILE *file = fopen(path, "w");
+    ck_assert_ptr_nonnull(file);
+    ck_assert_uint_eq(fwrite(bytes, 1, len, file), len);
+    fclose(file);
+}
+
+static bool is_readable(void)
+{
+    return store_read_log(store, ignore_entry, NULL) == 0 &&
+           store_read_snapshot(store, ignore_part, NULL) == 0;
+}
+
+// Every second flip hits the header of a page. FLIPS in the environment sets their number.
+START_TEST(a_flipped_bit_is_refused_or_harmless)
+{
+    static uint8_t bytes[2 * SNAPSHOT_BYTES];
+    static struct content c;
+    const char *wish = getenv("FLIPS");
+    long flips = wish != NULL ? strtol(wish, NULL, 10) : 200, refused = 0;
+    make_store();
+    live_until(&c, 14);
+    FILE *file = fopen(path, "r");
+    ck_assert_ptr_nonnull(file);
+    size_t len = fread(bytes, 1, sizeof bytes, file);
+    fclose(file);
+    ck_assert(len > SNAPSHOT_BYTES && len < sizeof bytes);
+    for (long i = 0; i < flips; i++) {
+        uint64_t random = splitmix_mix((uint64_t)i + 1);
+        size_t at = (size_t)(random >> 8) % (i % 4 < 2 ? len : (size_t)48 * 1024);
+        at = i % 2 == 0 ? at : at / 1024 * 1024 + at % 16;
+        bytes[at] ^= (uint8_t)(1U << random % 8);
+        put_file(bytes, len);
+        bytes[at] ^= (uint8_t)(1U << random % 8);
+        bool is_open = open_store(path) == 0, is_accepted = is_open && is_readable();
+        ck_assert_msg(!is_accepted || holds(&c), "byte %zu, bit %d", at, (int)(random % 8));
+        refused += !is_accepted;
+        if (is_open) {
+            close_store();
+        }
+    }
+    ck_assert_int_gt(refused, flips / 2);
+}
+END_TEST
+
+START_TEST(a_damaged_store_is_set_aside)
+{
+    char aside[PATH_BYTES + 8];
+    snprintf(aside, sizeof aside, "%s.damaged", path);
+    make_store();
+    change("UPDATE log SET term = term + 1");
+    ck_assert_int_eq(open_store(path), 0);
+    ck_assert(!is_readable() && store_is_damaged(store));
+    ck_assert_int_eq(store_salvage(store, path, &(struct store_batch){.me = &me}), 0);
+    ck_assert_int_eq(write_batch(&(struct store_batch){.me = &me}), 0);
+    close_store();
+    ck_assert_int_eq(open_store(path), 0);
+    ck_assert(me.id == 7 && holds(&(struct content){.term = 14}));
+    close_store();
+    ck_assert_int_eq(open_store(aside), 0);
+    ck_assert(!is_readable());
     close_store();
 }
 END_TEST
@@ -669,7 +740,7 @@ static bool survives(long at, unsigned seed)
     return is_good;
 }
 
-// Moments spread over a life. MOMENTS=2350 in the environment has all.
+// Moments spread over a life. MOMENTS=7770 in the environment has all.
 START_TEST(a_loss_of_power_takes_nothing_that_was_stored)
 {
     const char *wish = getenv("MOMENTS");
@@ -760,11 +831,74 @@ START_TEST(a_long_log_goes_little_by_little)
 }
 END_TEST
 
+// --- Migration and size
+// ---------------------------------------------------------------------------
+
+// Writes a store as release 0.2.0 did.
+static void make_format_1(struct content *c)
+{
+    ck_assert_int_eq(open_store("g"), 0);
+    *c = (struct content){0};
+    run_life(c, 11);
+    close_store();
+    snprintf(path, sizeof path, "./g");
+    change("PRAGMA locking_mode = EXCLUSIVE; PRAGMA temp_store = MEMORY;"
+           "ALTER TABLE me DROP sum; ALTER TABLE log DROP sum; ALTER TABLE snapshot DROP sum;"
+           "ALTER TABLE part DROP sum; DROP TABLE meta; PRAGMA user_version = 1;"
+           "PRAGMA journal_mode = DELETE; PRAGMA page_size = 4096;"
+           "VACUUM; PRAGMA journal_mode = WAL");
+}
+
+START_TEST(a_migration_survives_a_loss_of_power)
+{
+    static struct content c;
+    bool is_migrated = false;
+    for (long step = 1; !is_migrated; step += 3) {
+        make_format_1(&c);
+        disk_fail_at(disk_count() + step, SQLITE_IOERR);
+        is_migrated = open_store("g") == 0;
+        if (is_migrated) {
+            close_store();
+        }
+        disk_lose_power((unsigned)step);
+        ck_assert_msg(open_store("g") == 0, "step %ld: %s", step, why);
+        ck_assert_msg(holds(&c), "step %ld", step);
+        close_store();
+        disk_tear_down();
+        disk_set_up();
+    }
+}
+END_TEST
+
+START_TEST(a_mostly_empty_file_shrinks)
+{
+    static uint8_t bytes[8 * 1024 * 1024];
+    static struct content c;
+    struct stat status;
+    ck_assert_int_eq(open_store(path), 0);
+    ck_assert_int_eq(prepare(bytes, sizeof bytes), 0);
+    run_life(&c, 12);
+    store_tidy(store, sizeof bytes);
+    uv_run(&loop, UV_RUN_DEFAULT);
+    ck_assert_int_eq(stat(path, &status), 0);
+    ck_assert_int_gt(status.st_size, (long)sizeof bytes / 2); // the space is needed again
+    store_tidy(store, 0);
+    uv_run(&loop, UV_RUN_DEFAULT);
+    ck_assert_int_eq(stat(path, &status), 0);
+    ck_assert_int_lt(status.st_size, 2 * (long)SNAPSHOT_BYTES);
+    close_store();
+    ck_assert_int_eq(open_store(path), 0);
+    ck_assert(holds(&c));
+    close_store();
+}
+END_TEST
+
 int main(void)
 {
     Suite *suite = suite_create("store");
     TCase *files = tcase_create("files");
     tcase_add_checked_fixture(files, set_up, tear_down);
+    tcase_set_timeout(files, 60);
     tcase_add_test(files, a_new_file_has_no_member);
     tcase_add_test(files, what_is_stored_is_there_again);
     tcase_add_test(files, a_snapshot_without_a_batch_counts_for_nothing);
@@ -779,15 +913,20 @@ int main(void)
     tcase_add_test(files, a_file_of_another_program_is_left_as_it_is);
     tcase_add_test(files, two_processes_never_have_one_file);
     tcase_add_loop_test(files, a_damaged_file_is_refused, 0, sizeof damages / sizeof *damages);
+    tcase_add_test(files, a_flipped_bit_is_refused_or_harmless);
+    tcase_add_test(files, a_damaged_store_is_set_aside);
+    tcase_add_test(files, a_mostly_empty_file_shrinks);
     suite_add_tcase(suite, files);
     TCase *disks = tcase_create("disks");
     tcase_add_checked_fixture(disks, set_up_disk, tear_down_disk);
+    tcase_set_timeout(disks, 60);
     tcase_add_loop_test(disks, a_store_that_has_failed_writes_no_more, 0,
                         sizeof failures / sizeof *failures);
     tcase_add_test(disks, a_loss_of_power_takes_nothing_that_was_stored);
     tcase_add_test(disks, that_would_be_seen_on_a_disk_that_does_not_flush);
     tcase_add_test(disks, what_a_killed_process_has_left_is_flushed_before_it_is_believed);
     tcase_add_test(disks, a_long_log_goes_little_by_little);
+    tcase_add_test(disks, a_migration_survives_a_loss_of_power);
     suite_add_tcase(suite, disks);
     SRunner *runner = srunner_create(suite);
     srunner_run_all(runner, CK_ENV);

@@ -79,12 +79,21 @@ void compaction_on_snapshot_stored(struct replica *r)
 
 // A snapshot is due when the store holds twice the state. It then frees at least as many bytes as
 // it writes.
+static uint64_t due_bytes(const struct replica *r)
+{
+    return 2 * (objects_bytes(r->objects) + r->compaction.unreported_bytes) + SLACK_BYTES;
+}
+
+uint64_t compaction_peak_bytes(const struct replica *r)
+{
+    return due_bytes(r) + r->compaction.snapshot_bytes;
+}
+
 static bool is_snapshot_due(const struct replica *r)
 {
     const struct compaction *c = &r->compaction;
-    uint64_t state_bytes = objects_bytes(r->objects) + c->unreported_bytes;
     return r->applied > r->stored_snapshot &&
-           (r->wants_snapshot || c->snapshot_bytes + c->log_bytes > 2 * state_bytes + SLACK_BYTES);
+           (r->wants_snapshot || c->snapshot_bytes + c->log_bytes > due_bytes(r));
 }
 
 // Reports the first of a series of failures. The previous snapshot and the log remain in the store.

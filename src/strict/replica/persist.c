@@ -32,7 +32,7 @@ static void finish_save(struct replica *r)
     compaction_discard(r, r->compaction.index);
     r->compaction.index = 0;
     if (has_snapshot && r->store != NULL) {
-        store_tidy(r->store);
+        store_tidy(r->store, compaction_peak_bytes(r));
     }
 }
 
@@ -352,7 +352,7 @@ static int read_store(struct replica *r, const struct store_snapshot *snapshot, 
 {
     struct restore_state restore = {.replica = r};
     if (read_state(&restore, snapshot)) {
-        store_tidy(r->store);
+        store_tidy(r->store, compaction_peak_bytes(r));
         return 0;
     }
     bool is_damaged = store_is_damaged(r->store);

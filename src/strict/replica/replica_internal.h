@@ -99,6 +99,7 @@ void compaction_discard(struct replica *r, uint64_t index);
 void compaction_count_entry(struct compaction *c, size_t len);
 void compaction_count_snapshot(struct compaction *c, uint64_t bytes, uint64_t objects_bytes);
 void compaction_on_snapshot_stored(struct replica *r);
+uint64_t compaction_peak_bytes(const struct replica *r); // the store's size at the next snapshot
 
 // memory_limit.c
 void memory_limit_poll(struct replica *r); // a leader proposes its limit if the log has another

@@ -69,8 +69,6 @@ struct database {
     struct parts parts, prepared;
     uint64_t next_part;
     bool has_dead;
-    bool is_shrinking;
-    uint64_t pages_before; // the file's size before the last step of shrinking
 };
 
 // --- Error messages ------------------------------------------------------------------------------
@@ -227,16 +225,15 @@ static void skip_close_checkpoint(struct database *d, bool skip)
 
 // Takes a lock that lasts until the file is closed. The pragmas override two defaults of Debian's
 // SQLite: overwriting deleted data, and writing the rollback data of large transactions to other
-// directories. The page layout of a new file must be chosen before its first page is written.
+// directories. The page size affects only a new file.
 static bool lock(struct database *d)
 {
-    uint64_t pages;
+    _Static_assert(SCHEMA_PAGE_BYTES == 1024, "as in the SQL");
     skip_close_checkpoint(d, true);
-    return run_text(d, "PRAGMA locking_mode = EXCLUSIVE; PRAGMA synchronous = FULL;"
-                       "PRAGMA secure_delete = OFF; PRAGMA temp_store = MEMORY;"
-                       "PRAGMA cache_size = -1024; PRAGMA journal_size_limit = 8388608") &&
-           query_number(d, "PRAGMA page_count", &pages) &&
-           run_text(d, pages == 0 ? schema_begin : "BEGIN EXCLUSIVE");
+    return run_text(d, "PRAGMA page_size = 1024; PRAGMA locking_mode = EXCLUSIVE;"
+                       "PRAGMA synchronous = FULL; PRAGMA secure_delete = OFF;"
+                       "PRAGMA temp_store = MEMORY; PRAGMA cache_size = -1024;"
+                       "PRAGMA journal_size_limit = 8388608; BEGIN EXCLUSIVE");
 }
 
 // Finds damage that the checksums cannot show, such as rows that have dropped out of a page.
@@ -245,6 +242,13 @@ static bool check_pages(struct database *d)
     uint64_t is_intact;
     return query_number(d, "SELECT quick_check = 'ok' FROM pragma_quick_check", &is_intact) &&
            (is_intact || set_corrupt(d, "its pages are inconsistent"));
+}
+
+static bool check_tables(struct database *d)
+{
+    uint64_t is_intact;
+    return query_number(d, schema_verify, &is_intact) &&
+           (is_intact || set_corrupt(d, "the definitions of its tables have changed"));
 }
 
 // Both steps are atomic, and release 0.2.0 can open the file until the second has completed.
@@ -375,8 +379,9 @@ int database_open(struct database **database, const char *file, struct store_met
         return -1;
     }
     d->has_dead = true; // unknown until the next transaction checks
-    if (open_file(d, file) && lock(d) && recognize(d) && run_text(d, "COMMIT") && flush_wal(d) &&
-        prepare_statements(d) && read_metadata(d, me) && read_snapshot_metadata(d, snapshot) &&
+    if (open_file(d, file) && lock(d) && recognize(d) && check_tables(d) && run_text(d, "COMMIT") &&
+        flush_wal(d) && prepare_statements(d) && read_metadata(d, me) &&
+        read_snapshot_metadata(d, snapshot) &&
         query_number(d, "SELECT coalesce(max(i), 0) FROM log", &d->last) &&
         query_number(d, "SELECT coalesce(max(i), 0) + 1 FROM part", &d->next_part)) {
         *database = d;
@@ -623,33 +628,35 @@ bool database_write_snapshot_chunk(struct database *d, const uint8_t *bytes, siz
            run(d, COMMIT);
 }
 
-// Between two snapshots a file reuses up to twice as many free pages as it has pages in use.
-// Shrinking therefore starts only beyond three times as many, and then releases all of them.
-static bool shrink(struct database *d, bool *is_done)
+// VACUUM delays other transactions in proportion to the pages in use, so it runs only if they are
+// few. Incremental vacuuming would take quadratic time, and add a page to most transactions.
+static bool shrink(struct database *d, uint64_t needed_bytes)
 {
     uint64_t pages, unused;
     if (!query_number(d, "PRAGMA page_count", &pages) ||
         !query_number(d, "PRAGMA freelist_count", &unused)) {
         return false;
     }
-    bool was_shrinking = d->is_shrinking;
-    d->is_shrinking = was_shrinking ? unused > 0 && pages < d->pages_before
-                                    : unused > 3 * (pages - unused) + SPARE_PAGES;
-    d->pages_before = pages;
-    *is_done = !d->is_shrinking;
-    if (d->is_shrinking) {
-        return run_text(d, "PRAGMA incremental_vacuum(512)");
+    if (unused <= 3 * (pages - unused) + SPARE_PAGES ||
+        pages * SCHEMA_PAGE_BYTES <= needed_bytes + needed_bytes / 2) {
+        return true;
     }
-    return !was_shrinking || database_checkpoint(d); // the checkpoint truncates the file
+    int code = sqlite3_exec(d->handle, "VACUUM", NULL, NULL, NULL);
+    if (code == SQLITE_FULL || code == SQLITE_NOMEM) {
+        return true; // rolled back; the free pages remain usable
+    }
+    return check(d, code) && database_checkpoint(d); // the checkpoint truncates the file
 }
 
-// The steps are not flushed, because losing them is harmless.
-bool database_tidy(struct database *d, bool *is_done)
+// Deletions are not flushed, because losing them is harmless.
+bool database_tidy(struct database *d, uint64_t needed_bytes, bool *is_done)
 {
-    return !d->is_broken && run_text(d, "PRAGMA synchronous = NORMAL") &&
-           (d->has_dead ? run(d, BEGIN) && trim(d, TIDY_ENTRIES) && run(d, COMMIT)
-                        : shrink(d, is_done)) &&
-           run_text(d, "PRAGMA synchronous = FULL");
+    *is_done = !d->has_dead;
+    if (d->is_broken || *is_done) {
+        return !d->is_broken && shrink(d, needed_bytes);
+    }
+    return run_text(d, "PRAGMA synchronous = NORMAL") && run(d, BEGIN) && trim(d, TIDY_ENTRIES) &&
+           run(d, COMMIT) && run_text(d, "PRAGMA synchronous = FULL");
 }
 
 bool database_needs_checkpoint(const struct database *d)

@@ -35,7 +35,7 @@ bool database_write_snapshot_chunk(struct database *database, const uint8_t *byt
 // Removes the member id and the member's own named values; see store_restore().
 bool database_disown(struct database *database);
 // Does one step of store_tidy().
-bool database_tidy(struct database *database, bool *is_done);
+bool database_tidy(struct database *database, uint64_t needed_bytes, bool *is_done);
 
 // database_needs_checkpoint() returns whether the write-ahead log (WAL) is due for a checkpoint.
 // database_checkpoint() runs the checkpoint.

@@ -39,6 +39,8 @@ struct store {
     // PREPARE
     const uint8_t *bytes;
     size_t len, done;
+    // TIDY: `needed_bytes` is copied for the pool thread before each step
+    uint64_t needed_bytes, step_needed_bytes;
     // BACKUP
     struct backup *backup;
     void (*on_closed)(void *context);
@@ -68,7 +70,9 @@ static enum progress checkpoint(struct store *s)
 static enum progress tidy(struct store *s)
 {
     bool is_done = false;
-    return !database_tidy(s->database, &is_done) ? FAILED : is_done ? DONE : MORE;
+    return !database_tidy(s->database, s->step_needed_bytes, &is_done) ? FAILED
+           : is_done                                                   ? DONE
+                                                                       : MORE;
 }
 
 static enum progress copy_pages(struct store *s)
@@ -131,6 +135,7 @@ static void schedule_work(struct store *s)
         s->is_running = true;
         uv_queue_work(s->loop, &s->work, close_database, on_ended);
     } else if (find_job(s)) {
+        s->step_needed_bytes = s->needed_bytes;
         s->is_running = true;
         uv_queue_work(s->loop, &s->work, work, on_worked);
     }
@@ -352,8 +357,9 @@ void store_prepare_snapshot(struct store *s, const uint8_t *bytes, size_t len,
     begin(s, PREPARE, on_prepared, context);
 }
 
-void store_tidy(struct store *s)
+void store_tidy(struct store *s, uint64_t needed_bytes)
 {
+    s->needed_bytes = needed_bytes;
     if (!s->jobs[TIDY].is_pending && !s->is_closing) {
         begin(s, TIDY, NULL, NULL);
     }

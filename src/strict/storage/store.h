@@ -106,9 +106,10 @@ bool store_is_busy(const struct store *store);
 void store_prepare_snapshot(struct store *store, const uint8_t *bytes, size_t len,
                             store_stored_fn *on_prepared, void *context);
 
-// Deletes obsolete rows and shrinks a mostly empty file, in steps between the other transactions. A
-// failure shows at the next write.
-void store_tidy(struct store *store);
+// Deletes obsolete rows in steps between the other transactions, and then shrinks a mostly empty
+// file unless it is expected to grow to about `needed_bytes` again. A failure shows at the next
+// write.
+void store_tidy(struct store *store, uint64_t needed_bytes);
 
 // Copies the store to a new file while transactions continue. The file appears only when complete,
 // and a failure does not affect the store. Only one backup may be in progress.

@@ -7,8 +7,6 @@
 
 #include <stdbool.h>
 
-const char schema_begin[] = "PRAGMA page_size = 1024; BEGIN; PRAGMA auto_vacuum = INCREMENTAL";
-
 // A snapshot's chunks start at row `first` of `part` and total `bytes`. Earlier rows are obsolete.
 const char schema_create[] =
     "CREATE TABLE me (id INTEGER, cluster INTEGER, promise INTEGER, term INTEGER, vote INTEGER);"
@@ -31,9 +29,20 @@ const char schema_migrate[] =
     "CREATE TABLE meta (name TEXT PRIMARY KEY, data BLOB, sum INTEGER) WITHOUT ROWID;"
     "PRAGMA user_version = 2;";
 
+// A damaged definition can remain valid SQL: without its PRIMARY KEY, the log would look empty.
+const char schema_verify[] =
+    "SELECT count(*) = 5 FROM sqlite_schema WHERE sql IN ("
+    "'CREATE TABLE me (id INTEGER, cluster INTEGER, promise INTEGER, term INTEGER, vote INTEGER,"
+    " sum INTEGER)',"
+    "'CREATE TABLE log (i INTEGER PRIMARY KEY, term INTEGER, kind INTEGER, data BLOB, sum "
+    "INTEGER)',"
+    "'CREATE TABLE snapshot (i INTEGER, term INTEGER, members BLOB, first INTEGER, bytes INTEGER,"
+    " sum INTEGER)',"
+    "'CREATE TABLE part (i INTEGER PRIMARY KEY, data BLOB, sum INTEGER)',"
+    "'CREATE TABLE meta (name TEXT PRIMARY KEY, data BLOB, sum INTEGER) WITHOUT ROWID')";
+
 // SQLite cannot change the page size of a file that has a write-ahead log.
-const char schema_reformat[] = "PRAGMA journal_mode = DELETE; PRAGMA page_size = 1024;"
-                               "PRAGMA auto_vacuum = INCREMENTAL; VACUUM";
+const char schema_reformat[] = "PRAGMA journal_mode = DELETE; PRAGMA page_size = 1024; VACUUM";
 
 _Static_assert(SCHEMA_APPLICATION == 1633907795 && SCHEMA_FORMAT == 2 && SCHEMA_PAGE_BYTES == 1024,
                "as in the SQL");

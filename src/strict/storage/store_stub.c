@@ -89,9 +89,10 @@ void store_prepare_snapshot(struct store *store, const uint8_t *bytes, size_t le
     abort();
 }
 
-void store_tidy(struct store *store)
+void store_tidy(struct store *store, uint64_t needed_bytes)
 {
     (void)store;
+    (void)needed_bytes;
     abort();
 }
 
