@@ -352,7 +352,6 @@ static int read_store(struct replica *r, const struct store_snapshot *snapshot, 
 {
     struct restore_state restore = {.replica = r};
     if (read_state(&restore, snapshot)) {
-        store_tidy(r->store, compaction_peak_bytes(r));
         return 0;
     }
     bool is_damaged = store_is_damaged(r->store);

@@ -329,10 +329,9 @@ int replica_open(struct replica **result, const struct replica_config *config, c
             close(r->timer_fd);
         }
         if (r->store != NULL) {
-            store_close(r->store, free_replica, r);
-        } else {
-            free_replica(r);
+            store_close_now(r->store); // the caller may close the loop at once
         }
+        free_replica(r);
         return -1;
     }
     open_handles(r);
@@ -347,6 +346,9 @@ int replica_open(struct replica **result, const struct replica_config *config, c
         r->is_replaying = false;
     }
     identity_store_port(r);
+    if (r->store != NULL) {
+        store_tidy(r->store, compaction_peak_bytes(r));
+    }
     *result = r;
     replica_wake(r);
     return 0;

@@ -384,3 +384,10 @@ void store_close(struct store *s, void (*on_closed)(void *context), void *contex
     s->close_context = context;
     schedule_work(s);
 }
+
+void store_close_now(struct store *s)
+{
+    assert(!s->is_running && s->scratch == NULL);
+    database_close(s->database);
+    free(s);
+}

@@ -123,6 +123,9 @@ const char *store_error(const struct store *store);
 // after which the store no longer uses the caller's buffers.
 void store_close(struct store *store, void (*on_closed)(void *context), void *context);
 
+// Closes a store that has only been read. Blocks, and leaves no work behind in the loop.
+void store_close_now(struct store *store);
+
 // Receives a backup's snapshot data, and then tells whether the data can be used.
 struct store_verifier {
     void (*on_part)(void *context, const uint8_t *bytes, size_t len);

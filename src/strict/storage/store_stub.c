@@ -120,6 +120,12 @@ void store_close(struct store *store, void (*on_closed)(void *context), void *co
     abort();
 }
 
+void store_close_now(struct store *store)
+{
+    (void)store;
+    abort();
+}
+
 bool store_restore(const char *file, const char *backup, const struct store_verifier *verifier,
                    char *errmsg, size_t errmsg_size)
 {
