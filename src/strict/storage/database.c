@@ -39,14 +39,14 @@ enum statement {
 static const char *const texts[STATEMENTS] = {
     [BEGIN] = "BEGIN",
     [COMMIT] = "COMMIT",
-    [PUT_METADATA] = "UPDATE me SET id = ?1, cluster = ?2, promise = ?3, term = ?4, vote = ?5,"
-                     " sum = checksum(?1, ?2, ?3, ?4, ?5)",
+    [PUT_METADATA] = ("UPDATE me SET id = ?1, cluster = ?2, promise = ?3, term = ?4, vote = ?5,"
+                      " sum = checksum(?1, ?2, ?3, ?4, ?5)"),
     [PUT_VALUE] = "REPLACE INTO meta VALUES (?1, ?2, checksum(?1, ?2))",
     [DELETE_VALUE] = "DELETE FROM meta WHERE name = ?1",
     [TRUNCATE_LOG] = "DELETE FROM log WHERE i >= ?1",
     [ADD_ENTRY] = "INSERT INTO log VALUES (?1, ?2, ?3, ?4, checksum(?1, ?2, ?3, ?4))",
-    [PUT_SNAPSHOT] = "UPDATE snapshot SET i = ?1, term = ?2, members = ?3, first = ?4, bytes = ?5,"
-                     " sum = checksum(?1, ?2, ?3, ?4, ?5)",
+    [PUT_SNAPSHOT] = ("UPDATE snapshot SET i = ?1, term = ?2, members = ?3, first = ?4, bytes = ?5,"
+                      " sum = checksum(?1, ?2, ?3, ?4, ?5)"),
     [ADD_PART] = "INSERT INTO part VALUES (?1, ?2, checksum(?1, ?2))",
     [TRIM_LOG] = "DELETE FROM log WHERE i <= min(?1, (SELECT min(i) FROM log) + ?2)",
     [TRIM_PARTS] = "DELETE FROM part WHERE i < min(?1, (SELECT min(i) FROM part) + ?2)",
