@@ -13,11 +13,12 @@ import struct
 import tempfile
 import threading
 import time
+import types
 from typing import Any, Callable, Sequence
 
 from .. import _cbor
 from .._binding import lib
-from ._values import RestrictedLoader, dump, dump_item, names_class
+from ._values import RestrictedLoader, dump, names_class
 from .config import SERIALIZER_STATE, SyncObjConf, SyncObjExceptionWrongVer
 from .consumer import SyncObjConsumer, methods_of
 
@@ -53,12 +54,13 @@ class Machine:
         self._objects = objects
         self._conf = conf
         self._origin = origin
-        self._load: Callable[[bytes], Any] = pickle.loads if has_secret else RestrictedLoader(objects)
+        self.unpickle: Callable[[bytes], Any] = pickle.loads if has_secret else RestrictedLoader(objects)
         self._methods = [methods_of(one) for one in objects]
-        self._first_versions = {index: {name: min(versions) for name, versions in methods.items()}
-                                for index, methods in enumerate(self._methods)}
-        self._first_versions[CONTROL] = {"version": 0, "add": 0, "remove": 0}
-        self._enabled: dict[tuple[int, str], Callable[..., Any]] = {}  # caches _find()
+        # A call is (key, arguments, keyword arguments or None). The key is "INDEX NAME FIRST_VERSION".
+        self.keys = {index: {name: f"{index} {name} {min(versions)}" for name, versions in methods.items()}
+                     for index, methods in enumerate(self._methods)}
+        self.keys[CONTROL] = {name: f"{CONTROL} {name} 0" for name in ("version", "add", "remove")}
+        self._enabled: dict[str, Callable[..., Any]] = {}  # caches _find()
         self._initial_keys: list[set[str]] = []
         self._uploads: dict[int, bytearray] = {}
         self.own_version = max((max(one) for methods in self._methods for one in methods.values()), default=0)
@@ -77,10 +79,6 @@ class Machine:
 
     # --- Calls ---
 
-    def encode(self, index: int, name: str, arguments: tuple[Any, ...], named: dict[str, Any]) -> bytes:
-        """Raises TypeError if other members would refuse the call."""
-        return dump_item((index, name, self._first_versions[index][name], arguments, named), self._load)
-
     def _control(self, name: str, value: Any) -> None:
         if name == "version":
             if value > self.own_version:
@@ -92,26 +90,28 @@ class Machine:
         else:
             self.added, self.removed = self.added - {value}, self.removed | {value}
 
-    def _find(self, index: int, name: str, first_version: int) -> Callable[..., Any]:
+    def _find(self, key: str) -> Callable[..., Any]:
         """Returns the enabled version of a method. Older programs need not know a method that is not enabled."""
+        words = key.split()
+        index, name, first_version = int(words[0]), words[1], int(words[2])
         if index == CONTROL:
             return functools.partial(self._control, name)
         if first_version > self.version:
             return functools.partial(_refuse, name, first_version)
         versions = self._methods[index][name]
         method = versions.get(self.version) or versions[max((one for one in versions if one < self.version), default=0)]
-        return functools.partial(method, self._objects[index])
+        return types.MethodType(method, self._objects[index])
 
     def _run(self, batch: bytes) -> Outcomes:
         results: list[Any] = []
         errors = {}
         try:
-            for index, name, first_version, arguments, named in self._load(batch):
-                method = self._enabled.get((index, name))
+            for key, arguments, named in self.unpickle(batch):
+                method = self._enabled.get(key)
                 if method is None:
-                    method = self._enabled[index, name] = self._find(index, name, first_version)
+                    method = self._enabled[key] = self._find(key)
                 try:
-                    results.append(method(*arguments, **named))
+                    results.append(method(*arguments, **named) if named else method(*arguments))
                 except Exception as error:  # all members get the same exception
                     errors[len(results)] = f"{type(error).__name__}: {error}"
                     results.append(None)
@@ -152,7 +152,7 @@ class Machine:
         outcomes = self.outcomes.pop(number, None)
         if outcomes is None and response and not self.failure:
             with contextlib.suppress(Exception):
-                outcomes = self._load(_cbor.loads(response))
+                outcomes = self.unpickle(_cbor.loads(response))
         return outcomes
 
     def apply(self, index: int, command: bytes) -> tuple[int, bytes]:
@@ -163,7 +163,7 @@ class Machine:
             operation, payload = _cbor.loads(command)
             if operation == OPERATION:
                 return lib.ACTOR_DONE, self._apply_piece(payload)
-            arguments, named = self._load(payload)  # a single call, as release 0.2.0 logged it
+            arguments, named = self.unpickle(payload)  # a single call, as release 0.2.0 logged it
             self._methods[index][operation][0](self._objects[index], *arguments, **named)
             return lib.ACTOR_DONE, b""
         except Exception:  # the command is malformed for all members alike
@@ -215,7 +215,7 @@ class Machine:
 
     def load(self, index: int, saved: bytes) -> None:
         try:
-            snapshot = pickle.loads(saved) if self.reading_thread == threading.get_ident() else self._load(saved)
+            snapshot = pickle.loads(saved) if self.reading_thread == threading.get_ident() else self.unpickle(saved)
             if isinstance(snapshot, dict):  # release 0.2.0 saved each object by itself
                 self._restore(index, snapshot)
                 return

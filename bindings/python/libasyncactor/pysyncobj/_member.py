@@ -22,6 +22,7 @@ from . import _network, _owner
 from ._machine import STATE_BYTES_MAX, Machine
 from ._outbox import Callback, Outbox, Ticket, run_callback
 from ._supervisor import Supervisor
+from ._values import dump_item
 from .config import FAIL_REASON, SyncObjConf, SyncObjException
 from .consumer import SyncObjConsumer
 
@@ -165,7 +166,7 @@ class Member:
              callback: Callback | None, sync: bool, timeout: float | None) -> Any:
         if self.is_forked:
             raise Error(lib.ACTOR_ESTATE, _FORKED)
-        call = self.machine.encode(index, name, arguments, named)
+        call = dump_item((self.machine.keys[index][name], arguments, named or None), self.machine.unpickle)
         if sync and callback is None:
             return self._call_and_wait(call, timeout)
         ticket = self._submit(call, callback, callback is None)

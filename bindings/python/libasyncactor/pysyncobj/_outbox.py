@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import collections
 import functools
+import itertools
 import logging
 import threading
 from typing import Any, Callable
@@ -62,8 +63,7 @@ class Batch:
 
     def succeed(self, results: list[Any], errors: dict[int, str]) -> None:
         """The arguments are indexed like the calls that were sent."""
-        positions = [position for position, call in enumerate(self.calls) if call]
-        for sent, position in enumerate(positions):
+        for sent, position in enumerate(itertools.compress(itertools.count(), self.calls)):
             callback = self.callbacks[position]
             if sent in errors:
                 self.errors[position] = errors[sent]
@@ -71,7 +71,10 @@ class Batch:
                     logger.error("a replicated call has raised %s", errors[sent])
                 run_callback(callback, None, FAIL_REASON.REQUEST_DENIED)
             elif callback is not None:
-                run_callback(callback, results[sent], FAIL_REASON.SUCCESS)
+                try:  # run_callback(), inlined for speed
+                    callback(results[sent], FAIL_REASON.SUCCESS)
+                except Exception:
+                    logger.exception("a callback has raised an exception")
 
 
 Ticket = tuple[Batch, int]  # a call's batch and position

@@ -17,6 +17,7 @@ _VALUE_TYPES = {
     "pathlib._local": {"PosixPath", "PurePosixPath"},
     "uuid": {"UUID"},
 }
+_NEWLINE = ord("\n")
 
 
 def dump(value: object) -> bytes:
@@ -34,7 +35,7 @@ def dump_item(value: object, load: Callable[[bytes], Any]) -> bytes:
     Protocol 3 has no frames and numbers its memo explicitly, so the opcodes of several pickles can be joined.
     """
     pickled = pickle.dumps(value, 3)
-    if b"\n" in pickled:  # the name of a class ends with a newline
+    if _NEWLINE in pickled and pickle.GLOBAL in pickled:  # a class is written as "cMODULE\nNAME\n"
         load(pickled)
     return pickled[2:-1]
 

@@ -72,7 +72,7 @@ def _replicate(method: Method, version: int, waits: bool, patience: float | None
             if _doApply:
                 return method(self, *arguments, **named)
             raise RuntimeError("this object is not a consumer of a SyncObj yet")
-        if _doApply or member.machine.applying_thread == get_ident():
+        if _doApply or (member.machine.applying_thread and member.machine.applying_thread == get_ident()):
             enabled = max((one for one in versions if one <= member.machine.version), default=version)
             return versions[enabled](self, *arguments, **named)
         return member.call(self._sync_index, name, arguments, named, callback, sync, timeout)
