@@ -12,7 +12,7 @@ IMPORTS = """
 import asyncio, os, socket, threading, trio
 from libasyncactor import Actor, Link, Role, TransportUpEvent
 from libasyncactor.strict import Strict
-QUICK = {"cycle": 1, "gap": 0.15}
+QUICK = {"cycle": 4, "gap": 0.15}  # a quick start, and a lease that outlasts a busy machine
 """
 
 

@@ -5,6 +5,7 @@ import os
 import shutil
 import signal
 import subprocess
+import time
 from typing import NamedTuple
 
 from cases import case
@@ -44,7 +45,10 @@ def scheduled_job(world: World, *options: str) -> None:
     def reports(count: int) -> list[Report]:
         found = [Report(*map(int, line.split()[1:])) for line in list(server.lines)]
         return found if len(found) >= count else []
-    before = world.wait("three reports", 40, lambda: reports(3))
+    world.wait("three reports", 40, lambda: reports(3))
+    # A successor could repeat a run while its own trigger is pending; APScheduler drops a trigger after a second.
+    world.wait("second half of a period", 20, lambda: 1.2 < time.time() % PERIOD < 1.6)
+    before = reports(3)
     os.kill(before[-1].pid, signal.SIGKILL)
     found = world.wait("three reports after the kill", 30, lambda: reports(len(before) + 3))
     periods = [report.second // PERIOD for report in found]

@@ -124,13 +124,11 @@ class Strict:
     def _open(self, config: Any) -> None:
         made = ffi.new("struct actor_strict **")
         self._actor.link._open()
-        try:
-            with self._actor._handle as actor:
-                check(lib.actor_strict_new(made, actor, config), lib.actor_strict_config_why(config))
-            self._handle.set(made[0])
-            self._actor._strict = self
-        finally:
-            self._actor.start()
+        with self._actor._handle as actor:
+            check(lib.actor_strict_new(made, actor, config), lib.actor_strict_config_why(config))
+        self._handle.set(made[0])
+        self._actor._strict = self
+        self._actor.start()
 
     def close(self) -> None:
         """Leaves the group; a leader hands over first. Closing the actor also does this."""
