@@ -70,6 +70,8 @@ class SyncObj(SyncObjConsumer, metaclass=_JoinsWhenMade):
     """
 
     _sync_member: Member
+    conf: SyncObjConf
+    encryptor = None  # the C library encrypts
 
     def __init__(self, selfNode: str | None, otherNodes: Iterable[str] = (), conf: SyncObjConf | None = None,
                  consumers: Sequence[SyncObjConsumer] | None = None, nodeClass: type[Node] = TCPNode,
@@ -81,6 +83,7 @@ class SyncObj(SyncObjConsumer, metaclass=_JoinsWhenMade):
             raise TypeError("consumers must inherit from SyncObjConsumer")
         self.__conf = conf or SyncObjConf()
         self.__conf.validate()
+        vars(self).setdefault("conf", self.__conf)
         self.__nodeClass = nodeClass
         self.__selfNode = selfNode if selfNode is None or isinstance(selfNode, Node) else nodeClass(selfNode)
         self.__tickCallbacks: list[Callable[[], object]] = []
