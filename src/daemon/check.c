@@ -53,7 +53,7 @@ static void print_turns(const struct actor_times *times, bool is_prompt)
     printf("  two nodes hold the turn only during a partition, one on each side, or for at most %g "
            "s after a message took longer than %g s\n",
            seconds(times->cycle_ns), seconds(times->gap_ns));
-    printf("  %.0f turns a day, each with one beacon and one view for the whole group\n",
+    printf("  %.0f turns a day; each costs the whole group one beacon and one member list\n",
            times->turns_a_day);
 }
 

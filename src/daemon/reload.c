@@ -48,9 +48,9 @@ static const char *find_restart_cause(const struct settings *old, const struct s
         return changed->name;
     }
     if (next->bloc.place != NULL && strcmp(old->groups[0].name, next->groups[0].name) != 0) {
-        return "the group of bloc";
+        return "the group that serves --bloc";
     }
-    return listener_is_any_moved(old, next) ? "the use of a port" : NULL;
+    return listener_is_any_moved(old, next) ? "the assignment of ports to listeners" : NULL;
 }
 
 static bool has_line(const struct diagnostics *diagnostics, const char *line)

@@ -73,7 +73,8 @@ bool restart_read_settings(struct settings *settings, struct diagnostics *diagno
         fclose(file);
     }
     if (!is_read) {
-        diagnostics_add(diagnostics, VARIABLE, "cannot read the settings of the restart");
+        diagnostics_add(diagnostics, VARIABLE,
+                        "cannot read the settings that were saved before the restart");
         return false;
     }
     raw_values_apply(settings->raw_values, settings, diagnostics);

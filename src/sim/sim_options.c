@@ -26,7 +26,7 @@ static const char *read_count(const char *text, uint64_t max, uint64_t *count)
     errno = 0;
     unsigned long long value = strtoull(text, &end, 10);
     if (end == text || *end != '\0' || errno != 0 || *text == '-' || value > max) {
-        return "must be an integer in range";
+        return "must be a whole number within the range that --help shows";
     }
     *count = value;
     return NULL;
@@ -267,7 +267,7 @@ static const struct spec specs[] = {
     {"cycle", "S", set_cycle, "length of a turn plus the gap, 0.1 to 86400 s, at least 3 gap (10)",
      true},
     {"gap", "S", set_gap, "maximum message latency, 0.01 to 3600 s (1.5)", true},
-    {"ring", "N", set_ring, "size of the ring, 1 to 64 (5)", true},
+    {"ring", "N", set_ring, "number of nodes that take turns, 1 to 64 (5)", true},
     {"latency", "S[:S]", set_latency, "message latency: constant, or uniform in MIN:MAX (0:gap/20)",
      true},
     {"loss", "P", set_loss, "probability that a delivery is lost (0)", true},

@@ -693,7 +693,8 @@ START_TEST(drops_what_comes_too_late)
         fake_agent_send_event(&fake, "actor.g", 9, "old");
         hosts_run_for(50);
     }
-    ck_assert_str_eq(a.logs, "an event of actor.g came too late and was dropped: 1 so far\n");
+    ck_assert_str_eq(a.logs,
+                     "a Serf user event of actor.g came too late and was dropped: 1 so far\n");
     int messages = a.messages;
     ck_assert_int_gt(messages, 5); // those of the first 2 s
     fake_agent_send_event(&fake, "actor.g", 8, "old");

@@ -313,7 +313,7 @@ START_TEST(what_is_no_letter_is_refused_by_its_kind)
     int fd = far_open(AF_INET);
     start_up(&host, group_v4, "eth0");
     check_refused(&host, fd, "acts", 4,
-                  "datagrams refused: 1 (not from an actord; the last from 10.77.0.2)");
+                  "datagrams refused: 1 (not an actord packet; the last from 10.77.0.2)");
     memcpy(bad, good, len);
     bad[4] = 2;
     check_refused(&host, fd, bad, len, "refused: 1 (from an incompatible version of actord");
@@ -417,7 +417,7 @@ START_TEST(with_a_ttl_of_1_senders_are_of_this_network)
     stranger_says(fd, "hello");
     RUN_UNTIL(lenient.messages == 1 && strict.logs[0] != '\0', AT_ONCE_MS);
     ck_assert_int_eq(strict.messages, 0);
-    ck_assert_msg(contains(strict.logs, "no address of this network"), "%s", strict.logs);
+    ck_assert_msg(contains(strict.logs, "outside the local network"), "%s", strict.logs);
     ck_assert_msg(contains(strict.logs, "10.99.0.1"), "%s", strict.logs);
     meet_stranger(&strict, fd);
     host_stop(&strict);
@@ -540,7 +540,7 @@ START_TEST(another_interface_of_the_name_is_another_link)
     network_plug();
     host.frozen = false;
     RUN_UNTIL(host.downs == 1, AT_ONCE_MS);
-    ck_assert_msg(contains(host.reasons, "replaced the previous"), "%s", host.reasons);
+    ck_assert_msg(contains(host.reasons, "interface has changed"), "%s", host.reasons);
     RUN_UNTIL(host.is_up, CABLE_MS);
     host_stop(&host);
 }

@@ -137,7 +137,7 @@ static const struct {
     {"0.0.0.0", "fe80::2", "needs an interface"},
     {"0.0.0.0", "0.0.0.0", "one host"},
     {"0.0.0.0", "239.1.1.1", "one host"},
-    {"10.77.0.1", "fd77::2", "another IP version"},
+    {"10.77.0.1", "fd77::2", "both be IPv4 or both IPv6"},
     {"239.1.1.1", "a", "cannot be combined"},
     {"myself", "a", "must be 0.0.0.0"},
 };

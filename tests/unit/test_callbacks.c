@@ -385,7 +385,7 @@ START_TEST(run_returns_what_has_ended_it)
     told[0] = '\0';
     opened.host_ops->closed(opened.host); // the transport gives up by itself
     ck_assert_int_eq(actor_link_run(node), ACTOR_EIO);
-    ck_assert_ptr_nonnull(strstr(told, "link-down the transport has ended by itself"));
+    ck_assert_ptr_nonnull(strstr(told, "link-down the transport has stopped unexpectedly"));
 }
 END_TEST
 

@@ -96,7 +96,8 @@ static bool make_directory(const char *path, mode_t mode, char error[HOST_REASON
 {
     if (mkdir(path, PRIVATE_MODE) == 0) {
         return mode == PRIVATE_MODE || share_directory(path, mode) ||
-               host_error(error, "%s: cannot be shared: %s", path, strerror(errno));
+               host_error(error, "%s: cannot be shared with other users: %s", path,
+                          strerror(errno));
     }
     return errno == EEXIST ||
            host_error(error,

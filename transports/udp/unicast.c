@@ -44,7 +44,7 @@ int unicast_configure(struct unicast *unicast, int port, char error_text[HOST_RE
     const char *guests = host_option(unicast->peers.config, "guests");
     unicast->guests.are_allowed = guests != NULL && strcmp(guests, "yes") == 0;
     if (guests != NULL && !unicast->guests.are_allowed && strcmp(guests, "no") != 0) {
-        host_error(error_text, "guests must be yes or no");
+        host_error(error_text, "the URL option guests must be yes or no");
         return -EINVAL;
     }
     memcpy(&unicast->local, &local.any, local.len);
@@ -53,7 +53,9 @@ int unicast_configure(struct unicast *unicast, int port, char error_text[HOST_RE
     for (size_t i = 0; result == 0 && i < unicast->peers.count; i++) {
         const struct listed_peer *peer = &unicast->peers.peers[i];
         if (!peer->is_name && !has_family(unicast, &peer->addresses[0])) {
-            host_error(error_text, "peer number %zu has another IP version; listen on 0.0.0.0",
+            host_error(error_text,
+                       "peer number %zu and the listening address must both be IPv4 or both IPv6; "
+                       "listen on 0.0.0.0 to allow both",
                        i + 1);
             result = -EINVAL;
         }

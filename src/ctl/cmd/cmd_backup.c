@@ -171,7 +171,9 @@ static int open_temporary(const char *file, char temporary[PATH_MAX])
 
 static bool fall_back_to_agent(const char *reason)
 {
-    fprintf(stderr, "actorctl: %s, so the agent writes the file, within its own sandbox\n", reason);
+    fprintf(stderr,
+            "actorctl: %s, so the agent writes the file itself; its sandbox must allow that path\n",
+            reason);
     return false;
 }
 

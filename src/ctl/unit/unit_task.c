@@ -155,8 +155,10 @@ static bool start_units(struct units *units)
         return false;
     }
     if (poll.is_full) {
-        dprintf(STDERR_FILENO, "actorctl: %s: more than %d units belong to it\n", units->name,
-                SYSTEMCTL_UNITS_MAX);
+        dprintf(
+            STDERR_FILENO,
+            "actorctl: %s: more than %d units belong to this unit, which is too many to monitor\n",
+            units->name, SYSTEMCTL_UNITS_MAX);
         return false;
     }
     // An earlier failure must neither count as a new failure nor use up the unit's start limit.

@@ -66,7 +66,8 @@ static bool prepare(struct vip *vip)
     }
     vip->announcer = neighbors_open(&vip->address);
     return vip->announcer >= 0 ||
-           report_error(vip, "cannot open a socket for announcements", vip->announcer);
+           report_error(vip, "cannot open a socket for ARP or IPv6 neighbor announcements",
+                        vip->announcer);
 }
 
 // Returns false if a signal asks this process to exit.

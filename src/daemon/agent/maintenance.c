@@ -64,7 +64,9 @@ void maintenance_store(const struct agent *agent, const char *group, enum partic
         error = errno;
     }
     if (error != 0) {
-        log_printf(ACTOR_LOG_WARNING, "cannot update %s: %s -> a restart undoes actorctl %s", path,
-                   strerror(error), state == PARTICIPATION_ENABLED ? "enable" : "disable");
+        log_printf(
+            ACTOR_LOG_WARNING,
+            "cannot update %s: %s -> the effect of actorctl %s is lost when the agent restarts",
+            path, strerror(error), state == PARTICIPATION_ENABLED ? "enable" : "disable");
     }
 }

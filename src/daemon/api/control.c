@@ -27,10 +27,9 @@ void control_value(struct agent_group *group, const json_t *body, struct respons
 {
     char *text = json_dumps(body, JSON_ENCODE_ANY);
     if (text == NULL || actor_set_value(group->actor, text) != ACTOR_OK) {
-        response_error(
-            response, BAD_REQUEST,
-            "a value is null, true, false, a number, a string, or an array of these, of at "
-            "most 256 bytes as CBOR");
+        response_error(response, BAD_REQUEST,
+                       "a value must be null, true, false, a number, a string, or an array of "
+                       "these, of at most 256 bytes as CBOR");
     }
     free(text);
 }
@@ -47,10 +46,9 @@ void control_enabled(struct agent_group *group, const json_t *body, struct respo
     const char *word = json_string_value(body);
     bool drained = word != NULL && strcmp(word, "drain") == 0;
     if (!json_is_boolean(body) && !drained) {
-        response_error(response, BAD_REQUEST, "must be true, false or \"drain\"");
+        response_error(response, BAD_REQUEST, "the body must be true, false or \"drain\"");
     } else if (drained && serves_bloc(group)) {
-        response_error(response, CONFLICT,
-                       "cannot drain the group: bloc clients need this group (see --bloc)");
+        response_error(response, CONFLICT, "cannot drain: this group serves the --bloc listener");
     } else {
         agent_group_set_disabled(group, DISABLED_BY_OPERATOR, !json_is_true(body));
         if (!group->agent->set_drained(group, drained)) {
@@ -64,7 +62,7 @@ void control_away(struct agent_group *group, const json_t *body, struct response
 {
     double seconds = json_number_value(body);
     if (!json_is_number(body) || !(seconds >= 0 && seconds <= 604800)) {
-        response_error(response, BAD_REQUEST, "must be 0 to 604800 s");
+        response_error(response, BAD_REQUEST, "the absence must be 0 to 604800 s");
     } else {
         check(actor_away(group->actor, (int64_t)(seconds * 1e9)), response);
     }
@@ -77,7 +75,8 @@ void control_handover(struct agent_group *group, const json_t *body, struct resp
     if (error == ACTOR_ESTATE) {
         response_error(response, CONFLICT, "cannot hand over: this node does not have the turn");
     } else if (error != ACTOR_OK) {
-        response_error(response, BAD_REQUEST, "must be the name of a node that may lead now");
+        response_error(response, BAD_REQUEST,
+                       "the successor must be the name of a node that may lead now");
     }
 }
 
@@ -86,31 +85,30 @@ void control_steady(struct agent_group *group, const json_t *body, struct respon
     const char *node = json_is_null(body) ? "" : json_string_value(body);
     if (node == NULL) {
         response_error(response, BAD_REQUEST,
-                       "must be the name of a node, or null for the next candidate");
+                       "the successor must be the name of a node, or null for the next candidate");
         return;
     }
     if (agent_group_is_steady(group) && strcmp(node, actor_link_name(group->agent->link)) == 0) {
         return;
     }
     if (node[0] != '\0' && runners_would_strand(group, node)) {
-        response_error(
-            response, CONFLICT,
-            "%.64s cannot take the steady role: this node runs the service, and knows of "
-            "no waiting runner there. Check that it is an enabled member (see actorctl "
-            "members), and start its runner",
-            node);
+        response_error(response, CONFLICT,
+                       "%.64s cannot take the steady role: no waiting runner (actorctl run, vip or "
+                       "unit) is known there, so the service would stop. Check that the node is an "
+                       "enabled member (see actorctl members), and start its runner",
+                       node);
         return;
     }
     int error = actor_hand_over_steady(group->actor, node[0] != '\0' ? node : NULL);
     if (error == ACTOR_ESTATE) {
         response_error(response, CONFLICT,
-                       "this node is not the steady leader: ask the agent of the node that is (see "
-                       "actorctl status)");
+                       "this node is not the steady leader: send the request to the steady "
+                       "leader's agent (see actorctl status)");
     } else if (error == ACTOR_EINVAL) {
         response_error(
             response, BAD_REQUEST,
-            "%.64s cannot take the steady role: it is not a member, is disabled or unhealthy, or "
-            "may not lead; or the group has a member of an older release (see actorctl members)",
+            "%.64s cannot take the steady role: the successor must be an enabled, healthy member "
+            "that may lead, and no member may run an older release (see actorctl members)",
             node[0] != '\0' ? node : "another node");
     } else {
         check(error, response);
@@ -137,7 +135,7 @@ void control_drained(struct agent_group *group, const json_t *body, struct respo
     if (json_is_true(body)) {
         check(actor_drained(group->actor), response);
     } else {
-        response_error(response, BAD_REQUEST, "must be true");
+        response_error(response, BAD_REQUEST, "the body must be true");
     }
 }
 
@@ -212,7 +210,7 @@ void control_parameters(struct agent_group *group, const json_t *body, struct re
     if (config == NULL) {
         response_error(response, 503, "out of memory");
     } else if (!json_is_object(body) || json_object_size(body) == 0) {
-        response_error(response, BAD_REQUEST, "must be an object, such as {\"cycle\": 5}");
+        response_error(response, BAD_REQUEST, "the body must be an object, such as {\"cycle\": 5}");
     } else {
         actor_next_params(group->actor, config);
         if (set_parameters(config, body, response) &&

@@ -105,7 +105,8 @@ static struct sample sample_of(size_t i, const struct agent_group *group,
          actor != NULL ? (double)actor_beacons_sent(actor) : 0},
         {"beacons_heard_total", "counter", "Beacons that this node has received.",
          actor != NULL ? (double)actor_beacons_heard(actor) : 0},
-        {"collisions_total", "counter", "Turns lost to a competing beacon.",
+        {"collisions_total", "counter",
+         "Turns lost because another node claimed the turn at the same time.",
          (double)metrics->events[ACTOR_EVENT_DETAG]},
         {0},
     };
@@ -127,7 +128,7 @@ static void print_groups(FILE *out, struct agent *agent, const struct metrics *m
 
 static void print_events(FILE *out, struct agent *agent, const struct metrics *metrics)
 {
-    print_header(out, "events_total", "counter", "Events by their name, see actord(8).");
+    print_header(out, "events_total", "counter", "Number of events, by event name; see actord(8).");
     for (struct agent_group *group = agent_next_group(agent, NULL); group != NULL;
          group = agent_next_group(agent, group)) {
         for (int type = 0; type < METRIC_EVENTS; type++) {
@@ -196,7 +197,8 @@ static void print_transport_received(void *out, const struct actor_transport_sta
 
 static void print_transports(FILE *out, const struct actor_link *link)
 {
-    print_header(out, "transport_up", "gauge", "Whether this one of the links is up.");
+    print_header(out, "transport_up", "gauge",
+                 "Whether this link is up, for a node with several links.");
     actor_link_transports(link, print_transport_up, out);
     print_header(out, "transport_outages_total", "counter", "Times that this link went down.");
     actor_link_transports(link, print_transport_outages, out);
@@ -278,7 +280,7 @@ static struct sample strict_sample_of(size_t i, const json_t *status)
          number_of(status, "objects_limit")},
         {"strict_flushes_total", "counter", "Transactions flushed to the store.",
          number_of(flushes, "count")},
-        {"strict_flush_seconds_total", "counter", "Time spent on those transactions.",
+        {"strict_flush_seconds_total", "counter", "Time spent on transactions of the store.",
          number_of(flushes, "seconds")},
         {"strict_flush_running_seconds", "gauge",
          "Age of the running transaction; 0 if there is none.", number_of(flushes, "running")},

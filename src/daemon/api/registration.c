@@ -42,7 +42,7 @@ static const char *add(struct agent_group *group, const struct request *request,
                                            .connection = stream,
                                            .send = send_event};
     if (!is_id(options.id)) {
-        return "its id must be 1 to 32 letters, digits, dots or hyphens";
+        return "the runner's id must be 1 to 32 letters, digits, dots or hyphens";
     }
     if (!auth_may_change(group->agent, request)) {
         return "registration over TCP needs --token-file";
@@ -60,10 +60,10 @@ bool registration_open(struct agent_group *group, const struct request *request,
     }
     const char *cause = add(group, request, stream);
     if (cause != NULL) {
-        log_printf(
-            ACTOR_LOG_WARNING,
-            "group %s: cannot register a runner: %s -> the role does not wait for its command",
-            group->settings->name, cause);
+        log_printf(ACTOR_LOG_WARNING,
+                   "group %s: cannot register a runner: %s -> a hand-over will not wait for the "
+                   "runner's command to stop",
+                   group->settings->name, cause);
     }
     return cause == NULL;
 }
@@ -88,6 +88,6 @@ void registration_report(struct agent_group *group, const json_t *body, struct r
         return;
     }
     response_error(response, 400,
-                   "must be {\"id\": ID, \"state\": WORD} (allowed words: started, stopped, left, "
-                   "finished, failed)");
+                   "the body must be {\"id\": ID, \"state\": WORD} (allowed words: started, "
+                   "stopped, left, finished, failed)");
 }

@@ -279,8 +279,8 @@ void strict_routes_call(struct agent_group *group, const json_t *body, struct re
     if (object == NULL || operation == NULL || len < 0 || !parse_read_level(body, &reads, &level)) {
         response_error(
             response, BAD_REQUEST,
-            "must be {\"object\": \"KIND/NAME\", \"operation\": NAME, \"arguments\": [...]}, of at "
-            "most 64 KiB; \"read\" is sure, lease or here");
+            "the body must be {\"object\": \"KIND/NAME\", \"operation\": NAME, \"arguments\": "
+            "[...]}, of at most 64 KiB; \"read\" must be \"sure\", \"lease\" or \"here\"");
         return;
     }
     struct pending *pending = defer_within(quota_of_call(body, operation), group, response);
@@ -495,7 +495,8 @@ static void restore(struct agent_group *group, const char *file, struct response
     if (file == NULL || file[0] != '/') {
         response_error(response, BAD_REQUEST, "the backup must be given as an absolute path");
     } else if (!is_free) {
-        response_error(response, CONFLICT, "this node is in a cluster: reset it first");
+        response_error(response, CONFLICT,
+                       "this node is in a cluster: reset it first (actorctl strict reset)");
     } else if (access(file, R_OK) != 0) {
         response_error(response, BAD_REQUEST, "the agent cannot read %s: %s", file,
                        strerror(errno));
@@ -579,8 +580,8 @@ void strict_routes_change(struct agent_group *group, const json_t *body, struct 
     } else {
         response_error(
             response, BAD_REQUEST,
-            "\"do\" is create, add, remove, promote, demote, leave, handover, solo, reset, "
-            "version, snapshot, backup, export, download or restore");
+            "\"do\" must be one of: create, add, remove, promote, demote, leave, handover, solo, "
+            "reset, version, snapshot, backup, export, download or restore");
     }
 }
 
@@ -697,7 +698,7 @@ static void request_lock(struct agent_group *group, const struct lock_query *que
     stream_free(lock_client->stream);
     if (error == ACTOR_EINVAL) {
         response_error(response, BAD_REQUEST,
-                       "the name of a lock is 1 to 251 bytes of UTF-8, without a slash");
+                       "the name of a lock must be 1 to 251 bytes of UTF-8, without a slash");
     } else {
         response_error(response, UNAVAILABLE, "this node has too many lock requests");
     }
@@ -715,9 +716,9 @@ void strict_routes_lock(struct agent_group *group, const struct request *request
                        "a lock over TCP needs the header \"Authorization: Bearer TOKEN\", with the "
                        "token from --token-file");
     } else if (!parse_lock_query(request, &query)) {
-        response_error(
-            response, BAD_REQUEST,
-            "the query needs name=NAME; ttl must be 1 to 3600 s, and timeout 0 (none) or more");
+        response_error(response, BAD_REQUEST,
+                       "the query needs name=NAME; ttl must be 1 to 3600 s, and timeout must be 0 "
+                       "(no limit) or more");
     } else if (clients[QUOTA_WAITERS] >= quota_size()) {
         response_error(response, UNAVAILABLE, "%u clients already wait or hold locks at this agent",
                        quota_size());

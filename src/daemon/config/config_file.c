@@ -415,7 +415,7 @@ static const char *nesting_error(const struct files *files, const struct stat *s
 {
     for (int i = 0; i < files->depth; i++) {
         if (files->open[i].st_dev == status->st_dev && files->open[i].st_ino == status->st_ino) {
-            return "files include each other";
+            return "the files include each other in a cycle";
         }
     }
     return files->depth > DEPTH_MAX   ? "includes are nested more than 8 deep"

@@ -15,7 +15,7 @@
 #include <strings.h>
 #include <unistd.h>
 
-_Static_assert(ACTOR_EVENT_TRANSPORT_DOWN < 64, "a set of events has a bit for each");
+_Static_assert(ACTOR_EVENT_TRANSPORT_DOWN < 64, "every event type must fit into a 64-bit mask");
 
 const char *const hook_spec_keys[] = {"event", "exec", "http", "timeout", NULL};
 const char *const hook_spec_check_keys[] = {"exec", "http", "interval", "timeout",

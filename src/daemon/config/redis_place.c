@@ -21,7 +21,7 @@ static const char *parse_tcp_url(const char *text, struct redis_place *place)
     const char *db = text + len + (text[len] == '/');
     struct url_authority parts = url_split_authority(text, len);
     if (parts.user.at != NULL && parts.password.at == NULL) {
-        return "a user needs a password, USER:PASSWORD@";
+        return "a user needs a password: write USER:PASSWORD@";
     }
     if (!decode(place->user, parts.user) || !decode(place->password, parts.password)) {
         return "user and password are limited to 255 bytes each; write special characters as %XX";

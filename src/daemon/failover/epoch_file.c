@@ -40,7 +40,7 @@ static uint64_t read_epoch(const char *path)
     }
     uint64_t epoch = strtoull(text, &end, 10);
     if (error == NULL && (end == text || strcmp(end, "\n") != 0 || epoch >= UINT64_C(1) << 53)) {
-        error = "not a line with a number below 2^53";
+        error = "the file must hold one line with a number below 2^53";
     }
     if (error != NULL) {
         log_printf(ACTOR_LOG_WARNING,

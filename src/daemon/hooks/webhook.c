@@ -116,7 +116,7 @@ static void enqueue(struct receiver *receiver, enum actor_event_type type, const
         return;
     }
     if (!hook_queue_push(&receiver->queue, type, json, is_reassert)) {
-        log_receiver(receiver, ACTOR_LOG_ERROR, "misses an event: out of memory");
+        log_receiver(receiver, ACTOR_LOG_ERROR, "will not receive an event: out of memory");
     }
     if (receiver->event == NULL && !uv_is_active((uv_handle_t *)&receiver->retry)) {
         if (file_wait_applies(type) && !receiver->is_shutting_down) {

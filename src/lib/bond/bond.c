@@ -119,7 +119,7 @@ static void on_closed(void *host)
     struct bond *bond = port->bond;
     port->slot->transport = NULL;
     if (!bond->is_closing && next_open(bond, NULL) != NULL) {
-        on_down(port, "the transport has ended by itself");
+        on_down(port, "the transport has stopped unexpectedly");
     } else if (bond->is_open && next_open(bond, NULL) == NULL) {
         bond->common.host_ops->closed(bond->common.host);
     }

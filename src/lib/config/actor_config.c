@@ -277,7 +277,7 @@ int actor_config_set_takeover(struct actor_config *config, enum actor_takeover t
         return config_error_clear(&config->errors, __func__);
     }
     return config_error(&config->errors, __func__,
-                        "takeover must be at once, after the lease, or by slots");
+                        "takeover must be one of the ACTOR_TAKEOVER_* values");
 }
 
 void actor_config_set_told(struct actor_config *config, actor_told_fn *on_told, void *context)

@@ -173,8 +173,8 @@ int actor_link_config_add_url(struct actor_link_config *config, const char *text
         return config_error_null(CONFIG_ERRORS_OF(config), __func__);
     }
     if (config->transport_count == BOND_MAX) {
-        return config_error(&config->errors, __func__, "at most %d links can be added to the first",
-                            BOND_MAX - 1);
+        return config_error(&config->errors, __func__,
+                            "at most %d links can be added to the main transport", BOND_MAX - 1);
     }
     if (parse_added_url(&config->transports[config->transport_count], text, error_text,
                         sizeof error_text) != 0) {
@@ -380,8 +380,9 @@ int actor_link_config_set_transport(struct actor_link_config *config,
     }
     if (ops->open == NULL || ops->join == NULL || ops->leave == NULL || ops->send == NULL ||
         ops->close == NULL) {
-        return config_error(&config->errors, __func__,
-                            "a transport needs open, join, leave, send and close");
+        return config_error(
+            &config->errors, __func__,
+            "a transport must define the functions open, join, leave, send and close");
     }
     config->ops = ops;
     return config_error_clear(&config->errors, __func__);
@@ -449,7 +450,7 @@ int actor_link_config_check(struct actor_link_config *config)
     if (error == ACTOR_OK && config->transport_count > 1 && config->keys_file[0] == '\0') {
         error = config_error(&config->errors, NULL,
                              "several links need a key file (--key-file, made by actorctl keygen), "
-                             "because encryption also removes the copies of each packet");
+                             "because duplicate packets are detected by the encryption layer");
     }
     return error;
 }

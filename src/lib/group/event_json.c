@@ -120,7 +120,8 @@ static const char *const event_names[] = {
     [ACTOR_EVENT_TRANSPORT_UP] = "transport-up",
     [ACTOR_EVENT_TRANSPORT_DOWN] = "transport-down",
 };
-_Static_assert(sizeof event_names / sizeof *event_names <= 64, "event_field.events has 64 bits");
+_Static_assert(sizeof event_names / sizeof *event_names <= 64,
+               "every event type must fit into the 64 bits of event_field.events");
 
 static bool is_known(enum actor_event_type type)
 {

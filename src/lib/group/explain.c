@@ -57,7 +57,7 @@ static const char *untag_cause(enum untag_reason reason)
 {
     switch (reason) {
     case UNTAG_END:
-        return "the term of the role has ended";
+        return "the role has reached its scheduled end";
     case UNTAG_HANDOVER:
         return "another node has taken over";
     case UNTAG_DISABLED:

@@ -252,7 +252,7 @@ static void on_closed(void *host)
 {
     struct actor_link *link = host;
     if (link_is_open(link)) {
-        on_down(link, "the transport has ended by itself");
+        on_down(link, "the transport has stopped unexpectedly");
         link->error = ACTOR_EIO;
     }
     link->state = LINK_CLOSED;

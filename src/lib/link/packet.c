@@ -134,8 +134,8 @@ int packet_check(const struct actor_link *link, const char *group, struct value 
     len = longest_vers(link, packet);
     if (len > max) {
         snprintf(error_text, error_size,
-                 "a vers message of %zu bytes would not fit (name: %zu); group %s allows %zu on "
-                 "this transport: shorten the name",
+                 "a parameter (\"vers\") message of %zu bytes would not fit (name: %zu); group %s "
+                 "allows %zu on this transport: shorten the name",
                  len, beacon.node.len, group, max);
         return -1;
     }

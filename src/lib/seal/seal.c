@@ -22,7 +22,8 @@ enum {
     LINE_MAX_BYTES = 256,
     AAD_MAX = 320,
 };
-_Static_assert(SEAL_OVERHEAD_BYTES == 1 + NONCE_BYTES + TAG_BYTES, "marker, nonce and tag");
+_Static_assert(SEAL_OVERHEAD_BYTES == 1 + NONCE_BYTES + TAG_BYTES,
+               "the overhead must equal the size of marker, nonce and tag");
 
 // Set in the incarnation by senders that have handshakes. Release 0.2.0 ignores the bit.
 #define HAS_HANDSHAKES (UINT64_C(1) << 63)

@@ -81,8 +81,9 @@ static void check_ring(struct referee *r, int node, const struct event *event)
     }
     if (twice || ring->count == 0 || ring->count > (size_t)params_ring_size(&r->config.params) ||
         event->members > r->config.capacity) {
-        add_violation(r, INVARIANT_I7, "%s has a ring of %d, and knows %u nodes", name_at(r, node),
-                      (int)ring->count, event->members);
+        add_violation(r, INVARIANT_I7,
+                      "%s reports an invalid ring or member count (ring: %d nodes, members: %u)",
+                      name_at(r, node), (int)ring->count, event->members);
     }
 }
 
@@ -156,7 +157,8 @@ static void on_slot(struct referee *r, int node, const struct event *event)
     // The same slot with a different ring is a correction after a collision that was detected late.
     if (event->slot < node_state->slot ||
         (event->slot == node_state->slot && ring == node_state->ring)) {
-        add_violation(r, INVARIANT_I5, "%s reports a slot twice", name_at(r, node));
+        add_violation(r, INVARIANT_I5, "%s reports the same slot twice, or an earlier slot",
+                      name_at(r, node));
     }
     node_state->slot = event->slot;
     node_state->ring = ring;

@@ -175,7 +175,8 @@ void check_handover(struct referee *r, struct partition *partition)
     int64_t by_ns = notified_deadline_ns(r, partition),
             said_by = resigned_deadline_ns(r, partition);
     if (r->now_ns > (said_by < by_ns ? said_by : by_ns)) {
-        add_violation(r, INVARIANT_I15, "no node has succeeded %s, whose beacon was at %.3f",
+        add_violation(r, INVARIANT_I15,
+                      "no node has taken over in time from %s, whose last beacon was at %.3f",
                       name_at(r, handover->holder), (double)handover->beacon_ns / 1e9);
         handover->holder = NOBODY;
     }

@@ -82,8 +82,10 @@ static void check_first(struct referee *r, const struct partition *partition, in
         bool told = is_on(r, i, partition) && is_present(r, i) && world_is_ready(r->world, i) &&
                     r->nodes[i].ready_ns <= since_ns;
         if (told && r->nodes[i].index > 0 && (leader.never || outranks)) {
-            add_violation(r, INVARIANT_I13, "%s has index 1 against the preferences",
-                          name_at(r, first));
+            add_violation(
+                r, INVARIANT_I13,
+                "%s has index 1, although the \"prefer\" and \"never\" settings rule that out",
+                name_at(r, first));
             return;
         }
     }
@@ -164,7 +166,8 @@ static void check_drained(struct referee *r, int node, const struct event *event
                     node_state->shares != shares_hash(&event->roster);
         if (owes && knows_of(r, node, i) &&
             r->now_ns - node_state->drain_start_ns < r->config.drain_ns - tolerance_ns(r)) {
-            add_violation(r, INVARIANT_I14, "%s gets an index, and %s has not stopped since %.3f",
+            add_violation(r, INVARIANT_I14,
+                          "%s gets an index while %s is still draining its old index (since %.3f)",
                           name_at(r, node), name_at(r, i),
                           (double)node_state->drain_start_ns / 1e9);
             return;
@@ -226,8 +229,10 @@ void observe_settled(struct referee *r, int node, const struct event *event)
     node_state->drain_start_ns = NEVER; // a node with an index has nothing to drain
     node_state->settled_ns = r->now_ns;
     if (node_state->index > 0 || event->index == 0 || event->index > event->roster.count) {
-        add_violation(r, INVARIANT_I5, "%s reports index %u of %d, and had %u", name_at(r, node),
-                      event->index, (int)event->roster.count, node_state->index);
+        add_violation(r, INVARIANT_I5,
+                      "%s reports index %u of %d, which is out of range or was not preceded by the "
+                      "loss of index %u",
+                      name_at(r, node), event->index, (int)event->roster.count, node_state->index);
     }
     node_state->index = event->index;
     node_state->settling = false;

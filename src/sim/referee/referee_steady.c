@@ -60,7 +60,8 @@ static void check_until(struct referee *r, int successor)
     for (int i = 0; i < r->node_count && is_reliable(r); i++) {
         bool is_stopped = world_is_frozen(r->world, i) || r->nodes[i].steady_ns == 0;
         if (i != successor && is_stopped && is_owed_time(r, i, successor)) {
-            add_violation(r, INVARIANT_I17, "%s is the steady leader before the `until` of %s",
+            add_violation(r, INVARIANT_I17,
+                          "%s became the steady leader before the lease of %s had expired",
                           name_at(r, successor), name_at(r, i));
         }
     }

@@ -324,7 +324,8 @@ void check_first_event(struct referee *r, int node, const struct event *event)
     bool gives_up = event->type == EVENT_UNTAG || event->type == EVENT_DETAG;
     if (node_state->untag_is_overdue && !gives_up) {
         add_violation(r, INVARIANT_I6,
-                      "%s was frozen past the end of its tag, but reports another event first",
+                      "%s was frozen past the end of its turn, but its first event on waking is "
+                      "not the loss of the turn",
                       name_at(r, node));
     }
     node_state->untag_is_overdue = false;

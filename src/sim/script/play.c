@@ -366,7 +366,7 @@ static void advance(struct play *p, int64_t until_ns)
         referee_check_deadlines(p->referee, world_now_ns(p->world));
         check_invariants(p);
         if (p->event_count > EVENTS_MAX && !p->failed) {
-            fail(p, "the event limit is exceeded");
+            fail(p, "the scenario produces too many events");
         }
     }
 }

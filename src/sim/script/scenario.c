@@ -287,7 +287,8 @@ static bool check_hints(struct reader *r)
         hints->silence_ns = s->lease_ns > 0 ? s->lease_ns / 2 * 3 : s->params.cycle_ns;
     }
     return (hints->latency.max_ns <= max_ns && hints->silence_ns <= max_ns) ||
-           fail(r, "invalid settings: the latency and silence of hints must be at most 10 cycles");
+           fail(r, "invalid settings: both times of \"hints\" (latency, and time to detect a "
+                   "silent node) must be at most 10 cycles");
 }
 
 // Validates each node's initial cycle (V1).
@@ -320,14 +321,15 @@ static bool check_settings(struct reader *r)
         return fail(r, "invalid settings: latency must be at most 10 cycles");
     }
     if (s->late_ns > s->params.cycle_ns) {
-        return fail(r, "invalid settings: late must be at most a cycle");
+        return fail(r, "invalid settings: \"late\" (the timer delay) must be at most a cycle");
     }
     if (s->lease_ns != 0 && s->lease_ns < 2 * s->params.gap_ns) {
-        return fail(r, "invalid settings: lease must be 0, or at least 2 gap");
+        return fail(r, "invalid settings: \"lease\" must be 0, or at least twice \"gap\"");
     }
     int64_t max_ns = SCENARIO_DELAY_CYCLES * s->params.cycle_ns;
     if (s->settle_ns > max_ns || s->drain_ns > max_ns) {
-        return fail(r, "invalid settings: settle and drain must be at most 10 cycles");
+        return fail(
+            r, "invalid settings: the times of \"roster\" and \"drain\" must be at most 10 cycles");
     }
     r->params = s->params;
     r->cycle_min_ns = s->params.cycle_ns;
@@ -432,7 +434,7 @@ static bool read_away(struct reader *r, struct action *action)
 {
     return read_node(r, action) && read_time(r, &action->span_ns) &&
            (action->span_ns <= AWAY_MAX_S * NS_PER_S ||
-            fail(r, "the absence must be at most a week"));
+            fail(r, "the time of \"away\" must be at most a week"));
 }
 
 static bool read_presence(struct reader *r, struct action *action)
@@ -440,7 +442,7 @@ static bool read_presence(struct reader *r, struct action *action)
     if (!accept_word(r, "gone")) {
         action->type = ACTION_NOTIFY_PRESENT;
         if (!accept_word(r, "here")) {
-            return fail(r, "expected gone or here after hint");
+            return fail(r, "\"hint\" must be followed by \"gone\" or \"here\"");
         }
     }
     return read_other(r, action) && read_nodes(r, action);
@@ -457,7 +459,7 @@ static bool read_param(struct reader *r, struct action *action)
     } else if (read && accept_word(r, "nodes")) {
         read = read_int(r, RING_MAX, &params->nodes);
     } else if (read) {
-        return fail(r, "expected a parameter: cycle, gap or nodes");
+        return fail(r, "the parameter must be \"cycle\", \"gap\" or \"nodes\"");
     }
     const char *error = params_validate(params);
     if (!read || error != NULL) {
@@ -499,7 +501,7 @@ static bool read_inject(struct reader *r, struct action *action)
     if (!accept_word(r, "ping")) {
         action->message = MESSAGE_HIST;
         if (!accept_word(r, "hist")) {
-            return fail(r, "expected a message type: init, vers, ping or hist");
+            return fail(r, "the message type must be \"init\", \"vers\", \"ping\" or \"hist\"");
         }
     }
     return read_value(r, &action->value) && read_names(r, action);
@@ -570,7 +572,8 @@ static bool read_expect(struct reader *r, struct action *action)
     return accept_word(r, "tagged")  ? read_tagged(r, action)
            : accept_word(r, "ring")  ? read_ring(r, action)
            : accept_word(r, "event") ? read_event(r, action)
-                                     : fail(r, "expected tagged, nobody tagged, ring or event");
+                                     : fail(r, "\"expect\" must be followed by \"tagged\", "
+                                               "\"nobody tagged\", \"ring\" or \"event\"");
 }
 
 // --- Lines with a time -------------------------------------------------------------------------
@@ -648,7 +651,7 @@ static bool read_line_time(struct reader *r)
         return false;
     }
     if (at_ns < BEGIN_NS) {
-        return fail(r, "the time must be at least 1");
+        return fail(r, "the time after \"at\" must be at least 1 s");
     }
     if (at_ns < r->now_ns) {
         return fail(r, "the time must not decrease; the previous line has %g",
@@ -706,7 +709,7 @@ static bool read_line(struct reader *r)
     r->next = 0;
     const char *word = next_word(r);
     if (r->scenario->until_ns > 0) {
-        return fail(r, "until must be the last line");
+        return fail(r, "\"until\" must be the last line");
     }
     if (strcmp(word, "at") == 0) {
         return add_action(r);
@@ -722,7 +725,9 @@ static bool read_line(struct reader *r)
             return read_setting(r, i);
         }
     }
-    return fail(r, "\"%.64s\" is an unknown keyword; expected a setting, node, at or until", word);
+    return fail(
+        r, "\"%.64s\" is an unknown keyword; expected a setting, \"node\", \"at\" or \"until\"",
+        word);
 }
 
 static bool read_lines(struct reader *r)
@@ -735,7 +740,7 @@ static bool read_lines(struct reader *r)
     if (r->lines.error != NULL) {
         return fail(r, "%s", r->lines.error);
     }
-    return r->scenario->until_ns > 0 || fail(r, "missing last line: until S");
+    return r->scenario->until_ns > 0 || fail(r, "the last line must be \"until SECONDS\"");
 }
 
 int scenario_parse(struct scenario *s, const char *bytes, size_t len)
