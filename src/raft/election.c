@@ -13,6 +13,13 @@ static uint64_t last_term(const struct raft *r)
     return raft_log_term(&r->durable.log, r->durable.log.last);
 }
 
+// Q12: the leader of two voters can change the members without the other, so only the last leader
+// knows that the pair is current. The other voter cannot have led since without this member's vote.
+static bool leads_pair(const struct raft *r)
+{
+    return r->term.has_led_last && configuration_is_pair(r);
+}
+
 static void request_votes(struct raft *r, bool by_transfer, struct raft_effects *fx)
 {
     for (uint32_t i = 0; i < r->configuration.members.count; i++) {
@@ -22,7 +29,7 @@ static void request_votes(struct raft *r, bool by_transfer, struct raft_effects 
             m->is_pre_vote = r->term.state == STATE_PRE_CANDIDATE;
             m->term += m->is_pre_vote;
             m->by_transfer = by_transfer;
-            m->is_pair = configuration_is_pair(r);
+            m->is_pair = leads_pair(r);
             m->index = r->durable.log.last;
             m->index_term = last_term(r);
             m->round_ns = r->now_ns;

@@ -316,6 +316,7 @@ void leader_advance_commit(struct raft *r, struct raft_effects *fx)
     uint64_t index = configuration_quorum_value(stored, count);
     if (index > r->committed && raft_log_term(&r->durable.log, index) == r->term.number) {
         raft_log_commit(r, index);
+        r->term.has_led_last = true;
         r->leader.has_unsent = true;
         send_removal_notice(r, fx);
     }
@@ -353,6 +354,10 @@ static struct raft_message *emit_append(const struct raft *r, struct raft_effect
     m->commit = r->committed;
     if (peer->awaits_release && peer->barrier == 0) {
         m->catch_up = peer->catch_up;
+    } else if (!peer->awaits_release && peer->barrier != 0) {
+        // Q12: the peer may have lost the record of its catch-up too. No log has this entry, so
+        // such a peer starts again.
+        m->index_hint = RAFT_NUMBER_MAX - 1;
     } else {
         m->index_hint = peer->match;
     }

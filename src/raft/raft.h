@@ -85,7 +85,8 @@ enum raft_message_type {
     RAFT_REQUEST_VOTE,  // RequestVote. index, index_term: the sender's last entry; round_ns
     RAFT_VOTE_RESPONSE, // RequestVote response. ok; round_ns is copied from the request
     // AppendEntries. index, index_term: the preceding entry; commit, round_ns, count, entries.
-    // index_hint: the last entry that the receiver has acknowledged to this leader.
+    // index_hint: the last entry that the receiver has acknowledged to this leader, or an entry
+    // beyond every log, which restarts a catch-up (Q12).
     RAFT_APPEND,
     // AppendEntries response. If ok, the log is stored up to `index`. Otherwise the append at
     // `index` was rejected, and index_hint and index_term name the last entry at which the logs may
@@ -108,7 +109,7 @@ struct raft_message {
     bool ok;
     bool is_pre_vote;    // Q2: a pre-vote, which does not change the receiver's state
     bool by_transfer;    // Q9: the election is part of a leadership transfer
-    bool is_pair;        // Q12: the candidate and the receiver are the only voters
+    bool is_pair;        // Q12: the candidate led last, and the receiver is the only other voter
     bool is_legacy;      // the sender is of release 0.2.0, which knows neither Q11 nor Q12
     int64_t election_ns; // Q11: the sender's T, in an append response; 0: unknown
     // Q12: in an append response, the random id of the sender's catch-up. In an append, the id of a

@@ -48,6 +48,9 @@ struct term {
     int64_t promise_ns;             // Q11: the longest T that a lease may rely on; persistent
     int64_t promise_end_ns;         // when the promises of the previous process have expired
     uint32_t catch_up;              // Q12: random id of the catch-up in progress; 0: none
+    // Q12: this process has committed as leader, and has neither followed nor voted for another
+    // member since.
+    bool has_led_last;
 };
 
 // The votes collected in an election or a pre-vote.

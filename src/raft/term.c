@@ -85,6 +85,7 @@ void term_vote(struct raft *r, uint64_t id)
 {
     assert(r->term.vote == 0 && r->term.state != STATE_LEADER);
     r->term.vote = id;
+    r->term.has_led_last = false;
     raft_log_record_term_vote(r);
     campaign_after(r, r->now_ns + r->config.election_ns / 2, r->config.election_ns);
 }
@@ -96,6 +97,7 @@ void term_on_leader_contact(struct raft *r, uint64_t leader, int64_t at_least_ns
         r->now_ns + (at_least_ns > r->config.election_ns ? at_least_ns : r->config.election_ns);
     r->term.state = STATE_FOLLOWER;
     r->term.leader = leader;
+    r->term.has_led_last = false;
     r->term.is_removed = false;
     r->term.is_campaign_open = false;
     if (until_ns > r->term.sticky_until_ns) {
