@@ -55,15 +55,20 @@ def find_two_leaders(world: World) -> list[str]:
 def play(world: World, seconds: float, seed: int, **how: Any) -> list[str]:
     """Returns what cannot be of all that was seen."""
     judge = build_judge(world)
+    return play_faults(world, judge, Troubles(Group(world, **how), seed), seconds)
+
+
+def play_faults(world: World, judge: pathlib.Path, troubles: Troubles, seconds: float) -> list[str]:
     history = RESULTS / f"{world.name}.history"
-    group = Group(world, **how)
+    group = troubles.group
     places = [f"{name}={group.agents[name].socket}" for name in NAMES]
     players = subprocess.Popen([judge, "play", history, *places], stdin=subprocess.PIPE, stdout=subprocess.PIPE,
                                text=True)
     world.stack.callback(players.kill)
-    troubles = Troubles(group, seed)
-    troubles.run(seconds)
-    (RESULTS / f"{world.name}.troubles").write_text("".join(troubles.diary))
+    try:
+        troubles.run(seconds)
+    finally:
+        (RESULTS / f"{world.name}.troubles").write_text("".join(troubles.diary))
     said, _ = players.communicate(timeout=deadline(100))
     world.note(said.strip())
     check(players.returncode == 0, f"the players have not finished: {said}")

@@ -2,7 +2,7 @@
 """A strict group on hosts of its own, and what may happen to it."""
 import random
 import time
-from typing import Any, Optional
+from typing import Any, Callable, Optional
 
 import api
 from clock import Failure, now
@@ -76,14 +76,20 @@ class Troubles:
     def pause(self, least: float, most: float) -> None:
         time.sleep(self.chance.uniform(least, most))
 
+    def next_kind(self) -> Callable[[], None]:
+        return self.chance.choice([self.kill, self.kill_several, self.freeze, self.freeze, self.cut, self.cut,
+                                   self.split, self.change, self.change, self.hand_over, self.snapshot])
+
+    def recover(self) -> None:
+        """Runs after each fault. Here the next fault may strike before the group has recovered."""
+
     def run(self, seconds: float) -> None:
         end = now() + seconds
-        kinds = [self.kill, self.kill_several, self.freeze, self.freeze, self.cut, self.cut, self.split, self.change,
-                 self.change, self.hand_over, self.snapshot]
         while now() < end:
-            kind = self.chance.choice(kinds)
+            kind = self.next_kind()
             self.note(kind.__name__)
             kind()
+            self.recover()
             self.note("over")
             self.pause(0.2, 1.5)
 
