@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
-// For LD_PRELOAD: a disk that is slow on demand. While the file $SLOW_FLUSH exists, each flush takes
-// as many milliseconds as the file has bytes.
+// For LD_PRELOAD: a disk that is slow on demand. While the file $SLOW_FLUSH exists, each flush
+// takes as many milliseconds as the file has bytes.
 #include <stdlib.h>
 #include <sys/stat.h>
 #include <sys/syscall.h>
