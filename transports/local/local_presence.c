@@ -68,8 +68,8 @@ int local_member_probe(const char *dir, const char *member)
 
 // --- This node ---------------------------------------------------------------------------------
 
-// A system call filter may forbid lchown(), so the call is made only where it is needed. EPERM
-// means that the bus's owner is not in its group, which does not keep the owner from the bus.
+// A system call filter may forbid lchown(), so the call is made only where it is needed. EPERM is
+// ignored: the owner of the bus directory may use the bus without being in the directory's group.
 bool local_member_set_gid(const char *path, gid_t gid)
 {
     struct stat found;

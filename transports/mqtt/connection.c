@@ -161,8 +161,9 @@ static void forget_flapping(struct actor_transport *transport)
     transport->flap_count = 0;
 }
 
-// A broker that is away has not ended the earlier connections on purpose. An attempt that has timed
-// out needs no further delay.
+// Returns the retry delay while the broker is unreachable. The earlier disconnects then came from
+// the outage, so they do not count as short-lived connections. An attempt that has timed out needs
+// no further delay.
 static uint64_t delay_while_away(struct actor_transport *transport, bool was_reached,
                                  bool took_long)
 {
@@ -258,7 +259,7 @@ static int open_probe(const struct actor_transport *transport)
     return fd;
 }
 
-// A proxy whose broker is away accepts the probe and closes it.
+// If the broker behind a proxy is down, the proxy accepts the probe connection and then closes it.
 static void end_probe(struct actor_transport *transport)
 {
     char byte;

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// Echo check: verifies that this node receives as well as sends (J1, J3).
+// Echo check: verifies that this node receives as well as sends (PROTOCOL.md J1, J3).
 //
 // A broker acknowledges subscriptions and publishes even if its ACL lets the user write but not
 // read. Every packet that this node sends to a group must therefore be echoed: a probe packet (the
@@ -32,8 +32,8 @@ void mqtt_echo_check_defer_probe(struct actor_transport *transport, struct topic
 // Reports an acknowledgement to the host if the link is up.
 void mqtt_echo_check_report_ack(struct actor_transport *transport, int64_t sent_ns);
 
-// Handles an echo, which verifies both directions of the link (J3). A host callback may leave the
-// group or close the transport.
+// Handles an echo, which verifies both directions of the link (PROTOCOL.md J3). A host callback may
+// leave the group or close the transport.
 void mqtt_echo_check_on_echo(struct actor_transport *transport, struct topic *topic,
                              int64_t sent_ns);
 

@@ -104,7 +104,8 @@ static void on_message(struct actor_transport *transport, const struct mqtt_item
     }
 }
 
-// J3: an acknowledgement does not count while the echo of an earlier packet is missing.
+// Acknowledgements (PROTOCOL.md J3): an acknowledgement does not count while the echo of an earlier
+// packet is missing.
 static void on_confirmed(struct actor_transport *transport, int64_t sent_ns)
 {
     if (transport->state == CLOSING) {

@@ -25,7 +25,8 @@ enum {
     NAME_MAX_BYTES = 64,      // limit for a node name
     UNCONFIRMED_MAX = 4096,
     QUERIED_MAX = 16, // nodes per query; limited because every response goes to all nodes
-    CROWD = 32,       // query delays grow by one multiple per this many unconfirmed nodes
+    // Query delays grow by their base value for each such number of unconfirmed nodes.
+    CROWD = 32,
     QUOTED_MAX = 2 * NAME_MAX_BYTES + 2,
     TOPIC_MAX = 512,
 };

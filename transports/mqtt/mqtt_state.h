@@ -17,7 +17,7 @@ enum {
     RETRY_FIRST_MS = 100,         // initial backoff, doubled after each failure
     RETRY_MAX_MS = 1200,          // maximum backoff: reconnects within 2 s of the broker's return
     RESTART_MS = 3000,            // for this long after a loss, an unreachable broker is polled
-    RESTART_POLL_MS = 150,        // at this interval, because each attempt's delay costs service
+    RESTART_POLL_MS = 150,        // at this interval, to keep the outage short
     RETRY_REFUSED_MS = 5000,      // after an error that needs a configuration change
     RETRY_LIMITS_MS = 60000,      // after an error that needs higher broker limits
     STABLE_CONNECTION_MS = 10000, // minimum lifetime of a connection that resets the backoff
@@ -26,7 +26,7 @@ enum {
     PROBE_MS = 500,               // before that backoff, a probe tests whether the broker runs
     FLAP_WARN_COUNT = 4,          // short-lived connections in a row that trigger a warning
     SUBSCRIBE_MS = 10000,         // timeout for the confirmation of all subscriptions
-    PACKET_MAX = 4096,            // PROTOCOL.md M2
+    PACKET_MAX = 4096,            // maximum packet size (PROTOCOL.md M2)
     CLIENT_ID_MAX = 128,
 };
 

@@ -18,7 +18,7 @@ struct uv_async_s;
 
 enum {
     MQTT_REASON_MAX = 256,        // size of the text of a connect item
-    MQTT_MESSAGE_MAX = 64 * 1024, // 16 times the maximum beacon size (M2)
+    MQTT_MESSAGE_MAX = 64 * 1024, // 16 times the maximum beacon size (PROTOCOL.md M2)
 };
 
 struct mqtt_broker {

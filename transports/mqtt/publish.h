@@ -26,7 +26,8 @@ int mqtt_publish(struct actor_transport *transport, const char *topic, const voi
 // QoS 0, with the echo as their only confirmation, and the loop collects events in batches.
 bool mqtt_has_many_groups(const struct actor_transport *transport);
 
-// Sends a no-op request of the given type. The broker's response verifies the link (J3).
+// Sends a no-op request of the given type. The broker's response verifies the link
+// (PROTOCOL.md J3).
 void mqtt_publish_noop(struct actor_transport *transport, enum noop_type noop_type);
 
 // Switches to the next type of no-op request.

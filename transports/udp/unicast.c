@@ -225,7 +225,8 @@ bool unicast_scan(struct unicast *unicast, char error_text[HOST_REASON_MAX])
     }
     freeifaddrs(interfaces);
     peer = peer_list_unknown(&unicast->peers);
-    if (unicast->target_count == 0 && peer != NULL) { // this node would lead beside that peer
+    // Staying down keeps this node from leading alone while the unresolved peer leads too.
+    if (unicast->target_count == 0 && peer != NULL) {
         return host_error(error_text, "the name lookup of %s failed: %s", peer->host,
                           gai_strerror(peer->error));
     }
@@ -306,7 +307,8 @@ int unicast_send(const struct unicast_target *target, int fd, struct iovec parts
     return sendmsg(fd, &message, MSG_DONTWAIT | MSG_NOSIGNAL) >= 0 ? 0 : errno;
 }
 
-// A guest is listed once a lookup has found its address, and must not get two copies then.
+// Skips a guest whose address a name lookup has since added to the peers, because that node would
+// get each datagram twice.
 bool unicast_send_to_guests(const struct unicast *unicast, int fd, struct iovec parts[2],
                             uint64_t now_ms)
 {

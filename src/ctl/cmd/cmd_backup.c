@@ -11,7 +11,7 @@
 #include <unistd.h>
 
 enum { HTTP_OK = 200, HTTP_BAD_REQUEST = 400 };
-enum { EXPORT_S = 60 }; // for the agent's copy, without --timeout
+enum { EXPORT_S = 60 }; // default time limit for the agent to copy its store
 
 struct download {
     struct agent agent;

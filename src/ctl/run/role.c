@@ -78,7 +78,8 @@ static void end(struct role *role, const json_t *event, int64_t now_ns)
     const char *reason = json_string_value(json_object_get(event, "reason"));
     bool agent_stops = reason != NULL && strcmp(reason, "stop") == 0;
     role->is_held = false;
-    // The next holder of a lock does not wait, unless a stopping agent leaves it to expire.
+    // A released lock can be granted again at once, so the command must be dead now. A stopping
+    // agent instead lets the lock expire, so the earlier deadline still holds.
     if (role->kind == ROLE_LOCK && !agent_stops) {
         role->until_ns = MIN(role->until_ns, now_ns);
     }
@@ -92,7 +93,8 @@ static void apply_stopping(struct role *role, const json_t *event, int64_t now_n
     role->until_ns = until_ns != 0 ? until_ns : role->until_ns;
 }
 
-// The other nodes may be notified that this node is gone, as if its agent had died.
+// Treats a lost link like a dead agent: the transport may tell the other nodes that this node is
+// gone, and a successor then starts early.
 static void apply_link_down(struct role *role, const json_t *event, int64_t now_ns)
 {
     (void)event;
@@ -169,7 +171,7 @@ void role_disconnect(struct role *role, int64_t now_ns)
 
 int64_t role_gap_ns(const struct role *role)
 {
-    // The shortest lease is 2 gap, so a group with that lease keeps its configured gap.
+    // The factor 3/5 leaves the configured gap unchanged even for the shortest lease, 2 gap.
     return role->span_ns > 0 ? MIN(role->gap_ns, role->span_ns / 5 * 3) : role->gap_ns;
 }
 

@@ -47,7 +47,8 @@ struct runner {
     struct runner_registration registration;
     const char *outcome; // reported to the agent when the runner exits
     int signals, timer_fd;
-    int64_t requested_ns;                 // no later than the request for the current stream
+    // A time at or before the request for the current event stream.
+    int64_t requested_ns;
     int64_t idle_ns;                      // when the runner began to wait for the role
     enum subscription_state logged_state; // the last logged error state of the stream
     bool has_response;                    // the current stream has delivered an event
@@ -122,7 +123,7 @@ static void limit_waiting(struct runner *runner)
     const struct run_settings *settings = runner->settings;
     int64_t end_ns = runner->idle_ns + settings->timeout_ns;
     if (settings->never_waits && runner->has_response && !runner->role.is_held) {
-        stop_and_exit(runner, RUN_NOT_LEADER, NULL); // silently, or cron would send mail
+        stop_and_exit(runner, RUN_NOT_LEADER, NULL); // no message: cron would mail it
     } else if (settings->timeout_ns == 0) {
         return;
     } else if (clock_boottime_ns() < end_ns) {
@@ -220,8 +221,8 @@ static void on_event(void *context, const json_t *event)
     }
 }
 
-// An agent that has only dropped the stream still holds the role, and reports it on the next
-// stream.
+// An agent that has closed the event stream but still runs keeps the role, and reports the role on
+// the next stream.
 static void handle_disconnect(struct runner *runner)
 {
     if (runner->role.kind == ROLE_LOCK && runner->role.is_held) {
@@ -361,7 +362,8 @@ static void follow_role(struct runner *runner)
     update_command(runner);
     while (!runner->has_ended) {
         handle_stream_state(runner, wait_for_input(runner));
-        read_signal(runner); // first, because a service manager signals the command too
+        // Before the reports, because a service manager signals the command too.
+        read_signal(runner);
         read_reports(runner);
         if (!runner->has_ended) {
             update_command(runner);

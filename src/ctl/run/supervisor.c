@@ -215,8 +215,8 @@ static void read_orders(struct watch *watch)
     }
     if (len == 0 || errno != EAGAIN) {
         watch->has_runner = false;
-        // No runner is left to notice the agent's death, so the command gets half a gap, as in
-        // role_disconnect().
+        // The runner has died, so nothing would notice if the agent died too. The command therefore
+        // gets only half a gap to stop, as in role_disconnect().
         int64_t latest_ns = clock_boottime_ns() + watch->deadline.gap_ns / 2;
         if (!watch->start.is_lock && latest_ns < watch->deadline.until_ns) {
             watch->deadline.until_ns = latest_ns;

@@ -5,14 +5,15 @@
 #include <stdio.h>
 #include <string.h>
 
-// The length of another node's turn after its `ping`: the cycle less the pending gap and the slack
-// (D1).
+// How long another node's turn lasts after its `ping` event: one cycle, minus the gap in which the
+// claim was pending, minus the allowance for late timers and clock drift (PROTOCOL.md D1).
 static int64_t turn_ns(const struct group_state *state)
 {
     return state->cycle_ns - state->gap_ns - state->gap_ns / 20 - state->cycle_ns / 1000;
 }
 
-// A new turn begins within this time even if the holder and its successor both die.
+// The group counts as leaderless after two cycles and two gaps without a new turn. That is long
+// enough even if the turn holder and its successor both die.
 void group_state_restart_timeout(struct group_state *state, int64_t now_ns)
 {
     state->vacant_ns = now_ns + 2 * (state->cycle_ns + state->gap_ns);

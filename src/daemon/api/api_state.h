@@ -8,8 +8,8 @@
 struct json_t;
 
 struct api_state {
-    // Unlike the leader of struct group_state, this name outlasts `strict-lost`, and any `unsteady`
-    // clears it. "": none.
+    // The steady leader's name. Unlike the name in struct group_state, this name is kept after a
+    // `strict-lost` event, and is cleared by every `unsteady` event. "": none.
     char steady[65];
     uint64_t own_epoch;     // epoch of this node's last steady event
     char *slot;             // the last slot event as JSON, or NULL

@@ -103,7 +103,8 @@ bool listener_is_moved(const struct settings *old, const struct settings *next,
     return find_closed(&before, &after, endpoint) != NULL;
 }
 
-// A strict member closes its listener before it is joined again, so its own move needs no restart.
+// A strict group closes its listener before it rejoins, so a change of that listener's own address
+// needs no restart of the agent.
 bool listener_is_any_moved(const struct settings *old, const struct settings *next)
 {
     struct listeners before, after;

@@ -58,7 +58,8 @@ void strict_routes_status(struct agent_group *group, struct response *response)
 // calls, so the call that ends their wait is always admitted.
 enum quota { QUOTA_WAITERS, QUOTA_CALLS, QUOTAS };
 
-// A client takes two descriptors. The greatest quotas fit the usual limit of 1,024.
+// Each client uses two file descriptors. At QUOTA_MAX, all clients together still fit the usual
+// limit of 1,024 descriptors.
 enum { QUOTA_MIN = 8, QUOTA_MAX = 192, CLIENT_DESCRIPTORS = 2, OTHER_DESCRIPTORS = 256 };
 
 static unsigned clients[QUOTAS];
@@ -110,7 +111,8 @@ static void on_disconnect(void *context, const struct stream *stream)
     if (pending->has_responded) {
         pending_free(pending);
     } else if (pending->group->strict != NULL) {
-        actor_call_cancel(pending->group->strict, pending); // or the call would consume an item
+        // Otherwise a waiting call would take an item that no client receives.
+        actor_call_cancel(pending->group->strict, pending);
     }
 }
 
@@ -287,7 +289,8 @@ void strict_routes_call(struct agent_group *group, const json_t *body, struct re
     if (pending == NULL) {
         return;
     }
-    if (pending->quota == QUOTA_CALLS) { // the headers tell a waiter that it is admitted
+    // Only a waiting client needs the headers early, as a sign that its request was admitted.
+    if (pending->quota == QUOTA_CALLS) {
         stream_withhold(pending->stream);
     }
     pending->object = strdup(object);
@@ -402,7 +405,7 @@ static void export_store(struct agent_group *group, struct response *response)
     }
     pending->export_path = path;
     export_close(&exports[group->number]);
-    unlink(path); // a crash may have left it
+    unlink(path); // a crash may have left an old copy
     if (actor_strict_backup(group->strict, path, on_exported, pending) != ACTOR_OK) {
         on_result(pending, ACTOR_BUSY, NULL, 0, 0);
     }

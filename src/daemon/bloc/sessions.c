@@ -9,8 +9,8 @@
 #include <string.h>
 
 #define NEVER INT64_MAX
-// The minimum interval between table broadcasts, which the minimum settle time yields. The computed
-// interval is shorter only if the group's gap has outgrown the settle time.
+// The lower bound on the interval between table broadcasts. The interval is computed from the
+// settle time, and falls below this bound only if the settle time is too short for the group's gap.
 #define PERIOD_MIN_NS (200 * NS_PER_MS)
 
 // Each session update is sent twice, to survive the loss of one packet.
@@ -623,7 +623,8 @@ void sessions_step(struct sessions *s, int64_t now_ns, size_t capacity, sessions
     advance_time(s, now_ns);
     expire(s, now_ns);
     if (s->live_sum.count == 0) {
-        s->leader_seen_ns = now_ns; // a leader without sessions is rightly silent
+        // Without sessions, no table broadcast is expected from the leader.
+        s->leader_seen_ns = now_ns;
     }
     if (s->is_leading && now_ns >= s->quiet_until_ns) {
         update_table(s, now_ns);

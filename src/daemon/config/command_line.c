@@ -90,7 +90,8 @@ void command_line_parse(struct raw_values *raw_values, int argc, char **argv,
             read_option(raw_values, option, argv[at], diagnostics);
         }
     }
-    if (optind < argc && diagnostics->count == 0) { // else it may be a bad option's value
+    // After an earlier error, the extra argument may be the value of an unknown option.
+    if (optind < argc && diagnostics->count == 0) {
         diagnostics_add(diagnostics, printable_text(argv[optind]).text,
                         "only options are allowed (see --help)");
     }

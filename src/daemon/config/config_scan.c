@@ -22,7 +22,8 @@ enum call { NO_CALL, ARGUMENT, SEPARATOR };
 
 struct scan {
     const char *name, *at;
-    const char *last_brace; // "${" after it starts no variable; NULL: the text has no }
+    // The last } in the text, or NULL. A "${" after that position cannot start a variable.
+    const char *last_brace;
     FILE *out;
     struct diagnostics *diagnostics;
     bool has_failed;

@@ -62,8 +62,8 @@ bool directory_touch_legacy(struct directory *directory, const char *uuid, const
 // UUID of a member of this or a previous run, nor move a listed legacy node to another address.
 bool directory_touch_caller(struct directory *directory, const char *uuid, const char *ip,
                             int64_t now_ms, int64_t clock_ms);
-// Whether the group or Redis vouches for the node's name and address. Other entries rest only on
-// their caller's word.
+// Whether the group or Redis vouches for the node's name and address. Other entries come from
+// unauthenticated requests.
 bool directory_is_vouched(const struct directory *directory, const struct directory_node *node);
 // Marks the legacy nodes that have been silent for `after_ms` as absent.
 bool directory_expire_legacy(struct directory *directory, int64_t now_ms, int64_t clock_ms,

@@ -97,7 +97,8 @@ static void on_event(void *self, struct agent_group *group, const struct actor_e
     if (file->writer == NULL) {
         return;
     }
-    if (!file->is_restored) { // the first event comes long before the first claim
+    // The stored epoch is restored at the group's first event, long before this node can lead.
+    if (!file->is_restored) {
         file->is_restored = actor_raise_epoch(group->actor, file->stored) == ACTOR_OK;
     }
     uint64_t epoch = actor_epoch(group->actor);

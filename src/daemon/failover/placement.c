@@ -108,7 +108,8 @@ static bool lacks_runners(const struct placement *placement)
            placement->runners < placement->expected;
 }
 
-// A runner that no member has any longer was removed on purpose.
+// Whether this node runs the service. A missing runner counts against this node only while another
+// member has more runners; otherwise the operator has removed the runner on purpose.
 static bool is_serving(const struct placement *placement, int64_t now_ns)
 {
     return !placement->has_failed &&
@@ -194,8 +195,8 @@ void placement_command_ended(struct placement *placement, bool has_failed, int64
 
 // --- Verdicts ------------------------------------------------------------------------------------
 
-// Without a new failure the role moves only to more runners, or out of a backoff, so it cannot
-// circle.
+// Without a new failure, the role moves only to a member with more runners, or from a member in
+// backoff to a member that is not. The role therefore cannot be passed around forever.
 static bool is_improvement(const struct placement *placement, const struct standby *standby,
                            int64_t now_ns)
 {

@@ -166,7 +166,7 @@ static int number_of(const json_t *object, const char *key)
 
 // --- Reviewing a group ---------------------------------------------------------------------------
 
-// Returns the time of the runner's next review.
+// Checks the runner's deadlines, and returns the time of the next check.
 static int64_t review_runner(struct runner *runner, const struct agent_group *group, int64_t now)
 {
     if (runner->connection == NULL && now >= runner->expires_ns) {
@@ -191,7 +191,7 @@ static int64_t review_runner(struct runner *runner, const struct agent_group *gr
     return runner->confirm_by_ns;
 }
 
-// A successor that does not answer is given up after 2 gap + gap/8 (L5).
+// A hand-over is abandoned if the successor does not answer within 2 gap + gap/8 (PROTOCOL.md L5).
 static void hand_over(struct group_runners *state, const struct agent_group *group, int64_t now)
 {
     int64_t gap_ns = params_of(group).gap_ns;
@@ -211,7 +211,7 @@ static void hand_over(struct group_runners *state, const struct agent_group *gro
     }
 }
 
-// Returns the time of the group's next review.
+// Returns the time at which the group must be checked again.
 static int64_t review_group(struct group_runners *state, const struct agent_group *group,
                             int64_t now)
 {
@@ -427,7 +427,8 @@ static void on_message(void *self, struct agent_group *group, const char *sender
     review_soon(runners);
 }
 
-// No runner is promised more than its own grace, because the agent does not wait longer.
+// The deadline sent to each runner is limited to that runner's grace period, because the agent
+// waits no longer for its command.
 static void on_retained(void *self, struct agent_group *group, int64_t until_ns)
 {
     (void)self;

@@ -263,8 +263,8 @@ static void free_group(struct group_hooks *group_hooks)
     uv_close((uv_handle_t *)&group_hooks->end, free_handle_data);
 }
 
-// Frees a group that was left. At shutdown the group is not in that list: the timer only wakes the
-// loop, and part() frees the group.
+// Frees a group that was left. At shutdown the group is not in the list of departed groups: the
+// timer only wakes the loop, and part() frees the group.
 static void on_end(uv_timer_t *timer)
 {
     struct group_hooks *group_hooks = timer->data, **at = &group_hooks->owner->left;

@@ -36,7 +36,8 @@ static struct identifier identifier_of(const char *prefix, const char *name)
         snprintf(id.text, sizeof id.text, "%s_%s", prefix, name);
         return id;
     }
-    snprintf(id.text, sizeof id.text, "%s+%s", prefix, name); // neither may contain a +
+    // Unambiguous: neither the prefix nor the name can contain a +.
+    snprintf(id.text, sizeof id.text, "%s+%s", prefix, name);
     snprintf(id.text, sizeof id.text, "actord-%016" PRIx64, fnv1a_text(id.text));
     return id;
 }

@@ -98,8 +98,8 @@ static void on_turn(struct retained_topics *topics, const struct actor_event *ev
     retained_renew(topics, time_of(event));
 }
 
-// Published with every heartbeat: `until` is at most a lease ahead, and must neither pass while the
-// leader lives nor promise more than the lease does.
+// The topic is republished with every heartbeat, because its `until` must stay in the future while
+// the leader lives, but must not lie beyond the end of the lease.
 static void publish_steady(struct retained_topics *topics, const struct actor_event *event)
 {
     if (topics->steady_since_ms == 0) {

@@ -126,8 +126,9 @@ static void publish_membership(struct publisher *publisher, const struct actor_e
 
 // --- Events --------------------------------------------------------------------------------------
 
-// `steady` comes with every heartbeat, but is published once a cycle and for each new epoch. A
-// strict group has no heartbeats of that kind.
+// The library repeats the `steady` event with every heartbeat of the leader. To limit traffic, a
+// repeat is published only once a cycle, or if the epoch has changed. In a strict group heartbeats
+// cause no `steady` events, so nothing is skipped there.
 static bool skips_repeat(struct publisher *publisher, const struct actor_event *event)
 {
     if (event->type == ACTOR_EVENT_UNSTEADY) {

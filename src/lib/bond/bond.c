@@ -12,9 +12,9 @@
 #include <string.h>
 #include <uv.h>
 
-enum { PACKET_MAX = 4096 }; // M2
+enum { PACKET_MAX = 4096 }; // maximum packet size in bytes (PROTOCOL.md M2)
 
-// The host of one transport.
+// The context that one transport passes to the bond's callbacks.
 struct port {
     struct bond *bond;
     struct transport_slot *slot;
@@ -215,7 +215,8 @@ static size_t packet_max(const struct actor_transport *transport, const char *gr
     size_t max = PACKET_MAX;
     EACH_OPEN(slot, bond_of(transport))
     {
-        // A server whose limit is too small for the group keeps only its own transport down.
+        // The packet size limit of a transport that is down is ignored, so that a server with too
+        // small a limit cannot disable the other transports.
         bool counts = slot->ops->packet_max != NULL && (slot->is_up || !slot->has_reported);
         size_t limit = counts ? slot->ops->packet_max(slot->transport, group) : max;
         max = limit < max ? limit : max;
@@ -319,8 +320,8 @@ static void close_all(struct actor_transport *transport, bool orderly)
 
 // --- Opening and closing -------------------------------------------------------------------------
 
-// `echoes` stays false, so the seal drops this node's own packets, whichever transport returns
-// them.
+// Merges a transport's capabilities into the bond's. `echoes` stays false, so the replay protection
+// drops this node's own packets, whichever transport returns them.
 static void add_abilities(struct bond *bond, const struct actor_transport_ops *ops, bond_set bit)
 {
     bond->rules.all |= bit;

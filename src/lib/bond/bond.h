@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
 // A bond: several transports that look like one. Every packet is sent on every transport, and the
-// seal above the bond drops the copies (PROTOCOL.md B1 to B4).
+// replay protection of the encrypted link drops the duplicates (PROTOCOL.md B1 to B4).
 #ifndef LIB_BOND_BOND_H
 #define LIB_BOND_BOND_H
 
@@ -24,7 +24,8 @@ int bond_open(struct bond *bond, char *error_text, size_t error_size);
 const struct actor_transport_ops *bond_ops(const struct bond *bond);
 struct actor_transport *bond_transport(struct bond *bond);
 
-// Whether every transport carries announcements, so that the bond reports nodes as gone (B4).
+// Whether every transport carries announcements, so that the bond reports nodes as gone
+// (PROTOCOL.md B4).
 bool bond_has_presence(const struct bond *bond);
 
 // Call after closed(), or after bond_open() has failed. NULL is allowed.

@@ -39,7 +39,8 @@ static void log_note(struct actor *actor, enum note note, struct name node)
              name_is_none(node) ? "" : ")");
 }
 
-// V1: warns the operator that the group's parameters override the configured values.
+// Parameter agreement (PROTOCOL.md V1): warns the operator that the group's parameters override the
+// configured values.
 static void log_params_override(const struct actor *actor, const struct event *setup)
 {
     char wanted[EXPLAIN_PARAMS_MAX], adopted[EXPLAIN_PARAMS_MAX];
@@ -127,7 +128,8 @@ static bool is_member_anywhere(const struct actor_link *link, struct name node)
     return handle != NULL;
 }
 
-// K6: the nodes of an encrypted group exchange their metadata with their handshakes.
+// Presence with encryption (PROTOCOL.md K6): the nodes of an encrypted group exchange their
+// metadata with their handshakes.
 static bool is_introduced(const struct actor *actor, struct name node)
 {
     char name[NAME_MAX_BYTES + 1];
@@ -180,7 +182,7 @@ void driver_send(struct actor *actor, const struct message *message, int64_t now
     const struct actor_link *link = actor->link;
     uint8_t packet[MESSAGE_MAX_BYTES];
     if (actor->withholds_offers && message->type == MESSAGE_RELEASE && message->lease.offer) {
-        return; // to the engine this is a lost request for the role
+        return; // preemption is suspended: the engine sees this as a lost packet
     }
     size_t len = packet_encode(link, message, packet);
     if (len == 0) {
@@ -227,9 +229,9 @@ static void apply_effect(struct actor *actor, const struct effect *effect, int64
     }
 }
 
-// Random numbers must differ between the nodes of a group, but not between the groups of a node. On
-// a link with very many groups, draws within the same second differ only in the top three bits, so
-// the groups send in 8 batches.
+// Random delays must differ between the nodes of a group, but need not differ between the groups of
+// a node. On a link with very many groups, draws within the same second differ only in the top
+// three bits, so the groups send in 8 batches.
 static uint32_t batched_random(struct actor_link *link)
 {
     enum { GROUPS_IN_STEP = 100 };
@@ -267,7 +269,8 @@ void driver_publish_roles(struct actor *actor)
 
 enum { INITIAL_CAPACITY = 4 };
 
-// H4: the table of known nodes grows on demand. Returns false if out of memory.
+// Membership (PROTOCOL.md H4): the table of known nodes grows on demand. Returns false if out of
+// memory.
 static bool grow_engine(struct actor *actor, uint32_t needed)
 {
     uint32_t capacity = engine_entries_allocated(actor->engine);
@@ -323,8 +326,8 @@ static void step_with(struct actor *actor, const struct input *input,
     apply_effects(actor, input->now_ns);
 }
 
-// J3: delivers the latest acknowledgement before any other input, dated at its arrival. Earlier
-// acknowledgements add no information.
+// Acknowledgements (PROTOCOL.md J3): delivers the latest acknowledgement before any other input,
+// dated at its arrival. Earlier acknowledgements add no information.
 static void deliver_ack(struct actor *actor, int64_t now_ns)
 {
     struct actor_link *link = actor->link;
@@ -342,7 +345,8 @@ static void deliver_ack(struct actor *actor, int64_t now_ns)
     }
 }
 
-// L8: the two clocks drift apart only when the wall clock is set, so this input is rare.
+// Epochs (PROTOCOL.md L8): the two clocks drift apart only when the wall clock is set, so this
+// input is rare.
 static void update_wall_clock(struct actor *actor, int64_t now_ns)
 {
     enum { TOLERANCE_US = 100000 };

@@ -23,7 +23,7 @@ struct event_listener {
 void events_emit(const struct event_listener *to, const struct event *event, uint32_t members,
                  bool was_steady);
 
-// The `until` of a turn that is planned to last until `ends_ns` (J3).
+// The `until` of a turn that is planned to last until `ends_ns` (PROTOCOL.md J3).
 int64_t events_turn_until_ns(const struct event_listener *to, int64_t ends_ns);
 
 // Fills in the event's group, node and times, and delivers the event.

@@ -92,7 +92,7 @@ static const char *leave_cause(enum member_reason reason)
     return "?";
 }
 
-// H2: describes when the turn of a lost leader becomes free.
+// Failover (PROTOCOL.md H2): describes when the turn of a lost leader becomes free.
 static const char *takeover_text(enum takeover takeover)
 {
     switch (takeover) {

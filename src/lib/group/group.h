@@ -51,7 +51,8 @@ struct request_args {
 
 struct drop_stats {
     uint64_t counts[DROP_COUNT];
-    struct ratelimit log_limits[DROP_COUNT]; // M2
+    // Limits the log lines about dropped packets, for each reason.
+    struct ratelimit log_limits[DROP_COUNT];
 };
 
 // The number of time-limited roles: one for each bit of enum actor_roles.
@@ -65,7 +66,8 @@ struct election_ops {
     int64_t (*until_ns)(const void *context); // end of this node's lease; 0: not the leader
     int (*hand_over)(void *context, const char *node);
     void (*enable)(void *context, bool enabled); // whether this node may lead
-    void (*release)(void *context);              // L7: releases a retained lease
+    // Stop before start (PROTOCOL.md L7): releases a retained lease.
+    void (*release)(void *context);
 };
 
 struct actor {
@@ -77,7 +79,9 @@ struct actor {
     struct recorder *recorder;        // NULL: nothing is recorded
     struct replay_guard *guard;       // NULL: the link has no keys
     int64_t handshake_ns, welcome_ns; // when the last handshake, and the last welcome, were sent
-    int64_t pace_ns; // K3: derived from the delay of the last handshake's acknowledgement
+    // Replay challenges (PROTOCOL.md K3): derived from the delay of the last handshake's
+    // acknowledgement.
+    int64_t pace_ns;
     bool is_handshake_unacked;
     struct ratelimit unanswered_log, clock_log; // for the guard's log messages
     char group[NAME_MAX_BYTES + 1];
@@ -88,18 +92,23 @@ struct actor {
     struct explain_log explain;
     actor_told_fn *on_told;
     void *told_context;
-    bool silent;                        // permanently (J5)
-    bool emits_raw;                     // the application wants raw events
-    bool is_unacked;                    // J3: an unacknowledged turn has been logged
-    bool retains_lease;                 // L7
-    bool withholds_offers;              // L10: preemption is suspended
-    int64_t clock_offset_us;            // L8: the wall clock, as the engine knows it
-    uint64_t term;                      // of a strict group, as last reported
-    uint32_t others;                    // number of other members
-    int64_t engine_acked_ns;            // J3: send time last acknowledged to the engine
-    int64_t last_send_ns;               // the last send that needs an acknowledgement
-    int64_t acknowledged_ns;            // the link's time behind `engine_acked_ns`
-    struct send_window beacon, renewal; // of the last beacon, and the last claim or heartbeat
+    bool silent;    // has stopped sending for good: duplicate node name
+    bool emits_raw; // the application wants raw events
+    // Acknowledgements (PROTOCOL.md J3): an unacknowledged turn has been logged.
+    bool is_unacked;
+    // The lease is kept after the role ends, until the work has stopped (PROTOCOL.md L7).
+    bool retains_lease;
+    bool withholds_offers; // Runners (PROTOCOL.md L10): preemption is suspended
+    // Epochs (PROTOCOL.md L8): the wall clock, as the engine knows it.
+    int64_t clock_offset_us;
+    uint64_t term;   // of a strict group, as last reported
+    uint32_t others; // number of other members
+    // Acknowledgements (PROTOCOL.md J3): send time last acknowledged to the engine.
+    int64_t engine_acked_ns;
+    int64_t last_send_ns;    // the last send that needs an acknowledgement
+    int64_t acknowledged_ns; // `engine_acked_ns` before send_window_correct()
+    // Send times of the last beacon, and of the last claim or heartbeat.
+    struct send_window beacon, renewal;
     uint8_t pending[REQUEST_COUNT], pending_count; // pending requests, oldest first
     struct request_args *args;                     // NULL: no pending arguments
     // The expiry time of each role of enum actor_roles; 0: not held. Read by any thread. A role

@@ -11,7 +11,7 @@
 
 // --- Announcements and application messages ------------------------------------------------------
 
-// S6: the prefix of a node's announcement in a packet, and of a request for one.
+// PROTOCOL.md S6: the prefix of a node's announcement in a packet, and of a request for one.
 #define ANNOUNCE_PREFIX "about"
 
 void receive_announce_request(struct link_group *handle, const char *about)
@@ -61,7 +61,8 @@ static bool receive_announcement(struct actor_link *link, const char *sender,
     return true;
 }
 
-// S6: delivers an application message from another node. This node's own echo is ignored.
+// PROTOCOL.md S6: delivers an application message from another node. This node's own echo is
+// ignored.
 static void receive_app_message(struct actor *actor, const struct message *message)
 {
     struct actor_link *link = actor->link;
@@ -89,8 +90,8 @@ static void receive_app_message(struct actor *actor, const struct message *messa
     }
 }
 
-// H1: marks the sender, and the members of a view, as present. A set message does not count, since
-// a Python node repeats it under another node's name.
+// Presence (PROTOCOL.md H1): marks the sender, and the members of a view, as present. A set message
+// does not count, since a Python node repeats it under another node's name.
 static void confirm_peers(struct peers *peers, const struct message *m)
 {
     bool is_from_node = m->type == MESSAGE_INIT || m->type == MESSAGE_PING ||
@@ -106,7 +107,8 @@ static void confirm_peers(struct peers *peers, const struct message *m)
 
 // --- Packets -------------------------------------------------------------------------------------
 
-// H5: only actord nodes send these messages. A Python node has no metadata to ask for.
+// Missing metadata (PROTOCOL.md H5): only actord nodes send these messages. A Python node has no
+// metadata to ask for.
 static void note_sender(struct actor *actor, const struct message *m)
 {
     if (m->type == MESSAGE_BEAT || (m->type == MESSAGE_VERS && m->nonce != 0 && !m->left)) {

@@ -25,7 +25,8 @@ bool sealed_open(struct actor *actor)
 
 enum { ACK_GAPS_MAX = 8, PACE_FACTOR = 4 };
 
-// K3: a slow server delays the next handshake and all timeouts. Repeats would slow it down further.
+// Replay challenges (PROTOCOL.md K3): a slow server delays the next handshake and all timeouts.
+// Repeats would slow it down further.
 static int64_t handshake_deadline_ns(const struct actor *actor)
 {
     int64_t due_ns = guard_deadline_ns(actor->guard);
@@ -70,7 +71,8 @@ static void send_handshake(struct actor *actor, const struct handshake *handshak
     }
 }
 
-// S6: the metadata follows the handshake, so that it is known when this node becomes a member.
+// PROTOCOL.md S6: the metadata follows the handshake, so that it is known when this node becomes a
+// member.
 static void send_metadata(struct actor *actor)
 {
     if (actor->link->peers.announced != NULL && actor->link->state == LINK_UP) {
@@ -147,8 +149,9 @@ static void on_timer(struct actor *actor, const struct input *input)
     }
 }
 
-// K6: anybody can forge the report. Release 0.2.0 cannot respond to a check, so there the report
-// counts as it is.
+// A transport's report that a node is gone is not authenticated, so the node is challenged first
+// (PROTOCOL.md K6). A node of release 0.2.0 cannot respond to a challenge, so a report about such a
+// node is believed.
 static void on_gone(struct actor *actor, const struct input *input)
 {
     if (peers_is_legacy(&actor->link->peers, input->peer.name)) {
@@ -192,7 +195,8 @@ static bool is_probe(const struct message *m, const struct seal_header *header)
            m->node.text[0] == '@';
 }
 
-// Other messages may carry the name of a third node.
+// Returns the sender's name if the message reveals it. Some message types carry the name of another
+// node instead.
 static struct name sender_of(const struct message *m, const struct seal_header *header)
 {
     bool is_own = m->type == MESSAGE_INIT || m->type == MESSAGE_PING ||
@@ -215,7 +219,7 @@ static void log_clock(struct actor *actor, const struct guard_time *time,
 
 static bool is_accepted(struct actor *actor, enum guard_verdict verdict)
 {
-    // B1: in a bond each transport delivers a copy.
+    // Redundant links (PROTOCOL.md B1): in a bond each transport delivers a copy.
     if ((verdict == GUARD_REPLAY && actor->link->bond == NULL) || verdict == GUARD_CLOCK) {
         driver_count_drop(actor, verdict == GUARD_REPLAY ? DROP_REPLAY : DROP_TIMESTAMP, 1);
     }

@@ -23,7 +23,7 @@ void turn_report_update(struct turn_report *report, const struct event_listener 
         return;
     }
     if (until_ns < report->until_ns) {
-        report->ends_ns = until_ns; // only a shorter cycle moves `until` back
+        report->ends_ns = until_ns; // `until` moves earlier only if the cycle was shortened
     }
     report->until_ns = until_ns;
     events_emit_other(to, &(struct actor_event){.type = ACTOR_EVENT_RENEW,

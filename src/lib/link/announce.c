@@ -56,7 +56,8 @@ int announce_publish(void *context, const char *about)
     if (link->announces_in_packets) {
         schedule_packets(&link->announcer, send_count(link), 0);
     }
-    // With keys, the transport's announcement serves release 0.2.0 and the reports of departures.
+    // An encrypted link still announces through the transport: nodes of release 0.2.0 read that
+    // announcement, and the transport needs it to report this node's departure.
     return link->ops->announce != NULL ? link->ops->announce(link->transport, about) : 0;
 }
 

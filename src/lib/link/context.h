@@ -34,13 +34,14 @@ struct link_group_ops {
     // Passes a packet from the group's channel or a subchannel. The pointers are valid only during
     // the call.
     void (*packet)(struct link_group *handle, const char *channel, const void *bytes, size_t len);
-    // Reports that `count` packets were lost because this node did not read in time (M3).
+    // Reports that `count` packets were lost because this node did not read in time
+    // (PROTOCOL.md M3).
     void (*overrun)(struct link_group *handle, uint64_t count);
-    // Writes a probe (M4) for a channel into MESSAGE_MAX_BYTES. Returns its length, or 0 if the
-    // channel is not the group's or the actor only listens.
+    // Writes a probe (PROTOCOL.md M4) for a channel into MESSAGE_MAX_BYTES. Returns its length, or
+    // 0 if the channel is not the group's or the actor only listens.
     size_t (*probe)(const struct link_group *handle, const char *channel, uint8_t *packet);
     // Sends this node's metadata to the group in a packet, or "?/NAME/.../" to request others'
-    // (S6).
+    // (PROTOCOL.md S6).
     void (*announce)(struct link_group *handle, const char *about);
     // Reports that another node's metadata has changed.
     void (*peer_changed)(struct link_group *handle, const char *node);
@@ -73,7 +74,7 @@ struct actor_link {
     const struct actor_transport_ops *ops; // of the bond, or else of the only transport
     struct actor_transport *transport;
     struct bond *bond;         // NULL: the link has one transport
-    bool announces_in_packets; // S6: the link has keys, or no announcements of its own
+    bool announces_in_packets; // PROTOCOL.md S6: the link has keys, or no announcements of its own
     enum link_state state;
     char down_reason[ERROR_MESSAGE_MAX];
     uint64_t nonce;
@@ -114,8 +115,8 @@ struct actor_link {
 void link_log(const struct actor_link *link, enum actor_log_level level, const char *format, ...)
     __attribute__((format(printf, 3, 4)));
 
-// Returns the maximum age of the last acknowledgement while this node leads (J3): the keepalive, or
-// less if the other end demands that. 0: the link has no lease.
+// Returns the maximum age of the last acknowledgement while this node leads (PROTOCOL.md J3): the
+// keepalive, or less if the other end demands that. 0: the link has no lease.
 int64_t link_lease_ns(const struct actor_link *link);
 
 // Returns a random number for the engines. `link` is a struct actor_link.

@@ -161,7 +161,7 @@ static void record_state(struct actor_link *link, const char *reason)
     }
 }
 
-// B1: the engines learn nothing of a single transport's change.
+// A change of one transport in a bond is not passed to the election engines (PROTOCOL.md B1).
 static void on_transport_changed(void *host, const struct transport_slot *slot)
 {
     struct actor_link *link = host;
@@ -181,7 +181,8 @@ static void on_up(void *host)
     struct actor_link *link = host;
     link->is_up = link->has_state_change = true;
     link->presence_complete = false;
-    if (link->bond == NULL || bond_has_presence(link->bond)) { // B4: else no report is complete
+    // A bond's list of present nodes is complete only if every transport reports presence.
+    if (link->bond == NULL || bond_has_presence(link->bond)) {
         peers_link_up(&link->peers);
     }
     record_state(link, NULL);
@@ -240,7 +241,8 @@ static void on_overrun(void *host, uint64_t count)
     struct actor_link *link = host;
     for (struct link_group *handle = link->group_table.first; handle != NULL;
          handle = handle->next) {
-        if (count > 0) { // B3: a bond reports a possible loss without a count
+        // Redundant links (PROTOCOL.md B3): a bond reports a possible loss without a count.
+        if (count > 0) {
             handle->ops->overrun(handle, count);
         }
         step(link, handle, &(struct input){.type = INPUT_OVERRUN, .now_ns = clock_boottime_ns()});
@@ -278,8 +280,8 @@ static size_t on_probe(void *host, const char *group, void *packet)
     return handle != NULL ? handle->ops->probe(handle, group, packet) : 0;
 }
 
-// M5: a tenth of the shortest gap. A gap above the default counts as the default, because leases
-// and the link's shutdown wait for responses too.
+// Large groups (PROTOCOL.md M5): a tenth of the shortest gap. A gap above the default counts as the
+// default, because leases and the link's shutdown wait for responses too.
 static int64_t on_batch(void *host)
 {
     const struct actor_link *link = host;
@@ -442,7 +444,8 @@ static int open_transports(struct actor_link *link, char *error_text, size_t err
         }
     }
     link->ops = link->bond != NULL ? bond_ops(link->bond) : link->slots[0].ops;
-    // K6: presence notifications are not authenticated, so an encrypted link trusts only packets.
+    // Presence with encryption (PROTOCOL.md K6): presence notifications are not authenticated, so
+    // an encrypted link trusts only packets.
     link->peers.is_sealed = link->seal != NULL;
     link->peers.ignores_presence = link->ops->ghosts || link->peers.is_sealed;
     link->announces_in_packets = link->ops->announce == NULL || link->peers.is_sealed;

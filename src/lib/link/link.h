@@ -21,8 +21,8 @@ void link_replay_presence(struct actor_link *link, const struct link_group *hand
 // Marks a group as having pending requests or a new deadline, and calls link_run_deferred().
 void link_schedule_requests(struct actor_link *link, struct link_group *handle);
 
-// Subscribes the group to the next acknowledgement of a packet sent at or after `sent_ns` (J3). A
-// group that is already waiting keeps its earlier time.
+// Subscribes the group to the next acknowledgement of a packet sent at or after `sent_ns`
+// (PROTOCOL.md J3). A group that is already waiting keeps its earlier time.
 void link_await_ack(struct actor_link *link, struct link_group *handle, int64_t sent_ns);
 
 // Runs deferred work (shutdown, changes of the link's state, requests) and re-arms the timer. Must

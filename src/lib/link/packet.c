@@ -7,7 +7,7 @@
 #include <stdio.h>
 #include <string.h>
 
-// F3: the number of history names that must fit into a beacon.
+// Turn history (PROTOCOL.md F3): the number of history names that must fit into a beacon.
 enum { NAMES_MIN = 4 };
 
 size_t packet_max(const struct actor_link *link, const char *group)

@@ -26,8 +26,8 @@ enum drop packet_decode_cbor(struct actor_link *link, const struct received_pack
 // Encodes a message into MESSAGE_MAX_BYTES. Returns the length, or 0 if the message does not fit.
 size_t packet_encode(const struct actor_link *link, const struct message *message, uint8_t *packet);
 
-// Encodes a probe (M4) for the view channel or the group's channel into MESSAGE_MAX_BYTES.
-// `number`, from 1 to NONCE_MAX, makes the probe unique. Returns the length.
+// Encodes a probe (PROTOCOL.md M4) for the view channel or the group's channel into
+// MESSAGE_MAX_BYTES. `number`, from 1 to NONCE_MAX, makes the probe unique. Returns the length.
 size_t packet_encode_probe(const struct actor_link *link, bool is_view, uint64_t number,
                            uint8_t *packet);
 
@@ -35,8 +35,8 @@ size_t packet_encode_probe(const struct actor_link *link, bool is_view, uint64_t
 size_t packet_tell_max(const struct actor_link *link, const char *group);
 
 // Checks that the node's mandatory messages fit into a packet: its `vers`, and a beacon with this
-// value and the minimum history (F3), assuming names as long as the node's own. Returns 0, or -1
-// with a message that itemizes the size.
+// value and the minimum history (PROTOCOL.md F3), assuming names as long as the node's own. Returns
+// 0, or -1 with a message that itemizes the size.
 int packet_check(const struct actor_link *link, const char *group, struct value value,
                  char *error_text, size_t error_size);
 

@@ -8,7 +8,7 @@
 #include <stdlib.h>
 
 enum {
-    DELAY_MS = 1500, // longer than an announcement takes that comes unasked (S6)
+    DELAY_MS = 1500, // before a query; a node normally announces itself within this time
     JITTER_MS = 500,
     QUERIES_MAX = 3, // for each node, so that a node that cannot respond causes no lasting traffic
     NAMES_MAX = 16,  // for each round, because every response goes to all nodes
@@ -30,7 +30,8 @@ static void schedule(struct actor_link *link)
     }
 }
 
-// A transport whose announcements linger is a broker, where agents respond to PREFIX/@/.
+// Whether queries can use the topic PREFIX/@/. Only an MQTT broker both retains announcements
+// (`lingers`) and has topics.
 static bool has_query_topic(const struct actor_link *link)
 {
     return link->ops->lingers && link->ops->publish != NULL;

@@ -123,7 +123,7 @@ static json_t *about_of(const json_t *known)
     return parse(json_string_value(json_object_get(known, TEXT_KEY)));
 }
 
-// Returns the entry whose metadata may be believed, or NULL.
+// Returns the node's entry if its metadata comes from a trusted source, or NULL.
 static const json_t *trusted_entry(const struct peers *peers, const char *name)
 {
     const json_t *sealed = json_object_get(peers->sealed, name);
@@ -226,8 +226,9 @@ static void on_report_timeout(uv_timer_t *timer)
     peers->ops->presence_complete(peers->context);
 }
 
-// H1: a "gone" notification may not identify the process. If two processes had this name, the entry
-// is only marked as doubtful, and a surviving process announces itself again.
+// Presence (PROTOCOL.md H1): a "gone" notification may not identify the process. If two processes
+// had this name, the entry is only marked as doubtful, and a surviving process announces itself
+// again.
 static void remove_or_doubt(struct peers *peers, const char *name)
 {
     json_t *known = json_object_get(peers->known, name);
@@ -253,7 +254,8 @@ static bool is_duplicate(const struct peers *peers, const json_t *old, const jso
            json_is_true(json_object_get(old, DUPLICATE_KEY));
 }
 
-// H1: a record that a broker has retained, or a bridge redelivers, may belong to a dead process.
+// Presence (PROTOCOL.md H1): a record that a broker has retained, or a bridge redelivers, may
+// belong to a dead process.
 static bool is_confirmed(const struct peers *peers, const json_t *old, const json_t *new)
 {
     return !peers->needs_confirmation || (json_is_true(json_object_get(old, CONFIRMED_KEY)) &&

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: MIT
-// The other nodes on a link, as reported by the transport (H1), and this node's own metadata.
+// The other nodes on a link, as reported by the transport (PROTOCOL.md H1), and this node's own
+// metadata.
 #ifndef LIB_LINK_PEERS_H
 #define LIB_LINK_PEERS_H
 
@@ -42,7 +43,9 @@ struct peers {
     void *context;
     const struct actor_link_config *config;
     // These three are set before the transport opens.
-    bool is_sealed;          // K6: metadata counts only from packets, except for legacy nodes
+    // Presence with encryption (PROTOCOL.md K6): metadata counts only from packets, except for
+    // legacy nodes.
+    bool is_sealed;
     bool ignores_presence;   // a report does not show that a node is present; only its packets do
     bool needs_confirmation; // a report may be stale, and counts after the node's first packet
     bool has_unconfirmed;    // a reported node may still await its first packet
@@ -70,8 +73,8 @@ int peers_announce(struct peers *peers, uint64_t incarnation, struct json_t *gro
 // text would exceed `max` bytes. The caller frees the result, which is NULL if memory runs out.
 char *peers_fit_announcement(const struct peers *peers, size_t max);
 
-// K7: records whether a node of an encrypted group runs release 0.2.0, whose metadata and departure
-// are known only from the transport.
+// Nodes of release 0.2.0 (PROTOCOL.md K7): records whether a node of an encrypted group runs
+// release 0.2.0, whose metadata and departure are known only from the transport.
 void peers_set_legacy(struct peers *peers, struct name name, bool is_legacy);
 bool peers_is_legacy(const struct peers *peers, struct name name);
 
@@ -80,7 +83,8 @@ bool peers_is_legacy(const struct peers *peers, struct name name);
 void peers_on_report(struct peers *peers, const char *group,
                      const struct actor_transport_peer *peer);
 
-// Stores metadata that a node has sent in a packet (S6). Emits no presence notification.
+// Stores metadata that a node has sent in a packet (PROTOCOL.md S6). Emits no presence
+// notification.
 void peers_store_metadata(struct peers *peers, const char *name, const char *about);
 
 // Removes an entry stored by peers_store_metadata(), which the transport will never report as gone.
@@ -94,7 +98,7 @@ void peers_confirm(struct peers *peers, struct name name);
 void peers_replay_presence(struct peers *peers, const char *group);
 
 // Estimates how many members of a group the transport has reported since the link was last down,
-// including those that have sent no packet yet (M5).
+// including those that have sent no packet yet (PROTOCOL.md M5).
 uint32_t peers_count(const struct peers *peers, const char *group);
 
 // The link is up: the transport reports all present nodes, and presence_complete() follows after a

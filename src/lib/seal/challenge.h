@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
-// The wire format of a handshake (K3). A handshake is a probe (M4) with one more key, so release
-// 0.2.0 reads it as a probe and ignores it.
+// The wire format of a handshake (PROTOCOL.md K3). A handshake is a probe (M4) with one more key,
+// so release 0.2.0 reads it as a probe and ignores it.
 #ifndef LIB_SEAL_CHALLENGE_H
 #define LIB_SEAL_CHALLENGE_H
 

@@ -13,11 +13,13 @@ enum {
     SENDER_IDLE_S = 3600, // the entry of a process that has been silent for this long may be reused
     HELD_BYTES_MAX = 256 * 1024,
     MARKS = 64,
-    CHALLENGES = 4,   // sent at 0, 1/4, 1/2 and 1 gap
-    CROWD = 16,       // M5: the number of processes that stretches a delay by one multiple
+    CHALLENGES = 4, // sent at 0, 1/4, 1/2 and 1 gap
+    // In a large group, delays grow by their base value for each CROWD processes (PROTOCOL.md M5).
+    CROWD = 16,
     PAUSE_STEPS = 64, // each process adds this fraction of a gap to the pause between handshakes
-    DRIFT_DIVISOR = 1000,   // K4: two running clocks may drift apart by 0.1 %
-    LEGACY_AGE_MAX_S = 300, // K7
+    // Delayed packets (PROTOCOL.md K4): two running clocks may drift apart by 0.1 %.
+    DRIFT_DIVISOR = 1000,
+    LEGACY_AGE_MAX_S = 300, // tolerated clock difference to a node of release 0.2.0
 };
 
 #define NOT_DUE INT64_MAX
@@ -29,24 +31,28 @@ struct sender {
     bool is_verified;  // packets from `floor` on are accepted
     bool was_verified; // at any time
     bool is_retired;   // replaced by a later process, or silent through a challenge
-    bool is_suspect;   // K6: reported gone, and not heard to respond since
-    bool is_new;       // the process has connected, and has not been answered yet
+    // Presence with encryption (PROTOCOL.md K6): reported gone, and not heard to respond since.
+    bool is_suspect;
+    bool is_new; // the process has connected, and has not been answered yet
     char name[NAME_MAX_BYTES + 1];
     struct replay_window window;
     uint64_t floor;
     int64_t heard_ns;
-    // K2: counters up to `overtaken` come too late. `pending` is its next value, from `pending_ns`.
+    // Packets with a counter up to `overtaken` are rejected as too late (PROTOCOL.md K2). `pending`
+    // is the next value of `overtaken`, and was recorded at `pending_ns`.
     uint64_t overtaken, pending;
     int64_t pending_ns;
-    // K4: the local time minus the sender's time stamp, for a packet without delay, and the time of
-    // that estimate.
+    // Delayed packets (PROTOCOL.md K4): the local time minus the sender's time stamp, for a packet
+    // without delay, and the time of that estimate.
     int64_t offset_ns, offset_at_ns;
-    int64_t barrier_s; // K7: legacy packets under this name must be stamped later
-    // The challenge to this process.
+    // Nodes of release 0.2.0 (PROTOCOL.md K7): legacy packets under this name must be stamped
+    // later.
+    int64_t barrier_s;
+    // This node's challenge to the sender.
     int challenges;           // sent so far
     int64_t challenge_ns;     // when the next one is due, or the last one times out
     uint64_t challenge_floor; // a response must quote this counter or a later one
-    // The response to this process.
+    // This node's response to the sender's challenge.
     int64_t response_ns;  // when the response is due
     uint64_t quoted;      // the counter of its newest handshake
     int64_t listening_ns; // since when its link has been up
@@ -97,8 +103,8 @@ static int64_t min_ns(int64_t a, int64_t b)
 // The time that one mark covers at most.
 #define MARK_NS (NS_PER_S / 32)
 
-// K4: the longest accepted delay. An older packet can start no wait that would still be running.
-// The 2 s allow for time stamps in whole seconds.
+// The longest accepted delay of a packet (PROTOCOL.md K4). Every timeout that an older packet would
+// have started has already expired. The 2 s allow for time stamps in whole seconds.
 static int64_t age_max_ns(const struct guard_time *time)
 {
     return 2 * time->cycle_ns + 3 * time->gap_ns + 2 * NS_PER_S;
@@ -272,8 +278,9 @@ static struct sender *sender_of(struct replay_guard *guard, const struct guard_t
     return unused;
 }
 
-// K2: records a counter. A packet that has been overtaken is accepted for at least a gap or a
-// second, and at most three times as long, so that a lost packet is of no use to an attacker later.
+// Replay protection (PROTOCOL.md K2): records a counter. A packet that has been overtaken is
+// accepted for at least a gap or a second, and at most three times as long, so that a lost packet
+// is of no use to an attacker later.
 static bool is_unseen(struct sender *sender, const struct guard_time *time, uint64_t counter)
 {
     int64_t limit_ns = max_ns(time->gap_ns, NS_PER_S);
@@ -303,7 +310,8 @@ bool guard_is_crowded(const struct replay_guard *guard)
     return guard->crowd >= CROWD;
 }
 
-// M5: all members of a large group address a newcomer, so they spread their handshakes.
+// Large groups (PROTOCOL.md M5): all members of a large group address a newcomer, so they spread
+// their handshakes.
 static int64_t spread_ns(const struct replay_guard *guard, const struct guard_time *time)
 {
     uint64_t span_ns = (uint64_t)(guard->crowd / CROWD * time->pace_ns / 2);
@@ -399,7 +407,8 @@ static int64_t challenge_wait_ns(const struct guard_time *time, int challenges)
                                     : time->pace_ns / 4;
 }
 
-// A first challenge and a response need not wait for their time if the other one is due.
+// If a sender is owed both a first challenge and a response, both are sent as soon as either is
+// due.
 static struct handshake_entry write_entry(const struct replay_guard *guard,
                                           const struct guard_time *time, struct sender *sender)
 {
@@ -475,7 +484,7 @@ static int64_t offset_of(const struct guard_time *time, const struct seal_header
     return time->now_ns - header->time_s * NS_PER_S;
 }
 
-// K5: earlier processes of this name must prove again that they are alive.
+// Restarts (PROTOCOL.md K5): earlier processes of this name must prove again that they are alive.
 static void supersede(struct replay_guard *guard, const char *name)
 {
     for (size_t i = 0; i < guard->count; i++) {
@@ -503,7 +512,8 @@ static void verify(struct replay_guard *guard, const struct guard_time *time, st
     settle_held(guard, sender->incarnation, sender->floor);
 }
 
-// K3: only a live process can quote a recent counter of this incarnation.
+// Replay challenges (PROTOCOL.md K3): only a live process can quote a recent counter of this
+// incarnation.
 static bool is_proof(const struct replay_guard *guard, const struct guard_time *time,
                      const struct sender *sender, const struct handshake_entry *entry)
 {
@@ -560,8 +570,8 @@ enum guard_verdict guard_receive_handshake(struct replay_guard *guard,
 
 // --- Other packets -------------------------------------------------------------------------------
 
-// K4: compares the time stamp with the sender's own earlier stamps, never with this host's date.
-// The least delayed packet sets the offset.
+// Delayed packets (PROTOCOL.md K4): compares the time stamp with the sender's own earlier stamps,
+// never with this host's date. The least delayed packet sets the offset.
 static bool is_timely(struct sender *sender, const struct guard_time *time,
                       const struct seal_header *header)
 {
@@ -575,7 +585,8 @@ static bool is_timely(struct sender *sender, const struct guard_time *time,
     return true;
 }
 
-// K7: whether a process with handshakes has run under this name since the time stamp.
+// Nodes of release 0.2.0 (PROTOCOL.md K7): whether a process with handshakes has run under this
+// name since the time stamp.
 static bool is_upgraded(const struct replay_guard *guard, struct name name, int64_t time_s)
 {
     bool is_upgraded = name_equal(name, name_of(guard->config.name)) && time_s <= guard->opened_s;

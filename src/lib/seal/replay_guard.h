@@ -45,8 +45,9 @@ enum guard_verdict {
 // The result of guard_expire().
 struct guard_failure {
     uint64_t incarnation;
-    char gone[NAME_MAX_BYTES + 1]; // the name of a process that has failed a check (K6), or ""
-    uint32_t dropped;              // the number of held packets that were dropped
+    // The name of a process that has failed a check (PROTOCOL.md K6), or "".
+    char gone[NAME_MAX_BYTES + 1];
+    uint32_t dropped; // the number of held packets that were dropped
 };
 
 // Returns NULL if memory runs out.
@@ -71,10 +72,12 @@ enum guard_verdict guard_receive_handshake(struct replay_guard *guard,
 // until the result is false. `packet` borrows from the guard until the next call.
 bool guard_release(struct replay_guard *guard, struct guard_packet *packet);
 
-// K6: challenges the processes of this name, which a transport has reported gone.
+// Presence with encryption (PROTOCOL.md K6): challenges the processes of this name, which a
+// transport has reported gone.
 void guard_check(struct replay_guard *guard, const struct guard_time *time, struct name name);
 
-// M5: whether the group has so many processes that its handshakes are slowed down.
+// Large groups (PROTOCOL.md M5): whether the group has so many processes that its handshakes are
+// slowed down.
 bool guard_is_crowded(const struct replay_guard *guard);
 
 // Returns when guard_expire() and guard_write() are next due, or INT64_MAX.
