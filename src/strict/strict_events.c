@@ -232,10 +232,14 @@ void strict_on_foreign(void *context, uint64_t id, uint64_t cluster)
 {
     struct actor_strict *s = context;
     struct name_text name = name_of_member(s, id);
-    char text[160];
-    snprintf(text, sizeof text, "member %s belongs to another cluster, %016" PRIx64, name.text,
-             cluster);
-    strict_log(s, ACTOR_LOG_WARNING, text);
+    if (ratelimit_allow(&s->foreign_log, replica_now_ns(s->replica))) {
+        char text[256];
+        snprintf(text, sizeof text,
+                 "member %s belongs to another cluster, %016" PRIx64
+                 "; run `actorctl strict reset --delete` on the nodes whose data is obsolete",
+                 name.text, cluster);
+        strict_log(s, ACTOR_LOG_WARNING, text);
+    }
     strict_emit(s, (struct actor_event){.type = ACTOR_EVENT_STRICT_FOREIGN, .member = name.text});
 }
 

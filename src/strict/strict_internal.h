@@ -5,6 +5,7 @@
 #define STRICT_STRICT_INTERNAL_H
 
 #include "lib/group/group.h"
+#include "os/ratelimit.h"
 #include "strict/client/locks.h"
 #include "strict/client/reads.h"
 #include "strict/cluster/membership.h"
@@ -46,6 +47,7 @@ struct actor_strict {
     uint64_t leader;               // the other member last reported as leader; 0: none
     int64_t heard_ns, ping_ns;
     int64_t unnamed_until_ns; // until then, a leader without a known name is not reported
+    struct ratelimit foreign_log;
     bool is_tagged, is_ready, is_lost, is_in_callback;
     bool wants_solo;      // a new single-member cluster is due once the store is idle
     bool has_created;     // the requested bootstrap has taken place
