@@ -232,7 +232,7 @@ void strict_on_foreign(void *context, uint64_t id, uint64_t cluster)
 {
     struct actor_strict *s = context;
     struct name_text name = name_of_member(s, id);
-    if (ratelimit_allow(&s->foreign_log, replica_now_ns(s->replica))) {
+    if (ratelimit_allow(&s->foreign_log, replica_now_ns())) {
         char text[256];
         snprintf(text, sizeof text,
                  "member %s belongs to another cluster, %016" PRIx64
